@@ -5,63 +5,71 @@ info:
   version: "1"
   license: {name: Apache-2.0, url: https://www.apache.org/licenses/LICENSE-2.0}
   description: |
-    licet is a license server that runs as a cluster. Every node serves this interface, and you can send requests to any of them.
+    licet is a license server that runs as a cluster. Every node serves this API, so you can send a request to any node.
     
-    **Errors** are RFC 9457 problems (`application/problem+json`) with a stable `code`. Each operation lists its codes by
-    status in `x-problems`. In addition, a path that does not exist answers 404 `route_not_found`, and a method that a path
-    does not have answers 405 `method_not_allowed` with `Allow`.
+    **Authentication**: every request needs a bearer token (RFC 6750) or a client certificate with a role, unless the
+    operation is marked as open. 401 `unauthorized` means that the node couldn't identify you. 403 `forbidden` means that
+    your token or certificate doesn't allow the request.
     
-    **Limits**: if a client sends too many requests, the node answers 429 `rate_limited` with `Retry-After` in whole seconds. Only
-    `getHealth` and `getReadiness` have no limit. The request was not carried out, so send it again with the same
-    `Idempotency-Key` after that time, or to another node at once. A bulk counts as many requests as it has items.
+    **Errors** are RFC 9457 problem details (`application/problem+json`) with a stable `code`. Each operation lists its
+    codes by status in `x-problems`. In addition, an unknown path returns 404 `route_not_found`, and an unsupported method
+    returns 405 `method_not_allowed` with an `Allow` header.
     
-    **Writes** carry a request id in `Idempotency-Key` (rule E1). A repeat through any node returns the recorded outcome
-    with `Licet-Repeated: true`. After `outcome_unknown`, `internal` or a broken connection, you don't know whether a write
-    was done. Send it again with the same `Idempotency-Key`. All other problems mean that nothing was changed.
+    **Retries**: every write has a request id in `Idempotency-Key` (rule E1). If you repeat a write with the same id,
+    through any node, you get the recorded outcome with `Licet-Repeated: true`. After `outcome_unknown`, `internal` or a
+    broken connection, the write may or may not have been applied, so send it again with the same `Idempotency-Key`. All
+    other errors mean that nothing was changed.
     
-    **Requests are strict**: the node refuses unknown, repeated, missing and wrongly typed fields and parameters, and a body
-    where none belongs. Numbers are plain decimal integers.
+    **Rate limits**: if you send too many requests, the node returns 429 `rate_limited`, with `Retry-After` in whole
+    seconds. The request was not processed. Send it again with the same `Idempotency-Key`, either after that time or to
+    another node at once. Each item of a bulk request counts as one request. Only `getHealth` and `getReadiness` have no
+    rate limit.
     
-    **Directories** use SCIM 2.0 (RFC 7643, RFC 7644) below `/scim/v2`. Errors there have SCIM's format and contain the
-    problem, and unknown fields and parameters are ignored.
+    **Validation** is strict. The node rejects fields and parameters that are unknown, repeated, missing or of the wrong
+    type, and it rejects a body if the operation takes none. Numbers must be plain decimal integers.
     
-    **Access**: every request except the open ones needs a bearer token (RFC 6750) or a client certificate with a role.
-    401 `unauthorized`: the node does not know who asks. 403 `forbidden`: the token or certificate may not do this.
+    **Directories** provision named users with SCIM 2.0 (RFC 7643, RFC 7644) under `/scim/v2`. These routes ignore unknown
+    fields and parameters. Their errors are in SCIM format, and embed the usual problem details.
     
-    **Time**: a request's deadline is `Licet-Timeout-Ms` or the node's own limit, whichever is less.
+    **Timeouts**: a request times out after `Licet-Timeout-Ms` or after the node's own timeout, whichever is shorter.
     
-    **Traces**: a node that sends traces to a collector continues those in `traceparent` and `tracestate` (W3C Trace Context).
+    **Tracing**: if the node sends traces to a collector, it continues the trace in your `traceparent` and `tracestate`
+    headers (W3C Trace Context).
 servers:
   - {url: /}
 security:
   - bearer: []
 tags:
-  - {name: contracts, description: What a vendor sells to a customer.}
-  - {name: customers, description: The customers that a vendor hosts.}
-  - {name: instances, description: Installations that use a part of a contract.}
-  - {name: activations, description: Activations of instances with their license keys.}
-  - {name: accounts, description: Accounts that the cluster keeps for an instance.}
-  - {name: directories, description: "Accounts that directories provision by SCIM 2.0 (RFC 7643, RFC 7644)."}
-  - {name: notices, description: "Notices, their receivers and their deliveries."}
-  - {name: requests, description: "A customer's requests to the vendor."}
-  - {name: pools, description: Seats that users share.}
-  - {name: checkouts, description: Requests for seats.}
-  - {name: leases, description: "Seats in use, one lease for each checkout."}
-  - {name: projects, description: Projects with a token of a pool.}
-  - {name: queue, description: Tickets that wait for seats.}
+  - {name: contracts, description: "Signed contracts, which say what a vendor has sold to a customer."}
+  - {name: vendors, description: The vendors whose contracts the cluster accepts.}
+  - {name: customers, description: The customers that a vendor hosts on its cluster.}
+  - {name: instances, description: "Installations of an application, each with an allocation of a contract's named users."}
+  - {name: activations, description: Activation of instances with their license keys.}
+  - {name: accounts, description: The named users that licet stores for an instance. The API calls them accounts.}
+  - {name: directories, description: "Provisioning of named users from a directory with SCIM 2.0 (RFC 7643, RFC 7644)."}
+  - {name: notices, description: "Notifications, their recipients and their deliveries."}
+  - {name: requests, description: License requests from a customer to the vendor.}
+  - {name: pools, description: Pools of floating seats or shared resources.}
+  - {name: checkouts, description: Checking out seats.}
+  - {name: leases, description: Seats in use. Each granted checkout creates one lease.}
+  - {name: projects, description: Projects that hold a project token from a pool.}
+  - {name: queue, description: "Queued requests for seats, each with a ticket."}
+  - {name: groups, description: "Groups of users, machines and networks, for use in access rules."}
+  - {name: observations, description: Monitoring of other license servers.}
   - {name: tokens, description: API tokens and their roles.}
-  - {name: settings, description: Replicated settings.}
-  - {name: keys, description: Public keys.}
-  - {name: people, description: "The search, and what happened to a person."}
-  - {name: audit, description: "All writes, and how they were decided."}
-  - {name: cluster, description: The cluster as a whole.}
-  - {name: node, description: The node that you ask.}
+  - {name: settings, description: Cluster-wide settings and prices.}
+  - {name: keys, description: The public keys of vendors and of the cluster.}
+  - {name: people, description: "Search, and the seats and history of one person."}
+  - {name: audit, description: "The audit trail, the event stream, reports and personal data."}
+  - {name: cluster, description: "Cluster membership, keys, backup and restore."}
+  - {name: sites, description: Seats at sites that are isolated by a network partition or have lost power.}
+  - {name: node, description: "The health, status and metrics of the node that receives the request."}
 paths:
   /v1/instances/{serial}/accounts:
     get:
       operationId: listAccounts
       tags: [accounts]
-      summary: Lists accounts of an instance by name (rule A1).
+      summary: Lists the named users of an instance, sorted by name (rule A1).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -84,7 +92,7 @@ paths:
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "200":
-          description: A page of accounts.
+          description: A page of users.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -106,8 +114,8 @@ paths:
     post:
       operationId: createAccount
       tags: [accounts]
-      summary: Creates an account (rules A1, A2).
-      description: The account is active and takes a seat, unless you create it blocked.
+      summary: Creates a named user.
+      description: The user is active and uses a named-user license, unless you create them as blocked (rules A1, A2).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -133,7 +141,7 @@ paths:
             schema: {$ref: "#/components/schemas/AccountCreation"}
       responses:
         "200":
-          description: What a dry run would create.
+          description: The user that a dry run would create.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -146,7 +154,7 @@ paths:
             application/json:
               schema: {$ref: "#/components/schemas/AccountChanged"}
         "201":
-          description: The account.
+          description: The new user.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -175,7 +183,7 @@ paths:
     get:
       operationId: getAccount
       tags: [accounts]
-      summary: Returns an account.
+      summary: Returns a named user.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -194,7 +202,7 @@ paths:
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "200":
-          description: The account.
+          description: The user.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -217,8 +225,8 @@ paths:
     patch:
       operationId: changeAccount
       tags: [accounts]
-      summary: Blocks or unblocks an account, moves it to another area, renames it, or exempts it from being dormant (rules A1, A2, A4, A9).
-      description: Blocking keeps the account and frees its seat. Unblocking an account or moving an active one takes a seat. A renamed account keeps its state and seat.
+      summary: Blocks, unblocks, moves or renames a named user, or exempts them from being blocked as dormant.
+      description: Blocking keeps the user's data and frees their license. Unblocking a user, or moving an active user to another area, needs a free license. A renamed user keeps their state and license (rules A1, A2, A4, A9).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -247,7 +255,7 @@ paths:
             schema: {$ref: "#/components/schemas/AccountChange"}
       responses:
         "200":
-          description: The account.
+          description: The updated user.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -275,7 +283,7 @@ paths:
     delete:
       operationId: deleteAccount
       tags: [accounts]
-      summary: Removes an account for good (rule A4).
+      summary: Deletes a named user permanently (rule A4).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -295,7 +303,7 @@ paths:
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "200":
-          description: The account as it was.
+          description: The deleted user.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -321,8 +329,8 @@ paths:
     post:
       operationId: blockDormant
       tags: [accounts]
-      summary: Blocks the accounts that have not logged in for some days (rule A9).
-      description: They are marked `dormant`, and get their seat back at the next login if one is free. The first 1,000 are blocked at once, and the others within moments.
+      summary: Blocks the named users who haven't logged in for a given number of days.
+      description: The users are marked as `dormant`, and become active again at their next login if a license is free (rule A9). The first 1,000 are blocked at once, and the rest shortly afterwards.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -348,7 +356,7 @@ paths:
             schema: {$ref: "#/components/schemas/Dormancy"}
       responses:
         "200":
-          description: The accounts that are blocked.
+          description: The users who were blocked.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -376,8 +384,8 @@ paths:
     put:
       operationId: setDormancyRule
       tags: [accounts]
-      summary: Blocks dormant accounts now, and from now on whenever one is due (rule A9).
-      description: The instance shows the rule as `dormant_days`. Accounts become due at midnight (UTC), once the instance has told of a login.
+      summary: Sets a rule that blocks dormant users automatically, starting now.
+      description: The instance shows the rule as `dormant_days`. Users become dormant at midnight UTC. The rule blocks nobody until the instance has reported at least one login (rule A9).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -405,7 +413,7 @@ paths:
             schema: {$ref: "#/components/schemas/Dormancy"}
       responses:
         "200":
-          description: The accounts that are blocked now.
+          description: The users who were blocked now.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -433,8 +441,8 @@ paths:
     delete:
       operationId: removeDormancyRule
       tags: [accounts]
-      summary: Stops blocking dormant accounts (rule A9).
-      description: Those that are blocked stay so until their next login.
+      summary: Removes the rule that blocks dormant users automatically (rule A9).
+      description: Users who are already blocked stay blocked until their next login.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -455,7 +463,7 @@ paths:
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "204":
-          description: The instance has no such rule.
+          description: The instance no longer has the rule.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -479,7 +487,7 @@ paths:
     get:
       operationId: getInstanceTotals
       tags: [accounts]
-      summary: Returns maximum, active and blocked accounts of an instance by area (rule A5).
+      summary: Returns the maximum, active and blocked named users in each area of an instance (rule A5).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -518,8 +526,8 @@ paths:
     get:
       operationId: exportAccounts
       tags: [accounts]
-      summary: Returns all accounts of an instance as CSV (rule A5).
-      description: RFC 4180 with the columns name, area and account state (Yes is active, No is blocked), sorted by name. The file shows one moment, however long it takes. A sync can name its entity tag.
+      summary: Exports all named users of an instance as CSV (rule A5).
+      description: The file follows RFC 4180 and is sorted by name. Its columns are `name`, `area` and `account state`, which is `Yes` for an active user and `No` for a blocked one. The export is a consistent snapshot, however long the download takes. You can pass its `ETag` to a sync in `If-Match`.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -537,7 +545,7 @@ paths:
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "200":
-          description: The accounts.
+          description: The users.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -561,8 +569,8 @@ paths:
     post:
       operationId: importAccounts
       tags: [accounts]
-      summary: Creates the accounts of a CSV file, all or none (rule A2).
-      description: The file is a directory's export as it was saved, or has the columns name, area and account state (Yes or No). docs/directories.md lists the formats. A refusal gives the line of each bad row, or names the parameter that settles it. If a file is too long for one request, stage it.
+      summary: Imports named users from a CSV file.
+      description: Either all users are created or none is (rule A2). The file can be an unmodified export from a directory, or have the columns `name`, `area` and `account state` (`Yes` or `No`). docs/reference/user-lists.md lists the formats. If the import is rejected, the error gives the line number of each invalid row, or names the parameter that resolves the problem. If the file is too large for one request, upload it in parts with `stageAccounts`.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -592,7 +600,7 @@ paths:
             schema: {type: string}
       responses:
         "200":
-          description: What was created.
+          description: The number of users that were created.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -620,7 +628,8 @@ paths:
     post:
       operationId: importStaged
       tags: [accounts]
-      summary: Creates the accounts of a staged list, all or none (rule A2).
+      summary: Imports named users from a staged list.
+      description: Either all users are created or none is (rule A2). Upload the list with `stageAccounts` first.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -646,7 +655,7 @@ paths:
             schema: {$ref: "#/components/schemas/StagedList"}
       responses:
         "200":
-          description: What was created.
+          description: The number of users that were created.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -674,8 +683,8 @@ paths:
     delete:
       operationId: dropStaged
       tags: [accounts]
-      summary: Deletes a staged list that you don't need.
-      description: After a dry run or a refusal, the list is still there, so you can send the request again. If you don't delete it, it takes space from other lists for an hour.
+      summary: Deletes a staged list that you no longer need.
+      description: A staged list is kept after a dry run, and after errors that you can correct, so that you can send the request again. Unless you delete it, it takes up staging space for an hour.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -693,7 +702,7 @@ paths:
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "204":
-          description: It is gone.
+          description: The list was deleted.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -714,8 +723,8 @@ paths:
     put:
       operationId: stageAccounts
       tags: [accounts]
-      summary: Stores one part of a list of accounts that is too long for one request.
-      description: If you send a part again, it replaces the former one. The list is deleted once it is used, or an hour after its last part.
+      summary: Uploads one part of a list of named users that is too large for one request.
+      description: If you send a part again, it replaces the earlier upload. The staged list is deleted once it has been used, or an hour after its last part was uploaded.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -743,7 +752,7 @@ paths:
             schema: {$ref: "#/components/schemas/AccountPart"}
       responses:
         "200":
-          description: What is staged so far.
+          description: What has been staged so far.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -771,8 +780,8 @@ paths:
     post:
       operationId: syncAccounts
       tags: [accounts]
-      summary: Makes an instance's accounts match a directory's list, all at once (rule A3).
-      description: "It does not fail if seats are missing: accounts without a seat are created blocked. Later syncs activate them, first blocked first. Accounts that are not listed stay as they are, unless you set `block_missing`."
+      summary: Synchronises the named users of an instance with a list from a directory, in one atomic step.
+      description: A sync doesn't fail for lack of licenses. Users who get no license are created as blocked, and later syncs activate them in the order in which they were blocked. Users who aren't in the list are left unchanged, unless you set `block_missing` (rule A3).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -802,7 +811,7 @@ paths:
             schema: {$ref: "#/components/schemas/SyncList"}
       responses:
         "200":
-          description: The result for each account.
+          description: The result for each user.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -831,7 +840,7 @@ paths:
     post:
       operationId: syncStaged
       tags: [accounts]
-      summary: Makes an instance's accounts match a staged list, all at once (rule A3).
+      summary: Synchronises the named users of an instance with a staged list, in one atomic step (rule A3).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -861,7 +870,7 @@ paths:
             schema: {$ref: "#/components/schemas/StagedList"}
       responses:
         "200":
-          description: The result for each account.
+          description: The result for each user.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -890,7 +899,7 @@ paths:
     get:
       operationId: getContractTotals
       tags: [accounts]
-      summary: Returns maximum, active and blocked accounts over all instances of a contract by area (rule A5).
+      summary: Returns the maximum, active and blocked named users in each area, across all instances of a contract (rule A5).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -929,8 +938,8 @@ paths:
     post:
       operationId: logIn
       tags: [accounts]
-      summary: Answers whether somebody may log in (rule A8).
-      description: The answer considers the account, the instance and the contract. A no is an answer with status 200. The first yes of a day notes that day in the account. A dormant account gets its seat back if one is free (rule A9).
+      summary: Checks whether a named user may log in.
+      description: The check covers the user, the instance and the contract (rule A8). A denied login is a normal response with status 200. The first allowed login of each day is recorded as the user's last login. A dormant user becomes active again if a license is free (rule A9).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -954,7 +963,7 @@ paths:
             schema: {$ref: "#/components/schemas/LoginQuestion"}
       responses:
         "200":
-          description: Yes, or why not.
+          description: Whether the user may log in, and if not, why.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -978,8 +987,8 @@ paths:
     get:
       operationId: getPermit
       tags: [accounts]
-      summary: Returns the signed permit with which an application works offline (rule I7).
-      description: It holds for `offline_hours`, and never beyond the contract's end. If your token is the license key, the permit is for no accounts.
+      summary: Returns the signed offline permit, which lets an application work without the cluster (rule I7).
+      description: The permit is valid for the time in the `offline_hours` setting, but never beyond the end of the contract. If you authenticate with the license key, the permit covers no users.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -997,7 +1006,7 @@ paths:
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "200":
-          description: The permit.
+          description: The offline permit.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -1019,8 +1028,8 @@ paths:
     post:
       operationId: activate
       tags: [activations]
-      summary: Activates an instance with its license key (rules I4, I5, I6).
-      description: An instance that keeps its own accounts reports its active counts in `active`. Areas that you leave out keep their last count. The answer says how many accounts must go in each area. Counts above the allocation are recorded; `area_over_allocation` comes only from a cluster that was upgraded less than a day ago. You can use the license key itself as your bearer token.
+      summary: Activates an instance with its license key.
+      description: An instance that manages its own users reports the number of active users per area in `active`. Areas that you omit keep their last count. The response says how many users must be removed or blocked in each area (rules I4, I5, I6). Counts above the allocation are accepted and recorded; only a cluster that was upgraded less than a day ago rejects them with `area_over_allocation`. You can use the license key itself as the bearer token.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -1073,8 +1082,8 @@ paths:
     post:
       operationId: addReported
       tags: [activations]
-      summary: Asks whether an instance that keeps its own accounts may add one (rule I6).
-      description: A yes counts the account at once. Create it within a minute, then report your counts. Until then, a lower report does not free the seat.
+      summary: Requests a license for one more user, for an instance that manages its own users.
+      description: If the request succeeds, licet counts the user at once. Create the user within a minute, and then report your counts. During that minute, reporting a lower count doesn't free the license (rule I6).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -1100,7 +1109,7 @@ paths:
             schema: {$ref: "#/components/schemas/Addition"}
       responses:
         "200":
-          description: Yes. The instance, with the account counted.
+          description: The user may be added. The instance's counts include the new user.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -1128,8 +1137,8 @@ paths:
     delete:
       operationId: forgetReport
       tags: [activations]
-      summary: Undoes the reports of an instance (rule I5).
-      description: The instance stays activated, and can have its accounts in the cluster.
+      summary: Clears the user counts that an instance has reported (rule I5).
+      description: The instance stays activated, and can then store its named users in licet instead.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -1174,8 +1183,8 @@ paths:
     get:
       operationId: listAudit
       tags: [audit]
-      summary: Lists rows of the audit trail, one for each decided write.
-      description: Without `after`, you get the newest rows that match, or the newest ones before `before`. With `after`, you get the rows that follow it. Rows are always in the order of their decision. Those that the replicated state no longer has come from the answering node's files, if they are there; `source` tells them apart. One request searches at most 20,000 rows, so a short page is not always the last one. With `pool`, `user`, `lease` or `renewals=false`, rows have `event` and `result`, as in the event stream.
+      summary: Lists entries of the audit trail, which records every write and its outcome.
+      description: By default, you get the newest matching entries. Use `before` to page backwards, or `after` to page forwards. Within a page, entries are always in chronological order. Entries that are no longer in the replicated state come from the responding node's files, if it has them, and `source` says where each entry came from. One request searches at most 20,000 entries, so a short page isn't necessarily the last one. If you set `pool`, `user`, `lease` or `renewals=false`, entries include `event` and `result`, as in the event stream.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -1198,22 +1207,22 @@ paths:
         - {$ref: "#/components/parameters/WholeRow"}
         - name: from
           in: query
-          description: Begin with the first row from this time on, as with `after`.
+          description: Starts with the first entry at or after this time, and pages forwards like `after`.
           schema: {$ref: "#/components/schemas/Time"}
         - name: without
           in: query
-          description: Leaves out these kinds, with commas between them.
+          description: A comma-separated list of the kinds of write to omit.
           schema: {type: string, pattern: "^[a-z][a-z_]{0,63}(,[a-z][a-z_]{0,63})*$", maxLength: 1000}
         - name: results
           in: query
-          description: Gives every row its `event` and `result`.
+          description: Includes `event` and `result` in every entry.
           schema: {type: boolean, default: false}
         - {$ref: "#/components/parameters/Consistency"}
         - {$ref: "#/components/parameters/MinIndex"}
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "200":
-          description: A page of rows.
+          description: A page of audit entries.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -1233,7 +1242,7 @@ paths:
     get:
       operationId: getAuditRow
       tags: [audit]
-      summary: Returns a row of the audit trail, with the reason if the write was refused.
+      summary: Returns one audit entry, including the reason if the write was rejected.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -1249,7 +1258,7 @@ paths:
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "200":
-          description: The row.
+          description: The audit entry.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -1270,11 +1279,11 @@ paths:
     get:
       operationId: followEvents
       tags: [audit]
-      summary: Sends each write as a server-sent event as soon as it is decided.
+      summary: Streams each write as a server-sent event as soon as it is committed.
       description: |-
-        Each event is a row of the audit trail. Every node sends the same events with the same ids, in the same order. The stream goes on until the client hangs up, for an hour at most. To continue it, send the last id to any node. Without an id, the stream begins now. Ids also come without an event, at the beginning and about every 15 s. `data` is one line of JSON, an AuditRow with `event` and `result`.
+        Each event is an entry of the audit trail, and its `data` is an `AuditRow` with `event` and `result`, on one line of JSON. Every node sends the same events with the same ids, in the same order. A stream lasts until you disconnect, or for at most an hour. To resume it, send the last id to any node. Without an id, the stream starts with the next write. The node also sends the current id without an event, at the start and about every 15 seconds.
         
-        A stream ends if you don't take an event within 10 s, when the node stops or has lost the cluster, and when the token ends. Streams count as waiting requests (`limits.waits`, `limits.waits_each`). The node never skips rows that it lacks, but answers 404 `audit_row_not_found`.
+        A stream also ends if you don't read an event within 10 seconds, if the node stops or loses contact with the cluster, or if your token expires or is revoked. Streams count towards the limits on waiting requests (`limits.waits` and `limits.waits_each`). The node never skips entries: if it doesn't have the next one, it returns 404 `audit_row_not_found`.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -1295,7 +1304,7 @@ paths:
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "200":
-          description: The events.
+          description: The event stream.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -1315,8 +1324,8 @@ paths:
     post:
       operationId: showPerson
       tags: [audit]
-      summary: Returns all that is stored about a person (rule R4).
-      description: The node searches its whole audit trail, and sends the answer as it goes. Other people's names are left out. The name is in the body, so that proxies don't log it.
+      summary: Exports all data that is stored about a person (rule R4).
+      description: The node searches its whole audit trail and streams the response as it goes. Other people's names are omitted. You send the name in the body so that proxies don't log it.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -1338,7 +1347,7 @@ paths:
             schema: {$ref: "#/components/schemas/PersonName"}
       responses:
         "200":
-          description: What is stored.
+          description: The person's data.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -1360,8 +1369,8 @@ paths:
     post:
       operationId: forgetPerson
       tags: [audit]
-      summary: Erases a person's name everywhere, or from what belongs to one customer (rule R4).
-      description: The node first searches its history for former names and machines, for up to a minute. The state then forgets at once. A node has cleared its disk when `erased` in its status is at least this answer's Licet-Index.
+      summary: Erases a person's data from the whole cluster, or from the data of one customer (rule R4).
+      description: The node first searches its history for the person's former names and machines, which takes up to a minute. The data is then erased from the replicated state at once, and each node erases it from its disk afterwards. A node has finished when `erased` in its status is at least the `Licet-Index` of this response.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -1385,7 +1394,7 @@ paths:
             schema: {$ref: "#/components/schemas/PersonName"}
       responses:
         "200":
-          description: What was erased.
+          description: A summary of what was erased.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -1411,8 +1420,8 @@ paths:
     get:
       operationId: getReport
       tags: [audit]
-      summary: Makes a report from this node's audit trail.
-      description: The answer is lines of JSON, each with `percent`. Some have parts of `points`, `holders`, `verdicts` or `charges`. The last one has `answer`, or `fault` with `code` and `detail`. docs/reports.md explains the figures.
+      summary: Generates a report from this node's audit trail.
+      description: The response is newline-delimited JSON, and each line has the progress in `percent`. Some lines carry a part of `points`, `holders`, `verdicts` or `charges`. The last line has either `answer`, or a `fault` with `code` and `detail`. docs/reports.md explains the statistics.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -1424,61 +1433,61 @@ paths:
         - name: report
           in: path
           required: true
-          description: The report.
+          description: The report to generate. `verdict` is the recommendation of how many seats you need.
           schema:
             type: string
             enum: [usage, denials, holders, forecast, what-if, verdict, week, seat-hours]
         - name: pool
           in: query
-          description: Only this pool; required for what-if, and not allowed for verdict.
+          description: Limits the report to this pool. Required for `what-if`, and not allowed for `verdict`.
           schema: {$ref: "#/components/schemas/Name"}
         - name: product
           in: query
-          description: Only this product.
+          description: Limits the report to this product.
           schema: {$ref: "#/components/schemas/Name"}
         - name: vendor
           in: query
-          description: Only this vendor's pools.
+          description: Limits the report to this vendor's pools.
           schema: {$ref: "#/components/schemas/Name"}
         - name: from
           in: query
-          description: The first moment.
+          description: The start of the period, inclusive.
           schema: {$ref: "#/components/schemas/Time"}
         - name: to
           in: query
-          description: The first moment that is too late.
+          description: The end of the period, exclusive.
           schema: {$ref: "#/components/schemas/Time"}
         - name: by
           in: query
-          description: "For usage: day, hour or all. For denials: reason, user, pool, product, site, hour or day. For seat-hours: site, group, user or cost-centre."
+          description: "How to group the results. For `usage`: day, hour or all. For `denials`: reason, user, pool, product, site, hour or day. For `seat-hours`: site, group, user or cost-centre."
           schema:
             type: string
             enum: [day, hour, all, reason, user, pool, product, site, group, cost-centre]
         - name: per
           in: query
-          description: For usage; forecast takes pool or product. total adds up all pools.
+          description: What `usage` reports separately; `total` adds up all pools. `forecast` accepts only `pool` or `product`.
           schema:
             type: string
             enum: [pool, product, site, total]
         - name: within
           in: query
-          description: Seconds within which asking again is the same need; default 600.
+          description: The time in seconds within which a user's retries count as the same request. Defaults to 600.
           schema: {type: integer, minimum: 1, maximum: 31622400}
         - name: idle
           in: query
-          description: Seconds after which a seat seems idle; default 43200.
+          description: The time in seconds after which a seat is reported as possibly idle. Defaults to 43200 (12 hours).
           schema: {type: integer, minimum: 1, maximum: 31622400}
         - name: seats
           in: query
-          description: "For what-if: up to nine numbers of further seats, with commas."
+          description: For `what-if`, up to nine changes in the number of seats to simulate, separated by commas.
           schema: {type: string, minLength: 1, maxLength: 120, pattern: "^[0-9,-]+$"}
         - name: zone
           in: query
-          description: "For week: a time zone such as Europe/Paris; default UTC."
+          description: For `week`, the time zone, such as Europe/Paris. Defaults to UTC.
           schema: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9/_+-]+$"}
         - name: names
           in: query
-          description: Show names in place of pseudonyms (rule R5).
+          description: Shows real names instead of pseudonyms (rule R5).
           schema: {type: boolean, default: false}
         - {$ref: "#/components/parameters/Consistency"}
         - {$ref: "#/components/parameters/MinIndex"}
@@ -1506,8 +1515,8 @@ paths:
     post:
       operationId: checkout
       tags: [checkouts]
-      summary: Takes seats, or queues for them (rules K1 to K6, Q1).
-      description: The answer has a secret `handle`. You need it to renew or return the lease, and to keep or claim the ticket. A repeat with the same `Idempotency-Key` gets the same handle. A borrow also has a signed `token`. With `queue`, each request that must wait gets a ticket of its own (rule Q5). Without `pool`, licet chooses one, and the answer names it (rule K8).
+      summary: Checks out seats, or queues the request if none are free.
+      description: The response contains a secret `handle`, which you need to renew or check in the lease, or to keep alive or claim the ticket. A retry with the same `Idempotency-Key` returns the same handle. A borrowed seat also comes with a signed `token` (rules K1 to K6). If you set `queue`, each request that has to wait gets its own ticket (rules Q1, Q5). If you omit `pool`, licet chooses a pool and names it in the response (rule K8).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -1536,7 +1545,7 @@ paths:
             schema: {$ref: "#/components/schemas/Checkout"}
       responses:
         "200":
-          description: What a dry run would grant or queue, without `handle` and `token`.
+          description: The lease or ticket that a dry run would create, without `handle` and `token`.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -1549,7 +1558,7 @@ paths:
             application/json:
               schema: {$ref: "#/components/schemas/CheckoutDone"}
         "201":
-          description: The lease.
+          description: The new lease.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -1594,8 +1603,8 @@ paths:
     post:
       operationId: explainCheckout
       tags: [checkouts]
-      summary: Checks all conditions of a checkout and shows the result of each (rule K7).
-      description: It changes nothing. A checkout would be denied for the first condition that fails. Without `pool`, it shows the answer of each pool.
+      summary: Explains whether a checkout would be granted, condition by condition.
+      description: This request changes nothing (rule K7). A real checkout would be denied because of the first condition that fails. If you omit `pool`, the response has the result for each pool that licet would try.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -1611,7 +1620,7 @@ paths:
       parameters:
         - name: address
           in: query
-          description: The IP address to suppose instead of the caller's (rule W1).
+          description: The IP address to check network rules against. Defaults to the caller's address (rule W1).
           schema: {type: string, minLength: 2, maxLength: 45}
         - {$ref: "#/components/parameters/Consistency"}
         - {$ref: "#/components/parameters/MinIndex"}
@@ -1648,8 +1657,8 @@ paths:
     post:
       operationId: bulk
       tags: [checkouts]
-      summary: Handles up to 1,000 checkouts, renewals and check-ins, one after the other and independently.
-      description: They are one write, so a repeat returns the same results. If an item is refused, its result says why.
+      summary: Runs up to 1,000 checkouts, renewals and check-ins in one request.
+      description: The items run in order, and each one succeeds or fails independently. If an item fails, its result says why. The whole request is a single write, so a retry returns the same results.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -1699,7 +1708,7 @@ paths:
       operationId: listMembers
       tags: [cluster]
       summary: Lists the members of the cluster.
-      description: The node that you ask asks all members.
+      description: The node that receives the request queries all members.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -1730,8 +1739,8 @@ paths:
     get:
       operationId: listEndpoints
       tags: [cluster]
-      summary: Lists the addresses that belong in a connection file.
-      description: It is for a customer's administrator, who may not see the members. A member that doesn't answer may be missing.
+      summary: Lists the API addresses of the members, for use in a connection file.
+      description: This route is for a customer's administrator, who may not list the members. A member that doesn't respond may be missing from the list.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -1744,7 +1753,7 @@ paths:
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "200":
-          description: Where the members serve this interface.
+          description: The addresses at which the members serve the API.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -1763,7 +1772,7 @@ paths:
       operationId: removeMember
       tags: [cluster]
       summary: Removes a member from the cluster.
-      description: Use it for a node that is gone for good; a node that still runs leaves with `POST /v1/cluster/leave`. It can come back only with `POST /v1/cluster/members/{id}/replace` or a join token from an operator.
+      description: Use this for a node that is permanently gone. To remove a node that is still running, send it `POST /v1/cluster/leave` instead. A removed node can rejoin only through `POST /v1/cluster/members/{id}/replace`, or with a join token from an operator.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -1779,7 +1788,7 @@ paths:
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "204":
-          description: Done.
+          description: The member was removed.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -1796,8 +1805,8 @@ paths:
     post:
       operationId: replaceMember
       tags: [cluster]
-      summary: Brings a node that lost its data back under its name.
-      description: For 30 s, the leader accepts a node without data that has the certificate of this name. The node replaces the present or former member. Send the request again until `GET /v1/cluster/members` shows the member with data.
+      summary: Lets a node that has lost its data rejoin the cluster under its old id.
+      description: For the next 30 seconds, the leader accepts an empty node that presents a certificate for this id. That node replaces the current or former member. Repeat the request until `GET /v1/cluster/members` shows that the member has data.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -1813,7 +1822,7 @@ paths:
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "204":
-          description: Done.
+          description: The leader now accepts the replacement.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -1830,8 +1839,8 @@ paths:
     post:
       operationId: transferLeadership
       tags: [cluster]
-      summary: Moves leadership to another voter.
-      description: "Without a body or `to`, the leader chooses a voter that it can reach: from the most preferred site, then the most up to date."
+      summary: Transfers leadership to another voting member.
+      description: If you omit the body or `to`, the leader chooses among the voters that it can reach. It picks the most preferred site, and then the most up-to-date voter there.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -1853,7 +1862,7 @@ paths:
             schema: {$ref: "#/components/schemas/Transfer"}
       responses:
         "204":
-          description: Done.
+          description: Leadership was transferred.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -1872,8 +1881,8 @@ paths:
     post:
       operationId: setClock
       tags: [cluster]
-      summary: Sets the cluster's time to the clocks of its nodes.
-      description: The time goes back if it is at least a minute ahead of the leader's clock (rule D5). Contracts and pools that only the wrong time ended serve again, and the pages of usage tell of it. With `forward`, the cluster follows a jump of the clocks that it holds back (rule D3).
+      summary: Sets the cluster's time to match the clocks of its nodes.
+      description: If the cluster's time is at least a minute ahead of the leader's clock, it is set back (rule D5). Contracts and pools that expired only because of the wrong time work again, and the signed usage reports record the change. With `forward`, the cluster instead accepts a forward jump of the clocks that it has been holding back (rule D3).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -1895,7 +1904,7 @@ paths:
             schema: {$ref: "#/components/schemas/ClockChange"}
       responses:
         "200":
-          description: The time before and after.
+          description: The cluster's time before and after the change.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -1920,8 +1929,8 @@ paths:
     get:
       operationId: listGossipKeys
       tags: [cluster]
-      summary: Lists the gossip keys of each member.
-      description: The node that you ask asks the others. Each key appears as the first digits of its hash; the keys themselves never leave the nodes.
+      summary: Lists the gossip encryption keys of each member.
+      description: The node that receives the request queries the other members. Each key is identified by a prefix of its hash. The keys themselves never leave the nodes.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -1950,8 +1959,8 @@ paths:
     post:
       operationId: rotateGossipKey
       tags: [cluster]
-      summary: Replaces the gossip key of all members.
-      description: All nodes accept the new key before any uses it, and all use it before any forgets the old one. Members that do not answer get it when they are back. If a member answers but can't take a step, you get `rotation_incomplete`. Gossip goes on; send the same request again to continue.
+      summary: Rotates the gossip encryption key on all members.
+      description: All nodes accept the new key before any node uses it, and all nodes use it before any node discards the old one. Members that are unreachable get the key when they return. If a reachable member can't complete a step, the request fails with `rotation_incomplete`. Gossip keeps working, and you can send the same request again to continue the rotation.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -1984,8 +1993,8 @@ paths:
     get:
       operationId: listSigningKeys
       tags: [cluster]
-      summary: Shows the cluster's signing keys, and which members can sign with the current one.
-      description: The node that you ask asks the others. Private keys leave the nodes only in a backup that you request with them.
+      summary: Lists the cluster's signing keys, and which members can sign with the current one.
+      description: The node that receives the request queries the other members. A private key leaves the nodes only in a backup that you request with `signing_key`.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -2014,8 +2023,8 @@ paths:
     post:
       operationId: rotateSigningKey
       tags: [cluster]
-      summary: Gives the cluster a new signing key.
-      description: All members that answer store the private half before the cluster signs with it; the others get it when they are back. Existing signatures stay valid. If a member answers but can't store the key, you get `rotation_incomplete`. The cluster then keeps the former key; send the same request to try again.
+      summary: Rotates the cluster's signing key.
+      description: All reachable members store the new private key before the cluster signs with it. The other members get it when they return. Existing signatures stay valid. If a reachable member can't store the key, the request fails with `rotation_incomplete` and the cluster keeps using the old key. Send the same request to try again.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -2049,7 +2058,7 @@ paths:
       operationId: retireSigningKey
       tags: [cluster]
       summary: Retires a former signing key of the cluster.
-      description: From then on, the cluster refuses license keys, borrow tokens, join tokens and backups that this key signed, and no longer lists it among the public keys. You can't retire the current key.
+      description: From then on, the cluster rejects the license keys, borrow tokens, join tokens and backups that this key signed, and no longer lists it as a public key. You can't retire the current key.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -2092,8 +2101,8 @@ paths:
     post:
       operationId: createJoinToken
       tags: [cluster]
-      summary: Makes a token that lets one node join.
-      description: If `cluster.require_join_token` is set, nodes need one besides their certificate. It is valid for the node that it names until it expires, and is stored nowhere.
+      summary: Creates a token that lets one node join the cluster.
+      description: If `cluster.require_join_token` is set, a node needs a join token in addition to its certificate. The token is valid only for the node that it names, until it expires. The cluster doesn't store it.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -2112,7 +2121,7 @@ paths:
             schema: {$ref: "#/components/schemas/JoinTokenRequest"}
       responses:
         "200":
-          description: The token. It is a secret.
+          description: The join token. Keep it secret.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -2131,8 +2140,8 @@ paths:
     post:
       operationId: leaveCluster
       tags: [cluster]
-      summary: Takes this node out of the cluster.
-      description: If the node leads, it hands leadership over first. It is removed from the voters, and then stops serving.
+      summary: Removes the node that receives the request from the cluster.
+      description: If the node is the leader, it transfers leadership first. It is then removed from the voters, and stops serving requests.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -2146,7 +2155,7 @@ paths:
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "204":
-          description: Done.
+          description: The node has left the cluster.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -2162,8 +2171,8 @@ paths:
     get:
       operationId: getBackup
       tags: [cluster]
-      summary: Returns a backup of the cluster's state.
-      description: The backup shows one moment, however long it takes, and is signed with the cluster's signing key. It contains the private key only if an operator asks for it; the audit trail records that, so the request can fail like a write. The answer is complete only if its end arrived. A restore notices if a backup was cut off or altered. An auditor's backup lacks the addresses of webhooks.
+      summary: Downloads a backup of the cluster's state.
+      description: "The backup is a consistent snapshot, however long the download takes, and is signed with the cluster's signing key. It contains the private key only if an operator requests it. The audit trail records such a request, so it can fail like a write. Make sure that the download completes: a restore detects a backup that was truncated or altered. A backup downloaded by an auditor doesn't contain webhook URLs."
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -2200,8 +2209,8 @@ paths:
     post:
       operationId: restoreBackup
       tags: [cluster]
-      summary: Replaces the cluster's data with a backup.
-      description: Only the leader accepts this. Contracts, instances, accounts, pools, leases, tickets and settings come from the backup. The cluster keeps its id, keys, clock, numbering and audit trail, and forgets all request ids except this one. It answers when a majority has the data.
+      summary: Restores a backup, replacing the cluster's data.
+      description: Only the leader accepts this request. Contracts, instances, named users, pools, leases, tickets and settings come from the backup. The cluster keeps its id, keys, clock, numbering and audit trail, and forgets all request ids except this one. The leader responds once a quorum (a majority of the voting nodes) has the data.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -2218,11 +2227,11 @@ paths:
         - name: into
           in: query
           required: true
-          description: The id of the cluster whose data you want to replace; any other cluster refuses.
+          description: The id of the cluster whose data you want to replace. As a safeguard, any other cluster rejects the request.
           schema: {$ref: "#/components/schemas/Name"}
         - name: from
           in: query
-          description: The id of the cluster that wrote the backup; required if it is another one.
+          description: The id of the cluster that wrote the backup. Required if it differs from `into`.
           schema: {$ref: "#/components/schemas/Name"}
         - {$ref: "#/components/parameters/IdempotencyKey"}
         - {$ref: "#/components/parameters/Timeout"}
@@ -2233,7 +2242,7 @@ paths:
             schema: {type: string, format: binary}
       responses:
         "200":
-          description: What was restored.
+          description: The backup that was restored, and the resulting state.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -2255,8 +2264,8 @@ paths:
     get:
       operationId: listContracts
       tags: [contracts]
-      summary: Lists the contracts, by id.
-      description: Listed contracts have no `document`.
+      summary: Lists contracts, sorted by id.
+      description: The list doesn't include the signed documents.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -2291,8 +2300,8 @@ paths:
     post:
       operationId: putContract
       tags: [contracts]
-      summary: Imports a contract or its next revision.
-      description: A higher revision replaces a lower one (rule C3), at its start if that is still to come. The same revision with the same content changes nothing. But if the key that signed it was revoked, the same revision signed by a key in force replaces it.
+      summary: Imports a signed contract, or a new revision of one.
+      description: A higher revision replaces a lower one. If its start date is in the future, it stays pending until then (rule C3). Importing the same revision with the same content changes nothing. However, if the key that signed a revision has been revoked, you can replace it with the same revision signed by an active key.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -2380,7 +2389,7 @@ paths:
     get:
       operationId: getContractUsage
       tags: [contracts]
-      summary: Returns how many seats and accounts of a contract were in use in a month, signed for a bill.
+      summary: Returns the signed usage report of a contract for one month, for billing.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -2399,7 +2408,7 @@ paths:
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "200":
-          description: The use.
+          description: The seats and named users that were in use during the month.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -2421,7 +2430,7 @@ paths:
     get:
       operationId: listShares
       tags: [contracts]
-      summary: Lists what sites may have of a contract, and what they have.
+      summary: Lists the site quotas of a contract, and how much of each is used.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -2438,7 +2447,7 @@ paths:
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "200":
-          description: The shares, by site.
+          description: The quotas, sorted by site.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -2460,8 +2469,8 @@ paths:
     put:
       operationId: putShare
       tags: [contracts]
-      summary: Limits what the instances and pools of a site may have of a contract (rule P8).
-      description: The site gets nothing of what the share does not name. If it has more already, it keeps that.
+      summary: Sets a site's quota, which limits how much of a contract its instances and pools can have.
+      description: The quota is 0 for every area and product that you omit. A site that already has more than its quota keeps what it has (rule P8).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -2480,7 +2489,7 @@ paths:
         - name: site
           in: path
           required: true
-          description: The site.
+          description: The name of the site.
           schema: {$ref: "#/components/schemas/Name"}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/DryRun"}
@@ -2493,7 +2502,7 @@ paths:
             schema: {$ref: "#/components/schemas/ShareChange"}
       responses:
         "200":
-          description: The share.
+          description: The quota.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -2520,7 +2529,7 @@ paths:
     delete:
       operationId: removeShare
       tags: [contracts]
-      summary: Removes a site's limit.
+      summary: Removes a site's quota.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -2537,7 +2546,7 @@ paths:
         - name: site
           in: path
           required: true
-          description: The site.
+          description: The name of the site.
           schema: {$ref: "#/components/schemas/Name"}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/DryRun"}
@@ -2545,7 +2554,7 @@ paths:
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "200":
-          description: Contract and site.
+          description: The contract and site whose quota was removed.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -2571,8 +2580,8 @@ paths:
     get:
       operationId: listCustomers
       tags: [customers]
-      summary: Lists the hosted customers, by when they are due for renewal.
-      description: Those for whom everything has ended come last, the latest first.
+      summary: Lists hosted customers, sorted by renewal date.
+      description: Customers whose contracts have all expired come last, starting with the most recently expired.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -2584,7 +2593,7 @@ paths:
         - {$ref: "#/components/parameters/Search"}
         - name: after
           in: query
-          description: Use `next` of the previous page.
+          description: Where the page starts. Use `next` from the previous page.
           schema: {$ref: "#/components/schemas/Line"}
         - {$ref: "#/components/parameters/Limit"}
         - {$ref: "#/components/parameters/Consistency"}
@@ -2611,8 +2620,8 @@ paths:
     post:
       operationId: addCustomer
       tags: [customers]
-      summary: Loads a contract, and gives its customer a pool, a sign-in and a token for desktops.
-      description: All steps are tried before the first is taken, and each can be refused like its own request. You can repeat the request at any time, with any `Idempotency-Key`. It then completes what was interrupted, and brings back nothing that was changed, deleted or revoked since. Whoever made the tokens gets their secrets again. A further contract or revision makes only the tokens that the customer lacks.
+      summary: Sets up a hosted customer from a signed contract.
+      description: This imports the contract, and creates a pool, a sign-in for the customer's administrator and a token for desktops. licet checks all steps before it runs the first one, and each step can fail with the same errors as its own route. You can repeat the request at any time, with any `Idempotency-Key`. A repeat completes an interrupted setup, but doesn't restore anything that has since been changed, deleted or revoked. The caller who created the tokens gets their secrets again. For an additional contract or revision, licet creates only the tokens that the customer doesn't have yet.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -2636,7 +2645,7 @@ paths:
             schema: {$ref: "#/components/schemas/CustomerOrder"}
       responses:
         "200":
-          description: What the customer has of this contract.
+          description: The customer's pools and tokens for this contract.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -2663,7 +2672,7 @@ paths:
     get:
       operationId: getScimConfig
       tags: [directories]
-      summary: Says which parts of SCIM 2.0 licet supports (RFC 7643, section 5).
+      summary: Returns the SCIM 2.0 features that licet supports (RFC 7643, section 5).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -2705,7 +2714,7 @@ paths:
     get:
       operationId: listScimTypes
       tags: [directories]
-      summary: Lists the types that you can provision (RFC 7643, section 6).
+      summary: Lists the resource types that you can provision (RFC 7643, section 6).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -2724,7 +2733,7 @@ paths:
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "200":
-          description: The only type, User.
+          description: The only resource type, `User`.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -2747,7 +2756,7 @@ paths:
     get:
       operationId: getScimType
       tags: [directories]
-      summary: Returns a type by its name (RFC 7644, section 4).
+      summary: Returns a resource type by name (RFC 7644, section 4).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -2764,14 +2773,14 @@ paths:
         - name: type
           in: path
           required: true
-          description: "`User`, the only one."
+          description: The name of the resource type. The only one is `User`.
           schema: {type: string, minLength: 1, maxLength: 200}
         - {$ref: "#/components/parameters/Consistency"}
         - {$ref: "#/components/parameters/MinIndex"}
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "200":
-          description: The type User.
+          description: The `User` resource type.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -2794,7 +2803,7 @@ paths:
     get:
       operationId: listScimSchemas
       tags: [directories]
-      summary: Lists the attributes that licet keeps (RFC 7643, section 7).
+      summary: Lists the schemas of the attributes that licet stores (RFC 7643, section 7).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -2813,7 +2822,7 @@ paths:
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "200":
-          description: The schema of users.
+          description: The user schema and licet's login extension.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -2853,14 +2862,14 @@ paths:
         - name: schema
           in: path
           required: true
-          description: "`urn:ietf:params:scim:schemas:core:2.0:User`, the only one."
+          description: "The URN of the schema: `urn:ietf:params:scim:schemas:core:2.0:User` or `urn:licet:scim:Login`."
           schema: {type: string, minLength: 1, maxLength: 200}
         - {$ref: "#/components/parameters/Consistency"}
         - {$ref: "#/components/parameters/MinIndex"}
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "200":
-          description: The schema of users.
+          description: The schema.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -2883,8 +2892,8 @@ paths:
     get:
       operationId: listScimGroups
       tags: [directories]
-      summary: Returns an empty list, as there are no groups.
-      description: Providers ask for groups even if they provision none.
+      summary: Returns an empty list, because licet doesn't provision groups over SCIM.
+      description: This route exists because identity providers request groups even if they don't provision any.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -2926,7 +2935,7 @@ paths:
     get:
       operationId: listScimUsers
       tags: [directories]
-      summary: Finds the accounts of an area (RFC 7644, section 3.4.2).
+      summary: Lists or searches the named users in an area (RFC 7644, section 3.4.2).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -2972,8 +2981,8 @@ paths:
     post:
       operationId: createScimUser
       tags: [directories]
-      summary: Creates an account (rules A1, A3).
-      description: "If no seat is free, the account is created blocked, and the answer has `active: false`. If an account of the area has the `externalId` under another name, it is renamed instead. A blocked account that has the name and another `externalId` is replaced."
+      summary: Creates a named user.
+      description: "If no license is free, the user is created as blocked, and the response has `active: false`. If a user in the area has the same `externalId` under another name, that user is renamed instead. A blocked user with the same name but a different `externalId` is replaced (rules A1, A3)."
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -3002,7 +3011,7 @@ paths:
             schema: {$ref: "#/components/schemas/ScimUserRequest"}
       responses:
         "200":
-          description: What a dry run would create.
+          description: The user that a dry run would create.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -3015,7 +3024,7 @@ paths:
             application/scim+json:
               schema: {$ref: "#/components/schemas/ScimUser"}
         "201":
-          description: The user.
+          description: The new user.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -3044,7 +3053,7 @@ paths:
     get:
       operationId: getScimUser
       tags: [directories]
-      summary: Returns an account.
+      summary: Returns a named user.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -3088,8 +3097,8 @@ paths:
     put:
       operationId: replaceScimUser
       tags: [directories]
-      summary: Blocks or unblocks an account (rules A3, A4).
-      description: "Another userName renames the account, but its id stays. If no seat is free, the account waits for one, and the answer has `active: false`."
+      summary: Replaces the attributes of a named user, which can block, unblock or rename them.
+      description: "A different `userName` renames the user, whose id stays the same. If you activate a user while no license is free, the user waits for one, and the response has `active: false` (rules A3, A4)."
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -3146,8 +3155,8 @@ paths:
     patch:
       operationId: changeScimUser
       tags: [directories]
-      summary: Blocks or unblocks an account by operations (RFC 7644, section 3.5.2).
-      description: It works like PUT, for the attributes that you name.
+      summary: Changes individual attributes of a named user (RFC 7644, section 3.5.2).
+      description: This works like `replaceScimUser`, but changes only the attributes that you name.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -3204,8 +3213,8 @@ paths:
     delete:
       operationId: deleteScimUser
       tags: [directories]
-      summary: Removes an account for good (rule A4).
-      description: A repeat gets 404.
+      summary: Deletes a named user permanently (rule A4).
+      description: Repeating the request returns 404.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -3226,7 +3235,7 @@ paths:
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "204":
-          description: It is gone.
+          description: The user was deleted.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -3249,7 +3258,7 @@ paths:
     get:
       operationId: listGroups
       tags: [groups]
-      summary: Lists the groups of the cluster or of one customer, by name and without their members.
+      summary: Lists the groups of the cluster or of one customer, sorted by name and without their members.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -3325,7 +3334,7 @@ paths:
       operationId: putGroup
       tags: [groups]
       summary: Creates a group, or replaces its members (rule W2).
-      description: Holders keep their seats. Tickets that could never be served any more are dropped.
+      description: Existing leases continue. Queued tickets that can no longer be served are dropped.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -3352,7 +3361,7 @@ paths:
             schema: {$ref: "#/components/schemas/GroupMembers"}
       responses:
         "200":
-          description: What has changed.
+          description: The changes to the group.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -3406,7 +3415,7 @@ paths:
             schema: {$ref: "#/components/schemas/GroupEdit"}
       responses:
         "200":
-          description: What has changed.
+          description: The changes to the group.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -3433,7 +3442,7 @@ paths:
     delete:
       operationId: deleteGroup
       tags: [groups]
-      summary: Deletes a group that no pool names.
+      summary: Deletes a group that no pool refers to.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -3454,7 +3463,7 @@ paths:
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "200":
-          description: What has changed.
+          description: The changes to the group.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -3480,8 +3489,8 @@ paths:
     get:
       operationId: listInstances
       tags: [instances]
-      summary: Lists the instances, by serial number.
-      description: Listed instances have no `key`.
+      summary: Lists instances, sorted by serial number.
+      description: The list doesn't include license keys.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -3519,8 +3528,8 @@ paths:
     post:
       operationId: createInstance
       tags: [instances]
-      summary: Creates an instance of a contract (rules I1, I4).
-      description: The answer has the serial number and the signed license key.
+      summary: Creates an instance, with an allocation of a contract's named users.
+      description: The response contains the serial number and the signed license key (rules I1, I4).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -3544,7 +3553,7 @@ paths:
             schema: {$ref: "#/components/schemas/InstanceCreation"}
       responses:
         "200":
-          description: What a dry run would create, without `key`.
+          description: The instance that a dry run would create, without `key`.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -3557,7 +3566,7 @@ paths:
             application/json:
               schema: {$ref: "#/components/schemas/Instance"}
         "201":
-          description: The instance.
+          description: The new instance.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -3624,8 +3633,8 @@ paths:
     patch:
       operationId: resizeInstance
       tags: [instances]
-      summary: Changes the allocation of the areas that you name (rules I1, I2, I4).
-      description: You can always reduce an allocation. The answer has the new license key; the old one is now refused.
+      summary: Changes the allocation, site or note of an instance.
+      description: Areas that you omit keep their allocation. You can always reduce an allocation. The response contains a new license key, and the old key can no longer be activated (rules I1, I2, I4).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -3681,8 +3690,8 @@ paths:
     delete:
       operationId: removeInstance
       tags: [instances]
-      summary: Removes an instance (rule I3).
-      description: The instance stops, its key ends, and its allocation is free at once. Its serial number is never used again. The answer shows the instance as it was.
+      summary: Removes an instance.
+      description: The instance stops working, its license key becomes invalid, and its allocation is freed at once. Its serial number is never reused (rule I3).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -3700,7 +3709,7 @@ paths:
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "200":
-          description: The instance.
+          description: The instance as it was before its removal.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -3725,7 +3734,7 @@ paths:
     get:
       operationId: getInstanceKey
       tags: [instances]
-      summary: Returns the license key in force (rule I4).
+      summary: Returns the current license key of an instance (rule I4).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -3766,7 +3775,7 @@ paths:
       operationId: getKeys
       tags: [keys]
       summary: Returns the public keys of the vendors and of the cluster.
-      description: The signing keys verify license keys offline.
+      description: Use the cluster's signing keys to verify license keys offline.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -3800,8 +3809,8 @@ paths:
     get:
       operationId: listVendorKeys
       tags: [keys]
-      summary: Lists the keys of vendors, in force or revoked, the most senior first.
-      description: A key can revoke itself and the later keys of its vendor. The role vendor sees only its own. The cluster accepts contracts that a key in force signed.
+      summary: Lists the active and revoked keys of vendors, highest rank first.
+      description: The cluster accepts contracts that are signed by an active key. A key can revoke itself and the lower-ranked keys of the same vendor. A caller with the `vendor` role sees only its own keys.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -3834,8 +3843,8 @@ paths:
     post:
       operationId: changeVendorKeys
       tags: [keys]
-      summary: Adds, revokes or replaces a vendor key with a signed statement.
-      description: The signature must come from a vendor key in force that is not junior to the one that it revokes (rule C2). Sending the statement again changes nothing. A revoked key never comes back. Contracts in force that it signed go on, with `vendor_key_revoked`.
+      summary: Applies a key rotation record, which adds, revokes or replaces a vendor key.
+      description: The record must be signed by an active vendor key. To revoke a key, it must be signed by that key or by a higher-ranked one (rule C2). Applying the same record again changes nothing. A revoked key can never be restored. Active contracts that it signed stay valid, and show `vendor_key_revoked`.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -3859,7 +3868,7 @@ paths:
             schema: {$ref: "#/components/schemas/VendorStatement"}
       responses:
         "200":
-          description: The keys in the statement, as they are now.
+          description: The keys that the record names, in their new state.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -3887,7 +3896,7 @@ paths:
       operationId: getMySeats
       tags: [leases]
       summary: Lists your own leases and tickets.
-      description: "The routes below `/v1/me` are for a person: anybody with a token of OpenID Connect, also without a role, and a client for one user, within its pools."
+      description: The routes under `/v1/me` act for one person. They accept any OpenID Connect token, even one without a role. They also accept a client token that is limited to one user, and then cover only that token's pools.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -3901,7 +3910,7 @@ paths:
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "200":
-          description: Your seats.
+          description: Your leases and tickets.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -3957,7 +3966,8 @@ paths:
     delete:
       operationId: returnMyLease
       tags: [leases]
-      summary: Returns a lease of your own without its handle. A borrow needs its token.
+      summary: Checks in one of your own leases without its handle.
+      description: This doesn't work for a borrowed seat, which you return with its token.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -3975,7 +3985,7 @@ paths:
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "200":
-          description: It has ended.
+          description: The lease has ended.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -4000,7 +4010,7 @@ paths:
     get:
       operationId: listLeases
       tags: [leases]
-      summary: Lists the leases, by id.
+      summary: Lists leases, sorted by id.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -4054,7 +4064,7 @@ paths:
         - {$ref: "#/components/parameters/LeaseID"}
         - name: Licet-Handle
           in: header
-          description: The secret handle. A client's token without a user needs it to read a lease, and to see whose a ticket is.
+          description: The lease's secret handle. It is required if you use a client token that isn't limited to one user.
           schema: {type: string, minLength: 1, maxLength: 128, pattern: "^[A-Za-z0-9_-]+$"}
         - {$ref: "#/components/parameters/Consistency"}
         - {$ref: "#/components/parameters/MinIndex"}
@@ -4082,8 +4092,8 @@ paths:
     delete:
       operationId: revokeLease
       tags: [leases]
-      summary: Lets an operator end a lease without its handle (rule K6).
-      description: The company's own seats stay taken until the holder returns them, or the lease's time is up (rule V8).
+      summary: Revokes a lease, without needing its handle (rule K6).
+      description: In a resource pool, the resources stay in use until the holder checks them in or the lease expires, because the job may still be running (rule V8).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -4100,14 +4110,14 @@ paths:
         - {$ref: "#/components/parameters/Reason"}
         - name: force
           in: query
-          description: Frees own seats at once, although their job may still run.
+          description: Frees shared resources at once, even though their job may still be running.
           schema: {type: boolean, default: false}
         - {$ref: "#/components/parameters/DryRun"}
         - {$ref: "#/components/parameters/IdempotencyKey"}
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "200":
-          description: It has ended.
+          description: The lease has ended.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -4133,8 +4143,8 @@ paths:
     post:
       operationId: renewLease
       tags: [leases]
-      summary: Renews a lease (rule K2).
-      description: You can't renew a lease that has ended. A shorter TTL never makes a lease end earlier than before. An extension by a node that is cut off has `cut_off`, and its index and term are 0 (rule S2).
+      summary: Renews a lease, so that it doesn't expire (rule K2).
+      description: You can't renew a lease that has ended. Renewing with a shorter TTL never moves the expiry earlier. If a node that is isolated by a network partition extends the lease on its own, the response contains `cut_off`, and its index and term are 0 (rule S2).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -4165,7 +4175,7 @@ paths:
             schema: {$ref: "#/components/schemas/Renewal"}
       responses:
         "200":
-          description: Its new end.
+          description: The renewed lease, with its new expiry.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -4194,8 +4204,8 @@ paths:
     post:
       operationId: returnLease
       tags: [leases]
-      summary: Returns a lease (rule K3).
-      description: If the lease has already ended, that is no error; the answer says so. Own seats that waited for their holder are then free (rule V8).
+      summary: Checks in a lease, which releases its seats (rule K3).
+      description: The request also succeeds if the lease has already ended, and the response then has `already` set. Checking in a revoked lease frees the shared resources that were still held for it (rule V8).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -4220,7 +4230,7 @@ paths:
             schema: {$ref: "#/components/schemas/Held"}
       responses:
         "200":
-          description: It has ended.
+          description: The lease has ended.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -4247,7 +4257,7 @@ paths:
     post:
       operationId: returnBorrow
       tags: [leases]
-      summary: Returns a borrow early, with its token (rule K4).
+      summary: Returns a borrowed seat early, using its token (rule K4).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -4271,7 +4281,7 @@ paths:
             schema: {$ref: "#/components/schemas/BorrowReturn"}
       responses:
         "200":
-          description: It has ended.
+          description: The lease has ended.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -4298,15 +4308,15 @@ paths:
     get:
       operationId: getHealth
       tags: [node]
-      summary: Checks whether the process answers.
-      description: It checks nothing else. Use it to decide whether to restart the process.
+      summary: Checks whether the node's process is running.
+      description: This liveness check tests nothing else. Use it to decide whether to restart the process.
       security: []
       x-problems:
         "400": [bad_request]
         "500": [internal]
       responses:
         "200":
-          description: The process answers.
+          description: The process is running.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -4319,8 +4329,8 @@ paths:
     get:
       operationId: getReadiness
       tags: [node]
-      summary: Checks whether this node can serve now.
-      description: Use it to decide whether to send this node requests.
+      summary: Checks whether the node is ready to serve requests.
+      description: Use this readiness check to decide whether to send requests to the node.
       security: []
       x-problems:
         "400": [bad_request]
@@ -4328,7 +4338,7 @@ paths:
         "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down]
       responses:
         "200":
-          description: The node can serve.
+          description: The node is ready.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -4342,14 +4352,14 @@ paths:
     get:
       operationId: getDocument
       tags: [node]
-      summary: Returns this document.
+      summary: Returns the OpenAPI document of this API.
       security: []
       x-problems:
         "400": [bad_request]
         "500": [internal]
       responses:
         "200":
-          description: This document.
+          description: The OpenAPI document.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -4362,14 +4372,14 @@ paths:
     get:
       operationId: getLoginProvider
       tags: [node]
-      summary: Names the OpenID Connect provider at which a command line can sign in.
+      summary: Returns the OpenID Connect identity provider that `licet login` signs in with.
       security: []
       x-problems:
         "400": [bad_request]
         "500": [internal]
       responses:
         "200":
-          description: The provider, or an empty object if the node has none.
+          description: The identity provider, or an empty object if none is configured.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -4383,7 +4393,7 @@ paths:
       operationId: getMetrics
       tags: [node]
       summary: Returns this node's metrics for Prometheus.
-      description: The format is Prometheus text, version 0.0.4; docs/metrics.md lists the names. The node answers from its own data. You need the role operator or auditor, or the token in `auth.metrics_token_file`, which opens nothing else.
+      description: The response is in the Prometheus text format, version 0.0.4, and docs/reference/metrics.md lists the metrics. The node responds from its local data. You need the `operator` or `auditor` role, or the token in `auth.metrics_token_file`, which gives access to this route only.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -4408,8 +4418,8 @@ paths:
     get:
       operationId: getProfile
       tags: [node]
-      summary: Takes a profile of this node's process for pprof.
-      description: The node's configuration must have `http.profiling`. A node takes one profile at a time, only of itself. A CPU profile counts as a waiting request, and ends early when the request's time is up or the node is about to stop.
+      summary: Returns a pprof profile of this node's process.
+      description: Profiling must be enabled with `http.profiling` in the node's configuration. A node profiles only itself, and records one profile at a time. A CPU profile counts towards the limit on waiting requests, and ends early if the request is about to time out or the node is shutting down.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -4422,18 +4432,18 @@ paths:
         - name: profile
           in: path
           required: true
-          description: "`profile` records CPU time; the others show the present moment."
+          description: The kind of profile. `profile` records CPU time, and the others are snapshots.
           schema:
             type: string
             enum: [profile, allocs, goroutine, heap]
         - name: seconds
           in: query
-          description: How long `profile` takes; not for the others.
+          description: How long to record a CPU profile, in seconds. Not allowed for the other kinds.
           schema: {type: integer, format: uint32, minimum: 1, maximum: 60, default: 30}
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "200":
-          description: The profile in pprof's format, packed with gzip.
+          description: The profile in pprof format, compressed with gzip.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -4452,7 +4462,7 @@ paths:
       operationId: getStatus
       tags: [node]
       summary: Returns this node's status.
-      description: The node answers quickly and by itself, even when it is cut off.
+      description: The node responds at once from its local data, even during a network partition.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -4461,7 +4471,7 @@ paths:
         "503": [not_ready]
       responses:
         "200":
-          description: The node.
+          description: The node's status.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -4477,7 +4487,7 @@ paths:
     get:
       operationId: getResponsible
       tags: [notices]
-      summary: Returns the address that is notified when a limit stops somebody (rule A6).
+      summary: Returns a contract's contact address, which is notified when a limit is reached (rule A6).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -4494,7 +4504,7 @@ paths:
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "200":
-          description: The address.
+          description: The contact address.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -4516,7 +4526,7 @@ paths:
     put:
       operationId: setResponsible
       tags: [notices]
-      summary: Changes the address that is notified (rule A6).
+      summary: Overrides a contract's contact address (rule A6).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -4543,7 +4553,7 @@ paths:
             schema: {$ref: "#/components/schemas/ResponsibleChange"}
       responses:
         "200":
-          description: The address.
+          description: The contact address.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -4570,7 +4580,7 @@ paths:
     delete:
       operationId: resetResponsible
       tags: [notices]
-      summary: Goes back to notifying the contract's own address (rule A6).
+      summary: Resets the contact address to the one in the signed contract (rule A6).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -4590,7 +4600,7 @@ paths:
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "200":
-          description: The address.
+          description: The contact address.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -4616,8 +4626,8 @@ paths:
     get:
       operationId: listNotices
       tags: [notices]
-      summary: Lists notices, the oldest first (rule A6).
-      description: If a limit stops people, there is one notice for each episode. The newest 10,000 notices are kept.
+      summary: Lists notifications, oldest first.
+      description: When a limit denies users, licet creates one notification for the whole shortage, not one for each denial (rule A6). The newest 10,000 notifications are kept.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -4633,7 +4643,7 @@ paths:
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "200":
-          description: A page of notices.
+          description: A page of notifications.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -4653,8 +4663,8 @@ paths:
     post:
       operationId: testNotice
       tags: [notices]
-      summary: Sends a test notice to an address or a webhook.
-      description: It takes the same way as all notices. listDeliveries with its number shows whether it has arrived.
+      summary: Sends a test notification to an e-mail address or a webhook.
+      description: The test is delivered like any other notification. To see whether it arrived, call `listDeliveries` with its id.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -4677,7 +4687,7 @@ paths:
             schema: {$ref: "#/components/schemas/NoticeTest"}
       responses:
         "200":
-          description: The notice.
+          description: The notification.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -4703,8 +4713,8 @@ paths:
     get:
       operationId: listDeliveries
       tags: [notices]
-      summary: Lists the deliveries of notices to their receivers, in order.
-      description: Deliveries are kept as long as their notices. Those that were given up are `dead`.
+      summary: Lists the deliveries of notifications to their recipients, oldest first.
+      description: A delivery is kept for as long as its notification. If licet has stopped retrying a delivery, its state is `dead`.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -4742,7 +4752,7 @@ paths:
     post:
       operationId: resendDelivery
       tags: [notices]
-      summary: Repeats a delivery at once, even if it was given up.
+      summary: Retries a delivery now, even if licet had stopped retrying it.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -4783,7 +4793,7 @@ paths:
     get:
       operationId: listWebhooks
       tags: [notices]
-      summary: Lists the webhooks that get notices.
+      summary: Lists the webhooks that receive notifications.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -4817,8 +4827,8 @@ paths:
     put:
       operationId: putWebhook
       tags: [notices]
-      summary: Makes or replaces a webhook.
-      description: It gets notices in the format of Standard Webhooks, signed with the cluster's key (getKeys). See docs/notifications.md.
+      summary: Creates or replaces a webhook.
+      description: The webhook receives notifications in the Standard Webhooks format, signed with the cluster's signing key (see `getKeys`). For details, see docs/reference/events.md.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -4914,8 +4924,8 @@ paths:
     post:
       operationId: observeServer
       tags: [observations]
-      summary: Tells licet what another license server has at this moment (rules O1 to O7).
-      description: Each feature has a watched pool, `SERVER.FEATURE`, which is made if need be. The server's other pools become stale, so send no features if it is down. `licet observe` makes this request from the output of lmstat or rlmstat.
+      summary: Reports the current state of another license server that licet monitors.
+      description: licet keeps a monitored pool named `SERVER.FEATURE` for each feature, and creates it if necessary. Pools whose feature is missing from the observation become stale, so send no features if the server is down (rules O1 to O7). `licet observe` builds this request from the output of lmstat or rlmstat.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -4938,7 +4948,7 @@ paths:
             schema: {$ref: "#/components/schemas/Observation"}
       responses:
         "200":
-          description: The observation is taken.
+          description: The observation was recorded.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -4964,8 +4974,8 @@ paths:
     get:
       operationId: find
       tags: [people]
-      summary: Finds people, machines, pools and products by a part of their names.
-      description: You find only what your role may read. People are found by their seats, their requests of the last 31 days, their accounts, and the lists of groups and pools. A person without a role finds themselves, and what they may use.
+      summary: Searches for people, machines, pools and products by part of their name.
+      description: The results include only what your role may read. The search finds people through their seats, their requests in the last 31 days, their named-user records, and the lists in groups and pools. A person without a role finds only themselves and the pools and products that they may use.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -4977,7 +4987,7 @@ paths:
         - name: q
           in: query
           required: true
-          description: Words that the name must all contain. Capitals and accents don't count.
+          description: The words to search for. A name must contain all of them, ignoring case and accents.
           schema: {$ref: "#/components/schemas/Line"}
           example: ann
         - {$ref: "#/components/parameters/Consistency"}
@@ -4985,7 +4995,7 @@ paths:
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "200":
-          description: What was found.
+          description: The search results.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -5005,8 +5015,8 @@ paths:
     get:
       operationId: getPerson
       tags: [people]
-      summary: Says what a person holds and waits for, what happened to them, and whether they would get a seat.
-      description: Whoever may list leases may ask about anybody, within their own scope. Any person may ask about themselves. The events reach back 31 days. If you may not read the audit trail, those of other people also end at `pseudonym_days`.
+      summary: Returns a person's seats, queued requests and recent events, and whether they would get a seat now.
+      description: Anybody can look up themselves. If you may list leases, you can look up anybody within your scope. Events go back 31 days. Unless you may read the audit trail, other people's events go back no further than the `pseudonym_days` setting.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -5018,12 +5028,12 @@ paths:
         - name: name
           in: query
           required: true
-          description: A login or an e-mail address.
+          description: A login name or an e-mail address.
           schema: {$ref: "#/components/schemas/Line"}
           example: ann@acme.example
         - name: product
           in: query
-          description: Also answer for this product.
+          description: Also checks whether the person would get a seat of this product.
           schema: {$ref: "#/components/schemas/Name"}
         - {$ref: "#/components/parameters/BeforeRow"}
         - {$ref: "#/components/parameters/Consistency"}
@@ -5031,7 +5041,7 @@ paths:
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "200":
-          description: The person. Somebody unknown has empty lists.
+          description: The person's summary. For an unknown person, the lists are empty.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -5051,7 +5061,7 @@ paths:
     get:
       operationId: listPools
       tags: [pools]
-      summary: Lists the pools, by name.
+      summary: Lists pools, sorted by name.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -5091,8 +5101,8 @@ paths:
     post:
       operationId: createPool
       tags: [pools]
-      summary: Creates a pool (rules P1 to P7).
-      description: Fields that you leave out get their default values. With the contract `own:NAME`, where NAME is the pool's, the pool has the company's own seats of one product, and is active at once (rule V4).
+      summary: Creates a pool.
+      description: Omitted fields get their default values. A new pool is inactive until you activate it (rules P1 to P7). To create a resource pool for shared resources such as test rigs, set `contract` to `own:NAME`, where NAME is the pool's name. A resource pool has one product and is active at once (rule V4).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -5116,7 +5126,7 @@ paths:
             schema: {$ref: "#/components/schemas/PoolDefinition"}
       responses:
         "200":
-          description: What a dry run would create.
+          description: The pool that a dry run would create.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -5129,7 +5139,7 @@ paths:
             application/json:
               schema: {$ref: "#/components/schemas/PoolChange"}
         "201":
-          description: The pool; it is inactive (rule P6).
+          description: The new pool. It is inactive unless it is a resource pool (rule P6).
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -5157,7 +5167,7 @@ paths:
     get:
       operationId: getPool
       tags: [pools]
-      summary: Returns a pool and its use.
+      summary: Returns a pool and its current usage.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -5194,8 +5204,8 @@ paths:
     put:
       operationId: replacePool
       tags: [pools]
-      summary: Replaces the definition of a pool (rules P1 to P7).
-      description: Fields that you leave out go back to their default values, except `seats`. The pool stays active or inactive, and its leases stay. Tickets that it could never serve are dropped. A dry run also names users who have seats now but could not get them any more. With `If-Match`, the request is refused if the pool has changed since you read it (rule E4).
+      summary: Replaces the definition of a pool.
+      description: Omitted fields are reset to their default values, except `seats`, `fixed` and `trust_caller_groups`. The pool stays active or inactive, and existing leases continue. Queued tickets that the pool could never serve are dropped. A dry run also lists the users who have seats now but could not check them out again (rules P1 to P7). With `If-Match`, the request is rejected if the pool has changed since you read it (rule E4).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -5222,7 +5232,7 @@ paths:
             schema: {$ref: "#/components/schemas/PoolDefinition"}
       responses:
         "200":
-          description: The pool, and what the change affects.
+          description: The pool and the effects of the change.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -5250,7 +5260,7 @@ paths:
       operationId: deletePool
       tags: [pools]
       summary: Deletes a pool.
-      description: A pool with seats in use or tickets waiting is deleted only with `force`, which ends them.
+      description: If the pool has seats in use or queued tickets, you must set `force`, which ends those leases and tickets.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -5269,7 +5279,7 @@ paths:
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "200":
-          description: The pool as it was, and what was ended.
+          description: The deleted pool, and the leases and tickets that were ended.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -5294,7 +5304,7 @@ paths:
     post:
       operationId: activatePool
       tags: [pools]
-      summary: Activates a pool (rule P6).
+      summary: Activates a pool, so that it starts granting seats (rule P6).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -5335,8 +5345,8 @@ paths:
     post:
       operationId: deactivatePool
       tags: [pools]
-      summary: Stops new checkouts and offers of a pool (rule P6).
-      description: Leases in use run on until check-in or expiry. Offers are withdrawn; their tickets keep their places.
+      summary: Deactivates a pool, so that it stops granting and offering seats (rule P6).
+      description: Existing leases continue until they are checked in or expire. Open offers are withdrawn, and their tickets keep their positions in the queue.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -5377,8 +5387,8 @@ paths:
     post:
       operationId: moveSeats
       tags: [pools]
-      summary: Moves seats of a product between pools, all or none (rule P10).
-      description: Leases stay. In a pool with several products, the others keep their numbers through caps. You need the right to change each of the pools.
+      summary: Moves seats of a product between pools of one contract.
+      description: Either all moves succeed or none does (rule P10). Existing leases continue. If a pool has several products, licet sets caps so that the other products keep their number of seats. You need permission to change every pool involved.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -5403,7 +5413,7 @@ paths:
             schema: {$ref: "#/components/schemas/SeatMoves"}
       responses:
         "200":
-          description: The pools as they are afterwards, those that gave first.
+          description: The updated pools, starting with the source pools.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -5431,8 +5441,8 @@ paths:
     get:
       operationId: getUsage
       tags: [pools]
-      summary: Returns the high-water mark and the denials of each hour.
-      description: You can ask for at most 1,000 hours. Hours before the pool was created, or too old to be kept (setting `usage_hours`), are left out.
+      summary: Returns a pool's peak usage and denials for each hour.
+      description: You can request up to 1,000 hours. The response omits hours before the pool was created, and hours that are older than the `usage_hours` setting.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -5451,7 +5461,7 @@ paths:
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "200":
-          description: The hours, oldest first.
+          description: The usage for each hour, oldest first.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -5472,7 +5482,7 @@ paths:
     get:
       operationId: listProjects
       tags: [projects]
-      summary: Lists the open projects of a pool, by name.
+      summary: Lists the open projects of a pool, sorted by name.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -5511,8 +5521,8 @@ paths:
     post:
       operationId: convertProject
       tags: [projects]
-      summary: Switches an open project to a product of the other model (rule T5).
-      description: The project swaps its token for one of the other product at once, or not at all. It can become mono only with at most one connection.
+      summary: Converts an open project between a `mono` and a `team` token.
+      description: In one atomic step, the project swaps its token for a token of the other product. It can convert to `mono` only if it has at most one connection (rule T5).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -5570,7 +5580,7 @@ paths:
     delete:
       operationId: leaveMyTicket
       tags: [queue]
-      summary: Gives up a ticket of your own without its handle.
+      summary: Cancels one of your own queued requests without its handle.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -5587,7 +5597,7 @@ paths:
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "200":
-          description: It has ended.
+          description: The ticket has left the queue.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -5611,8 +5621,8 @@ paths:
     get:
       operationId: listTickets
       tags: [queue]
-      summary: Lists the tickets of a pool in the order of the queue, including those with an offer.
-      description: The pages follow the tickets' numbers, so a ticket with a head start moves forward only within its page.
+      summary: Lists the tickets of a pool in queue order, including tickets that have an offer.
+      description: Pages are split by ticket number, so a ticket with a priority moves forward only within its own page.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -5652,7 +5662,7 @@ paths:
       operationId: getTicket
       tags: [queue]
       summary: Returns a ticket, or waits until it changes (rule Q3).
-      description: With `wait`, the node answers as soon as seats are offered, or when the number ahead has changed (after one second at the earliest), or when that many seconds are over. By default, 1,000 requests can wait on a node, 250 of them from one token or address; others get `overloaded`. Waiting does not keep the ticket; see keepTicket.
+      description: With `wait`, the request is a long poll. The node responds as soon as seats are offered, when the number of tickets ahead changes (after at least one second), or when the wait time is over. By default, a node allows 1,000 waiting requests, of which 250 can come from one token or address. Further requests fail with `overloaded`. Polling doesn't keep the ticket alive, so you must also call `keepTicket`.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -5667,7 +5677,7 @@ paths:
         - {$ref: "#/components/parameters/Wait"}
         - name: Licet-Handle
           in: header
-          description: The secret handle. A client's token without a user needs it to read a lease, and to see whose a ticket is.
+          description: The ticket's secret handle. A client token that isn't limited to one user needs it to see who the ticket belongs to.
           schema: {type: string, minLength: 1, maxLength: 128, pattern: "^[A-Za-z0-9_-]+$"}
         - {$ref: "#/components/parameters/Consistency"}
         - {$ref: "#/components/parameters/MinIndex"}
@@ -5696,8 +5706,8 @@ paths:
     post:
       operationId: keepTicket
       tags: [queue]
-      summary: Keeps a ticket whose holder still waits (rule Q3).
-      description: A ticket that nobody keeps is dropped when its time is up. This does not extend an offer.
+      summary: Keeps a ticket alive, so that it stays in the queue (rule Q3).
+      description: A ticket is dropped unless you keep it alive within the pool's `ticket_ttl`. This request doesn't extend an offer.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -5749,7 +5759,7 @@ paths:
     post:
       operationId: claimOffer
       tags: [queue]
-      summary: Turns a ticket's offer into a lease (rule Q2).
+      summary: Claims the seats that are offered to a ticket, which creates a lease (rule Q2).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -5779,7 +5789,7 @@ paths:
             schema: {$ref: "#/components/schemas/Held"}
       responses:
         "200":
-          description: What a dry run would grant.
+          description: The lease that a dry run would create.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -5792,7 +5802,7 @@ paths:
             application/json:
               schema: {$ref: "#/components/schemas/CheckoutDone"}
         "201":
-          description: The lease, with the ticket's handle.
+          description: The new lease. It has the same handle as the ticket.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -5822,8 +5832,8 @@ paths:
     post:
       operationId: leaveQueue
       tags: [queue]
-      summary: Gives up a ticket, or declines its offer (rule Q2).
-      description: If the ticket is already gone, that is no error; the answer says so.
+      summary: Cancels a queued request, or declines its offer (rule Q2).
+      description: The request also succeeds if the ticket is already gone, and the response then has `already` set.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -5847,7 +5857,7 @@ paths:
             schema: {$ref: "#/components/schemas/Held"}
       responses:
         "200":
-          description: It is gone.
+          description: The ticket has left the queue.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -5873,7 +5883,7 @@ paths:
     get:
       operationId: listRequests
       tags: [requests]
-      summary: Lists license requests, the oldest first (rule A7).
+      summary: Lists license requests, oldest first (rule A7).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -5911,8 +5921,8 @@ paths:
     post:
       operationId: openRequest
       tags: [requests]
-      summary: Asks the vendor for more seats, or to move seats between areas (rule A7).
-      description: The request stays open until a contract revision names it in its `answers`, or until it is rejected or withdrawn.
+      summary: Opens a license request, which asks the vendor for more licenses or to move licenses between areas.
+      description: The request stays open until a contract revision lists it in `answers`, or until it is rejected or withdrawn (rule A7).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -5936,7 +5946,7 @@ paths:
             schema: {$ref: "#/components/schemas/LicenseRequestOpening"}
       responses:
         "200":
-          description: What a dry run would create.
+          description: The request that a dry run would create.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -5949,7 +5959,7 @@ paths:
             application/json:
               schema: {$ref: "#/components/schemas/LicenseRequest"}
         "201":
-          description: The request.
+          description: The new request.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -6066,8 +6076,8 @@ paths:
     get:
       operationId: getSettings
       tags: [settings]
-      summary: Returns the replicated settings.
-      description: Their revision is only in `ETag`, so that you can send the body back with a change.
+      summary: Returns the cluster-wide settings.
+      description: The revision is only in the `ETag` header, so you can edit the body and send it back as a change.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -6101,7 +6111,7 @@ paths:
     patch:
       operationId: updateSettings
       tags: [settings]
-      summary: Changes the replicated settings that you name.
+      summary: Changes one or more cluster-wide settings.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -6151,7 +6161,7 @@ paths:
     get:
       operationId: listPrices
       tags: [settings]
-      summary: Lists what a seat of each product costs for a year.
+      summary: Lists the annual price per seat of each product.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -6165,7 +6175,7 @@ paths:
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "200":
-          description: The prices that were noted.
+          description: The prices that have been set.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -6185,7 +6195,7 @@ paths:
     put:
       operationId: putPrice
       tags: [settings]
-      summary: Notes what a seat of a product costs for a year, for the amounts in reports.
+      summary: Sets the annual price per seat of a product, which reports use to calculate costs.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -6203,7 +6213,7 @@ paths:
         - name: product
           in: path
           required: true
-          description: The product. If it takes units, name the one that grants them.
+          description: The product. If it costs units, name the product that grants the units instead.
           schema: {$ref: "#/components/schemas/Name"}
           example: cad
         - {$ref: "#/components/parameters/DryRun"}
@@ -6244,8 +6254,8 @@ paths:
     post:
       operationId: declareDark
       tags: [sites]
-      summary: Frees the seats that wait for a site which has lost power (rule S5).
-      description: Use it only if no program runs at the site. Its nodes don't learn of it while they are cut off, so seats could be in use twice. The vendor's page of usage counts the seats. It is refused if the site's node answers the node that you ask.
+      summary: Marks a site as down, which frees the seats that are held for it.
+      description: Use this after a site has lost power, and only if no programs are running there. If the site is merely isolated by a network partition, its nodes don't learn of the change, so seats could be in use twice. The freed seats appear in the vendor's signed usage report. The request is rejected if the node that receives it can still reach the site's node (rule S5).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -6260,7 +6270,7 @@ paths:
         - name: site
           in: path
           required: true
-          description: The site, or the id of a node that has none.
+          description: The name of the site, or the id of a node that has no site.
           schema: {$ref: "#/components/schemas/Name"}
           example: lyon
         - {$ref: "#/components/parameters/DryRun"}
@@ -6268,7 +6278,7 @@ paths:
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "200":
-          description: What was freed.
+          description: The leases and seats that were freed.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -6293,8 +6303,8 @@ paths:
     get:
       operationId: getExposure
       tags: [sites]
-      summary: Counts the seats that would end if their holder's site were cut off (rule S6).
-      description: It reads all leases. Borrows and lingering seats need no renewals, and are left out.
+      summary: Counts the seats that would be lost if a network partition isolated their holder's site (rule S6).
+      description: The node reads all leases for this request. Borrowed and lingering seats need no renewals, so they are not counted.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -6308,7 +6318,7 @@ paths:
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "200":
-          description: The seats in use.
+          description: The seats in use, by how a partition would affect them.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -6328,7 +6338,7 @@ paths:
     get:
       operationId: listTokens
       tags: [tokens]
-      summary: Lists the API tokens, by number.
+      summary: Lists API tokens, sorted by id.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -6342,7 +6352,7 @@ paths:
         - {$ref: "#/components/parameters/OfCustomer"}
         - name: revoked
           in: query
-          description: List revoked tokens instead.
+          description: Lists the revoked tokens instead.
           schema: {type: boolean, default: false}
         - {$ref: "#/components/parameters/Consistency"}
         - {$ref: "#/components/parameters/MinIndex"}
@@ -6368,8 +6378,8 @@ paths:
     post:
       operationId: createToken
       tags: [tokens]
-      summary: Makes an API token.
-      description: The cluster keeps only a hash of the secret. If you repeat the request with the same `Idempotency-Key`, you get the same secret as long as the cluster remembers the request. Never use that key again for another token.
+      summary: Creates an API token.
+      description: The cluster stores only a hash of the secret. If you repeat the request with the same `Idempotency-Key`, you get the same secret for as long as the cluster remembers the request. Never reuse that key for another token.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -6394,7 +6404,7 @@ paths:
             schema: {$ref: "#/components/schemas/TokenCreation"}
       responses:
         "200":
-          description: What a dry run would make, without `token`.
+          description: The token that a dry run would create, without `token`.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -6407,7 +6417,7 @@ paths:
             application/json:
               schema: {$ref: "#/components/schemas/Token"}
         "201":
-          description: The token. Only this answer shows its secret.
+          description: The new token. This is the only response that contains its secret.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -6436,8 +6446,8 @@ paths:
     post:
       operationId: bootstrapTokens
       tags: [tokens]
-      summary: Makes the first operator's token, once.
-      description: You need the token in a node's configuration or an operator's certificate. The request is refused once there is an operator's token that never expires. From then on, there is always at least one.
+      summary: Creates the first operator token.
+      description: Authenticate with the token from a node's configuration or with an operator certificate. The request is rejected if the cluster already has an operator token that never expires. From then on, the cluster always keeps at least one such token.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -6460,7 +6470,7 @@ paths:
             schema: {$ref: "#/components/schemas/TokenBootstrap"}
       responses:
         "200":
-          description: What a dry run would make, without `token`.
+          description: The token that a dry run would create, without `token`.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -6473,7 +6483,7 @@ paths:
             application/json:
               schema: {$ref: "#/components/schemas/Token"}
         "201":
-          description: The token. Only this answer shows its secret.
+          description: The new token. This is the only response that contains its secret.
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -6500,7 +6510,7 @@ paths:
     get:
       operationId: getPrincipal
       tags: [tokens]
-      summary: Shows who you are to the cluster, and what you may do.
+      summary: Returns the caller's identity, role and scope.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -6572,7 +6582,7 @@ paths:
       operationId: revokeToken
       tags: [tokens]
       summary: Revokes a token.
-      description: A node refuses the token as soon as it learns of this, within a heartbeat if it is in touch with the leader. One operator's token that never expires always stays.
+      description: Each node rejects the token as soon as it learns of the revocation, which takes at most one heartbeat if it is connected to the leader. You can't revoke the last operator token that never expires.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -6614,8 +6624,8 @@ paths:
     patch:
       operationId: limitToken
       tags: [tokens]
-      summary: Changes the pools or limits of a client's token, which keeps its secret.
-      description: What the token holds beyond a new limit stays. What it took while it had no limit does not count. It can no longer renew leases in a pool that it loses.
+      summary: Changes the pools or limits of a client token, without changing its secret.
+      description: If the token already holds more than a new limit, those leases and tickets continue. Anything that it took while it had no limit doesn't count towards the new one. If you remove a pool, the token can no longer renew its leases in that pool.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -6671,7 +6681,7 @@ paths:
       operationId: listVendors
       tags: [vendors]
       summary: Lists the vendors, including removed ones.
-      description: The role vendor sees only itself.
+      description: A caller with the `vendor` role sees only its own vendor.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -6704,8 +6714,8 @@ paths:
     post:
       operationId: admitVendor
       tags: [vendors]
-      summary: Admits a vendor (rule V1).
-      description: From then on only the vendor changes its keys. Admitting it again changes nothing. A removed vendor comes back with the keys and contracts that it had.
+      summary: Adds a vendor with its public keys (rule V1).
+      description: From then on, only the vendor can change its keys. Adding the same vendor again changes nothing. If you add a vendor that was removed, its keys and contracts are restored.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -6754,7 +6764,7 @@ paths:
     patch:
       operationId: renameVendor
       tags: [vendors]
-      summary: Gives the cluster's first vendor a name.
+      summary: Gives a name to the cluster's unnamed first vendor.
       description: The name `first` keeps working.
       x-problems:
         "400": [bad_request]
@@ -6809,8 +6819,8 @@ paths:
     delete:
       operationId: removeVendor
       tags: [vendors]
-      summary: Parts with a vendor that has no pools and instances (rule V3).
-      description: Its tokens are revoked, and its license requests and shares are deleted. Its contracts leave all lists; only their pages of usage can still be read.
+      summary: Removes a vendor that has no pools or instances (rule V3).
+      description: The vendor's tokens are revoked, and its license requests and site quotas are deleted. Its contracts disappear from all lists, but you can still read their signed usage reports.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -6851,103 +6861,103 @@ paths:
         "504": {$ref: "#/components/responses/TimedOut"}
 components:
   securitySchemes:
-    bearer: {type: http, scheme: bearer, description: "An API token, or one from the node's configuration or an OpenID Connect issuer. A license key opens a few routes of its instance (docs/roles.md)."}
+    bearer: {type: http, scheme: bearer, description: "An API token, a token from the node's configuration, or a token from an OpenID Connect identity provider. An instance can also use its license key for a few of its own routes (docs/reference/roles.md)."}
   parameters:
     BlockMissing:
       name: block_missing
       in: query
-      description: In each area that the list names, blocks the active and dormant accounts that are not listed. If they are more than this number, nothing is changed (`too_many_missing`). They stay blocked with reason `directory` until a sync lists them again.
+      description: Blocks the active and dormant users who are missing from the list, in each area that the list covers. The value is the maximum number of users to block. If more are missing, nothing is changed and the request fails with `too_many_missing`. The users stay blocked with the reason `directory` until a sync lists them again.
       schema: {type: integer, format: uint32, minimum: 1, maximum: 1000000000}
     ListArea:
       name: area
       in: query
-      description: The area of all accounts. You need it if the file has no column area and the instance has several areas.
+      description: The area for all users in the file. It is required if the file has no `area` column and the instance has several areas.
       schema: {type: string, minLength: 1, maxLength: 64}
       example: primary
     NameColumn:
       name: name_column
       in: query
-      description: The column with the accounts' names, by its title or its number from 1. Without it, licet chooses.
+      description: The column that contains the user names, given by its heading or its number (starting at 1). By default, licet detects it.
       schema: {type: string, minLength: 1, maxLength: 1000}
       example: mail
     IDColumn:
       name: id_column
       in: query
-      description: The column with permanent ids, or `none`. Without it, licet chooses.
+      description: The column that contains the users' permanent ids, or `none`. By default, licet detects it.
       schema: {type: string, minLength: 1, maxLength: 1000}
       example: Employee ID
     StateColumn:
       name: state_column
       in: query
-      description: The column with the accounts' states, or `none`. As `COLUMN=VALUE,VALUE` it also names the values of active accounts; all others are blocked. Without it, licet chooses.
+      description: The column that contains the users' states, or `none`. Use the form `COLUMN=VALUE,VALUE` to also list the values that mean active; users with any other value are blocked. By default, licet detects the column.
       schema: {type: string, minLength: 1, maxLength: 1000}
       example: Status=active,on leave
     DormantDays:
       name: dormant_days
       in: query
-      description: Lists only active accounts that have not logged in for so many whole days (UTC), and have had their seat for as long.
+      description: Lists only active users who haven't logged in for this many full days (UTC), and who have been active for at least as long.
       schema: {type: integer, format: uint32, minimum: 1, maximum: 3650}
     WaitingIn:
       name: waiting_in
       in: query
-      description: Lists only the accounts that wait for a seat in this area, the longest waiting first (rule A3). The list has one page, so it takes no `after`.
+      description: Lists only the users who are waiting for a license in this area, starting with the one who has waited longest (rule A3). The result is a single page, so you can't combine this with `after`.
       schema: {$ref: "#/components/schemas/Name"}
     EmptiedAreas:
       name: areas
       in: query
-      description: Further areas, separated by commas, in which the directory has nobody active any more. `block_missing` applies to them too, and the list can then be empty.
+      description: A comma-separated list of additional areas in which the directory no longer has any active users. `block_missing` applies to these areas too. With this parameter, the list of users may be empty.
       schema: {type: string, minLength: 1, maxLength: 4159}
       example: extranet,support
     AccountName:
       name: account
       in: path
       required: true
-      description: The account's name, in any spelling (rule N1).
+      description: The user's name. Differences in case and similar variations don't matter (rule N1).
       schema: {$ref: "#/components/schemas/AccountName"}
       example: ann@acme.example
     AfterAccount:
       name: after
       in: query
-      description: Lists the accounts after this name; use `next` of the previous page.
+      description: Starts the page after the user with this name. Use `next` from the previous page.
       schema: {$ref: "#/components/schemas/AccountName"}
     Staging:
       name: staging
       in: path
       required: true
-      description: Your name for the list.
+      description: A name that you choose for the staged list.
       schema: {$ref: "#/components/schemas/Name"}
       example: nightly-1742
     Part:
       name: part
       in: path
       required: true
-      description: The number of the part, from 1.
+      description: The number of the part, starting at 1.
       schema: {type: integer, format: uint32, minimum: 1, maximum: 1000}
       example: 1
     AfterRow:
       name: after
       in: query
-      description: Lists the rows after this one; use `next` of the previous page. Not together with `before`.
+      description: Lists the entries after the one with this number. Use `next` from the previous page. You can't combine this with `before`.
       schema: {type: integer, format: uint64, minimum: 0, maximum: 9007199254740991}
     LastEventID:
       name: Last-Event-ID
       in: header
-      description: The id of the last event that you got; the stream continues after it. It overrides `after`, so that a browser can repeat the URL.
+      description: The id of the last event that you received. The stream resumes after it. This header overrides `after`, so that a browser can reconnect with the same URL.
       schema: {type: integer, format: uint64, minimum: 0, maximum: 9007199254740991}
     AfterEvent:
       name: after
       in: query
-      description: The same as `Last-Event-ID`, for clients that can't set headers. 0 begins with the first event ever.
+      description: The same as `Last-Event-ID`, for clients that can't set headers. Use 0 to start with the very first event.
       schema: {type: integer, format: uint64, minimum: 0, maximum: 9007199254740991}
     EventPool:
       name: pool
       in: query
-      description: Sends only events of this pool, its leases and its tickets. Rows of earlier versions name a lease that ends by its number alone, so after a break you may also get ends of other pools' leases.
+      description: Sends only events about this pool and its leases and tickets. Entries written by earlier versions identify an ended lease only by its id, so after reconnecting you may also receive such events for other pools.
       schema: {$ref: "#/components/schemas/Name"}
     EventUser:
       name: user
       in: query
-      description: Sends only events about this user's seats, with the same exception.
+      description: Sends only events about this user's seats. As with `pool`, after reconnecting you may also receive events about other users' ended leases.
       schema: {$ref: "#/components/schemas/Line"}
     EventTicket:
       name: ticket
@@ -6957,29 +6967,29 @@ components:
     BeforeRow:
       name: before
       in: query
-      description: Lists the rows before this one; use `previous` of the page that you have. Not together with `after`.
+      description: Lists the entries before the one with this number. Use `previous` from the current page. You can't combine this with `after`.
       schema: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991}
     ActorFilter:
       name: actor
       in: query
-      description: Lists the writes of this actor only.
+      description: Includes only the writes by this actor.
       schema: {$ref: "#/components/schemas/Line"}
     KindFilter:
       name: kind
       in: query
-      description: Lists the writes of this kind only.
+      description: Includes only the writes of this kind.
       schema: {type: string, pattern: "^[a-z][a-z_]*$", maxLength: 64}
       example: create_instance
     OutcomeFilter:
       name: outcome
       in: query
-      description: Lists the writes with this outcome only, `ok`, `refused` for any refusal, or the code of one.
+      description: "Includes only the writes with this outcome: `ok`, a specific error code, or `refused` for any error."
       schema: {type: string, pattern: "^[a-z][a-z_]*$", maxLength: 64}
       example: contract_exhausted
     WholeRow:
       name: row
       in: query
-      description: Also returns `row`. A page then ends after 4 MiB of rows.
+      description: Includes the raw entry in the `row` field. A page then ends after 4 MiB of entries.
       schema:
         type: string
         enum: ["false", "true"]
@@ -6987,49 +6997,49 @@ components:
     RequestFilter:
       name: request_id
       in: query
-      description: Lists the write with this request id only.
+      description: Includes only the write with this request id.
       schema: {$ref: "#/components/schemas/RequestID"}
     Row:
       name: seq
       in: path
       required: true
-      description: The row's number.
+      description: The number of the audit entry.
       schema: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991}
       example: 42
     RowPool:
       name: pool
       in: query
-      description: Lists only rows about this pool and its seats. In rows of earlier versions, a lease's end has only its number.
+      description: Lists only entries about this pool and its seats. Entries written by earlier versions identify an ended lease only by its id, without its pool.
       schema: {$ref: "#/components/schemas/Name"}
     RowUser:
       name: user
       in: query
-      description: Lists only rows about this user or account, and those that they sent after signing in.
+      description: Lists only entries about this user, and the writes that they made while signed in.
       schema: {$ref: "#/components/schemas/Line"}
     RowLease:
       name: lease
       in: query
-      description: Lists only rows that name this lease.
+      description: Lists only entries about this lease.
       schema: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991}
     Renewals:
       name: renewals
       in: query
-      description: With false, leaves out the rows that only keep a lease or a ticket alive.
+      description: Set to false to omit the entries that only renew a lease or keep a ticket alive.
       schema: {type: boolean, default: true}
     Prove:
       name: Licet-Prove
       in: header
-      description: "`true` asks for `Licet-Proof`. A checkout then gets seats that can be proven, if its pool has a contract that is signed for this cluster."
+      description: Set to `true` to get a signed proof in the `Licet-Proof` header. If the pool has a contract that is signed for this cluster, a checkout then gets its seats from such a contract.
       schema: {type: boolean, default: false}
     ProofVersion:
       name: Licet-Proof-Version
       in: header
-      description: With `2`, a proof also has the statements that lead to an added vendor key, and a borrow has its grant and `signed_validity`.
+      description: The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`.
       schema: {type: integer, format: uint32, minimum: 1, maximum: 4294967295, default: 1}
     Seen:
       name: Licet-Seen
       in: header
-      description: The highest `Licet-Index` of your earlier writes. If the cluster has not come that far, it went on from an older copy of its data, and writes that down.
+      description: The highest `Licet-Index` that your earlier writes returned. If the cluster hasn't reached that index, it must have been restarted from an older copy of its data, and it records that fact.
       schema: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991}
       example: 1742
     MemberID:
@@ -7042,7 +7052,7 @@ components:
     WithSigningKey:
       name: signing_key
       in: query
-      description: Includes the private half of the current signing key, so that another cluster can sign with it.
+      description: Includes the private key of the current signing key, so that another cluster can sign with it.
       schema:
         type: string
         enum: ["false", "true"]
@@ -7057,57 +7067,57 @@ components:
     AfterContract:
       name: after
       in: query
-      description: Lists the contracts after this id; use `next` of the previous page.
+      description: Starts the page after the contract with this id. Use `next` from the previous page.
       schema: {$ref: "#/components/schemas/ContractName"}
     ContractID:
       name: id
       in: path
       required: true
-      description: The contract.
+      description: The contract's id, or `VENDOR:ID` if several vendors use that id.
       schema: {$ref: "#/components/schemas/ContractName"}
       example: acme-2026
     Month:
       name: month
       in: query
-      description: In UTC; the last month if it is absent.
+      description: The month to report on, as YYYY-MM in UTC. Defaults to the previous month.
       schema: {type: string, minLength: 7, maxLength: 7, pattern: "^[0-9]{4}-[0-9]{2}$"}
       example: 2026-06
     ScimArea:
       name: area
       in: path
       required: true
-      description: The area whose accounts are provisioned.
+      description: The area whose named users are provisioned.
       schema: {$ref: "#/components/schemas/Name"}
     ScimID:
       name: user
       in: path
       required: true
-      description: The id that the server gave to the user.
+      description: The id that licet assigned to the user.
       schema: {type: string, minLength: 1, maxLength: 400}
     ScimFilter:
       name: filter
       in: query
-      description: Selects users, such as `userName eq "ann@acme.example"`. Attributes that licet does not keep match nothing.
+      description: A SCIM filter, such as `userName eq "ann@acme.example"`. Attributes that licet doesn't store match nothing.
       schema: {type: string, maxLength: 2048}
     ScimStartIndex:
       name: startIndex
       in: query
-      description: The position of the page's first user, from 1; less counts as 1.
+      description: The position of the first user on the page, starting at 1. Lower values are treated as 1.
       schema: {type: integer}
     ScimCount:
       name: count
       in: query
-      description: The length of a page, by default 100, at most 1000; less than 0 counts as 0.
+      description: The maximum number of users on the page. The default is 100 and the maximum is 1000. Negative values are treated as 0.
       schema: {type: integer}
     ScimAttributes:
       name: attributes
       in: query
-      description: The only attributes to return besides schemas and id, separated by commas.
+      description: A comma-separated list of the attributes to return. `schemas` and `id` are always returned.
       schema: {type: string, maxLength: 2048}
     ScimExcluded:
       name: excludedAttributes
       in: query
-      description: Attributes not to return, separated by commas.
+      description: A comma-separated list of the attributes to omit.
       schema: {type: string, maxLength: 2048}
     GroupName:
       name: group
@@ -7119,22 +7129,22 @@ components:
     OfCustomer:
       name: customer
       in: query
-      description: The customer that an operator means, as its contracts name it. A customer's own token needs none (rule M1).
+      description: The hosted customer that the request is about, spelled as in its contracts. Operators use this parameter. A customer's own token doesn't need it (rule M1).
       schema: {$ref: "#/components/schemas/Line"}
     AfterGroup:
       name: after
       in: query
-      description: Lists the groups after this name; use `next` of the previous page.
+      description: Starts the page after the group with this name. Use `next` from the previous page.
       schema: {$ref: "#/components/schemas/Name"}
     AfterInstance:
       name: after
       in: query
-      description: Lists the instances after this serial number; use `next` of the previous page.
+      description: Starts the page after the instance with this serial number. Use `next` from the previous page.
       schema: {type: integer, format: uint64, minimum: 0, maximum: 9007199254740991, default: 0}
     ContractFilter:
       name: contract
       in: query
-      description: Lists the instances of this contract only.
+      description: Lists only the instances of this contract.
       schema: {$ref: "#/components/schemas/ContractName"}
     Serial:
       name: serial
@@ -7146,73 +7156,73 @@ components:
     Consistency:
       name: consistency
       in: query
-      description: "`linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader."
+      description: How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
       schema: {$ref: "#/components/schemas/Consistency"}
     MinIndex:
       name: min_index
       in: query
-      description: The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+      description: Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
       schema: {type: integer, format: uint64, minimum: 0, maximum: 9007199254740991, default: 0}
       example: 1742
     DryRun:
       name: dry_run
       in: query
-      description: Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+      description: Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
       schema: {type: boolean, default: false}
     IdempotencyKey:
       name: Idempotency-Key
       in: header
-      description: The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+      description: "The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id."
       schema: {type: string, minLength: 1, maxLength: 200, pattern: "^([A-Za-z0-9._:-]{1,64}|\"[A-Za-z0-9._:-]{1,64}\"(;.*)?)$"}
       example: 01J9ZQ4T3M8Y6V0R5W2K7C1XBN
     IfMatch:
       name: If-Match
       in: header
-      description: Makes the change only if what it replaces still has this revision, from `ETag` or `revision` of an earlier read (rule E4, RFC 9110). Send one tag. `"1"` stands for a group, share or webhook that does not exist. `*` accepts any revision, like a request without this header.
+      description: Applies the change only if the object still has this revision, which you get from `ETag` or `revision` in an earlier read (rule E4, RFC 9110). Send exactly one tag. Use `"1"` to require that a group, quota or webhook does not exist yet. `*` accepts any revision, which is the same as omitting the header.
       schema: {type: string, maxLength: 18, pattern: "^(\\*|\"[1-9][0-9]{0,15}\")$"}
       example: "\"1742\""
     Timeout:
       name: Licet-Timeout-Ms
       in: header
-      description: How long you wait, in milliseconds. It never extends the node's own limit.
+      description: How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
       schema: {type: integer, minimum: 1, maximum: 3600000}
       example: 2500
     MayWait:
       name: Licet-May-Wait
       in: header
-      description: "`true` lets the renewal wait up to a second, so that it shares one write to disk with others (rule K2). It does not wait if the lease has less than 5 s left, or the request less than 2 s."
+      description: Set to `true` to let the node delay the renewal by up to a second, so that it can write several renewals to disk together (rule K2). The node doesn't delay it if the lease expires in less than 5 seconds or the request times out in less than 2.
       schema: {type: boolean, default: false}
     LeaseID:
       name: lease
       in: path
       required: true
-      description: The lease's id, which is also its fence.
+      description: The lease's id, which is also its fencing number.
       schema: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991}
       example: 42
     PoolFilter:
       name: pool
       in: query
-      description: Lists the leases of this pool only.
+      description: Lists only the leases in this pool.
       schema: {$ref: "#/components/schemas/Name"}
     UserFilter:
       name: user
       in: query
-      description: Lists the leases of this user only.
+      description: Lists only the leases of this user.
       schema: {$ref: "#/components/schemas/Line"}
     ProjectFilter:
       name: project
       in: query
-      description: Lists the connections to this project only.
+      description: Lists only the connections to this project.
       schema: {$ref: "#/components/schemas/Line"}
     AfterLease:
       name: after
       in: query
-      description: Lists the leases after this id; use `next` of the previous page.
+      description: Starts the page after the lease with this id. Use `next` from the previous page.
       schema: {type: integer, format: uint64, minimum: 0, maximum: 9007199254740991, default: 0}
     Reason:
       name: reason
       in: query
-      description: The reason, for the holder and the audit trail.
+      description: The reason for revoking the lease. It is shown to the holder and recorded in the audit trail.
       schema: {$ref: "#/components/schemas/Line"}
     WebhookName:
       name: webhook
@@ -7231,13 +7241,13 @@ components:
     NoticeOfDelivery:
       name: notice
       in: query
-      description: Lists the deliveries of this notice only.
+      description: Lists only the deliveries of the notification with this id.
       schema: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991}
       example: 3
     StateOfDelivery:
       name: state
       in: query
-      description: Lists the deliveries in this state only.
+      description: Lists only the deliveries in this state.
       schema:
         type: string
         enum: [waiting, delivered, dead]
@@ -7253,12 +7263,12 @@ components:
     PoolContractFilter:
       name: contract
       in: query
-      description: Lists the pools of this contract only.
+      description: Lists only the pools of this contract.
       schema: {$ref: "#/components/schemas/ContractName"}
     AfterPool:
       name: after
       in: query
-      description: Lists the pools after this name; use `next` of the previous page.
+      description: Starts the page after the pool with this name. Use `next` from the previous page.
       schema: {$ref: "#/components/schemas/Name"}
     Force:
       name: force
@@ -7273,22 +7283,22 @@ components:
     From:
       name: from
       in: query
-      description: The first hour is the one with this time; by default, 24 hours before `to`.
+      description: The start of the period. The first hour returned is the hour that contains this time. Defaults to 24 hours before `to`.
       schema: {$ref: "#/components/schemas/Time"}
     To:
       name: to
       in: query
-      description: Lists the hours that begin before this time, by default before now.
+      description: The end of the period. Only hours that begin before this time are returned. Defaults to now.
       schema: {$ref: "#/components/schemas/Time"}
     OnlyFull:
       name: full
       in: query
-      description: Lists only pools that are full, have no free seat of a product although they are active, or in which somebody waits.
+      description: Lists only pools that are full, that have queued requests, or that are active but have no free seat of one of their products.
       schema: {type: boolean, default: false}
     AfterProject:
       name: after
       in: query
-      description: Lists the projects after this name; use `next` of the previous page.
+      description: Starts the page after the project with this name. Use `next` from the previous page.
       schema: {$ref: "#/components/schemas/Line"}
     TicketID:
       name: ticket
@@ -7300,7 +7310,7 @@ components:
     AfterTicket:
       name: after
       in: query
-      description: Lists the tickets after this id; use `next` of the previous page.
+      description: Starts the page after the ticket with this id. Use `next` from the previous page.
       schema: {type: integer, format: uint64, minimum: 0, maximum: 9007199254740991, default: 0}
     Wait:
       name: wait
@@ -7310,7 +7320,7 @@ components:
     LicenseRequestFilter:
       name: contract
       in: query
-      description: Lists the requests of this contract only.
+      description: Lists only the requests for this contract.
       schema: {$ref: "#/components/schemas/ContractName"}
     LicenseRequestID:
       name: request
@@ -7322,34 +7332,34 @@ components:
     RideOut:
       name: Licet-Ride-Out
       in: header
-      description: "`true` anchors the lease at this node if its pool has `ride_out` (rule S1). Renew through the same node: it extends the lease while it is cut off."
+      description: Set to `true` to make this node the lease's home node, if the pool has a partition grace period (`ride_out`). Send renewals to the same node, because it can extend the lease while a network partition isolates it (rule S1).
       schema: {type: boolean, default: false}
     TokenID:
       name: token
       in: path
       required: true
-      description: The token's number.
+      description: The token's id.
       schema: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991}
       example: 7
     AfterToken:
       name: after
       in: query
-      description: Lists the tokens after this number; use `next` of the previous page.
+      description: Starts the page after the token with this id. Use `next` from the previous page.
       schema: {type: integer, format: uint64, minimum: 0, maximum: 9007199254740991, default: 0}
     Limit:
       name: limit
       in: query
-      description: The maximum length of a page.
+      description: The maximum number of items on a page.
       schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
     Search:
       name: search
       in: query
-      description: Lists only those with this text in their name (for leases, in the user or the client), in any case of letters.
+      description: Lists only items whose name contains this text, ignoring case. For leases, the search covers the user and the host.
       schema: {$ref: "#/components/schemas/Line"}
     AfterNumber:
       name: after
       in: query
-      description: Lists the entries after this number; use `next` of the previous page.
+      description: Starts the page after the item with this number. Use `next` from the previous page.
       schema: {type: integer, format: uint64, minimum: 0, maximum: 9007199254740991, default: 0}
     VendorName:
       name: vendor
@@ -7360,34 +7370,34 @@ components:
       example: north
   headers:
     Licet-Proof:
-      description: Signed documents that lead from the vendor to this answer (rule C6). Present if you set `Licet-Prove`, and the vendor signed the contract for this cluster.
+      description: A chain of signed documents that links this response to the vendor's key (rule C6). It is set if you sent `Licet-Prove` and the vendor signed the contract for this cluster.
       schema: {type: string, minLength: 1}
     ScimLocation:
-      description: The path of the user.
+      description: The path of the new user.
       required: true
       schema: {type: string, pattern: ^/scim/v2/}
     ScimChallenge:
-      description: Present with 401 and 403 (RFC 6750).
+      description: The authentication challenge. Set with status 401 and 403 (RFC 6750).
       schema: {type: string}
     ScimRetryAfter:
-      description: When to try again, in seconds; present with 429 and 503.
+      description: How many seconds to wait before you retry. Set with status 429 and 503.
       schema: {type: integer, minimum: 1}
     ScimAllow:
-      description: The methods that the path has; present with 405.
+      description: The methods that the path supports. Set with status 405.
       schema: {type: string}
     ETag:
-      description: The revision, in quotes, for `If-Match` (rule E4). It does not change with use and activity.
+      description: The object's revision in double quotes, for use in `If-Match` (rule E4). Usage and activity don't change it.
       schema: {type: string, pattern: "^\"[1-9][0-9]{0,15}\"$"}
     Licet-Request-Id:
-      description: The id of this exchange in the node's log.
+      description: The id of this HTTP request in the node's log.
       required: true
       schema: {type: string, pattern: "^[0-9A-HJKMNP-TV-Z]{26}$"}
     Licet-Node:
-      description: The id of the node that answered.
+      description: The id of the node that sent the response.
       required: true
       schema: {type: string, minLength: 1}
     Licet-Index:
-      description: The Raft index of the state that was read, or of the entry that decided the write.
+      description: The Raft index of the state that was read, or of the log entry that recorded the write.
       required: true
       schema: {type: integer, format: uint64, minimum: 0}
     Licet-Term:
@@ -7395,49 +7405,49 @@ components:
       required: true
       schema: {type: integer, format: uint64, minimum: 0}
     Licet-Age-Ms:
-      description: How old the data may be, in milliseconds; on stale reads only.
+      description: The maximum age of the data, in milliseconds. Only set for stale reads.
       schema: {type: integer, format: int64, minimum: 0}
     Licet-Repeated:
-      description: Present if this is the recorded outcome of an earlier request with the same request id.
+      description: Set if the response is the recorded outcome of an earlier request with the same request id.
       schema: {type: boolean}
     Licet-Dry-Run:
-      description: Present if nothing was changed because you set `dry_run`.
+      description: Set if the request was a dry run, so nothing was changed.
       schema: {type: boolean}
     Idempotency-Key:
-      description: The request id.
+      description: The request id of the write.
       required: true
       schema: {$ref: "#/components/schemas/RequestID"}
     Index:
-      description: The Raft index of the state or entry that decided, if there is one.
+      description: The Raft index of the state or log entry that the response is based on, if any.
       schema: {type: integer, format: uint64, minimum: 0}
     Term:
-      description: The Raft term of the state that was read, if there is one.
+      description: The Raft term of the state that was read, if any.
       schema: {type: integer, format: uint64, minimum: 0}
     RequestKey:
-      description: The request id, if the node passed a write on.
+      description: The request id, if the node submitted a write to the cluster.
       schema: {$ref: "#/components/schemas/RequestID"}
     Allow:
-      description: The methods that the path has.
+      description: The methods that the path supports.
       required: true
       schema: {type: string}
     Retry-After:
-      description: When to try again, in seconds.
+      description: How many seconds to wait before you retry.
       required: true
       schema: {type: integer, minimum: 1}
     Challenge:
-      description: "Present with `forbidden`: error insufficient_scope (RFC 6750)."
+      description: Set with the code `forbidden`, and contains the error `insufficient_scope` (RFC 6750).
       schema: {type: string}
     WWW-Authenticate:
-      description: The required scheme, and error invalid_token if the token is not valid (RFC 6750).
+      description: The required authentication scheme, with the error `invalid_token` if the token is invalid (RFC 6750).
       required: true
       schema: {type: string}
     Location:
-      description: The path of what was created.
+      description: The path of the new object.
       required: true
       schema: {type: string, pattern: ^/v1/}
   responses:
     ScimRefused:
-      description: An error in SCIM's format (RFC 7644, section 3.12). It contains the problem that other paths answer.
+      description: An error in SCIM format (RFC 7644, section 3.12). It embeds the problem object that other routes return.
       headers:
         Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
         Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -7462,7 +7472,7 @@ components:
         application/problem+json:
           schema: {$ref: "#/components/schemas/Problem"}
     Unauthorized:
-      description: The token is missing or wrong.
+      description: The token is missing or invalid.
       headers:
         Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
         Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -7471,7 +7481,7 @@ components:
         application/problem+json:
           schema: {$ref: "#/components/schemas/Problem"}
     Forbidden:
-      description: Your role does not allow it, it is not yours, or that user may not have it.
+      description: Your role doesn't allow the request, the object isn't yours, or the user isn't allowed to have the seat.
       headers:
         Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
         Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -7485,7 +7495,7 @@ components:
         application/problem+json:
           schema: {$ref: "#/components/schemas/Problem"}
     NotFound:
-      description: It does not exist.
+      description: The object does not exist.
       headers:
         Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
         Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -7499,7 +7509,7 @@ components:
         application/problem+json:
           schema: {$ref: "#/components/schemas/Problem"}
     MethodNotAllowed:
-      description: The path does not have this method. Only requests that no operation describes get this answer.
+      description: The path doesn't support this method. No documented operation returns this status.
       headers:
         Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
         Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -7508,7 +7518,7 @@ components:
         application/problem+json:
           schema: {$ref: "#/components/schemas/Problem"}
     Conflict:
-      description: A rule does not allow it.
+      description: The request conflicts with the current state or with a licensing rule.
       headers:
         Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
         Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -7521,7 +7531,7 @@ components:
         application/problem+json:
           schema: {$ref: "#/components/schemas/Problem"}
     Gone:
-      description: It was removed or has ended.
+      description: The object was removed or has ended.
       headers:
         Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
         Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -7535,7 +7545,7 @@ components:
         application/problem+json:
           schema: {$ref: "#/components/schemas/Problem"}
     PreconditionFailed:
-      description: What the request replaces does not have the revision in `If-Match`.
+      description: The object doesn't have the revision in `If-Match`.
       headers:
         Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
         Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -7548,7 +7558,7 @@ components:
         application/problem+json:
           schema: {$ref: "#/components/schemas/Problem"}
     TooLarge:
-      description: The body is too large.
+      description: The request body is too large.
       headers:
         Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
         Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -7556,7 +7566,7 @@ components:
         application/problem+json:
           schema: {$ref: "#/components/schemas/Problem"}
     MediaType:
-      description: The body has the wrong media type.
+      description: The request body has an unsupported media type.
       headers:
         Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
         Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -7564,7 +7574,7 @@ components:
         application/problem+json:
           schema: {$ref: "#/components/schemas/Problem"}
     Unprocessable:
-      description: The content is refused.
+      description: The request is well-formed, but its content is invalid.
       headers:
         Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
         Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -7577,7 +7587,7 @@ components:
         application/problem+json:
           schema: {$ref: "#/components/schemas/Problem"}
     TooManyRequests:
-      description: You send too many requests. Any operation except getHealth and getReadiness can answer this, without listing it.
+      description: You have exceeded a rate limit. Every operation except `getHealth` and `getReadiness` can return this status, even though it isn't listed there.
       headers:
         Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
         Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -7586,7 +7596,7 @@ components:
         application/problem+json:
           schema: {$ref: "#/components/schemas/Problem"}
     Internal:
-      description: The node failed. The outcome of a write is not known.
+      description: The node had an internal error. If the request was a write, its outcome is unknown.
       headers:
         Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
         Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -7599,7 +7609,7 @@ components:
         application/problem+json:
           schema: {$ref: "#/components/schemas/Problem"}
     Unsupported:
-      description: This node can't do that.
+      description: This node or cluster doesn't support the request.
       headers:
         Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
         Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -7608,7 +7618,7 @@ components:
         application/problem+json:
           schema: {$ref: "#/components/schemas/Problem"}
     Unavailable:
-      description: The node can't serve this now; nothing was changed.
+      description: The node can't serve the request at the moment. Nothing was changed.
       headers:
         Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
         Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -7623,7 +7633,7 @@ components:
         application/problem+json:
           schema: {$ref: "#/components/schemas/Problem"}
     TimedOut:
-      description: Time ran out.
+      description: The request timed out.
       headers:
         Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
         Licet-Node: {$ref: "#/components/headers/Licet-Node"}
@@ -7641,58 +7651,60 @@ components:
       additionalProperties: false
       required: [name]
       properties:
-        name: {type: string, minLength: 1, maxLength: 254, description: The name as the person typed it.}
+        name: {type: string, minLength: 1, maxLength: 254, description: "The user name, as the user typed it."}
       example: {name: ann@acme.example}
     Login:
       type: object
       additionalProperties: false
-      description: Whether somebody may log in (rule A8). Only a yes of `logIn` has `account` and `permit`.
+      description: Whether a named user may log in (rule A8). `account` and `permit` are set only when `logIn` allows the login.
       required: [allowed]
       properties:
-        allowed: {type: boolean}
-        reason: {type: string, description: "Why not: instance_removed, contract_ended, contract_not_started, not_activated, account_not_found, blocked, waiting_for_seat, not_in_directory or dormant (the next `logIn` takes a free seat).", x-go-type-skip-optional-pointer: true}
-        message: {type: string, description: "Why not, in words for the person.", x-go-type-skip-optional-pointer: true}
-        account: {type: string, description: "The account's name as it is stored. The permit is for this name alone.", x-go-type-skip-optional-pointer: true}
+        allowed: {type: boolean, description: True if the user may log in.}
+        reason: {type: string, description: "Why the login is denied: `instance_removed`, `contract_ended`, `contract_not_started`, `not_activated`, `account_not_found`, `blocked`, `waiting_for_seat`, `not_in_directory` or `dormant`. A dormant user gets a license at their next `logIn` if one is free.", x-go-type-skip-optional-pointer: true}
+        message: {type: string, description: "Why the login is denied, as a message to show to the user.", x-go-type-skip-optional-pointer: true}
+        account: {type: string, description: "The user's name as licet stores it. The offline permit is valid only for this name.", x-go-type-skip-optional-pointer: true}
         permit: {$ref: "#/components/schemas/SignedPermit"}
       example: {allowed: false, reason: waiting_for_seat, message: Your account is waiting for a free seat. Please ask your administrator.}
     SignedPermit:
       type: object
       additionalProperties: false
-      description: A permit and what leads to its key. docs/formats.md explains the documents.
+      description: A signed offline permit, with the documents that are needed to verify it. docs/internals/formats.md describes the documents.
       required: [document]
       properties:
-        document: {type: string}
-        proof: {type: string, description: "Leads from the vendor's key to the document, if the contract is for this cluster (rule C6).", x-go-type-skip-optional-pointer: true}
-        successors: {type: string, description: "Lead from the cluster's earlier keys to its current one, with spaces between them.", x-go-type-skip-optional-pointer: true}
+        document: {type: string, description: The signed offline permit.}
+        proof: {type: string, description: "The signed documents that link the permit to the vendor's key. Only set if the contract is bound to this cluster (rule C6).", x-go-type-skip-optional-pointer: true}
+        successors: {type: string, description: "The signed documents that link the cluster's earlier signing keys to its current key, separated by spaces.", x-go-type-skip-optional-pointer: true}
     Permit:
       type: object
       additionalProperties: false
+      description: An instance's offline permit, with the users that it covers.
       required: [permit, activate, messages]
       properties:
         permit: {$ref: "#/components/schemas/SignedPermit"}
         accounts:
           type: array
           items: {$ref: "#/components/schemas/AccountName"}
-          description: The active accounts. The permit has the sum of their names, in this order.
+          description: The active users. The permit contains a hash of their names, in this order.
           x-go-type-skip-optional-pointer: true
-        activate: {type: boolean, description: The instance has not presented the license key in force yet.}
+        activate: {type: boolean, description: "True if the instance hasn't been activated with its current license key yet."}
         messages:
           type: array
           items: {type: string}
-          description: What to show the application's administrator.
+          description: Messages to show to the application's administrator.
       example:
         permit: {document: licet-permit-v1.9f86d081884c7d65.e30.c2lnbmF0dXJl}
         accounts: [ann]
         activate: false
         messages: ["primary: 29 of 30 left."]
-    AccountName: {description: "The name of an account, a user name or e-mail address: 1 to 254 bytes of printable UTF-8 without a slash that start with a letter, a digit or _. Any spelling finds it (rule N1).", type: string, minLength: 1, maxLength: 254, pattern: "^[^/]+$", x-go-type: string}
+    AccountName: {description: "The name of a named user, which is a login name or an e-mail address. It has 1 to 254 bytes of printable UTF-8, starts with a letter, a digit or an underscore, and contains no slash. Lookups ignore differences in case and similar variations (rule N1).", type: string, minLength: 1, maxLength: 254, pattern: "^[^/]+$", x-go-type: string}
     AccountState:
-      description: Only active accounts count (rule A1).
+      description: The state of a named user. Only active users use a license (rule A1).
       type: string
       enum: [active, blocked]
     Account:
       type: object
       additionalProperties: false
+      description: A named user of an instance.
       required: [serial, name, area, state, created, changed]
       properties:
         serial: {type: integer, format: uint64, minimum: 1, description: "The instance's serial number."}
@@ -7702,16 +7714,16 @@ components:
         reason:
           type: string
           enum: [admin, limit, directory]
-          description: "Why it is blocked: by an administrator, because no seat was free, or because a sync did not list it."
+          description: "Why the user is blocked. `admin`: an administrator blocked them. `limit`: no license was free. `directory`: they were missing from a sync."
           x-go-type: string
           x-go-type-skip-optional-pointer: true
-        dormant: {type: boolean, description: "With reason `admin`: it did not log in for too long, and is blocked only until its next login (rule A9).", x-go-type-skip-optional-pointer: true}
-        exempt: {type: boolean, description: It is not blocked as dormant (rule A9)., x-go-type-skip-optional-pointer: true}
-        exempt_until: {type: string, format: date-time, description: "When the exemption ends; absent: never."}
+        dormant: {type: boolean, description: "True if the user was blocked for not logging in, and only until their next login. `reason` is then `admin` (rule A9).", x-go-type-skip-optional-pointer: true}
+        exempt: {type: boolean, description: True if the user is exempt from being blocked as dormant (rule A9)., x-go-type-skip-optional-pointer: true}
+        exempt_until: {type: string, format: date-time, description: When the exemption expires. Omitted if it never does.}
         created: {type: string, format: date-time}
-        changed: {type: string, format: date-time, description: "When it was last blocked, unblocked or moved."}
+        changed: {type: string, format: date-time, description: "When the user was last blocked, unblocked or moved."}
         login: {$ref: "#/components/schemas/Login"}
-        last_login: {type: string, format: date-time, description: "The start of the day (UTC) of its last login, if there was one. Like `login`, it is absent in answers to changes."}
+        last_login: {type: string, format: date-time, description: "The start of the day (UTC) on which the user last logged in, if they ever have. Like `login`, it is omitted in responses to writes."}
         revision: {$ref: "#/components/schemas/Revision"}
       example: {serial: 1, name: ann@acme.example, area: primary, state: active, created: "2026-09-01T08:01:00Z", changed: "2026-09-01T08:01:00Z"}
     Dormancy:
@@ -7719,7 +7731,7 @@ components:
       additionalProperties: false
       required: [days]
       properties:
-        days: {type: integer, format: uint32, minimum: 1, maximum: 3650, description: Whole days (UTC) without a login.}
+        days: {type: integer, format: uint32, minimum: 1, maximum: 3650, description: The number of full days (UTC) without a login after which a user is dormant.}
       example: {days: 90}
     DormantAccounts:
       type: object
@@ -7729,10 +7741,10 @@ components:
         accounts:
           type: array
           items: {$ref: "#/components/schemas/AccountName"}
-          description: The first 1,000, the longest without a login first.
-        total: {type: integer, format: uint64, minimum: 0}
-        no_logins: {type: boolean, description: "No account of the instance has a login on record, so all look dormant sooner or later.", x-go-type-skip-optional-pointer: true}
-        waits: {type: boolean, description: The rule blocks nobody until the instance has told of a login., x-go-type-skip-optional-pointer: true}
+          description: The first 1,000 dormant users, starting with the one who has gone longest without a login.
+        total: {type: integer, format: uint64, minimum: 0, description: The total number of dormant users.}
+        no_logins: {type: boolean, description: "True if no login has ever been recorded for the instance, so all of its users will eventually look dormant.", x-go-type-skip-optional-pointer: true}
+        waits: {type: boolean, description: True if the rule blocks nobody until the instance reports a login., x-go-type-skip-optional-pointer: true}
       example:
         accounts: [ann@acme.example]
         total: 1
@@ -7744,7 +7756,7 @@ components:
         accounts:
           type: array
           items: {$ref: "#/components/schemas/Account"}
-        next: {type: string, description: The `after` of the next page; absent on the last one., x-go-type-skip-optional-pointer: true}
+        next: {type: string, description: The value of `after` for the next page. Omitted on the last page., x-go-type-skip-optional-pointer: true}
     AccountCreation:
       type: object
       additionalProperties: false
@@ -7757,32 +7769,33 @@ components:
     AccountChange:
       type: object
       additionalProperties: false
-      description: Either a state, an area, a new name or an exemption.
+      description: A change to a named user. Set exactly one of `state`, `area`, `name` and `exempt`.
       minProperties: 1
       maxProperties: 3
       properties:
         state: {$ref: "#/components/schemas/AccountState"}
         area: {$ref: "#/components/schemas/Name"}
         name: {$ref: "#/components/schemas/AccountName"}
-        exempt: {type: boolean, description: "The account is not blocked as dormant. If it is so now, it gets a free seat. Once the exemption ends, its days without a login count anew (rule A9)."}
-        exempt_until: {type: string, format: date-time, minLength: 20, maxLength: 35, description: "When the exemption ends; absent: never."}
-        merge: {description: "If another account has the new name, merges the two. The merged account is active if either was, and has one seat.", type: boolean, default: false, x-go-type-skip-optional-pointer: true}
+        exempt: {type: boolean, description: "Set to true to exempt the user from being blocked as dormant. A user who is dormant now becomes active if a license is free. When the exemption ends, the days without a login are counted from zero again (rule A9)."}
+        exempt_until: {type: string, format: date-time, minLength: 20, maxLength: 35, description: "When the exemption expires. By default, it never does."}
+        merge: {description: "If another user already has the new name, merges the two users. The merged user is active if either of them was, and uses one license.", type: boolean, default: false, x-go-type-skip-optional-pointer: true}
       example: {state: blocked}
     AccountChanged:
       type: object
       additionalProperties: false
+      description: The result of changing a named user, with the new totals of their area.
       required: [account, totals]
       properties:
         account: {$ref: "#/components/schemas/Account"}
         totals: {$ref: "#/components/schemas/AreaTotals"}
-        deleted: {type: boolean, description: The account is gone., x-go-type-skip-optional-pointer: true}
+        deleted: {type: boolean, description: True if the user was deleted., x-go-type-skip-optional-pointer: true}
       example:
         account: {serial: 1, name: ann@acme.example, area: primary, state: active, created: "2026-09-01T08:01:00Z", changed: "2026-09-01T08:01:00Z"}
         totals: {maximum: 15, active: 12, blocked: 1}
     AreaTotals:
       type: object
       additionalProperties: false
-      description: The accounts of one area.
+      description: The number of named users in one area.
       required: [maximum, active, blocked]
       properties:
         maximum: {$ref: "#/components/schemas/Count"}
@@ -7796,7 +7809,7 @@ components:
         areas:
           type: object
           additionalProperties: {$ref: "#/components/schemas/AreaTotals"}
-          description: By name.
+          description: The totals for each area, by area name.
       example:
         areas:
           primary: {maximum: 15, active: 12, blocked: 1}
@@ -7807,7 +7820,7 @@ components:
       properties:
         name: {$ref: "#/components/schemas/AccountName"}
         area: {$ref: "#/components/schemas/Name"}
-        external_id: {type: string, minLength: 1, maxLength: 254, description: "The directory's permanent id of the person, by which a sync recognises a changed name.", x-go-type-skip-optional-pointer: true}
+        external_id: {type: string, minLength: 1, maxLength: 254, description: "The user's permanent id in the directory. A sync uses it to recognise a user whose name has changed.", x-go-type-skip-optional-pointer: true}
     StagedAccount:
       type: object
       additionalProperties: false
@@ -7816,8 +7829,8 @@ components:
         name: {$ref: "#/components/schemas/AccountName"}
         area: {$ref: "#/components/schemas/Name"}
         state: {$ref: "#/components/schemas/AccountState"}
-        line: {type: integer, format: uint32, minimum: 1, maximum: 1000000000, description: "Its line in your file, for error messages.", x-go-type: uint32, x-go-type-skip-optional-pointer: true}
-        external_id: {type: string, minLength: 1, maxLength: 254, description: "The directory's permanent id of the person, by which a sync recognises a changed name.", x-go-type-skip-optional-pointer: true}
+        line: {type: integer, format: uint32, minimum: 1, maximum: 1000000000, x-go-type: uint32, description: "The user's line number in your file, for error messages.", x-go-type-skip-optional-pointer: true}
+        external_id: {type: string, minLength: 1, maxLength: 254, description: "The user's permanent id in the directory. A sync uses it to recognise a user whose name has changed.", x-go-type-skip-optional-pointer: true}
     SyncList:
       type: object
       additionalProperties: false
@@ -7827,7 +7840,7 @@ components:
           type: array
           maxItems: 50000
           items: {$ref: "#/components/schemas/ListedAccount"}
-          description: At least one, unless `areas` names areas.
+          description: The users in the directory. The list can be empty only if you set the `areas` parameter.
       example:
         accounts:
           - {name: ann@acme.example, area: primary}
@@ -7847,11 +7860,12 @@ components:
     StagedList:
       type: object
       additionalProperties: false
+      description: A reference to a list that was uploaded with `stageAccounts`.
       required: [staging, parts, sha256]
       properties:
         staging: {$ref: "#/components/schemas/Name"}
-        parts: {type: integer, format: uint32, minimum: 1, maximum: 1000, x-go-type: uint32}
-        sha256: {description: "SHA-256 in hex over all accounts in order, each as name, TAB, area, TAB, Yes (active) or No, LF.", type: string, minLength: 64, maxLength: 64, pattern: "^[0-9a-f]{64}$", x-go-type: string}
+        parts: {type: integer, format: uint32, minimum: 1, maximum: 1000, x-go-type: uint32, description: The number of parts that you uploaded.}
+        sha256: {description: "The hex SHA-256 hash of all users in order. Each user is written as the name, a tab, the area, a tab, `Yes` (active) or `No`, and a line feed.", type: string, minLength: 64, maxLength: 64, pattern: "^[0-9a-f]{64}$", x-go-type: string}
       example: {staging: nightly-1742, parts: 3, sha256: 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08}
     Staged:
       type: object
@@ -7859,22 +7873,22 @@ components:
       required: [staging, parts, accounts, expires]
       properties:
         staging: {$ref: "#/components/schemas/Name"}
-        parts: {type: integer, format: uint32, minimum: 1}
-        accounts: {type: integer, format: uint32, minimum: 1, description: The number of accounts in all parts.}
-        expires: {type: string, format: date-time, description: When the list is deleted unless you send more.}
+        parts: {type: integer, format: uint32, minimum: 1, description: The number of parts uploaded so far.}
+        accounts: {type: integer, format: uint32, minimum: 1, description: The number of users in all parts.}
+        expires: {type: string, format: date-time, description: When the list is deleted unless you upload another part.}
       example: {staging: nightly-1742, parts: 1, accounts: 5000, expires: "2026-09-01T09:01:00Z"}
     Imported:
       type: object
       additionalProperties: false
       required: [active, blocked]
       properties:
-        active: {type: integer, format: uint64, minimum: 0, description: How many were created active.}
-        blocked: {type: integer, format: uint64, minimum: 0}
-        columns: {type: string, description: "Which columns of the file were used, for people. Absent for a staged list.", x-go-type-skip-optional-pointer: true}
-        note: {type: string, description: "What was assumed about the file or left out of it, for people. Mostly absent.", x-go-type-skip-optional-pointer: true}
+        active: {type: integer, format: uint64, minimum: 0, description: The number of users who were created as active.}
+        blocked: {type: integer, format: uint64, minimum: 0, description: The number of users who were created as blocked.}
+        columns: {type: string, description: A readable description of which columns were used. Omitted for a staged list., x-go-type-skip-optional-pointer: true}
+        note: {type: string, description: A readable note on what licet assumed about the file or skipped in it. Usually omitted., x-go-type-skip-optional-pointer: true}
       example: {active: 12, blocked: 1}
     SyncResult:
-      description: "The result of a sync for an account. `still_blocked`: no seat is free; `admin_blocked`: an administrator blocked it; `not_moved`: no seat is free in the other area, so the account stays active where it is."
+      description: The result of a sync for one user. `still_blocked` means that no license is free. `admin_blocked` means that an administrator blocked the user. `not_moved` means that no license is free in the new area, so the user stays active in the old one.
       type: string
       enum: [unchanged, created_active, created_blocked, activated, still_blocked, admin_blocked, moved, not_moved]
       x-go-type: string
@@ -7886,21 +7900,21 @@ components:
         results:
           type: array
           items: {$ref: "#/components/schemas/SyncResult"}
-          description: In the order of the list.
+          description: The result for each user, in the order of the list.
         active: {$ref: "#/components/schemas/Quantities"}
         blocked: {$ref: "#/components/schemas/Quantities"}
         missing:
           type: array
           items: {$ref: "#/components/schemas/AccountName"}
-          description: "Accounts that were blocked because the list lacks them: the first 1,000 by name."
-        missing_total: {type: integer, format: uint64, minimum: 0}
+          description: The users who were blocked because they are missing from the list. Only the first 1,000 by name are included.
+        missing_total: {type: integer, format: uint64, minimum: 0, description: The total number of users who were blocked because they are missing.}
         dormant:
-          description: The places in the list, from 0, of accounts that are `admin_blocked` only until their next login (rule A9).
+          description: The zero-based positions in the list of the users who are `admin_blocked` only because they are dormant, until their next login (rule A9).
           type: array
           items: {type: integer, format: uint32, minimum: 0}
           x-go-type-skip-optional-pointer: true
         renamed:
-          description: The places in the list, from 0, of accounts that had another name before. Their results say what else happened.
+          description: The zero-based positions in the list of the users who were renamed. `results` says what else happened to them.
           type: array
           items: {type: integer, format: uint32, minimum: 0}
           x-go-type-skip-optional-pointer: true
@@ -7932,40 +7946,44 @@ components:
       additionalProperties: false
       required: [name]
       properties:
-        name: {type: string, minLength: 1, maxLength: 254, description: A login or an e-mail address.}
+        name: {type: string, minLength: 1, maxLength: 254, description: A login name or an e-mail address.}
       example: {name: ann@acme.example}
     PersonRecord:
       type: object
       additionalProperties: false
+      description: One stored record or audit entry about a person.
       required: [kind]
       properties:
         kind: {type: string}
-        row: {type: integer, format: uint64, minimum: 0, x-go-type-skip-optional-pointer: true}
+        row: {type: integer, format: uint64, minimum: 0, description: The number of the audit entry., x-go-type-skip-optional-pointer: true}
         time: {type: string, format: date-time}
         outcome: {type: string, x-go-type-skip-optional-pointer: true}
-        data: {description: What is stored or was asked., x-go-type: json.RawMessage, x-go-type-skip-optional-pointer: true}
-        result: {description: What came of it., x-go-type: json.RawMessage, x-go-type-skip-optional-pointer: true}
+        data: {description: "The stored record, or the request.", x-go-type: json.RawMessage, x-go-type-skip-optional-pointer: true}
+        result: {description: The result of the request., x-go-type: json.RawMessage, x-go-type-skip-optional-pointer: true}
       example:
         kind: account
         data: {name: ann@acme.example}
     PersonFile:
       type: object
       additionalProperties: false
+      description: All data that is stored about a person.
       required: [name, node, made, stored, history, missing]
       properties:
         name: {type: string}
-        node: {type: string}
-        made: {type: string, format: date-time}
+        node: {type: string, description: The node that created the export.}
+        made: {type: string, format: date-time, description: When the export was created.}
         stored:
           type: array
           items: {$ref: "#/components/schemas/PersonRecord"}
+          description: The records in the cluster's current state.
         history:
           type: array
           items: {$ref: "#/components/schemas/PersonRecord"}
+          description: The entries in the audit trail.
         missing:
           type: array
           items: {$ref: "#/components/schemas/AuditRange"}
-          description: Rows that this node does not have.
+          description: The ranges of audit entries that this node doesn't have.
       example:
         name: ann@acme.example
         node: lyon
@@ -7976,6 +7994,7 @@ components:
     TakenBackup:
       type: object
       additionalProperties: false
+      description: A backup that somebody downloaded.
       required: [time, actor, node]
       properties:
         time: {type: string, format: date-time}
@@ -7985,62 +8004,64 @@ components:
     KeptMachine:
       type: object
       additionalProperties: false
+      description: One of a person's machines that stays listed in a group or pool.
       required: [machine, kind, name]
       properties:
-        machine: {type: string, description: As the list spells it.}
-        kind: {type: string, description: "What lists it: `group`, or `pool` for a restriction, limit or reservation."}
+        machine: {type: string, description: "The machine's name, as it is spelled in the list."}
+        kind: {type: string, description: "Where the machine is listed: `group`, or `pool` for a restriction, limit or reservation."}
         name: {type: string, description: The name of the group or pool.}
       example: {machine: ws-5, kind: group, name: lab}
     PersonForgotten:
       type: object
       additionalProperties: false
+      description: The result of erasing a person's data.
       required: [records, backups]
       properties:
-        records: {type: integer, format: uint64, minimum: 0, description: How many records of the state named the person.}
+        records: {type: integer, format: uint64, minimum: 0, description: "The number of records in the cluster's state that contained the person's name."}
         backups:
           type: array
           items: {$ref: "#/components/schemas/TakenBackup"}
-          description: Those that somebody took before, and may hold the name. So may the nodes' scheduled backups and their copies, which are not listed.
-        backups_withheld: {type: boolean, description: "The caller is a customer's administrator, so `backups` is empty whether or not there are any.", x-go-type-skip-optional-pointer: true}
-        customer: {type: string, description: "Set if only this customer's person was meant.", x-go-type-skip-optional-pointer: true}
+          description: The backups that were downloaded earlier and may contain the name. The nodes' scheduled backups and their copies may contain it too, but are not listed.
+        backups_withheld: {type: boolean, description: "True if the caller is a customer's administrator. `backups` is then always empty.", x-go-type-skip-optional-pointer: true}
+        customer: {type: string, description: "The customer, if the erasure was limited to one customer's data.", x-go-type-skip-optional-pointer: true}
         customers:
           type: array
           items: {type: string}
-          description: The hosted customers that lose somebody of this name, if there are several.
+          description: The hosted customers that had a person with this name, if there are several.
           x-go-type-skip-optional-pointer: true
         other_names:
           type: array
           items: {type: string}
-          description: Further logins and addresses in the person's accounts, and former names that an account has today. They are not forgotten.
+          description: "Names that were not erased: other logins and e-mail addresses in the person's named-user records, and former names that another named user may have today."
           x-go-type-skip-optional-pointer: true
         also_erased:
           type: array
           items: {type: string}
-          description: The person's former names, machines and tokens, which are erased too.
+          description: The person's former names, machines and tokens, which were erased too.
           x-go-type-skip-optional-pointer: true
         kept_machines:
           type: array
           items: {$ref: "#/components/schemas/KeptMachine"}
-          description: The person's machines that stay in groups and pools, because they may decide who gets a seat.
+          description: The person's machines that stay listed in groups and pools, because removing them could change who gets a seat.
           x-go-type-skip-optional-pointer: true
         not_erased:
           type: array
           items: {type: string}
-          description: Machines and tokens that stay in free text, because the cluster has not adopted this version's rules.
+          description: Machine and token names that remain in free text, because the upgrade isn't finalised yet.
           x-go-type-skip-optional-pointer: true
-        unsearched_from: {type: integer, format: uint64, minimum: 1, description: "If the time ran out, the first row that was not searched for former names and machines. The name itself goes from all rows.", x-go-type-skip-optional-pointer: true}
+        unsearched_from: {type: integer, format: uint64, minimum: 1, description: "If the search timed out, the first audit entry that wasn't searched for former names and machines. The name itself is still erased from all entries.", x-go-type-skip-optional-pointer: true}
       example:
         records: 2
         backups: []
     AuditSeat:
       type: object
       additionalProperties: false
-      description: One thing that happened to a lease, a ticket or a request for seats.
+      description: An event that affected a lease, a ticket or a request for seats.
       required: [event, pool, product, user, client]
       properties:
-        event: {type: string, description: "lease_began, lease_seen, lease_lingers, lease_withdrawn, lease_ended, ticket_began, offer_made, offer_withdrawn, ticket_ended, cost_changed, project_converted or refused. Later versions may add others."}
-        cause: {type: string, description: "Why it ended: returned, revoked, idle, ran_out, lingered, replaced, pool_ended, impossible or claimed. For a refusal, its code.", x-go-type-skip-optional-pointer: true}
-        seats: {type: integer, format: int64, description: "The change in the product's seats in use, which include offers.", x-go-type-skip-optional-pointer: true}
+        event: {type: string, description: "What happened: `lease_began`, `lease_seen`, `lease_lingers`, `lease_withdrawn`, `lease_ended`, `ticket_began`, `offer_made`, `offer_withdrawn`, `ticket_ended`, `cost_changed`, `project_converted` or `refused` (a denial). Later versions may add other values."}
+        cause: {type: string, description: "Why the lease or ticket ended: `returned`, `revoked`, `idle`, `ran_out`, `lingered`, `replaced`, `pool_ended`, `impossible` or `claimed`. For a denial, the error code.", x-go-type-skip-optional-pointer: true}
+        seats: {type: integer, format: int64, description: "The change in the number of the product's seats in use, including offered seats.", x-go-type-skip-optional-pointer: true}
         lease: {type: integer, format: uint64, minimum: 1, x-go-type-skip-optional-pointer: true}
         ticket: {type: integer, format: uint64, minimum: 1, x-go-type-skip-optional-pointer: true}
         pool: {type: string}
@@ -8050,63 +8071,63 @@ components:
         project: {type: string, x-go-type-skip-optional-pointer: true}
         cost_centre: {type: string, x-go-type-skip-optional-pointer: true}
         since: {type: string, format: date-time, description: When the lease or ticket began.}
-        last_heard: {type: string, format: date-time, description: When the holder of a lease that ends was last heard.}
+        last_heard: {type: string, format: date-time, description: "For a lease that ended, when its holder last contacted the cluster."}
       example: {event: lease_ended, cause: ran_out, seats: -1, lease: 7, pool: design, product: cad, user: ann@acme.example, client: ws-17, last_heard: "2026-06-01T12:00:00Z"}
     AuditChange:
       type: object
       additionalProperties: false
-      description: A field with its old and new value. For a list, they are the entries that went and those that came.
+      description: A changed field, with its old and new value. For a list, `before` has the removed entries and `after` has the added ones.
       required: [field]
       properties:
         field: {type: string}
-        before: {type: string, description: Absent if there was no value., x-go-type-skip-optional-pointer: true}
-        after: {type: string, description: Absent if there is no value., x-go-type-skip-optional-pointer: true}
+        before: {type: string, description: The old value. Omitted if there was none., x-go-type-skip-optional-pointer: true}
+        after: {type: string, description: The new value. Omitted if there is none., x-go-type-skip-optional-pointer: true}
       example: {field: size, before: "5", after: "8"}
     AuditRow:
       type: object
       additionalProperties: false
-      description: A decided write. Each row has the hash of all rows up to it, so nobody can change or leave out a row unnoticed.
+      description: An audit entry, which records one write and its outcome. Each entry contains a hash of all entries up to and including itself, so any change or omission can be detected.
       required: [seq, index, time, kind, outcome, chain, source]
       properties:
-        seq: {type: integer, format: uint64, minimum: 1, description: Counts the writes from 1 without a gap.}
-        index: {type: integer, format: uint64, minimum: 0, description: The Raft index of the entry that decided.}
+        seq: {type: integer, format: uint64, minimum: 1, description: "The entry's number. Entries are numbered from 1, without gaps."}
+        index: {type: integer, format: uint64, minimum: 0, description: The Raft index of the log entry that recorded the write.}
         time: {type: string, format: date-time}
-        actor: {type: string, description: Who asked; absent if the leader did so itself., x-go-type-skip-optional-pointer: true}
-        request_id: {type: string, description: The Idempotency-Key., x-go-type-skip-optional-pointer: true}
-        kind: {type: string, description: "The kind of write, such as create_instance; `kind N` if a newer version added it."}
-        subject: {description: "The fields of the request, without secrets. Absent if they were long or had a document.", type: object, additionalProperties: true, x-go-type: json.RawMessage, x-go-type-skip-optional-pointer: true}
-        outcome: {type: string, pattern: "^[a-z][a-z_]*$", description: "`ok`, or the code of the refusal."}
-        detail: {type: string, description: "Why it was refused, with the numbers behind it.", x-go-type-skip-optional-pointer: true}
-        next: {type: string, description: What to do about the refusal., x-go-type-skip-optional-pointer: true}
+        actor: {type: string, description: Who sent the request. Omitted if the leader made the write itself., x-go-type-skip-optional-pointer: true}
+        request_id: {type: string, description: "The request id, from `Idempotency-Key`.", x-go-type-skip-optional-pointer: true}
+        kind: {type: string, description: "The kind of write, such as `create_instance`. A kind that only a newer version knows appears as `kind N`."}
+        subject: {description: "The fields of the request, without secrets. Omitted if they were too long or contained a signed document.", type: object, additionalProperties: true, x-go-type: json.RawMessage, x-go-type-skip-optional-pointer: true}
+        outcome: {type: string, pattern: "^[a-z][a-z_]*$", description: "`ok`, or the error code if the write was rejected."}
+        detail: {type: string, description: "Why the write was rejected, with the relevant numbers.", x-go-type-skip-optional-pointer: true}
+        next: {type: string, description: What you can do about the error., x-go-type-skip-optional-pointer: true}
         facts:
-          description: The numbers and names behind the detail.
+          description: The numbers and names from `detail`, in machine-readable form.
           type: object
           additionalProperties:
             oneOf:
               - {type: integer, format: int64}
               - {type: string}
           x-go-type-skip-optional-pointer: true
-        chain: {type: string, pattern: "^[0-9a-f]{64}$", description: The SHA-256 over all rows up to this one.}
-        event: {type: string, description: "The event's name; only in events.", x-go-type-skip-optional-pointer: true}
-        result: {description: "The result, such as the lease, without secrets; only in events.", type: object, additionalProperties: true, x-go-type: json.RawMessage, x-go-type-skip-optional-pointer: true}
-        row: {type: string, format: byte, description: "The whole row as nodes store it in files, to compute the chain from; only if you ask for it.", x-go-type-skip-optional-pointer: true}
+        chain: {type: string, pattern: "^[0-9a-f]{64}$", description: The SHA-256 hash chain over all entries up to and including this one.}
+        event: {type: string, description: "The name of the event. Only set in the event stream, and in lists that include results.", x-go-type-skip-optional-pointer: true}
+        result: {description: "The result of the write, such as the lease, without secrets. Only set together with `event`.", type: object, additionalProperties: true, x-go-type: json.RawMessage, x-go-type-skip-optional-pointer: true}
+        row: {type: string, format: byte, description: "The raw entry as nodes store it on disk, from which you can recompute the hash chain. Only set if you request it.", x-go-type-skip-optional-pointer: true}
         source: {$ref: "#/components/schemas/AuditSource"}
-        actor_name: {type: string, description: "The name of the API token that the actor stands for, or of the person who signed in with a company account.", x-go-type-skip-optional-pointer: true}
+        actor_name: {type: string, description: "The name of the actor's API token, or of the person who signed in with a company account.", x-go-type-skip-optional-pointer: true}
         seats:
           type: array
           items: {$ref: "#/components/schemas/AuditSeat"}
-          description: What happened to seats, in order. A search by pool, user or lease shows only its own. Rows of earlier versions have only refusals.
+          description: The seat events that the write caused, in order. A search by pool, user or lease includes only the matching events. Entries written by earlier versions have only denials.
           x-go-type-skip-optional-pointer: true
-        seats_omitted: {type: integer, format: uint64, minimum: 0, description: How many further seats did not fit into the row., x-go-type-skip-optional-pointer: true}
+        seats_omitted: {type: integer, format: uint64, minimum: 0, description: "The number of additional seat events that didn't fit into the entry.", x-go-type-skip-optional-pointer: true}
         changes:
           type: array
           items: {$ref: "#/components/schemas/AuditChange"}
           description: The fields that the write changed.
           x-go-type-skip-optional-pointer: true
-        erased: {type: boolean, description: Names were taken out of the row., x-go-type-skip-optional-pointer: true}
-        folded: {type: integer, format: uint64, minimum: 0, description: "How many rows right before this one the node has folded: renewals, kept tickets and repeated refusals. They are not missing.", x-go-type-skip-optional-pointer: true}
-        chain_before: {type: string, pattern: "^[0-9a-f]{64}$", description: The chain after the last of the folded rows., x-go-type-skip-optional-pointer: true}
-        repeats: {type: integer, format: uint64, minimum: 0, description: How many repeats of this refusal were folded since the last one that is listed., x-go-type-skip-optional-pointer: true}
+        erased: {type: boolean, description: True if personal data was erased from the entry., x-go-type-skip-optional-pointer: true}
+        folded: {type: integer, format: uint64, minimum: 0, description: "The number of entries directly before this one that the node has compacted. They were renewals, ticket keep-alives and repeated denials, and don't count as missing.", x-go-type-skip-optional-pointer: true}
+        chain_before: {type: string, pattern: "^[0-9a-f]{64}$", description: The hash chain value after the last compacted entry., x-go-type-skip-optional-pointer: true}
+        repeats: {type: integer, format: uint64, minimum: 0, description: The number of repeats of this denial that were compacted since the last one that is listed., x-go-type-skip-optional-pointer: true}
       example:
         seq: 42
         index: 1742
@@ -8120,18 +8141,19 @@ components:
           allocation:
             - {name: primary, "n": "5"}
         outcome: contract_exhausted
-        detail: "Contract acme-2026, area primary: 5 asked, 0 free (30 of 30 allocated)."
-        next: Ask for no more than is free, reduce what has been given out, or ask the vendor for more.
+        detail: "Contract acme-2026 does not have enough left for area primary: you asked for 5, but it has 0 available (30 of 30 allocated)."
+        next: Ask for no more than is available, reduce other allocations, or ask the vendor for more.
         facts: {contract: acme-2026, area: primary, asked: 5, free: 0, allocated: 30, max: 30}
         chain: 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08
         source: state
     AuditSource:
-      description: "Where a row is: in the replicated state, or only in the files of the node that answered."
+      description: "Where an audit entry was read from: the replicated `state`, or a `file` on the responding node."
       type: string
       enum: [state, file]
     AuditRange:
       type: object
       additionalProperties: false
+      description: A range of audit entry numbers, including both ends.
       required: [from, to]
       properties:
         from: {type: integer, format: uint64, minimum: 1}
@@ -8144,22 +8166,22 @@ components:
         rows:
           type: array
           items: {$ref: "#/components/schemas/AuditRow"}
-        last: {type: integer, format: uint64, minimum: 0, description: The number of the newest row of all.}
-        chain: {type: string, pattern: "^[0-9a-f]{64}$", description: The SHA-256 over all rows up to the newest one.}
-        oldest: {type: integer, format: uint64, minimum: 1, description: The oldest row that the replicated state still has.}
+        last: {type: integer, format: uint64, minimum: 0, description: The number of the newest entry in the audit trail.}
+        chain: {type: string, pattern: "^[0-9a-f]{64}$", description: The SHA-256 hash chain over all entries up to and including the newest one.}
+        oldest: {type: integer, format: uint64, minimum: 1, description: The number of the oldest entry that is still in the replicated state.}
         missing:
           type: array
           items: {$ref: "#/components/schemas/AuditRange"}
-          description: Rows that are neither in the state nor in this node's files; other nodes may have them.
+          description: The ranges of entries that are neither in the replicated state nor in this node's files. Other nodes may have them.
           x-go-type-skip-optional-pointer: true
-        next: {type: integer, format: uint64, minimum: 1, description: The `after` of the next page; absent if there is none., x-go-type-skip-optional-pointer: true}
-        previous: {type: integer, format: uint64, minimum: 1, description: The `before` of the previous page; absent if there is none., x-go-type-skip-optional-pointer: true}
+        next: {type: integer, format: uint64, minimum: 1, description: The value of `after` for the next page. Omitted on the last page., x-go-type-skip-optional-pointer: true}
+        previous: {type: integer, format: uint64, minimum: 1, description: The value of `before` for the previous page. Omitted on the first page., x-go-type-skip-optional-pointer: true}
         clock_setbacks:
           type: array
           items: {$ref: "#/components/schemas/ClockSetback"}
-          description: The last 100. In a search by time, no earlier row counts as later than `to`.
+          description: The last 100 times that the cluster's time was set back. In a search by time, entries from before a setback count as no later than that setback's `to`.
           x-go-type-skip-optional-pointer: true
-        searched: {type: integer, format: uint64, minimum: 0, description: How many rows the node read for this page., x-go-type-skip-optional-pointer: true}
+        searched: {type: integer, format: uint64, minimum: 0, description: The number of entries that the node examined for this page., x-go-type-skip-optional-pointer: true}
       example:
         rows: []
         last: 42
@@ -8171,76 +8193,77 @@ components:
       description: A request for seats (rule K1).
       required: [product, user, client]
       properties:
-        pool: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "Absent: licet chooses among the pools that the token and the user may use (rule K8). During an upgrade that is refused as `unsupported` until the cluster has adopted this version's rules.", x-go-type-skip-optional-pointer: true}
+        pool: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The pool to check out from. If you omit it, licet chooses among the pools that the token and the user may use (rule K8). During an upgrade, omitting it fails with `unsupported` until the upgrade is finalised.", x-go-type-skip-optional-pointer: true}
         product: {$ref: "#/components/schemas/Name"}
-        vendor: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "Whose product is meant, if the request names no pool and several vendors have one of this name.", x-go-type-skip-optional-pointer: true}
+        vendor: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: The vendor of the product. You need it only if you omit `pool` and several vendors have a product with this name., x-go-type-skip-optional-pointer: true}
         vendor_keys:
           type: array
           maxItems: 64
-          description: The ids of the vendor keys that the program trusts. licet chooses only among the pools of their vendors, and among the contracts whose seats they can prove, if there are any.
+          description: The ids of the vendor keys that the program trusts. licet then considers only the pools of those vendors. If these keys can verify the proofs of some contracts, licet uses only those contracts.
           items: {$ref: "#/components/schemas/KeyID"}
           x-go-type: "[]string"
           x-go-type-skip-optional-pointer: true
         user: {$ref: "#/components/schemas/User"}
         client: {$ref: "#/components/schemas/ClientName"}
-        count: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: "How many seats, all or none (rule K5); default 1.", x-go-type-skip-optional-pointer: true}
-        ttl: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: "In seconds; the pool's default if it is absent.", x-go-type-skip-optional-pointer: true}
-        project: {type: string, minLength: 1, maxLength: 254, description: "The project, for products with mono or team tokens (rule T1).", x-go-type-skip-optional-pointer: true}
+        count: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: The number of seats. The request gets all of them or none (rule K5). Defaults to 1., x-go-type-skip-optional-pointer: true}
+        ttl: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: "The lease time in seconds. The lease expires unless you renew it within this time. Defaults to the pool's `ttl_default`.", x-go-type-skip-optional-pointer: true}
+        project: {type: string, minLength: 1, maxLength: 254, description: "The project to connect to, for products that are licensed with `mono` or `team` project tokens (rule T1).", x-go-type-skip-optional-pointer: true}
         groups:
           type: array
           maxItems: 64
-          description: The groups that the user is in. Only a pool with `trust_caller_groups` believes it (rule W2).
+          description: The groups that the user belongs to. They are ignored unless the pool has `trust_caller_groups` (rule W2).
           items: {$ref: "#/components/schemas/Name"}
           x-go-type: "[]string"
           x-go-type-skip-optional-pointer: true
-        cost_centre: {type: string, minLength: 1, maxLength: 64, description: "Who pays for the seats, for reports. During an upgrade it is refused as `unsupported` until the cluster has adopted this version's rules.", x-go-type-skip-optional-pointer: true}
-        seat: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: The name or number of the one own seat that will do (rule V6). During an upgrade it is refused like `cost_centre`., x-go-type-skip-optional-pointer: true}
-        job: {type: string, minLength: 1, maxLength: 254, description: "What lists call the job, such as the address of its page. During an upgrade it is refused like `cost_centre`.", x-go-type-skip-optional-pointer: true}
-        borrow_days: {type: integer, format: uint32, minimum: 1, maximum: 3650, description: Borrows the seats for this many days (rule K4). 3650 asks for as many as the pool and the contract allow., x-go-type-skip-optional-pointer: true}
+        cost_centre: {type: string, minLength: 1, maxLength: 64, description: "The cost centre that pays for the seats, for reports. During an upgrade, this field fails with `unsupported` until the upgrade is finalised.", x-go-type-skip-optional-pointer: true}
+        seat: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The name or number of one specific resource to check out from a resource pool (rule V6). During an upgrade, this field fails with `unsupported` until the upgrade is finalised.", x-go-type-skip-optional-pointer: true}
+        job: {type: string, minLength: 1, maxLength: 254, description: "A label for the job that appears in lists, such as the URL of its CI page. During an upgrade, this field fails with `unsupported` until the upgrade is finalised.", x-go-type-skip-optional-pointer: true}
+        borrow_days: {type: integer, format: uint32, minimum: 1, maximum: 3650, description: Borrows the seats for offline use for this many days (rule K4). Use 3650 to borrow for as long as the pool and the contract allow., x-go-type-skip-optional-pointer: true}
         replaces: {$ref: "#/components/schemas/Replaced"}
-        fingerprint: {type: string, minLength: 64, maxLength: 64, pattern: "^[0-9a-f]{64}$", description: "A hash that identifies this machine. The borrow is locked to it, and replaces the borrow that the user already has here (rules K11, K12). During an upgrade it is refused like `cost_centre`.", x-go-type-skip-optional-pointer: true}
-        portable: {type: boolean, default: false, description: The borrow is for another machine than that of `fingerprint`. It is locked only if the contract demands that., x-go-type-skip-optional-pointer: true}
-        move: {type: boolean, default: false, description: "Takes the place of the user's oldest borrow on another machine, which counts as an early return (rule K13). It needs `fingerprint`.", x-go-type-skip-optional-pointer: true}
-        queue: {type: boolean, default: false, description: Waits in the queue if no seats are free (rule Q1)., x-go-type-skip-optional-pointer: true}
-        head_start: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: "A priority: the request stands in the queue as if it had come this many seconds earlier. The pool or the token must allow it (rule Q8).", x-go-type-skip-optional-pointer: true}
-        released: {type: string, format: date-time, description: "When the program that asks was released, for contracts that cover releases up to a day (rule C7).", minLength: 20, maxLength: 35}
+        fingerprint: {type: string, minLength: 64, maxLength: 64, pattern: "^[0-9a-f]{64}$", description: "A hash that identifies this machine. The borrowed seat is locked to the machine, and replaces a seat that the user has already borrowed on it (rules K11, K12). During an upgrade, this field fails with `unsupported` until the upgrade is finalised.", x-go-type-skip-optional-pointer: true}
+        portable: {type: boolean, default: false, description: Set to true if the borrowed seat is for a different machine than the one in `fingerprint`. The seat is then locked only if the contract requires a lock., x-go-type-skip-optional-pointer: true}
+        move: {type: boolean, default: false, description: "Moves the user's oldest borrowed seat from another machine to this one, which counts as an early return (rule K13). Requires `fingerprint`.", x-go-type-skip-optional-pointer: true}
+        queue: {type: boolean, default: false, description: "Queues the request if no seats are free, instead of denying it (rule Q1).", x-go-type-skip-optional-pointer: true}
+        head_start: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: "The request's priority, in seconds. The request is queued as if it had arrived this much earlier. The `max_head_start` of the pool or the token must allow it (rule Q8).", x-go-type-skip-optional-pointer: true}
+        released: {type: string, format: date-time, description: The release date of the program. licet checks it if the contract covers only releases up to a certain date (rule C7)., minLength: 20, maxLength: 35}
       example: {pool: design, product: cad, user: ann@acme.example, client: ws-17}
     Replaced:
       type: object
       additionalProperties: false
-      description: A lease whose place the new one takes, ahead of the queue (rule K9). It must be for the same user, machine and product. If the checkout is refused, or has to wait, that lease stays.
+      description: An existing lease that the new lease replaces, taking over its seats without queueing (rule K9). It must be for the same user, machine and product. If the checkout is denied or queued, the existing lease continues.
       required: [lease, handle]
       properties:
         lease: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991}
         handle: {$ref: "#/components/schemas/Handle"}
       example: {lease: 42, handle: bm90LXNlY3JldC1qdXN0LWFuLWV4}
-    User: {description: "The user of the seats, in any spelling (rule N1); an e-mail address if restrictions or reservations name domains or addresses.", type: string, minLength: 1, maxLength: 254, x-go-type: string}
+    User: {description: "The user who gets the seats. Differences in case and similar variations of the name don't matter (rule N1). Use an e-mail address if the pool's restrictions or reservations list domains or addresses.", type: string, minLength: 1, maxLength: 254, x-go-type: string}
     ClientName: {description: The host or device on which the seats are used., type: string, minLength: 1, maxLength: 254, x-go-type: string}
-    Handle: {description: The secret that came with a lease or ticket (rule K6)., type: string, minLength: 1, maxLength: 128, x-go-type: string}
+    Handle: {description: "The secret that was returned with a lease or ticket, and proves that you hold it (rule K6).", type: string, minLength: 1, maxLength: 128, x-go-type: string}
     CheckoutDone:
       type: object
       additionalProperties: false
-      description: Either a lease or a ticket.
+      description: "The result of a checkout: a lease if the seats were granted, or a ticket if the request was queued."
       properties:
         lease: {$ref: "#/components/schemas/Lease"}
         ticket: {$ref: "#/components/schemas/Ticket"}
-        asked: {type: string, description: "The hash of the request as the node received it, if you set `Licet-Prove` (rule C6). docs/formats.md has its form.", x-go-type-skip-optional-pointer: true}
+        asked: {type: string, description: The hash of the request as the node received it. Only set if you sent `Licet-Prove` (rule C6). docs/internals/formats.md describes how it is computed., x-go-type-skip-optional-pointer: true}
       example:
         lease: {id: 42, pool: design, product: cad, user: ann@acme.example, client: ws-17, count: 1, ttl: 300, since: "2026-09-01T08:00:00Z", ends: "2026-09-01T08:05:00Z", borrow: false, lingering: false, renewals: 0, handle: bm90LXNlY3JldC1qdXN0LWFuLWV4}
     Explanation:
       type: object
       additionalProperties: false
+      description: Whether a checkout would be granted, and the result of each condition.
       required: [granted, conditions]
       properties:
-        granted: {type: boolean, description: The checkout would be granted now.}
+        granted: {type: boolean, description: True if the checkout would be granted now.}
         conditions:
           type: array
           items: {$ref: "#/components/schemas/Condition"}
-        pool: {type: string, description: "If the request names no pool: the one that would serve it, or whose refusal it would get. `conditions` are this pool's.", x-go-type-skip-optional-pointer: true}
+        pool: {type: string, description: "If the request names no pool, the pool that would grant it, or whose denial it would get. `conditions` refers to this pool.", x-go-type-skip-optional-pointer: true}
         pools:
           type: array
           items: {$ref: "#/components/schemas/PoolAnswer"}
-          description: "If the request names no pool: the answer of each, in the order in which licet tries them."
+          description: If the request names no pool, the result for each pool, in the order in which licet tries them.
           x-go-type-skip-optional-pointer: true
       example:
         granted: false
@@ -8255,27 +8278,29 @@ components:
     PoolAnswer:
       type: object
       additionalProperties: false
+      description: The result of a checkout in one pool.
       required: [pool, granted, conditions]
       properties:
         pool: {$ref: "#/components/schemas/Name"}
-        granted: {type: boolean, description: This pool has the seats for the request.}
+        granted: {type: boolean, description: True if this pool would grant the request.}
         conditions:
           type: array
           items: {$ref: "#/components/schemas/Condition"}
     ConditionOutcome:
-      description: "`not_checked`: the condition has no meaning because an earlier one failed."
+      description: "The result of a condition. `holds`: it is met. `fails`: it is not met. `not_checked`: it was skipped because an earlier condition failed."
       type: string
       enum: [holds, fails, not_checked]
     Condition:
       type: object
       additionalProperties: false
+      description: One condition that a checkout must meet.
       required: [name, outcome]
       properties:
         name: {type: string}
         outcome: {$ref: "#/components/schemas/ConditionOutcome"}
-        code: {type: string, description: The code of the denial., pattern: "^[a-z][a-z_]*$", x-go-type-skip-optional-pointer: true}
-        detail: {type: string, x-go-type-skip-optional-pointer: true}
-        next: {type: string, x-go-type-skip-optional-pointer: true}
+        code: {type: string, pattern: "^[a-z][a-z_]*$", description: "If the condition fails, the error code of the denial.", x-go-type-skip-optional-pointer: true}
+        detail: {type: string, description: Why the condition fails., x-go-type-skip-optional-pointer: true}
+        next: {type: string, description: What you can do about it., x-go-type-skip-optional-pointer: true}
         facts:
           type: object
           additionalProperties:
@@ -8286,7 +8311,7 @@ components:
     BulkItem:
       type: object
       additionalProperties: false
-      description: Exactly one of the three.
+      description: One operation of a bulk request. Set exactly one of the fields.
       minProperties: 1
       maxProperties: 1
       properties:
@@ -8310,7 +8335,7 @@ components:
     BulkResult:
       type: object
       additionalProperties: false
-      description: The result of an item; exactly one of these.
+      description: The result of one operation of a bulk request. Exactly one of the fields is set.
       minProperties: 1
       maxProperties: 1
       properties:
@@ -8344,49 +8369,49 @@ components:
     Member:
       type: object
       additionalProperties: false
-      description: A member, as the node that you ask sees it.
+      description: A member of the cluster, as the responding node sees it.
       required: [id, address, voter, leader, healthy]
       properties:
         id: {$ref: "#/components/schemas/NodeID"}
         site: {type: string, x-go-type-skip-optional-pointer: true}
-        address: {type: string, description: Where other nodes reach it.}
-        http: {type: string, description: Where it serves this interface., x-go-type-skip-optional-pointer: true}
+        address: {type: string, description: The address at which other nodes reach the member.}
+        http: {type: string, description: The URL at which the member serves the API., x-go-type-skip-optional-pointer: true}
         version: {type: string, x-go-type-skip-optional-pointer: true}
-        voter: {type: boolean, description: False until it has caught up.}
-        replica: {type: boolean, description: It never gets a vote., x-go-type-skip-optional-pointer: true}
+        voter: {type: boolean, description: "True if the member votes. A new member doesn't vote until it has caught up."}
+        replica: {type: boolean, description: "True if the member is a replica, which never votes.", x-go-type-skip-optional-pointer: true}
         leader: {type: boolean}
-        healthy: {type: boolean, description: It answers and keeps up.}
-        last_contact_ms: {type: integer, format: int64, minimum: 0, description: How long ago it heard from the leader.}
-        index: {type: integer, format: uint64, minimum: 0, description: The last entry in its log.}
-        clock_offset_ms: {type: integer, format: int64, description: "How far its clock is ahead of the asked node's; absent if it does not answer."}
-        certificate_ends: {type: string, format: date-time, description: When the first of its certificates ends.}
+        healthy: {type: boolean, description: True if the member responds and keeps up with the leader.}
+        last_contact_ms: {type: integer, format: int64, minimum: 0, description: "The time since the member last heard from the leader, in milliseconds."}
+        index: {type: integer, format: uint64, minimum: 0, description: "The index of the last entry in the member's Raft log."}
+        clock_offset_ms: {type: integer, format: int64, description: "How far the member's clock is ahead of the responding node's, in milliseconds. Omitted if the member is unreachable."}
+        certificate_ends: {type: string, format: date-time, description: "When the first of the member's certificates expires."}
         safeguards: {$ref: "#/components/schemas/Safeguards"}
         rollback: {$ref: "#/components/schemas/Rollback"}
-        miscounted: {type: string, description: "The counts that it has found wrong, separated by commas. Absent once the cluster has counted anew.", x-go-type-skip-optional-pointer: true}
+        miscounted: {type: string, description: "The internal counters that the member has found to be wrong, separated by commas. Omitted once the cluster has rebuilt them.", x-go-type-skip-optional-pointer: true}
     Safeguards:
       type: object
       additionalProperties: false
-      description: What a member keeps for a disaster.
+      description: The state of a member's backups and other disaster recovery measures.
       required: [backup_every_seconds]
       properties:
-        backup: {type: string, format: date-time, description: When it wrote its newest backup.}
-        backup_every_seconds: {type: integer, format: uint64, minimum: 0, description: 0 if it writes no backups.}
-        backup_fault: {type: string, description: Why its last attempt failed., x-go-type-skip-optional-pointer: true}
-        recovery_file: {type: string, format: date-time, description: When a recovery file was last written there.}
-        recovery_file_outdated: {type: boolean, description: Keys have changed since., x-go-type-skip-optional-pointer: true}
-        has_authority: {type: boolean, description: "It holds the key of the cluster's authority.", x-go-type-skip-optional-pointer: true}
-        copies: {type: boolean, description: It is set up to copy its backups off the machine., x-go-type-skip-optional-pointer: true}
-        copy: {type: string, format: date-time, description: When it last did so.}
-        copy_fault: {type: string, description: Why its last copy failed., x-go-type-skip-optional-pointer: true}
+        backup: {type: string, format: date-time, description: When the member wrote its latest backup.}
+        backup_every_seconds: {type: integer, format: uint64, minimum: 0, description: "The interval between scheduled backups, in seconds. 0 if the member writes none."}
+        backup_fault: {type: string, description: "Why the last backup failed, if it did.", x-go-type-skip-optional-pointer: true}
+        recovery_file: {type: string, format: date-time, description: When a recovery file was last written on the member.}
+        recovery_file_outdated: {type: boolean, description: True if keys have changed since the recovery file was written., x-go-type-skip-optional-pointer: true}
+        has_authority: {type: boolean, description: "True if the member holds the private key of the cluster's certificate authority (CA).", x-go-type-skip-optional-pointer: true}
+        copies: {type: boolean, description: True if the member is configured to copy its backups off the machine., x-go-type-skip-optional-pointer: true}
+        copy: {type: string, format: date-time, description: When the member last copied a backup.}
+        copy_fault: {type: string, description: "Why the last copy failed, if it did.", x-go-type-skip-optional-pointer: true}
     Rollback:
       type: object
       additionalProperties: false
-      description: Whether the cluster can go back to the version before its last upgrade.
+      description: Whether the cluster can be rolled back to the version that it ran before its last upgrade.
       required: [version]
       properties:
-        version: {type: string}
-        closed_by: {type: string, description: What closed the way back; absent while it is open., x-go-type-skip-optional-pointer: true}
-        closed: {type: string, format: date-time}
+        version: {type: string, description: The version before the upgrade.}
+        closed_by: {type: string, description: The change that made a rollback impossible. Omitted while a rollback is still possible., x-go-type-skip-optional-pointer: true}
+        closed: {type: string, format: date-time, description: When a rollback became impossible.}
     MemberList:
       type: object
       additionalProperties: false
@@ -8396,7 +8421,7 @@ components:
         members:
           type: array
           items: {$ref: "#/components/schemas/Member"}
-          description: Sorted by id.
+          description: The members, sorted by id.
       example:
         leader: lyon
         members:
@@ -8412,21 +8437,21 @@ components:
       type: object
       additionalProperties: false
       properties:
-        forward: {type: boolean, description: "Follow clocks that have jumped ahead, although that ends contracts.", x-go-type-skip-optional-pointer: true}
+        forward: {type: boolean, description: "Accepts clocks that have jumped ahead, even though contracts expire as a result.", x-go-type-skip-optional-pointer: true}
       example: {forward: false}
     ClockSet:
       type: object
       additionalProperties: false
       required: [from, to]
       properties:
-        from: {type: string, format: date-time}
-        to: {type: string, format: date-time, description: The same as `from` if there was nothing to do.}
+        from: {type: string, format: date-time, description: "The cluster's time before the change."}
+        to: {type: string, format: date-time, description: "The cluster's time after the change. It equals `from` if no change was needed."}
         contracts:
           type: array
           items: {$ref: "#/components/schemas/Name"}
-          description: The first 100 contracts that serve again; with `forward`, those whose revision ends.
+          description: The first 100 contracts that are valid again. With `forward`, the contracts whose current revision expires.
           x-go-type-skip-optional-pointer: true
-        borrows: {type: integer, format: uint64, minimum: 0, description: How many borrows keep a date that has not come yet., x-go-type-skip-optional-pointer: true}
+        borrows: {type: integer, format: uint64, minimum: 0, description: The number of borrowed seats whose start date is now in the future. They keep their dates and stay in use., x-go-type-skip-optional-pointer: true}
       example:
         from: "2027-09-01T08:00:00Z"
         to: "2026-09-01T08:00:00Z"
@@ -8434,10 +8459,10 @@ components:
     ClockSetback:
       type: object
       additionalProperties: false
-      description: The cluster's time was set back (rule D5).
+      description: An occasion on which the cluster's time was set back (rule D5).
       required: [row, from, to]
       properties:
-        row: {type: integer, format: uint64, minimum: 1, description: The row of the audit trail that tells of it.}
+        row: {type: integer, format: uint64, minimum: 1, description: The number of the audit entry that records the change.}
         from: {type: string, format: date-time}
         to: {type: string, format: date-time}
     JoinTokenRequest:
@@ -8446,7 +8471,7 @@ components:
       required: [node]
       properties:
         node: {$ref: "#/components/schemas/NodeID"}
-        ttl_seconds: {type: integer, format: uint64, minimum: 60, maximum: 86400, default: 3600, description: How long the token is valid.}
+        ttl_seconds: {type: integer, format: uint64, minimum: 60, maximum: 86400, default: 3600, description: "How long the token is valid, in seconds."}
       example: {node: quimper, ttl_seconds: 3600}
     JoinToken:
       type: object
@@ -8457,17 +8482,17 @@ components:
         token: {type: string}
         expires: {type: string, format: date-time}
       example: {node: quimper, token: licet-join-v1.2Zk…, expires: "2026-09-01T09:00:00Z"}
-    GossipKeyID: {description: "The first digits of a gossip key's hash.", type: string, pattern: "^[0-9a-f]{12}$"}
+    GossipKeyID: {description: "The id of a gossip key, which is the first 12 hex digits of its hash.", type: string, pattern: "^[0-9a-f]{12}$"}
     MemberGossipKey:
       type: object
       additionalProperties: false
       required: [id, answers]
       properties:
         id: {$ref: "#/components/schemas/NodeID"}
-        answers: {type: boolean, description: "If false, the keys are not known."}
-        key: {type: string, description: The key that it encrypts with; absent if gossip is not encrypted., x-go-type-skip-optional-pointer: true}
-        other: {type: string, description: Another key that it accepts during a rotation., x-go-type-skip-optional-pointer: true}
-        generation: {type: integer, format: uint64, minimum: 0, description: Rises with each step of each rotation; 0 is the key in the configuration., x-go-type-skip-optional-pointer: true}
+        answers: {type: boolean, description: "True if the member responded. Otherwise, its keys are unknown."}
+        key: {type: string, description: "The key that the member encrypts with. Omitted if gossip isn't encrypted.", x-go-type-skip-optional-pointer: true}
+        other: {type: string, description: A second key that the member accepts during a rotation., x-go-type-skip-optional-pointer: true}
+        generation: {type: integer, format: uint64, minimum: 0, description: A counter that increases with each step of each rotation. 0 is the key from the configuration., x-go-type-skip-optional-pointer: true}
     GossipKeyList:
       type: object
       additionalProperties: false
@@ -8476,7 +8501,7 @@ components:
         members:
           type: array
           items: {$ref: "#/components/schemas/MemberGossipKey"}
-          description: Sorted by id.
+          description: The members, sorted by id.
       example:
         members:
           - {id: bordeaux, answers: true, key: 5f70bf18a086, generation: 3}
@@ -8485,6 +8510,7 @@ components:
     MissedMember:
       type: object
       additionalProperties: false
+      description: A member that couldn't be reached during a key rotation.
       required: [id, reason]
       properties:
         id: {$ref: "#/components/schemas/NodeID"}
@@ -8499,11 +8525,11 @@ components:
         reached:
           type: array
           items: {$ref: "#/components/schemas/NodeID"}
-          description: The members that have the key.
+          description: The members that have the new key.
         missed:
           type: array
           items: {$ref: "#/components/schemas/MissedMember"}
-          description: The members that did not answer. They get the key when they do.
+          description: The members that didn't respond. They get the key when they are reachable again.
           x-go-type-skip-optional-pointer: true
       example:
         key: 5f70bf18a086
@@ -8521,9 +8547,9 @@ components:
         stops:
           type: array
           items: {type: string}
-          description: "In the answer to a retirement: the contracts whose seats the vendors' programs refuse until they are signed anew."
+          description: The contracts whose seats the vendors' programs will reject until the vendors sign them again. Only set in the response to retiring a key.
     SigningKeyState:
-      description: Signatures of a former key are valid; those of a retired one are not.
+      description: The state of a signing key. The cluster signs with the `current` key. Signatures of a `former` key are still valid, and signatures of a `retired` key are not.
       type: string
       enum: [current, former, retired]
     SigningKeyHolder:
@@ -8532,8 +8558,8 @@ components:
       required: [id, answers, current]
       properties:
         id: {$ref: "#/components/schemas/NodeID"}
-        answers: {type: boolean}
-        current: {type: boolean, description: It has the private half of the current key.}
+        answers: {type: boolean, description: True if the member responded.}
+        current: {type: boolean, description: True if the member has the current private key.}
     SigningKeyList:
       type: object
       additionalProperties: false
@@ -8542,11 +8568,11 @@ components:
         keys:
           type: array
           items: {$ref: "#/components/schemas/SigningKey"}
-          description: The newest first.
+          description: The keys, newest first.
         members:
           type: array
           items: {$ref: "#/components/schemas/SigningKeyHolder"}
-          description: Sorted by id.
+          description: The members, sorted by id.
       example:
         keys:
           - {id: 6a3803d5f059902a, state: current}
@@ -8561,11 +8587,11 @@ components:
         reached:
           type: array
           items: {$ref: "#/components/schemas/NodeID"}
-          description: The members that have the key.
+          description: The members that have the new key.
         missed:
           type: array
           items: {$ref: "#/components/schemas/MissedMember"}
-          description: The members that did not answer. They get the key when they do.
+          description: The members that didn't respond. They get the key when they are reachable again.
           x-go-type-skip-optional-pointer: true
       example:
         key: 6a3803d5f059902a
@@ -8578,8 +8604,8 @@ components:
       required: [cluster, node, created, index, digest, now_index, now_digest]
       properties:
         cluster: {type: string, description: The cluster that wrote the backup.}
-        node: {type: string, description: The node that wrote it.}
-        created: {type: string, format: date-time}
+        node: {type: string, description: The node that wrote the backup.}
+        created: {type: string, format: date-time, description: When the backup was written.}
         index: {type: integer, format: uint64, minimum: 0, description: The Raft index of the backup.}
         digest: {type: string, description: The digest of the backup.}
         now_index: {type: integer, format: uint64, minimum: 0, description: The Raft index of the restored state.}
@@ -8588,6 +8614,7 @@ components:
     ShareChange:
       type: object
       additionalProperties: false
+      description: A site's quota, as the maximum number of named users in each area and of seats of each product.
       required: [areas, products]
       properties:
         areas: {$ref: "#/components/schemas/Quantities"}
@@ -8598,16 +8625,18 @@ components:
     ShareLine:
       type: object
       additionalProperties: false
+      description: A site's quota for one area or product.
       required: [of, name, share, taken]
       properties:
-        of: {type: string, description: area or product.}
-        name: {type: string}
-        share: {type: integer, format: uint64, minimum: 0}
-        taken: {type: integer, format: uint64, minimum: 0}
+        of: {type: string, description: "What the quota applies to: `area` or `product`."}
+        name: {type: string, description: The name of the area or product.}
+        share: {type: integer, format: uint64, minimum: 0, description: The quota.}
+        taken: {type: integer, format: uint64, minimum: 0, description: How much of the quota the site is using.}
       example: {of: product, name: cad, share: 20, taken: 12}
     Share:
       type: object
       additionalProperties: false
+      description: A site's quota of a contract.
       required: [contract, site, lines]
       properties:
         contract: {type: string}
@@ -8635,64 +8664,67 @@ components:
       additionalProperties: false
       required: [document]
       properties:
-        document: {description: "The signed contract, with the binding to this cluster if there is one, as `licet vendor sign` writes them.", type: string, minLength: 1, maxLength: 262144}
+        document: {description: "The signed contract as `licet vendor sign` writes it, including its binding to this cluster if it has one.", type: string, minLength: 1, maxLength: 262144}
       example: {document: licet-contract-v1.9f86d081884c7d65.eyJpZCI6ImFjbWUtMjAyNiJ9.c2lnbmF0dXJl}
     ContractArea:
       type: object
       additionalProperties: false
+      description: The named users that a contract grants in one area.
       required: [max, allocated, free, over]
       properties:
         max: {$ref: "#/components/schemas/Count"}
-        allocated: {type: integer, format: uint64, minimum: 0, description: "The total for the contract's instances."}
+        allocated: {type: integer, format: uint64, minimum: 0, description: "The total that is allocated to the contract's instances."}
         free: {$ref: "#/components/schemas/Count"}
-        over: {type: integer, format: uint64, minimum: 0, description: By how much `allocated` exceeds `max` (rule C4).}
+        over: {type: integer, format: uint64, minimum: 0, description: The amount by which `allocated` exceeds `max` (rule C4).}
     Model:
-      description: How a product's seats are counted.
+      description: "How a product's seats are counted. `floating`: concurrent seats. `mono`: project tokens for one user at a time. `team`: project tokens for any number of users."
       type: string
       enum: [floating, mono, team]
     Product:
       type: object
       additionalProperties: false
+      description: A product of a contract, with its allocation and current usage.
       required: [quantity, overdraft, promised, used, over, overdrawn]
       properties:
         model:
           type: string
           enum: [floating, mono, team]
-          description: How its seats are counted; absent if pools have the product but the contract no longer does.
+          description: How the product's seats are counted. Omitted if pools still have the product but the contract no longer does.
           x-go-type-skip-optional-pointer: true
         quantity: {$ref: "#/components/schemas/Count"}
         overdraft: {$ref: "#/components/schemas/Count"}
-        promised: {type: integer, format: uint64, minimum: 0, description: Seats that pools promise (rule P1).}
-        used: {type: integer, format: uint64, minimum: 0, description: Seats that pools have in use.}
-        over: {type: integer, format: uint64, minimum: 0, description: By how much `promised` exceeds `quantity` (rule C4).}
-        overdrawn: {type: integer, format: uint64, minimum: 0, description: By how much `used` exceeds `quantity` (rule P7).}
-        updates_until: {type: string, format: date-time, description: Releases before this moment are covered (rule C7); absent if all are.}
+        promised: {type: integer, format: uint64, minimum: 0, description: The seats that are allocated to pools (rule P1).}
+        used: {type: integer, format: uint64, minimum: 0, description: The seats in use across all pools.}
+        over: {type: integer, format: uint64, minimum: 0, description: The amount by which `promised` exceeds `quantity` (rule C4).}
+        overdrawn: {type: integer, format: uint64, minimum: 0, description: The amount by which `used` exceeds `quantity` (rule P7).}
+        updates_until: {type: string, format: date-time, description: The contract covers only program versions that were released before this time (rule C7). Omitted if it covers all versions.}
         extra:
           type: array
           items: {$ref: "#/components/schemas/ExtraSeats"}
-          description: More seats for a time. `quantity` includes those of the present.
+          description: Additional seats for a limited period. `quantity` includes the ones that are valid now.
         terms: {$ref: "#/components/schemas/Terms"}
     Terms:
       type: object
       additionalProperties: false
-      description: The conditions under which the vendor sells a product (rule C8).
+      description: The license terms that the vendor has set for a product (rule C8).
       properties:
-        seat: {type: string, description: "What counts as one seat: person_machine, person or machine. Absent if each session does.", x-go-type-skip-optional-pointer: true}
-        sessions: {type: integer, format: uint32, minimum: 1, description: The most sessions that share one seat., x-go-type-skip-optional-pointer: true}
-        uses: {type: string, description: The product whose units a seat takes., x-go-type-skip-optional-pointer: true}
-        cost: {type: integer, format: uint64, minimum: 1, description: How many units a seat takes., x-go-type-skip-optional-pointer: true}
-        idle_minutes: {type: integer, format: uint32, minimum: 1, description: The least idle time after which you may take a seat back., x-go-type-skip-optional-pointer: true}
-        borrow_days: {type: integer, format: uint32, minimum: 0, description: The longest borrow. 0 forbids borrowing. Absent if the vendor leaves borrowing to you.}
-        early_return: {type: boolean, description: "With `borrow_days`, whether a borrow can end early.", x-go-type-skip-optional-pointer: true}
-        moves: {type: integer, format: uint32, minimum: 0, description: "How many borrowed seats can be moved, returned early or revoked in 12 calendar months. If it is present, each borrow is locked to its machine."}
+        seat: {type: string, description: "What counts as one seat: `person_machine`, `person` or `machine`. Omitted if each session counts as a seat.", x-go-type-skip-optional-pointer: true}
+        sessions: {type: integer, format: uint32, minimum: 1, description: The maximum number of sessions that can share one seat., x-go-type-skip-optional-pointer: true}
+        uses: {type: string, description: The product whose units a seat costs., x-go-type-skip-optional-pointer: true}
+        cost: {type: integer, format: uint64, minimum: 1, description: The number of units that a seat costs., x-go-type-skip-optional-pointer: true}
+        idle_minutes: {type: integer, format: uint32, minimum: 1, description: "The shortest idle time, in minutes, after which a pool may reclaim a seat.", x-go-type-skip-optional-pointer: true}
+        borrow_days: {type: integer, format: uint32, minimum: 0, description: The maximum number of days for which a seat can be borrowed. 0 forbids borrowing. Omitted if the vendor sets no limit.}
+        early_return: {type: boolean, description: "If `borrow_days` is set, whether a borrowed seat can be returned early.", x-go-type-skip-optional-pointer: true}
+        moves: {type: integer, format: uint32, minimum: 0, description: "The number of borrowed seats that can be moved, returned early or revoked within 12 calendar months. If this is set, every borrowed seat is locked to its machine."}
         values:
           type: object
           additionalProperties: {type: string}
-          description: The vendor's own, which reach the program with its seat.
+          description: Custom values, which the program receives with its seat.
           x-go-type-skip-optional-pointer: true
     ExtraSeats:
       type: object
       additionalProperties: false
+      description: Additional seats of a product for a limited period.
       required: [quantity, start, expiry]
       properties:
         quantity: {$ref: "#/components/schemas/Count"}
@@ -8701,50 +8733,51 @@ components:
     Contract:
       type: object
       additionalProperties: false
+      description: A contract, with its current allocation and usage.
       required: [id, revision, customer, email, start, expiry, grace_days, ends, ended, over_allocated, areas, products, vendor_key, vendor_key_revoked]
       properties:
         id: {$ref: "#/components/schemas/ContractName"}
-        vendor: {type: string, description: The name of its vendor; absent if the cluster has only its unnamed first one., x-go-type-skip-optional-pointer: true}
+        vendor: {type: string, description: The name of the vendor. Omitted if the cluster has only its unnamed first vendor., x-go-type-skip-optional-pointer: true}
         revision: {type: integer, format: uint64, minimum: 1}
         customer: {type: string}
-        email: {type: string, description: The address of the one responsible person.}
+        email: {type: string, description: "The contract's contact address."}
         start: {type: string, format: date-time}
         expiry: {type: string, format: date-time}
-        grace_days: {type: integer, format: uint32, minimum: 0, maximum: 3650, description: How many days everything still works after the expiry.}
-        ends: {type: string, format: date-time, description: When everything stops (rule C5).}
-        ended: {type: boolean, description: Expiry and grace have passed (rule C5).}
-        trial_days: {type: integer, format: uint32, minimum: 1, maximum: 3650, description: "It is a trial, which lasts for so many days from when the cluster got it.", x-go-type-skip-optional-pointer: true}
-        waits: {type: boolean, description: "It has not started yet. If an earlier revision is in force, that goes on until then (rule C3).", x-go-type-skip-optional-pointer: true}
+        grace_days: {type: integer, format: uint32, minimum: 0, maximum: 3650, description: "The grace period: the number of days for which everything keeps working after `expiry`."}
+        ends: {type: string, format: date-time, description: "When the grace period is over, and all instances and pools stop working (rule C5)."}
+        ended: {type: boolean, description: True if the contract has expired and its grace period is over (rule C5).}
+        trial_days: {type: integer, format: uint32, minimum: 1, maximum: 3650, description: "For a trial, the number of days that it lasts from when the cluster first imported it.", x-go-type-skip-optional-pointer: true}
+        waits: {type: boolean, description: "True if this revision hasn't started yet. Until it does, the current revision stays active, if there is one (rule C3).", x-go-type-skip-optional-pointer: true}
         next: {$ref: "#/components/schemas/NextRevision"}
         later:
           type: array
           items: {$ref: "#/components/schemas/NextRevision"}
-          description: The revisions that wait behind `next`, by their start.
+          description: The pending revisions that follow `next`, sorted by start date.
           x-go-type-skip-optional-pointer: true
         dropped:
           type: array
           items: {type: integer, format: uint64, minimum: 1}
-          description: The waiting revisions that this one replaced; only in the answer to an import.
+          description: The pending revisions that this revision replaced. Only returned by an import.
           x-go-type-skip-optional-pointer: true
         losses:
           type: array
           items: {$ref: "#/components/schemas/PoolLoss"}
-          description: What the pools that you may list lose by this revision; only in the dry run of an import.
+          description: The capacity that pools would lose with this revision, for the pools that you may list. Only returned by the dry run of an import.
           x-go-type-skip-optional-pointer: true
-        over_allocated: {type: boolean, description: "An area is allocated, or a product promised, beyond what the contract grants (rule C4)."}
+        over_allocated: {type: boolean, description: "True if more named users or seats are allocated than the contract grants, in any area or product (rule C4)."}
         areas:
           type: object
           additionalProperties: {$ref: "#/components/schemas/ContractArea"}
-          description: All areas that are granted or allocated, by name.
+          description: All areas that are granted or allocated, by area name.
         products:
           type: object
           additionalProperties: {$ref: "#/components/schemas/Product"}
-          description: By name.
-        vendor_key: {type: string, description: "The id of the vendor's key that signed it."}
-        vendor_key_revoked: {type: boolean, description: That key has been revoked. The contract goes on.}
-        cluster_key: {type: string, description: "The id of the cluster's key for which the vendor signed the contract (rule C6); absent if it is for any cluster.", x-go-type-skip-optional-pointer: true}
-        unproven: {type: boolean, description: "The cluster can't prove that it has that key or a later one. Programs that ask for proofs refuse its seats.", x-go-type-skip-optional-pointer: true}
-        document: {type: string, description: The signed contract; not in lists., x-go-type-skip-optional-pointer: true}
+          description: The contract's products, by product name.
+        vendor_key: {type: string, description: The id of the vendor key that signed the contract.}
+        vendor_key_revoked: {type: boolean, description: True if that key has been revoked. The contract stays valid.}
+        cluster_key: {type: string, description: "The id of the cluster key that the vendor bound the contract to (rule C6). Omitted if the contract isn't bound to a cluster.", x-go-type-skip-optional-pointer: true}
+        unproven: {type: boolean, description: "True if the cluster can't prove that it holds `cluster_key` or one of its successors. Programs that require a proof then reject the contract's seats.", x-go-type-skip-optional-pointer: true}
+        document: {type: string, description: The signed contract. Omitted in lists., x-go-type-skip-optional-pointer: true}
       example:
         id: acme-2026
         revision: 1
@@ -8765,30 +8798,31 @@ components:
     ContractUsage:
       type: object
       additionalProperties: false
+      description: The signed usage report of a contract for one month.
       required: [contract, from, until, products, document]
       properties:
         contract: {$ref: "#/components/schemas/ContractName"}
-        from: {type: string, format: date-time, description: "The beginning of the month, or when the cluster began to count."}
-        until: {type: string, format: date-time, description: "The end of the month, or the present."}
+        from: {type: string, format: date-time, description: "The start of the month, or the time when the cluster began recording usage if that is later."}
+        until: {type: string, format: date-time, description: "The end of the month, or the current time if the month isn't over."}
         products:
           type: object
           additionalProperties: {$ref: "#/components/schemas/PeakUsage"}
-          description: By name.
-        set_back: {type: string, format: date-time, description: "The cluster's time was set back, or a client noticed that the cluster had gone on from an older copy of its data. Seats may have been in use that the page does not count."}
+          description: The usage of each product, by product name.
+        set_back: {type: string, format: date-time, description: "Set if the cluster's time was set back, or if a client detected that the cluster was restarted from an older copy of its data. The report may then be missing some usage."}
         clock_setbacks:
           type: array
           items: {$ref: "#/components/schemas/ClockSetback"}
-          description: Those that concern this month. The document has only `set_back`.
+          description: The clock setbacks that affect this month. The signed document contains only `set_back`.
           x-go-type-skip-optional-pointer: true
-        detailed_from: {type: string, format: date-time, description: "When `seat_seconds` and `areas` begin. Absent, like them, for months before the cluster recorded them."}
+        detailed_from: {type: string, format: date-time, description: The time from which `seat_seconds` and `areas` were recorded. All three are omitted for months before the cluster began recording them.}
         areas:
           type: object
           additionalProperties: {$ref: "#/components/schemas/PeakUsage"}
-          description: The active accounts of each area, over all instances.
+          description: The active named users in each area, across all instances.
           x-go-type-skip-optional-pointer: true
-        document: {type: string, description: "The peaks of the products, signed by the cluster. Verifiers of every version accept it."}
-        full_document: {type: string, description: The same with seat hours and accounts. Send it together with `document` and `proof`., x-go-type-skip-optional-pointer: true}
-        proof: {type: string, description: "Leads from the vendor's key to the document (rule C6); absent if the contract is for any cluster.", x-go-type-skip-optional-pointer: true}
+        document: {type: string, description: "The peak usage of each product, signed by the cluster. Every version of licet can verify this document."}
+        full_document: {type: string, description: The same report with seat hours and named users added. Send it to the vendor together with `document` and `proof`., x-go-type-skip-optional-pointer: true}
+        proof: {type: string, description: "The signed documents that link the report to the vendor's key (rule C6). Omitted if the contract isn't bound to a cluster.", x-go-type-skip-optional-pointer: true}
       example:
         contract: acme-2026
         from: "2026-06-01T00:00:00Z"
@@ -8799,20 +8833,21 @@ components:
     PeakUsage:
       type: object
       additionalProperties: false
+      description: The usage of one product or area during a month.
       required: [peak, overdraft]
       properties:
-        peak: {type: integer, format: uint64, minimum: 0, description: The most seats in use at the same time.}
-        overdraft: {type: integer, format: uint64, minimum: 0, description: "By how many they exceeded the contract's quantity at most."}
-        seat_seconds: {type: integer, format: uint64, minimum: 0, description: "The seats of a product in use, multiplied by their time. 3,600 make one seat hour. Absent if 0.", x-go-type-skip-optional-pointer: true}
-        peak_units: {type: integer, format: uint64, minimum: 0, description: "The most units that a product's seats took at the same time (rule U2). Absent if 0.", x-go-type-skip-optional-pointer: true}
-        unit_seconds: {type: integer, format: uint64, minimum: 0, description: "Those units, multiplied by their time. Absent if 0.", x-go-type-skip-optional-pointer: true}
-        early_returns: {type: integer, format: uint64, minimum: 0, description: The borrowed seats that came back before their tokens expired. Absent if 0., x-go-type-skip-optional-pointer: true}
-        freed_dark: {type: integer, format: uint64, minimum: 0, description: The seats that were freed because an operator declared their site dark (rule S5). Absent if 0., x-go-type-skip-optional-pointer: true}
-        returned_seconds: {type: integer, format: uint64, minimum: 0, description: "The time that these had left, for which copies of their tokens still work. Absent if 0.", x-go-type-skip-optional-pointer: true}
+        peak: {type: integer, format: uint64, minimum: 0, description: "The peak number of concurrent seats, or of active named users in an area."}
+        overdraft: {type: integer, format: uint64, minimum: 0, description: "The largest amount by which usage exceeded the contract's quantity."}
+        seat_seconds: {type: integer, format: uint64, minimum: 0, description: "The total time for which seats were in use, in seconds. 3,600 is one seat hour. Omitted if 0.", x-go-type-skip-optional-pointer: true}
+        peak_units: {type: integer, format: uint64, minimum: 0, description: "The peak number of units that the product's seats used at once (rule U2). Omitted if 0.", x-go-type-skip-optional-pointer: true}
+        unit_seconds: {type: integer, format: uint64, minimum: 0, description: "The total time for which those units were in use, in seconds. Omitted if 0.", x-go-type-skip-optional-pointer: true}
+        early_returns: {type: integer, format: uint64, minimum: 0, description: The number of borrowed seats that were returned before their tokens expired. Omitted if 0., x-go-type-skip-optional-pointer: true}
+        freed_dark: {type: integer, format: uint64, minimum: 0, description: The number of seats that were freed because an operator marked their site as down (rule S5). Omitted if 0., x-go-type-skip-optional-pointer: true}
+        returned_seconds: {type: integer, format: uint64, minimum: 0, description: "The total time that was left on borrowed seats that were returned early, in seconds. Copies of their tokens keep working for that time. Omitted if 0.", x-go-type-skip-optional-pointer: true}
     NextRevision:
       type: object
       additionalProperties: false
-      description: A revision that waits for its start (rule C3).
+      description: A pending contract revision, which becomes active on its start date (rule C3).
       required: [revision, start, expiry, ends]
       properties:
         revision: {type: integer, format: uint64, minimum: 1}
@@ -8827,29 +8862,29 @@ components:
         contracts:
           type: array
           items: {$ref: "#/components/schemas/Contract"}
-        next: {type: string, description: The `after` of the next page; absent on the last one., x-go-type-skip-optional-pointer: true}
+        next: {type: string, description: The value of `after` for the next page. Omitted on the last page., x-go-type-skip-optional-pointer: true}
     CustomerOrder:
       type: object
       additionalProperties: false
       required: [document]
       properties:
-        document: {description: "The signed contract, with the binding to this cluster if there is one, as `licet vendor sign` writes them.", type: string, minLength: 1, maxLength: 262144}
-        existing: {type: boolean, description: "The contract is a further purchase of the customer who already has its name. Without this, such a contract is refused.", x-go-type-skip-optional-pointer: true}
-        pool: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The name of a new pool; absent: the contract's id.", x-go-type-skip-optional-pointer: true}
-        size: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: "The pool's size; absent: all that the contract grants.", x-go-type-skip-optional-pointer: true}
-        valid_until: {type: string, format: date-time, minLength: 20, maxLength: 35, description: "When the pool ends; absent: a new pool ends with the contract."}
-        fixed: {type: boolean, description: "Only operators may change the pool's size and end (rule M5).", x-go-type-skip-optional-pointer: true}
-        person: {type: string, minLength: 1, maxLength: 254, description: "The company account of the customer's first administrator, who then gets no secret.", x-go-type-skip-optional-pointer: true}
+        document: {description: "The signed contract as `licet vendor sign` writes it, including its binding to this cluster if it has one.", type: string, minLength: 1, maxLength: 262144}
+        existing: {type: boolean, description: "Set to true if the contract is an additional purchase by an existing customer with the same name. Otherwise, such a contract is rejected.", x-go-type-skip-optional-pointer: true}
+        pool: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The name of the new pool. Defaults to the contract's id.", x-go-type-skip-optional-pointer: true}
+        size: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: The size of the pool. Defaults to all seats that the contract grants., x-go-type-skip-optional-pointer: true}
+        valid_until: {type: string, format: date-time, minLength: 20, maxLength: 35, description: "When the pool expires. By default, a new pool expires with the contract."}
+        fixed: {type: boolean, description: "If true, only operators may change the pool's size and expiry (rule M5).", x-go-type-skip-optional-pointer: true}
+        person: {type: string, minLength: 1, maxLength: 254, description: "The company account of the customer's first administrator. They then sign in with that account instead of a secret token.", x-go-type-skip-optional-pointer: true}
       example: {document: licet-contract-v1.9f86d081884c7d65.eyJpZCI6ImFjbWUtMjAyNiJ9.c2lnbmF0dXJl, fixed: true}
     CustomerSetup:
       type: object
       additionalProperties: false
-      description: "`administrator` signs in to the console, and `desktops` goes into the connection file. Each is absent unless you made it with this document."
+      description: The result of setting up a customer. `administrator` is the token for signing in to the console, and `desktops` is the token for the connection file. Each is returned only if you created it with this contract document.
       required: [customer, contract, repeated, pools]
       properties:
         customer: {type: string}
         contract: {$ref: "#/components/schemas/ContractName"}
-        repeated: {type: boolean, description: "An earlier request has done everything, and this one changed nothing."}
+        repeated: {type: boolean, description: "True if an earlier request had already completed the setup, so this one changed nothing."}
         pools:
           type: array
           items: {$ref: "#/components/schemas/Pool"}
@@ -8857,7 +8892,7 @@ components:
         without_pool:
           type: array
           items: {$ref: "#/components/schemas/Name"}
-          description: The document's products that none of these pools has.
+          description: The contract's products that are in none of these pools.
           x-go-type-skip-optional-pointer: true
         administrator: {$ref: "#/components/schemas/Token"}
         desktops: {$ref: "#/components/schemas/Token"}
@@ -8869,20 +8904,20 @@ components:
     Customer:
       type: object
       additionalProperties: false
-      description: Seats and accounts are those of the contracts in force. Units count as seats.
+      description: A hosted customer. The numbers cover the customer's active contracts, and units count as seats.
       required: [name, due, ended, contract, trial, seats, used, accounts, active, refusals]
       properties:
         name: {type: string}
-        due: {type: string, format: date-time, description: "The next expiry of a contract, after the renewals that are loaded, or `valid_until` of a pool. With `ended`, the last one."}
-        ended: {type: boolean, description: "Everything has ended, with its grace."}
+        due: {type: string, format: date-time, description: "The next time that a contract expires, taking imported renewals into account, or that a pool reaches its `valid_until`. If `ended` is true, the last such time."}
+        ended: {type: boolean, description: "True if everything has expired, including grace periods."}
         contract: {$ref: "#/components/schemas/ContractName"}
-        pool: {type: string, description: "The pool that is due, if it ends before its contract.", x-go-type-skip-optional-pointer: true}
-        trial: {type: boolean, description: The contract that is due is a trial.}
-        seats: {type: integer, format: uint64, minimum: 0}
-        used: {type: integer, format: uint64, minimum: 0, description: Seats in use now.}
-        accounts: {type: integer, format: uint64, minimum: 0}
-        active: {type: integer, format: uint64, minimum: 0, description: Active accounts.}
-        refusals: {type: integer, format: uint64, minimum: 0, description: "Checkouts that its pools denied in the last 30 days, as far as the settings `usage_hours` and `usage_limit` keep them."}
+        pool: {type: string, description: "The pool that expires at `due`, if it expires before its contract.", x-go-type-skip-optional-pointer: true}
+        trial: {type: boolean, description: True if the contract that expires at `due` is a trial.}
+        seats: {type: integer, format: uint64, minimum: 0, description: The seats that the contracts grant.}
+        used: {type: integer, format: uint64, minimum: 0, description: The seats in use now.}
+        accounts: {type: integer, format: uint64, minimum: 0, description: The named users that the contracts grant.}
+        active: {type: integer, format: uint64, minimum: 0, description: The number of active named users.}
+        refusals: {type: integer, format: uint64, minimum: 0, description: "The number of checkouts that the customer's pools denied in the last 30 days, as far back as the `usage_hours` and `usage_limit` settings keep usage."}
       example: {name: Acme SA, due: "2027-01-01T00:00:00Z", ended: false, contract: acme-2026, trial: false, seats: 10, used: 7, accounts: 0, active: 0, refusals: 3}
     CustomerList:
       type: object
@@ -8892,19 +8927,19 @@ components:
         customers:
           type: array
           items: {$ref: "#/components/schemas/Customer"}
-        next: {type: string, description: The `after` of the next page; absent on the last one., x-go-type-skip-optional-pointer: true}
+        next: {type: string, description: The value of `after` for the next page. Omitted on the last page., x-go-type-skip-optional-pointer: true}
     ScimUser:
       type: object
       additionalProperties: false
-      description: An account in SCIM's format. licet does not keep other attributes that a provider sends.
+      description: A named user in SCIM format. licet doesn't store any other attributes that an identity provider sends.
       required: [schemas, id]
       properties:
         schemas:
           type: array
           items: {type: string}
-        id: {type: string, description: It stays the same as long as the account exists., x-go-name: ID}
-        userName: {type: string, description: "The account's name.", x-go-type-skip-optional-pointer: true}
-        active: {type: boolean, description: "The account is not blocked, or only until its next login (rule A9)."}
+        id: {type: string, x-go-name: ID, description: The id that licet assigned. It stays the same for as long as the user exists.}
+        userName: {type: string, description: "The user's name in licet.", x-go-type-skip-optional-pointer: true}
+        active: {type: boolean, description: "True if the user is active, or is dormant and therefore blocked only until their next login (rule A9)."}
         externalId: {type: string, description: "The directory's own id for the user.", x-go-name: ExternalID, x-go-type-skip-optional-pointer: true}
         name: {$ref: "#/components/schemas/ScimName"}
         displayName: {type: string, x-go-type-skip-optional-pointer: true}
@@ -8943,7 +8978,7 @@ components:
       required: [value]
       properties:
         value: {type: string}
-        type: {type: string, description: For example `work`., x-go-type-skip-optional-pointer: true}
+        type: {type: string, description: "The type of the address, such as `work`.", x-go-type-skip-optional-pointer: true}
         primary: {type: boolean, x-go-type-skip-optional-pointer: true}
         display: {type: string, x-go-type-skip-optional-pointer: true}
     ScimMeta:
@@ -8956,7 +8991,7 @@ components:
           enum: [User]
           x-go-type: string
         created: {type: string, format: date-time}
-        lastModified: {type: string, format: date-time, description: When it was last changed.}
+        lastModified: {type: string, format: date-time, description: When the user was last changed.}
         location: {type: string, description: "The user's path."}
     ScimUserList:
       type: object
@@ -8966,27 +9001,27 @@ components:
         schemas:
           type: array
           items: {type: string}
-        totalResults: {type: integer, minimum: 0, description: How many match.}
+        totalResults: {type: integer, minimum: 0, description: The total number of matching users.}
         startIndex: {type: integer, minimum: 1}
-        itemsPerPage: {type: integer, minimum: 0, description: How many this page has.}
+        itemsPerPage: {type: integer, minimum: 0, description: The number of users on this page.}
         Resources:
           type: array
           items: {$ref: "#/components/schemas/ScimUser"}
     ScimUserRequest:
-      description: A user (RFC 7643, section 4.1). licet uses `userName` and `active`, keeps `name`, `emails`, `displayName` and `externalId`, and ignores other attributes. Without `active`, a new user is active and an existing one stays as it is. Attribute names can be in upper or lower case.
+      description: A user (RFC 7643, section 4.1). licet acts on `userName` and `active`, stores `name`, `emails`, `displayName` and `externalId`, and ignores all other attributes. If `active` is omitted, a new user is active and an existing user keeps their state. Attribute names are case-insensitive.
       x-go-type: map[string]any
       type: object
       additionalProperties: {nullable: true}
       required: [userName]
       properties:
         userName: {type: string, minLength: 1, maxLength: 254}
-        active: {nullable: true, description: "true or false, also as a string; null counts as absent."}
+        active: {nullable: true, description: "Whether the user is active, as a boolean or as the string `true` or `false`. `null` is the same as omitting it."}
       example:
         schemas: ["urn:ietf:params:scim:schemas:core:2.0:User"]
         userName: ann@acme.example
         active: true
     ScimPatch:
-      description: Operations on a user (RFC 7644, section 3.5.2), all of them or none.
+      description: A list of operations on a user (RFC 7644, section 3.5.2). Either all of them are applied or none is.
       x-go-type: map[string]any
       type: object
       additionalProperties: {nullable: true}
@@ -9000,15 +9035,15 @@ components:
             type: object
             required: [op]
             properties:
-              op: {type: string, maxLength: 16, description: "add, replace or remove, in upper or lower case."}
+              op: {type: string, maxLength: 16, description: "`add`, `replace` or `remove`, in any case."}
               path: {type: string, maxLength: 2048}
-              value: {nullable: true, description: "The attribute's new value; without a path, an object of attributes."}
+              value: {nullable: true, description: "The new value, or an object of attributes if there is no path."}
       example:
         schemas: ["urn:ietf:params:scim:api:messages:2.0:PatchOp"]
         Operations:
           - {op: replace, path: active, value: false}
     ScimDocument:
-      description: A document from RFC 7643, sections 5 to 7.
+      description: A SCIM discovery document (RFC 7643, sections 5 to 7).
       type: object
       additionalProperties: {}
     ScimError:
@@ -9028,7 +9063,7 @@ components:
         detail: {type: string, description: "What happened, and what to do next."}
         urn:licet:problem: {$ref: "#/components/schemas/Problem", x-go-name: Problem}
     GroupEntries:
-      description: People or machines.
+      description: A list of users or machines.
       type: array
       maxItems: 10000
       items: {$ref: "#/components/schemas/Line"}
@@ -9037,7 +9072,7 @@ components:
     GroupMembers:
       type: object
       additionalProperties: false
-      description: The people, machines and networks of a group, at most 10,000 together (rule W1).
+      description: The users, machines and networks in a group, up to 10,000 in total (rule W1).
       properties:
         users: {$ref: "#/components/schemas/GroupEntries"}
         machines: {$ref: "#/components/schemas/GroupEntries"}
@@ -9063,7 +9098,7 @@ components:
         pools:
           type: array
           items: {$ref: "#/components/schemas/Name"}
-          description: The pools that name the group.
+          description: The pools that refer to the group.
         members: {$ref: "#/components/schemas/GroupMembers"}
         revision: {$ref: "#/components/schemas/Revision"}
       example:
@@ -9080,7 +9115,7 @@ components:
         groups:
           type: array
           items: {$ref: "#/components/schemas/Group"}
-        next: {type: string, description: The `after` of the next page; absent on the last one., x-go-type-skip-optional-pointer: true}
+        next: {type: string, description: The value of `after` for the next page. Omitted on the last page., x-go-type-skip-optional-pointer: true}
       example:
         groups:
           - name: managers
@@ -9089,19 +9124,19 @@ components:
     GroupChange:
       type: object
       additionalProperties: false
-      description: The result of changing a group. Each list has at most 1,000 entries; the totals count all.
+      description: The result of changing a group. Each list has at most 1,000 entries, and its `_total` field has the full count.
       required: [name, size, added_total, removed_total, tickets, tickets_total]
       properties:
         name: {$ref: "#/components/schemas/Name"}
-        size: {type: integer, format: uint64, minimum: 0, description: The number of members afterwards.}
+        size: {type: integer, format: uint64, minimum: 0, description: The number of members after the change.}
         added: {$ref: "#/components/schemas/GroupMembers"}
         added_total: {type: integer, format: uint64, minimum: 0}
         removed: {$ref: "#/components/schemas/GroupMembers"}
         removed_total: {type: integer, format: uint64, minimum: 0}
         tickets:
           type: array
-          description: The tickets that were dropped.
           items: {type: integer, format: uint64, minimum: 1}
+          description: The tickets that were dropped from the queue.
         tickets_total: {type: integer, format: uint64, minimum: 0}
       example:
         name: managers
@@ -9120,8 +9155,8 @@ components:
         contract: {$ref: "#/components/schemas/ContractName"}
         name: {$ref: "#/components/schemas/Name"}
         allocation: {$ref: "#/components/schemas/SomeQuantities"}
-        site: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The site whose site-operators may change it; absent: only operators.", x-go-type-skip-optional-pointer: true}
-        note: {type: string, minLength: 1, maxLength: 500, description: One line for people., x-go-type-skip-optional-pointer: true}
+        site: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The site that the pool or instance belongs to. Site operators of this site may then manage it. By default, it belongs to no site, and a token that is limited to a site can't access it.", x-go-type-skip-optional-pointer: true}
+        note: {type: string, minLength: 1, maxLength: 500, description: "A one-line note for administrators, up to 500 bytes. Empty by default.", x-go-type-skip-optional-pointer: true}
       example:
         contract: acme-2026
         name: bordeaux
@@ -9129,55 +9164,58 @@ components:
     InstanceChange:
       type: object
       additionalProperties: false
+      description: Changes to an instance. Omitted fields stay as they are.
       minProperties: 1
       properties:
         allocation:
           allOf:
             - {$ref: "#/components/schemas/SomeQuantities"}
           x-go-type-skip-optional-pointer: true
-        site: {type: string, maxLength: 64, minLength: 0, pattern: "^([A-Za-z0-9][A-Za-z0-9._-]*)?$", description: "The site whose site-operators may change it from now on; empty: only operators."}
-        note: {type: string, maxLength: 500, minLength: 0, description: "The new note; empty: none."}
+        site: {type: string, maxLength: 64, minLength: 0, pattern: "^([A-Za-z0-9][A-Za-z0-9._-]*)?$", description: "The new site, whose site operators may then manage the instance. An empty string removes the site."}
+        note: {type: string, maxLength: 500, minLength: 0, description: The new note. An empty string removes the note.}
       example:
         allocation: {primary: 10}
     InstanceState:
-      description: "`ended`: the contract is past expiry and grace; `over_allocation`: accounts must go; `not_activated`: the key was never presented; `removed`: only in the answer to a removal."
+      description: "The state of an instance. `active`: it is activated and within its allocation. `over_allocation`: it has more active users than its allocation. `not_activated`: it has never been activated. `ended`: the contract and its grace period have expired. `removed`: appears only in the response to a removal."
       type: string
       enum: [active, over_allocation, not_activated, ended, removed]
     InstanceArea:
       type: object
       additionalProperties: false
+      description: The allocation and the named users of one area of an instance.
       required: [allocation, must_remove]
       properties:
         allocation: {$ref: "#/components/schemas/Count"}
-        active: {type: integer, format: uint64, minimum: 0, description: "The active accounts that licet keeps for the instance, or that it last reported; absent if licet keeps none and it never reported."}
-        blocked: {type: integer, format: uint64, minimum: 0, description: "The blocked accounts that licet keeps for it, if any.", x-go-type-skip-optional-pointer: true}
-        waiting: {type: integer, format: uint64, minimum: 0, description: Those of them that wait for a seat (rule A3); not in answers to changes., x-go-type-skip-optional-pointer: true}
-        short_since: {type: string, format: date-time, description: When the full area first stopped somebody (rule A6); not in answers to changes.}
-        must_remove: {type: integer, format: uint64, minimum: 0, description: How many active accounts must go (rule I5).}
+        active: {type: integer, format: uint64, minimum: 0, description: "The number of active users that licet stores for the instance, or that the instance last reported. Omitted if licet stores none and the instance has never reported a count."}
+        blocked: {type: integer, format: uint64, minimum: 0, description: "The number of blocked users that licet stores for the instance, if any.", x-go-type-skip-optional-pointer: true}
+        waiting: {type: integer, format: uint64, minimum: 0, description: The number of blocked users who are waiting for a license (rule A3). Omitted in responses to writes., x-go-type-skip-optional-pointer: true}
+        short_since: {type: string, format: date-time, description: "When the current shortage began, which is the first time that the full area denied a user (rule A6). Omitted in responses to writes."}
+        must_remove: {type: integer, format: uint64, minimum: 0, description: The number of active users who must be removed or blocked to fit the allocation (rule I5).}
     Instance:
       type: object
       additionalProperties: false
+      description: One installation of an application, with its allocation of a contract's named users.
       required: [serial, contract, name, state, areas, key_revision, expiry, grace_days, ends, created]
       properties:
         serial: {type: integer, format: uint64, minimum: 1}
         contract: {$ref: "#/components/schemas/ContractName"}
         name: {$ref: "#/components/schemas/Name"}
-        site: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The site whose site-operators may change it; absent: only operators.", x-go-type-skip-optional-pointer: true}
-        note: {type: string, minLength: 1, maxLength: 500, description: One line for people., x-go-type-skip-optional-pointer: true}
-        dormant_days: {type: integer, format: uint32, minimum: 1, maximum: 3650, description: Accounts are blocked after so many days without a login; absent if there is no such rule (rule A9)., x-go-type-skip-optional-pointer: true}
+        site: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The site that the pool or instance belongs to. Site operators of this site may then manage it. By default, it belongs to no site, and a token that is limited to a site can't access it.", x-go-type-skip-optional-pointer: true}
+        note: {type: string, minLength: 1, maxLength: 500, description: "A one-line note for administrators, up to 500 bytes. Empty by default.", x-go-type-skip-optional-pointer: true}
+        dormant_days: {type: integer, format: uint32, minimum: 1, maximum: 3650, description: The number of days without a login after which users are blocked automatically. Omitted if the instance has no such rule (rule A9)., x-go-type-skip-optional-pointer: true}
         state: {$ref: "#/components/schemas/InstanceState"}
         areas:
           type: object
           additionalProperties: {$ref: "#/components/schemas/InstanceArea"}
-          description: All areas that are allocated or reported, by name.
-        key_revision: {type: integer, format: uint64, minimum: 1, description: The revision of the license key in force (rule I4).}
-        key: {type: string, description: The signed license key; only in answers to creation and resizing., x-go-type-skip-optional-pointer: true}
-        expiry: {type: string, format: date-time, description: "The contract's expiry."}
-        grace_days: {type: integer, format: uint32, minimum: 0, maximum: 3650}
-        ends: {type: string, format: date-time, description: When the instance stops (rule C5).}
+          description: All areas that have an allocation or a reported count, by area name.
+        key_revision: {type: integer, format: uint64, minimum: 1, description: The revision of the current license key (rule I4).}
+        key: {type: string, description: The signed license key. Only returned when you create or change the instance., x-go-type-skip-optional-pointer: true}
+        expiry: {type: string, format: date-time, description: When the contract expires.}
+        grace_days: {type: integer, format: uint32, minimum: 0, maximum: 3650, description: "The contract's grace period, in days."}
+        ends: {type: string, format: date-time, description: "When the instance stops working, which is the end of the contract's grace period (rule C5)."}
         created: {type: string, format: date-time}
-        activated: {type: string, format: date-time, description: The last activation.}
-        activated_revision: {type: integer, format: uint64, minimum: 1, description: The revision of the key presented last.}
+        activated: {type: string, format: date-time, description: When the instance was last activated.}
+        activated_revision: {type: integer, format: uint64, minimum: 1, description: The revision of the license key that was used for the last activation.}
         revision: {$ref: "#/components/schemas/Revision"}
       example:
         serial: 1
@@ -9201,7 +9239,7 @@ components:
         instances:
           type: array
           items: {$ref: "#/components/schemas/Instance"}
-        next: {type: integer, format: uint64, minimum: 1, description: The `after` of the next page; absent on the last one., x-go-type-skip-optional-pointer: true}
+        next: {type: integer, format: uint64, minimum: 1, description: The value of `after` for the next page. Omitted on the last page., x-go-type-skip-optional-pointer: true}
     LicenseKey:
       type: object
       additionalProperties: false
@@ -9209,17 +9247,17 @@ components:
       properties:
         serial: {type: integer, format: uint64, minimum: 1}
         revision: {type: integer, format: uint64, minimum: 1}
-        key: {type: string}
-        proof: {type: string, description: "What leads from the vendor to the key, for `licet verify` and programs; absent if the contract is for any cluster.", x-go-type-skip-optional-pointer: true}
+        key: {type: string, description: The signed license key.}
+        proof: {type: string, description: "The signed documents that link the license key to the vendor's key, for `licet verify` and for programs. Omitted if the contract isn't bound to a cluster.", x-go-type-skip-optional-pointer: true}
       example: {serial: 1, revision: 2, key: licet-key-v1.9f86d081884c7d65.eyJjbHVzdGVyIjoiIn0.c2lnbmF0dXJl}
     PublicKey:
       type: object
       additionalProperties: false
       required: [id, pem]
       properties:
-        id: {type: string, pattern: "^[0-9a-f]{16}$", description: "The key's id in signed documents.", example: 9f86d081884c7d65}
-        pem: {type: string, description: "An Ed25519 key as PEM \"PUBLIC KEY\" (RFC 8410)."}
-        vendor: {type: string, description: Whose key it is; absent if the cluster has only its unnamed first vendor., x-go-type-skip-optional-pointer: true}
+        id: {type: string, pattern: "^[0-9a-f]{16}$", example: 9f86d081884c7d65, description: The id by which signed documents refer to the key.}
+        pem: {type: string, description: An Ed25519 public key in PEM format (RFC 8410).}
+        vendor: {type: string, description: The vendor that owns the key. Omitted if the cluster has only its unnamed first vendor., x-go-type-skip-optional-pointer: true}
     Keys:
       type: object
       additionalProperties: false
@@ -9229,18 +9267,18 @@ components:
         vendor_keys:
           type: array
           items: {$ref: "#/components/schemas/PublicKey"}
-          description: The cluster accepts contracts that one of these signed (rule C2).
+          description: The active vendor keys. The cluster accepts contracts that are signed by one of them (rule C2).
         signing_keys:
           type: array
           items: {$ref: "#/components/schemas/PublicKey"}
-          description: These verify license keys; the newest first.
-    KeyID: {description: "The first digits of a public key's hash.", type: string, minLength: 16, maxLength: 16, pattern: "^[0-9a-f]{16}$"}
+          description: The cluster's signing keys, newest first. Use them to verify license keys.
+    KeyID: {description: "The id of a public key, which is the first 16 hex digits of its hash.", type: string, minLength: 16, maxLength: 16, pattern: "^[0-9a-f]{16}$"}
     VendorStatement:
       type: object
       additionalProperties: false
       required: [statement]
       properties:
-        statement: {type: string, minLength: 1, maxLength: 262144, description: "A signed statement, as `licet vendor endorse` writes it."}
+        statement: {type: string, minLength: 1, maxLength: 262144, description: "A signed key rotation record, as `licet vendor endorse` writes it."}
       example: {statement: licet-vendor-v1.9f86d081884c7d65.eyJyZXZva2VzIjoiIn0.c2lnbmF0dXJl}
     VendorKey:
       type: object
@@ -9248,40 +9286,41 @@ components:
       required: [id, pem, state]
       properties:
         id: {$ref: "#/components/schemas/KeyID"}
-        pem: {type: string, description: The public key.}
+        pem: {type: string, description: The public key in PEM format.}
         state: {$ref: "#/components/schemas/VendorKeyState"}
-        vendor: {type: string, description: Whose key it is; absent if the cluster has only its unnamed first vendor., x-go-type-skip-optional-pointer: true}
-        name: {type: string, description: Its name in the statement that added it., x-go-type-skip-optional-pointer: true}
-        added: {type: string, format: date-time, description: Absent if the cluster has had the key as long as its vendor.}
-        added_by: {type: string, description: Who sent the statement., x-go-type-skip-optional-pointer: true}
-        added_with: {type: string, description: The id of the key that signed it., x-go-type-skip-optional-pointer: true}
-        revoked: {type: string, format: date-time}
-        revoked_by: {type: string, x-go-type-skip-optional-pointer: true}
-        revoked_with: {type: string, x-go-type-skip-optional-pointer: true}
+        vendor: {type: string, description: The vendor that owns the key. Omitted if the cluster has only its unnamed first vendor., x-go-type-skip-optional-pointer: true}
+        name: {type: string, description: "The key's name in the key rotation record that added it.", x-go-type-skip-optional-pointer: true}
+        added: {type: string, format: date-time, description: When the key was added. Omitted if it was added together with its vendor.}
+        added_by: {type: string, description: Who submitted the key rotation record that added the key., x-go-type-skip-optional-pointer: true}
+        added_with: {type: string, description: The id of the key that signed that record., x-go-type-skip-optional-pointer: true}
+        revoked: {type: string, format: date-time, description: "When the key was revoked, if it was."}
+        revoked_by: {type: string, description: Who submitted the key rotation record that revoked the key., x-go-type-skip-optional-pointer: true}
+        revoked_with: {type: string, description: The id of the key that signed the revocation., x-go-type-skip-optional-pointer: true}
         limits: {$ref: "#/components/schemas/VendorKeyLimits"}
     VendorKeyLimits:
       type: object
       additionalProperties: false
-      description: What the key can sign. Without limits it can sign anything.
+      description: Limits on the contracts that a key can sign. A key without limits can sign any contract.
       required: [until]
       properties:
         customers:
           type: array
           items: {type: string}
-          description: The only customers.
+          description: The only customers for which the key can sign contracts.
           x-go-type-skip-optional-pointer: true
         users:
           type: object
           additionalProperties: {type: integer, format: uint64}
-          description: The most accounts in each contract by area.
+          description: The maximum number of named users in a contract, by area.
           x-go-type-skip-optional-pointer: true
         products:
           type: object
           additionalProperties: {type: integer, format: uint64}
-          description: The most seats in each contract by product.
+          description: The maximum number of seats in a contract, by product.
           x-go-type-skip-optional-pointer: true
-        until: {type: string, format: date-time, description: The latest end of a contract.}
+        until: {type: string, format: date-time, description: The latest end date that a contract can have.}
     VendorKeyState:
+      description: Whether a vendor key is active (`in_force`) or `revoked`.
       type: string
       enum: [in_force, revoked]
     VendorKeyList:
@@ -9292,7 +9331,7 @@ components:
         vendor_keys:
           type: array
           items: {$ref: "#/components/schemas/VendorKey"}
-          description: The most senior first.
+          description: The keys, highest rank first.
     DroppedRevision:
       type: object
       additionalProperties: false
@@ -9309,79 +9348,81 @@ components:
         dropped:
           type: array
           items: {$ref: "#/components/schemas/DroppedRevision"}
-          description: The revisions that the revoked key signed, and that were waiting for their start.
-    Revision: {description: "A checksum of what operators can change, for `If-Match` (rule E4). Compare it only for equality.", type: integer, format: uint64, minimum: 1, x-go-type: uint64, x-go-type-skip-optional-pointer: true}
+          description: The pending contract revisions that were dropped because the revoked key signed them.
+    Revision: {description: "A checksum of the object's editable fields, for use in `If-Match` (rule E4). Compare revisions only for equality.", type: integer, format: uint64, minimum: 1, x-go-type: uint64, x-go-type-skip-optional-pointer: true}
     RequestID: {description: A request id., type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9._:-]+$", x-go-type: string}
     Consistency:
-      description: How new the answer to a read must be.
+      description: How up to date the result of a read must be.
       type: string
       enum: [linearizable, stale]
       default: linearizable
     Lease:
       type: object
       additionalProperties: false
+      description: A granted checkout. The holder keeps the seats by renewing the lease before it expires.
       required: [id, pool, product, user, client, count, since, ends, borrow, lingering, renewals]
       properties:
-        id: {type: integer, format: uint64, minimum: 1, description: "It is also the fence, a number that only grows (rule K6)."}
+        id: {type: integer, format: uint64, minimum: 1, description: "The lease's id. It is also a fencing number: a later lease always has a higher id (rule K6)."}
         seat_numbers:
           type: array
           items: {type: integer, format: uint32, minimum: 1}
-          description: Which of the company's own seats it has (rule V5).
+          description: In a resource pool, the numbers of the resources that the lease holds (rule V5).
         own_seats:
           type: array
           items: {$ref: "#/components/schemas/LentSeat"}
-          description: The same seats with their names, if the pool lists its seats (rule V6).
+          description: The same resources with their names, if the pool lists its resources (rule V6).
         pool: {$ref: "#/components/schemas/Name"}
         product: {$ref: "#/components/schemas/Name"}
         user: {type: string}
-        client: {type: string}
-        count: {type: integer, format: uint64, minimum: 0, description: "Seats that the lease holds or shares. 0 for a connection to a project, whose token holds the seat."}
-        units: {type: integer, format: uint64, minimum: 1, description: "The units that its seats take, if they take some (rule U2).", x-go-type-skip-optional-pointer: true}
-        contracts: {type: string, description: "The contracts that bear its seats, with commas between them; only in a pool with several contracts or with units (rule U1).", x-go-type-skip-optional-pointer: true}
-        project: {type: string, description: The project of the connection., x-go-type-skip-optional-pointer: true}
-        cost_centre: {type: string, description: As in the checkout., x-go-type-skip-optional-pointer: true}
-        job: {type: string, description: As in the checkout., x-go-type-skip-optional-pointer: true}
-        reservation: {type: string, description: The reservation that seats came from., x-go-type-skip-optional-pointer: true}
-        reserved: {type: integer, format: uint64, minimum: 1, description: How many seats came from it., x-go-type-skip-optional-pointer: true}
-        ttl: {type: integer, format: uint32, minimum: 1, description: In seconds; absent for a borrow or an outside lease., x-go-type-skip-optional-pointer: true}
-        since: {type: string, format: date-time}
-        ends: {type: string, format: date-time, description: "When the lease ends unless it is renewed. An outage makes this later. Only a return, a revocation or the end of the pool or contract makes it earlier."}
-        borrow: {type: boolean, description: "A borrow, bound to its user until it ends (rule K4)."}
-        watched: {type: boolean, description: "Its pool mirrors another server. If it runs out while its program lives, name it in `replaces` (rule O4).", x-go-type-skip-optional-pointer: true}
-        outside: {type: boolean, description: "It stands for a holder at a watched server, and lasts until an observation lacks it (rule O2).", x-go-type-skip-optional-pointer: true}
-        lingering: {type: boolean, description: "It was checked in and stays with its user for the pool's linger."}
-        renewals: {type: integer, format: uint64, minimum: 0}
-        seat: {type: string, description: "With whose sessions the lease shares its seats (rule H1): person_machine, person or machine.", x-go-type-skip-optional-pointer: true}
-        idle: {type: integer, format: uint32, minimum: 1, description: The idle seconds that the last renewal reported., x-go-type-skip-optional-pointer: true}
-        idle_after: {type: integer, format: uint32, minimum: 1, description: The pool may take the seat back after so many idle seconds; absent if it never does., x-go-type-skip-optional-pointer: true}
-        warned: {type: boolean, description: "It is idle, and ends at `ends` unless somebody uses the program (rule L2).", x-go-type-skip-optional-pointer: true}
-        anchor: {type: string, description: The site whose node may extend it while that is cut off (rule S1)., x-go-type-skip-optional-pointer: true}
-        ride_until: {type: string, format: date-time, description: "With `anchor`: when it ends at the latest if that site is cut off."}
-        riding: {type: boolean, description: "It has run out or was revoked, and keeps its seats until `anchor` is back.", x-go-type-skip-optional-pointer: true}
-        revoked: {type: boolean, description: "It has ended for its holder. Its seats are free when `anchor` is back, at `ride_until` at the latest (rule S4). Own seats also wait for their return, until `ends` (rule V8). A borrow whose pool or contract has ended keeps its seats until `ends` (rule K10).", x-go-type-skip-optional-pointer: true}
-        handle: {type: string, description: The secret to renew and return it; only in the answer to the checkout., x-go-type-skip-optional-pointer: true}
-        token: {type: string, description: The signed token of a borrow; only in the answer to the checkout., x-go-type-skip-optional-pointer: true}
+        client: {type: string, description: The host on which the seats are used.}
+        count: {type: integer, format: uint64, minimum: 0, description: "The number of seats that the lease holds or shares. It is 0 for a connection to a project, because the project token holds the seat."}
+        units: {type: integer, format: uint64, minimum: 1, description: "The number of units that the seats cost, if the product costs units (rule U2).", x-go-type-skip-optional-pointer: true}
+        contracts: {type: string, description: "The contracts that the seats are charged to, separated by commas. Only set if the pool has several contracts or counts units (rule U1).", x-go-type-skip-optional-pointer: true}
+        project: {type: string, description: The project that the lease is connected to., x-go-type-skip-optional-pointer: true}
+        cost_centre: {type: string, description: The cost centre from the checkout., x-go-type-skip-optional-pointer: true}
+        job: {type: string, description: The job label from the checkout., x-go-type-skip-optional-pointer: true}
+        reservation: {type: string, description: "The reservation that the lease uses, if any.", x-go-type-skip-optional-pointer: true}
+        reserved: {type: integer, format: uint64, minimum: 1, description: The number of seats that came from the reservation., x-go-type-skip-optional-pointer: true}
+        ttl: {type: integer, format: uint32, minimum: 1, description: The lease time in seconds. Omitted for a borrowed seat or an external lease., x-go-type-skip-optional-pointer: true}
+        since: {type: string, format: date-time, description: When the lease was granted.}
+        ends: {type: string, format: date-time, description: "When the lease expires unless it is renewed. A cluster outage postpones this time. The lease ends earlier only if it is checked in or revoked, or if its pool or contract expires."}
+        borrow: {type: boolean, description: True if the seats are borrowed. They are then bound to the user until the lease ends (rule K4).}
+        watched: {type: boolean, description: "True if the lease is in a monitored pool, which mirrors another license server. If the lease expires while its program is still running, check out again with the lease in `replaces` (rule O4).", x-go-type-skip-optional-pointer: true}
+        outside: {type: boolean, description: "True for an external lease, which represents a checkout on a monitored server. It lasts until an observation no longer reports that checkout (rule O2).", x-go-type-skip-optional-pointer: true}
+        lingering: {type: boolean, description: "True if the lease was checked in, and its seats stay reserved for the user for the pool's `linger` time."}
+        renewals: {type: integer, format: uint64, minimum: 0, description: How many times the lease has been renewed.}
+        seat: {type: string, description: "Which sessions share the lease's seats: those of the same `person_machine`, `person` or `machine` (rule H1).", x-go-type-skip-optional-pointer: true}
+        idle: {type: integer, format: uint32, minimum: 1, description: "How long the program had been idle at the last renewal, in seconds.", x-go-type-skip-optional-pointer: true}
+        idle_after: {type: integer, format: uint32, minimum: 1, description: "The idle timeout in seconds, after which the pool may reclaim the seat. Omitted if the pool never reclaims seats.", x-go-type-skip-optional-pointer: true}
+        warned: {type: boolean, description: "True if the seat is idle, and the lease will expire at `ends` unless the program is used again (rule L2).", x-go-type-skip-optional-pointer: true}
+        anchor: {type: string, description: "The site of the lease's home node, which can extend the lease during a network partition (rule S1).", x-go-type-skip-optional-pointer: true}
+        ride_until: {type: string, format: date-time, description: "If `anchor` is set, the latest time at which the lease ends if that site is isolated."}
+        riding: {type: boolean, description: "True if the lease has expired or was revoked, but keeps its seats until the site in `anchor` is reachable again.", x-go-type-skip-optional-pointer: true}
+        revoked: {type: boolean, description: "True if the lease has ended for its holder, but its seats are not free yet. They are freed when the site in `anchor` is reachable again, or at `ride_until` at the latest (rule S4). Shared resources also stay in use until they are checked in, or until `ends` (rule V8). A borrowed seat whose pool or contract has expired stays in use until `ends` (rule K10).", x-go-type-skip-optional-pointer: true}
+        handle: {type: string, description: The secret that you need to renew and check in the lease. Only returned by the checkout., x-go-type-skip-optional-pointer: true}
+        token: {type: string, description: The signed token of a borrowed seat. Only returned by the checkout., x-go-type-skip-optional-pointer: true}
         values:
           type: object
           additionalProperties: {type: string}
-          description: The vendor's values for the product (rule C8); only in the answer to the checkout or claim.
-        proof: {type: string, description: What leads from the vendor to the token; absent if the contract is for any cluster., x-go-type-skip-optional-pointer: true}
+          description: The contract's custom values for the product (rule C8). Only returned by the checkout or claim.
+        proof: {type: string, description: "The signed documents that link `token` to the vendor's key. Omitted if the contract isn't bound to a cluster.", x-go-type-skip-optional-pointer: true}
         validity: {$ref: "#/components/schemas/Validity"}
-        signed_validity: {type: string, description: "Signed documents to keep with a borrow's token, separated by a space: its `validity`, only with `Licet-Proof-Version: 2`, and its lock if it is `locked`.", x-go-type-skip-optional-pointer: true}
-        locked: {type: boolean, description: The borrow works only on the machine that asked for it (rule K12)., x-go-type-skip-optional-pointer: true}
-        replaced: {type: integer, format: uint64, minimum: 1, description: "The borrow whose place this one has taken without its handle (rules K11, K13); only in the answer to the checkout.", x-go-type-skip-optional-pointer: true}
-        moved: {type: boolean, description: "`replaced` was on another machine.", x-go-type-skip-optional-pointer: true}
+        signed_validity: {type: string, description: "Signed documents to store with a borrowed seat's token, separated by a space. They are the seat's `validity`, if you sent `Licet-Proof-Version: 2`, and its machine lock, if the seat is `locked`.", x-go-type-skip-optional-pointer: true}
+        locked: {type: boolean, description: True if the borrowed seat works only on the machine that borrowed it (rule K12)., x-go-type-skip-optional-pointer: true}
+        replaced: {type: integer, format: uint64, minimum: 1, description: "The id of an earlier borrowed seat that this lease replaced without its handle (rules K11, K13). Only returned by the checkout.", x-go-type-skip-optional-pointer: true}
+        moved: {type: boolean, description: True if the lease in `replaced` was on another machine., x-go-type-skip-optional-pointer: true}
       example: {id: 42, pool: design, product: cad, user: ann@acme.example, client: ws-17, count: 1, ttl: 300, since: "2026-09-01T08:00:00Z", ends: "2026-09-01T08:05:00Z", borrow: false, lingering: false, renewals: 0}
     Validity:
       type: object
       additionalProperties: false
-      description: How long the contract behind the seats lasts (rule C10). Only in the answer to a single checkout, claim or renewal. Without `Licet-Prove`, a node that is behind may leave it out.
+      description: How long the contract behind the seats is valid (rule C10). Only returned by a single checkout, claim or renewal. Unless you send `Licet-Prove`, a node that is lagging may omit it.
       properties:
-        trial: {type: boolean, description: "The seats are a trial's.", x-go-type-skip-optional-pointer: true}
-        ends: {type: string, format: date-time, description: "When the contract and its grace period end, or the pool if that is earlier; absent if neither does."}
+        trial: {type: boolean, description: True if the seats come from a trial contract., x-go-type-skip-optional-pointer: true}
+        ends: {type: string, format: date-time, description: "When the contract expires, including its grace period, or when the pool expires if that is earlier. Omitted if neither expires."}
     LentSeat:
       type: object
       additionalProperties: false
+      description: A shared resource that a lease holds.
       required: [number]
       properties:
         number: {type: integer, format: uint32, minimum: 1}
@@ -9389,7 +9430,7 @@ components:
         values:
           type: object
           additionalProperties: {type: string}
-          description: Only in the answer to the checkout or claim.
+          description: The resource's values, such as its address. Only returned by the checkout or claim.
           x-go-type-skip-optional-pointer: true
     LeaseList:
       type: object
@@ -9399,7 +9440,7 @@ components:
         leases:
           type: array
           items: {$ref: "#/components/schemas/Lease"}
-        next: {type: integer, format: uint64, minimum: 1, description: The `after` of the next page; absent on the last one., x-go-type-skip-optional-pointer: true}
+        next: {type: integer, format: uint64, minimum: 1, description: The value of `after` for the next page. Omitted on the last page., x-go-type-skip-optional-pointer: true}
     Held:
       type: object
       additionalProperties: false
@@ -9413,49 +9454,51 @@ components:
       required: [handle]
       properties:
         handle: {$ref: "#/components/schemas/Handle"}
-        ttl: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: In seconds; as before if it is absent., x-go-type-skip-optional-pointer: true}
-        idle: {type: integer, format: uint32, minimum: 0, maximum: 31622400, description: "For how many seconds nobody has used the program (rule L1). Send it only if the lease has `idle_after`: earlier versions refuse it.", x-go-type-skip-optional-pointer: true}
+        ttl: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: The new lease time in seconds. Defaults to the current lease time., x-go-type-skip-optional-pointer: true}
+        idle: {type: integer, format: uint32, minimum: 0, maximum: 31622400, description: "How long the program has been idle, in seconds (rule L1). Send it only if the lease has `idle_after`, because earlier versions reject this field.", x-go-type-skip-optional-pointer: true}
       example: {handle: bm90LXNlY3JldC1qdXN0LWFuLWV4, ttl: 600}
     Renewed:
       type: object
       additionalProperties: false
+      description: The result of a renewal.
       required: [lease, ttl, renewals, ends]
       properties:
         lease: {type: integer, format: uint64, minimum: 1}
-        ttl: {type: integer, format: uint32, minimum: 1, description: "For how many seconds the lease lasts from now on. With `warned`, it is 1 during the last second, too."}
-        renewals: {type: integer, format: uint64, minimum: 1}
-        idle_after: {type: integer, format: uint32, minimum: 1, description: The pool may take the seat back after so many idle seconds; absent if it never does., x-go-type-skip-optional-pointer: true}
-        warned: {type: boolean, description: "The seat is idle, so the lease was not extended (rule L2). Renew it without `idle` as soon as somebody uses the program.", x-go-type-skip-optional-pointer: true}
-        ends: {type: string, format: date-time}
+        ttl: {type: integer, format: uint32, minimum: 1, description: "The number of seconds from now until the lease expires. If `warned` is set, the value is still 1 during the last second."}
+        renewals: {type: integer, format: uint64, minimum: 1, description: How many times the lease has been renewed.}
+        idle_after: {type: integer, format: uint32, minimum: 1, description: "The idle timeout in seconds, after which the pool may reclaim the seat. Omitted if the pool never reclaims seats.", x-go-type-skip-optional-pointer: true}
+        warned: {type: boolean, description: True if the lease was not extended because the seat is idle (rule L2). Renew it without `idle` as soon as the program is used again., x-go-type-skip-optional-pointer: true}
+        ends: {type: string, format: date-time, description: When the lease expires unless it is renewed again.}
         values:
           type: object
           additionalProperties: {type: string}
-          description: The vendor's values, if the seats have moved to another contract (rule U1). They replace those of the checkout.
+          description: The custom values of the new contract, if the seats have moved to another contract (rule U1). They replace the values from the checkout.
         validity: {$ref: "#/components/schemas/Validity"}
-        anchor: {type: string, description: The site whose node may extend it while that is cut off (rule S1)., x-go-type-skip-optional-pointer: true}
-        cut_off: {type: string, description: The site that is cut off. Its node extended the lease by itself (rule S2)., x-go-type-skip-optional-pointer: true}
-        ride_for: {type: integer, format: uint32, minimum: 1, description: "With `cut_off`: for how many seconds from now the node can go on doing so.", x-go-type-skip-optional-pointer: true}
-        ride_until: {type: string, format: date-time, description: "With `cut_off`: the same as a time."}
-        asked: {type: string, description: "The hash of the request as the node received it, if you set `Licet-Prove` (rule C6). docs/formats.md has its form.", x-go-type-skip-optional-pointer: true}
+        anchor: {type: string, description: "The site of the lease's home node, which can extend the lease during a network partition (rule S1).", x-go-type-skip-optional-pointer: true}
+        cut_off: {type: string, description: The site that is isolated by a network partition. Only set if its node extended the lease on its own (rule S2)., x-go-type-skip-optional-pointer: true}
+        ride_for: {type: integer, format: uint32, minimum: 1, description: "If `cut_off` is set, the number of seconds for which the node can keep extending the lease.", x-go-type-skip-optional-pointer: true}
+        ride_until: {type: string, format: date-time, description: "If `cut_off` is set, the time until which the node can keep extending the lease."}
+        asked: {type: string, description: The hash of the request as the node received it. Only set if you sent `Licet-Prove` (rule C6). docs/internals/formats.md describes how it is computed., x-go-type-skip-optional-pointer: true}
       example: {lease: 42, ttl: 600, renewals: 3, ends: "2026-09-01T08:10:00Z"}
     LeaseEnded:
       type: object
       additionalProperties: false
+      description: The result of checking in, returning or revoking a lease.
       required: [lease, already]
       properties:
         lease: {type: integer, format: uint64, minimum: 1}
-        already: {type: boolean, description: It had ended before.}
-        kept: {type: boolean, description: Other sessions keep the seat that it shared (rule H1)., x-go-type-skip-optional-pointer: true}
-        waits_for: {type: string, description: The seats are free only when this site is back (rule S4)., x-go-type-skip-optional-pointer: true}
-        ends_by: {type: string, format: date-time, description: "With `waits_for`: when they are free at the latest."}
-        held_until: {type: string, format: date-time, description: "Its own seats stay taken until the holder returns them, or until this time (rule V8)."}
+        already: {type: boolean, description: True if the lease had already ended.}
+        kept: {type: boolean, description: "True if the seat is shared, and other sessions are still using it (rule H1).", x-go-type-skip-optional-pointer: true}
+        waits_for: {type: string, description: An isolated site that must be reachable again before the seats are freed (rule S4)., x-go-type-skip-optional-pointer: true}
+        ends_by: {type: string, format: date-time, description: "If `waits_for` is set, the latest time at which the seats are freed."}
+        held_until: {type: string, format: date-time, description: "The shared resources stay in use until the holder checks them in, or until this time (rule V8)."}
       example: {lease: 42, already: false}
     BorrowReturn:
       type: object
       additionalProperties: false
       required: [token]
       properties:
-        token: {type: string, minLength: 1, maxLength: 262144, description: "The borrow's token."}
+        token: {type: string, minLength: 1, maxLength: 262144, description: The signed token of the borrowed seat.}
       example: {token: licet-borrow-v1.9f86d081884c7d65.eyJjbHVzdGVyIjoiIn0.c2lnbmF0dXJl}
     LeaseRenewal:
       type: object
@@ -9464,8 +9507,8 @@ components:
       properties:
         lease: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991}
         handle: {$ref: "#/components/schemas/Handle"}
-        ttl: {type: integer, format: uint32, minimum: 1, maximum: 2592000, x-go-type-skip-optional-pointer: true}
-        idle: {type: integer, format: uint32, minimum: 0, maximum: 31622400, description: "For how many seconds nobody has used the program (rule L1). Send it only if the lease has `idle_after`: earlier versions refuse it.", x-go-type-skip-optional-pointer: true}
+        ttl: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: The new lease time in seconds. Defaults to the current lease time., x-go-type-skip-optional-pointer: true}
+        idle: {type: integer, format: uint32, minimum: 0, maximum: 31622400, description: "How long the program has been idle, in seconds (rule L1). Send it only if the lease has `idle_after`, because earlier versions reject this field.", x-go-type-skip-optional-pointer: true}
     LeaseReturn:
       type: object
       additionalProperties: false
@@ -9478,14 +9521,14 @@ components:
       additionalProperties: false
       required: [user, leases, tickets, more]
       properties:
-        user: {type: string, description: The name under which you have seats.}
+        user: {type: string, description: The user name under which you hold seats.}
         leases:
           type: array
           items: {$ref: "#/components/schemas/Lease"}
         tickets:
           type: array
           items: {$ref: "#/components/schemas/Ticket"}
-        more: {type: boolean, description: "You have more than the 1,000 leases or tickets that are listed."}
+        more: {type: boolean, description: "True if you have more than the 1,000 leases or tickets that are listed."}
       example:
         user: ann@acme.example
         leases: []
@@ -9499,7 +9542,7 @@ components:
         pools:
           type: array
           items: {$ref: "#/components/schemas/MyPool"}
-        next: {type: string, description: The `after` of the next page; absent on the last one., x-go-type-skip-optional-pointer: true}
+        next: {type: string, description: The value of `after` for the next page. Omitted on the last page., x-go-type-skip-optional-pointer: true}
       example:
         pools:
           - name: design
@@ -9520,15 +9563,15 @@ components:
       required: [name, free, used, waiting]
       properties:
         name: {$ref: "#/components/schemas/Name"}
-        free: {type: boolean, description: You would get a seat at once. Seats that are reserved for groups do not count.}
-        used: {type: integer, format: uint64, minimum: 0}
-        waiting: {type: integer, format: uint64, minimum: 0}
+        free: {type: boolean, description: "True if you would get a seat at once. Seats that are reserved for groups don't count."}
+        used: {type: integer, format: uint64, minimum: 0, description: The seats in use.}
+        waiting: {type: integer, format: uint64, minimum: 0, description: The number of queued requests.}
     LoginProvider:
       type: object
       additionalProperties: false
       properties:
-        issuer: {type: string, description: "The provider's issuer URL.", x-go-type-skip-optional-pointer: true}
-        client_id: {type: string, description: The public client to sign in with. Its ID tokens are bearer tokens for this API., x-go-type-skip-optional-pointer: true}
+        issuer: {type: string, description: The issuer URL of the identity provider., x-go-type-skip-optional-pointer: true}
+        client_id: {type: string, description: The id of the public client to sign in with. You can use its ID tokens as bearer tokens for this API., x-go-type-skip-optional-pointer: true}
       example: {issuer: https://id.acme.example/realms/acme, client_id: licet}
     Health:
       type: object
@@ -9538,7 +9581,7 @@ components:
         status:
           type: string
           enum: [ok]
-        home: {type: boolean, description: "From `/healthz`: the caller is in a network of this node's site, and should renew here (rule S6).", x-go-type-skip-optional-pointer: true}
+        home: {type: boolean, description: "True if the caller is in a network that belongs to this node's site, and should therefore renew its leases here (rule S6). Only set by `/healthz`.", x-go-type-skip-optional-pointer: true}
       example: {status: ok}
     Consensus:
       type: object
@@ -9547,33 +9590,33 @@ components:
       required: [term, last_index, commit_index, applied_index, snapshot_index]
       properties:
         term: {type: integer, format: uint64, minimum: 0}
-        last_index: {type: integer, format: uint64, minimum: 0, description: "The last entry in the node's log."}
+        last_index: {type: integer, format: uint64, minimum: 0, description: "The index of the last entry in the node's log."}
         commit_index: {type: integer, format: uint64, minimum: 0}
-        applied_index: {type: integer, format: uint64, minimum: 0, description: The last entry that the state machine applied.}
+        applied_index: {type: integer, format: uint64, minimum: 0, description: The index of the last entry that the node has applied to its state.}
         snapshot_index: {type: integer, format: uint64, minimum: 0}
-        last_contact_ms: {type: integer, format: int64, minimum: 0, description: How long ago a follower heard from the leader.}
+        last_contact_ms: {type: integer, format: int64, minimum: 0, description: "On a follower, the time since it last heard from the leader, in milliseconds."}
     StateSummary:
       type: object
       additionalProperties: false
-      description: A node's replicated state.
+      description: A summary of a node's copy of the replicated state.
       required: [index, term, digest, clock, lease_clock_ms, requests]
       properties:
-        index: {type: integer, format: uint64, minimum: 0, description: The last entry that the digest includes.}
+        index: {type: integer, format: uint64, minimum: 0, description: The index of the last log entry that the digest includes.}
         term: {type: integer, format: uint64, minimum: 0}
-        digest: {type: string, pattern: "^[0-9a-f]{64}$", description: Replicas at the same index have the same digest.}
-        clock: {type: string, format: date-time, description: "The state's wall clock (rule D2)."}
-        lease_clock_ms: {type: integer, format: int64, description: "The state's lease clock (rule D2)."}
-        requests: {type: integer, format: uint64, minimum: 0, description: How many outcomes of requests are remembered (rule E1).}
+        digest: {type: string, pattern: "^[0-9a-f]{64}$", description: A hash of the state. Nodes at the same index have the same digest.}
+        clock: {type: string, format: date-time, description: "The cluster's time, which is used for dates such as contract expiry (rule D2)."}
+        lease_clock_ms: {type: integer, format: int64, description: "The lease clock in milliseconds. It is used for lease expiry, and runs only while the cluster has a leader (rule D2)."}
+        requests: {type: integer, format: uint64, minimum: 0, description: The number of write outcomes that the cluster remembers for retries (rule E1).}
     Queue:
       type: object
       additionalProperties: false
-      description: The writes that wait for the leader's next entry.
+      description: The writes that are waiting to go into the leader's next log entry.
       required: [waiting, limit]
       properties:
         waiting: {type: integer, minimum: 0}
         limit: {type: integer, minimum: 0}
     Role:
-      description: What a node is in its cluster.
+      description: A node's current role in the cluster.
       type: string
       enum: [leader, follower, candidate, nonvoter, starting, stopping]
     NodeStatus:
@@ -9583,34 +9626,34 @@ components:
       properties:
         id: {$ref: "#/components/schemas/NodeID"}
         site: {type: string, x-go-type-skip-optional-pointer: true}
-        version: {type: string, description: The version of the program.}
-        cluster: {type: string, description: "The cluster's id; absent until it is formed.", x-go-type-skip-optional-pointer: true}
+        version: {type: string, description: The version of licet that the node runs.}
+        cluster: {type: string, description: "The cluster's id. Omitted until the cluster has been created.", x-go-type-skip-optional-pointer: true}
         role: {$ref: "#/components/schemas/Role"}
         ready: {type: boolean}
         not_ready: {type: string, description: Why the node is not ready., x-go-type-skip-optional-pointer: true}
-        brief: {type: boolean, description: "The caller is a customer's, and learns only whether the node serves. Other fields are absent or zero (rule M7).", x-go-type-skip-optional-pointer: true}
-        lost_data: {type: boolean, description: "The node has no data, but the name of a present or former member. It waits to be replaced.", x-go-type-skip-optional-pointer: true}
-        leader: {type: string, description: The id of the leader as this node sees it; absent if it sees none., x-go-type-skip-optional-pointer: true}
-        leader_http: {type: string, description: Where the leader serves this interface., x-go-type-skip-optional-pointer: true}
+        brief: {type: boolean, description: "True if the caller belongs to a hosted customer, and may only see whether the node is serving. The other fields are then omitted or zero (rule M7).", x-go-type-skip-optional-pointer: true}
+        lost_data: {type: boolean, description: "True if the node has the id of a current or former member, but no data. It is waiting to be replaced.", x-go-type-skip-optional-pointer: true}
+        leader: {type: string, description: "The id of the leader, as this node sees it. Omitted if the node knows of no leader.", x-go-type-skip-optional-pointer: true}
+        leader_http: {type: string, description: The URL at which the leader serves the API., x-go-type-skip-optional-pointer: true}
         started: {type: string, format: date-time, description: When the process started.}
-        address: {type: string, description: Where other nodes reach this one., example: "127.0.0.1:7101"}
-        http: {type: string, description: Where this node serves this interface., example: "http://127.0.0.1:7001"}
+        address: {type: string, description: The address at which other nodes reach this node., example: "127.0.0.1:7101"}
+        http: {type: string, description: The URL at which this node serves the API., example: "http://127.0.0.1:7001"}
         consensus: {$ref: "#/components/schemas/Consensus"}
         state: {$ref: "#/components/schemas/StateSummary"}
         queue: {$ref: "#/components/schemas/Queue"}
         disk: {$ref: "#/components/schemas/DiskSpace"}
         history: {$ref: "#/components/schemas/HistoryReach"}
-        certificate_ends: {type: string, format: date-time, description: "When its certificate for other nodes expires, or one in its chain."}
-        http_certificate_ends: {type: string, format: date-time, description: The same for the certificate of this interface; absent with plain HTTP.}
+        certificate_ends: {type: string, format: date-time, description: "When the certificate that the node presents to other nodes expires, or a certificate in its chain if that is earlier."}
+        http_certificate_ends: {type: string, format: date-time, description: "When the node's HTTPS certificate expires, or a certificate in its chain if that is earlier. Omitted with plain HTTP."}
         clock: {$ref: "#/components/schemas/ClockStatus"}
-        time_ahead_ms: {type: integer, format: int64, description: "How far the cluster's time is ahead of this node's clock; negative while the cluster holds back a jump (rule D3), and absent if the time is right.", x-go-type-skip-optional-pointer: true}
-        set_back: {type: string, format: date-time, description: When a client noticed last that the cluster had gone on from an older copy of its data.}
-        alone_seconds: {type: integer, format: uint64, minimum: 10, description: For how long the node has known no leader; absent below 10 seconds., x-go-type-skip-optional-pointer: true}
+        time_ahead_ms: {type: integer, format: int64, description: "How far the cluster's time is ahead of this node's clock, in milliseconds. It is negative while the cluster is holding back a clock jump (rule D3). Omitted if the time is correct.", x-go-type-skip-optional-pointer: true}
+        set_back: {type: string, format: date-time, description: When a client last detected that the cluster had been restarted from an older copy of its data.}
+        alone_seconds: {type: integer, format: uint64, minimum: 10, description: "How long the node has been without a leader, in seconds. Omitted if less than 10.", x-go-type-skip-optional-pointer: true}
         riding:
           type: array
           items: {$ref: "#/components/schemas/RidingSite"}
-          description: The sites whose seats ride out a cut, as far as this node knows; absent if there are none.
-        erased: {type: integer, format: uint64, minimum: 0, description: "The index of the last erasure that is done on this node's disk.", x-go-type-skip-optional-pointer: true}
+          description: The isolated sites whose seats are in the partition grace period, as far as this node knows. Omitted if there are none.
+        erased: {type: integer, format: uint64, minimum: 0, description: The log index of the last erasure of personal data that this node has completed on its disk., x-go-type-skip-optional-pointer: true}
       example:
         id: bordeaux
         site: bordeaux
@@ -9631,33 +9674,33 @@ components:
     HistoryReach:
       type: object
       additionalProperties: false
-      description: How far back the node's audit trail goes; absent while the node starts.
+      description: How far back the node's audit trail goes. Omitted while the node is starting.
       required: [reach_days, wanted_days]
       properties:
-        since: {type: string, format: date-time, description: The time of its oldest row.}
-        reach_days: {type: integer, format: uint64, minimum: 0, description: "How far back it will go once `audit.total_bytes` is used up, at the rate of the last week."}
-        wanted_days: {type: integer, format: uint64, minimum: 1, description: "`retention_days`, or 365 if that is not set."}
-        keeps_renewals: {type: boolean, description: "The cluster has not adopted this version's rules yet, so renewals still take room.", x-go-type-skip-optional-pointer: true}
+        since: {type: string, format: date-time, description: The time of the oldest audit entry.}
+        reach_days: {type: integer, format: uint64, minimum: 0, description: "How many days of history will fit into `audit.total_bytes`, at the rate of the last week."}
+        wanted_days: {type: integer, format: uint64, minimum: 1, description: "How many days of history should be kept: the `retention_days` setting, or 365 if that isn't set."}
+        keeps_renewals: {type: boolean, description: "True if renewals still take up space in the audit trail, because the upgrade isn't finalised yet.", x-go-type-skip-optional-pointer: true}
     DiskSpace:
       type: object
       additionalProperties: false
-      description: Space on the file system with the node's data; absent if it is not known.
+      description: The space on the file system that holds the node's data. Omitted if it is unknown.
       required: [free_bytes, size_bytes]
       properties:
-        free_bytes: {type: integer, format: uint64, minimum: 0, description: Space that the node can still use.}
+        free_bytes: {type: integer, format: uint64, minimum: 0, description: "The space that is still available to the node, in bytes."}
         size_bytes: {type: integer, format: uint64, minimum: 0}
     ClockStatus:
       type: object
       additionalProperties: false
-      description: How the node's clock compares with the others' (rule D3). Absent until the first comparison.
+      description: How the node's clock compares with the clocks of the other nodes (rule D3). Omitted until the first comparison.
       required: [believed, limit_ms, age_ms]
       properties:
-        believed: {type: boolean, description: False if the node sets no times for writes because its clock is off.}
-        reason: {type: string, description: Why the clock is not believed., x-go-type-skip-optional-pointer: true}
-        limit_ms: {type: integer, format: int64, minimum: 0, description: How far apart clocks may be.}
-        age_ms: {type: integer, format: int64, minimum: 0, description: How long ago the clocks were compared.}
-        worst: {type: string, description: The node whose clock differs most; absent if none answered., x-go-type-skip-optional-pointer: true}
-        worst_ms: {type: integer, format: int64, description: "How far that clock is ahead of this node's; negative if it is behind.", x-go-type-skip-optional-pointer: true}
+        believed: {type: boolean, description: "False if the node's clock is so far off that the node won't timestamp writes."}
+        reason: {type: string, description: "Why the clock isn't trusted.", x-go-type-skip-optional-pointer: true}
+        limit_ms: {type: integer, format: int64, minimum: 0, description: "The maximum allowed difference between clocks, in milliseconds."}
+        age_ms: {type: integer, format: int64, minimum: 0, description: "The time since the clocks were last compared, in milliseconds."}
+        worst: {type: string, description: "The node whose clock differs most from this node's. Omitted if no node responded.", x-go-type-skip-optional-pointer: true}
+        worst_ms: {type: integer, format: int64, description: "How far that node's clock is ahead of this node's, in milliseconds. It is negative if that clock is behind.", x-go-type-skip-optional-pointer: true}
       example: {believed: true, limit_ms: 5000, age_ms: 400, worst: lyon, worst_ms: -3}
     ResponsibleChange:
       type: object
@@ -9669,53 +9712,54 @@ components:
     Responsible:
       type: object
       additionalProperties: false
+      description: The contact address of a contract.
       required: [contract, address, overridden]
       properties:
         contract: {$ref: "#/components/schemas/ContractName"}
         address: {type: string}
-        overridden: {type: boolean, description: "It is not the contract's own address."}
+        overridden: {type: boolean, description: True if the address overrides the one in the signed contract.}
         revision: {$ref: "#/components/schemas/Revision"}
       example: {contract: acme-2026, address: licenses@acme.example, overridden: true}
     Notice:
       type: object
       additionalProperties: false
-      description: The fields depend on the kind; docs/notifications.md has a table. Numbers that are 0 are left out. Newer versions may add kinds and fields, so ignore those that you don't know.
+      description: A notification. Which fields are set depends on `kind`, as listed in docs/reference/events.md. Numbers that are 0 are omitted. Newer versions may add kinds and fields, so ignore any that you don't know.
       required: [id, time, kind, subject, detail, next]
       properties:
         id: {type: integer, format: uint64, minimum: 1}
         time: {type: string, format: date-time}
-        kind: {type: string, description: "What it is about, such as seat_limit_reached or contract_expires."}
+        kind: {type: string, description: "The kind of notification, such as `seat_limit_reached` or `contract_expires`."}
         subject: {type: string, description: A one-line summary.}
-        detail: {type: string, description: "What happened, with the numbers."}
-        next: {type: string, description: What can be done about it.}
-        contract: {type: string, description: The contract., x-go-type-skip-optional-pointer: true}
-        address: {type: string, description: "The address that it is mailed to; for a contract, its responsible address at that time.", x-go-type-skip-optional-pointer: true}
-        webhook: {type: string, description: The only webhook that it goes to., x-go-type-skip-optional-pointer: true}
-        serial: {type: integer, format: uint64, minimum: 0, description: The serial number of an instance., x-go-type-skip-optional-pointer: true}
-        instance: {type: string, description: The name of an instance., x-go-type-skip-optional-pointer: true}
-        area: {type: string, description: "An area of the instance, or of the contract.", x-go-type-skip-optional-pointer: true}
-        allocation: {type: integer, format: uint64, minimum: 0, description: Seats of the area., x-go-type-skip-optional-pointer: true}
-        active: {type: integer, format: uint64, minimum: 0, description: Active accounts of the area., x-go-type-skip-optional-pointer: true}
-        blocked: {type: integer, format: uint64, minimum: 0, description: "Blocked accounts of the area; for accounts_dormant, how many lose their seats.", x-go-type-skip-optional-pointer: true}
-        pool: {type: string, description: A pool., x-go-type-skip-optional-pointer: true}
-        product: {type: string, description: A product of the pool., x-go-type-skip-optional-pointer: true}
-        used: {type: integer, format: uint64, minimum: 0, description: Seats in use., x-go-type-skip-optional-pointer: true}
-        size: {type: integer, format: uint64, minimum: 0, description: Seats that can be in use., x-go-type-skip-optional-pointer: true}
-        percent: {type: integer, format: uint64, minimum: 0, description: The threshold of use that was reached., x-go-type-skip-optional-pointer: true}
-        ends: {type: string, format: date-time, description: "When the contract, pool or offer ends."}
-        days: {type: integer, format: uint64, minimum: 0, description: "How many days are left until then; for accounts_dormant, the days without a login.", x-go-type-skip-optional-pointer: true}
-        request: {type: integer, format: uint64, minimum: 0, description: A license request., x-go-type-skip-optional-pointer: true}
-        state: {type: string, description: "The result of the request: answered or rejected.", x-go-type-skip-optional-pointer: true}
-        answer: {type: string, description: The note with which the request was rejected., x-go-type-skip-optional-pointer: true}
-        node: {type: string, description: A node of the cluster., x-go-type-skip-optional-pointer: true}
-        since: {type: string, format: date-time, description: Since when the node has been silent.}
-        ticket: {type: integer, format: uint64, minimum: 0, description: The ticket that has an offer., x-go-type-skip-optional-pointer: true}
-        token: {type: integer, format: uint64, minimum: 0, description: The API token that expires., x-go-type-skip-optional-pointer: true}
-      example: {id: 1, time: "2026-09-01T08:01:00Z", kind: seat_limit_reached, subject: Instance bordeaux has no free seat (primary), detail: Somebody could not become active., next: Block accounts., contract: acme-2026, address: licenses@acme.example, serial: 1, instance: bordeaux, area: primary, allocation: 15, active: 15}
+        detail: {type: string, description: "What happened, with the relevant numbers."}
+        next: {type: string, description: What you can do about it.}
+        contract: {type: string, description: The contract concerned., x-go-type-skip-optional-pointer: true}
+        address: {type: string, description: "The e-mail address that the notification is sent to. For a contract, this is its contact address at the time.", x-go-type-skip-optional-pointer: true}
+        webhook: {type: string, description: "The webhook that the notification is sent to, if it goes to only one.", x-go-type-skip-optional-pointer: true}
+        serial: {type: integer, format: uint64, minimum: 0, description: The serial number of the instance concerned., x-go-type-skip-optional-pointer: true}
+        instance: {type: string, description: The name of the instance concerned., x-go-type-skip-optional-pointer: true}
+        area: {type: string, description: The area of the instance or contract concerned., x-go-type-skip-optional-pointer: true}
+        allocation: {type: integer, format: uint64, minimum: 0, description: The number of named-user licenses in the area., x-go-type-skip-optional-pointer: true}
+        active: {type: integer, format: uint64, minimum: 0, description: The number of active users in the area., x-go-type-skip-optional-pointer: true}
+        blocked: {type: integer, format: uint64, minimum: 0, description: "The number of blocked users in the area. For `accounts_dormant`, the number of users who lose their licenses.", x-go-type-skip-optional-pointer: true}
+        pool: {type: string, description: The pool concerned., x-go-type-skip-optional-pointer: true}
+        product: {type: string, description: The product concerned., x-go-type-skip-optional-pointer: true}
+        used: {type: integer, format: uint64, minimum: 0, description: The seats in use., x-go-type-skip-optional-pointer: true}
+        size: {type: integer, format: uint64, minimum: 0, description: The maximum number of seats that can be in use., x-go-type-skip-optional-pointer: true}
+        percent: {type: integer, format: uint64, minimum: 0, description: "The usage threshold that was reached, in percent.", x-go-type-skip-optional-pointer: true}
+        ends: {type: string, format: date-time, description: "When the contract, pool or offer expires."}
+        days: {type: integer, format: uint64, minimum: 0, description: "The number of days until `ends`. For `accounts_dormant`, the number of days without a login.", x-go-type-skip-optional-pointer: true}
+        request: {type: integer, format: uint64, minimum: 0, description: The number of the license request concerned., x-go-type-skip-optional-pointer: true}
+        state: {type: string, description: "The result of the license request: `answered` or `rejected`.", x-go-type-skip-optional-pointer: true}
+        answer: {type: string, description: The note that was given when the license request was rejected., x-go-type-skip-optional-pointer: true}
+        node: {type: string, description: The node concerned., x-go-type-skip-optional-pointer: true}
+        since: {type: string, format: date-time, description: When the node stopped responding.}
+        ticket: {type: integer, format: uint64, minimum: 0, description: The ticket that received an offer., x-go-type-skip-optional-pointer: true}
+        token: {type: integer, format: uint64, minimum: 0, description: The id of the API token that is about to expire., x-go-type-skip-optional-pointer: true}
+      example: {id: 1, time: "2026-09-01T08:01:00Z", kind: seat_limit_reached, subject: Instance bordeaux has no free license (primary), detail: A user could not be activated., next: Block users who no longer need a license., contract: acme-2026, address: licenses@acme.example, serial: 1, instance: bordeaux, area: primary, allocation: 15, active: 15}
     NoticeTest:
       type: object
       additionalProperties: false
-      description: Either an address or a webhook.
+      description: The recipient of a test notification. Set either `address` or `webhook`.
       minProperties: 1
       maxProperties: 1
       properties:
@@ -9725,25 +9769,25 @@ components:
     Delivery:
       type: object
       additionalProperties: false
-      description: The delivery of a notice to one receiver.
+      description: The delivery of a notification to one recipient.
       required: [id, notice, kind, state, attempts, since]
       properties:
-        id: {type: integer, format: uint64, minimum: 1, description: "Its number, which is also the end of the id that receivers get."}
-        notice: {type: integer, format: uint64, minimum: 1}
-        kind: {type: string, description: The kind of the notice.}
-        address: {type: string, description: The address that it is mailed to., x-go-type-skip-optional-pointer: true}
-        webhook: {type: string, description: The webhook that it is sent to., x-go-type-skip-optional-pointer: true}
+        id: {type: integer, format: uint64, minimum: 1, description: "The delivery's number. The id that recipients see ends with this number."}
+        notice: {type: integer, format: uint64, minimum: 1, description: The id of the notification.}
+        kind: {type: string, description: The kind of notification.}
+        address: {type: string, description: The e-mail address that the notification is sent to., x-go-type-skip-optional-pointer: true}
+        webhook: {type: string, description: The webhook that the notification is sent to., x-go-type-skip-optional-pointer: true}
         state:
           type: string
           enum: [waiting, delivered, dead]
           x-go-type: string
-          description: "`dead`: it was given up."
-        attempts: {type: integer, format: uint64, minimum: 0, description: Attempts that failed.}
-        since: {type: string, format: date-time, description: When it was made or sent again.}
+          description: "`waiting`: not delivered yet. `delivered`: the recipient accepted it. `dead`: licet has stopped retrying."
+        attempts: {type: integer, format: uint64, minimum: 0, description: The number of failed attempts.}
+        since: {type: string, format: date-time, description: When the delivery was created or last resent.}
         next: {type: string, format: date-time, description: The earliest time of the next attempt.}
-        done: {type: string, format: date-time, description: When it was delivered or given up.}
+        done: {type: string, format: date-time, description: "When the notification was delivered, or when licet stopped retrying."}
         reason: {type: string, description: Why the last attempt failed., x-go-type-skip-optional-pointer: true}
-      example: {id: 7, notice: 3, kind: node_lost, webhook: ops, state: waiting, attempts: 2, since: "2026-09-01T08:01:00Z", next: "2026-09-01T08:01:04Z", reason: The webhook answers 503.}
+      example: {id: 7, notice: 3, kind: node_lost, webhook: ops, state: waiting, attempts: 2, since: "2026-09-01T08:01:00Z", next: "2026-09-01T08:01:04Z", reason: The webhook responded with HTTP 503.}
     DeliveryList:
       type: object
       additionalProperties: false
@@ -9752,15 +9796,15 @@ components:
         deliveries:
           type: array
           items: {$ref: "#/components/schemas/Delivery"}
-        next: {type: integer, format: uint64, minimum: 1, description: The `after` of the next page; absent on the last one., x-go-type-skip-optional-pointer: true}
+        next: {type: integer, format: uint64, minimum: 1, description: The value of `after` for the next page. Omitted on the last page., x-go-type-skip-optional-pointer: true}
     WebhookDefinition:
       type: object
       additionalProperties: false
       required: [url]
       properties:
-        url: {type: string, minLength: 9, maxLength: 1000, description: "An https URL, without a user."}
+        url: {type: string, minLength: 9, maxLength: 1000, description: An HTTPS URL without credentials.}
         kinds:
-          description: The kinds of notices that it gets; all if you name none.
+          description: The kinds of notification that the webhook receives. By default, it receives all kinds.
           type: array
           maxItems: 15
           items: {type: string, minLength: 1, maxLength: 64, pattern: "^[a-z_]+$"}
@@ -9778,10 +9822,10 @@ components:
         kinds:
           type: array
           items: {type: string}
-          description: The kinds of notices that it gets; absent if it gets all.
+          description: The kinds of notification that the webhook receives. Omitted if it receives all kinds.
           x-go-type-skip-optional-pointer: true
         changed: {type: string, format: date-time}
-        ended: {type: string, format: date-time, description: "When it answered 410 to get no more notices; absent if it gets them. `PUT`, or a test that succeeds, starts it again."}
+        ended: {type: string, format: date-time, description: When the webhook unsubscribed by responding with status 410. Omitted while it receives notifications. Replacing the webhook or sending it a successful test subscribes it again.}
         revision: {$ref: "#/components/schemas/Revision"}
       example:
         name: ops
@@ -9804,22 +9848,23 @@ components:
         notices:
           type: array
           items: {$ref: "#/components/schemas/Notice"}
-        next: {type: integer, format: uint64, minimum: 1, description: The `after` of the next page; absent on the last one., x-go-type-skip-optional-pointer: true}
+        next: {type: integer, format: uint64, minimum: 1, description: The value of `after` for the next page. Omitted on the last page., x-go-type-skip-optional-pointer: true}
     Observation:
       type: object
       additionalProperties: false
+      description: A snapshot of the features and checkouts of another license server.
       required: [server]
       properties:
         server: {$ref: "#/components/schemas/Name"}
-        valid_for: {type: integer, format: uint32, minimum: 1, maximum: 604800, description: The seconds until the pools are stale; default 300., x-go-type-skip-optional-pointer: true}
+        valid_for: {type: integer, format: uint32, minimum: 1, maximum: 604800, description: "How long the observation is valid, in seconds. After that, the pools are stale. Defaults to 300.", x-go-type-skip-optional-pointer: true}
         features:
           type: array
           maxItems: 1000
           items: {$ref: "#/components/schemas/ObservedFeature"}
-          description: They have at most 10,000 holders together.
+          description: The server's features, with at most 10,000 holders in total.
           x-go-type-skip-optional-pointer: true
-        from: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "For a part of a long observation: it says nothing about features whose names sort before this one, byte by byte.", x-go-type-skip-optional-pointer: true}
-        before: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: The `from` of the next part., x-go-type-skip-optional-pointer: true}
+        from: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "For a large observation that is sent in parts, the first feature name that this part covers. Features whose names sort before it, byte by byte, are left unchanged.", x-go-type-skip-optional-pointer: true}
+        before: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "For an observation that is sent in parts, the `from` value of the next part.", x-go-type-skip-optional-pointer: true}
       example:
         server: cae
         features:
@@ -9831,57 +9876,60 @@ components:
     ObservedFeature:
       type: object
       additionalProperties: false
+      description: One feature of a monitored server.
       required: [name, issued]
       properties:
         name: {$ref: "#/components/schemas/Name"}
-        issued: {type: integer, format: uint64, minimum: 1, maximum: 1000000000}
-        in_use: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: "The server's total without `reserved`. It wins over the holders.", x-go-type-skip-optional-pointer: true}
-        reserved: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: Reserved seats that nobody uses., x-go-type-skip-optional-pointer: true}
+        issued: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: The total number of licenses that the server has for this feature.}
+        in_use: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: "The number of seats that the server reports as in use, not counting `reserved`. If `holders` adds up to a different number, this total is used.", x-go-type-skip-optional-pointer: true}
+        reserved: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: The reserved seats that are not in use., x-go-type-skip-optional-pointer: true}
         holders:
           type: array
           maxItems: 10000
           items: {$ref: "#/components/schemas/ObservedHolder"}
+          description: The checkouts that the server lists.
           x-go-type-skip-optional-pointer: true
     ObservedHolder:
       type: object
       additionalProperties: false
-      description: One line of the server's list. It is the same line as last time if only its seats differ.
+      description: One checkout in the server's status output. If only `seats` differs from the previous observation, licet treats it as the same checkout.
       required: [user, client, seats]
       properties:
         user: {$ref: "#/components/schemas/Line"}
         client: {$ref: "#/components/schemas/Line"}
         seats: {type: integer, format: uint64, minimum: 1, maximum: 1000000000}
-        mark: {type: string, minLength: 1, maxLength: 254, description: "What tells it from other lines, such as a handle and a start.", x-go-type-skip-optional-pointer: true}
-        rest: {type: string, minLength: 1, maxLength: 254, description: "The words after `client`, if the user's name may have spaces and go on there.", x-go-type-skip-optional-pointer: true}
+        mark: {type: string, minLength: 1, maxLength: 254, description: "Text that distinguishes this checkout from others, such as the server's handle and the start time.", x-go-type-skip-optional-pointer: true}
+        rest: {type: string, minLength: 1, maxLength: 254, description: "The words that follow `client` in the server's output. Send them if user names can contain spaces, because the name may continue there.", x-go-type-skip-optional-pointer: true}
     Observed:
       type: object
       additionalProperties: false
+      description: The result of recording an observation.
       required: [stale]
       properties:
-        stale: {type: integer, format: uint64, minimum: 0, description: "How many of the server's pools the observation lacks."}
+        stale: {type: integer, format: uint64, minimum: 0, description: "The number of the server's pools that are missing from the observation, and are therefore stale."}
         ended:
           type: array
           items: {$ref: "#/components/schemas/Name"}
-          description: Pools that have ended, and so no longer follow the server.
+          description: The pools that have expired, and therefore no longer mirror the server.
           x-go-type-skip-optional-pointer: true
         foreign:
           type: array
           items: {$ref: "#/components/schemas/Name"}
-          description: Pools that were left alone because this server did not make them.
+          description: The pools that were left unchanged because they weren't created for this server.
           x-go-type-skip-optional-pointer: true
     Watch:
       type: object
       additionalProperties: false
-      description: The pool mirrors a feature of another license server (rule O1).
+      description: Set for a monitored pool, which mirrors a feature of another license server (rule O1).
       required: [server, stale]
       properties:
         server: {$ref: "#/components/schemas/Name"}
-        stale: {type: boolean, description: "Nobody knows what is free, so the pool grants nothing (rule O5)."}
-        seen: {type: string, format: date-time, description: When it was last observed; not in answers to changes.}
+        stale: {type: boolean, description: "True if there is no current observation. licet then doesn't know what is free, so the pool grants no seats (rule O5)."}
+        seen: {type: string, format: date-time, description: The time of the last observation. Omitted in responses to writes.}
     Found:
       type: object
       additionalProperties: false
-      description: Each list has 25 entries at most, the best match first.
+      description: Search results. Each list has at most 25 entries, best match first.
       required: [people, machines, pools, products, more]
       properties:
         people:
@@ -9896,7 +9944,7 @@ components:
         products:
           type: array
           items: {type: string}
-        more: {type: boolean, description: A list was cut.}
+        more: {type: boolean, description: True if at least one list was truncated.}
       example:
         people:
           - {name: ann@acme.example, leases: 1}
@@ -9910,12 +9958,12 @@ components:
       required: [name]
       properties:
         name: {type: string}
-        display_name: {type: string, description: The full name that a directory sent., x-go-type-skip-optional-pointer: true}
+        display_name: {type: string, description: "The person's full name, from a directory.", x-go-type-skip-optional-pointer: true}
         leases: {type: integer, format: uint64, minimum: 0, x-go-type-skip-optional-pointer: true}
         tickets: {type: integer, format: uint64, minimum: 0, x-go-type-skip-optional-pointer: true}
-        last_seen: {type: string, format: date-time, description: When something last happened to a request or seat of theirs.}
-        has_account: {type: boolean, x-go-type-skip-optional-pointer: true}
-        listed: {type: boolean, description: A group or a pool names them., x-go-type-skip-optional-pointer: true}
+        last_seen: {type: string, format: date-time, description: "The time of the latest event for one of the person's requests or seats."}
+        has_account: {type: boolean, description: True if the person is a named user of an instance., x-go-type-skip-optional-pointer: true}
+        listed: {type: boolean, description: True if a group or a pool lists the person., x-go-type-skip-optional-pointer: true}
     FoundMachine:
       type: object
       additionalProperties: false
@@ -9925,23 +9973,23 @@ components:
         people:
           type: array
           items: {type: string}
-          description: Up to 25 of those who asked from it.
+          description: Up to 25 of the people who requested seats from this machine.
     PersonSummary:
       type: object
       additionalProperties: false
       required: [name, leases, tickets, more, events, since, chances]
       properties:
         name: {type: string}
-        display_name: {type: string, description: The full name that a directory sent., x-go-type-skip-optional-pointer: true}
+        display_name: {type: string, description: "The person's full name, from a directory.", x-go-type-skip-optional-pointer: true}
         groups:
           type: array
           items: {type: string}
-          description: The cluster's groups that list the person, if you may read them.
+          description: The groups in the cluster that list the person, if you may read groups.
           x-go-type-skip-optional-pointer: true
         accounts:
           type: array
           items: {$ref: "#/components/schemas/PersonAccount"}
-          description: Those that you may read.
+          description: The person's named-user records, in the instances that you may read.
           x-go-type-skip-optional-pointer: true
         leases:
           type: array
@@ -9949,22 +9997,22 @@ components:
         tickets:
           type: array
           items: {$ref: "#/components/schemas/Ticket"}
-        more: {type: boolean, description: "There are more than the 1,000 leases or tickets that are listed."}
+        more: {type: boolean, description: "True if the person has more than the 1,000 leases or tickets that are listed."}
         events:
           type: array
           items: {$ref: "#/components/schemas/PersonEvent"}
-          description: About 20, the newest first.
-        since: {type: string, format: date-time, description: Events before this time are not shown to you.}
-        previous: {type: integer, format: uint64, minimum: 1, description: The `before` of earlier events; absent if there are none., x-go-type-skip-optional-pointer: true}
-        incomplete: {type: boolean, description: This node lacks some rows of the time., x-go-type-skip-optional-pointer: true}
+          description: About 20 of the most recent events, newest first.
+        since: {type: string, format: date-time, description: The earliest time for which you may see events.}
+        previous: {type: integer, format: uint64, minimum: 1, description: The value of `before` for older events. Omitted if there are none., x-go-type-skip-optional-pointer: true}
+        incomplete: {type: boolean, description: True if this node is missing some audit entries for the period., x-go-type-skip-optional-pointer: true}
         chances:
           type: array
           items: {$ref: "#/components/schemas/PersonChance"}
-          description: For the product that you named, and for up to five that the person asked for lately.
+          description: Whether the person would get a seat now, for the product that you named and for up to five products that they requested recently.
         products:
           type: array
           items: {type: string}
-          description: Those of the pools in your scope, if you may list leases.
+          description: The products of all pools in your scope, if you may list leases.
           x-go-type-skip-optional-pointer: true
       example:
         name: ann@acme.example
@@ -9984,16 +10032,16 @@ components:
     PersonEvent:
       type: object
       additionalProperties: false
-      description: Something that happened to a person's seat or request. Repeats are one event.
+      description: An event that affected one of a person's seats or requests. Repeated events are merged into one.
       required: [row, time, times, seat]
       properties:
-        row: {type: integer, format: uint64, minimum: 1, description: The newest audit row that tells of it.}
+        row: {type: integer, format: uint64, minimum: 1, description: The number of the newest audit entry for the event.}
         time: {type: string, format: date-time}
-        times: {type: integer, format: uint64, minimum: 1}
+        times: {type: integer, format: uint64, minimum: 1, description: How many times the event occurred.}
         seat: {$ref: "#/components/schemas/AuditSeat"}
-        by: {type: string, description: "Who ended the seat or the wait, if another did: a person, or the name of a token.", x-go-type-skip-optional-pointer: true}
-        note: {type: string, description: The reason that they gave., x-go-type-skip-optional-pointer: true}
-        detail: {type: string, description: Why the request was refused., x-go-type-skip-optional-pointer: true}
+        by: {type: string, description: "The person or token that ended the lease or ticket, if it wasn't the holder.", x-go-type-skip-optional-pointer: true}
+        note: {type: string, description: The reason that they gave for ending it., x-go-type-skip-optional-pointer: true}
+        detail: {type: string, description: Why the request was denied., x-go-type-skip-optional-pointer: true}
         facts:
           type: object
           additionalProperties:
@@ -10004,18 +10052,18 @@ components:
     PersonChance:
       type: object
       additionalProperties: false
-      description: What the person's last request for a product would come to now (rule K7). Without one, it is a request for one seat from any pool.
+      description: What would happen if the person repeated their last request for a product now (rule K7). If they have never requested the product, licet checks a request for one seat from any pool.
       required: [product, granted]
       properties:
         product: {type: string}
-        pool: {type: string, description: Absent if no pool that you may see has the product., x-go-type-skip-optional-pointer: true}
-        client: {type: string, description: The machine of the last request., x-go-type-skip-optional-pointer: true}
+        pool: {type: string, description: The pool that would grant or deny the request. Omitted if none of the pools that you may see has the product., x-go-type-skip-optional-pointer: true}
+        client: {type: string, description: The host that the last request came from., x-go-type-skip-optional-pointer: true}
         project: {type: string, x-go-type-skip-optional-pointer: true}
         count: {type: integer, format: uint64, minimum: 0, x-go-type-skip-optional-pointer: true}
         borrow_days: {type: integer, format: uint32, minimum: 0, x-go-type-skip-optional-pointer: true}
-        granted: {type: boolean}
-        code: {type: string, description: The code of the refusal., pattern: "^[a-z][a-z_]*$", x-go-type-skip-optional-pointer: true}
-        detail: {type: string, x-go-type-skip-optional-pointer: true}
+        granted: {type: boolean, description: True if the request would be granted.}
+        code: {type: string, description: The error code of the denial., pattern: "^[a-z][a-z_]*$", x-go-type-skip-optional-pointer: true}
+        detail: {type: string, description: Why the request would be denied., x-go-type-skip-optional-pointer: true}
         facts:
           type: object
           additionalProperties:
@@ -10023,11 +10071,11 @@ components:
               - {type: integer, format: int64}
               - {type: string}
           x-go-type-skip-optional-pointer: true
-        other_pool: {type: string, description: "A pool that has a seat for them, if the request names one that has none.", x-go-type-skip-optional-pointer: true}
+        other_pool: {type: string, description: "Another pool that has a seat for the person, if the pool that they requested has none.", x-go-type-skip-optional-pointer: true}
     Restriction:
       type: object
       additionalProperties: false
-      description: The users who may have seats (rule P5). Excluded beats included, but an included user beats an excluded domain. With any include rule, requests that match none are refused. Domains match whole labels; subdomains need `*.`.
+      description: "Access rules that say who may check out seats. Without any rules, everybody may. As soon as there is one include rule, a request that matches no include rule is denied. Exclude rules override include rules, with one exception: a user who is included by name is allowed even if their domain is excluded. The same entry can't be both included and excluded. Each list holds up to 1,000 entries and is empty by default (rule P5)."
       properties:
         include_domains: {$ref: "#/components/schemas/Entries"}
         exclude_domains: {$ref: "#/components/schemas/Entries"}
@@ -10045,7 +10093,7 @@ components:
         include_domains: [acme.example, "*.acme.example"]
         exclude_emails: [mallory@acme.example]
     Entries:
-      description: Domains, e-mail addresses, users, groups, machines or networks (rule W1).
+      description: A list of up to 1,000 domains, e-mail addresses, users, groups, machines or networks (rule W1).
       type: array
       maxItems: 1000
       items: {$ref: "#/components/schemas/Line"}
@@ -10054,11 +10102,11 @@ components:
     Reservation:
       type: object
       additionalProperties: false
-      description: Seats kept for users, domains, groups, machines or networks, at least one of them (rule P7).
+      description: Seats of a product that only certain users can check out. A reservation must list at least one user, domain, group, machine or network, and applies to every request that matches one of its entries. Everybody else shares the remaining seats (rule P7).
       required: [name, seats]
       properties:
         name: {$ref: "#/components/schemas/Name"}
-        seats: {type: integer, format: uint64, minimum: 1, maximum: 1000000000}
+        seats: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: "The number of seats to reserve, or units if the pool counts units. All reservations together must fit within the product's cap and the pool's size."}
         users: {$ref: "#/components/schemas/Entries"}
         domains: {$ref: "#/components/schemas/Entries"}
         groups: {$ref: "#/components/schemas/Entries"}
@@ -10067,13 +10115,13 @@ components:
     SeatLimit:
       type: object
       additionalProperties: false
-      description: The most seats for those whom it names, or for everybody if it names nobody (rule W3).
+      description: The maximum number of seats that certain users can have at once, counting both leases and offers. A limit that lists no users, domains, groups, machines or networks applies to everybody, and must then have `each` set to `person` or `machine` (rule W3).
       required: [name, seats]
       properties:
         name: {$ref: "#/components/schemas/Name"}
-        seats: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: Units if the pool counts in units.}
-        product: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "Absent: all products together.", x-go-type-skip-optional-pointer: true}
-        each: {type: string, minLength: 1, maxLength: 7, pattern: ^(person|machine|group)$, description: "What has a count of its own; absent: all share one. Of such limits on one product, the first that matches applies.", x-go-type-skip-optional-pointer: true}
+        seats: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: "The maximum number of seats, or units if the pool counts units."}
+        product: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The product that the limit applies to. By default, the limit counts all of the pool's products together.", x-go-type-skip-optional-pointer: true}
+        each: {type: string, minLength: 1, maxLength: 7, pattern: ^(person|machine|group)$, description: "Set to `person`, `machine` or `group` to apply the limit to each user, machine or group separately. By default, everybody who matches shares one total. With `group`, the limit must list groups and nothing else. If several limits have the same `each` and `product`, the first one that matches applies, so put exceptions first.", x-go-type-skip-optional-pointer: true}
         users: {$ref: "#/components/schemas/Entries"}
         domains: {$ref: "#/components/schemas/Entries"}
         groups: {$ref: "#/components/schemas/Entries"}
@@ -10082,38 +10130,40 @@ components:
     PoolProduct:
       type: object
       additionalProperties: false
+      description: The settings of one product in a pool. All of them are optional.
       properties:
-        cap: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: "How many seats of this product can be in use at once (rule P2); 0, the default: the pool's size.", x-go-type-skip-optional-pointer: true}
-        max_checkout_days: {type: integer, format: uint32, minimum: 0, maximum: 3650, description: "The longest borrow (rule P4); 0, the default: nobody can borrow it.", x-go-type-skip-optional-pointer: true}
-        low_water: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: Seats that nobody can borrow (rule K4)., x-go-type-skip-optional-pointer: true}
-        seat: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "What counts as one seat, if stricter than the contract (rule H2): session, person_machine, person or machine.", x-go-type-skip-optional-pointer: true}
-        sessions: {type: integer, format: uint32, minimum: 0, maximum: 10000, description: "The most sessions for one seat, if fewer than the contract allows (rule H2).", x-go-type-skip-optional-pointer: true}
-        idle_after: {type: integer, format: uint32, minimum: 10, maximum: 31622400, description: "Replaces the pool's idle_after for this product.", x-go-type-skip-optional-pointer: true}
+        cap: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: "The maximum number of seats of this product that can be in use at once, or units if the pool counts units. The default, 0, means that only the pool's size limits the product (rule P2).", x-go-type-skip-optional-pointer: true}
+        max_checkout_days: {type: integer, format: uint32, minimum: 0, maximum: 3650, description: "The maximum number of days for which a seat of this product can be borrowed for offline use. The default, 0, turns borrowing off (rule P4).", x-go-type-skip-optional-pointer: true}
+        low_water: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: "The number of seats of this product that can't be borrowed, so that they stay available to users who are online. The default, 0, lets users borrow all seats (rule K4).", x-go-type-skip-optional-pointer: true}
+        seat: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "What counts as one seat: `session` (each running program), `person_machine` (one user on one machine), `person` or `machine`. Defaults to what the contract says. A pool can count more strictly than its contract, but never more generously (rule H2).", x-go-type-skip-optional-pointer: true}
+        sessions: {type: integer, format: uint32, minimum: 0, maximum: 10000, description: "The maximum number of sessions (running programs) that can share one seat. It can't exceed what the contract allows. The default, 0, uses the contract's limit (rule H2).", x-go-type-skip-optional-pointer: true}
+        idle_after: {type: integer, format: uint32, minimum: 10, maximum: 31622400, description: "The idle timeout for this product, in seconds: how long a program can go unused before licet may reclaim its seat. Defaults to the pool's `idle_after`.", x-go-type-skip-optional-pointer: true}
         restriction: {$ref: "#/components/schemas/Restriction"}
         borrow_restriction: {$ref: "#/components/schemas/Restriction"}
         reservations:
           type: array
           maxItems: 64
           items: {$ref: "#/components/schemas/Reservation"}
+          description: Up to 64 reservations, each of which sets seats of this product aside for certain users. By default, no seats are reserved.
           x-go-type-skip-optional-pointer: true
     OwnSeat:
       type: object
       additionalProperties: false
-      description: One of the company's own seats (rules V6, V7). It needs a name or a number.
+      description: One shared resource in a resource pool, such as a test rig. It needs a name or a number (rules V6, V7).
       properties:
-        number: {type: integer, format: uint32, minimum: 1, maximum: 10000, description: "Absent: the number that its name has, or else the lowest free one.", x-go-type-skip-optional-pointer: true}
-        name: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: Not only digits., x-go-type-skip-optional-pointer: true}
+        number: {type: integer, format: uint32, minimum: 1, maximum: 10000, description: "The resource's number, starting at 1. By default, a resource that the pool already has under this name keeps its number, and a new one gets the lowest free number.", x-go-type-skip-optional-pointer: true}
+        name: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The resource's name, which requests can use to ask for it. The name can't consist of digits only. By default, the resource has only a number.", x-go-type-skip-optional-pointer: true}
         values:
           type: object
           maxProperties: 32
           additionalProperties: {type: string, minLength: 1, maxLength: 500}
-          description: What its job needs to know, such as an address. The names begin with a letter, have only letters, digits and underscores, and differ in more than case. None is `name`. A client's token sees them only with its lease.
+          description: Up to 32 key-value pairs that are passed to the job that gets the resource, such as its address. A key starts with a letter and contains only letters, digits and underscores. Keys must differ by more than case, and `name` is not allowed as a key. A client token sees the values only when it checks out the resource. By default, there are none.
           x-go-type-skip-optional-pointer: true
-        out_of_service: {type: string, minLength: 0, maxLength: 500, description: "Why it is not lent. Absent: it stays as it is. Empty: it is in service again."}
+        out_of_service: {type: string, minLength: 0, maxLength: 500, description: "The reason why the resource is out of service. While this is set, licet grants the resource to nobody. An empty string puts the resource back into service. If you omit the field, the resource keeps its current state."}
     PoolDefinition:
       type: object
       additionalProperties: false
-      description: The definition of a pool (rules P1 to P7). Times are in seconds.
+      description: "The definition of a pool: how many seats it has, of which products, and who may use them (rules P1 to P7). Durations are in seconds. In a pool file, you can also write them with a unit, such as `90s`, `30m`, `4h` or `7d`."
       required: [name, contract, size, products]
       properties:
         name: {$ref: "#/components/schemas/Name"}
@@ -10122,49 +10172,50 @@ components:
           type: array
           maxItems: 15
           items: {$ref: "#/components/schemas/ContractName"}
-          description: Further contracts of the same vendor, whose seats add to those of `contract` (rule U1).
+          description: Up to 15 additional contracts from the same vendor. Their seats are added to the seats of `contract`. By default, there are none (rule U1).
           x-go-type-skip-optional-pointer: true
-        size: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: "How many seats of all products can be in use at once; units, if they take those (rule U2)."}
-        shared: {type: boolean, default: false, description: "The pool promises nothing, and uses what the contract's other pools leave (rule P1).", x-go-type-skip-optional-pointer: true}
-        valid_until: {type: string, format: date-time, description: "When the pool ends; at the latest, and by default, with the contract (rule P3).", minLength: 20, maxLength: 35}
-        fixed: {type: boolean, description: "Only operators may change its size, end and contracts, or delete it (rule M5). Absent: unchanged, and false for a new pool."}
-        site: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The site whose site-operators may change it; absent: only operators.", x-go-type-skip-optional-pointer: true}
-        note: {type: string, minLength: 1, maxLength: 500, description: One line for people., x-go-type-skip-optional-pointer: true}
-        order: {type: integer, format: uint32, minimum: 0, maximum: 1000000, description: "Its place among the pools of a product, for requests that name no pool: 1 is tried first; 0, the default: after all that have a place (rule K8).", x-go-type-skip-optional-pointer: true}
+        size: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: "The maximum number of seats that can be in use at once, across all products. If the products cost units, the size is a number of units (rule U2)."}
+        shared: {type: boolean, default: false, description: "If true, no seats are allocated to this pool. It uses whatever seats of the contract are neither allocated to other pools nor in use. Defaults to false, which allocates the pool's seats to it, so that no other pool can use them (rule P1).", x-go-type-skip-optional-pointer: true}
+        valid_until: {type: string, format: date-time, description: "When the pool expires, as an RFC 3339 time. A pool file also accepts a date, which includes that whole day. By default, and at the latest, the pool expires with its contract (rule P3).", minLength: 20, maxLength: 35}
+        fixed: {type: boolean, description: "If true, only operators may change the pool's size, expiry and contracts, or delete it. Use it for the pools of hosted customers. Defaults to false for a new pool. If an API request omits the field, an existing pool keeps its setting (rule M5)."}
+        site: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The site that the pool or instance belongs to. Site operators of this site may then manage it. By default, it belongs to no site, and a token that is limited to a site can't access it.", x-go-type-skip-optional-pointer: true}
+        note: {type: string, minLength: 1, maxLength: 500, description: "A one-line note for administrators, up to 500 bytes. Empty by default.", x-go-type-skip-optional-pointer: true}
+        order: {type: integer, format: uint32, minimum: 0, maximum: 1000000, description: "The pool's position in the search order for checkouts that don't name a pool. licet tries position 1 first. The default, 0, puts the pool after all pools that have a position (rule K8).", x-go-type-skip-optional-pointer: true}
         products:
           type: object
           minProperties: 1
           maxProperties: 256
           additionalProperties: {$ref: "#/components/schemas/PoolProduct"}
-          description: By name; at most 256.
+          description: The products that the pool serves, as a map from product name to that product's settings. A pool has between 1 and 256 products.
         seats:
           type: array
           maxItems: 1000
           items: {$ref: "#/components/schemas/OwnSeat"}
-          description: "The seats of a pool of own seats. If any has a name or values, `size` must be their number. Absent: an existing pool keeps them (rule V6)."
+          description: For a resource pool, the list of its shared resources, up to 1,000. If any resource has a name or values, `size` must equal the length of the list. By default, the resources are only numbered, from 1 to `size`. If an API request omits the field, an existing pool keeps its list (rule V6).
           x-go-type-skip-optional-pointer: true
         restriction: {$ref: "#/components/schemas/Restriction"}
         limits:
           type: array
           maxItems: 1000
           items: {$ref: "#/components/schemas/SeatLimit"}
+          description: Up to 1,000 limits on how many seats certain users, machines or groups can have at once. By default, there are no limits.
           x-go-type-skip-optional-pointer: true
-        trust_caller_groups: {type: boolean, description: "The groups that a request names count (rule W2). Absent: false for a new pool, and unchanged for an existing one."}
-        login_domain: {type: string, minLength: 1, maxLength: 254, description: "The login ann is the person ann@ this domain; absent: it matches ann@ any domain in the pool's lists (rule W1).", x-go-type-skip-optional-pointer: true}
-        queue_limit: {type: integer, format: uint32, minimum: 0, maximum: 10000, description: "How many tickets can wait; 0, the default: there is no queue.", x-go-type-skip-optional-pointer: true}
-        queue_limit_each: {type: integer, format: uint32, minimum: 0, maximum: 10000, description: "How many tickets one user can have; 0, the default: as many as there is room for (rule Q5).", x-go-type-skip-optional-pointer: true}
-        pass_for: {type: integer, format: uint32, minimum: 0, maximum: 2592000, description: "Until a ticket has waited this long, later requests that fit may pass it; 0, the default: never (rule Q6).", x-go-type-skip-optional-pointer: true}
-        max_head_start: {type: integer, format: uint32, minimum: 0, maximum: 2592000, description: "The longest `head_start` that any caller may claim; 0, the default: none. A token can allow more (rule Q8).", x-go-type-skip-optional-pointer: true}
-        offer_ttl: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: How long offered seats are held; default 60., x-go-type-skip-optional-pointer: true}
-        ticket_ttl: {type: integer, format: uint32, minimum: 10, maximum: 2592000, description: How long a ticket waits if nobody keeps it; default 120., x-go-type-skip-optional-pointer: true}
-        mail_offers: {type: boolean, default: false, description: "licet mails users when seats are offered to them, if the user's name is an e-mail address. offer_ttl must be at least 600.", x-go-type-skip-optional-pointer: true}
-        ttl_default: {type: integer, format: uint32, minimum: 10, maximum: 2592000, description: "The TTL if a checkout names none; default 300, within the two bounds.", x-go-type-skip-optional-pointer: true}
-        ttl_min: {type: integer, format: uint32, minimum: 10, maximum: 2592000, description: The shortest TTL of a lease; default 30., x-go-type-skip-optional-pointer: true}
-        ttl_max: {type: integer, format: uint32, minimum: 10, maximum: 2592000, description: The longest TTL of a lease; default 86400., x-go-type-skip-optional-pointer: true}
-        linger: {type: integer, format: uint32, minimum: 0, maximum: 86400, description: How long a seat stays with its user after check-in., x-go-type-skip-optional-pointer: true}
-        ride_out: {type: integer, format: uint32, minimum: 0, maximum: 604800, description: "For how long people keep their seats while their site is cut off (rule S1); 0, the default: only until the lease ends. If the site loses power, its seats stay taken that long.", x-go-type-skip-optional-pointer: true}
-        idle_after: {type: integer, format: uint32, minimum: 0, maximum: 31622400, description: "How long a program may be unused before its seat goes back (rule L1): at least 10, and not less than the contract says; 0, the default: for ever.", x-go-type-skip-optional-pointer: true}
-        idle_always: {type: boolean, default: false, description: Idle seats go back even if nobody waits for them (rule L3)., x-go-type-skip-optional-pointer: true}
+        trust_caller_groups: {type: boolean, description: "If true, the pool trusts the groups that a client sends with its request. Otherwise, only the groups stored in the cluster and the groups in the caller's token or sign-in count. Defaults to false for a new pool. If an API request omits the field, an existing pool keeps its setting (rule W2)."}
+        login_domain: {type: string, minLength: 1, maxLength: 254, description: "The e-mail domain of your users' login names. With `acme.example`, licet treats the login `ann` and the address `ann@acme.example` as the same user. By default there is no login domain, and `ann` in one of the pool's lists matches `ann` at any domain (rule W1).", x-go-type-skip-optional-pointer: true}
+        queue_limit: {type: integer, format: uint32, minimum: 0, maximum: 10000, description: "The maximum number of requests that can wait in the pool's queue. 0 turns the queue off. The default is 1,000 for a pool file, `licet pool create` and the console, and 0 in the HTTP API.", x-go-type-skip-optional-pointer: true}
+        queue_limit_each: {type: integer, format: uint32, minimum: 0, maximum: 10000, description: "The maximum number of requests that one user can have in the queue. The default, 0, means that only `queue_limit` applies (rule Q5).", x-go-type-skip-optional-pointer: true}
+        pass_for: {type: integer, format: uint32, minimum: 0, maximum: 2592000, description: "How long smaller requests may overtake a queued request that needs more seats than are free, in seconds. Once a request has waited this long, nobody overtakes it. The default, 0, serves the queue strictly in order (rule Q6).", x-go-type-skip-optional-pointer: true}
+        max_head_start: {type: integer, format: uint32, minimum: 0, maximum: 2592000, description: "The highest priority that any caller may request, in seconds. A request with a priority (`head_start`) is queued as if it had arrived that many seconds earlier. The default, 0, allows no priority. A client token can have a higher maximum of its own (rule Q8).", x-go-type-skip-optional-pointer: true}
+        offer_ttl: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: "How long licet holds the seats that it offers to a queued request, in seconds. If the offer isn't claimed in time, the seats go to the next request. Defaults to 60.", x-go-type-skip-optional-pointer: true}
+        ticket_ttl: {type: integer, format: uint32, minimum: 10, maximum: 2592000, description: "How long a request stays in the queue after its client last kept the ticket alive, in seconds. Defaults to 120.", x-go-type-skip-optional-pointer: true}
+        mail_offers: {type: boolean, default: false, description: "If true, licet e-mails users when it offers them a seat, provided that their user name is an e-mail address. This requires an `offer_ttl` of at least 600 seconds. Defaults to false.", x-go-type-skip-optional-pointer: true}
+        ttl_default: {type: integer, format: uint32, minimum: 10, maximum: 2592000, description: "The lease time (TTL) for checkouts that don't request one, in seconds. A lease expires unless it is renewed within this time, which frees the seat of a crashed program. Defaults to 300, or to `ttl_min` or `ttl_max` if 300 is outside that range.", x-go-type-skip-optional-pointer: true}
+        ttl_min: {type: integer, format: uint32, minimum: 10, maximum: 2592000, description: "The shortest lease time (TTL) that a checkout or renewal may request, in seconds. Defaults to 30.", x-go-type-skip-optional-pointer: true}
+        ttl_max: {type: integer, format: uint32, minimum: 10, maximum: 2592000, description: "The longest lease time (TTL) that a checkout or renewal may request, in seconds. Defaults to 86400 (one day).", x-go-type-skip-optional-pointer: true}
+        linger: {type: integer, format: uint32, minimum: 0, maximum: 86400, description: "How long a seat stays reserved for its user after check-in, in seconds. The default, 0, frees the seat at once.", x-go-type-skip-optional-pointer: true}
+        ride_out: {type: integer, format: uint32, minimum: 0, maximum: 604800, description: "The partition grace period, in seconds: how long users keep their seats while a network partition isolates their site. If the site loses power instead, its seats stay in use for the same time. With 0, users keep their seats only until their leases expire. The default is 4 hours for a pool file, `licet pool create` and the console if the cluster has several sites. Otherwise, and in the HTTP API, it is 0 (rule S1).", x-go-type-skip-optional-pointer: true}
+        idle_after: {type: integer, format: uint32, minimum: 0, maximum: 31622400, description: "The idle timeout, in seconds: how long a program can go unused before licet reclaims its seat for a queued request. The user is warned first. The timeout must be at least 10 seconds, and a longer `idle_minutes` in the contract overrides it. The default, 0, never reclaims seats (rule L1).", x-go-type-skip-optional-pointer: true}
+        idle_always: {type: boolean, default: false, description: "If true, licet reclaims idle seats even if no request is waiting for them. This requires `idle_after` on the pool or on one of its products. Defaults to false (rule L3).", x-go-type-skip-optional-pointer: true}
       example:
         name: design
         contract: acme-2026
@@ -10174,68 +10225,71 @@ components:
           viewer: {}
         queue_limit: 100
     PoolState:
-      description: "`inactive` pools lend nothing until you activate them (rule P6), and `ended` ones until `valid_until` or the contract is extended. `deleting` ones are gone once their leases and tickets have ended."
+      description: The state of a pool. An `active` pool grants seats. An `inactive` pool grants none until you activate it (rule P6). An `ended` pool has expired, and grants none until you extend `valid_until` or the contract. A `deleting` pool disappears once its leases and tickets have ended.
       type: string
       enum: [inactive, active, ended, deleting]
     ProductUse:
       type: object
       additionalProperties: false
+      description: The current usage of one product in a pool.
       required: [used, offered, borrowed, waiting]
       properties:
-        used: {type: integer, format: uint64, minimum: 0, description: "Seats in use, including offered and lingering ones."}
-        offered: {type: integer, format: uint64, minimum: 0, description: Seats held for tickets.}
-        borrowed: {type: integer, format: uint64, minimum: 0}
-        cost: {type: integer, format: uint64, minimum: 1, description: "The units that a new seat takes, if it takes some (rule U2).", x-go-type-skip-optional-pointer: true}
-        waiting: {type: integer, format: uint64, minimum: 0, description: Tickets that wait.}
-        free: {type: integer, format: uint64, minimum: 0, description: How many seats somebody without a reservation could have now (rule P9); not in answers to changes.}
-        reserved: {type: integer, format: uint64, minimum: 0, description: Reserved seats that nobody uses; not in answers to changes., x-go-type-skip-optional-pointer: true}
+        used: {type: integer, format: uint64, minimum: 0, description: "The seats in use, including offered and lingering seats."}
+        offered: {type: integer, format: uint64, minimum: 0, description: The seats that are offered to queued requests and not claimed yet.}
+        borrowed: {type: integer, format: uint64, minimum: 0, description: The seats that are borrowed.}
+        cost: {type: integer, format: uint64, minimum: 1, description: "The number of units that a new seat costs, if the product costs units (rule U2).", x-go-type-skip-optional-pointer: true}
+        waiting: {type: integer, format: uint64, minimum: 0, description: The number of queued requests.}
+        free: {type: integer, format: uint64, minimum: 0, description: The number of seats that a user without a reservation could check out now (rule P9). Omitted in responses to writes.}
+        reserved: {type: integer, format: uint64, minimum: 0, description: The reserved seats that are not in use. Omitted in responses to writes., x-go-type-skip-optional-pointer: true}
         none_free: {$ref: "#/components/schemas/NoneFree"}
-        capacity: {type: integer, format: uint64, minimum: 0, description: How many seats or units of it can be in use while other pools keep what they have (rule P9); not in answers to changes.}
+        capacity: {type: integer, format: uint64, minimum: 0, description: The number of seats or units of this product that can be in use while other pools keep what they have (rule P9). Omitted in responses to writes.}
         limited_by: {$ref: "#/components/schemas/LimitedBy"}
-    NoneFree: {description: "Why `free` is 0: `inactive`, `not_started`, `ended`, `not_granted` (by the contract), `promised` (to other pools), `too_small` (for the units of a seat), `reserved`, `offered`, `in_use`, `other_pools` (they use the contract's seats) `overdrawn` (more are in use than the contract grants), `share` (of the pool's site), `out_of_service`, `stale` or `queue` (seats are kept for a ticket). Later versions may add others.", type: string, pattern: "^[a-z][a-z_]*$", x-go-type: string, x-go-type-skip-optional-pointer: true}
-    LimitedBy: {description: "Why `capacity` is less than the size or the cap: `not_started`, `ended`, `not_granted`, `promised`, `other_pools`, `share` or `out_of_service`, as in `none_free`; or `caps` (those of the products add up to less). Later versions may add others.", type: string, pattern: "^[a-z][a-z_]*$", x-go-type: string, x-go-type-skip-optional-pointer: true}
+    NoneFree: {description: "The reason why `free` is 0. `inactive`: the pool is not active. `not_started`: the contract hasn't started. `ended`: the pool or contract has expired. `not_granted`: the contract doesn't include the product. `promised`: the seats are allocated to other pools. `too_small`: the pool has fewer units than one seat costs. `reserved`, `offered` or `in_use`: the seats are reserved, offered or in use. `other_pools`: other pools are using the contract's seats. `overdrawn`: more seats are in use than the contract grants. `share`: the site's quota is used up. `out_of_service`: the resources are out of service. `stale`: the data from the monitored server is out of date. `queue`: the seats are held for a queued request. Later versions may add other values.", type: string, pattern: "^[a-z][a-z_]*$", x-go-type: string, x-go-type-skip-optional-pointer: true}
+    LimitedBy: {description: "The reason why `capacity` is less than the pool's size or the product's cap. `not_started`, `ended`, `not_granted`, `promised`, `other_pools`, `share` and `out_of_service` mean the same as in `none_free`. `caps` means that the products' caps add up to less than the size. Later versions may add other values.", type: string, pattern: "^[a-z][a-z_]*$", x-go-type: string, x-go-type-skip-optional-pointer: true}
     PoolLoss:
       type: object
       additionalProperties: false
-      description: A change leaves a pool with less of a product, or with none to give (rule P9). A pool's own change counts only if more is in use than it then has.
+      description: A pool that would lose capacity, or be left without a free seat, because of a change (rule P9). A pool that is changed itself is listed only if more seats are in use than it would have afterwards.
       required: [pool, from, to, used, stops]
       properties:
         pool: {$ref: "#/components/schemas/Name"}
-        product: {type: string, description: Absent for the whole pool., x-go-type-skip-optional-pointer: true}
-        at: {type: string, format: date-time, description: "The start of a revision that waits; absent: at once."}
-        from: {type: integer, format: uint64, minimum: 0, description: The capacity before.}
-        to: {type: integer, format: uint64, minimum: 0, description: "The capacity afterwards, if all pools use what they use now."}
-        used: {type: integer, format: uint64, minimum: 0}
-        units: {type: boolean, description: The numbers are units (rule U2)., x-go-type-skip-optional-pointer: true}
-        stops: {type: boolean, description: No seat is free afterwards.}
-        why: {type: string, description: "As `limited_by` or `none_free`; absent if the reason is the pool's size or cap.", x-go-type-skip-optional-pointer: true}
+        product: {type: string, description: The affected product. Omitted if the entry is about the whole pool., x-go-type-skip-optional-pointer: true}
+        at: {type: string, format: date-time, description: "When the loss takes effect, which is the start of a pending contract revision. Omitted if it takes effect at once."}
+        from: {type: integer, format: uint64, minimum: 0, description: The capacity before the change.}
+        to: {type: integer, format: uint64, minimum: 0, description: "The capacity after the change, assuming that usage in all pools stays the same."}
+        used: {type: integer, format: uint64, minimum: 0, description: The seats or units in use now.}
+        units: {type: boolean, description: True if the numbers count units instead of seats (rule U2)., x-go-type-skip-optional-pointer: true}
+        stops: {type: boolean, description: True if no seat would be free after the change.}
+        why: {type: string, description: "The reason, with the same values as `limited_by` and `none_free`. Omitted if the reason is the pool's size or cap.", x-go-type-skip-optional-pointer: true}
     PoolUse:
       type: object
       additionalProperties: false
+      description: The current usage of a pool.
       required: [used, offered, waiting, products]
       properties:
-        used: {type: integer, format: uint64, minimum: 0}
-        offered: {type: integer, format: uint64, minimum: 0}
-        waiting: {type: integer, format: uint64, minimum: 0}
-        free: {type: integer, format: uint64, minimum: 0, description: The most seats of one product that somebody without a reservation could have now (rule P9); not in answers to changes.}
-        capacity: {type: integer, format: uint64, minimum: 0, description: How many seats or units can be in use while other pools keep what they have (rule P9); not in answers to changes.}
+        used: {type: integer, format: uint64, minimum: 0, description: "The seats in use, including offered and lingering seats."}
+        offered: {type: integer, format: uint64, minimum: 0, description: The seats that are offered to queued requests and not claimed yet.}
+        waiting: {type: integer, format: uint64, minimum: 0, description: The number of queued requests.}
+        free: {type: integer, format: uint64, minimum: 0, description: The largest number of seats of any one product that a user without a reservation could check out now (rule P9). Omitted in responses to writes.}
+        capacity: {type: integer, format: uint64, minimum: 0, description: The number of seats or units that can be in use while other pools keep what they have (rule P9). Omitted in responses to writes.}
         limited_by: {$ref: "#/components/schemas/LimitedBy"}
         products:
           type: object
           additionalProperties: {$ref: "#/components/schemas/ProductUse"}
-          description: By name.
+          description: The usage of each product, by product name.
     Pool:
       type: object
       additionalProperties: false
+      description: A pool, with its definition, state and current usage.
       required: [definition, revision, state, created, use]
       properties:
         definition: {$ref: "#/components/schemas/PoolDefinition"}
-        revision: {description: "The audit trail's number of the write that last defined the pool (rule E4). 0 if a version without revisions did.", type: integer, format: uint64, minimum: 0}
+        revision: {description: "The pool's revision, for `If-Match` (rule E4). It is the number of the audit entry that last changed the definition, or 0 if that change was made by a version of licet without revisions.", type: integer, format: uint64, minimum: 0}
         state: {$ref: "#/components/schemas/PoolState"}
         created: {type: string, format: date-time}
-        ends: {type: string, format: date-time, description: "When its leases end at the latest (rules C5, P3); not in answers to changes."}
-        expiry: {type: string, format: date-time, description: "The expiry of the contract with which it ends. Grace follows, until `ends` at the latest; not in answers to changes."}
-        units: {type: string, description: "The product whose units the pool counts. Its size, caps, reservations and use are then in units (rule U2).", x-go-type-skip-optional-pointer: true}
+        ends: {type: string, format: date-time, description: "The latest time at which the pool's leases expire (rules C5, P3). Omitted in responses to writes."}
+        expiry: {type: string, format: date-time, description: "The expiry date of the contract with which the pool expires. The grace period follows it, until `ends` at the latest. Omitted in responses to writes."}
+        units: {type: string, description: "The product whose units the pool counts. If this is set, the pool's size, caps, reservations and usage are in units (rule U2).", x-go-type-skip-optional-pointer: true}
         supply: {$ref: "#/components/schemas/PoolSupply"}
         watch: {$ref: "#/components/schemas/Watch"}
         use: {$ref: "#/components/schemas/PoolUse"}
@@ -10259,49 +10313,50 @@ components:
     PoolSupply:
       type: object
       additionalProperties: false
-      description: What a pool with several contracts has of them (rule U1); not in answers to changes.
+      description: For a pool with several contracts, what each contract contributes (rule U1). Omitted in responses to writes.
       required: [now, contracts]
       properties:
-        now: {type: integer, format: uint64, minimum: 0, description: "The seats or units that its contracts give it now, at most its size."}
+        now: {type: integer, format: uint64, minimum: 0, description: "The seats or units that the contracts currently provide, up to the pool's size."}
         contracts:
           type: array
           items: {$ref: "#/components/schemas/PoolContract"}
-          description: In the order in which it draws on them.
+          description: The contracts, in the order in which the pool uses them.
         shrinks: {$ref: "#/components/schemas/PoolShrinking"}
     PoolContract:
       type: object
       additionalProperties: false
+      description: One of the contracts of a pool.
       required: [contract, start, ends, proven, allotted, used]
       properties:
         contract: {type: string}
         start: {type: string, format: date-time}
         expiry: {type: string, format: date-time}
-        ends: {type: string, format: date-time, description: With its grace.}
-        proven: {type: boolean, description: The cluster can prove its seats (rule C6).}
+        ends: {type: string, format: date-time, description: "The end of the contract, including its grace period."}
+        proven: {type: boolean, description: "True if the cluster can prove to programs that this contract's seats are genuine (rule C6)."}
         allotted:
           type: object
           additionalProperties: {type: integer, format: uint64, minimum: 1}
-          description: What the pool promises of it or, if it is shared, could lend; by product.
+          description: The contract's seats that are allocated to the pool, by product. For a shared pool, the seats that it could grant.
         used:
           type: object
           additionalProperties: {type: integer, format: uint64, minimum: 1}
-          description: What is in use, by product.
+          description: The contract's seats that are in use in the pool, by product.
         unlike:
           type: array
           items: {type: string}
-          description: Products that it adds no seats of, because a revision has changed what a seat is.
+          description: The products for which this contract adds no seats, because a revision has changed what counts as a seat.
           x-go-type-skip-optional-pointer: true
     PoolShrinking:
       type: object
       additionalProperties: false
-      description: The next time that a pool loses seats or units because one of its contracts ends.
+      description: The next time that a pool loses seats or units because one of its contracts expires.
       required: [contract, product, at, from, to]
       properties:
         contract: {type: string}
         product: {$ref: "#/components/schemas/Name"}
         at: {type: string, format: date-time}
-        from: {type: integer, format: uint64, minimum: 1}
-        to: {type: integer, format: uint64, minimum: 0}
+        from: {type: integer, format: uint64, minimum: 1, description: The seats or units before the contract expires.}
+        to: {type: integer, format: uint64, minimum: 0, description: The seats or units afterwards.}
     PoolList:
       type: object
       additionalProperties: false
@@ -10310,35 +10365,35 @@ components:
         pools:
           type: array
           items: {$ref: "#/components/schemas/Pool"}
-        next: {type: string, description: The `after` of the next page; absent on the last one., x-go-type-skip-optional-pointer: true}
+        next: {type: string, description: The value of `after` for the next page. Omitted on the last page., x-go-type-skip-optional-pointer: true}
     PoolChange:
       type: object
       additionalProperties: false
-      description: The result of changing a pool. Each list has at most 1,000 entries; the totals count all.
+      description: The result of changing a pool. Each list has at most 1,000 entries, and its `_total` field has the full count.
       required: [pool, deleted, tickets, tickets_total, leases, leases_total, users, users_total]
       properties:
         pool: {$ref: "#/components/schemas/Pool"}
-        deleted: {type: boolean}
+        deleted: {type: boolean, description: True if the pool was deleted.}
         tickets:
           type: array
-          description: The tickets that were dropped.
           items: {type: integer, format: uint64, minimum: 1}
+          description: The tickets that were dropped from the queue.
         tickets_total: {type: integer, format: uint64, minimum: 0}
         leases:
           type: array
-          description: The leases that were ended; in a dry run, those that users could not get any more.
           items: {type: integer, format: uint64, minimum: 1}
+          description: The leases that were ended. In a dry run, the leases that their users could no longer check out.
         leases_total: {type: integer, format: uint64, minimum: 0}
         users:
           type: array
-          description: The users of those leases; only in a dry run.
+          description: The users of those leases. Only set in a dry run.
           items: {type: string}
         users_total: {type: integer, format: uint64, minimum: 0}
-        no_client: {type: boolean, description: "Only for a new pool: no client's token may use it yet.", x-go-type-skip-optional-pointer: true}
+        no_client: {type: boolean, description: True if the pool is new and no client token may use it yet., x-go-type-skip-optional-pointer: true}
         losses:
           type: array
           items: {$ref: "#/components/schemas/PoolLoss"}
-          description: What this pool and others lose by a definition; only in a dry run.
+          description: The capacity that this pool and other pools would lose with the new definition. Only set in a dry run.
           x-go-type-skip-optional-pointer: true
       example:
         pool:
@@ -10382,36 +10437,36 @@ components:
     SeatMove:
       type: object
       additionalProperties: false
-      description: Seats that go to another pool of the same contract; units, if the product grants those.
+      description: A number of seats to move to another pool of the same contract. If the product grants units, the number is in units.
       required: [to, seats]
       properties:
-        from: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The pool that gives them; absent: they are in no pool.", x-go-type-skip-optional-pointer: true}
+        from: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: The source pool. Omit it to take seats that are not allocated to any pool., x-go-type-skip-optional-pointer: true}
         to: {$ref: "#/components/schemas/Name"}
-        seats: {type: integer, format: uint64, minimum: 1, maximum: 1000000000}
-        from_revision: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: Nothing moves unless `from` has this revision (rule E4)., x-go-type-skip-optional-pointer: true}
-        to_revision: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: Nothing moves unless `to` has this revision., x-go-type-skip-optional-pointer: true}
+        seats: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: The number of seats or units to move.}
+        from_revision: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: "If set, nothing is moved unless the source pool has this revision (rule E4).", x-go-type-skip-optional-pointer: true}
+        to_revision: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: "If set, nothing is moved unless the destination pool has this revision.", x-go-type-skip-optional-pointer: true}
     UsageHour:
       type: object
       additionalProperties: false
       required: [hour, high_water, denials]
       properties:
-        hour: {type: string, format: date-time, description: When the hour begins.}
-        high_water: {type: integer, format: uint64, minimum: 0, description: The most seats in use at once.}
+        hour: {type: string, format: date-time, description: The start of the hour.}
+        high_water: {type: integer, format: uint64, minimum: 0, description: The peak number of concurrent seats in this hour.}
         denials:
           type: object
           additionalProperties: {type: integer, format: uint64, minimum: 1}
-          description: How many checkouts were denied, by code.
+          description: The number of denied checkouts, by error code.
     Usage:
       type: object
       additionalProperties: false
       required: [pool, hours]
       properties:
         pool: {$ref: "#/components/schemas/Name"}
-        product: {type: string, description: Absent for the whole pool., x-go-type-skip-optional-pointer: true}
+        product: {type: string, description: The product. Omitted if the usage is that of the whole pool., x-go-type-skip-optional-pointer: true}
         hours:
           type: array
           items: {$ref: "#/components/schemas/UsageHour"}
-        kept_from: {type: string, format: date-time, description: "If earlier hours were asked for and are forgotten: the first hour that is known."}
+        kept_from: {type: string, format: date-time, description: The first hour that is still stored. Only set if you requested earlier hours that have been deleted.}
       example:
         pool: design
         hours:
@@ -10424,26 +10479,27 @@ components:
     RejectedRow:
       type: object
       additionalProperties: false
+      description: A row of an uploaded list that was rejected.
       required: [line, code]
       properties:
-        line: {type: integer, format: uint32, minimum: 1, description: The line of the file.}
-        code: {type: string, pattern: "^[a-z][a-z_]*$", description: A Code.}
-    Code: {description: The codes of problems that this version knows. Codes are stable; newer versions may add some., type: string, enum: [account_exists, account_not_found, account_twice, already_bootstrapped, already_initialised, area_not_found, area_over_allocation, audit_row_not_found, backup_invalid, bad_request, body_too_large, borrow_barred, borrow_beyond_terms, borrow_forbidden, borrow_low_water, borrow_needs_lock, borrow_not_allowed, borrow_not_movable, borrow_not_renewable, borrow_not_returnable, borrow_token_invalid, borrow_token_needed, borrow_too_long, cap_reached, changed_meanwhile, client_limit_reached, clock_skew, contract_ambiguous, contract_elsewhere, contract_ended, contract_exhausted, contract_in_use, contract_not_found, contract_not_started, contract_unbound, count_above_limit, customer_differs, customer_exists, customer_limit_reached, delivery_not_found, document_invalid, forbidden, gossip_plain, group_in_use, group_limit_reached, group_not_found, head_start_too_long, idempotency_mismatch, import_refused, index_timeout, instance_exists, instance_keeps_accounts, instance_not_found, instance_removed, instance_reports, internal, invalid, key_invalid, key_stale, last_operator_token, last_vendor_key, leader_only, lease_ended, lease_not_found, lease_not_replaced, lease_outside, limit_reached, limit_too_small, member_not_found, member_refused, method_not_allowed, no_leader, no_pool, not_holder, not_initialised, not_offered, not_ready, not_ticket_holder, nothing_anchored, outcome_unknown, overloaded, person_has_role, person_has_seats, pool_changed, pool_ended, pool_exists, pool_fixed, pool_full, pool_in_use, pool_inactive, pool_name_taken, pool_not_found, pool_stale, product_ambiguous, product_not_granted, product_not_in_pool, profiling_off, project_busy, project_not_allowed, project_open_as_mono, project_open_as_team, project_required, project_shared, quantity_reached, queue_ahead, queue_full, rate_limited, release_not_covered, report_missing, request_closed, request_limit_reached, request_not_found, request_too_large, request_too_small, revision_conflict, revision_stale, rotation_incomplete, route_not_found, seat_in_use, seat_limit_reached, seat_name_in_use, seat_not_found, seat_out_of_service, seats_reserved, share_exceeded, shutting_down, signing_key_in_use, signing_key_limit_reached, signing_key_not_found, site_answers, staging_incomplete, staging_limit_reached, staging_mismatch, staging_not_found, storage_failed, superseded, terms_exceeded, ticket_gone, ticket_not_found, timeout, token_expired, token_is_one, token_limit_reached, token_not_found, too_many_missing, too_many_watched, ttl_out_of_bounds, unauthorized, unsupported, unsupported_media_type, user_barred, user_queue_full, vendor_differs, vendor_exists, vendor_in_use, vendor_key_limit_reached, vendor_key_limited, vendor_key_not_found, vendor_key_outranked, vendor_key_revoked, vendor_key_taken, vendor_limit_reached, vendor_name_fixed, vendor_needed, vendor_not_found, vendor_removed, webhook_limit_reached, webhook_not_found, wrong_cluster]}
+        line: {type: integer, format: uint32, minimum: 1, description: The line number in the file.}
+        code: {type: string, pattern: "^[a-z][a-z_]*$", description: The error code that says why the row was rejected.}
+    Code: {description: "The error codes that this version knows. Codes are stable, but newer versions may add more.", type: string, enum: [account_exists, account_not_found, account_twice, already_bootstrapped, already_initialised, area_not_found, area_over_allocation, audit_row_not_found, backup_invalid, bad_request, body_too_large, borrow_barred, borrow_beyond_terms, borrow_forbidden, borrow_low_water, borrow_needs_lock, borrow_not_allowed, borrow_not_movable, borrow_not_renewable, borrow_not_returnable, borrow_token_invalid, borrow_token_needed, borrow_too_long, cap_reached, changed_meanwhile, client_limit_reached, clock_skew, contract_ambiguous, contract_elsewhere, contract_ended, contract_exhausted, contract_in_use, contract_not_found, contract_not_started, contract_unbound, count_above_limit, customer_differs, customer_exists, customer_limit_reached, delivery_not_found, document_invalid, forbidden, gossip_plain, group_in_use, group_limit_reached, group_not_found, head_start_too_long, idempotency_mismatch, import_refused, index_timeout, instance_exists, instance_keeps_accounts, instance_not_found, instance_removed, instance_reports, internal, invalid, key_invalid, key_stale, last_operator_token, last_vendor_key, leader_only, lease_ended, lease_not_found, lease_not_replaced, lease_outside, limit_reached, limit_too_small, member_not_found, member_refused, method_not_allowed, no_leader, no_pool, not_holder, not_initialised, not_offered, not_ready, not_ticket_holder, nothing_anchored, outcome_unknown, overloaded, person_has_role, person_has_seats, pool_changed, pool_ended, pool_exists, pool_fixed, pool_full, pool_in_use, pool_inactive, pool_name_taken, pool_not_found, pool_stale, product_ambiguous, product_not_granted, product_not_in_pool, profiling_off, project_busy, project_not_allowed, project_open_as_mono, project_open_as_team, project_required, project_shared, quantity_reached, queue_ahead, queue_full, rate_limited, release_not_covered, report_missing, request_closed, request_limit_reached, request_not_found, request_too_large, request_too_small, revision_conflict, revision_stale, rotation_incomplete, route_not_found, seat_in_use, seat_limit_reached, seat_name_in_use, seat_not_found, seat_out_of_service, seats_reserved, share_exceeded, shutting_down, signing_key_in_use, signing_key_limit_reached, signing_key_not_found, site_answers, staging_incomplete, staging_limit_reached, staging_mismatch, staging_not_found, storage_failed, superseded, terms_exceeded, ticket_gone, ticket_not_found, timeout, token_expired, token_is_one, token_limit_reached, token_not_found, too_many_missing, too_many_watched, ttl_out_of_bounds, unauthorized, unsupported, unsupported_media_type, user_barred, user_queue_full, vendor_differs, vendor_exists, vendor_in_use, vendor_key_limit_reached, vendor_key_limited, vendor_key_not_found, vendor_key_outranked, vendor_key_revoked, vendor_key_taken, vendor_limit_reached, vendor_name_fixed, vendor_needed, vendor_not_found, vendor_removed, webhook_limit_reached, webhook_not_found, wrong_cluster]}
     Problem:
       type: object
       additionalProperties: false
-      description: An RFC 9457 problem.
+      description: An error, in the problem details format of RFC 9457.
       required: [type, title, status, detail, code, request_id]
       properties:
-        type: {type: string, description: "`urn:licet:problem:` and the code."}
-        title: {type: string, description: The code in words.}
+        type: {type: string, description: "`urn:licet:problem:` followed by the error code."}
+        title: {type: string, description: The error code as readable words.}
         status: {type: integer, minimum: 400, maximum: 599, description: The HTTP status.}
-        detail: {type: string, description: "What happened, with the numbers behind it."}
-        code: {type: string, pattern: "^[a-z][a-z_]*$", description: "A Code, or one that a newer version added."}
-        request_id: {type: string, description: "The answer's `Licet-Request-Id`."}
-        next: {type: string, description: What to do about it., x-go-type-skip-optional-pointer: true}
+        detail: {type: string, description: "What happened, with the relevant numbers."}
+        code: {type: string, pattern: "^[a-z][a-z_]*$", description: "The stable error code. Newer versions may return codes that this document doesn't list."}
+        request_id: {type: string, description: "The same id as the response's `Licet-Request-Id` header."}
+        next: {type: string, description: What you can do about the error., x-go-type-skip-optional-pointer: true}
         facts:
-          description: The numbers and names behind the detail.
+          description: The numbers and names from `detail`, in machine-readable form.
           type: object
           additionalProperties:
             oneOf:
@@ -10453,30 +10509,30 @@ components:
         rows:
           type: array
           items: {$ref: "#/components/schemas/RejectedRow"}
-          description: "The rows of a list that were refused: up to 1,000 of them."
+          description: The rejected rows of an uploaded list, up to 1,000.
           x-go-type-skip-optional-pointer: true
       example:
         type: urn:licet:problem:contract_exhausted
         title: Contract exhausted
         status: 409
-        detail: "Contract acme-2026, area primary: 5 asked, 0 free (30 of 30 allocated)."
+        detail: "Contract acme-2026 does not have enough left for area primary: you asked for 5, but it has 0 available (30 of 30 allocated)."
         code: contract_exhausted
         request_id: 01J9ZQ4T3M8Y6V0R5W2K7C1XBN
-        next: Ask for no more than is free, reduce what has been given out, or ask the vendor for more.
+        next: Ask for no more than is available, reduce other allocations, or ask the vendor for more.
         facts: {contract: acme-2026, area: primary, asked: 5, free: 0, allocated: 30, max: 30}
     Project:
       type: object
       additionalProperties: false
-      description: An open project, which holds one token as long as somebody is connected (rules T1 to T4).
+      description: An open project. It holds one project token for as long as at least one user is connected (rules T1 to T4).
       required: [pool, project, product, connections, since]
       properties:
         pool: {$ref: "#/components/schemas/Name"}
         project: {type: string}
-        product: {type: string, description: The product whose token it holds.}
-        connections: {type: integer, format: uint64, minimum: 1}
+        product: {type: string, description: The product whose token the project holds.}
+        connections: {type: integer, format: uint64, minimum: 1, description: The number of connections to the project.}
         since: {type: string, format: date-time}
-        reservation: {type: string, description: The reservation that its token came from., x-go-type-skip-optional-pointer: true}
-        asked: {type: string, description: "The hash of the request as the node received it, if you set `Licet-Prove` (rule C6). docs/formats.md has its form.", x-go-type-skip-optional-pointer: true}
+        reservation: {type: string, description: "The reservation that the token came from, if any.", x-go-type-skip-optional-pointer: true}
+        asked: {type: string, description: The hash of the request as the node received it. Only set if you sent `Licet-Prove` (rule C6). docs/internals/formats.md describes how it is computed., x-go-type-skip-optional-pointer: true}
       example: {pool: design, project: bridge, product: review-team, connections: 4, since: "2026-09-01T08:00:00Z"}
     ProjectList:
       type: object
@@ -10486,7 +10542,7 @@ components:
         projects:
           type: array
           items: {$ref: "#/components/schemas/Project"}
-        next: {type: string, description: The `after` of the next page; absent on the last one., x-go-type-skip-optional-pointer: true}
+        next: {type: string, description: The value of `after` for the next page. Omitted on the last page., x-go-type-skip-optional-pointer: true}
     Conversion:
       type: object
       additionalProperties: false
@@ -10494,38 +10550,38 @@ components:
       properties:
         project: {$ref: "#/components/schemas/Line"}
         product: {$ref: "#/components/schemas/Name"}
-        lease: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: A connection to the project. Whoever manages the pool may leave out both this and the handle., x-go-type-skip-optional-pointer: true}
+        lease: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: "The lease of one of the project's connections. If you have permission to manage the pool, you can omit both `lease` and `handle`.", x-go-type-skip-optional-pointer: true}
         handle: {type: string, minLength: 1, maxLength: 128, description: The secret handle of that lease., x-go-type-skip-optional-pointer: true}
       example: {project: bridge, product: review-mono, lease: 42, handle: bm90LXNlY3JldC1qdXN0LWFuLWV4}
     Ticket:
       type: object
       additionalProperties: false
-      description: A place in the queue of a pool, or the seats that are offered to it. Position and number ahead are exact; `estimated_wait` depends on the pace of the last offers.
+      description: A queued request for seats. When it is the request's turn, licet offers seats to the ticket. `position` and `ahead` are exact, while `estimated_wait` is based on the rate of recent offers.
       required: [id, pool, product, user, client, count, state, position, ahead, since, ends]
       properties:
         id: {type: integer, format: uint64, minimum: 1}
         pool: {$ref: "#/components/schemas/Name"}
-        head_start: {type: integer, format: uint32, minimum: 1, description: It stands as if it had come this many seconds earlier (rule Q8)., x-go-type-skip-optional-pointer: true}
-        any_pool: {type: boolean, description: "The request named no pool. The ticket waits in all that could serve it, so `pool` can change until seats are offered (rule Q7).", x-go-type-skip-optional-pointer: true}
+        head_start: {type: integer, format: uint32, minimum: 1, description: "The request's priority, in seconds. It is queued as if it had arrived this much earlier (rule Q8).", x-go-type-skip-optional-pointer: true}
+        any_pool: {type: boolean, description: "True if the request named no pool. The ticket then waits in every pool that could serve it, so `pool` can change until seats are offered (rule Q7).", x-go-type-skip-optional-pointer: true}
         product: {$ref: "#/components/schemas/Name"}
         user: {type: string}
-        client: {type: string}
-        count: {type: integer, format: uint64, minimum: 1}
-        units: {type: integer, format: uint64, minimum: 1, description: "The units that the seats take, if they take some (rule U2).", x-go-type-skip-optional-pointer: true}
+        client: {type: string, description: The host on which the seats will be used.}
+        count: {type: integer, format: uint64, minimum: 1, description: The number of seats requested.}
+        units: {type: integer, format: uint64, minimum: 1, description: "The number of units that the seats cost, if the product costs units (rule U2).", x-go-type-skip-optional-pointer: true}
         project: {type: string, x-go-type-skip-optional-pointer: true}
-        seat: {type: string, description: As in the checkout., x-go-type-skip-optional-pointer: true}
-        job: {type: string, description: As in the checkout., x-go-type-skip-optional-pointer: true}
-        out_of_service: {type: string, description: "The operator's reason, while it waits for a seat that is out of service (rule V7).", x-go-type-skip-optional-pointer: true}
+        seat: {type: string, description: The specific resource that the checkout asked for., x-go-type-skip-optional-pointer: true}
+        job: {type: string, description: The job label from the checkout., x-go-type-skip-optional-pointer: true}
+        out_of_service: {type: string, description: "If the request is waiting for a resource that is out of service, the reason that the operator gave (rule V7).", x-go-type-skip-optional-pointer: true}
         state:
           type: string
           enum: [waiting, offered]
-          description: "`offered`: seats are held for it until `ends`."
-        position: {type: integer, format: uint64, minimum: 0, description: "Its place in the pool's queue, from 1; 0 if seats are offered."}
-        ahead: {type: integer, format: uint64, minimum: 0, description: How many wait before it.}
-        estimated_wait: {type: integer, format: uint64, minimum: 1, description: "The estimated wait in seconds: its position times the mean time between the pool's last offers, or the time since the last one if longer. Absent if seats are offered, or if the pool has made no offer yet (rule Q3).", x-go-type-skip-optional-pointer: true}
-        since: {type: string, format: date-time}
-        ends: {type: string, format: date-time, description: "When the ticket is dropped unless you keep it, or when its offer ends."}
-        handle: {type: string, description: The secret to keep and claim it; only in the answer to the checkout., x-go-type-skip-optional-pointer: true}
+          description: "`waiting`: the request is in the queue. `offered`: seats are held for it until `ends`."
+        position: {type: integer, format: uint64, minimum: 0, description: "The position in the pool's queue, starting at 1. It is 0 once seats are offered."}
+        ahead: {type: integer, format: uint64, minimum: 0, description: The number of tickets ahead of this one.}
+        estimated_wait: {type: integer, format: uint64, minimum: 1, description: "The estimated wait in seconds. It is the position multiplied by the average time between the pool's recent offers, or by the time since the last offer if that is longer. Omitted if seats are offered, or if the pool hasn't made an offer yet (rule Q3).", x-go-type-skip-optional-pointer: true}
+        since: {type: string, format: date-time, description: When the request was queued.}
+        ends: {type: string, format: date-time, description: "When the ticket is dropped unless you keep it alive, or when its offer expires."}
+        handle: {type: string, description: The secret that you need to keep the ticket alive and to claim its offer. Only returned by the checkout., x-go-type-skip-optional-pointer: true}
       example: {id: 7, pool: design, product: cad, user: bob@acme.example, client: ws-18, count: 1, state: waiting, position: 2, ahead: 1, estimated_wait: 80, since: "2026-09-01T08:00:00Z", ends: "2026-09-01T08:02:00Z"}
     TicketState:
       type: string
@@ -10538,14 +10594,14 @@ components:
         tickets:
           type: array
           items: {$ref: "#/components/schemas/Ticket"}
-        next: {type: integer, format: uint64, minimum: 1, description: The `after` of the next page; absent on the last one., x-go-type-skip-optional-pointer: true}
+        next: {type: integer, format: uint64, minimum: 1, description: The value of `after` for the next page. Omitted on the last page., x-go-type-skip-optional-pointer: true}
     TicketLeft:
       type: object
       additionalProperties: false
       required: [ticket, already]
       properties:
         ticket: {type: integer, format: uint64, minimum: 1}
-        already: {type: boolean, description: It was gone before.}
+        already: {type: boolean, description: True if the ticket was already gone.}
       example: {ticket: 7, already: false}
     LicenseRequestOpening:
       type: object
@@ -10553,11 +10609,11 @@ components:
       required: [contract, seats]
       properties:
         contract: {$ref: "#/components/schemas/ContractName"}
-        area: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: The area that needs the seats. Name an area or a product., x-go-type: string, x-go-type-skip-optional-pointer: true}
-        product: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: The product of which you need more seats., x-go-type: string, x-go-type-skip-optional-pointer: true}
-        seats: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: "At least 5 in an area, unless you move them."}
-        from: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: The area to move them from., x-go-type: string, x-go-type-skip-optional-pointer: true}
-        note: {type: string, minLength: 1, maxLength: 500, description: One line., x-go-type-skip-optional-pointer: true}
+        area: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", x-go-type: string, description: The area that needs more named-user licenses. Set either `area` or `product`., x-go-type-skip-optional-pointer: true}
+        product: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", x-go-type: string, description: The product that needs more seats., x-go-type-skip-optional-pointer: true}
+        seats: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: "The number of licenses or seats to request. For an area, the minimum is 5 unless you are moving licenses."}
+        from: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", x-go-type: string, description: The area to move the licenses from., x-go-type-skip-optional-pointer: true}
+        note: {type: string, minLength: 1, maxLength: 500, description: A one-line note for the vendor., x-go-type-skip-optional-pointer: true}
       example: {contract: acme-2026, area: primary, seats: 5}
     LicenseRequestClosing:
       type: object
@@ -10568,19 +10624,21 @@ components:
           type: string
           enum: [rejected, withdrawn]
           x-go-type: string
-        note: {type: string, minLength: 1, maxLength: 500, description: One line., x-go-type-skip-optional-pointer: true}
+          description: Whether the request is `rejected` or `withdrawn`.
+        note: {type: string, minLength: 1, maxLength: 500, description: A one-line note that explains why., x-go-type-skip-optional-pointer: true}
       example: {as: withdrawn}
     LicenseRequest:
       type: object
       additionalProperties: false
+      description: A customer's request to the vendor for more licenses.
       required: [id, contract, area, seats, state, opened]
       properties:
         id: {type: integer, format: uint64, minimum: 1}
         contract: {$ref: "#/components/schemas/ContractName"}
         area: {$ref: "#/components/schemas/Name"}
-        product: {type: string, description: "The product of which seats are asked for; `area` has its name, too.", x-go-type-skip-optional-pointer: true}
+        product: {type: string, description: "The product for which seats are requested. `area` then contains the product's name too.", x-go-type-skip-optional-pointer: true}
         seats: {$ref: "#/components/schemas/Count"}
-        from: {type: string, description: The area to move them from., x-go-type-skip-optional-pointer: true}
+        from: {type: string, description: The area to move the licenses from., x-go-type-skip-optional-pointer: true}
         note: {type: string, x-go-type-skip-optional-pointer: true}
         state:
           type: string
@@ -10588,8 +10646,8 @@ components:
           x-go-type: string
         opened: {type: string, format: date-time}
         closed: {type: string, format: date-time}
-        revision: {type: integer, format: uint64, minimum: 1, description: The contract revision that answered it., x-go-type-skip-optional-pointer: true}
-        answer: {type: string, description: The note with which it was closed., x-go-type-skip-optional-pointer: true}
+        revision: {type: integer, format: uint64, minimum: 1, description: The contract revision that fulfilled the request., x-go-type-skip-optional-pointer: true}
+        answer: {type: string, description: The note that was given when the request was closed., x-go-type-skip-optional-pointer: true}
       example: {id: 3, contract: acme-2026, area: primary, seats: 5, state: open, opened: "2026-09-01T08:01:00Z"}
     LicenseRequestList:
       type: object
@@ -10599,24 +10657,24 @@ components:
         requests:
           type: array
           items: {$ref: "#/components/schemas/LicenseRequest"}
-        next: {type: integer, format: uint64, minimum: 1, description: The `after` of the next page; absent on the last one., x-go-type-skip-optional-pointer: true}
+        next: {type: integer, format: uint64, minimum: 1, description: The value of `after` for the next page. Omitted on the last page., x-go-type-skip-optional-pointer: true}
     Price:
       type: object
       additionalProperties: false
       required: [product, vendor, cents, currency]
       properties:
         product: {type: string, description: The product.}
-        vendor: {type: string, description: Its vendor.}
-        cents: {type: integer, format: uint64, minimum: 0, maximum: 100000000000, description: "The price of a seat or unit for a year, in hundredths of the currency; 0 is none."}
-        currency: {type: string, description: The setting of that name.}
+        vendor: {type: string, description: "The product's vendor."}
+        cents: {type: integer, format: uint64, minimum: 0, maximum: 100000000000, description: "The annual price of one seat or unit, in hundredths of the currency. 0 means that no price is set."}
+        currency: {type: string, description: "The currency, from the `currency` setting."}
       example: {product: cad, vendor: first, cents: 420000, currency: EUR}
     PriceChange:
       type: object
       additionalProperties: false
       required: [cents]
       properties:
-        vendor: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: Needed if several vendors have a product of this name., x-go-type-skip-optional-pointer: true}
-        cents: {type: integer, format: uint64, minimum: 0, maximum: 100000000000, description: "The price of a seat or unit for a year, in hundredths of the currency; 0 is none."}
+        vendor: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The product's vendor. Required if several vendors have a product with this name.", x-go-type-skip-optional-pointer: true}
+        cents: {type: integer, format: uint64, minimum: 0, maximum: 100000000000, description: "The annual price of one seat or unit, in hundredths of the currency. 0 means that no price is set."}
       example: {cents: 420000}
     PriceList:
       type: object
@@ -10626,60 +10684,62 @@ components:
         prices:
           type: array
           items: {$ref: "#/components/schemas/Price"}
-          description: At most 1,000.
+          description: The prices, up to 1,000.
       example:
         prices:
           - {product: cad, vendor: first, cents: 420000, currency: EUR}
     Settings:
       type: object
       additionalProperties: false
+      description: The settings that apply to the whole cluster.
       required: [request_ttl_seconds, request_limit, request_bytes, usage_hours, usage_limit, warn_percent, alarm_percent]
       properties:
-        operator_address: {type: string, description: "Address for notices that concern no contract, such as a lost node; absent: nobody gets them.", x-go-type-skip-optional-pointer: true}
-        warn_percent: {type: integer, format: uint64, minimum: 20, maximum: 100, description: "The use of an area or pool, in percent, at which the responsible address gets a warning."}
-        alarm_percent: {type: integer, format: uint64, minimum: 20, maximum: 100, description: The percentage at which it gets a second warning.}
-        offline_hours: {type: integer, format: uint64, minimum: 1, maximum: 8784, description: For how many hours an application with accounts works without the cluster (rule I7)., x-go-type-skip-optional-pointer: true}
-        usage_hours: {type: integer, format: uint64, minimum: 1, maximum: 87840, description: For how many hours usage is kept.}
-        retention_days: {type: integer, format: uint64, minimum: 1, maximum: 36500, description: After how many days history is deleted; 36500 is never (rule R3)., x-go-type-skip-optional-pointer: true}
-        pseudonym_days: {type: integer, format: uint64, minimum: 0, maximum: 36500, x-omitempty: false, description: After how many days reports show pseudonyms; 0 is always (rule R5)., x-go-type-skip-optional-pointer: true}
-        missed_per_thousand: {type: integer, format: uint64, minimum: 0, maximum: 500, x-omitempty: false, description: "The target of verdicts: how many needs in a thousand may get no seat within ten minutes.", x-go-type-skip-optional-pointer: true}
-        job_wait_minutes: {type: integer, format: uint64, minimum: 0, maximum: 10080, x-omitempty: false, description: "The target of verdicts: how long jobs may wait on average.", x-go-type-skip-optional-pointer: true}
-        currency: {type: string, description: The currency of the prices., x-go-type-skip-optional-pointer: true}
-        usage_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: "How many rows of usage are kept at most, one for each pool, product and hour with a change."}
-        request_ttl_seconds: {type: integer, format: uint64, minimum: 60, maximum: 604800, description: How long the outcome of a request id is remembered (rule E1).}
-        request_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: How many outcomes are remembered at most (rule E1).}
-        request_bytes: {type: integer, format: uint64, minimum: 1048576, maximum: 17179869184, description: How many bytes of outcomes are remembered at most (rule E1).}
+        operator_address: {type: string, description: "The e-mail address for notifications that aren't about a contract, such as an unreachable node. By default there is none, and these notifications aren't e-mailed.", x-go-type-skip-optional-pointer: true}
+        warn_percent: {type: integer, format: uint64, minimum: 20, maximum: 100, description: "The usage of an area or pool, in percent, at which the contract's contact address gets a first warning. Defaults to 80."}
+        alarm_percent: {type: integer, format: uint64, minimum: 20, maximum: 100, description: "The usage of an area or pool, in percent, at which the contact address gets a second warning. Defaults to 95."}
+        offline_hours: {type: integer, format: uint64, minimum: 1, maximum: 8784, description: "How long an application with named users keeps working without reaching the cluster, in hours. Defaults to 168, which is 7 days (rule I7).", x-go-type-skip-optional-pointer: true}
+        usage_hours: {type: integer, format: uint64, minimum: 1, maximum: 87840, description: "How long hourly usage statistics are kept, in hours. Defaults to 744, which is 31 days."}
+        retention_days: {type: integer, format: uint64, minimum: 1, maximum: 36500, description: "The age at which history is deleted, in days. The default, 36500, keeps it forever (rule R3).", x-go-type-skip-optional-pointer: true}
+        pseudonym_days: {type: integer, format: uint64, minimum: 0, maximum: 36500, x-omitempty: false, description: "The age at which reports replace names with pseudonyms, in days. 0 always uses pseudonyms. The default, 36500, turns this off (rule R5).", x-go-type-skip-optional-pointer: true}
+        missed_per_thousand: {type: integer, format: uint64, minimum: 0, maximum: 500, x-omitempty: false, description: "The target for recommendations: how many requests per thousand may go unserved, which means that they get no seat within ten minutes. Defaults to 10.", x-go-type-skip-optional-pointer: true}
+        job_wait_minutes: {type: integer, format: uint64, minimum: 0, maximum: 10080, x-omitempty: false, description: "The target for recommendations: how long jobs may wait on average, in minutes. Defaults to 60.", x-go-type-skip-optional-pointer: true}
+        currency: {type: string, description: The currency of the prices. Defaults to EUR., x-go-type-skip-optional-pointer: true}
+        usage_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: "The maximum number of hourly usage records to keep. There is one record for each pool, product and hour in which usage changed. Defaults to 250,000."}
+        request_ttl_seconds: {type: integer, format: uint64, minimum: 60, maximum: 604800, description: "How long the cluster remembers the outcome of a write so that it can be retried safely, in seconds. Defaults to 3600 (rule E1)."}
+        request_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: "The maximum number of write outcomes that the cluster remembers for retries. Defaults to 250,000 (rule E1)."}
+        request_bytes: {type: integer, format: uint64, minimum: 1048576, maximum: 17179869184, description: "The maximum total size of the remembered write outcomes, in bytes. Defaults to 256 MiB (rule E1)."}
       example: {request_ttl_seconds: 3600, request_limit: 250000, request_bytes: 268435456, usage_hours: 744, usage_limit: 250000, warn_percent: 80, alarm_percent: 95, offline_hours: 168, operator_address: ops@acme.example}
     SettingsChange:
       type: object
       additionalProperties: false
-      description: Settings that you leave out stay as they are.
+      description: Changes to the cluster-wide settings. Omitted settings stay as they are.
       minProperties: 1
       properties:
-        operator_address: {type: string, maxLength: 254, pattern: "^([^@]+@[^@]+)?$", description: "An e-mail address; empty: nobody gets these notices."}
-        warn_percent: {type: integer, format: uint64, minimum: 20, maximum: 100, description: "The use of an area or pool, in percent, at which the responsible address gets a warning."}
-        alarm_percent: {type: integer, format: uint64, minimum: 20, maximum: 100, description: The percentage at which it gets a second warning.}
-        offline_hours: {type: integer, format: uint64, minimum: 1, maximum: 8784, description: For how many hours an application with accounts works without the cluster (rule I7).}
-        usage_hours: {type: integer, format: uint64, minimum: 1, maximum: 87840, description: For how many hours usage is kept.}
-        retention_days: {type: integer, format: uint64, minimum: 1, maximum: 36500, description: After how many days history is deleted; 36500 is never (rule R3).}
-        pseudonym_days: {type: integer, format: uint64, minimum: 0, maximum: 36500, description: After how many days reports show pseudonyms; 0 is always (rule R5)., x-omitempty: true}
-        missed_per_thousand: {type: integer, format: uint64, minimum: 0, maximum: 500, description: "The target of verdicts: how many needs in a thousand may get no seat within ten minutes.", x-omitempty: true}
-        job_wait_minutes: {type: integer, format: uint64, minimum: 0, maximum: 10080, description: "The target of verdicts: how long jobs may wait on average.", x-omitempty: true}
-        currency: {type: string, description: The currency of the prices., minLength: 1, maxLength: 8}
-        usage_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: "How many rows of usage are kept at most, one for each pool, product and hour with a change."}
-        request_ttl_seconds: {type: integer, format: uint64, minimum: 60, maximum: 604800, description: How long the outcome of a request id is remembered (rule E1).}
-        request_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: How many outcomes are remembered at most (rule E1).}
-        request_bytes: {type: integer, format: uint64, minimum: 1048576, maximum: 17179869184, description: How many bytes of outcomes are remembered at most (rule E1).}
+        operator_address: {type: string, maxLength: 254, pattern: "^([^@]+@[^@]+)?$", description: "The e-mail address for notifications that aren't about a contract. An empty string removes the address."}
+        warn_percent: {type: integer, format: uint64, minimum: 20, maximum: 100, description: "The usage of an area or pool, in percent, at which the contract's contact address gets a first warning. Defaults to 80."}
+        alarm_percent: {type: integer, format: uint64, minimum: 20, maximum: 100, description: "The usage of an area or pool, in percent, at which the contact address gets a second warning. Defaults to 95."}
+        offline_hours: {type: integer, format: uint64, minimum: 1, maximum: 8784, description: "How long an application with named users keeps working without reaching the cluster, in hours. Defaults to 168, which is 7 days (rule I7)."}
+        usage_hours: {type: integer, format: uint64, minimum: 1, maximum: 87840, description: "How long hourly usage statistics are kept, in hours. Defaults to 744, which is 31 days."}
+        retention_days: {type: integer, format: uint64, minimum: 1, maximum: 36500, description: "The age at which history is deleted, in days. The default, 36500, keeps it forever (rule R3)."}
+        pseudonym_days: {type: integer, format: uint64, minimum: 0, maximum: 36500, description: "The age at which reports replace names with pseudonyms, in days. 0 always uses pseudonyms. The default, 36500, turns this off (rule R5).", x-omitempty: true}
+        missed_per_thousand: {type: integer, format: uint64, minimum: 0, maximum: 500, description: "The target for recommendations: how many requests per thousand may go unserved, which means that they get no seat within ten minutes. Defaults to 10.", x-omitempty: true}
+        job_wait_minutes: {type: integer, format: uint64, minimum: 0, maximum: 10080, description: "The target for recommendations: how long jobs may wait on average, in minutes. Defaults to 60.", x-omitempty: true}
+        currency: {type: string, description: The currency of the prices. Defaults to EUR., minLength: 1, maxLength: 8}
+        usage_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: "The maximum number of hourly usage records to keep. There is one record for each pool, product and hour in which usage changed. Defaults to 250,000."}
+        request_ttl_seconds: {type: integer, format: uint64, minimum: 60, maximum: 604800, description: "How long the cluster remembers the outcome of a write so that it can be retried safely, in seconds. Defaults to 3600 (rule E1)."}
+        request_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: "The maximum number of write outcomes that the cluster remembers for retries. Defaults to 250,000 (rule E1)."}
+        request_bytes: {type: integer, format: uint64, minimum: 1048576, maximum: 17179869184, description: "The maximum total size of the remembered write outcomes, in bytes. Defaults to 256 MiB (rule E1)."}
       example: {request_ttl_seconds: 7200}
     Exposure:
       type: object
       additionalProperties: false
+      description: The seats in use, grouped by whether they would survive a network partition.
       required: [safe, no_ride_out, unanchored, away]
       properties:
-        safe: {type: integer, format: uint64, minimum: 0, description: "Seats that are anchored at their holder's site, or whose holder's site is not known."}
-        no_ride_out: {type: integer, format: uint64, minimum: 0, description: Seats of pools without `ride_out`.}
-        unanchored: {type: integer, format: uint64, minimum: 0, description: Seats whose program has asked for no anchor.}
-        away: {type: integer, format: uint64, minimum: 0, description: "Seats that were last renewed at another site than their holder's."}
+        safe: {type: integer, format: uint64, minimum: 0, description: "Seats whose home node is at their holder's site, or whose holder's site is unknown."}
+        no_ride_out: {type: integer, format: uint64, minimum: 0, description: Seats in pools that have no partition grace period (`ride_out`).}
+        unanchored: {type: integer, format: uint64, minimum: 0, description: "Seats without a home node, because their program didn't send `Licet-Ride-Out`."}
+        away: {type: integer, format: uint64, minimum: 0, description: "Seats that were last renewed through a node at a different site than their holder's."}
         sites:
           type: array
           items: {type: string}
@@ -10694,47 +10754,50 @@ components:
     DarkSite:
       type: object
       additionalProperties: false
+      description: The result of marking a site as down.
       required: [site, leases, seats]
       properties:
         site: {type: string}
-        leases: {type: integer, format: uint64, minimum: 0, description: "The leases that end: at once, or when their last renewal runs out."}
-        seats: {type: integer, format: uint64, minimum: 0, description: Their seats.}
+        leases: {type: integer, format: uint64, minimum: 0, description: "The number of leases that end, either at once or when their last renewal expires."}
+        seats: {type: integer, format: uint64, minimum: 0, description: The number of seats in those leases.}
       example: {site: lyon, leases: 12, seats: 14}
     RidingSite:
       type: object
       additionalProperties: false
-      description: A site that is cut off, with the seats that are kept for it (rule S2).
+      description: A site that is isolated by a network partition, and the seats that are held for it (rule S2).
       required: [site, seats, leases, revoked, until, here]
       properties:
-        site: {type: string, description: "The site, or the id of a node that has none."}
+        site: {type: string, description: "The name of the site, or the id of a node that has no site."}
         seats: {type: integer, format: uint64, minimum: 0}
         leases: {type: integer, format: uint64, minimum: 1}
-        revoked: {type: integer, format: uint64, minimum: 0, description: How many of these leases end as soon as the site is back.}
-        until: {type: string, format: date-time, description: When the last of them ends if the site stays cut off.}
-        here: {type: boolean, description: The node that answers is the one that is cut off.}
+        revoked: {type: integer, format: uint64, minimum: 0, description: How many of the leases will end as soon as the site is reachable again.}
+        until: {type: string, format: date-time, description: When the last of the leases ends if the site stays isolated.}
+        here: {type: boolean, description: True if the responding node is itself the isolated one.}
     AccessRole:
       description: The role of a token, certificate or user.
       type: string
       enum: [operator, site-operator, auditor, instance, client, vendor]
-    PoolEntry: {description: "A pool that a client may use. `*` stands for all pools, and `VENDOR:*` for all of a vendor, also those that are created later.", type: string, minLength: 1, maxLength: 64, pattern: "^(\\*|[A-Za-z0-9][A-Za-z0-9._-]*(:\\*)?)$", x-go-type: string}
+    PoolEntry: {description: "A pool that a client token may use. `*` matches all pools, and `VENDOR:*` matches all pools of one vendor. Wildcards also match pools that are created later.", type: string, minLength: 1, maxLength: 64, pattern: "^(\\*|[A-Za-z0-9][A-Za-z0-9._-]*(:\\*)?)$", x-go-type: string}
     TokenLimits:
       type: object
       additionalProperties: false
+      description: Changes to a client token. Omitted fields stay as they are.
       minProperties: 1
       properties:
-        max_leases: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: 0 is no limit.}
-        max_tickets: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: 0 is no limit.}
-        max_head_start: {type: integer, format: uint32, minimum: 0, maximum: 2592000, description: 0 leaves it to the pools.}
+        max_leases: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: The maximum number of concurrent leases. 0 means no limit.}
+        max_tickets: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: The maximum number of concurrent tickets. 0 means no limit.}
+        max_head_start: {type: integer, format: uint32, minimum: 0, maximum: 2592000, description: "The highest priority (`head_start`) that the token may request, in seconds. With 0, only each pool's own maximum applies."}
         pools:
           type: array
           minItems: 1
           maxItems: 64
           items: {$ref: "#/components/schemas/PoolEntry"}
-          description: The pools in place of its present ones.
+          description: The pools that the token may use. The list replaces the current one.
       example: {max_leases: 500000}
     MadeToken:
       type: object
       additionalProperties: false
+      description: A token that was created with another token.
       required: [id, name, role]
       properties:
         id: {type: integer, format: uint64, minimum: 0}
@@ -10748,33 +10811,33 @@ components:
       properties:
         name: {$ref: "#/components/schemas/Name"}
         role: {$ref: "#/components/schemas/AccessRole"}
-        expires: {type: string, format: date-time, description: "When the token expires; absent: never.", minLength: 20, maxLength: 35}
-        site: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: For the role site-operator., x-go-type-skip-optional-pointer: true}
-        instance: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: "The instance's serial number, for the role instance.", x-go-type-skip-optional-pointer: true}
+        expires: {type: string, format: date-time, minLength: 20, maxLength: 35, description: "When the token expires. By default, it never does."}
+        site: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "For the `site-operator` role, the site that the token is limited to.", x-go-type-skip-optional-pointer: true}
+        instance: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: "For the `instance` role, the serial number of the instance.", x-go-type-skip-optional-pointer: true}
         pools:
           type: array
           minItems: 1
           maxItems: 64
           items: {$ref: "#/components/schemas/PoolEntry"}
-          description: For the role client, sorted.
+          description: For the `client` role, the pools that the token may use, sorted by name.
           x-go-type-skip-optional-pointer: true
         groups:
           type: array
           minItems: 1
           maxItems: 64
           items: {$ref: "#/components/schemas/Name"}
-          description: "For the role client: the groups that its requests are in (rule W2)."
+          description: For the `client` role, the groups that all of the token's requests belong to (rule W2).
           x-go-type-skip-optional-pointer: true
-        user: {type: string, minLength: 1, maxLength: 254, description: "The only user that a client can name; absent: any.", x-go-type-skip-optional-pointer: true}
-        max_leases: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: "How many leases the role client can have at a time; 0 is no limit. Absent: 250,000."}
-        max_tickets: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: "How many tickets the role client can have at a time; 0 is no limit. Absent: 25,000."}
-        max_head_start: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: "For the role client: the seconds of `head_start` that it may claim, even if a pool allows less (rule Q8).", x-go-type-skip-optional-pointer: true}
-        read_only: {type: boolean, description: "For the role instance: it changes nothing, and can't read the license key.", x-go-type-skip-optional-pointer: true}
-        customer: {type: string, minLength: 1, maxLength: 254, description: "Only the contracts of this customer, with their instances, pools and requests.", x-go-type-skip-optional-pointer: true}
-        only: {type: string, minLength: 1, maxLength: 9, pattern: ^(reports|help-desk|observe)$, description: "The one task that is left of the role: reports for an auditor, help-desk for a site-operator, observe for an operator.", x-go-type-skip-optional-pointer: true}
-        names: {type: boolean, description: It may see names in reports., x-go-type-skip-optional-pointer: true}
-        vendor: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: For the role vendor; needed only if the cluster has several., x-go-type-skip-optional-pointer: true}
-        person: {type: string, minLength: 1, maxLength: 254, description: "Gives the role to the company account with this name (`oidc.user_claim`), and makes no secret. For the roles operator, site-operator and auditor.", x-go-type-skip-optional-pointer: true}
+        user: {type: string, minLength: 1, maxLength: 254, description: "For the `client` role, the only user that the token can act for. If omitted, it can act for any user.", x-go-type-skip-optional-pointer: true}
+        max_leases: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: "For the `client` role, the maximum number of concurrent leases. 0 means no limit. Defaults to 250,000."}
+        max_tickets: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: "For the `client` role, the maximum number of concurrent tickets. 0 means no limit. Defaults to 25,000."}
+        max_head_start: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: "For the `client` role, the highest priority (`head_start`) that the token may request, in seconds. It applies even if a pool's own maximum is lower (rule Q8).", x-go-type-skip-optional-pointer: true}
+        read_only: {type: boolean, description: "For the `instance` role, prevents the token from changing anything and from reading the license key.", x-go-type-skip-optional-pointer: true}
+        customer: {type: string, minLength: 1, maxLength: 254, description: "Limits the token to this customer's contracts, and to their instances, pools and license requests.", x-go-type-skip-optional-pointer: true}
+        only: {type: string, minLength: 1, maxLength: 9, pattern: ^(reports|help-desk|observe)$, description: "Limits the role to one task: `reports` for an auditor, `help-desk` for a site operator, or `observe` for an operator.", x-go-type-skip-optional-pointer: true}
+        names: {type: boolean, description: "If true, the token may see real names in reports instead of pseudonyms.", x-go-type-skip-optional-pointer: true}
+        vendor: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "For the `vendor` role, the name of the vendor. It is needed only if the cluster has several vendors.", x-go-type-skip-optional-pointer: true}
+        person: {type: string, minLength: 1, maxLength: 254, description: "Assigns the role to the company account with this name (see `oidc.user_claim`) instead of creating a secret. This works for the `operator`, `site-operator` and `auditor` roles.", x-go-type-skip-optional-pointer: true}
       example:
         name: render-farm
         role: client
@@ -10789,55 +10852,56 @@ components:
     Token:
       type: object
       additionalProperties: false
+      description: An API token.
       required: [id, name, role, created, state]
       properties:
-        id: {type: integer, format: uint64, minimum: 1, description: The number is never used again.}
+        id: {type: integer, format: uint64, minimum: 1, description: "The token's id, which is never reused."}
         name: {$ref: "#/components/schemas/Name"}
         role: {$ref: "#/components/schemas/AccessRole"}
-        site: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: For the role site-operator., x-go-type-skip-optional-pointer: true}
-        instance: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: "The instance's serial number, for the role instance.", x-go-type-skip-optional-pointer: true}
+        site: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "For the `site-operator` role, the site that the token is limited to.", x-go-type-skip-optional-pointer: true}
+        instance: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: "For the `instance` role, the serial number of the instance.", x-go-type-skip-optional-pointer: true}
         pools:
           type: array
           minItems: 1
           maxItems: 64
           items: {$ref: "#/components/schemas/PoolEntry"}
-          description: For the role client, sorted.
+          description: For the `client` role, the pools that the token may use, sorted by name.
           x-go-type-skip-optional-pointer: true
         groups:
           type: array
           minItems: 1
           maxItems: 64
           items: {$ref: "#/components/schemas/Name"}
-          description: "For the role client: the groups that its requests are in (rule W2)."
+          description: For the `client` role, the groups that all of the token's requests belong to (rule W2).
           x-go-type-skip-optional-pointer: true
-        user: {type: string, minLength: 1, maxLength: 254, description: "The only user that a client can name; absent: any.", x-go-type-skip-optional-pointer: true}
+        user: {type: string, minLength: 1, maxLength: 254, description: "For the `client` role, the only user that the token can act for. If omitted, it can act for any user.", x-go-type-skip-optional-pointer: true}
         created: {type: string, format: date-time}
-        expires: {type: string, format: date-time, description: "When the token expires; absent: never."}
-        used: {type: string, format: date-time, description: "When it was last used, to about an hour; absent: never."}
+        expires: {type: string, format: date-time, description: When the token expires. Omitted if it never does.}
+        used: {type: string, format: date-time, description: "When the token was last used, accurate to about an hour. Omitted if it has never been used."}
         state:
           type: string
           enum: [active, expired]
-          description: Expired tokens are refused, and stay listed until you revoke them.
-        token: {type: string, description: "The secret, only in the answer to its creation.", x-go-type-skip-optional-pointer: true}
-        max_leases: {type: integer, format: uint64, minimum: 1, description: "How many leases a client can have with it at a time, including lingering ones; absent: no limit.", x-go-type-skip-optional-pointer: true}
-        max_tickets: {type: integer, format: uint64, minimum: 1, description: "How many tickets a client can have with it at a time, including those with an offer; absent: no limit.", x-go-type-skip-optional-pointer: true}
-        leases: {type: integer, format: uint64, minimum: 0, description: Leases taken with it that have not ended. Only for tokens with a limit., x-go-type-skip-optional-pointer: true}
-        tickets: {type: integer, format: uint64, minimum: 0, description: Tickets taken with it that are not gone. Only for tokens with a limit., x-go-type-skip-optional-pointer: true}
-        max_head_start: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: "For the role client: the seconds of `head_start` that it may claim, even if a pool allows less (rule Q8).", x-go-type-skip-optional-pointer: true}
-        read_only: {type: boolean, description: "For the role instance: it changes nothing, and can't read the license key.", x-go-type-skip-optional-pointer: true}
-        customer: {type: string, minLength: 1, maxLength: 254, description: "Only the contracts of this customer, with their instances, pools and requests.", x-go-type-skip-optional-pointer: true}
-        only: {type: string, minLength: 1, maxLength: 9, pattern: ^(reports|help-desk|observe)$, description: "The one task that is left of the role: reports for an auditor, help-desk for a site-operator, observe for an operator.", x-go-type-skip-optional-pointer: true}
-        names: {type: boolean, description: It may see names in reports., x-go-type-skip-optional-pointer: true}
-        vendor: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: For the role vendor; needed only if the cluster has several., x-go-type-skip-optional-pointer: true}
-        maker: {type: string, description: The actor who made it., x-go-type-skip-optional-pointer: true}
-        revoked: {type: string, format: date-time, description: When it was revoked.}
+          description: Whether the token is `active` or `expired`. Expired tokens are rejected, and stay in the list until you revoke them.
+        token: {type: string, description: The secret. Only returned when the token is created., x-go-type-skip-optional-pointer: true}
+        max_leases: {type: integer, format: uint64, minimum: 1, description: "The maximum number of concurrent leases, including lingering ones. Omitted if there is no limit.", x-go-type-skip-optional-pointer: true}
+        max_tickets: {type: integer, format: uint64, minimum: 1, description: "The maximum number of concurrent tickets, including those with an offer. Omitted if there is no limit.", x-go-type-skip-optional-pointer: true}
+        leases: {type: integer, format: uint64, minimum: 0, description: The number of current leases that were checked out with the token. Only set for tokens with a limit., x-go-type-skip-optional-pointer: true}
+        tickets: {type: integer, format: uint64, minimum: 0, description: The number of current tickets that were created with the token. Only set for tokens with a limit., x-go-type-skip-optional-pointer: true}
+        max_head_start: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: "For the `client` role, the highest priority (`head_start`) that the token may request, in seconds. It applies even if a pool's own maximum is lower (rule Q8).", x-go-type-skip-optional-pointer: true}
+        read_only: {type: boolean, description: "For the `instance` role, prevents the token from changing anything and from reading the license key.", x-go-type-skip-optional-pointer: true}
+        customer: {type: string, minLength: 1, maxLength: 254, description: "Limits the token to this customer's contracts, and to their instances, pools and license requests.", x-go-type-skip-optional-pointer: true}
+        only: {type: string, minLength: 1, maxLength: 9, pattern: ^(reports|help-desk|observe)$, description: "Limits the role to one task: `reports` for an auditor, `help-desk` for a site operator, or `observe` for an operator.", x-go-type-skip-optional-pointer: true}
+        names: {type: boolean, description: "If true, the token may see real names in reports instead of pseudonyms.", x-go-type-skip-optional-pointer: true}
+        vendor: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "For the `vendor` role, the name of the vendor. It is needed only if the cluster has several vendors.", x-go-type-skip-optional-pointer: true}
+        maker: {type: string, description: "Who created the token, by their name in the audit trail.", x-go-type-skip-optional-pointer: true}
+        revoked: {type: string, format: date-time, description: When the token was revoked.}
         made:
           type: array
           items: {$ref: "#/components/schemas/MadeToken"}
-          description: "In the answer to a revocation: the tokens in force that it made, also through other tokens."
+          description: The active tokens that were created with this token, directly or through other tokens. Only set in the response to a revocation.
           x-go-type-skip-optional-pointer: true
         revision: {$ref: "#/components/schemas/Revision"}
-        person: {type: string, description: Whose company account has the role. Such a token has no secret., x-go-type-skip-optional-pointer: true}
+        person: {type: string, description: The company account that the role is assigned to. Such a token has no secret., x-go-type-skip-optional-pointer: true}
       example:
         id: 7
         name: render-farm
@@ -10854,67 +10918,68 @@ components:
         tokens:
           type: array
           items: {$ref: "#/components/schemas/Token"}
-        next: {type: integer, format: uint64, minimum: 1, description: The `after` of the next page; absent on the last one., x-go-type-skip-optional-pointer: true}
+        next: {type: integer, format: uint64, minimum: 1, description: The value of `after` for the next page. Omitted on the last page., x-go-type-skip-optional-pointer: true}
     Principal:
       type: object
       additionalProperties: false
+      description: The caller's identity, role and scope.
       required: [kind, actor, role]
       properties:
         kind:
           type: string
           enum: [file, token, certificate, oidc]
-          description: "How you proved who you are: with a token in the node's configuration, an API token, a certificate or an OpenID Connect token."
+          description: "How you authenticated: with a token from the node's configuration (`file`), an API token (`token`), a client certificate (`certificate`) or an OpenID Connect token (`oidc`)."
         actor: {type: string, description: Your name in the audit trail.}
-        role: {type: string, description: "The role; `root` for the operator's token of the node's configuration, which may do everything."}
-        site: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: For the role site-operator., x-go-type-skip-optional-pointer: true}
-        instance: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: "The instance's serial number, for the role instance.", x-go-type-skip-optional-pointer: true}
+        role: {type: string, description: "Your role. The operator token from the node's configuration has the role `root`, which may do everything."}
+        site: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "For the `site-operator` role, the site that the token is limited to.", x-go-type-skip-optional-pointer: true}
+        instance: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: "For the `instance` role, the serial number of the instance.", x-go-type-skip-optional-pointer: true}
         pools:
           type: array
           minItems: 1
           maxItems: 64
           items: {$ref: "#/components/schemas/Name"}
-          description: For the role client, sorted. In place of a wildcard it has the first 64 pools that it covers now.
+          description: For the `client` role, the pools that you may use, sorted by name. A wildcard is expanded to the first 64 pools that it currently matches.
           x-go-type-skip-optional-pointer: true
-        user: {type: string, minLength: 1, maxLength: 254, description: "The only user that a client can name; absent: any.", x-go-type-skip-optional-pointer: true}
-        person: {type: string, description: "The name under which you have seats; absent: you are no person.", x-go-type-skip-optional-pointer: true}
-        issuer: {type: string, description: "The OpenID Connect issuer, for the kind oidc.", x-go-type-skip-optional-pointer: true}
-        subject: {type: string, description: "The user's id at the issuer (sub), for the kind oidc.", x-go-type-skip-optional-pointer: true}
+        user: {type: string, minLength: 1, maxLength: 254, description: "For the `client` role, the only user that the token can act for. If omitted, it can act for any user.", x-go-type-skip-optional-pointer: true}
+        person: {type: string, description: "The user name under which you hold seats. Omitted if your credentials don't identify a person.", x-go-type-skip-optional-pointer: true}
+        issuer: {type: string, description: "For OpenID Connect, the issuer URL of the identity provider.", x-go-type-skip-optional-pointer: true}
+        subject: {type: string, description: "For OpenID Connect, your id at the identity provider (the `sub` claim).", x-go-type-skip-optional-pointer: true}
         token: {$ref: "#/components/schemas/Token"}
-        customer: {type: string, minLength: 1, maxLength: 254, description: "Only the contracts of this customer, with their instances, pools and requests.", x-go-type-skip-optional-pointer: true}
-        only: {type: string, minLength: 1, maxLength: 9, pattern: ^(reports|help-desk|observe)$, description: "The one task that is left of the role: reports for an auditor, help-desk for a site-operator, observe for an operator.", x-go-type-skip-optional-pointer: true}
-        names: {type: boolean, description: It may see names in reports., x-go-type-skip-optional-pointer: true}
-        vendor: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: For the role vendor; needed only if the cluster has several., x-go-type-skip-optional-pointer: true}
+        customer: {type: string, minLength: 1, maxLength: 254, description: "Limits the token to this customer's contracts, and to their instances, pools and license requests.", x-go-type-skip-optional-pointer: true}
+        only: {type: string, minLength: 1, maxLength: 9, pattern: ^(reports|help-desk|observe)$, description: "Limits the role to one task: `reports` for an auditor, `help-desk` for a site operator, or `observe` for an operator.", x-go-type-skip-optional-pointer: true}
+        names: {type: boolean, description: "If true, the token may see real names in reports instead of pseudonyms.", x-go-type-skip-optional-pointer: true}
+        vendor: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "For the `vendor` role, the name of the vendor. It is needed only if the cluster has several vendors.", x-go-type-skip-optional-pointer: true}
       example:
         kind: token
         actor: token-7
         role: client
         pools: [design]
-    Name: {description: "The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -", type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", x-go-type: string}
-    Line: {description: "A text of one line without control characters, at most 254 bytes of UTF-8.", type: string, minLength: 1, maxLength: 254, x-go-type: string}
-    Time: {description: A time (RFC 3339)., type: string, format: date-time, minLength: 20, maxLength: 35, x-go-type: time.Time}
+    Name: {description: "The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.", type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", x-go-type: string}
+    Line: {description: "One line of text without control characters, up to 254 bytes of UTF-8.", type: string, minLength: 1, maxLength: 254, x-go-type: string}
+    Time: {description: A timestamp in RFC 3339 format., type: string, format: date-time, minLength: 20, maxLength: 35, x-go-type: time.Time}
     NodeID: {description: The id of a node., type: string, minLength: 1, maxLength: 63, pattern: "^[a-z0-9][a-z0-9-]*$", x-go-type: string}
-    Count: {description: A number of accounts or seats., type: integer, format: uint64, minimum: 0, maximum: 1000000000, x-go-type: uint64}
+    Count: {description: A number of named users or seats., type: integer, format: uint64, minimum: 0, maximum: 1000000000, x-go-type: uint64}
     Quantities:
-      description: A number for each area, for at most 64 areas. Their names are like other names.
+      description: A map from area name to a number, with up to 64 entries. Area names follow the same rules as other names.
       type: object
       maxProperties: 64
       additionalProperties: {$ref: "#/components/schemas/Count"}
       example: {primary: 15, extranet: 20}
     SomeQuantities:
-      description: A number for each area, for 1 to 64 areas.
+      description: A map from area name to a number, with 1 to 64 entries.
       type: object
       minProperties: 1
       maxProperties: 64
       additionalProperties: {$ref: "#/components/schemas/Count"}
       example: {primary: 15}
-    ContractName: {description: "A contract's id, or VENDOR:ID. You need the vendor only if several use the id. `own:POOL` stands for a pool's own seats (rule V4).", type: string, minLength: 1, maxLength: 64, pattern: "^([A-Za-z0-9][A-Za-z0-9._-]{0,63}:)?[A-Za-z0-9][A-Za-z0-9._-]{0,63}$", x-go-type: string}
+    ContractName: {description: "A contract's id, or `VENDOR:ID` if several vendors use that id. `own:POOL` takes the place of a contract for the resource pool POOL (rule V4).", type: string, minLength: 1, maxLength: 64, pattern: "^([A-Za-z0-9][A-Za-z0-9._-]{0,63}:)?[A-Za-z0-9][A-Za-z0-9._-]{0,63}$", x-go-type: string}
     VendorAdmission:
       type: object
       additionalProperties: false
       required: [name, keys]
       properties:
         name: {$ref: "#/components/schemas/Name"}
-        keys: {type: string, minLength: 1, maxLength: 16384, description: "Up to 16 public keys as PEM, the most senior first."}
+        keys: {type: string, minLength: 1, maxLength: 16384, description: "Up to 16 public keys in PEM format, highest rank first. A key can revoke the keys that follow it."}
       example:
         name: north
         keys: |
@@ -10937,11 +11002,11 @@ components:
         keys:
           type: array
           items: {$ref: "#/components/schemas/KeyID"}
-          description: Its keys in force, the most senior first.
-        admitted: {type: string, format: date-time, description: Absent if the cluster has had the vendor from the start.}
-        removed: {type: string, format: date-time, description: Absent unless it is removed.}
-        contracts: {type: integer, format: uint64, minimum: 0, description: "In the answer to a change: how many contracts left or came back with it.", x-go-type-skip-optional-pointer: true}
-        tokens: {type: integer, format: uint64, minimum: 0, description: "In the answer to a removal: how many tokens were revoked.", x-go-type-skip-optional-pointer: true}
+          description: The ids of the vendor's active keys, highest rank first.
+        admitted: {type: string, format: date-time, description: When the vendor was added. Omitted if the cluster was created with this vendor.}
+        removed: {type: string, format: date-time, description: "When the vendor was removed, if it was."}
+        contracts: {type: integer, format: uint64, minimum: 0, description: The number of contracts that were removed or restored with the vendor. Only set in responses to writes., x-go-type-skip-optional-pointer: true}
+        tokens: {type: integer, format: uint64, minimum: 0, description: The number of tokens that were revoked. Only set in the response to a removal., x-go-type-skip-optional-pointer: true}
         revision: {$ref: "#/components/schemas/Revision"}
       example:
         name: north
@@ -10955,4 +11020,4 @@ components:
         vendors:
           type: array
           items: {$ref: "#/components/schemas/Vendor"}
-          description: The first vendor, and then the others by name.
+          description: The cluster's first vendor, followed by the others sorted by name.

@@ -147,45 +147,44 @@ const (
 	routeRemoveVendor       route = "DELETE /v1/vendors/{vendor}"
 )
 
-// CreateAccount creates an account. The account is active unless its State says otherwise (rules
-// A1, A2).
+// CreateAccount creates a named user. The user is active unless State says otherwise (rules A1, A2).
 func (c *Client) CreateAccount(ctx context.Context, serial uint64, account apiv1.AccountCreation) (*Answer[apiv1.AccountChanged], error) {
 	return call[apiv1.AccountChanged](ctx, c, routeCreateAccount.write(ctx, serial).with(account))
 }
 
-// Account returns an account.
+// Account returns a named user.
 func (c *Client) Account(ctx context.Context, serial uint64, name string, options ...ReadOption) (*Answer[apiv1.Account], error) {
 	return call[apiv1.Account](ctx, c, routeGetAccount.read(options, serial, name))
 }
 
-// ChangeAccount blocks or unblocks an account, moves it to another area, renames it, or exempts it from being dormant (rules A1, A2, A4, A9).
+// ChangeAccount blocks, unblocks, moves or renames a named user, or exempts them from being blocked as dormant.
 func (c *Client) ChangeAccount(ctx context.Context, serial uint64, name string, change apiv1.AccountChange) (*Answer[apiv1.AccountChanged], error) {
 	return call[apiv1.AccountChanged](ctx, c, routeChangeAccount.write(ctx, serial, name).with(change))
 }
 
-// DeleteAccount removes an account for good (rule A4).
+// DeleteAccount deletes a named user permanently (rule A4).
 func (c *Client) DeleteAccount(ctx context.Context, serial uint64, name string) (*Answer[apiv1.AccountChanged], error) {
 	return call[apiv1.AccountChanged](ctx, c, routeDeleteAccount.write(ctx, serial, name))
 }
 
-// BlockDormant blocks the accounts that DormantFor lists. Each gets its seat back at its next login
-// if one is free (rule A9).
+// BlockDormant blocks the named users that DormantFor lists. Each becomes active again at their next
+// login if a license is free (rule A9).
 func (c *Client) BlockDormant(ctx context.Context, serial uint64, days uint32) (*Answer[apiv1.DormantAccounts], error) {
 	return call[apiv1.DormantAccounts](ctx, c, routeBlockDormant.write(ctx, serial).with(apiv1.Dormancy{Days: days}))
 }
 
-// SetDormancyRule blocks dormant accounts as BlockDormant does, and keeps doing so whenever another
-// account is due (rule A9).
+// SetDormancyRule blocks dormant users as BlockDormant does, and from then on blocks each user who
+// becomes dormant (rule A9).
 func (c *Client) SetDormancyRule(ctx context.Context, serial uint64, days uint32) (*Answer[apiv1.DormantAccounts], error) {
 	return call[apiv1.DormantAccounts](ctx, c, routeSetDormancyRule.write(ctx, serial).with(apiv1.Dormancy{Days: days}))
 }
 
-// RemoveDormancyRule undoes SetDormancyRule. Dormant accounts stay blocked until their next login.
+// RemoveDormancyRule undoes SetDormancyRule. Dormant users stay blocked until their next login.
 func (c *Client) RemoveDormancyRule(ctx context.Context, serial uint64) (*Answer[struct{}], error) {
 	return call[struct{}](ctx, c, routeRemoveDormancyRule.write(ctx, serial))
 }
 
-// InstanceTotals returns maximum, active and blocked accounts of an instance by area (rule A5).
+// InstanceTotals returns the maximum, active and blocked named users in each area of an instance (rule A5).
 func (c *Client) InstanceTotals(ctx context.Context, serial uint64, options ...ReadOption) (*Answer[apiv1.Totals], error) {
 	return call[apiv1.Totals](ctx, c, routeGetInstanceTotals.read(options, serial))
 }
@@ -195,36 +194,36 @@ func (c *Client) ImportStaged(ctx context.Context, serial uint64, list apiv1.Sta
 	return call[apiv1.Imported](ctx, c, routeImportStaged.write(ctx, serial).with(list))
 }
 
-// ContractTotals returns maximum, active and blocked accounts over all instances of a contract by area (rule A5).
+// ContractTotals returns the maximum, active and blocked named users in each area, across all instances of a contract (rule A5).
 func (c *Client) ContractTotals(ctx context.Context, contract string, options ...ReadOption) (*Answer[apiv1.Totals], error) {
 	return call[apiv1.Totals](ctx, c, routeGetContractTotals.read(options, contract))
 }
 
-// LogIn asks whether an account may log in, and records the day of the login (rule A8). A denial is
-// returned in the answer, not as an error. Applications should use a Roster instead.
+// LogIn checks whether a named user may log in, and records the day of the login (rule A8). A denial
+// is returned in the answer, not as an error. Applications should use a Roster instead.
 func (c *Client) LogIn(ctx context.Context, serial uint64, name string, options ...ReadOption) (*Answer[apiv1.Login], error) {
 	return call[apiv1.Login](ctx, c, routeLogIn.read(options, serial).with(apiv1.LoginQuestion{Name: name}))
 }
 
-// Permit returns an instance's permit without verifying it (rule I7). A Roster or Headcount
+// Permit returns an instance's offline permit without verifying it (rule I7). A Roster or Headcount
 // verifies, stores and renews the permit for you.
 func (c *Client) Permit(ctx context.Context, serial uint64, options ...ReadOption) (*Answer[apiv1.Permit], error) {
 	return call[apiv1.Permit](ctx, c, routeGetPermit.read(options, serial))
 }
 
-// AddReported counts one more account for a reporting instance, if a seat is free (rule I6).
+// AddReported counts one more user for an instance that manages its own, if a license is free (rule I6).
 // Applications should use a Headcount instead.
 func (c *Client) AddReported(ctx context.Context, serial uint64, area string) (*Answer[apiv1.Instance], error) {
 	return call[apiv1.Instance](ctx, c, routeAddReported.write(ctx, serial).with(apiv1.Addition{Area: area}))
 }
 
-// ForgetReport undoes the reports of an instance, so that the cluster can manage its accounts (rule
-// I5).
+// ForgetReport clears the user counts that an instance has reported, so that licet can store its
+// named users instead (rule I5).
 func (c *Client) ForgetReport(ctx context.Context, serial uint64) (*Answer[apiv1.Instance], error) {
 	return call[apiv1.Instance](ctx, c, routeForgetReport.write(ctx, serial))
 }
 
-// AuditRow returns a row of the audit trail, with the reason if the write was refused.
+// AuditRow returns one audit entry, including the reason if the write was rejected.
 func (c *Client) AuditRow(ctx context.Context, seq uint64, options ...ReadOption) (*Answer[apiv1.AuditRow], error) {
 	return call[apiv1.AuditRow](ctx, c, routeGetAuditRow.read(options, seq))
 }
@@ -252,8 +251,8 @@ func (c *Client) ReplaceMember(ctx context.Context, id string) (*Answer[struct{}
 	return call[struct{}](ctx, c, routeReplaceMember.change(ctx, id))
 }
 
-// SetClusterTime sets the time back to the clocks of the nodes or, with Forward, has the cluster
-// follow a jump of those clocks that it holds back (rule D5). It takes an operator.
+// SetClusterTime sets the cluster's time back to match the clocks of its nodes (rule D5). With
+// Forward, it accepts a clock jump that the cluster has been holding back. It needs the operator role.
 func (c *Client) SetClusterTime(ctx context.Context, change apiv1.ClockChange) (*Answer[apiv1.ClockSet], error) {
 	return call[apiv1.ClockSet](ctx, c, routeSetClock.write(ctx).with(change))
 }
@@ -263,7 +262,7 @@ func (c *Client) GossipKeys(ctx context.Context) (*Answer[apiv1.GossipKeyList], 
 	return call[apiv1.GossipKeyList](ctx, c, routeListGossipKeys.read(nil))
 }
 
-// SigningKeys shows the cluster's signing keys, and which members can sign with the current one.
+// SigningKeys lists the cluster's signing keys, and which members can sign with the current one.
 func (c *Client) SigningKeys(ctx context.Context) (*Answer[apiv1.SigningKeyList], error) {
 	return call[apiv1.SigningKeyList](ctx, c, routeListSigningKeys.read(nil))
 }
@@ -283,18 +282,19 @@ func (c *Client) Contract(ctx context.Context, id string, options ...ReadOption)
 	return call[apiv1.Contract](ctx, c, routeGetContract.read(options, id))
 }
 
-// Shares lists what sites may have of a contract, and what they have.
+// Shares lists the site quotas of a contract, and how much of each is used.
 func (c *Client) Shares(ctx context.Context, contract string, options ...ReadOption) (*Answer[apiv1.ShareList], error) {
 	return call[apiv1.ShareList](ctx, c, routeListShares.read(options, contract))
 }
 
-// RemoveShare removes a site's share, so that the site has no limit.
+// RemoveShare removes a site's quota, so that the site has no limit.
 func (c *Client) RemoveShare(ctx context.Context, contract, site string) (*Answer[apiv1.Share], error) {
 	return call[apiv1.Share](ctx, c, routeRemoveShare.write(ctx, contract, site))
 }
 
-// AddCustomer loads a contract, and gives its customer a pool, a sign-in and a token for desktops. You can repeat it
-// at any time: it completes what was interrupted, and returns the same secrets to the same caller.
+// AddCustomer imports a contract, and creates a pool, a sign-in and a token for desktops for its
+// customer. You can repeat it at any time: it completes an interrupted setup, and returns the same
+// secrets to the same caller.
 func (c *Client) AddCustomer(ctx context.Context, order apiv1.CustomerOrder) (*Answer[apiv1.CustomerSetup], error) {
 	return call[apiv1.CustomerSetup](ctx, c, routeAddCustomer.write(ctx).with(order))
 }
@@ -314,7 +314,7 @@ func (c *Client) EditGroup(ctx context.Context, name string, edit apiv1.GroupEdi
 	return call[apiv1.GroupChange](ctx, c, routeEditGroup.write(ctx, name).with(edit).ofCustomer(ctx))
 }
 
-// DeleteGroup deletes a group that no pool names.
+// DeleteGroup deletes a group that no pool refers to.
 func (c *Client) DeleteGroup(ctx context.Context, name string) (*Answer[apiv1.GroupChange], error) {
 	return call[apiv1.GroupChange](ctx, c, routeDeleteGroup.write(ctx, name).ofCustomer(ctx))
 }
@@ -345,12 +345,12 @@ func (c *Client) Keys(ctx context.Context, options ...ReadOption) (*Answer[apiv1
 	return call[apiv1.Keys](ctx, c, routeGetKeys.read(options))
 }
 
-// VendorKeys lists the keys of vendors, in force or revoked, the most senior first.
+// VendorKeys lists the active and revoked keys of vendors, highest rank first.
 func (c *Client) VendorKeys(ctx context.Context, options ...ReadOption) (*Answer[apiv1.VendorKeyList], error) {
 	return call[apiv1.VendorKeyList](ctx, c, routeListVendorKeys.read(options))
 }
 
-// ChangeVendorKeys applies a vendor's signed statement about its keys (rule C2).
+// ChangeVendorKeys applies a vendor's signed key rotation record (rule C2).
 func (c *Client) ChangeVendorKeys(ctx context.Context, statement string) (*Answer[apiv1.VendorKeyChange], error) {
 	return call[apiv1.VendorKeyChange](ctx, c, routeChangeVendorKeys.write(ctx).with(apiv1.VendorStatement{Statement: statement}))
 }
@@ -361,7 +361,7 @@ func (c *Client) MySeats(ctx context.Context, options ...ReadOption) (*Answer[ap
 	return call[apiv1.MySeats](ctx, c, routeGetMySeats.read(options))
 }
 
-// ReturnMine returns a lease of your own without its handle. A borrow needs its token.
+// ReturnMine checks in one of your own leases without its handle.
 func (c *Client) ReturnMine(ctx context.Context, lease uint64) (*Answer[apiv1.LeaseEnded], error) {
 	return call[apiv1.LeaseEnded](ctx, c, routeReturnMyLease.write(ctx, lease))
 }
@@ -371,7 +371,7 @@ func (c *Client) Lease(ctx context.Context, id uint64, options ...ReadOption) (*
 	return call[apiv1.Lease](ctx, c, routeGetLease.read(options, id))
 }
 
-// ReturnBorrow returns a borrow early, with its token (rule K4).
+// ReturnBorrow returns a borrowed seat early, using its token (rule K4).
 func (c *Client) ReturnBorrow(ctx context.Context, token string) (*Answer[apiv1.LeaseEnded], error) {
 	return call[apiv1.LeaseEnded](ctx, c, routeReturnBorrow.write(ctx).with(apiv1.BorrowReturn{Token: token}))
 }
@@ -381,28 +381,28 @@ func (c *Client) LoginProvider(ctx context.Context) (*Answer[apiv1.LoginProvider
 	return call[apiv1.LoginProvider](ctx, c, routeGetLoginProvider.read(nil))
 }
 
-// Responsible returns the address that is notified when a limit stops somebody (rule A6).
+// Responsible returns a contract's contact address, which is notified when a limit is reached (rule A6).
 func (c *Client) Responsible(ctx context.Context, contract string, options ...ReadOption) (*Answer[apiv1.Responsible], error) {
 	return call[apiv1.Responsible](ctx, c, routeGetResponsible.read(options, contract))
 }
 
-// SetResponsible sets the address that receives a contract's notices (rule A6).
+// SetResponsible sets the address that receives a contract's notifications (rule A6).
 func (c *Client) SetResponsible(ctx context.Context, contract, address string) (*Answer[apiv1.Responsible], error) {
 	return call[apiv1.Responsible](ctx, c, routeSetResponsible.write(ctx, contract).with(apiv1.ResponsibleChange{Address: address}))
 }
 
-// ResetResponsible goes back to notifying the contract's own address (rule A6).
+// ResetResponsible resets the contact address to the one in the signed contract (rule A6).
 func (c *Client) ResetResponsible(ctx context.Context, contract string) (*Answer[apiv1.Responsible], error) {
 	return call[apiv1.Responsible](ctx, c, routeResetResponsible.write(ctx, contract))
 }
 
-// TestNotice sends a test notice to an address or a webhook. Use Deliveries to see whether it
+// TestNotice sends a test notification to an address or a webhook. Use Deliveries to see whether it
 // arrived.
 func (c *Client) TestNotice(ctx context.Context, test apiv1.NoticeTest) (*Answer[apiv1.Notice], error) {
 	return call[apiv1.Notice](ctx, c, routeTestNotice.write(ctx).with(test))
 }
 
-// ResendDelivery repeats a delivery at once, even if it was given up.
+// ResendDelivery retries a delivery now, even if licet had stopped retrying it.
 func (c *Client) ResendDelivery(ctx context.Context, id uint64) (*Answer[apiv1.Delivery], error) {
 	return call[apiv1.Delivery](ctx, c, routeResendDelivery.write(ctx, id))
 }
@@ -412,7 +412,7 @@ func (c *Client) Webhooks(ctx context.Context, options ...ReadOption) (*Answer[a
 	return call[apiv1.WebhookList](ctx, c, routeListWebhooks.read(options))
 }
 
-// PutWebhook makes or replaces a webhook.
+// PutWebhook creates or replaces a webhook.
 func (c *Client) PutWebhook(ctx context.Context, name string, definition apiv1.WebhookDefinition) (*Answer[apiv1.Webhook], error) {
 	return call[apiv1.Webhook](ctx, c, routePutWebhook.write(ctx, name).with(definition))
 }
@@ -422,7 +422,7 @@ func (c *Client) DeleteWebhook(ctx context.Context, name string) (*Answer[apiv1.
 	return call[apiv1.Webhook](ctx, c, routeDeleteWebhook.write(ctx, name))
 }
 
-// Observe tells the cluster what another license server has, and so keeps its watched pools up to date (rule O1).
+// Observe reports the state of another license server, which updates its monitored pools (rule O1).
 func (c *Client) Observe(ctx context.Context, x apiv1.Observation) (*Answer[apiv1.Observed], error) {
 	return call[apiv1.Observed](ctx, c, routeObserveServer.write(ctx).with(x))
 }
@@ -432,12 +432,12 @@ func (c *Client) CreatePool(ctx context.Context, definition apiv1.PoolDefinition
 	return call[apiv1.PoolChange](ctx, c, routeCreatePool.write(ctx).with(definition))
 }
 
-// Pool returns a pool and its use.
+// Pool returns a pool and its current usage.
 func (c *Client) Pool(ctx context.Context, pool string, options ...ReadOption) (*Answer[apiv1.Pool], error) {
 	return call[apiv1.Pool](ctx, c, routeGetPool.read(options, pool))
 }
 
-// ActivatePool lets a pool start lending seats (rule P6).
+// ActivatePool lets a pool start granting seats (rule P6).
 func (c *Client) ActivatePool(ctx context.Context, pool string) (*Answer[apiv1.PoolChange], error) {
 	return call[apiv1.PoolChange](ctx, c, routeActivatePool.write(ctx, pool))
 }
@@ -453,7 +453,7 @@ func (c *Client) MoveSeats(ctx context.Context, product string, moves ...apiv1.S
 	return call[apiv1.PoolList](ctx, c, routeMoveSeats.write(ctx).with(apiv1.SeatMoves{Product: product, Moves: moves}))
 }
 
-// LeaveMine gives up a ticket of your own without its handle.
+// LeaveMine cancels one of your own queued requests without its handle.
 func (c *Client) LeaveMine(ctx context.Context, ticket uint64) (*Answer[apiv1.TicketLeft], error) {
 	return call[apiv1.TicketLeft](ctx, c, routeLeaveMyTicket.write(ctx, ticket))
 }
@@ -463,18 +463,18 @@ func (c *Client) Ticket(ctx context.Context, id uint64, options ...ReadOption) (
 	return call[apiv1.Ticket](ctx, c, routeGetTicket.read(options, id))
 }
 
-// KeepTicket keeps a ticket whose holder still waits (rule Q3).
+// KeepTicket keeps a ticket alive, so that it stays in the queue (rule Q3).
 func (c *Client) KeepTicket(ctx context.Context, id uint64, handle string) (*Answer[apiv1.Ticket], error) {
 	return call[apiv1.Ticket](ctx, c, routeKeepTicket.write(ctx, id).with(apiv1.Held{Handle: handle}))
 }
 
-// LeaveQueue gives up a ticket or declines its offer (rule Q2). It also succeeds if the ticket is
-// already gone.
+// LeaveQueue cancels a queued request or declines its offer (rule Q2). It also succeeds if the
+// ticket is already gone.
 func (c *Client) LeaveQueue(ctx context.Context, id uint64, handle string) (*Answer[apiv1.TicketLeft], error) {
 	return call[apiv1.TicketLeft](ctx, c, routeLeaveQueue.write(ctx, id).with(apiv1.Held{Handle: handle}))
 }
 
-// OpenRequest asks the vendor for more seats, or to move seats between areas (rule A7).
+// OpenRequest opens a license request, which asks the vendor for more licenses or to move licenses between areas.
 func (c *Client) OpenRequest(ctx context.Context, opening apiv1.LicenseRequestOpening) (*Answer[apiv1.LicenseRequest], error) {
 	return call[apiv1.LicenseRequest](ctx, c, routeOpenRequest.write(ctx).with(opening))
 }
@@ -489,33 +489,33 @@ func (c *Client) CloseRequest(ctx context.Context, id uint64, closing apiv1.Lice
 	return call[apiv1.LicenseRequest](ctx, c, routeCloseRequest.write(ctx, id).with(closing))
 }
 
-// Settings returns the replicated settings.
+// Settings returns the cluster-wide settings.
 func (c *Client) Settings(ctx context.Context, options ...ReadOption) (*Answer[apiv1.Settings], error) {
 	return call[apiv1.Settings](ctx, c, routeGetSettings.read(options))
 }
 
-// UpdateSettings changes the replicated settings that you name.
+// UpdateSettings changes one or more cluster-wide settings.
 func (c *Client) UpdateSettings(ctx context.Context, change apiv1.SettingsChange) (*Answer[apiv1.Settings], error) {
 	return call[apiv1.Settings](ctx, c, routeUpdateSettings.write(ctx).with(change))
 }
 
-// Prices lists what a seat of each product costs for a year.
+// Prices lists the annual price per seat of each product.
 func (c *Client) Prices(ctx context.Context, options ...ReadOption) (*Answer[apiv1.PriceList], error) {
 	return call[apiv1.PriceList](ctx, c, routeListPrices.read(options))
 }
 
-// PutPrice notes what a seat of a product costs for a year, for the amounts in reports.
+// PutPrice sets the annual price per seat of a product, which reports use to calculate costs.
 func (c *Client) PutPrice(ctx context.Context, product string, change apiv1.PriceChange) (*Answer[apiv1.Price], error) {
 	return call[apiv1.Price](ctx, c, routePutPrice.write(ctx, product).with(change))
 }
 
-// DeclareDark frees the seats that wait for a site which has lost power (rule S5). It takes an
-// operator. If programs still run there, their seats are then in use twice.
+// DeclareDark marks a site as down, which frees the seats that are held for it (rule S5). It needs
+// the operator role. If programs are still running at the site, their seats are then in use twice.
 func (c *Client) DeclareDark(ctx context.Context, site string) (*Answer[apiv1.DarkSite], error) {
 	return call[apiv1.DarkSite](ctx, c, routeDeclareDark.write(ctx, site))
 }
 
-// Exposure counts the seats that would end if their holder's site were cut off (rule S6).
+// Exposure counts the seats that would be lost if a network partition isolated their holder's site (rule S6).
 func (c *Client) Exposure(ctx context.Context, options ...ReadOption) (*Answer[apiv1.Exposure], error) {
 	return call[apiv1.Exposure](ctx, c, routeGetExposure.read(options))
 }
@@ -525,7 +525,7 @@ func (c *Client) CreateToken(ctx context.Context, token apiv1.TokenCreation) (*A
 	return call[apiv1.Token](ctx, c, routeCreateToken.write(ctx).with(token))
 }
 
-// Principal shows who you are to the cluster, and what you may do.
+// Principal returns the caller's identity, role and scope.
 func (c *Client) Principal(ctx context.Context, options ...ReadOption) (*Answer[apiv1.Principal], error) {
 	return call[apiv1.Principal](ctx, c, routeGetPrincipal.read(options))
 }
@@ -541,7 +541,7 @@ func (c *Client) RevokeToken(ctx context.Context, id uint64) (*Answer[apiv1.Toke
 	return call[apiv1.Token](ctx, c, routeRevokeToken.write(ctx, id))
 }
 
-// LimitToken changes the pools or limits of a client's token, which keeps its secret.
+// LimitToken changes the pools or limits of a client token, without changing its secret.
 func (c *Client) LimitToken(ctx context.Context, id uint64, limits apiv1.TokenLimits) (*Answer[apiv1.Token], error) {
 	return call[apiv1.Token](ctx, c, routeLimitToken.write(ctx, id).with(limits))
 }
@@ -551,7 +551,7 @@ func (c *Client) Vendors(ctx context.Context, options ...ReadOption) (*Answer[ap
 	return call[apiv1.VendorList](ctx, c, routeListVendors.read(options))
 }
 
-// RemoveVendor parts with a vendor that has no pools and instances (rule V3).
+// RemoveVendor removes a vendor that has no pools or instances (rule V3).
 func (c *Client) RemoveVendor(ctx context.Context, name string) (*Answer[apiv1.Vendor], error) {
 	return call[apiv1.Vendor](ctx, c, routeRemoveVendor.write(ctx, name))
 }

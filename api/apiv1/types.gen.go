@@ -1049,92 +1049,98 @@ func (e GetReportParamsReport) Valid() bool {
 // AccessRole The role of a token, certificate or user.
 type AccessRole string
 
-// Account Example: {"area":"primary","changed":"2026-09-01T08:01:00Z","created":"2026-09-01T08:01:00Z","name":"ann@acme.example","serial":1,"state":"active"}
+// Account A named user of an instance.
+//
+// Example: {"area":"primary","changed":"2026-09-01T08:01:00Z","created":"2026-09-01T08:01:00Z","name":"ann@acme.example","serial":1,"state":"active"}
 type Account struct {
-	// Area The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Area The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Area Name `json:"area"`
 
-	// Changed When it was last blocked, unblocked or moved.
+	// Changed When the user was last blocked, unblocked or moved.
 	Changed time.Time `json:"changed"`
 	Created time.Time `json:"created"`
 
-	// Dormant With reason `admin`: it did not log in for too long, and is blocked only until its next login (rule A9).
+	// Dormant True if the user was blocked for not logging in, and only until their next login. `reason` is then `admin` (rule A9).
 	Dormant bool `json:"dormant,omitempty"`
 
-	// Exempt It is not blocked as dormant (rule A9).
+	// Exempt True if the user is exempt from being blocked as dormant (rule A9).
 	Exempt bool `json:"exempt,omitempty"`
 
-	// ExemptUntil When the exemption ends; absent: never.
+	// ExemptUntil When the exemption expires. Omitted if it never does.
 	ExemptUntil *time.Time `json:"exempt_until,omitempty"`
 
-	// LastLogin The start of the day (UTC) of its last login, if there was one. Like `login`, it is absent in answers to changes.
+	// LastLogin The start of the day (UTC) on which the user last logged in, if they ever have. Like `login`, it is omitted in responses to writes.
 	LastLogin *time.Time `json:"last_login,omitempty"`
 
-	// Login Whether somebody may log in (rule A8). Only a yes of `logIn` has `account` and `permit`.
+	// Login Whether a named user may log in (rule A8). `account` and `permit` are set only when `logIn` allows the login.
 	//
 	// Example: {"allowed":false,"message":"Your account is waiting for a free seat. Please ask your administrator.","reason":"waiting_for_seat"}
 	Login *Login `json:"login,omitempty"`
 
-	// Name The name of an account, a user name or e-mail address: 1 to 254 bytes of printable UTF-8 without a slash that start with a letter, a digit or _. Any spelling finds it (rule N1).
+	// Name The name of a named user, which is a login name or an e-mail address. It has 1 to 254 bytes of printable UTF-8, starts with a letter, a digit or an underscore, and contains no slash. Lookups ignore differences in case and similar variations (rule N1).
 	Name AccountName `json:"name"`
 
-	// Reason Why it is blocked: by an administrator, because no seat was free, or because a sync did not list it.
+	// Reason Why the user is blocked. `admin`: an administrator blocked them. `limit`: no license was free. `directory`: they were missing from a sync.
 	Reason string `json:"reason,omitempty"`
 
-	// Revision A checksum of what operators can change, for `If-Match` (rule E4). Compare it only for equality.
+	// Revision A checksum of the object's editable fields, for use in `If-Match` (rule E4). Compare revisions only for equality.
 	Revision Revision `json:"revision,omitempty"`
 
 	// Serial The instance's serial number.
 	Serial uint64 `json:"serial"`
 
-	// State Only active accounts count (rule A1).
+	// State The state of a named user. Only active users use a license (rule A1).
 	State AccountState `json:"state"`
 }
 
-// AccountChange Either a state, an area, a new name or an exemption.
+// AccountChange A change to a named user. Set exactly one of `state`, `area`, `name` and `exempt`.
 //
 // Example: {"state":"blocked"}
 type AccountChange struct {
-	// Area The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Area The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Area *Name `json:"area,omitempty"`
 
-	// Exempt The account is not blocked as dormant. If it is so now, it gets a free seat. Once the exemption ends, its days without a login count anew (rule A9).
+	// Exempt Set to true to exempt the user from being blocked as dormant. A user who is dormant now becomes active if a license is free. When the exemption ends, the days without a login are counted from zero again (rule A9).
 	Exempt *bool `json:"exempt,omitempty"`
 
-	// ExemptUntil When the exemption ends; absent: never.
+	// ExemptUntil When the exemption expires. By default, it never does.
 	ExemptUntil *time.Time `json:"exempt_until,omitempty"`
 
-	// Merge If another account has the new name, merges the two. The merged account is active if either was, and has one seat.
+	// Merge If another user already has the new name, merges the two users. The merged user is active if either of them was, and uses one license.
 	Merge bool `json:"merge,omitempty"`
 
-	// Name The name of an account, a user name or e-mail address: 1 to 254 bytes of printable UTF-8 without a slash that start with a letter, a digit or _. Any spelling finds it (rule N1).
+	// Name The name of a named user, which is a login name or an e-mail address. It has 1 to 254 bytes of printable UTF-8, starts with a letter, a digit or an underscore, and contains no slash. Lookups ignore differences in case and similar variations (rule N1).
 	Name *AccountName `json:"name,omitempty"`
 
-	// State Only active accounts count (rule A1).
+	// State The state of a named user. Only active users use a license (rule A1).
 	State *AccountState `json:"state,omitempty"`
 }
 
-// AccountChanged Example: {"account":{"area":"primary","changed":"2026-09-01T08:01:00Z","created":"2026-09-01T08:01:00Z","name":"ann@acme.example","serial":1,"state":"active"},"totals":{"active":12,"blocked":1,"maximum":15}}
+// AccountChanged The result of changing a named user, with the new totals of their area.
+//
+// Example: {"account":{"area":"primary","changed":"2026-09-01T08:01:00Z","created":"2026-09-01T08:01:00Z","name":"ann@acme.example","serial":1,"state":"active"},"totals":{"active":12,"blocked":1,"maximum":15}}
 type AccountChanged struct {
-	// Account Example: {"area":"primary","changed":"2026-09-01T08:01:00Z","created":"2026-09-01T08:01:00Z","name":"ann@acme.example","serial":1,"state":"active"}
+	// Account A named user of an instance.
+	//
+	// Example: {"area":"primary","changed":"2026-09-01T08:01:00Z","created":"2026-09-01T08:01:00Z","name":"ann@acme.example","serial":1,"state":"active"}
 	Account Account `json:"account"`
 
-	// Deleted The account is gone.
+	// Deleted True if the user was deleted.
 	Deleted bool `json:"deleted,omitempty"`
 
-	// Totals The accounts of one area.
+	// Totals The number of named users in one area.
 	Totals AreaTotals `json:"totals"`
 }
 
 // AccountCreation Example: {"area":"primary","name":"ann@acme.example"}
 type AccountCreation struct {
-	// Area The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Area The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Area Name `json:"area"`
 
-	// Name The name of an account, a user name or e-mail address: 1 to 254 bytes of printable UTF-8 without a slash that start with a letter, a digit or _. Any spelling finds it (rule N1).
+	// Name The name of a named user, which is a login name or an e-mail address. It has 1 to 254 bytes of printable UTF-8, starts with a letter, a digit or an underscore, and contains no slash. Lookups ignore differences in case and similar variations (rule N1).
 	Name AccountName `json:"name"`
 
-	// State Only active accounts count (rule A1).
+	// State The state of a named user. Only active users use a license (rule A1).
 	State *AccountState `json:"state,omitempty"`
 }
 
@@ -1142,11 +1148,11 @@ type AccountCreation struct {
 type AccountList struct {
 	Accounts []Account `json:"accounts"`
 
-	// Next The `after` of the next page; absent on the last one.
+	// Next The value of `after` for the next page. Omitted on the last page.
 	Next string `json:"next,omitempty"`
 }
 
-// AccountName The name of an account, a user name or e-mail address: 1 to 254 bytes of printable UTF-8 without a slash that start with a letter, a digit or _. Any spelling finds it (rule N1).
+// AccountName The name of a named user, which is a login name or an e-mail address. It has 1 to 254 bytes of printable UTF-8, starts with a letter, a digit or an underscore, and contains no slash. Lookups ignore differences in case and similar variations (rule N1).
 type AccountName = string
 
 // AccountPart Example: {"accounts":[{"area":"primary","name":"ann@acme.example"}]}
@@ -1154,12 +1160,12 @@ type AccountPart struct {
 	Accounts []StagedAccount `json:"accounts"`
 }
 
-// AccountState Only active accounts count (rule A1).
+// AccountState The state of a named user. Only active users use a license (rule A1).
 type AccountState string
 
 // Activation Example: {"active":{"primary":12},"key":"licet-key-v1.9f86d081884c7d65.eyJjbHVzdGVyIjoiIn0.c2lnbmF0dXJl"}
 type Activation struct {
-	// Active A number for each area, for at most 64 areas. Their names are like other names.
+	// Active A map from area name to a number, with up to 64 entries. Area names follow the same rules as other names.
 	//
 	// Example: {"extranet":20,"primary":15}
 	Active *Quantities `json:"active,omitempty"`
@@ -1170,160 +1176,160 @@ type Activation struct {
 
 // Addition Example: {"area":"primary"}
 type Addition struct {
-	// Area The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Area The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Area Name `json:"area"`
 }
 
-// AreaTotals The accounts of one area.
+// AreaTotals The number of named users in one area.
 type AreaTotals struct {
 	Active  uint64 `json:"active"`
 	Blocked uint64 `json:"blocked"`
 
-	// Maximum A number of accounts or seats.
+	// Maximum A number of named users or seats.
 	Maximum Count `json:"maximum"`
 }
 
-// AuditChange A field with its old and new value. For a list, they are the entries that went and those that came.
+// AuditChange A changed field, with its old and new value. For a list, `before` has the removed entries and `after` has the added ones.
 //
 // Example: {"after":"8","before":"5","field":"size"}
 type AuditChange struct {
-	// After Absent if there is no value.
+	// After The new value. Omitted if there is none.
 	After string `json:"after,omitempty"`
 
-	// Before Absent if there was no value.
+	// Before The old value. Omitted if there was none.
 	Before string `json:"before,omitempty"`
 	Field  string `json:"field"`
 }
 
 // AuditList Example: {"chain":"9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08","last":42,"oldest":1,"rows":[]}
 type AuditList struct {
-	// Chain The SHA-256 over all rows up to the newest one.
+	// Chain The SHA-256 hash chain over all entries up to and including the newest one.
 	Chain string `json:"chain"`
 
-	// ClockSetbacks The last 100. In a search by time, no earlier row counts as later than `to`.
+	// ClockSetbacks The last 100 times that the cluster's time was set back. In a search by time, entries from before a setback count as no later than that setback's `to`.
 	ClockSetbacks []ClockSetback `json:"clock_setbacks,omitempty"`
 
-	// Last The number of the newest row of all.
+	// Last The number of the newest entry in the audit trail.
 	Last uint64 `json:"last"`
 
-	// Missing Rows that are neither in the state nor in this node's files; other nodes may have them.
+	// Missing The ranges of entries that are neither in the replicated state nor in this node's files. Other nodes may have them.
 	Missing []AuditRange `json:"missing,omitempty"`
 
-	// Next The `after` of the next page; absent if there is none.
+	// Next The value of `after` for the next page. Omitted on the last page.
 	Next uint64 `json:"next,omitempty"`
 
-	// Oldest The oldest row that the replicated state still has.
+	// Oldest The number of the oldest entry that is still in the replicated state.
 	Oldest uint64 `json:"oldest"`
 
-	// Previous The `before` of the previous page; absent if there is none.
+	// Previous The value of `before` for the previous page. Omitted on the first page.
 	Previous uint64     `json:"previous,omitempty"`
 	Rows     []AuditRow `json:"rows"`
 
-	// Searched How many rows the node read for this page.
+	// Searched The number of entries that the node examined for this page.
 	Searched uint64 `json:"searched,omitempty"`
 }
 
-// AuditRange defines model for AuditRange.
+// AuditRange A range of audit entry numbers, including both ends.
 type AuditRange struct {
 	From uint64 `json:"from"`
 	To   uint64 `json:"to"`
 }
 
-// AuditRow A decided write. Each row has the hash of all rows up to it, so nobody can change or leave out a row unnoticed.
+// AuditRow An audit entry, which records one write and its outcome. Each entry contains a hash of all entries up to and including itself, so any change or omission can be detected.
 //
-// Example: {"actor":"operator","chain":"9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08","detail":"Contract acme-2026, area primary: 5 asked, 0 free (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"index":1742,"kind":"create_instance","next":"Ask for no more than is free, reduce what has been given out, or ask the vendor for more.","outcome":"contract_exhausted","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","seq":42,"source":"state","subject":{"allocation":[{"n":"5","name":"primary"}],"contract":"acme-2026","name":"lyon"},"time":"2026-06-01T12:00:00Z"}
+// Example: {"actor":"operator","chain":"9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08","detail":"Contract acme-2026 does not have enough left for area primary: you asked for 5, but it has 0 available (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"index":1742,"kind":"create_instance","next":"Ask for no more than is available, reduce other allocations, or ask the vendor for more.","outcome":"contract_exhausted","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","seq":42,"source":"state","subject":{"allocation":[{"n":"5","name":"primary"}],"contract":"acme-2026","name":"lyon"},"time":"2026-06-01T12:00:00Z"}
 type AuditRow struct {
-	// Actor Who asked; absent if the leader did so itself.
+	// Actor Who sent the request. Omitted if the leader made the write itself.
 	Actor string `json:"actor,omitempty"`
 
-	// ActorName The name of the API token that the actor stands for, or of the person who signed in with a company account.
+	// ActorName The name of the actor's API token, or of the person who signed in with a company account.
 	ActorName string `json:"actor_name,omitempty"`
 
-	// Chain The SHA-256 over all rows up to this one.
+	// Chain The SHA-256 hash chain over all entries up to and including this one.
 	Chain string `json:"chain"`
 
-	// ChainBefore The chain after the last of the folded rows.
+	// ChainBefore The hash chain value after the last compacted entry.
 	ChainBefore string `json:"chain_before,omitempty"`
 
 	// Changes The fields that the write changed.
 	Changes []AuditChange `json:"changes,omitempty"`
 
-	// Detail Why it was refused, with the numbers behind it.
+	// Detail Why the write was rejected, with the relevant numbers.
 	Detail string `json:"detail,omitempty"`
 
-	// Erased Names were taken out of the row.
+	// Erased True if personal data was erased from the entry.
 	Erased bool `json:"erased,omitempty"`
 
-	// Event The event's name; only in events.
+	// Event The name of the event. Only set in the event stream, and in lists that include results.
 	Event string `json:"event,omitempty"`
 
-	// Facts The numbers and names behind the detail.
+	// Facts The numbers and names from `detail`, in machine-readable form.
 	Facts map[string]Fact `json:"facts,omitempty"`
 
-	// Folded How many rows right before this one the node has folded: renewals, kept tickets and repeated refusals. They are not missing.
+	// Folded The number of entries directly before this one that the node has compacted. They were renewals, ticket keep-alives and repeated denials, and don't count as missing.
 	Folded uint64 `json:"folded,omitempty"`
 
-	// Index The Raft index of the entry that decided.
+	// Index The Raft index of the log entry that recorded the write.
 	Index uint64 `json:"index"`
 
-	// Kind The kind of write, such as create_instance; `kind N` if a newer version added it.
+	// Kind The kind of write, such as `create_instance`. A kind that only a newer version knows appears as `kind N`.
 	Kind string `json:"kind"`
 
-	// Next What to do about the refusal.
+	// Next What you can do about the error.
 	Next string `json:"next,omitempty"`
 
-	// Outcome `ok`, or the code of the refusal.
+	// Outcome `ok`, or the error code if the write was rejected.
 	Outcome string `json:"outcome"`
 
-	// Repeats How many repeats of this refusal were folded since the last one that is listed.
+	// Repeats The number of repeats of this denial that were compacted since the last one that is listed.
 	Repeats uint64 `json:"repeats,omitempty"`
 
-	// RequestID The Idempotency-Key.
+	// RequestID The request id, from `Idempotency-Key`.
 	RequestID string `json:"request_id,omitempty"`
 
-	// Result The result, such as the lease, without secrets; only in events.
+	// Result The result of the write, such as the lease, without secrets. Only set together with `event`.
 	Result json.RawMessage `json:"result,omitempty"`
 
-	// Row The whole row as nodes store it in files, to compute the chain from; only if you ask for it.
+	// Row The raw entry as nodes store it on disk, from which you can recompute the hash chain. Only set if you request it.
 	Row []byte `json:"row,omitempty"`
 
-	// Seats What happened to seats, in order. A search by pool, user or lease shows only its own. Rows of earlier versions have only refusals.
+	// Seats The seat events that the write caused, in order. A search by pool, user or lease includes only the matching events. Entries written by earlier versions have only denials.
 	Seats []AuditSeat `json:"seats,omitempty"`
 
-	// SeatsOmitted How many further seats did not fit into the row.
+	// SeatsOmitted The number of additional seat events that didn't fit into the entry.
 	SeatsOmitted uint64 `json:"seats_omitted,omitempty"`
 
-	// Seq Counts the writes from 1 without a gap.
+	// Seq The entry's number. Entries are numbered from 1, without gaps.
 	Seq uint64 `json:"seq"`
 
-	// Source Where a row is: in the replicated state, or only in the files of the node that answered.
+	// Source Where an audit entry was read from: the replicated `state`, or a `file` on the responding node.
 	Source AuditSource `json:"source"`
 
-	// Subject The fields of the request, without secrets. Absent if they were long or had a document.
+	// Subject The fields of the request, without secrets. Omitted if they were too long or contained a signed document.
 	Subject json.RawMessage `json:"subject,omitempty"`
 	Time    time.Time       `json:"time"`
 }
 
-// AuditSeat One thing that happened to a lease, a ticket or a request for seats.
+// AuditSeat An event that affected a lease, a ticket or a request for seats.
 //
 // Example: {"cause":"ran_out","client":"ws-17","event":"lease_ended","last_heard":"2026-06-01T12:00:00Z","lease":7,"pool":"design","product":"cad","seats":-1,"user":"ann@acme.example"}
 type AuditSeat struct {
-	// Cause Why it ended: returned, revoked, idle, ran_out, lingered, replaced, pool_ended, impossible or claimed. For a refusal, its code.
+	// Cause Why the lease or ticket ended: `returned`, `revoked`, `idle`, `ran_out`, `lingered`, `replaced`, `pool_ended`, `impossible` or `claimed`. For a denial, the error code.
 	Cause      string `json:"cause,omitempty"`
 	Client     string `json:"client"`
 	CostCentre string `json:"cost_centre,omitempty"`
 
-	// Event lease_began, lease_seen, lease_lingers, lease_withdrawn, lease_ended, ticket_began, offer_made, offer_withdrawn, ticket_ended, cost_changed, project_converted or refused. Later versions may add others.
+	// Event What happened: `lease_began`, `lease_seen`, `lease_lingers`, `lease_withdrawn`, `lease_ended`, `ticket_began`, `offer_made`, `offer_withdrawn`, `ticket_ended`, `cost_changed`, `project_converted` or `refused` (a denial). Later versions may add other values.
 	Event string `json:"event"`
 
-	// LastHeard When the holder of a lease that ends was last heard.
+	// LastHeard For a lease that ended, when its holder last contacted the cluster.
 	LastHeard *time.Time `json:"last_heard,omitempty"`
 	Lease     uint64     `json:"lease,omitempty"`
 	Pool      string     `json:"pool"`
 	Product   string     `json:"product"`
 	Project   string     `json:"project,omitempty"`
 
-	// Seats The change in the product's seats in use, which include offers.
+	// Seats The change in the number of the product's seats in use, including offered seats.
 	Seats int64 `json:"seats,omitempty"`
 
 	// Since When the lease or ticket began.
@@ -1332,12 +1338,12 @@ type AuditSeat struct {
 	User   string     `json:"user"`
 }
 
-// AuditSource Where a row is: in the replicated state, or only in the files of the node that answered.
+// AuditSource Where an audit entry was read from: the replicated `state`, or a `file` on the responding node.
 type AuditSource string
 
 // BorrowReturn Example: {"token":"licet-borrow-v1.9f86d081884c7d65.eyJjbHVzdGVyIjoiIn0.c2lnbmF0dXJl"}
 type BorrowReturn struct {
-	// Token The borrow's token.
+	// Token The signed token of the borrowed seat.
 	Token string `json:"token"`
 }
 
@@ -1351,7 +1357,7 @@ type BulkDone struct {
 	Results []BulkResult `json:"results"`
 }
 
-// BulkItem Exactly one of the three.
+// BulkItem One operation of a bulk request. Set exactly one of the fields.
 type BulkItem struct {
 	CheckIn *LeaseReturn `json:"check_in,omitempty"`
 
@@ -1362,23 +1368,29 @@ type BulkItem struct {
 	Renew    *LeaseRenewal `json:"renew,omitempty"`
 }
 
-// BulkResult The result of an item; exactly one of these.
+// BulkResult The result of one operation of a bulk request. Exactly one of the fields is set.
 type BulkResult struct {
-	// Lease Example: {"borrow":false,"client":"ws-17","count":1,"ends":"2026-09-01T08:05:00Z","id":42,"lingering":false,"pool":"design","product":"cad","renewals":0,"since":"2026-09-01T08:00:00Z","ttl":300,"user":"ann@acme.example"}
+	// Lease A granted checkout. The holder keeps the seats by renewing the lease before it expires.
+	//
+	// Example: {"borrow":false,"client":"ws-17","count":1,"ends":"2026-09-01T08:05:00Z","id":42,"lingering":false,"pool":"design","product":"cad","renewals":0,"since":"2026-09-01T08:00:00Z","ttl":300,"user":"ann@acme.example"}
 	Lease *Lease `json:"lease,omitempty"`
 
-	// Problem An RFC 9457 problem.
+	// Problem An error, in the problem details format of RFC 9457.
 	//
-	// Example: {"code":"contract_exhausted","detail":"Contract acme-2026, area primary: 5 asked, 0 free (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is free, reduce what has been given out, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
+	// Example: {"code":"contract_exhausted","detail":"Contract acme-2026 does not have enough left for area primary: you asked for 5, but it has 0 available (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is available, reduce other allocations, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
 	Problem *Problem `json:"problem,omitempty"`
 
-	// Renewed Example: {"ends":"2026-09-01T08:10:00Z","lease":42,"renewals":3,"ttl":600}
+	// Renewed The result of a renewal.
+	//
+	// Example: {"ends":"2026-09-01T08:10:00Z","lease":42,"renewals":3,"ttl":600}
 	Renewed *Renewed `json:"renewed,omitempty"`
 
-	// Returned Example: {"already":false,"lease":42}
+	// Returned The result of checking in, returning or revoking a lease.
+	//
+	// Example: {"already":false,"lease":42}
 	Returned *LeaseEnded `json:"returned,omitempty"`
 
-	// Ticket A place in the queue of a pool, or the seats that are offered to it. Position and number ahead are exact; `estimated_wait` depends on the pace of the last offers.
+	// Ticket A queued request for seats. When it is the request's turn, licet offers seats to the ticket. `position` and `ahead` are exact, while `estimated_wait` is based on the rate of recent offers.
 	//
 	// Example: {"ahead":1,"client":"ws-18","count":1,"ends":"2026-09-01T08:02:00Z","estimated_wait":80,"id":7,"pool":"design","position":2,"product":"cad","since":"2026-09-01T08:00:00Z","state":"waiting","user":"bob@acme.example"}
 	Ticket *Ticket `json:"ticket,omitempty"`
@@ -1388,83 +1400,85 @@ type BulkResult struct {
 //
 // Example: {"client":"ws-17","pool":"design","product":"cad","user":"ann@acme.example"}
 type Checkout struct {
-	// BorrowDays Borrows the seats for this many days (rule K4). 3650 asks for as many as the pool and the contract allow.
+	// BorrowDays Borrows the seats for offline use for this many days (rule K4). Use 3650 to borrow for as long as the pool and the contract allow.
 	BorrowDays uint32 `json:"borrow_days,omitempty"`
 
 	// Client The host or device on which the seats are used.
 	Client ClientName `json:"client"`
 
-	// CostCentre Who pays for the seats, for reports. During an upgrade it is refused as `unsupported` until the cluster has adopted this version's rules.
+	// CostCentre The cost centre that pays for the seats, for reports. During an upgrade, this field fails with `unsupported` until the upgrade is finalised.
 	CostCentre string `json:"cost_centre,omitempty"`
 
-	// Count How many seats, all or none (rule K5); default 1.
+	// Count The number of seats. The request gets all of them or none (rule K5). Defaults to 1.
 	Count uint64 `json:"count,omitempty"`
 
-	// Fingerprint A hash that identifies this machine. The borrow is locked to it, and replaces the borrow that the user already has here (rules K11, K12). During an upgrade it is refused like `cost_centre`.
+	// Fingerprint A hash that identifies this machine. The borrowed seat is locked to the machine, and replaces a seat that the user has already borrowed on it (rules K11, K12). During an upgrade, this field fails with `unsupported` until the upgrade is finalised.
 	Fingerprint string `json:"fingerprint,omitempty"`
 
-	// Groups The groups that the user is in. Only a pool with `trust_caller_groups` believes it (rule W2).
+	// Groups The groups that the user belongs to. They are ignored unless the pool has `trust_caller_groups` (rule W2).
 	Groups []string `json:"groups,omitempty"`
 
-	// HeadStart A priority: the request stands in the queue as if it had come this many seconds earlier. The pool or the token must allow it (rule Q8).
+	// HeadStart The request's priority, in seconds. The request is queued as if it had arrived this much earlier. The `max_head_start` of the pool or the token must allow it (rule Q8).
 	HeadStart uint32 `json:"head_start,omitempty"`
 
-	// Job What lists call the job, such as the address of its page. During an upgrade it is refused like `cost_centre`.
+	// Job A label for the job that appears in lists, such as the URL of its CI page. During an upgrade, this field fails with `unsupported` until the upgrade is finalised.
 	Job string `json:"job,omitempty"`
 
-	// Move Takes the place of the user's oldest borrow on another machine, which counts as an early return (rule K13). It needs `fingerprint`.
+	// Move Moves the user's oldest borrowed seat from another machine to this one, which counts as an early return (rule K13). Requires `fingerprint`.
 	Move bool `json:"move,omitempty"`
 
-	// Pool Absent: licet chooses among the pools that the token and the user may use (rule K8). During an upgrade that is refused as `unsupported` until the cluster has adopted this version's rules.
+	// Pool The pool to check out from. If you omit it, licet chooses among the pools that the token and the user may use (rule K8). During an upgrade, omitting it fails with `unsupported` until the upgrade is finalised.
 	Pool string `json:"pool,omitempty"`
 
-	// Portable The borrow is for another machine than that of `fingerprint`. It is locked only if the contract demands that.
+	// Portable Set to true if the borrowed seat is for a different machine than the one in `fingerprint`. The seat is then locked only if the contract requires a lock.
 	Portable bool `json:"portable,omitempty"`
 
-	// Product The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Product The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Product Name `json:"product"`
 
-	// Project The project, for products with mono or team tokens (rule T1).
+	// Project The project to connect to, for products that are licensed with `mono` or `team` project tokens (rule T1).
 	Project string `json:"project,omitempty"`
 
-	// Queue Waits in the queue if no seats are free (rule Q1).
+	// Queue Queues the request if no seats are free, instead of denying it (rule Q1).
 	Queue bool `json:"queue,omitempty"`
 
-	// Released When the program that asks was released, for contracts that cover releases up to a day (rule C7).
+	// Released The release date of the program. licet checks it if the contract covers only releases up to a certain date (rule C7).
 	Released *time.Time `json:"released,omitempty"`
 
-	// Replaces A lease whose place the new one takes, ahead of the queue (rule K9). It must be for the same user, machine and product. If the checkout is refused, or has to wait, that lease stays.
+	// Replaces An existing lease that the new lease replaces, taking over its seats without queueing (rule K9). It must be for the same user, machine and product. If the checkout is denied or queued, the existing lease continues.
 	//
 	// Example: {"handle":"bm90LXNlY3JldC1qdXN0LWFuLWV4","lease":42}
 	Replaces *Replaced `json:"replaces,omitempty"`
 
-	// Seat The name or number of the one own seat that will do (rule V6). During an upgrade it is refused like `cost_centre`.
+	// Seat The name or number of one specific resource to check out from a resource pool (rule V6). During an upgrade, this field fails with `unsupported` until the upgrade is finalised.
 	Seat string `json:"seat,omitempty"`
 
-	// TTL In seconds; the pool's default if it is absent.
+	// TTL The lease time in seconds. The lease expires unless you renew it within this time. Defaults to the pool's `ttl_default`.
 	TTL uint32 `json:"ttl,omitempty"`
 
-	// User The user of the seats, in any spelling (rule N1); an e-mail address if restrictions or reservations name domains or addresses.
+	// User The user who gets the seats. Differences in case and similar variations of the name don't matter (rule N1). Use an e-mail address if the pool's restrictions or reservations list domains or addresses.
 	User User `json:"user"`
 
-	// Vendor Whose product is meant, if the request names no pool and several vendors have one of this name.
+	// Vendor The vendor of the product. You need it only if you omit `pool` and several vendors have a product with this name.
 	Vendor string `json:"vendor,omitempty"`
 
-	// VendorKeys The ids of the vendor keys that the program trusts. licet chooses only among the pools of their vendors, and among the contracts whose seats they can prove, if there are any.
+	// VendorKeys The ids of the vendor keys that the program trusts. licet then considers only the pools of those vendors. If these keys can verify the proofs of some contracts, licet uses only those contracts.
 	VendorKeys []string `json:"vendor_keys,omitempty"`
 }
 
-// CheckoutDone Either a lease or a ticket.
+// CheckoutDone The result of a checkout: a lease if the seats were granted, or a ticket if the request was queued.
 //
 // Example: {"lease":{"borrow":false,"client":"ws-17","count":1,"ends":"2026-09-01T08:05:00Z","handle":"bm90LXNlY3JldC1qdXN0LWFuLWV4","id":42,"lingering":false,"pool":"design","product":"cad","renewals":0,"since":"2026-09-01T08:00:00Z","ttl":300,"user":"ann@acme.example"}}
 type CheckoutDone struct {
-	// Asked The hash of the request as the node received it, if you set `Licet-Prove` (rule C6). docs/formats.md has its form.
+	// Asked The hash of the request as the node received it. Only set if you sent `Licet-Prove` (rule C6). docs/internals/formats.md describes how it is computed.
 	Asked string `json:"asked,omitempty"`
 
-	// Lease Example: {"borrow":false,"client":"ws-17","count":1,"ends":"2026-09-01T08:05:00Z","id":42,"lingering":false,"pool":"design","product":"cad","renewals":0,"since":"2026-09-01T08:00:00Z","ttl":300,"user":"ann@acme.example"}
+	// Lease A granted checkout. The holder keeps the seats by renewing the lease before it expires.
+	//
+	// Example: {"borrow":false,"client":"ws-17","count":1,"ends":"2026-09-01T08:05:00Z","id":42,"lingering":false,"pool":"design","product":"cad","renewals":0,"since":"2026-09-01T08:00:00Z","ttl":300,"user":"ann@acme.example"}
 	Lease *Lease `json:"lease,omitempty"`
 
-	// Ticket A place in the queue of a pool, or the seats that are offered to it. Position and number ahead are exact; `estimated_wait` depends on the pace of the last offers.
+	// Ticket A queued request for seats. When it is the request's turn, licet offers seats to the ticket. `position` and `ahead` are exact, while `estimated_wait` is based on the rate of recent offers.
 	//
 	// Example: {"ahead":1,"client":"ws-18","count":1,"ends":"2026-09-01T08:02:00Z","estimated_wait":80,"id":7,"pool":"design","position":2,"product":"cad","since":"2026-09-01T08:00:00Z","state":"waiting","user":"bob@acme.example"}
 	Ticket *Ticket `json:"ticket,omitempty"`
@@ -1475,177 +1489,185 @@ type ClientName = string
 
 // ClockChange Example: {"forward":false}
 type ClockChange struct {
-	// Forward Follow clocks that have jumped ahead, although that ends contracts.
+	// Forward Accepts clocks that have jumped ahead, even though contracts expire as a result.
 	Forward bool `json:"forward,omitempty"`
 }
 
 // ClockSet Example: {"contracts":["acme-2026"],"from":"2027-09-01T08:00:00Z","to":"2026-09-01T08:00:00Z"}
 type ClockSet struct {
-	// Borrows How many borrows keep a date that has not come yet.
+	// Borrows The number of borrowed seats whose start date is now in the future. They keep their dates and stay in use.
 	Borrows uint64 `json:"borrows,omitempty"`
 
-	// Contracts The first 100 contracts that serve again; with `forward`, those whose revision ends.
-	Contracts []Name    `json:"contracts,omitempty"`
-	From      time.Time `json:"from"`
+	// Contracts The first 100 contracts that are valid again. With `forward`, the contracts whose current revision expires.
+	Contracts []Name `json:"contracts,omitempty"`
 
-	// To The same as `from` if there was nothing to do.
+	// From The cluster's time before the change.
+	From time.Time `json:"from"`
+
+	// To The cluster's time after the change. It equals `from` if no change was needed.
 	To time.Time `json:"to"`
 }
 
-// ClockSetback The cluster's time was set back (rule D5).
+// ClockSetback An occasion on which the cluster's time was set back (rule D5).
 type ClockSetback struct {
 	From time.Time `json:"from"`
 
-	// Row The row of the audit trail that tells of it.
+	// Row The number of the audit entry that records the change.
 	Row uint64    `json:"row"`
 	To  time.Time `json:"to"`
 }
 
-// ClockStatus How the node's clock compares with the others' (rule D3). Absent until the first comparison.
+// ClockStatus How the node's clock compares with the clocks of the other nodes (rule D3). Omitted until the first comparison.
 //
 // Example: {"age_ms":400,"believed":true,"limit_ms":5000,"worst":"lyon","worst_ms":-3}
 type ClockStatus struct {
-	// AgeMs How long ago the clocks were compared.
+	// AgeMs The time since the clocks were last compared, in milliseconds.
 	AgeMs int64 `json:"age_ms"`
 
-	// Believed False if the node sets no times for writes because its clock is off.
+	// Believed False if the node's clock is so far off that the node won't timestamp writes.
 	Believed bool `json:"believed"`
 
-	// LimitMs How far apart clocks may be.
+	// LimitMs The maximum allowed difference between clocks, in milliseconds.
 	LimitMs int64 `json:"limit_ms"`
 
-	// Reason Why the clock is not believed.
+	// Reason Why the clock isn't trusted.
 	Reason string `json:"reason,omitempty"`
 
-	// Worst The node whose clock differs most; absent if none answered.
+	// Worst The node whose clock differs most from this node's. Omitted if no node responded.
 	Worst string `json:"worst,omitempty"`
 
-	// WorstMs How far that clock is ahead of this node's; negative if it is behind.
+	// WorstMs How far that node's clock is ahead of this node's, in milliseconds. It is negative if that clock is behind.
 	WorstMs int64 `json:"worst_ms,omitempty"`
 }
 
-// Code The codes of problems that this version knows. Codes are stable; newer versions may add some.
+// Code The error codes that this version knows. Codes are stable, but newer versions may add more.
 type Code string
 
-// Condition defines model for Condition.
+// Condition One condition that a checkout must meet.
 type Condition struct {
-	// Code The code of the denial.
-	Code   Code            `json:"code,omitempty"`
+	// Code If the condition fails, the error code of the denial.
+	Code Code `json:"code,omitempty"`
+
+	// Detail Why the condition fails.
 	Detail string          `json:"detail,omitempty"`
 	Facts  map[string]Fact `json:"facts,omitempty"`
 	Name   string          `json:"name"`
-	Next   string          `json:"next,omitempty"`
 
-	// Outcome `not_checked`: the condition has no meaning because an earlier one failed.
+	// Next What you can do about it.
+	Next string `json:"next,omitempty"`
+
+	// Outcome The result of a condition. `holds`: it is met. `fails`: it is not met. `not_checked`: it was skipped because an earlier condition failed.
 	Outcome ConditionOutcome `json:"outcome"`
 }
 
-// ConditionOutcome `not_checked`: the condition has no meaning because an earlier one failed.
+// ConditionOutcome The result of a condition. `holds`: it is met. `fails`: it is not met. `not_checked`: it was skipped because an earlier condition failed.
 type ConditionOutcome string
 
 // Consensus The progress of a node's Raft log.
 type Consensus struct {
-	// AppliedIndex The last entry that the state machine applied.
+	// AppliedIndex The index of the last entry that the node has applied to its state.
 	AppliedIndex uint64 `json:"applied_index"`
 	CommitIndex  uint64 `json:"commit_index"`
 
-	// LastContactMs How long ago a follower heard from the leader.
+	// LastContactMs On a follower, the time since it last heard from the leader, in milliseconds.
 	LastContactMs *int64 `json:"last_contact_ms,omitempty"`
 
-	// LastIndex The last entry in the node's log.
+	// LastIndex The index of the last entry in the node's log.
 	LastIndex     uint64 `json:"last_index"`
 	SnapshotIndex uint64 `json:"snapshot_index"`
 	Term          uint64 `json:"term"`
 }
 
-// Consistency How new the answer to a read must be.
+// Consistency How up to date the result of a read must be.
 type Consistency string
 
-// Contract Example: {"areas":{"primary":{"allocated":25,"free":5,"max":30,"over":0}},"customer":"Acme SA","email":"licenses@acme.example","ended":false,"ends":"2027-01-14T00:00:00Z","expiry":"2026-12-31T00:00:00Z","grace_days":14,"id":"acme-2026","over_allocated":false,"products":{"cad":{"model":"floating","over":0,"overdraft":0,"overdrawn":0,"promised":10,"quantity":10,"used":2}},"revision":1,"start":"2026-01-01T00:00:00Z","vendor_key":"9f86d081884c7d65","vendor_key_revoked":false}
+// Contract A contract, with its current allocation and usage.
+//
+// Example: {"areas":{"primary":{"allocated":25,"free":5,"max":30,"over":0}},"customer":"Acme SA","email":"licenses@acme.example","ended":false,"ends":"2027-01-14T00:00:00Z","expiry":"2026-12-31T00:00:00Z","grace_days":14,"id":"acme-2026","over_allocated":false,"products":{"cad":{"model":"floating","over":0,"overdraft":0,"overdrawn":0,"promised":10,"quantity":10,"used":2}},"revision":1,"start":"2026-01-01T00:00:00Z","vendor_key":"9f86d081884c7d65","vendor_key_revoked":false}
 type Contract struct {
-	// Areas All areas that are granted or allocated, by name.
+	// Areas All areas that are granted or allocated, by area name.
 	Areas map[string]ContractArea `json:"areas"`
 
-	// ClusterKey The id of the cluster's key for which the vendor signed the contract (rule C6); absent if it is for any cluster.
+	// ClusterKey The id of the cluster key that the vendor bound the contract to (rule C6). Omitted if the contract isn't bound to a cluster.
 	ClusterKey string `json:"cluster_key,omitempty"`
 	Customer   string `json:"customer"`
 
-	// Document The signed contract; not in lists.
+	// Document The signed contract. Omitted in lists.
 	Document string `json:"document,omitempty"`
 
-	// Dropped The waiting revisions that this one replaced; only in the answer to an import.
+	// Dropped The pending revisions that this revision replaced. Only returned by an import.
 	Dropped []uint64 `json:"dropped,omitempty"`
 
-	// Email The address of the one responsible person.
+	// Email The contract's contact address.
 	Email string `json:"email"`
 
-	// Ended Expiry and grace have passed (rule C5).
+	// Ended True if the contract has expired and its grace period is over (rule C5).
 	Ended bool `json:"ended"`
 
-	// Ends When everything stops (rule C5).
+	// Ends When the grace period is over, and all instances and pools stop working (rule C5).
 	Ends   time.Time `json:"ends"`
 	Expiry time.Time `json:"expiry"`
 
-	// GraceDays How many days everything still works after the expiry.
+	// GraceDays The grace period: the number of days for which everything keeps working after `expiry`.
 	GraceDays uint32 `json:"grace_days"`
 
-	// ID A contract's id, or VENDOR:ID. You need the vendor only if several use the id. `own:POOL` stands for a pool's own seats (rule V4).
+	// ID A contract's id, or `VENDOR:ID` if several vendors use that id. `own:POOL` takes the place of a contract for the resource pool POOL (rule V4).
 	ID ContractName `json:"id"`
 
-	// Later The revisions that wait behind `next`, by their start.
+	// Later The pending revisions that follow `next`, sorted by start date.
 	Later []NextRevision `json:"later,omitempty"`
 
-	// Losses What the pools that you may list lose by this revision; only in the dry run of an import.
+	// Losses The capacity that pools would lose with this revision, for the pools that you may list. Only returned by the dry run of an import.
 	Losses []PoolLoss `json:"losses,omitempty"`
 
-	// Next A revision that waits for its start (rule C3).
+	// Next A pending contract revision, which becomes active on its start date (rule C3).
 	Next *NextRevision `json:"next,omitempty"`
 
-	// OverAllocated An area is allocated, or a product promised, beyond what the contract grants (rule C4).
+	// OverAllocated True if more named users or seats are allocated than the contract grants, in any area or product (rule C4).
 	OverAllocated bool `json:"over_allocated"`
 
-	// Products By name.
+	// Products The contract's products, by product name.
 	Products map[string]Product `json:"products"`
 	Revision uint64             `json:"revision"`
 	Start    time.Time          `json:"start"`
 
-	// TrialDays It is a trial, which lasts for so many days from when the cluster got it.
+	// TrialDays For a trial, the number of days that it lasts from when the cluster first imported it.
 	TrialDays uint32 `json:"trial_days,omitempty"`
 
-	// Unproven The cluster can't prove that it has that key or a later one. Programs that ask for proofs refuse its seats.
+	// Unproven True if the cluster can't prove that it holds `cluster_key` or one of its successors. Programs that require a proof then reject the contract's seats.
 	Unproven bool `json:"unproven,omitempty"`
 
-	// Vendor The name of its vendor; absent if the cluster has only its unnamed first one.
+	// Vendor The name of the vendor. Omitted if the cluster has only its unnamed first vendor.
 	Vendor string `json:"vendor,omitempty"`
 
-	// VendorKey The id of the vendor's key that signed it.
+	// VendorKey The id of the vendor key that signed the contract.
 	VendorKey string `json:"vendor_key"`
 
-	// VendorKeyRevoked That key has been revoked. The contract goes on.
+	// VendorKeyRevoked True if that key has been revoked. The contract stays valid.
 	VendorKeyRevoked bool `json:"vendor_key_revoked"`
 
-	// Waits It has not started yet. If an earlier revision is in force, that goes on until then (rule C3).
+	// Waits True if this revision hasn't started yet. Until it does, the current revision stays active, if there is one (rule C3).
 	Waits bool `json:"waits,omitempty"`
 }
 
-// ContractArea defines model for ContractArea.
+// ContractArea The named users that a contract grants in one area.
 type ContractArea struct {
-	// Allocated The total for the contract's instances.
+	// Allocated The total that is allocated to the contract's instances.
 	Allocated uint64 `json:"allocated"`
 
-	// Free A number of accounts or seats.
+	// Free A number of named users or seats.
 	Free Count `json:"free"`
 
-	// Max A number of accounts or seats.
+	// Max A number of named users or seats.
 	Max Count `json:"max"`
 
-	// Over By how much `allocated` exceeds `max` (rule C4).
+	// Over The amount by which `allocated` exceeds `max` (rule C4).
 	Over uint64 `json:"over"`
 }
 
 // ContractImport Example: {"document":"licet-contract-v1.9f86d081884c7d65.eyJpZCI6ImFjbWUtMjAyNiJ9.c2lnbmF0dXJl"}
 type ContractImport struct {
-	// Document The signed contract, with the binding to this cluster if there is one, as `licet vendor sign` writes them.
+	// Document The signed contract as `licet vendor sign` writes it, including its binding to this cluster if it has one.
 	Document string `json:"document"`
 }
 
@@ -1653,46 +1675,48 @@ type ContractImport struct {
 type ContractList struct {
 	Contracts []Contract `json:"contracts"`
 
-	// Next The `after` of the next page; absent on the last one.
+	// Next The value of `after` for the next page. Omitted on the last page.
 	Next string `json:"next,omitempty"`
 }
 
-// ContractName A contract's id, or VENDOR:ID. You need the vendor only if several use the id. `own:POOL` stands for a pool's own seats (rule V4).
+// ContractName A contract's id, or `VENDOR:ID` if several vendors use that id. `own:POOL` takes the place of a contract for the resource pool POOL (rule V4).
 type ContractName = string
 
-// ContractUsage Example: {"contract":"acme-2026","document":"licet-usage-v1.6a3803d5f059902a.e30.c2lnbmF0dXJl","from":"2026-06-01T00:00:00Z","products":{"cad":{"overdraft":2,"peak":12}},"until":"2026-07-01T00:00:00Z"}
+// ContractUsage The signed usage report of a contract for one month.
+//
+// Example: {"contract":"acme-2026","document":"licet-usage-v1.6a3803d5f059902a.e30.c2lnbmF0dXJl","from":"2026-06-01T00:00:00Z","products":{"cad":{"overdraft":2,"peak":12}},"until":"2026-07-01T00:00:00Z"}
 type ContractUsage struct {
-	// Areas The active accounts of each area, over all instances.
+	// Areas The active named users in each area, across all instances.
 	Areas map[string]PeakUsage `json:"areas,omitempty"`
 
-	// ClockSetbacks Those that concern this month. The document has only `set_back`.
+	// ClockSetbacks The clock setbacks that affect this month. The signed document contains only `set_back`.
 	ClockSetbacks []ClockSetback `json:"clock_setbacks,omitempty"`
 
-	// Contract A contract's id, or VENDOR:ID. You need the vendor only if several use the id. `own:POOL` stands for a pool's own seats (rule V4).
+	// Contract A contract's id, or `VENDOR:ID` if several vendors use that id. `own:POOL` takes the place of a contract for the resource pool POOL (rule V4).
 	Contract ContractName `json:"contract"`
 
-	// DetailedFrom When `seat_seconds` and `areas` begin. Absent, like them, for months before the cluster recorded them.
+	// DetailedFrom The time from which `seat_seconds` and `areas` were recorded. All three are omitted for months before the cluster began recording them.
 	DetailedFrom *time.Time `json:"detailed_from,omitempty"`
 
-	// Document The peaks of the products, signed by the cluster. Verifiers of every version accept it.
+	// Document The peak usage of each product, signed by the cluster. Every version of licet can verify this document.
 	Document string `json:"document"`
 
-	// From The beginning of the month, or when the cluster began to count.
+	// From The start of the month, or the time when the cluster began recording usage if that is later.
 	From time.Time `json:"from"`
 
-	// FullDocument The same with seat hours and accounts. Send it together with `document` and `proof`.
+	// FullDocument The same report with seat hours and named users added. Send it to the vendor together with `document` and `proof`.
 	FullDocument string `json:"full_document,omitempty"`
 
-	// Products By name.
+	// Products The usage of each product, by product name.
 	Products map[string]PeakUsage `json:"products"`
 
-	// Proof Leads from the vendor's key to the document (rule C6); absent if the contract is for any cluster.
+	// Proof The signed documents that link the report to the vendor's key (rule C6). Omitted if the contract isn't bound to a cluster.
 	Proof string `json:"proof,omitempty"`
 
-	// SetBack The cluster's time was set back, or a client noticed that the cluster had gone on from an older copy of its data. Seats may have been in use that the page does not count.
+	// SetBack Set if the cluster's time was set back, or if a client detected that the cluster was restarted from an older copy of its data. The report may then be missing some usage.
 	SetBack *time.Time `json:"set_back,omitempty"`
 
-	// Until The end of the month, or the present.
+	// Until The end of the month, or the current time if the month isn't over.
 	Until time.Time `json:"until"`
 }
 
@@ -1701,49 +1725,52 @@ type Conversion struct {
 	// Handle The secret handle of that lease.
 	Handle Handle `json:"handle,omitempty"`
 
-	// Lease A connection to the project. Whoever manages the pool may leave out both this and the handle.
+	// Lease The lease of one of the project's connections. If you have permission to manage the pool, you can omit both `lease` and `handle`.
 	Lease uint64 `json:"lease,omitempty"`
 
-	// Product The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Product The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Product Name `json:"product"`
 
-	// Project A text of one line without control characters, at most 254 bytes of UTF-8.
+	// Project One line of text without control characters, up to 254 bytes of UTF-8.
 	Project Line `json:"project"`
 }
 
-// Count A number of accounts or seats.
+// Count A number of named users or seats.
 type Count = uint64
 
-// Customer Seats and accounts are those of the contracts in force. Units count as seats.
+// Customer A hosted customer. The numbers cover the customer's active contracts, and units count as seats.
 //
 // Example: {"accounts":0,"active":0,"contract":"acme-2026","due":"2027-01-01T00:00:00Z","ended":false,"name":"Acme SA","refusals":3,"seats":10,"trial":false,"used":7}
 type Customer struct {
+	// Accounts The named users that the contracts grant.
 	Accounts uint64 `json:"accounts"`
 
-	// Active Active accounts.
+	// Active The number of active named users.
 	Active uint64 `json:"active"`
 
-	// Contract A contract's id, or VENDOR:ID. You need the vendor only if several use the id. `own:POOL` stands for a pool's own seats (rule V4).
+	// Contract A contract's id, or `VENDOR:ID` if several vendors use that id. `own:POOL` takes the place of a contract for the resource pool POOL (rule V4).
 	Contract ContractName `json:"contract"`
 
-	// Due The next expiry of a contract, after the renewals that are loaded, or `valid_until` of a pool. With `ended`, the last one.
+	// Due The next time that a contract expires, taking imported renewals into account, or that a pool reaches its `valid_until`. If `ended` is true, the last such time.
 	Due time.Time `json:"due"`
 
-	// Ended Everything has ended, with its grace.
+	// Ended True if everything has expired, including grace periods.
 	Ended bool   `json:"ended"`
 	Name  string `json:"name"`
 
-	// Pool The pool that is due, if it ends before its contract.
+	// Pool The pool that expires at `due`, if it expires before its contract.
 	Pool string `json:"pool,omitempty"`
 
-	// Refusals Checkouts that its pools denied in the last 30 days, as far as the settings `usage_hours` and `usage_limit` keep them.
+	// Refusals The number of checkouts that the customer's pools denied in the last 30 days, as far back as the `usage_hours` and `usage_limit` settings keep usage.
 	Refusals uint64 `json:"refusals"`
-	Seats    uint64 `json:"seats"`
 
-	// Trial The contract that is due is a trial.
+	// Seats The seats that the contracts grant.
+	Seats uint64 `json:"seats"`
+
+	// Trial True if the contract that expires at `due` is a trial.
 	Trial bool `json:"trial"`
 
-	// Used Seats in use now.
+	// Used The seats in use now.
 	Used uint64 `json:"used"`
 }
 
@@ -1751,101 +1778,109 @@ type Customer struct {
 type CustomerList struct {
 	Customers []Customer `json:"customers"`
 
-	// Next The `after` of the next page; absent on the last one.
+	// Next The value of `after` for the next page. Omitted on the last page.
 	Next string `json:"next,omitempty"`
 }
 
 // CustomerOrder Example: {"document":"licet-contract-v1.9f86d081884c7d65.eyJpZCI6ImFjbWUtMjAyNiJ9.c2lnbmF0dXJl","fixed":true}
 type CustomerOrder struct {
-	// Document The signed contract, with the binding to this cluster if there is one, as `licet vendor sign` writes them.
+	// Document The signed contract as `licet vendor sign` writes it, including its binding to this cluster if it has one.
 	Document string `json:"document"`
 
-	// Existing The contract is a further purchase of the customer who already has its name. Without this, such a contract is refused.
+	// Existing Set to true if the contract is an additional purchase by an existing customer with the same name. Otherwise, such a contract is rejected.
 	Existing bool `json:"existing,omitempty"`
 
-	// Fixed Only operators may change the pool's size and end (rule M5).
+	// Fixed If true, only operators may change the pool's size and expiry (rule M5).
 	Fixed bool `json:"fixed,omitempty"`
 
-	// Person The company account of the customer's first administrator, who then gets no secret.
+	// Person The company account of the customer's first administrator. They then sign in with that account instead of a secret token.
 	Person string `json:"person,omitempty"`
 
-	// Pool The name of a new pool; absent: the contract's id.
+	// Pool The name of the new pool. Defaults to the contract's id.
 	Pool string `json:"pool,omitempty"`
 
-	// Size The pool's size; absent: all that the contract grants.
+	// Size The size of the pool. Defaults to all seats that the contract grants.
 	Size uint64 `json:"size,omitempty"`
 
-	// ValidUntil When the pool ends; absent: a new pool ends with the contract.
+	// ValidUntil When the pool expires. By default, a new pool expires with the contract.
 	ValidUntil *time.Time `json:"valid_until,omitempty"`
 }
 
-// CustomerSetup `administrator` signs in to the console, and `desktops` goes into the connection file. Each is absent unless you made it with this document.
+// CustomerSetup The result of setting up a customer. `administrator` is the token for signing in to the console, and `desktops` is the token for the connection file. Each is returned only if you created it with this contract document.
 //
 // Example: {"contract":"acme-2026","customer":"Acme SA","pools":[],"repeated":true}
 type CustomerSetup struct {
-	// Administrator Example: {"created":"2026-09-01T09:00:00Z","expires":"2027-01-01T00:00:00Z","id":7,"name":"render-farm","pools":["design"],"role":"client","state":"active"}
+	// Administrator An API token.
+	//
+	// Example: {"created":"2026-09-01T09:00:00Z","expires":"2027-01-01T00:00:00Z","id":7,"name":"render-farm","pools":["design"],"role":"client","state":"active"}
 	Administrator *Token `json:"administrator,omitempty"`
 
-	// Contract A contract's id, or VENDOR:ID. You need the vendor only if several use the id. `own:POOL` stands for a pool's own seats (rule V4).
+	// Contract A contract's id, or `VENDOR:ID` if several vendors use that id. `own:POOL` takes the place of a contract for the resource pool POOL (rule V4).
 	Contract ContractName `json:"contract"`
 	Customer string       `json:"customer"`
 
-	// Desktops Example: {"created":"2026-09-01T09:00:00Z","expires":"2027-01-01T00:00:00Z","id":7,"name":"render-farm","pools":["design"],"role":"client","state":"active"}
+	// Desktops An API token.
+	//
+	// Example: {"created":"2026-09-01T09:00:00Z","expires":"2027-01-01T00:00:00Z","id":7,"name":"render-farm","pools":["design"],"role":"client","state":"active"}
 	Desktops *Token `json:"desktops,omitempty"`
 
 	// Pools The pools of the contract.
 	Pools []Pool `json:"pools"`
 
-	// Repeated An earlier request has done everything, and this one changed nothing.
+	// Repeated True if an earlier request had already completed the setup, so this one changed nothing.
 	Repeated bool `json:"repeated"`
 
-	// WithoutPool The document's products that none of these pools has.
+	// WithoutPool The contract's products that are in none of these pools.
 	WithoutPool []Name `json:"without_pool,omitempty"`
 }
 
-// DarkSite Example: {"leases":12,"seats":14,"site":"lyon"}
+// DarkSite The result of marking a site as down.
+//
+// Example: {"leases":12,"seats":14,"site":"lyon"}
 type DarkSite struct {
-	// Leases The leases that end: at once, or when their last renewal runs out.
+	// Leases The number of leases that end, either at once or when their last renewal expires.
 	Leases uint64 `json:"leases"`
 
-	// Seats Their seats.
+	// Seats The number of seats in those leases.
 	Seats uint64 `json:"seats"`
 	Site  string `json:"site"`
 }
 
-// Delivery The delivery of a notice to one receiver.
+// Delivery The delivery of a notification to one recipient.
 //
-// Example: {"attempts":2,"id":7,"kind":"node_lost","next":"2026-09-01T08:01:04Z","notice":3,"reason":"The webhook answers 503.","since":"2026-09-01T08:01:00Z","state":"waiting","webhook":"ops"}
+// Example: {"attempts":2,"id":7,"kind":"node_lost","next":"2026-09-01T08:01:04Z","notice":3,"reason":"The webhook responded with HTTP 503.","since":"2026-09-01T08:01:00Z","state":"waiting","webhook":"ops"}
 type Delivery struct {
-	// Address The address that it is mailed to.
+	// Address The e-mail address that the notification is sent to.
 	Address string `json:"address,omitempty"`
 
-	// Attempts Attempts that failed.
+	// Attempts The number of failed attempts.
 	Attempts uint64 `json:"attempts"`
 
-	// Done When it was delivered or given up.
+	// Done When the notification was delivered, or when licet stopped retrying.
 	Done *time.Time `json:"done,omitempty"`
 
-	// ID Its number, which is also the end of the id that receivers get.
+	// ID The delivery's number. The id that recipients see ends with this number.
 	ID uint64 `json:"id"`
 
-	// Kind The kind of the notice.
+	// Kind The kind of notification.
 	Kind string `json:"kind"`
 
 	// Next The earliest time of the next attempt.
-	Next   *time.Time `json:"next,omitempty"`
-	Notice uint64     `json:"notice"`
+	Next *time.Time `json:"next,omitempty"`
+
+	// Notice The id of the notification.
+	Notice uint64 `json:"notice"`
 
 	// Reason Why the last attempt failed.
 	Reason string `json:"reason,omitempty"`
 
-	// Since When it was made or sent again.
+	// Since When the delivery was created or last resent.
 	Since time.Time `json:"since"`
 
-	// State `dead`: it was given up.
+	// State `waiting`: not delivered yet. `delivered`: the recipient accepted it. `dead`: licet has stopped retrying.
 	State string `json:"state"`
 
-	// Webhook The webhook that it is sent to.
+	// Webhook The webhook that the notification is sent to.
 	Webhook string `json:"webhook,omitempty"`
 }
 
@@ -1853,39 +1888,41 @@ type Delivery struct {
 type DeliveryList struct {
 	Deliveries []Delivery `json:"deliveries"`
 
-	// Next The `after` of the next page; absent on the last one.
+	// Next The value of `after` for the next page. Omitted on the last page.
 	Next uint64 `json:"next,omitempty"`
 }
 
-// DiskSpace Space on the file system with the node's data; absent if it is not known.
+// DiskSpace The space on the file system that holds the node's data. Omitted if it is unknown.
 type DiskSpace struct {
-	// FreeBytes Space that the node can still use.
+	// FreeBytes The space that is still available to the node, in bytes.
 	FreeBytes uint64 `json:"free_bytes"`
 	SizeBytes uint64 `json:"size_bytes"`
 }
 
 // Dormancy Example: {"days":90}
 type Dormancy struct {
-	// Days Whole days (UTC) without a login.
+	// Days The number of full days (UTC) without a login after which a user is dormant.
 	Days uint32 `json:"days"`
 }
 
 // DormantAccounts Example: {"accounts":["ann@acme.example"],"total":1}
 type DormantAccounts struct {
-	// Accounts The first 1,000, the longest without a login first.
+	// Accounts The first 1,000 dormant users, starting with the one who has gone longest without a login.
 	Accounts []AccountName `json:"accounts"`
 
-	// NoLogins No account of the instance has a login on record, so all look dormant sooner or later.
-	NoLogins bool   `json:"no_logins,omitempty"`
-	Total    uint64 `json:"total"`
+	// NoLogins True if no login has ever been recorded for the instance, so all of its users will eventually look dormant.
+	NoLogins bool `json:"no_logins,omitempty"`
 
-	// Waits The rule blocks nobody until the instance has told of a login.
+	// Total The total number of dormant users.
+	Total uint64 `json:"total"`
+
+	// Waits True if the rule blocks nobody until the instance reports a login.
 	Waits bool `json:"waits,omitempty"`
 }
 
 // DroppedRevision defines model for DroppedRevision.
 type DroppedRevision struct {
-	// Contract A contract's id, or VENDOR:ID. You need the vendor only if several use the id. `own:POOL` stands for a pool's own seats (rule V4).
+	// Contract A contract's id, or `VENDOR:ID` if several vendors use that id. `own:POOL` takes the place of a contract for the resource pool POOL (rule V4).
 	Contract ContractName `json:"contract"`
 	Revision uint64       `json:"revision"`
 }
@@ -1895,57 +1932,61 @@ type EndpointList struct {
 	Endpoints []string `json:"endpoints"`
 }
 
-// Entries Domains, e-mail addresses, users, groups, machines or networks (rule W1).
+// Entries A list of up to 1,000 domains, e-mail addresses, users, groups, machines or networks (rule W1).
 type Entries = []string
 
-// Explanation Example: {"conditions":[{"name":"pool","outcome":"holds"},{"code":"pool_inactive","detail":"Pool design is not active.","facts":{"pool":"design"},"name":"active","outcome":"fails"},{"name":"seats","outcome":"not_checked"}],"granted":false}
+// Explanation Whether a checkout would be granted, and the result of each condition.
+//
+// Example: {"conditions":[{"name":"pool","outcome":"holds"},{"code":"pool_inactive","detail":"Pool design is not active.","facts":{"pool":"design"},"name":"active","outcome":"fails"},{"name":"seats","outcome":"not_checked"}],"granted":false}
 type Explanation struct {
 	Conditions []Condition `json:"conditions"`
 
-	// Granted The checkout would be granted now.
+	// Granted True if the checkout would be granted now.
 	Granted bool `json:"granted"`
 
-	// Pool If the request names no pool: the one that would serve it, or whose refusal it would get. `conditions` are this pool's.
+	// Pool If the request names no pool, the pool that would grant it, or whose denial it would get. `conditions` refers to this pool.
 	Pool string `json:"pool,omitempty"`
 
-	// Pools If the request names no pool: the answer of each, in the order in which licet tries them.
+	// Pools If the request names no pool, the result for each pool, in the order in which licet tries them.
 	Pools []PoolAnswer `json:"pools,omitempty"`
 }
 
-// Exposure Example: {"away":1,"no_ride_out":4,"safe":120,"sites":["lyon","paris"],"unanchored":0}
+// Exposure The seats in use, grouped by whether they would survive a network partition.
+//
+// Example: {"away":1,"no_ride_out":4,"safe":120,"sites":["lyon","paris"],"unanchored":0}
 type Exposure struct {
-	// Away Seats that were last renewed at another site than their holder's.
+	// Away Seats that were last renewed through a node at a different site than their holder's.
 	Away uint64 `json:"away"`
 
-	// NoRideOut Seats of pools without `ride_out`.
+	// NoRideOut Seats in pools that have no partition grace period (`ride_out`).
 	NoRideOut uint64 `json:"no_ride_out"`
 
-	// Safe Seats that are anchored at their holder's site, or whose holder's site is not known.
+	// Safe Seats whose home node is at their holder's site, or whose holder's site is unknown.
 	Safe uint64 `json:"safe"`
 
 	// Sites The sites whose networks are known.
 	Sites []string `json:"sites,omitempty"`
 
-	// Unanchored Seats whose program has asked for no anchor.
+	// Unanchored Seats without a home node, because their program didn't send `Licet-Ride-Out`.
 	Unanchored uint64 `json:"unanchored"`
 }
 
-// ExtraSeats defines model for ExtraSeats.
+// ExtraSeats Additional seats of a product for a limited period.
 type ExtraSeats struct {
 	Expiry time.Time `json:"expiry"`
 
-	// Quantity A number of accounts or seats.
+	// Quantity A number of named users or seats.
 	Quantity Count     `json:"quantity"`
 	Start    time.Time `json:"start"`
 }
 
-// Found Each list has 25 entries at most, the best match first.
+// Found Search results. Each list has at most 25 entries, best match first.
 //
 // Example: {"machines":[],"more":false,"people":[{"leases":1,"name":"ann@acme.example"}],"pools":[],"products":[]}
 type Found struct {
 	Machines []FoundMachine `json:"machines"`
 
-	// More A list was cut.
+	// More True if at least one list was truncated.
 	More     bool          `json:"more"`
 	People   []FoundPerson `json:"people"`
 	Pools    []string      `json:"pools"`
@@ -1956,32 +1997,34 @@ type Found struct {
 type FoundMachine struct {
 	Name string `json:"name"`
 
-	// People Up to 25 of those who asked from it.
+	// People Up to 25 of the people who requested seats from this machine.
 	People []string `json:"people"`
 }
 
 // FoundPerson defines model for FoundPerson.
 type FoundPerson struct {
-	// DisplayName The full name that a directory sent.
+	// DisplayName The person's full name, from a directory.
 	DisplayName string `json:"display_name,omitempty"`
-	HasAccount  bool   `json:"has_account,omitempty"`
 
-	// LastSeen When something last happened to a request or seat of theirs.
+	// HasAccount True if the person is a named user of an instance.
+	HasAccount bool `json:"has_account,omitempty"`
+
+	// LastSeen The time of the latest event for one of the person's requests or seats.
 	LastSeen *time.Time `json:"last_seen,omitempty"`
 	Leases   uint64     `json:"leases,omitempty"`
 
-	// Listed A group or a pool names them.
+	// Listed True if a group or a pool lists the person.
 	Listed  bool   `json:"listed,omitempty"`
 	Name    string `json:"name"`
 	Tickets uint64 `json:"tickets,omitempty"`
 }
 
-// GossipKeyID The first digits of a gossip key's hash.
+// GossipKeyID The id of a gossip key, which is the first 12 hex digits of its hash.
 type GossipKeyID = string
 
 // GossipKeyList Example: {"members":[{"answers":true,"generation":3,"id":"bordeaux","key":"5f70bf18a086"},{"answers":true,"generation":3,"id":"lyon","key":"5f70bf18a086"},{"answers":false,"id":"paris"}]}
 type GossipKeyList struct {
-	// Members Sorted by id.
+	// Members The members, sorted by id.
 	Members []MemberGossipKey `json:"members"`
 }
 
@@ -1989,107 +2032,107 @@ type GossipKeyList struct {
 type GossipKeyRotation struct {
 	Generation uint64 `json:"generation"`
 
-	// Key The first digits of a gossip key's hash.
+	// Key The id of a gossip key, which is the first 12 hex digits of its hash.
 	Key GossipKeyID `json:"key"`
 
-	// Missed The members that did not answer. They get the key when they do.
+	// Missed The members that didn't respond. They get the key when they are reachable again.
 	Missed []MissedMember `json:"missed,omitempty"`
 
-	// Reached The members that have the key.
+	// Reached The members that have the new key.
 	Reached []NodeID `json:"reached"`
 }
 
 // Group Example: {"members":{"users":["ann@acme.example"]},"name":"managers","pools":["design"],"size":1}
 type Group struct {
-	// Members The people, machines and networks of a group, at most 10,000 together (rule W1).
+	// Members The users, machines and networks in a group, up to 10,000 in total (rule W1).
 	//
 	// Example: {"users":["ann@acme.example","bob"]}
 	Members *GroupMembers `json:"members,omitempty"`
 
-	// Name The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Name The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Name Name `json:"name"`
 
-	// Pools The pools that name the group.
+	// Pools The pools that refer to the group.
 	Pools []Name `json:"pools"`
 
-	// Revision A checksum of what operators can change, for `If-Match` (rule E4). Compare it only for equality.
+	// Revision A checksum of the object's editable fields, for use in `If-Match` (rule E4). Compare revisions only for equality.
 	Revision Revision `json:"revision,omitempty"`
 
 	// Size The number of members.
 	Size uint64 `json:"size"`
 }
 
-// GroupChange The result of changing a group. Each list has at most 1,000 entries; the totals count all.
+// GroupChange The result of changing a group. Each list has at most 1,000 entries, and its `_total` field has the full count.
 //
 // Example: {"added":{"users":["cid"]},"added_total":1,"name":"managers","removed_total":0,"size":2,"tickets":[],"tickets_total":0}
 type GroupChange struct {
-	// Added The people, machines and networks of a group, at most 10,000 together (rule W1).
+	// Added The users, machines and networks in a group, up to 10,000 in total (rule W1).
 	//
 	// Example: {"users":["ann@acme.example","bob"]}
 	Added      *GroupMembers `json:"added,omitempty"`
 	AddedTotal uint64        `json:"added_total"`
 
-	// Name The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Name The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Name Name `json:"name"`
 
-	// Removed The people, machines and networks of a group, at most 10,000 together (rule W1).
+	// Removed The users, machines and networks in a group, up to 10,000 in total (rule W1).
 	//
 	// Example: {"users":["ann@acme.example","bob"]}
 	Removed      *GroupMembers `json:"removed,omitempty"`
 	RemovedTotal uint64        `json:"removed_total"`
 
-	// Size The number of members afterwards.
+	// Size The number of members after the change.
 	Size uint64 `json:"size"`
 
-	// Tickets The tickets that were dropped.
+	// Tickets The tickets that were dropped from the queue.
 	Tickets      []uint64 `json:"tickets"`
 	TicketsTotal uint64   `json:"tickets_total"`
 }
 
 // GroupEdit Example: {"add":{"users":["cid"]}}
 type GroupEdit struct {
-	// Add The people, machines and networks of a group, at most 10,000 together (rule W1).
+	// Add The users, machines and networks in a group, up to 10,000 in total (rule W1).
 	//
 	// Example: {"users":["ann@acme.example","bob"]}
 	Add *GroupMembers `json:"add,omitempty"`
 
-	// Remove The people, machines and networks of a group, at most 10,000 together (rule W1).
+	// Remove The users, machines and networks in a group, up to 10,000 in total (rule W1).
 	//
 	// Example: {"users":["ann@acme.example","bob"]}
 	Remove *GroupMembers `json:"remove,omitempty"`
 }
 
-// GroupEntries People or machines.
+// GroupEntries A list of users or machines.
 type GroupEntries = []string
 
 // GroupList Example: {"groups":[{"name":"managers","pools":["design"],"size":1}]}
 type GroupList struct {
 	Groups []Group `json:"groups"`
 
-	// Next The `after` of the next page; absent on the last one.
+	// Next The value of `after` for the next page. Omitted on the last page.
 	Next string `json:"next,omitempty"`
 }
 
-// GroupMembers The people, machines and networks of a group, at most 10,000 together (rule W1).
+// GroupMembers The users, machines and networks in a group, up to 10,000 in total (rule W1).
 //
 // Example: {"users":["ann@acme.example","bob"]}
 type GroupMembers struct {
-	// Machines People or machines.
+	// Machines A list of users or machines.
 	Machines GroupEntries `json:"machines,omitempty"`
 
-	// Networks Domains, e-mail addresses, users, groups, machines or networks (rule W1).
+	// Networks A list of up to 1,000 domains, e-mail addresses, users, groups, machines or networks (rule W1).
 	Networks Entries `json:"networks,omitempty"`
 
-	// Users People or machines.
+	// Users A list of users or machines.
 	Users GroupEntries `json:"users,omitempty"`
 }
 
-// Handle The secret that came with a lease or ticket (rule K6).
+// Handle The secret that was returned with a lease or ticket, and proves that you hold it (rule K6).
 type Handle = string
 
 // Health Example: {"status":"ok"}
 type Health struct {
-	// Home From `/healthz`: the caller is in a network of this node's site, and should renew here (rule S6).
+	// Home True if the caller is in a network that belongs to this node's site, and should therefore renew its leases here (rule S6). Only set by `/healthz`.
 	Home   bool         `json:"home,omitempty"`
 	Status HealthStatus `json:"status"`
 }
@@ -2099,135 +2142,143 @@ type HealthStatus string
 
 // Held Example: {"handle":"bm90LXNlY3JldC1qdXN0LWFuLWV4"}
 type Held struct {
-	// Handle The secret that came with a lease or ticket (rule K6).
+	// Handle The secret that was returned with a lease or ticket, and proves that you hold it (rule K6).
 	Handle Handle `json:"handle"`
 }
 
-// HistoryReach How far back the node's audit trail goes; absent while the node starts.
+// HistoryReach How far back the node's audit trail goes. Omitted while the node is starting.
 type HistoryReach struct {
-	// KeepsRenewals The cluster has not adopted this version's rules yet, so renewals still take room.
+	// KeepsRenewals True if renewals still take up space in the audit trail, because the upgrade isn't finalised yet.
 	KeepsRenewals bool `json:"keeps_renewals,omitempty"`
 
-	// ReachDays How far back it will go once `audit.total_bytes` is used up, at the rate of the last week.
+	// ReachDays How many days of history will fit into `audit.total_bytes`, at the rate of the last week.
 	ReachDays uint64 `json:"reach_days"`
 
-	// Since The time of its oldest row.
+	// Since The time of the oldest audit entry.
 	Since *time.Time `json:"since,omitempty"`
 
-	// WantedDays `retention_days`, or 365 if that is not set.
+	// WantedDays How many days of history should be kept: the `retention_days` setting, or 365 if that isn't set.
 	WantedDays uint64 `json:"wanted_days"`
 }
 
 // Imported Example: {"active":12,"blocked":1}
 type Imported struct {
-	// Active How many were created active.
-	Active  uint64 `json:"active"`
+	// Active The number of users who were created as active.
+	Active uint64 `json:"active"`
+
+	// Blocked The number of users who were created as blocked.
 	Blocked uint64 `json:"blocked"`
 
-	// Columns Which columns of the file were used, for people. Absent for a staged list.
+	// Columns A readable description of which columns were used. Omitted for a staged list.
 	Columns string `json:"columns,omitempty"`
 
-	// Note What was assumed about the file or left out of it, for people. Mostly absent.
+	// Note A readable note on what licet assumed about the file or skipped in it. Usually omitted.
 	Note string `json:"note,omitempty"`
 }
 
-// Instance Example: {"activated":"2026-09-01T08:05:00Z","activated_revision":2,"areas":{"primary":{"active":12,"allocation":10,"must_remove":2}},"contract":"acme-2026","created":"2026-09-01T08:01:00Z","ends":"2027-01-14T00:00:00Z","expiry":"2026-12-31T00:00:00Z","grace_days":14,"key_revision":2,"name":"bordeaux","serial":1,"state":"over_allocation"}
+// Instance One installation of an application, with its allocation of a contract's named users.
+//
+// Example: {"activated":"2026-09-01T08:05:00Z","activated_revision":2,"areas":{"primary":{"active":12,"allocation":10,"must_remove":2}},"contract":"acme-2026","created":"2026-09-01T08:01:00Z","ends":"2027-01-14T00:00:00Z","expiry":"2026-12-31T00:00:00Z","grace_days":14,"key_revision":2,"name":"bordeaux","serial":1,"state":"over_allocation"}
 type Instance struct {
-	// Activated The last activation.
+	// Activated When the instance was last activated.
 	Activated *time.Time `json:"activated,omitempty"`
 
-	// ActivatedRevision The revision of the key presented last.
+	// ActivatedRevision The revision of the license key that was used for the last activation.
 	ActivatedRevision *uint64 `json:"activated_revision,omitempty"`
 
-	// Areas All areas that are allocated or reported, by name.
+	// Areas All areas that have an allocation or a reported count, by area name.
 	Areas map[string]InstanceArea `json:"areas"`
 
-	// Contract A contract's id, or VENDOR:ID. You need the vendor only if several use the id. `own:POOL` stands for a pool's own seats (rule V4).
+	// Contract A contract's id, or `VENDOR:ID` if several vendors use that id. `own:POOL` takes the place of a contract for the resource pool POOL (rule V4).
 	Contract ContractName `json:"contract"`
 	Created  time.Time    `json:"created"`
 
-	// DormantDays Accounts are blocked after so many days without a login; absent if there is no such rule (rule A9).
+	// DormantDays The number of days without a login after which users are blocked automatically. Omitted if the instance has no such rule (rule A9).
 	DormantDays uint32 `json:"dormant_days,omitempty"`
 
-	// Ends When the instance stops (rule C5).
+	// Ends When the instance stops working, which is the end of the contract's grace period (rule C5).
 	Ends time.Time `json:"ends"`
 
-	// Expiry The contract's expiry.
-	Expiry    time.Time `json:"expiry"`
-	GraceDays uint32    `json:"grace_days"`
+	// Expiry When the contract expires.
+	Expiry time.Time `json:"expiry"`
 
-	// Key The signed license key; only in answers to creation and resizing.
+	// GraceDays The contract's grace period, in days.
+	GraceDays uint32 `json:"grace_days"`
+
+	// Key The signed license key. Only returned when you create or change the instance.
 	Key string `json:"key,omitempty"`
 
-	// KeyRevision The revision of the license key in force (rule I4).
+	// KeyRevision The revision of the current license key (rule I4).
 	KeyRevision uint64 `json:"key_revision"`
 
-	// Name The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Name The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Name Name `json:"name"`
 
-	// Note One line for people.
+	// Note A one-line note for administrators, up to 500 bytes. Empty by default.
 	Note string `json:"note,omitempty"`
 
-	// Revision A checksum of what operators can change, for `If-Match` (rule E4). Compare it only for equality.
+	// Revision A checksum of the object's editable fields, for use in `If-Match` (rule E4). Compare revisions only for equality.
 	Revision Revision `json:"revision,omitempty"`
 	Serial   uint64   `json:"serial"`
 
-	// Site The site whose site-operators may change it; absent: only operators.
+	// Site The site that the pool or instance belongs to. Site operators of this site may then manage it. By default, it belongs to no site, and a token that is limited to a site can't access it.
 	Site string `json:"site,omitempty"`
 
-	// State `ended`: the contract is past expiry and grace; `over_allocation`: accounts must go; `not_activated`: the key was never presented; `removed`: only in the answer to a removal.
+	// State The state of an instance. `active`: it is activated and within its allocation. `over_allocation`: it has more active users than its allocation. `not_activated`: it has never been activated. `ended`: the contract and its grace period have expired. `removed`: appears only in the response to a removal.
 	State InstanceState `json:"state"`
 }
 
-// InstanceArea defines model for InstanceArea.
+// InstanceArea The allocation and the named users of one area of an instance.
 type InstanceArea struct {
-	// Active The active accounts that licet keeps for the instance, or that it last reported; absent if licet keeps none and it never reported.
+	// Active The number of active users that licet stores for the instance, or that the instance last reported. Omitted if licet stores none and the instance has never reported a count.
 	Active *uint64 `json:"active,omitempty"`
 
-	// Allocation A number of accounts or seats.
+	// Allocation A number of named users or seats.
 	Allocation Count `json:"allocation"`
 
-	// Blocked The blocked accounts that licet keeps for it, if any.
+	// Blocked The number of blocked users that licet stores for the instance, if any.
 	Blocked uint64 `json:"blocked,omitempty"`
 
-	// MustRemove How many active accounts must go (rule I5).
+	// MustRemove The number of active users who must be removed or blocked to fit the allocation (rule I5).
 	MustRemove uint64 `json:"must_remove"`
 
-	// ShortSince When the full area first stopped somebody (rule A6); not in answers to changes.
+	// ShortSince When the current shortage began, which is the first time that the full area denied a user (rule A6). Omitted in responses to writes.
 	ShortSince *time.Time `json:"short_since,omitempty"`
 
-	// Waiting Those of them that wait for a seat (rule A3); not in answers to changes.
+	// Waiting The number of blocked users who are waiting for a license (rule A3). Omitted in responses to writes.
 	Waiting uint64 `json:"waiting,omitempty"`
 }
 
-// InstanceChange Example: {"allocation":{"primary":10}}
+// InstanceChange Changes to an instance. Omitted fields stay as they are.
+//
+// Example: {"allocation":{"primary":10}}
 type InstanceChange struct {
 	Allocation Quantities `json:"allocation,omitempty"`
 
-	// Note The new note; empty: none.
+	// Note The new note. An empty string removes the note.
 	Note *string `json:"note,omitempty"`
 
-	// Site The site whose site-operators may change it from now on; empty: only operators.
+	// Site The new site, whose site operators may then manage the instance. An empty string removes the site.
 	Site *string `json:"site,omitempty"`
 }
 
 // InstanceCreation Example: {"allocation":{"primary":15},"contract":"acme-2026","name":"bordeaux"}
 type InstanceCreation struct {
-	// Allocation A number for each area, for 1 to 64 areas.
+	// Allocation A map from area name to a number, with 1 to 64 entries.
 	//
 	// Example: {"primary":15}
 	Allocation SomeQuantities `json:"allocation"`
 
-	// Contract A contract's id, or VENDOR:ID. You need the vendor only if several use the id. `own:POOL` stands for a pool's own seats (rule V4).
+	// Contract A contract's id, or `VENDOR:ID` if several vendors use that id. `own:POOL` takes the place of a contract for the resource pool POOL (rule V4).
 	Contract ContractName `json:"contract"`
 
-	// Name The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Name The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Name Name `json:"name"`
 
-	// Note One line for people.
+	// Note A one-line note for administrators, up to 500 bytes. Empty by default.
 	Note string `json:"note,omitempty"`
 
-	// Site The site whose site-operators may change it; absent: only operators.
+	// Site The site that the pool or instance belongs to. Site operators of this site may then manage it. By default, it belongs to no site, and a token that is limited to a site can't access it.
 	Site string `json:"site,omitempty"`
 }
 
@@ -2235,11 +2286,11 @@ type InstanceCreation struct {
 type InstanceList struct {
 	Instances []Instance `json:"instances"`
 
-	// Next The `after` of the next page; absent on the last one.
+	// Next The value of `after` for the next page. Omitted on the last page.
 	Next uint64 `json:"next,omitempty"`
 }
 
-// InstanceState `ended`: the contract is past expiry and grace; `over_allocation`: accounts must go; `not_activated`: the key was never presented; `removed`: only in the answer to a removal.
+// InstanceState The state of an instance. `active`: it is activated and within its allocation. `over_allocation`: it has more active users than its allocation. `not_activated`: it has never been activated. `ended`: the contract and its grace period have expired. `removed`: appears only in the response to a removal.
 type InstanceState string
 
 // JoinToken Example: {"expires":"2026-09-01T09:00:00Z","node":"quimper","token":"licet-join-v1.2Zk…"}
@@ -2256,23 +2307,25 @@ type JoinTokenRequest struct {
 	// Node The id of a node.
 	Node NodeID `json:"node"`
 
-	// TTLSeconds How long the token is valid.
+	// TTLSeconds How long the token is valid, in seconds.
 	TTLSeconds *uint64 `json:"ttl_seconds,omitempty"`
 }
 
-// KeptMachine Example: {"kind":"group","machine":"ws-5","name":"lab"}
+// KeptMachine One of a person's machines that stays listed in a group or pool.
+//
+// Example: {"kind":"group","machine":"ws-5","name":"lab"}
 type KeptMachine struct {
-	// Kind What lists it: `group`, or `pool` for a restriction, limit or reservation.
+	// Kind Where the machine is listed: `group`, or `pool` for a restriction, limit or reservation.
 	Kind string `json:"kind"`
 
-	// Machine As the list spells it.
+	// Machine The machine's name, as it is spelled in the list.
 	Machine string `json:"machine"`
 
 	// Name The name of the group or pool.
 	Name string `json:"name"`
 }
 
-// KeyID The first digits of a public key's hash.
+// KeyID The id of a public key, which is the first 16 hex digits of its hash.
 type KeyID = string
 
 // Keys defines model for Keys.
@@ -2280,144 +2333,154 @@ type Keys struct {
 	// Cluster The cluster's id.
 	Cluster string `json:"cluster"`
 
-	// SigningKeys These verify license keys; the newest first.
+	// SigningKeys The cluster's signing keys, newest first. Use them to verify license keys.
 	SigningKeys []PublicKey `json:"signing_keys"`
 
-	// VendorKeys The cluster accepts contracts that one of these signed (rule C2).
+	// VendorKeys The active vendor keys. The cluster accepts contracts that are signed by one of them (rule C2).
 	VendorKeys []PublicKey `json:"vendor_keys"`
 }
 
-// Lease Example: {"borrow":false,"client":"ws-17","count":1,"ends":"2026-09-01T08:05:00Z","id":42,"lingering":false,"pool":"design","product":"cad","renewals":0,"since":"2026-09-01T08:00:00Z","ttl":300,"user":"ann@acme.example"}
+// Lease A granted checkout. The holder keeps the seats by renewing the lease before it expires.
+//
+// Example: {"borrow":false,"client":"ws-17","count":1,"ends":"2026-09-01T08:05:00Z","id":42,"lingering":false,"pool":"design","product":"cad","renewals":0,"since":"2026-09-01T08:00:00Z","ttl":300,"user":"ann@acme.example"}
 type Lease struct {
-	// Anchor The site whose node may extend it while that is cut off (rule S1).
+	// Anchor The site of the lease's home node, which can extend the lease during a network partition (rule S1).
 	Anchor string `json:"anchor,omitempty"`
 
-	// Borrow A borrow, bound to its user until it ends (rule K4).
-	Borrow bool   `json:"borrow"`
+	// Borrow True if the seats are borrowed. They are then bound to the user until the lease ends (rule K4).
+	Borrow bool `json:"borrow"`
+
+	// Client The host on which the seats are used.
 	Client string `json:"client"`
 
-	// Contracts The contracts that bear its seats, with commas between them; only in a pool with several contracts or with units (rule U1).
+	// Contracts The contracts that the seats are charged to, separated by commas. Only set if the pool has several contracts or counts units (rule U1).
 	Contracts string `json:"contracts,omitempty"`
 
-	// CostCentre As in the checkout.
+	// CostCentre The cost centre from the checkout.
 	CostCentre string `json:"cost_centre,omitempty"`
 
-	// Count Seats that the lease holds or shares. 0 for a connection to a project, whose token holds the seat.
+	// Count The number of seats that the lease holds or shares. It is 0 for a connection to a project, because the project token holds the seat.
 	Count uint64 `json:"count"`
 
-	// Ends When the lease ends unless it is renewed. An outage makes this later. Only a return, a revocation or the end of the pool or contract makes it earlier.
+	// Ends When the lease expires unless it is renewed. A cluster outage postpones this time. The lease ends earlier only if it is checked in or revoked, or if its pool or contract expires.
 	Ends time.Time `json:"ends"`
 
-	// Handle The secret to renew and return it; only in the answer to the checkout.
+	// Handle The secret that you need to renew and check in the lease. Only returned by the checkout.
 	Handle string `json:"handle,omitempty"`
 
-	// ID It is also the fence, a number that only grows (rule K6).
+	// ID The lease's id. It is also a fencing number: a later lease always has a higher id (rule K6).
 	ID uint64 `json:"id"`
 
-	// Idle The idle seconds that the last renewal reported.
+	// Idle How long the program had been idle at the last renewal, in seconds.
 	Idle uint32 `json:"idle,omitempty"`
 
-	// IdleAfter The pool may take the seat back after so many idle seconds; absent if it never does.
+	// IdleAfter The idle timeout in seconds, after which the pool may reclaim the seat. Omitted if the pool never reclaims seats.
 	IdleAfter uint32 `json:"idle_after,omitempty"`
 
-	// Job As in the checkout.
+	// Job The job label from the checkout.
 	Job string `json:"job,omitempty"`
 
-	// Lingering It was checked in and stays with its user for the pool's linger.
+	// Lingering True if the lease was checked in, and its seats stay reserved for the user for the pool's `linger` time.
 	Lingering bool `json:"lingering"`
 
-	// Locked The borrow works only on the machine that asked for it (rule K12).
+	// Locked True if the borrowed seat works only on the machine that borrowed it (rule K12).
 	Locked bool `json:"locked,omitempty"`
 
-	// Moved `replaced` was on another machine.
+	// Moved True if the lease in `replaced` was on another machine.
 	Moved bool `json:"moved,omitempty"`
 
-	// Outside It stands for a holder at a watched server, and lasts until an observation lacks it (rule O2).
+	// Outside True for an external lease, which represents a checkout on a monitored server. It lasts until an observation no longer reports that checkout (rule O2).
 	Outside bool `json:"outside,omitempty"`
 
-	// OwnSeats The same seats with their names, if the pool lists its seats (rule V6).
+	// OwnSeats The same resources with their names, if the pool lists its resources (rule V6).
 	OwnSeats *[]LentSeat `json:"own_seats,omitempty"`
 
-	// Pool The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Pool The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Pool Name `json:"pool"`
 
-	// Product The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Product The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Product Name `json:"product"`
 
-	// Project The project of the connection.
+	// Project The project that the lease is connected to.
 	Project string `json:"project,omitempty"`
 
-	// Proof What leads from the vendor to the token; absent if the contract is for any cluster.
-	Proof    string `json:"proof,omitempty"`
+	// Proof The signed documents that link `token` to the vendor's key. Omitted if the contract isn't bound to a cluster.
+	Proof string `json:"proof,omitempty"`
+
+	// Renewals How many times the lease has been renewed.
 	Renewals uint64 `json:"renewals"`
 
-	// Replaced The borrow whose place this one has taken without its handle (rules K11, K13); only in the answer to the checkout.
+	// Replaced The id of an earlier borrowed seat that this lease replaced without its handle (rules K11, K13). Only returned by the checkout.
 	Replaced uint64 `json:"replaced,omitempty"`
 
-	// Reservation The reservation that seats came from.
+	// Reservation The reservation that the lease uses, if any.
 	Reservation string `json:"reservation,omitempty"`
 
-	// Reserved How many seats came from it.
+	// Reserved The number of seats that came from the reservation.
 	Reserved uint64 `json:"reserved,omitempty"`
 
-	// Revoked It has ended for its holder. Its seats are free when `anchor` is back, at `ride_until` at the latest (rule S4). Own seats also wait for their return, until `ends` (rule V8). A borrow whose pool or contract has ended keeps its seats until `ends` (rule K10).
+	// Revoked True if the lease has ended for its holder, but its seats are not free yet. They are freed when the site in `anchor` is reachable again, or at `ride_until` at the latest (rule S4). Shared resources also stay in use until they are checked in, or until `ends` (rule V8). A borrowed seat whose pool or contract has expired stays in use until `ends` (rule K10).
 	Revoked bool `json:"revoked,omitempty"`
 
-	// RideUntil With `anchor`: when it ends at the latest if that site is cut off.
+	// RideUntil If `anchor` is set, the latest time at which the lease ends if that site is isolated.
 	RideUntil *time.Time `json:"ride_until,omitempty"`
 
-	// Riding It has run out or was revoked, and keeps its seats until `anchor` is back.
+	// Riding True if the lease has expired or was revoked, but keeps its seats until the site in `anchor` is reachable again.
 	Riding bool `json:"riding,omitempty"`
 
-	// Seat With whose sessions the lease shares its seats (rule H1): person_machine, person or machine.
+	// Seat Which sessions share the lease's seats: those of the same `person_machine`, `person` or `machine` (rule H1).
 	Seat string `json:"seat,omitempty"`
 
-	// SeatNumbers Which of the company's own seats it has (rule V5).
+	// SeatNumbers In a resource pool, the numbers of the resources that the lease holds (rule V5).
 	SeatNumbers *[]uint32 `json:"seat_numbers,omitempty"`
 
-	// SignedValidity Signed documents to keep with a borrow's token, separated by a space: its `validity`, only with `Licet-Proof-Version: 2`, and its lock if it is `locked`.
-	SignedValidity string    `json:"signed_validity,omitempty"`
-	Since          time.Time `json:"since"`
+	// SignedValidity Signed documents to store with a borrowed seat's token, separated by a space. They are the seat's `validity`, if you sent `Licet-Proof-Version: 2`, and its machine lock, if the seat is `locked`.
+	SignedValidity string `json:"signed_validity,omitempty"`
 
-	// Token The signed token of a borrow; only in the answer to the checkout.
+	// Since When the lease was granted.
+	Since time.Time `json:"since"`
+
+	// Token The signed token of a borrowed seat. Only returned by the checkout.
 	Token string `json:"token,omitempty"`
 
-	// TTL In seconds; absent for a borrow or an outside lease.
+	// TTL The lease time in seconds. Omitted for a borrowed seat or an external lease.
 	TTL uint32 `json:"ttl,omitempty"`
 
-	// Units The units that its seats take, if they take some (rule U2).
+	// Units The number of units that the seats cost, if the product costs units (rule U2).
 	Units uint64 `json:"units,omitempty"`
 	User  string `json:"user"`
 
-	// Validity How long the contract behind the seats lasts (rule C10). Only in the answer to a single checkout, claim or renewal. Without `Licet-Prove`, a node that is behind may leave it out.
+	// Validity How long the contract behind the seats is valid (rule C10). Only returned by a single checkout, claim or renewal. Unless you send `Licet-Prove`, a node that is lagging may omit it.
 	Validity *Validity `json:"validity,omitempty"`
 
-	// Values The vendor's values for the product (rule C8); only in the answer to the checkout or claim.
+	// Values The contract's custom values for the product (rule C8). Only returned by the checkout or claim.
 	Values *map[string]string `json:"values,omitempty"`
 
-	// Warned It is idle, and ends at `ends` unless somebody uses the program (rule L2).
+	// Warned True if the seat is idle, and the lease will expire at `ends` unless the program is used again (rule L2).
 	Warned bool `json:"warned,omitempty"`
 
-	// Watched Its pool mirrors another server. If it runs out while its program lives, name it in `replaces` (rule O4).
+	// Watched True if the lease is in a monitored pool, which mirrors another license server. If the lease expires while its program is still running, check out again with the lease in `replaces` (rule O4).
 	Watched bool `json:"watched,omitempty"`
 }
 
-// LeaseEnded Example: {"already":false,"lease":42}
+// LeaseEnded The result of checking in, returning or revoking a lease.
+//
+// Example: {"already":false,"lease":42}
 type LeaseEnded struct {
-	// Already It had ended before.
+	// Already True if the lease had already ended.
 	Already bool `json:"already"`
 
-	// EndsBy With `waits_for`: when they are free at the latest.
+	// EndsBy If `waits_for` is set, the latest time at which the seats are freed.
 	EndsBy *time.Time `json:"ends_by,omitempty"`
 
-	// HeldUntil Its own seats stay taken until the holder returns them, or until this time (rule V8).
+	// HeldUntil The shared resources stay in use until the holder checks them in, or until this time (rule V8).
 	HeldUntil *time.Time `json:"held_until,omitempty"`
 
-	// Kept Other sessions keep the seat that it shared (rule H1).
+	// Kept True if the seat is shared, and other sessions are still using it (rule H1).
 	Kept  bool   `json:"kept,omitempty"`
 	Lease uint64 `json:"lease"`
 
-	// WaitsFor The seats are free only when this site is back (rule S4).
+	// WaitsFor An isolated site that must be reachable again before the seats are freed (rule S4).
 	WaitsFor string `json:"waits_for,omitempty"`
 }
 
@@ -2425,230 +2488,240 @@ type LeaseEnded struct {
 type LeaseList struct {
 	Leases []Lease `json:"leases"`
 
-	// Next The `after` of the next page; absent on the last one.
+	// Next The value of `after` for the next page. Omitted on the last page.
 	Next uint64 `json:"next,omitempty"`
 }
 
 // LeaseRenewal defines model for LeaseRenewal.
 type LeaseRenewal struct {
-	// Handle The secret that came with a lease or ticket (rule K6).
+	// Handle The secret that was returned with a lease or ticket, and proves that you hold it (rule K6).
 	Handle Handle `json:"handle"`
 
-	// Idle For how many seconds nobody has used the program (rule L1). Send it only if the lease has `idle_after`: earlier versions refuse it.
+	// Idle How long the program has been idle, in seconds (rule L1). Send it only if the lease has `idle_after`, because earlier versions reject this field.
 	Idle  uint32 `json:"idle,omitempty"`
 	Lease uint64 `json:"lease"`
-	TTL   uint32 `json:"ttl,omitempty"`
+
+	// TTL The new lease time in seconds. Defaults to the current lease time.
+	TTL uint32 `json:"ttl,omitempty"`
 }
 
 // LeaseReturn defines model for LeaseReturn.
 type LeaseReturn struct {
-	// Handle The secret that came with a lease or ticket (rule K6).
+	// Handle The secret that was returned with a lease or ticket, and proves that you hold it (rule K6).
 	Handle Handle `json:"handle"`
 	Lease  uint64 `json:"lease"`
 }
 
-// LentSeat defines model for LentSeat.
+// LentSeat A shared resource that a lease holds.
 type LentSeat struct {
 	Name   string `json:"name,omitempty"`
 	Number uint32 `json:"number"`
 
-	// Values Only in the answer to the checkout or claim.
+	// Values The resource's values, such as its address. Only returned by the checkout or claim.
 	Values map[string]string `json:"values,omitempty"`
 }
 
 // LicenseKey Example: {"key":"licet-key-v1.9f86d081884c7d65.eyJjbHVzdGVyIjoiIn0.c2lnbmF0dXJl","revision":2,"serial":1}
 type LicenseKey struct {
+	// Key The signed license key.
 	Key string `json:"key"`
 
-	// Proof What leads from the vendor to the key, for `licet verify` and programs; absent if the contract is for any cluster.
+	// Proof The signed documents that link the license key to the vendor's key, for `licet verify` and for programs. Omitted if the contract isn't bound to a cluster.
 	Proof    string `json:"proof,omitempty"`
 	Revision uint64 `json:"revision"`
 	Serial   uint64 `json:"serial"`
 }
 
-// LicenseRequest Example: {"area":"primary","contract":"acme-2026","id":3,"opened":"2026-09-01T08:01:00Z","seats":5,"state":"open"}
+// LicenseRequest A customer's request to the vendor for more licenses.
+//
+// Example: {"area":"primary","contract":"acme-2026","id":3,"opened":"2026-09-01T08:01:00Z","seats":5,"state":"open"}
 type LicenseRequest struct {
-	// Answer The note with which it was closed.
+	// Answer The note that was given when the request was closed.
 	Answer string `json:"answer,omitempty"`
 
-	// Area The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Area The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Area   Name       `json:"area"`
 	Closed *time.Time `json:"closed,omitempty"`
 
-	// Contract A contract's id, or VENDOR:ID. You need the vendor only if several use the id. `own:POOL` stands for a pool's own seats (rule V4).
+	// Contract A contract's id, or `VENDOR:ID` if several vendors use that id. `own:POOL` takes the place of a contract for the resource pool POOL (rule V4).
 	Contract ContractName `json:"contract"`
 
-	// From The area to move them from.
+	// From The area to move the licenses from.
 	From   string    `json:"from,omitempty"`
 	ID     uint64    `json:"id"`
 	Note   string    `json:"note,omitempty"`
 	Opened time.Time `json:"opened"`
 
-	// Product The product of which seats are asked for; `area` has its name, too.
+	// Product The product for which seats are requested. `area` then contains the product's name too.
 	Product string `json:"product,omitempty"`
 
-	// Revision The contract revision that answered it.
+	// Revision The contract revision that fulfilled the request.
 	Revision uint64 `json:"revision,omitempty"`
 
-	// Seats A number of accounts or seats.
+	// Seats A number of named users or seats.
 	Seats Count  `json:"seats"`
 	State string `json:"state"`
 }
 
 // LicenseRequestClosing Example: {"as":"withdrawn"}
 type LicenseRequestClosing struct {
+	// As Whether the request is `rejected` or `withdrawn`.
 	As string `json:"as"`
 
-	// Note One line.
+	// Note A one-line note that explains why.
 	Note string `json:"note,omitempty"`
 }
 
 // LicenseRequestList defines model for LicenseRequestList.
 type LicenseRequestList struct {
-	// Next The `after` of the next page; absent on the last one.
+	// Next The value of `after` for the next page. Omitted on the last page.
 	Next     uint64           `json:"next,omitempty"`
 	Requests []LicenseRequest `json:"requests"`
 }
 
 // LicenseRequestOpening Example: {"area":"primary","contract":"acme-2026","seats":5}
 type LicenseRequestOpening struct {
-	// Area The area that needs the seats. Name an area or a product.
+	// Area The area that needs more named-user licenses. Set either `area` or `product`.
 	Area string `json:"area,omitempty"`
 
-	// Contract A contract's id, or VENDOR:ID. You need the vendor only if several use the id. `own:POOL` stands for a pool's own seats (rule V4).
+	// Contract A contract's id, or `VENDOR:ID` if several vendors use that id. `own:POOL` takes the place of a contract for the resource pool POOL (rule V4).
 	Contract ContractName `json:"contract"`
 
-	// From The area to move them from.
+	// From The area to move the licenses from.
 	From string `json:"from,omitempty"`
 
-	// Note One line.
+	// Note A one-line note for the vendor.
 	Note string `json:"note,omitempty"`
 
-	// Product The product of which you need more seats.
+	// Product The product that needs more seats.
 	Product string `json:"product,omitempty"`
 
-	// Seats At least 5 in an area, unless you move them.
+	// Seats The number of licenses or seats to request. For an area, the minimum is 5 unless you are moving licenses.
 	Seats uint64 `json:"seats"`
 }
 
-// LimitedBy Why `capacity` is less than the size or the cap: `not_started`, `ended`, `not_granted`, `promised`, `other_pools`, `share` or `out_of_service`, as in `none_free`; or `caps` (those of the products add up to less). Later versions may add others.
+// LimitedBy The reason why `capacity` is less than the pool's size or the product's cap. `not_started`, `ended`, `not_granted`, `promised`, `other_pools`, `share` and `out_of_service` mean the same as in `none_free`. `caps` means that the products' caps add up to less than the size. Later versions may add other values.
 type LimitedBy = string
 
-// Line A text of one line without control characters, at most 254 bytes of UTF-8.
+// Line One line of text without control characters, up to 254 bytes of UTF-8.
 type Line = string
 
 // ListedAccount defines model for ListedAccount.
 type ListedAccount struct {
-	// Area The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Area The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Area Name `json:"area"`
 
-	// ExternalID The directory's permanent id of the person, by which a sync recognises a changed name.
+	// ExternalID The user's permanent id in the directory. A sync uses it to recognise a user whose name has changed.
 	ExternalID string `json:"external_id,omitempty"`
 
-	// Name The name of an account, a user name or e-mail address: 1 to 254 bytes of printable UTF-8 without a slash that start with a letter, a digit or _. Any spelling finds it (rule N1).
+	// Name The name of a named user, which is a login name or an e-mail address. It has 1 to 254 bytes of printable UTF-8, starts with a letter, a digit or an underscore, and contains no slash. Lookups ignore differences in case and similar variations (rule N1).
 	Name AccountName `json:"name"`
 }
 
-// Login Whether somebody may log in (rule A8). Only a yes of `logIn` has `account` and `permit`.
+// Login Whether a named user may log in (rule A8). `account` and `permit` are set only when `logIn` allows the login.
 //
 // Example: {"allowed":false,"message":"Your account is waiting for a free seat. Please ask your administrator.","reason":"waiting_for_seat"}
 type Login struct {
-	// Account The account's name as it is stored. The permit is for this name alone.
+	// Account The user's name as licet stores it. The offline permit is valid only for this name.
 	Account string `json:"account,omitempty"`
-	Allowed bool   `json:"allowed"`
 
-	// Message Why not, in words for the person.
+	// Allowed True if the user may log in.
+	Allowed bool `json:"allowed"`
+
+	// Message Why the login is denied, as a message to show to the user.
 	Message string `json:"message,omitempty"`
 
-	// Permit A permit and what leads to its key. docs/formats.md explains the documents.
+	// Permit A signed offline permit, with the documents that are needed to verify it. docs/internals/formats.md describes the documents.
 	Permit *SignedPermit `json:"permit,omitempty"`
 
-	// Reason Why not: instance_removed, contract_ended, contract_not_started, not_activated, account_not_found, blocked, waiting_for_seat, not_in_directory or dormant (the next `logIn` takes a free seat).
+	// Reason Why the login is denied: `instance_removed`, `contract_ended`, `contract_not_started`, `not_activated`, `account_not_found`, `blocked`, `waiting_for_seat`, `not_in_directory` or `dormant`. A dormant user gets a license at their next `logIn` if one is free.
 	Reason string `json:"reason,omitempty"`
 }
 
 // LoginProvider Example: {"client_id":"licet","issuer":"https://id.acme.example/realms/acme"}
 type LoginProvider struct {
-	// ClientID The public client to sign in with. Its ID tokens are bearer tokens for this API.
+	// ClientID The id of the public client to sign in with. You can use its ID tokens as bearer tokens for this API.
 	ClientID string `json:"client_id,omitempty"`
 
-	// Issuer The provider's issuer URL.
+	// Issuer The issuer URL of the identity provider.
 	Issuer string `json:"issuer,omitempty"`
 }
 
 // LoginQuestion Example: {"name":"ann@acme.example"}
 type LoginQuestion struct {
-	// Name The name as the person typed it.
+	// Name The user name, as the user typed it.
 	Name string `json:"name"`
 }
 
-// MadeToken Example: {"id":9,"name":"farm","role":"client"}
+// MadeToken A token that was created with another token.
+//
+// Example: {"id":9,"name":"farm","role":"client"}
 type MadeToken struct {
 	ID   uint64 `json:"id"`
 	Name string `json:"name"`
 	Role string `json:"role"`
 }
 
-// Member A member, as the node that you ask sees it.
+// Member A member of the cluster, as the responding node sees it.
 type Member struct {
-	// Address Where other nodes reach it.
+	// Address The address at which other nodes reach the member.
 	Address string `json:"address"`
 
-	// CertificateEnds When the first of its certificates ends.
+	// CertificateEnds When the first of the member's certificates expires.
 	CertificateEnds *time.Time `json:"certificate_ends,omitempty"`
 
-	// ClockOffsetMs How far its clock is ahead of the asked node's; absent if it does not answer.
+	// ClockOffsetMs How far the member's clock is ahead of the responding node's, in milliseconds. Omitted if the member is unreachable.
 	ClockOffsetMs *int64 `json:"clock_offset_ms,omitempty"`
 
-	// Healthy It answers and keeps up.
+	// Healthy True if the member responds and keeps up with the leader.
 	Healthy bool `json:"healthy"`
 
-	// HTTP Where it serves this interface.
+	// HTTP The URL at which the member serves the API.
 	HTTP string `json:"http,omitempty"`
 
 	// ID The id of a node.
 	ID NodeID `json:"id"`
 
-	// Index The last entry in its log.
+	// Index The index of the last entry in the member's Raft log.
 	Index *uint64 `json:"index,omitempty"`
 
-	// LastContactMs How long ago it heard from the leader.
+	// LastContactMs The time since the member last heard from the leader, in milliseconds.
 	LastContactMs *int64 `json:"last_contact_ms,omitempty"`
 	Leader        bool   `json:"leader"`
 
-	// Miscounted The counts that it has found wrong, separated by commas. Absent once the cluster has counted anew.
+	// Miscounted The internal counters that the member has found to be wrong, separated by commas. Omitted once the cluster has rebuilt them.
 	Miscounted string `json:"miscounted,omitempty"`
 
-	// Replica It never gets a vote.
+	// Replica True if the member is a replica, which never votes.
 	Replica bool `json:"replica,omitempty"`
 
-	// Rollback Whether the cluster can go back to the version before its last upgrade.
+	// Rollback Whether the cluster can be rolled back to the version that it ran before its last upgrade.
 	Rollback *Rollback `json:"rollback,omitempty"`
 
-	// Safeguards What a member keeps for a disaster.
+	// Safeguards The state of a member's backups and other disaster recovery measures.
 	Safeguards *Safeguards `json:"safeguards,omitempty"`
 	Site       string      `json:"site,omitempty"`
 	Version    string      `json:"version,omitempty"`
 
-	// Voter False until it has caught up.
+	// Voter True if the member votes. A new member doesn't vote until it has caught up.
 	Voter bool `json:"voter"`
 }
 
 // MemberGossipKey defines model for MemberGossipKey.
 type MemberGossipKey struct {
-	// Answers If false, the keys are not known.
+	// Answers True if the member responded. Otherwise, its keys are unknown.
 	Answers bool `json:"answers"`
 
-	// Generation Rises with each step of each rotation; 0 is the key in the configuration.
+	// Generation A counter that increases with each step of each rotation. 0 is the key from the configuration.
 	Generation uint64 `json:"generation,omitempty"`
 
 	// ID The id of a node.
 	ID NodeID `json:"id"`
 
-	// Key The key that it encrypts with; absent if gossip is not encrypted.
+	// Key The key that the member encrypts with. Omitted if gossip isn't encrypted.
 	Key string `json:"key,omitempty"`
 
-	// Other Another key that it accepts during a rotation.
+	// Other A second key that the member accepts during a rotation.
 	Other string `json:"other,omitempty"`
 }
 
@@ -2657,42 +2730,46 @@ type MemberList struct {
 	// Leader The leader's id.
 	Leader string `json:"leader,omitempty"`
 
-	// Members Sorted by id.
+	// Members The members, sorted by id.
 	Members []Member `json:"members"`
 }
 
-// MissedMember defines model for MissedMember.
+// MissedMember A member that couldn't be reached during a key rotation.
 type MissedMember struct {
 	// ID The id of a node.
 	ID     NodeID `json:"id"`
 	Reason string `json:"reason"`
 }
 
-// Model How a product's seats are counted.
+// Model How a product's seats are counted. `floating`: concurrent seats. `mono`: project tokens for one user at a time. `team`: project tokens for any number of users.
 type Model string
 
 // MyPool defines model for MyPool.
 type MyPool struct {
-	// Name The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Name The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Name     Name        `json:"name"`
 	Products []MyProduct `json:"products"`
 }
 
 // MyPoolList Example: {"pools":[{"name":"design","products":[{"free":true,"name":"cad","used":2,"waiting":0}]}]}
 type MyPoolList struct {
-	// Next The `after` of the next page; absent on the last one.
+	// Next The value of `after` for the next page. Omitted on the last page.
 	Next  string   `json:"next,omitempty"`
 	Pools []MyPool `json:"pools"`
 }
 
 // MyProduct defines model for MyProduct.
 type MyProduct struct {
-	// Free You would get a seat at once. Seats that are reserved for groups do not count.
+	// Free True if you would get a seat at once. Seats that are reserved for groups don't count.
 	Free bool `json:"free"`
 
-	// Name The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
-	Name    Name   `json:"name"`
-	Used    uint64 `json:"used"`
+	// Name The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
+	Name Name `json:"name"`
+
+	// Used The seats in use.
+	Used uint64 `json:"used"`
+
+	// Waiting The number of queued requests.
 	Waiting uint64 `json:"waiting"`
 }
 
@@ -2700,18 +2777,18 @@ type MyProduct struct {
 type MySeats struct {
 	Leases []Lease `json:"leases"`
 
-	// More You have more than the 1,000 leases or tickets that are listed.
+	// More True if you have more than the 1,000 leases or tickets that are listed.
 	More    bool     `json:"more"`
 	Tickets []Ticket `json:"tickets"`
 
-	// User The name under which you have seats.
+	// User The user name under which you hold seats.
 	User string `json:"user"`
 }
 
-// Name The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+// Name The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 type Name = string
 
-// NextRevision A revision that waits for its start (rule C3).
+// NextRevision A pending contract revision, which becomes active on its start date (rule C3).
 type NextRevision struct {
 	Ends     time.Time `json:"ends"`
 	Expiry   time.Time `json:"expiry"`
@@ -2724,189 +2801,189 @@ type NodeID = string
 
 // NodeStatus Example: {"address":"127.0.0.1:7101","certificate_ends":"2027-09-01T08:00:00Z","cluster":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","consensus":{"applied_index":1742,"commit_index":1742,"last_contact_ms":12,"last_index":1742,"snapshot_index":0,"term":3},"disk":{"free_bytes":51539607552,"size_bytes":107374182400},"http":"http://127.0.0.1:7001","id":"bordeaux","leader":"lyon","leader_http":"http://127.0.0.1:7002","queue":{"limit":4096,"waiting":0},"ready":true,"role":"follower","site":"bordeaux","started":"2026-09-01T08:00:00Z","state":{"clock":"2026-09-01T09:12:44.120Z","digest":"6ad1f2a4a2d0c3c1b8a7de2f0a93b3c06cba4dff7e9de0bb1b0d4b4f5b0c9a11","index":1742,"lease_clock_ms":1788253964120,"requests":318,"term":3},"version":"0.1.0"}
 type NodeStatus struct {
-	// Address Where other nodes reach this one.
+	// Address The address at which other nodes reach this node.
 	//
 	// Example: 127.0.0.1:7101
 	Address string `json:"address"`
 
-	// AloneSeconds For how long the node has known no leader; absent below 10 seconds.
+	// AloneSeconds How long the node has been without a leader, in seconds. Omitted if less than 10.
 	AloneSeconds uint64 `json:"alone_seconds,omitempty"`
 
-	// Brief The caller is a customer's, and learns only whether the node serves. Other fields are absent or zero (rule M7).
+	// Brief True if the caller belongs to a hosted customer, and may only see whether the node is serving. The other fields are then omitted or zero (rule M7).
 	Brief bool `json:"brief,omitempty"`
 
-	// CertificateEnds When its certificate for other nodes expires, or one in its chain.
+	// CertificateEnds When the certificate that the node presents to other nodes expires, or a certificate in its chain if that is earlier.
 	CertificateEnds *time.Time `json:"certificate_ends,omitempty"`
 
-	// Clock How the node's clock compares with the others' (rule D3). Absent until the first comparison.
+	// Clock How the node's clock compares with the clocks of the other nodes (rule D3). Omitted until the first comparison.
 	//
 	// Example: {"age_ms":400,"believed":true,"limit_ms":5000,"worst":"lyon","worst_ms":-3}
 	Clock *ClockStatus `json:"clock,omitempty"`
 
-	// Cluster The cluster's id; absent until it is formed.
+	// Cluster The cluster's id. Omitted until the cluster has been created.
 	Cluster string `json:"cluster,omitempty"`
 
 	// Consensus The progress of a node's Raft log.
 	Consensus Consensus `json:"consensus"`
 
-	// Disk Space on the file system with the node's data; absent if it is not known.
+	// Disk The space on the file system that holds the node's data. Omitted if it is unknown.
 	Disk *DiskSpace `json:"disk,omitempty"`
 
-	// Erased The index of the last erasure that is done on this node's disk.
+	// Erased The log index of the last erasure of personal data that this node has completed on its disk.
 	Erased uint64 `json:"erased,omitempty"`
 
-	// History How far back the node's audit trail goes; absent while the node starts.
+	// History How far back the node's audit trail goes. Omitted while the node is starting.
 	History *HistoryReach `json:"history,omitempty"`
 
-	// HTTP Where this node serves this interface.
+	// HTTP The URL at which this node serves the API.
 	//
 	// Example: http://127.0.0.1:7001
 	HTTP string `json:"http"`
 
-	// HTTPCertificateEnds The same for the certificate of this interface; absent with plain HTTP.
+	// HTTPCertificateEnds When the node's HTTPS certificate expires, or a certificate in its chain if that is earlier. Omitted with plain HTTP.
 	HTTPCertificateEnds *time.Time `json:"http_certificate_ends,omitempty"`
 
 	// ID The id of a node.
 	ID NodeID `json:"id"`
 
-	// Leader The id of the leader as this node sees it; absent if it sees none.
+	// Leader The id of the leader, as this node sees it. Omitted if the node knows of no leader.
 	Leader string `json:"leader,omitempty"`
 
-	// LeaderHTTP Where the leader serves this interface.
+	// LeaderHTTP The URL at which the leader serves the API.
 	LeaderHTTP string `json:"leader_http,omitempty"`
 
-	// LostData The node has no data, but the name of a present or former member. It waits to be replaced.
+	// LostData True if the node has the id of a current or former member, but no data. It is waiting to be replaced.
 	LostData bool `json:"lost_data,omitempty"`
 
 	// NotReady Why the node is not ready.
 	NotReady string `json:"not_ready,omitempty"`
 
-	// Queue The writes that wait for the leader's next entry.
+	// Queue The writes that are waiting to go into the leader's next log entry.
 	Queue Queue `json:"queue"`
 	Ready bool  `json:"ready"`
 
-	// Riding The sites whose seats ride out a cut, as far as this node knows; absent if there are none.
+	// Riding The isolated sites whose seats are in the partition grace period, as far as this node knows. Omitted if there are none.
 	Riding *[]RidingSite `json:"riding,omitempty"`
 
-	// Role What a node is in its cluster.
+	// Role A node's current role in the cluster.
 	Role Role `json:"role"`
 
-	// SetBack When a client noticed last that the cluster had gone on from an older copy of its data.
+	// SetBack When a client last detected that the cluster had been restarted from an older copy of its data.
 	SetBack *time.Time `json:"set_back,omitempty"`
 	Site    string     `json:"site,omitempty"`
 
 	// Started When the process started.
 	Started time.Time `json:"started"`
 
-	// State A node's replicated state.
+	// State A summary of a node's copy of the replicated state.
 	State StateSummary `json:"state"`
 
-	// TimeAheadMs How far the cluster's time is ahead of this node's clock; negative while the cluster holds back a jump (rule D3), and absent if the time is right.
+	// TimeAheadMs How far the cluster's time is ahead of this node's clock, in milliseconds. It is negative while the cluster is holding back a clock jump (rule D3). Omitted if the time is correct.
 	TimeAheadMs int64 `json:"time_ahead_ms,omitempty"`
 
-	// Version The version of the program.
+	// Version The version of licet that the node runs.
 	Version string `json:"version"`
 }
 
-// NoneFree Why `free` is 0: `inactive`, `not_started`, `ended`, `not_granted` (by the contract), `promised` (to other pools), `too_small` (for the units of a seat), `reserved`, `offered`, `in_use`, `other_pools` (they use the contract's seats) `overdrawn` (more are in use than the contract grants), `share` (of the pool's site), `out_of_service`, `stale` or `queue` (seats are kept for a ticket). Later versions may add others.
+// NoneFree The reason why `free` is 0. `inactive`: the pool is not active. `not_started`: the contract hasn't started. `ended`: the pool or contract has expired. `not_granted`: the contract doesn't include the product. `promised`: the seats are allocated to other pools. `too_small`: the pool has fewer units than one seat costs. `reserved`, `offered` or `in_use`: the seats are reserved, offered or in use. `other_pools`: other pools are using the contract's seats. `overdrawn`: more seats are in use than the contract grants. `share`: the site's quota is used up. `out_of_service`: the resources are out of service. `stale`: the data from the monitored server is out of date. `queue`: the seats are held for a queued request. Later versions may add other values.
 type NoneFree = string
 
-// Notice The fields depend on the kind; docs/notifications.md has a table. Numbers that are 0 are left out. Newer versions may add kinds and fields, so ignore those that you don't know.
+// Notice A notification. Which fields are set depends on `kind`, as listed in docs/reference/events.md. Numbers that are 0 are omitted. Newer versions may add kinds and fields, so ignore any that you don't know.
 //
-// Example: {"active":15,"address":"licenses@acme.example","allocation":15,"area":"primary","contract":"acme-2026","detail":"Somebody could not become active.","id":1,"instance":"bordeaux","kind":"seat_limit_reached","next":"Block accounts.","serial":1,"subject":"Instance bordeaux has no free seat (primary)","time":"2026-09-01T08:01:00Z"}
+// Example: {"active":15,"address":"licenses@acme.example","allocation":15,"area":"primary","contract":"acme-2026","detail":"A user could not be activated.","id":1,"instance":"bordeaux","kind":"seat_limit_reached","next":"Block users who no longer need a license.","serial":1,"subject":"Instance bordeaux has no free license (primary)","time":"2026-09-01T08:01:00Z"}
 type Notice struct {
-	// Active Active accounts of the area.
+	// Active The number of active users in the area.
 	Active uint64 `json:"active,omitempty"`
 
-	// Address The address that it is mailed to; for a contract, its responsible address at that time.
+	// Address The e-mail address that the notification is sent to. For a contract, this is its contact address at the time.
 	Address string `json:"address,omitempty"`
 
-	// Allocation Seats of the area.
+	// Allocation The number of named-user licenses in the area.
 	Allocation uint64 `json:"allocation,omitempty"`
 
-	// Answer The note with which the request was rejected.
+	// Answer The note that was given when the license request was rejected.
 	Answer string `json:"answer,omitempty"`
 
-	// Area An area of the instance, or of the contract.
+	// Area The area of the instance or contract concerned.
 	Area string `json:"area,omitempty"`
 
-	// Blocked Blocked accounts of the area; for accounts_dormant, how many lose their seats.
+	// Blocked The number of blocked users in the area. For `accounts_dormant`, the number of users who lose their licenses.
 	Blocked uint64 `json:"blocked,omitempty"`
 
-	// Contract The contract.
+	// Contract The contract concerned.
 	Contract string `json:"contract,omitempty"`
 
-	// Days How many days are left until then; for accounts_dormant, the days without a login.
+	// Days The number of days until `ends`. For `accounts_dormant`, the number of days without a login.
 	Days uint64 `json:"days,omitempty"`
 
-	// Detail What happened, with the numbers.
+	// Detail What happened, with the relevant numbers.
 	Detail string `json:"detail"`
 
-	// Ends When the contract, pool or offer ends.
+	// Ends When the contract, pool or offer expires.
 	Ends *time.Time `json:"ends,omitempty"`
 	ID   uint64     `json:"id"`
 
-	// Instance The name of an instance.
+	// Instance The name of the instance concerned.
 	Instance string `json:"instance,omitempty"`
 
-	// Kind What it is about, such as seat_limit_reached or contract_expires.
+	// Kind The kind of notification, such as `seat_limit_reached` or `contract_expires`.
 	Kind string `json:"kind"`
 
-	// Next What can be done about it.
+	// Next What you can do about it.
 	Next string `json:"next"`
 
-	// Node A node of the cluster.
+	// Node The node concerned.
 	Node string `json:"node,omitempty"`
 
-	// Percent The threshold of use that was reached.
+	// Percent The usage threshold that was reached, in percent.
 	Percent uint64 `json:"percent,omitempty"`
 
-	// Pool A pool.
+	// Pool The pool concerned.
 	Pool string `json:"pool,omitempty"`
 
-	// Product A product of the pool.
+	// Product The product concerned.
 	Product string `json:"product,omitempty"`
 
-	// Request A license request.
+	// Request The number of the license request concerned.
 	Request uint64 `json:"request,omitempty"`
 
-	// Serial The serial number of an instance.
+	// Serial The serial number of the instance concerned.
 	Serial uint64 `json:"serial,omitempty"`
 
-	// Since Since when the node has been silent.
+	// Since When the node stopped responding.
 	Since *time.Time `json:"since,omitempty"`
 
-	// Size Seats that can be in use.
+	// Size The maximum number of seats that can be in use.
 	Size uint64 `json:"size,omitempty"`
 
-	// State The result of the request: answered or rejected.
+	// State The result of the license request: `answered` or `rejected`.
 	State string `json:"state,omitempty"`
 
 	// Subject A one-line summary.
 	Subject string `json:"subject"`
 
-	// Ticket The ticket that has an offer.
+	// Ticket The ticket that received an offer.
 	Ticket uint64    `json:"ticket,omitempty"`
 	Time   time.Time `json:"time"`
 
-	// Token The API token that expires.
+	// Token The id of the API token that is about to expire.
 	Token uint64 `json:"token,omitempty"`
 
-	// Used Seats in use.
+	// Used The seats in use.
 	Used uint64 `json:"used,omitempty"`
 
-	// Webhook The only webhook that it goes to.
+	// Webhook The webhook that the notification is sent to, if it goes to only one.
 	Webhook string `json:"webhook,omitempty"`
 }
 
 // NoticeList defines model for NoticeList.
 type NoticeList struct {
-	// Next The `after` of the next page; absent on the last one.
+	// Next The value of `after` for the next page. Omitted on the last page.
 	Next    uint64   `json:"next,omitempty"`
 	Notices []Notice `json:"notices"`
 }
 
-// NoticeTest Either an address or a webhook.
+// NoticeTest The recipient of a test notification. Set either `address` or `webhook`.
 //
 // Example: {"webhook":"ops"}
 type NoticeTest struct {
@@ -2917,872 +2994,938 @@ type NoticeTest struct {
 	Webhook string `json:"webhook,omitempty"`
 }
 
-// Observation Example: {"features":[{"holders":[{"client":"ws-1","mark":"101","seats":2,"user":"ann"}],"in_use":2,"issued":10,"name":"solver"}],"server":"cae"}
+// Observation A snapshot of the features and checkouts of another license server.
+//
+// Example: {"features":[{"holders":[{"client":"ws-1","mark":"101","seats":2,"user":"ann"}],"in_use":2,"issued":10,"name":"solver"}],"server":"cae"}
 type Observation struct {
-	// Before The `from` of the next part.
+	// Before For an observation that is sent in parts, the `from` value of the next part.
 	Before string `json:"before,omitempty"`
 
-	// Features They have at most 10,000 holders together.
+	// Features The server's features, with at most 10,000 holders in total.
 	Features []ObservedFeature `json:"features,omitempty"`
 
-	// From For a part of a long observation: it says nothing about features whose names sort before this one, byte by byte.
+	// From For a large observation that is sent in parts, the first feature name that this part covers. Features whose names sort before it, byte by byte, are left unchanged.
 	From string `json:"from,omitempty"`
 
-	// Server The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Server The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Server Name `json:"server"`
 
-	// ValidFor The seconds until the pools are stale; default 300.
+	// ValidFor How long the observation is valid, in seconds. After that, the pools are stale. Defaults to 300.
 	ValidFor uint32 `json:"valid_for,omitempty"`
 }
 
-// Observed defines model for Observed.
+// Observed The result of recording an observation.
 type Observed struct {
-	// Ended Pools that have ended, and so no longer follow the server.
+	// Ended The pools that have expired, and therefore no longer mirror the server.
 	Ended []Name `json:"ended,omitempty"`
 
-	// Foreign Pools that were left alone because this server did not make them.
+	// Foreign The pools that were left unchanged because they weren't created for this server.
 	Foreign []Name `json:"foreign,omitempty"`
 
-	// Stale How many of the server's pools the observation lacks.
+	// Stale The number of the server's pools that are missing from the observation, and are therefore stale.
 	Stale uint64 `json:"stale"`
 }
 
-// ObservedFeature defines model for ObservedFeature.
+// ObservedFeature One feature of a monitored server.
 type ObservedFeature struct {
+	// Holders The checkouts that the server lists.
 	Holders []ObservedHolder `json:"holders,omitempty"`
 
-	// InUse The server's total without `reserved`. It wins over the holders.
-	InUse  uint64 `json:"in_use,omitempty"`
+	// InUse The number of seats that the server reports as in use, not counting `reserved`. If `holders` adds up to a different number, this total is used.
+	InUse uint64 `json:"in_use,omitempty"`
+
+	// Issued The total number of licenses that the server has for this feature.
 	Issued uint64 `json:"issued"`
 
-	// Name The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Name The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Name Name `json:"name"`
 
-	// Reserved Reserved seats that nobody uses.
+	// Reserved The reserved seats that are not in use.
 	Reserved uint64 `json:"reserved,omitempty"`
 }
 
-// ObservedHolder One line of the server's list. It is the same line as last time if only its seats differ.
+// ObservedHolder One checkout in the server's status output. If only `seats` differs from the previous observation, licet treats it as the same checkout.
 type ObservedHolder struct {
-	// Client A text of one line without control characters, at most 254 bytes of UTF-8.
+	// Client One line of text without control characters, up to 254 bytes of UTF-8.
 	Client Line `json:"client"`
 
-	// Mark What tells it from other lines, such as a handle and a start.
+	// Mark Text that distinguishes this checkout from others, such as the server's handle and the start time.
 	Mark string `json:"mark,omitempty"`
 
-	// Rest The words after `client`, if the user's name may have spaces and go on there.
+	// Rest The words that follow `client` in the server's output. Send them if user names can contain spaces, because the name may continue there.
 	Rest  string `json:"rest,omitempty"`
 	Seats uint64 `json:"seats"`
 
-	// User A text of one line without control characters, at most 254 bytes of UTF-8.
+	// User One line of text without control characters, up to 254 bytes of UTF-8.
 	User Line `json:"user"`
 }
 
-// OwnSeat One of the company's own seats (rules V6, V7). It needs a name or a number.
+// OwnSeat One shared resource in a resource pool, such as a test rig. It needs a name or a number (rules V6, V7).
 type OwnSeat struct {
-	// Name Not only digits.
+	// Name The resource's name, which requests can use to ask for it. The name can't consist of digits only. By default, the resource has only a number.
 	Name string `json:"name,omitempty"`
 
-	// Number Absent: the number that its name has, or else the lowest free one.
+	// Number The resource's number, starting at 1. By default, a resource that the pool already has under this name keeps its number, and a new one gets the lowest free number.
 	Number uint32 `json:"number,omitempty"`
 
-	// OutOfService Why it is not lent. Absent: it stays as it is. Empty: it is in service again.
+	// OutOfService The reason why the resource is out of service. While this is set, licet grants the resource to nobody. An empty string puts the resource back into service. If you omit the field, the resource keeps its current state.
 	OutOfService *string `json:"out_of_service,omitempty"`
 
-	// Values What its job needs to know, such as an address. The names begin with a letter, have only letters, digits and underscores, and differ in more than case. None is `name`. A client's token sees them only with its lease.
+	// Values Up to 32 key-value pairs that are passed to the job that gets the resource, such as its address. A key starts with a letter and contains only letters, digits and underscores. Keys must differ by more than case, and `name` is not allowed as a key. A client token sees the values only when it checks out the resource. By default, there are none.
 	Values map[string]string `json:"values,omitempty"`
 }
 
-// PeakUsage defines model for PeakUsage.
+// PeakUsage The usage of one product or area during a month.
 type PeakUsage struct {
-	// EarlyReturns The borrowed seats that came back before their tokens expired. Absent if 0.
+	// EarlyReturns The number of borrowed seats that were returned before their tokens expired. Omitted if 0.
 	EarlyReturns uint64 `json:"early_returns,omitempty"`
 
-	// FreedDark The seats that were freed because an operator declared their site dark (rule S5). Absent if 0.
+	// FreedDark The number of seats that were freed because an operator marked their site as down (rule S5). Omitted if 0.
 	FreedDark uint64 `json:"freed_dark,omitempty"`
 
-	// Overdraft By how many they exceeded the contract's quantity at most.
+	// Overdraft The largest amount by which usage exceeded the contract's quantity.
 	Overdraft uint64 `json:"overdraft"`
 
-	// Peak The most seats in use at the same time.
+	// Peak The peak number of concurrent seats, or of active named users in an area.
 	Peak uint64 `json:"peak"`
 
-	// PeakUnits The most units that a product's seats took at the same time (rule U2). Absent if 0.
+	// PeakUnits The peak number of units that the product's seats used at once (rule U2). Omitted if 0.
 	PeakUnits uint64 `json:"peak_units,omitempty"`
 
-	// ReturnedSeconds The time that these had left, for which copies of their tokens still work. Absent if 0.
+	// ReturnedSeconds The total time that was left on borrowed seats that were returned early, in seconds. Copies of their tokens keep working for that time. Omitted if 0.
 	ReturnedSeconds uint64 `json:"returned_seconds,omitempty"`
 
-	// SeatSeconds The seats of a product in use, multiplied by their time. 3,600 make one seat hour. Absent if 0.
+	// SeatSeconds The total time for which seats were in use, in seconds. 3,600 is one seat hour. Omitted if 0.
 	SeatSeconds uint64 `json:"seat_seconds,omitempty"`
 
-	// UnitSeconds Those units, multiplied by their time. Absent if 0.
+	// UnitSeconds The total time for which those units were in use, in seconds. Omitted if 0.
 	UnitSeconds uint64 `json:"unit_seconds,omitempty"`
 }
 
-// Permit Example: {"accounts":["ann"],"activate":false,"messages":["primary: 29 of 30 left."],"permit":{"document":"licet-permit-v1.9f86d081884c7d65.e30.c2lnbmF0dXJl"}}
+// Permit An instance's offline permit, with the users that it covers.
+//
+// Example: {"accounts":["ann"],"activate":false,"messages":["primary: 29 of 30 left."],"permit":{"document":"licet-permit-v1.9f86d081884c7d65.e30.c2lnbmF0dXJl"}}
 type Permit struct {
-	// Accounts The active accounts. The permit has the sum of their names, in this order.
+	// Accounts The active users. The permit contains a hash of their names, in this order.
 	Accounts []AccountName `json:"accounts,omitempty"`
 
-	// Activate The instance has not presented the license key in force yet.
+	// Activate True if the instance hasn't been activated with its current license key yet.
 	Activate bool `json:"activate"`
 
-	// Messages What to show the application's administrator.
+	// Messages Messages to show to the application's administrator.
 	Messages []string `json:"messages"`
 
-	// Permit A permit and what leads to its key. docs/formats.md explains the documents.
+	// Permit A signed offline permit, with the documents that are needed to verify it. docs/internals/formats.md describes the documents.
 	Permit SignedPermit `json:"permit"`
 }
 
 // PersonAccount defines model for PersonAccount.
 type PersonAccount struct {
-	// Account Example: {"area":"primary","changed":"2026-09-01T08:01:00Z","created":"2026-09-01T08:01:00Z","name":"ann@acme.example","serial":1,"state":"active"}
+	// Account A named user of an instance.
+	//
+	// Example: {"area":"primary","changed":"2026-09-01T08:01:00Z","created":"2026-09-01T08:01:00Z","name":"ann@acme.example","serial":1,"state":"active"}
 	Account Account `json:"account"`
 
 	// Instance The instance's name.
 	Instance string `json:"instance"`
 }
 
-// PersonChance What the person's last request for a product would come to now (rule K7). Without one, it is a request for one seat from any pool.
+// PersonChance What would happen if the person repeated their last request for a product now (rule K7). If they have never requested the product, licet checks a request for one seat from any pool.
 type PersonChance struct {
 	BorrowDays uint32 `json:"borrow_days,omitempty"`
 
-	// Client The machine of the last request.
+	// Client The host that the last request came from.
 	Client string `json:"client,omitempty"`
 
-	// Code The code of the refusal.
-	Code    Code            `json:"code,omitempty"`
-	Count   uint64          `json:"count,omitempty"`
-	Detail  string          `json:"detail,omitempty"`
-	Facts   map[string]Fact `json:"facts,omitempty"`
-	Granted bool            `json:"granted"`
+	// Code The error code of the denial.
+	Code  Code   `json:"code,omitempty"`
+	Count uint64 `json:"count,omitempty"`
 
-	// OtherPool A pool that has a seat for them, if the request names one that has none.
+	// Detail Why the request would be denied.
+	Detail string          `json:"detail,omitempty"`
+	Facts  map[string]Fact `json:"facts,omitempty"`
+
+	// Granted True if the request would be granted.
+	Granted bool `json:"granted"`
+
+	// OtherPool Another pool that has a seat for the person, if the pool that they requested has none.
 	OtherPool string `json:"other_pool,omitempty"`
 
-	// Pool Absent if no pool that you may see has the product.
+	// Pool The pool that would grant or deny the request. Omitted if none of the pools that you may see has the product.
 	Pool    string `json:"pool,omitempty"`
 	Product string `json:"product"`
 	Project string `json:"project,omitempty"`
 }
 
-// PersonEvent Something that happened to a person's seat or request. Repeats are one event.
+// PersonEvent An event that affected one of a person's seats or requests. Repeated events are merged into one.
 type PersonEvent struct {
-	// By Who ended the seat or the wait, if another did: a person, or the name of a token.
+	// By The person or token that ended the lease or ticket, if it wasn't the holder.
 	By string `json:"by,omitempty"`
 
-	// Detail Why the request was refused.
+	// Detail Why the request was denied.
 	Detail string          `json:"detail,omitempty"`
 	Facts  map[string]Fact `json:"facts,omitempty"`
 
-	// Note The reason that they gave.
+	// Note The reason that they gave for ending it.
 	Note string `json:"note,omitempty"`
 
-	// Row The newest audit row that tells of it.
+	// Row The number of the newest audit entry for the event.
 	Row uint64 `json:"row"`
 
-	// Seat One thing that happened to a lease, a ticket or a request for seats.
+	// Seat An event that affected a lease, a ticket or a request for seats.
 	//
 	// Example: {"cause":"ran_out","client":"ws-17","event":"lease_ended","last_heard":"2026-06-01T12:00:00Z","lease":7,"pool":"design","product":"cad","seats":-1,"user":"ann@acme.example"}
-	Seat  AuditSeat `json:"seat"`
-	Time  time.Time `json:"time"`
-	Times uint64    `json:"times"`
+	Seat AuditSeat `json:"seat"`
+	Time time.Time `json:"time"`
+
+	// Times How many times the event occurred.
+	Times uint64 `json:"times"`
 }
 
-// PersonFile Example: {"history":[],"made":"2026-09-01T08:00:00Z","missing":[],"name":"ann@acme.example","node":"lyon","stored":[]}
+// PersonFile All data that is stored about a person.
+//
+// Example: {"history":[],"made":"2026-09-01T08:00:00Z","missing":[],"name":"ann@acme.example","node":"lyon","stored":[]}
 type PersonFile struct {
+	// History The entries in the audit trail.
 	History []PersonRecord `json:"history"`
-	Made    time.Time      `json:"made"`
 
-	// Missing Rows that this node does not have.
-	Missing []AuditRange   `json:"missing"`
-	Name    string         `json:"name"`
-	Node    string         `json:"node"`
-	Stored  []PersonRecord `json:"stored"`
+	// Made When the export was created.
+	Made time.Time `json:"made"`
+
+	// Missing The ranges of audit entries that this node doesn't have.
+	Missing []AuditRange `json:"missing"`
+	Name    string       `json:"name"`
+
+	// Node The node that created the export.
+	Node string `json:"node"`
+
+	// Stored The records in the cluster's current state.
+	Stored []PersonRecord `json:"stored"`
 }
 
-// PersonForgotten Example: {"backups":[],"records":2}
+// PersonForgotten The result of erasing a person's data.
+//
+// Example: {"backups":[],"records":2}
 type PersonForgotten struct {
-	// AlsoErased The person's former names, machines and tokens, which are erased too.
+	// AlsoErased The person's former names, machines and tokens, which were erased too.
 	AlsoErased []string `json:"also_erased,omitempty"`
 
-	// Backups Those that somebody took before, and may hold the name. So may the nodes' scheduled backups and their copies, which are not listed.
+	// Backups The backups that were downloaded earlier and may contain the name. The nodes' scheduled backups and their copies may contain it too, but are not listed.
 	Backups []TakenBackup `json:"backups"`
 
-	// BackupsWithheld The caller is a customer's administrator, so `backups` is empty whether or not there are any.
+	// BackupsWithheld True if the caller is a customer's administrator. `backups` is then always empty.
 	BackupsWithheld bool `json:"backups_withheld,omitempty"`
 
-	// Customer Set if only this customer's person was meant.
+	// Customer The customer, if the erasure was limited to one customer's data.
 	Customer string `json:"customer,omitempty"`
 
-	// Customers The hosted customers that lose somebody of this name, if there are several.
+	// Customers The hosted customers that had a person with this name, if there are several.
 	Customers []string `json:"customers,omitempty"`
 
-	// KeptMachines The person's machines that stay in groups and pools, because they may decide who gets a seat.
+	// KeptMachines The person's machines that stay listed in groups and pools, because removing them could change who gets a seat.
 	KeptMachines []KeptMachine `json:"kept_machines,omitempty"`
 
-	// NotErased Machines and tokens that stay in free text, because the cluster has not adopted this version's rules.
+	// NotErased Machine and token names that remain in free text, because the upgrade isn't finalised yet.
 	NotErased []string `json:"not_erased,omitempty"`
 
-	// OtherNames Further logins and addresses in the person's accounts, and former names that an account has today. They are not forgotten.
+	// OtherNames Names that were not erased: other logins and e-mail addresses in the person's named-user records, and former names that another named user may have today.
 	OtherNames []string `json:"other_names,omitempty"`
 
-	// Records How many records of the state named the person.
+	// Records The number of records in the cluster's state that contained the person's name.
 	Records uint64 `json:"records"`
 
-	// UnsearchedFrom If the time ran out, the first row that was not searched for former names and machines. The name itself goes from all rows.
+	// UnsearchedFrom If the search timed out, the first audit entry that wasn't searched for former names and machines. The name itself is still erased from all entries.
 	UnsearchedFrom uint64 `json:"unsearched_from,omitempty"`
 }
 
 // PersonName Example: {"name":"ann@acme.example"}
 type PersonName struct {
-	// Name A login or an e-mail address.
+	// Name A login name or an e-mail address.
 	Name string `json:"name"`
 }
 
-// PersonRecord Example: {"data":{"name":"ann@acme.example"},"kind":"account"}
+// PersonRecord One stored record or audit entry about a person.
+//
+// Example: {"data":{"name":"ann@acme.example"},"kind":"account"}
 type PersonRecord struct {
-	// Data What is stored or was asked.
+	// Data The stored record, or the request.
 	Data    json.RawMessage `json:"data,omitempty"`
 	Kind    string          `json:"kind"`
 	Outcome string          `json:"outcome,omitempty"`
 
-	// Result What came of it.
+	// Result The result of the request.
 	Result json.RawMessage `json:"result,omitempty"`
-	Row    uint64          `json:"row,omitempty"`
-	Time   *time.Time      `json:"time,omitempty"`
+
+	// Row The number of the audit entry.
+	Row  uint64     `json:"row,omitempty"`
+	Time *time.Time `json:"time,omitempty"`
 }
 
 // PersonSummary Example: {"chances":[],"events":[],"leases":[],"more":false,"name":"ann@acme.example","since":"2026-05-01T12:00:00Z","tickets":[]}
 type PersonSummary struct {
-	// Accounts Those that you may read.
+	// Accounts The person's named-user records, in the instances that you may read.
 	Accounts []PersonAccount `json:"accounts,omitempty"`
 
-	// Chances For the product that you named, and for up to five that the person asked for lately.
+	// Chances Whether the person would get a seat now, for the product that you named and for up to five products that they requested recently.
 	Chances []PersonChance `json:"chances"`
 
-	// DisplayName The full name that a directory sent.
+	// DisplayName The person's full name, from a directory.
 	DisplayName string `json:"display_name,omitempty"`
 
-	// Events About 20, the newest first.
+	// Events About 20 of the most recent events, newest first.
 	Events []PersonEvent `json:"events"`
 
-	// Groups The cluster's groups that list the person, if you may read them.
+	// Groups The groups in the cluster that list the person, if you may read groups.
 	Groups []string `json:"groups,omitempty"`
 
-	// Incomplete This node lacks some rows of the time.
+	// Incomplete True if this node is missing some audit entries for the period.
 	Incomplete bool    `json:"incomplete,omitempty"`
 	Leases     []Lease `json:"leases"`
 
-	// More There are more than the 1,000 leases or tickets that are listed.
+	// More True if the person has more than the 1,000 leases or tickets that are listed.
 	More bool   `json:"more"`
 	Name string `json:"name"`
 
-	// Previous The `before` of earlier events; absent if there are none.
+	// Previous The value of `before` for older events. Omitted if there are none.
 	Previous uint64 `json:"previous,omitempty"`
 
-	// Products Those of the pools in your scope, if you may list leases.
+	// Products The products of all pools in your scope, if you may list leases.
 	Products []string `json:"products,omitempty"`
 
-	// Since Events before this time are not shown to you.
+	// Since The earliest time for which you may see events.
 	Since   time.Time `json:"since"`
 	Tickets []Ticket  `json:"tickets"`
 }
 
-// Pool Example: {"created":"2026-09-01T08:00:00Z","definition":{"contract":"acme-2026","name":"design","products":{"cad":{"cap":3}},"size":10},"ends":"2027-01-14T00:00:00Z","revision":1742,"state":"active","use":{"offered":1,"products":{"cad":{"borrowed":0,"offered":1,"used":2,"waiting":0}},"used":2,"waiting":0}}
+// Pool A pool, with its definition, state and current usage.
+//
+// Example: {"created":"2026-09-01T08:00:00Z","definition":{"contract":"acme-2026","name":"design","products":{"cad":{"cap":3}},"size":10},"ends":"2027-01-14T00:00:00Z","revision":1742,"state":"active","use":{"offered":1,"products":{"cad":{"borrowed":0,"offered":1,"used":2,"waiting":0}},"used":2,"waiting":0}}
 type Pool struct {
 	Created time.Time `json:"created"`
 
-	// Definition The definition of a pool (rules P1 to P7). Times are in seconds.
+	// Definition The definition of a pool: how many seats it has, of which products, and who may use them (rules P1 to P7). Durations are in seconds. In a pool file, you can also write them with a unit, such as `90s`, `30m`, `4h` or `7d`.
 	//
 	// Example: {"contract":"acme-2026","name":"design","products":{"cad":{"cap":3,"max_checkout_days":7},"viewer":{}},"queue_limit":100,"size":10}
 	Definition PoolDefinition `json:"definition"`
 
-	// Ends When its leases end at the latest (rules C5, P3); not in answers to changes.
+	// Ends The latest time at which the pool's leases expire (rules C5, P3). Omitted in responses to writes.
 	Ends *time.Time `json:"ends,omitempty"`
 
-	// Expiry The expiry of the contract with which it ends. Grace follows, until `ends` at the latest; not in answers to changes.
+	// Expiry The expiry date of the contract with which the pool expires. The grace period follows it, until `ends` at the latest. Omitted in responses to writes.
 	Expiry *time.Time `json:"expiry,omitempty"`
 
-	// Revision The audit trail's number of the write that last defined the pool (rule E4). 0 if a version without revisions did.
+	// Revision The pool's revision, for `If-Match` (rule E4). It is the number of the audit entry that last changed the definition, or 0 if that change was made by a version of licet without revisions.
 	Revision uint64 `json:"revision"`
 
-	// State `inactive` pools lend nothing until you activate them (rule P6), and `ended` ones until `valid_until` or the contract is extended. `deleting` ones are gone once their leases and tickets have ended.
+	// State The state of a pool. An `active` pool grants seats. An `inactive` pool grants none until you activate it (rule P6). An `ended` pool has expired, and grants none until you extend `valid_until` or the contract. A `deleting` pool disappears once its leases and tickets have ended.
 	State PoolState `json:"state"`
 
-	// Supply What a pool with several contracts has of them (rule U1); not in answers to changes.
+	// Supply For a pool with several contracts, what each contract contributes (rule U1). Omitted in responses to writes.
 	Supply *PoolSupply `json:"supply,omitempty"`
 
-	// Units The product whose units the pool counts. Its size, caps, reservations and use are then in units (rule U2).
-	Units string  `json:"units,omitempty"`
-	Use   PoolUse `json:"use"`
+	// Units The product whose units the pool counts. If this is set, the pool's size, caps, reservations and usage are in units (rule U2).
+	Units string `json:"units,omitempty"`
 
-	// Watch The pool mirrors a feature of another license server (rule O1).
+	// Use The current usage of a pool.
+	Use PoolUse `json:"use"`
+
+	// Watch Set for a monitored pool, which mirrors a feature of another license server (rule O1).
 	Watch *Watch `json:"watch,omitempty"`
 }
 
-// PoolAnswer defines model for PoolAnswer.
+// PoolAnswer The result of a checkout in one pool.
 type PoolAnswer struct {
 	Conditions []Condition `json:"conditions"`
 
-	// Granted This pool has the seats for the request.
+	// Granted True if this pool would grant the request.
 	Granted bool `json:"granted"`
 
-	// Pool The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Pool The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Pool Name `json:"pool"`
 }
 
-// PoolChange The result of changing a pool. Each list has at most 1,000 entries; the totals count all.
+// PoolChange The result of changing a pool. Each list has at most 1,000 entries, and its `_total` field has the full count.
 //
 // Example: {"deleted":false,"leases":[],"leases_total":0,"pool":{"created":"2026-09-01T08:00:00Z","definition":{"contract":"acme-2026","name":"design","products":{"cad":{"cap":3}},"size":10},"revision":1742,"state":"inactive","use":{"offered":0,"products":{"cad":{"borrowed":0,"offered":0,"used":0,"waiting":0}},"used":0,"waiting":0}},"tickets":[],"tickets_total":0,"users":[],"users_total":0}
 type PoolChange struct {
+	// Deleted True if the pool was deleted.
 	Deleted bool `json:"deleted"`
 
-	// Leases The leases that were ended; in a dry run, those that users could not get any more.
+	// Leases The leases that were ended. In a dry run, the leases that their users could no longer check out.
 	Leases      []uint64 `json:"leases"`
 	LeasesTotal uint64   `json:"leases_total"`
 
-	// Losses What this pool and others lose by a definition; only in a dry run.
+	// Losses The capacity that this pool and other pools would lose with the new definition. Only set in a dry run.
 	Losses []PoolLoss `json:"losses,omitempty"`
 
-	// NoClient Only for a new pool: no client's token may use it yet.
+	// NoClient True if the pool is new and no client token may use it yet.
 	NoClient bool `json:"no_client,omitempty"`
 
-	// Pool Example: {"created":"2026-09-01T08:00:00Z","definition":{"contract":"acme-2026","name":"design","products":{"cad":{"cap":3}},"size":10},"ends":"2027-01-14T00:00:00Z","revision":1742,"state":"active","use":{"offered":1,"products":{"cad":{"borrowed":0,"offered":1,"used":2,"waiting":0}},"used":2,"waiting":0}}
+	// Pool A pool, with its definition, state and current usage.
+	//
+	// Example: {"created":"2026-09-01T08:00:00Z","definition":{"contract":"acme-2026","name":"design","products":{"cad":{"cap":3}},"size":10},"ends":"2027-01-14T00:00:00Z","revision":1742,"state":"active","use":{"offered":1,"products":{"cad":{"borrowed":0,"offered":1,"used":2,"waiting":0}},"used":2,"waiting":0}}
 	Pool Pool `json:"pool"`
 
-	// Tickets The tickets that were dropped.
+	// Tickets The tickets that were dropped from the queue.
 	Tickets      []uint64 `json:"tickets"`
 	TicketsTotal uint64   `json:"tickets_total"`
 
-	// Users The users of those leases; only in a dry run.
+	// Users The users of those leases. Only set in a dry run.
 	Users      []string `json:"users"`
 	UsersTotal uint64   `json:"users_total"`
 }
 
-// PoolContract defines model for PoolContract.
+// PoolContract One of the contracts of a pool.
 type PoolContract struct {
-	// Allotted What the pool promises of it or, if it is shared, could lend; by product.
+	// Allotted The contract's seats that are allocated to the pool, by product. For a shared pool, the seats that it could grant.
 	Allotted map[string]uint64 `json:"allotted"`
 	Contract string            `json:"contract"`
 
-	// Ends With its grace.
+	// Ends The end of the contract, including its grace period.
 	Ends   time.Time  `json:"ends"`
 	Expiry *time.Time `json:"expiry,omitempty"`
 
-	// Proven The cluster can prove its seats (rule C6).
+	// Proven True if the cluster can prove to programs that this contract's seats are genuine (rule C6).
 	Proven bool      `json:"proven"`
 	Start  time.Time `json:"start"`
 
-	// Unlike Products that it adds no seats of, because a revision has changed what a seat is.
+	// Unlike The products for which this contract adds no seats, because a revision has changed what counts as a seat.
 	Unlike []string `json:"unlike,omitempty"`
 
-	// Used What is in use, by product.
+	// Used The contract's seats that are in use in the pool, by product.
 	Used map[string]uint64 `json:"used"`
 }
 
-// PoolDefinition The definition of a pool (rules P1 to P7). Times are in seconds.
+// PoolDefinition The definition of a pool: how many seats it has, of which products, and who may use them (rules P1 to P7). Durations are in seconds. In a pool file, you can also write them with a unit, such as `90s`, `30m`, `4h` or `7d`.
 //
 // Example: {"contract":"acme-2026","name":"design","products":{"cad":{"cap":3,"max_checkout_days":7},"viewer":{}},"queue_limit":100,"size":10}
 type PoolDefinition struct {
-	// Contract A contract's id, or VENDOR:ID. You need the vendor only if several use the id. `own:POOL` stands for a pool's own seats (rule V4).
+	// Contract A contract's id, or `VENDOR:ID` if several vendors use that id. `own:POOL` takes the place of a contract for the resource pool POOL (rule V4).
 	Contract ContractName `json:"contract"`
 
-	// Fixed Only operators may change its size, end and contracts, or delete it (rule M5). Absent: unchanged, and false for a new pool.
+	// Fixed If true, only operators may change the pool's size, expiry and contracts, or delete it. Use it for the pools of hosted customers. Defaults to false for a new pool. If an API request omits the field, an existing pool keeps its setting (rule M5).
 	Fixed *bool `json:"fixed,omitempty"`
 
-	// IdleAfter How long a program may be unused before its seat goes back (rule L1): at least 10, and not less than the contract says; 0, the default: for ever.
+	// IdleAfter The idle timeout, in seconds: how long a program can go unused before licet reclaims its seat for a queued request. The user is warned first. The timeout must be at least 10 seconds, and a longer `idle_minutes` in the contract overrides it. The default, 0, never reclaims seats (rule L1).
 	IdleAfter uint32 `json:"idle_after,omitempty"`
 
-	// IdleAlways Idle seats go back even if nobody waits for them (rule L3).
-	IdleAlways bool        `json:"idle_always,omitempty"`
-	Limits     []SeatLimit `json:"limits,omitempty"`
+	// IdleAlways If true, licet reclaims idle seats even if no request is waiting for them. This requires `idle_after` on the pool or on one of its products. Defaults to false (rule L3).
+	IdleAlways bool `json:"idle_always,omitempty"`
 
-	// Linger How long a seat stays with its user after check-in.
+	// Limits Up to 1,000 limits on how many seats certain users, machines or groups can have at once. By default, there are no limits.
+	Limits []SeatLimit `json:"limits,omitempty"`
+
+	// Linger How long a seat stays reserved for its user after check-in, in seconds. The default, 0, frees the seat at once.
 	Linger uint32 `json:"linger,omitempty"`
 
-	// LoginDomain The login ann is the person ann@ this domain; absent: it matches ann@ any domain in the pool's lists (rule W1).
+	// LoginDomain The e-mail domain of your users' login names. With `acme.example`, licet treats the login `ann` and the address `ann@acme.example` as the same user. By default there is no login domain, and `ann` in one of the pool's lists matches `ann` at any domain (rule W1).
 	LoginDomain string `json:"login_domain,omitempty"`
 
-	// MailOffers licet mails users when seats are offered to them, if the user's name is an e-mail address. offer_ttl must be at least 600.
+	// MailOffers If true, licet e-mails users when it offers them a seat, provided that their user name is an e-mail address. This requires an `offer_ttl` of at least 600 seconds. Defaults to false.
 	MailOffers bool `json:"mail_offers,omitempty"`
 
-	// MaxHeadStart The longest `head_start` that any caller may claim; 0, the default: none. A token can allow more (rule Q8).
+	// MaxHeadStart The highest priority that any caller may request, in seconds. A request with a priority (`head_start`) is queued as if it had arrived that many seconds earlier. The default, 0, allows no priority. A client token can have a higher maximum of its own (rule Q8).
 	MaxHeadStart uint32 `json:"max_head_start,omitempty"`
 
-	// MoreContracts Further contracts of the same vendor, whose seats add to those of `contract` (rule U1).
+	// MoreContracts Up to 15 additional contracts from the same vendor. Their seats are added to the seats of `contract`. By default, there are none (rule U1).
 	MoreContracts []ContractName `json:"more_contracts,omitempty"`
 
-	// Name The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Name The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Name Name `json:"name"`
 
-	// Note One line for people.
+	// Note A one-line note for administrators, up to 500 bytes. Empty by default.
 	Note string `json:"note,omitempty"`
 
-	// OfferTTL How long offered seats are held; default 60.
+	// OfferTTL How long licet holds the seats that it offers to a queued request, in seconds. If the offer isn't claimed in time, the seats go to the next request. Defaults to 60.
 	OfferTTL uint32 `json:"offer_ttl,omitempty"`
 
-	// Order Its place among the pools of a product, for requests that name no pool: 1 is tried first; 0, the default: after all that have a place (rule K8).
+	// Order The pool's position in the search order for checkouts that don't name a pool. licet tries position 1 first. The default, 0, puts the pool after all pools that have a position (rule K8).
 	Order uint32 `json:"order,omitempty"`
 
-	// PassFor Until a ticket has waited this long, later requests that fit may pass it; 0, the default: never (rule Q6).
+	// PassFor How long smaller requests may overtake a queued request that needs more seats than are free, in seconds. Once a request has waited this long, nobody overtakes it. The default, 0, serves the queue strictly in order (rule Q6).
 	PassFor uint32 `json:"pass_for,omitempty"`
 
-	// Products By name; at most 256.
+	// Products The products that the pool serves, as a map from product name to that product's settings. A pool has between 1 and 256 products.
 	Products map[string]PoolProduct `json:"products"`
 
-	// QueueLimit How many tickets can wait; 0, the default: there is no queue.
+	// QueueLimit The maximum number of requests that can wait in the pool's queue. 0 turns the queue off. The default is 1,000 for a pool file, `licet pool create` and the console, and 0 in the HTTP API.
 	QueueLimit uint32 `json:"queue_limit,omitempty"`
 
-	// QueueLimitEach How many tickets one user can have; 0, the default: as many as there is room for (rule Q5).
+	// QueueLimitEach The maximum number of requests that one user can have in the queue. The default, 0, means that only `queue_limit` applies (rule Q5).
 	QueueLimitEach uint32 `json:"queue_limit_each,omitempty"`
 
-	// Restriction The users who may have seats (rule P5). Excluded beats included, but an included user beats an excluded domain. With any include rule, requests that match none are refused. Domains match whole labels; subdomains need `*.`.
+	// Restriction Access rules that say who may check out seats. Without any rules, everybody may. As soon as there is one include rule, a request that matches no include rule is denied. Exclude rules override include rules, with one exception: a user who is included by name is allowed even if their domain is excluded. The same entry can't be both included and excluded. Each list holds up to 1,000 entries and is empty by default (rule P5).
 	//
 	// Example: {"exclude_emails":["mallory@acme.example"],"include_domains":["acme.example","*.acme.example"]}
 	Restriction *Restriction `json:"restriction,omitempty"`
 
-	// RideOut For how long people keep their seats while their site is cut off (rule S1); 0, the default: only until the lease ends. If the site loses power, its seats stay taken that long.
+	// RideOut The partition grace period, in seconds: how long users keep their seats while a network partition isolates their site. If the site loses power instead, its seats stay in use for the same time. With 0, users keep their seats only until their leases expire. The default is 4 hours for a pool file, `licet pool create` and the console if the cluster has several sites. Otherwise, and in the HTTP API, it is 0 (rule S1).
 	RideOut uint32 `json:"ride_out,omitempty"`
 
-	// Seats The seats of a pool of own seats. If any has a name or values, `size` must be their number. Absent: an existing pool keeps them (rule V6).
+	// Seats For a resource pool, the list of its shared resources, up to 1,000. If any resource has a name or values, `size` must equal the length of the list. By default, the resources are only numbered, from 1 to `size`. If an API request omits the field, an existing pool keeps its list (rule V6).
 	Seats []OwnSeat `json:"seats,omitempty"`
 
-	// Shared The pool promises nothing, and uses what the contract's other pools leave (rule P1).
+	// Shared If true, no seats are allocated to this pool. It uses whatever seats of the contract are neither allocated to other pools nor in use. Defaults to false, which allocates the pool's seats to it, so that no other pool can use them (rule P1).
 	Shared bool `json:"shared,omitempty"`
 
-	// Site The site whose site-operators may change it; absent: only operators.
+	// Site The site that the pool or instance belongs to. Site operators of this site may then manage it. By default, it belongs to no site, and a token that is limited to a site can't access it.
 	Site string `json:"site,omitempty"`
 
-	// Size How many seats of all products can be in use at once; units, if they take those (rule U2).
+	// Size The maximum number of seats that can be in use at once, across all products. If the products cost units, the size is a number of units (rule U2).
 	Size uint64 `json:"size"`
 
-	// TicketTTL How long a ticket waits if nobody keeps it; default 120.
+	// TicketTTL How long a request stays in the queue after its client last kept the ticket alive, in seconds. Defaults to 120.
 	TicketTTL uint32 `json:"ticket_ttl,omitempty"`
 
-	// TrustCallerGroups The groups that a request names count (rule W2). Absent: false for a new pool, and unchanged for an existing one.
+	// TrustCallerGroups If true, the pool trusts the groups that a client sends with its request. Otherwise, only the groups stored in the cluster and the groups in the caller's token or sign-in count. Defaults to false for a new pool. If an API request omits the field, an existing pool keeps its setting (rule W2).
 	TrustCallerGroups *bool `json:"trust_caller_groups,omitempty"`
 
-	// TTLDefault The TTL if a checkout names none; default 300, within the two bounds.
+	// TTLDefault The lease time (TTL) for checkouts that don't request one, in seconds. A lease expires unless it is renewed within this time, which frees the seat of a crashed program. Defaults to 300, or to `ttl_min` or `ttl_max` if 300 is outside that range.
 	TTLDefault uint32 `json:"ttl_default,omitempty"`
 
-	// TTLMax The longest TTL of a lease; default 86400.
+	// TTLMax The longest lease time (TTL) that a checkout or renewal may request, in seconds. Defaults to 86400 (one day).
 	TTLMax uint32 `json:"ttl_max,omitempty"`
 
-	// TTLMin The shortest TTL of a lease; default 30.
+	// TTLMin The shortest lease time (TTL) that a checkout or renewal may request, in seconds. Defaults to 30.
 	TTLMin uint32 `json:"ttl_min,omitempty"`
 
-	// ValidUntil When the pool ends; at the latest, and by default, with the contract (rule P3).
+	// ValidUntil When the pool expires, as an RFC 3339 time. A pool file also accepts a date, which includes that whole day. By default, and at the latest, the pool expires with its contract (rule P3).
 	ValidUntil *time.Time `json:"valid_until,omitempty"`
 }
 
-// PoolEntry A pool that a client may use. `*` stands for all pools, and `VENDOR:*` for all of a vendor, also those that are created later.
+// PoolEntry A pool that a client token may use. `*` matches all pools, and `VENDOR:*` matches all pools of one vendor. Wildcards also match pools that are created later.
 type PoolEntry = string
 
 // PoolList defines model for PoolList.
 type PoolList struct {
-	// Next The `after` of the next page; absent on the last one.
+	// Next The value of `after` for the next page. Omitted on the last page.
 	Next  string `json:"next,omitempty"`
 	Pools []Pool `json:"pools"`
 }
 
-// PoolLoss A change leaves a pool with less of a product, or with none to give (rule P9). A pool's own change counts only if more is in use than it then has.
+// PoolLoss A pool that would lose capacity, or be left without a free seat, because of a change (rule P9). A pool that is changed itself is listed only if more seats are in use than it would have afterwards.
 type PoolLoss struct {
-	// At The start of a revision that waits; absent: at once.
+	// At When the loss takes effect, which is the start of a pending contract revision. Omitted if it takes effect at once.
 	At *time.Time `json:"at,omitempty"`
 
-	// From The capacity before.
+	// From The capacity before the change.
 	From uint64 `json:"from"`
 
-	// Pool The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Pool The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Pool Name `json:"pool"`
 
-	// Product Absent for the whole pool.
+	// Product The affected product. Omitted if the entry is about the whole pool.
 	Product string `json:"product,omitempty"`
 
-	// Stops No seat is free afterwards.
+	// Stops True if no seat would be free after the change.
 	Stops bool `json:"stops"`
 
-	// To The capacity afterwards, if all pools use what they use now.
+	// To The capacity after the change, assuming that usage in all pools stays the same.
 	To uint64 `json:"to"`
 
-	// Units The numbers are units (rule U2).
-	Units bool   `json:"units,omitempty"`
-	Used  uint64 `json:"used"`
+	// Units True if the numbers count units instead of seats (rule U2).
+	Units bool `json:"units,omitempty"`
 
-	// Why As `limited_by` or `none_free`; absent if the reason is the pool's size or cap.
+	// Used The seats or units in use now.
+	Used uint64 `json:"used"`
+
+	// Why The reason, with the same values as `limited_by` and `none_free`. Omitted if the reason is the pool's size or cap.
 	Why string `json:"why,omitempty"`
 }
 
-// PoolProduct defines model for PoolProduct.
+// PoolProduct The settings of one product in a pool. All of them are optional.
 type PoolProduct struct {
-	// BorrowRestriction The users who may have seats (rule P5). Excluded beats included, but an included user beats an excluded domain. With any include rule, requests that match none are refused. Domains match whole labels; subdomains need `*.`.
+	// BorrowRestriction Access rules that say who may check out seats. Without any rules, everybody may. As soon as there is one include rule, a request that matches no include rule is denied. Exclude rules override include rules, with one exception: a user who is included by name is allowed even if their domain is excluded. The same entry can't be both included and excluded. Each list holds up to 1,000 entries and is empty by default (rule P5).
 	//
 	// Example: {"exclude_emails":["mallory@acme.example"],"include_domains":["acme.example","*.acme.example"]}
 	BorrowRestriction *Restriction `json:"borrow_restriction,omitempty"`
 
-	// Cap How many seats of this product can be in use at once (rule P2); 0, the default: the pool's size.
+	// Cap The maximum number of seats of this product that can be in use at once, or units if the pool counts units. The default, 0, means that only the pool's size limits the product (rule P2).
 	Cap uint64 `json:"cap,omitempty"`
 
-	// IdleAfter Replaces the pool's idle_after for this product.
+	// IdleAfter The idle timeout for this product, in seconds: how long a program can go unused before licet may reclaim its seat. Defaults to the pool's `idle_after`.
 	IdleAfter uint32 `json:"idle_after,omitempty"`
 
-	// LowWater Seats that nobody can borrow (rule K4).
+	// LowWater The number of seats of this product that can't be borrowed, so that they stay available to users who are online. The default, 0, lets users borrow all seats (rule K4).
 	LowWater uint64 `json:"low_water,omitempty"`
 
-	// MaxCheckoutDays The longest borrow (rule P4); 0, the default: nobody can borrow it.
-	MaxCheckoutDays uint32        `json:"max_checkout_days,omitempty"`
-	Reservations    []Reservation `json:"reservations,omitempty"`
+	// MaxCheckoutDays The maximum number of days for which a seat of this product can be borrowed for offline use. The default, 0, turns borrowing off (rule P4).
+	MaxCheckoutDays uint32 `json:"max_checkout_days,omitempty"`
 
-	// Restriction The users who may have seats (rule P5). Excluded beats included, but an included user beats an excluded domain. With any include rule, requests that match none are refused. Domains match whole labels; subdomains need `*.`.
+	// Reservations Up to 64 reservations, each of which sets seats of this product aside for certain users. By default, no seats are reserved.
+	Reservations []Reservation `json:"reservations,omitempty"`
+
+	// Restriction Access rules that say who may check out seats. Without any rules, everybody may. As soon as there is one include rule, a request that matches no include rule is denied. Exclude rules override include rules, with one exception: a user who is included by name is allowed even if their domain is excluded. The same entry can't be both included and excluded. Each list holds up to 1,000 entries and is empty by default (rule P5).
 	//
 	// Example: {"exclude_emails":["mallory@acme.example"],"include_domains":["acme.example","*.acme.example"]}
 	Restriction *Restriction `json:"restriction,omitempty"`
 
-	// Seat What counts as one seat, if stricter than the contract (rule H2): session, person_machine, person or machine.
+	// Seat What counts as one seat: `session` (each running program), `person_machine` (one user on one machine), `person` or `machine`. Defaults to what the contract says. A pool can count more strictly than its contract, but never more generously (rule H2).
 	Seat string `json:"seat,omitempty"`
 
-	// Sessions The most sessions for one seat, if fewer than the contract allows (rule H2).
+	// Sessions The maximum number of sessions (running programs) that can share one seat. It can't exceed what the contract allows. The default, 0, uses the contract's limit (rule H2).
 	Sessions uint32 `json:"sessions,omitempty"`
 }
 
-// PoolShrinking The next time that a pool loses seats or units because one of its contracts ends.
+// PoolShrinking The next time that a pool loses seats or units because one of its contracts expires.
 type PoolShrinking struct {
 	At       time.Time `json:"at"`
 	Contract string    `json:"contract"`
-	From     uint64    `json:"from"`
 
-	// Product The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
-	Product Name   `json:"product"`
-	To      uint64 `json:"to"`
+	// From The seats or units before the contract expires.
+	From uint64 `json:"from"`
+
+	// Product The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
+	Product Name `json:"product"`
+
+	// To The seats or units afterwards.
+	To uint64 `json:"to"`
 }
 
-// PoolState `inactive` pools lend nothing until you activate them (rule P6), and `ended` ones until `valid_until` or the contract is extended. `deleting` ones are gone once their leases and tickets have ended.
+// PoolState The state of a pool. An `active` pool grants seats. An `inactive` pool grants none until you activate it (rule P6). An `ended` pool has expired, and grants none until you extend `valid_until` or the contract. A `deleting` pool disappears once its leases and tickets have ended.
 type PoolState string
 
-// PoolSupply What a pool with several contracts has of them (rule U1); not in answers to changes.
+// PoolSupply For a pool with several contracts, what each contract contributes (rule U1). Omitted in responses to writes.
 type PoolSupply struct {
-	// Contracts In the order in which it draws on them.
+	// Contracts The contracts, in the order in which the pool uses them.
 	Contracts []PoolContract `json:"contracts"`
 
-	// Now The seats or units that its contracts give it now, at most its size.
+	// Now The seats or units that the contracts currently provide, up to the pool's size.
 	Now uint64 `json:"now"`
 
-	// Shrinks The next time that a pool loses seats or units because one of its contracts ends.
+	// Shrinks The next time that a pool loses seats or units because one of its contracts expires.
 	Shrinks *PoolShrinking `json:"shrinks,omitempty"`
 }
 
-// PoolUse defines model for PoolUse.
+// PoolUse The current usage of a pool.
 type PoolUse struct {
-	// Capacity How many seats or units can be in use while other pools keep what they have (rule P9); not in answers to changes.
+	// Capacity The number of seats or units that can be in use while other pools keep what they have (rule P9). Omitted in responses to writes.
 	Capacity *uint64 `json:"capacity,omitempty"`
 
-	// Free The most seats of one product that somebody without a reservation could have now (rule P9); not in answers to changes.
+	// Free The largest number of seats of any one product that a user without a reservation could check out now (rule P9). Omitted in responses to writes.
 	Free *uint64 `json:"free,omitempty"`
 
-	// LimitedBy Why `capacity` is less than the size or the cap: `not_started`, `ended`, `not_granted`, `promised`, `other_pools`, `share` or `out_of_service`, as in `none_free`; or `caps` (those of the products add up to less). Later versions may add others.
+	// LimitedBy The reason why `capacity` is less than the pool's size or the product's cap. `not_started`, `ended`, `not_granted`, `promised`, `other_pools`, `share` and `out_of_service` mean the same as in `none_free`. `caps` means that the products' caps add up to less than the size. Later versions may add other values.
 	LimitedBy LimitedBy `json:"limited_by,omitempty"`
-	Offered   uint64    `json:"offered"`
 
-	// Products By name.
+	// Offered The seats that are offered to queued requests and not claimed yet.
+	Offered uint64 `json:"offered"`
+
+	// Products The usage of each product, by product name.
 	Products map[string]ProductUse `json:"products"`
-	Used     uint64                `json:"used"`
-	Waiting  uint64                `json:"waiting"`
+
+	// Used The seats in use, including offered and lingering seats.
+	Used uint64 `json:"used"`
+
+	// Waiting The number of queued requests.
+	Waiting uint64 `json:"waiting"`
 }
 
 // Price Example: {"cents":420000,"currency":"EUR","product":"cad","vendor":"first"}
 type Price struct {
-	// Cents The price of a seat or unit for a year, in hundredths of the currency; 0 is none.
+	// Cents The annual price of one seat or unit, in hundredths of the currency. 0 means that no price is set.
 	Cents uint64 `json:"cents"`
 
-	// Currency The setting of that name.
+	// Currency The currency, from the `currency` setting.
 	Currency string `json:"currency"`
 
 	// Product The product.
 	Product string `json:"product"`
 
-	// Vendor Its vendor.
+	// Vendor The product's vendor.
 	Vendor string `json:"vendor"`
 }
 
 // PriceChange Example: {"cents":420000}
 type PriceChange struct {
-	// Cents The price of a seat or unit for a year, in hundredths of the currency; 0 is none.
+	// Cents The annual price of one seat or unit, in hundredths of the currency. 0 means that no price is set.
 	Cents uint64 `json:"cents"`
 
-	// Vendor Needed if several vendors have a product of this name.
+	// Vendor The product's vendor. Required if several vendors have a product with this name.
 	Vendor string `json:"vendor,omitempty"`
 }
 
 // PriceList Example: {"prices":[{"cents":420000,"currency":"EUR","product":"cad","vendor":"first"}]}
 type PriceList struct {
-	// Prices At most 1,000.
+	// Prices The prices, up to 1,000.
 	Prices []Price `json:"prices"`
 }
 
-// Principal Example: {"actor":"token-7","kind":"token","pools":["design"],"role":"client"}
+// Principal The caller's identity, role and scope.
+//
+// Example: {"actor":"token-7","kind":"token","pools":["design"],"role":"client"}
 type Principal struct {
 	// Actor Your name in the audit trail.
 	Actor string `json:"actor"`
 
-	// Customer Only the contracts of this customer, with their instances, pools and requests.
+	// Customer Limits the token to this customer's contracts, and to their instances, pools and license requests.
 	Customer string `json:"customer,omitempty"`
 
-	// Instance The instance's serial number, for the role instance.
+	// Instance For the `instance` role, the serial number of the instance.
 	Instance uint64 `json:"instance,omitempty"`
 
-	// Issuer The OpenID Connect issuer, for the kind oidc.
+	// Issuer For OpenID Connect, the issuer URL of the identity provider.
 	Issuer string `json:"issuer,omitempty"`
 
-	// Kind How you proved who you are: with a token in the node's configuration, an API token, a certificate or an OpenID Connect token.
+	// Kind How you authenticated: with a token from the node's configuration (`file`), an API token (`token`), a client certificate (`certificate`) or an OpenID Connect token (`oidc`).
 	Kind PrincipalKind `json:"kind"`
 
-	// Names It may see names in reports.
+	// Names If true, the token may see real names in reports instead of pseudonyms.
 	Names bool `json:"names,omitempty"`
 
-	// Only The one task that is left of the role: reports for an auditor, help-desk for a site-operator, observe for an operator.
+	// Only Limits the role to one task: `reports` for an auditor, `help-desk` for a site operator, or `observe` for an operator.
 	Only string `json:"only,omitempty"`
 
-	// Person The name under which you have seats; absent: you are no person.
+	// Person The user name under which you hold seats. Omitted if your credentials don't identify a person.
 	Person string `json:"person,omitempty"`
 
-	// Pools For the role client, sorted. In place of a wildcard it has the first 64 pools that it covers now.
+	// Pools For the `client` role, the pools that you may use, sorted by name. A wildcard is expanded to the first 64 pools that it currently matches.
 	Pools []Name `json:"pools,omitempty"`
 
-	// Role The role; `root` for the operator's token of the node's configuration, which may do everything.
+	// Role Your role. The operator token from the node's configuration has the role `root`, which may do everything.
 	Role string `json:"role"`
 
-	// Site For the role site-operator.
+	// Site For the `site-operator` role, the site that the token is limited to.
 	Site string `json:"site,omitempty"`
 
-	// Subject The user's id at the issuer (sub), for the kind oidc.
+	// Subject For OpenID Connect, your id at the identity provider (the `sub` claim).
 	Subject string `json:"subject,omitempty"`
 
-	// Token Example: {"created":"2026-09-01T09:00:00Z","expires":"2027-01-01T00:00:00Z","id":7,"name":"render-farm","pools":["design"],"role":"client","state":"active"}
+	// Token An API token.
+	//
+	// Example: {"created":"2026-09-01T09:00:00Z","expires":"2027-01-01T00:00:00Z","id":7,"name":"render-farm","pools":["design"],"role":"client","state":"active"}
 	Token *Token `json:"token,omitempty"`
 
-	// User The only user that a client can name; absent: any.
+	// User For the `client` role, the only user that the token can act for. If omitted, it can act for any user.
 	User string `json:"user,omitempty"`
 
-	// Vendor For the role vendor; needed only if the cluster has several.
+	// Vendor For the `vendor` role, the name of the vendor. It is needed only if the cluster has several vendors.
 	Vendor string `json:"vendor,omitempty"`
 }
 
-// PrincipalKind How you proved who you are: with a token in the node's configuration, an API token, a certificate or an OpenID Connect token.
+// PrincipalKind How you authenticated: with a token from the node's configuration (`file`), an API token (`token`), a client certificate (`certificate`) or an OpenID Connect token (`oidc`).
 type PrincipalKind string
 
-// Problem An RFC 9457 problem.
+// Problem An error, in the problem details format of RFC 9457.
 //
-// Example: {"code":"contract_exhausted","detail":"Contract acme-2026, area primary: 5 asked, 0 free (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is free, reduce what has been given out, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
+// Example: {"code":"contract_exhausted","detail":"Contract acme-2026 does not have enough left for area primary: you asked for 5, but it has 0 available (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is available, reduce other allocations, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
 type Problem struct {
-	// Code A Code, or one that a newer version added.
+	// Code The stable error code. Newer versions may return codes that this document doesn't list.
 	Code Code `json:"code"`
 
-	// Detail What happened, with the numbers behind it.
+	// Detail What happened, with the relevant numbers.
 	Detail string `json:"detail"`
 
-	// Facts The numbers and names behind the detail.
+	// Facts The numbers and names from `detail`, in machine-readable form.
 	Facts map[string]Fact `json:"facts,omitempty"`
 
-	// Next What to do about it.
+	// Next What you can do about the error.
 	Next string `json:"next,omitempty"`
 
-	// RequestID The answer's `Licet-Request-Id`.
+	// RequestID The same id as the response's `Licet-Request-Id` header.
 	RequestID string `json:"request_id"`
 
-	// Rows The rows of a list that were refused: up to 1,000 of them.
+	// Rows The rejected rows of an uploaded list, up to 1,000.
 	Rows []RejectedRow `json:"rows,omitempty"`
 
 	// Status The HTTP status.
 	Status int `json:"status"`
 
-	// Title The code in words.
+	// Title The error code as readable words.
 	Title string `json:"title"`
 
-	// Type `urn:licet:problem:` and the code.
+	// Type `urn:licet:problem:` followed by the error code.
 	Type string `json:"type"`
 }
 
-// Product defines model for Product.
+// Product A product of a contract, with its allocation and current usage.
 type Product struct {
-	// Extra More seats for a time. `quantity` includes those of the present.
+	// Extra Additional seats for a limited period. `quantity` includes the ones that are valid now.
 	Extra *[]ExtraSeats `json:"extra,omitempty"`
 
-	// Model How its seats are counted; absent if pools have the product but the contract no longer does.
+	// Model How the product's seats are counted. Omitted if pools still have the product but the contract no longer does.
 	Model Model `json:"model,omitempty"`
 
-	// Over By how much `promised` exceeds `quantity` (rule C4).
+	// Over The amount by which `promised` exceeds `quantity` (rule C4).
 	Over uint64 `json:"over"`
 
-	// Overdraft A number of accounts or seats.
+	// Overdraft A number of named users or seats.
 	Overdraft Count `json:"overdraft"`
 
-	// Overdrawn By how much `used` exceeds `quantity` (rule P7).
+	// Overdrawn The amount by which `used` exceeds `quantity` (rule P7).
 	Overdrawn uint64 `json:"overdrawn"`
 
-	// Promised Seats that pools promise (rule P1).
+	// Promised The seats that are allocated to pools (rule P1).
 	Promised uint64 `json:"promised"`
 
-	// Quantity A number of accounts or seats.
+	// Quantity A number of named users or seats.
 	Quantity Count `json:"quantity"`
 
-	// Terms The conditions under which the vendor sells a product (rule C8).
+	// Terms The license terms that the vendor has set for a product (rule C8).
 	Terms *Terms `json:"terms,omitempty"`
 
-	// UpdatesUntil Releases before this moment are covered (rule C7); absent if all are.
+	// UpdatesUntil The contract covers only program versions that were released before this time (rule C7). Omitted if it covers all versions.
 	UpdatesUntil *time.Time `json:"updates_until,omitempty"`
 
-	// Used Seats that pools have in use.
+	// Used The seats in use across all pools.
 	Used uint64 `json:"used"`
 }
 
-// ProductUse defines model for ProductUse.
+// ProductUse The current usage of one product in a pool.
 type ProductUse struct {
+	// Borrowed The seats that are borrowed.
 	Borrowed uint64 `json:"borrowed"`
 
-	// Capacity How many seats or units of it can be in use while other pools keep what they have (rule P9); not in answers to changes.
+	// Capacity The number of seats or units of this product that can be in use while other pools keep what they have (rule P9). Omitted in responses to writes.
 	Capacity *uint64 `json:"capacity,omitempty"`
 
-	// Cost The units that a new seat takes, if it takes some (rule U2).
+	// Cost The number of units that a new seat costs, if the product costs units (rule U2).
 	Cost uint64 `json:"cost,omitempty"`
 
-	// Free How many seats somebody without a reservation could have now (rule P9); not in answers to changes.
+	// Free The number of seats that a user without a reservation could check out now (rule P9). Omitted in responses to writes.
 	Free *uint64 `json:"free,omitempty"`
 
-	// LimitedBy Why `capacity` is less than the size or the cap: `not_started`, `ended`, `not_granted`, `promised`, `other_pools`, `share` or `out_of_service`, as in `none_free`; or `caps` (those of the products add up to less). Later versions may add others.
+	// LimitedBy The reason why `capacity` is less than the pool's size or the product's cap. `not_started`, `ended`, `not_granted`, `promised`, `other_pools`, `share` and `out_of_service` mean the same as in `none_free`. `caps` means that the products' caps add up to less than the size. Later versions may add other values.
 	LimitedBy LimitedBy `json:"limited_by,omitempty"`
 
-	// NoneFree Why `free` is 0: `inactive`, `not_started`, `ended`, `not_granted` (by the contract), `promised` (to other pools), `too_small` (for the units of a seat), `reserved`, `offered`, `in_use`, `other_pools` (they use the contract's seats) `overdrawn` (more are in use than the contract grants), `share` (of the pool's site), `out_of_service`, `stale` or `queue` (seats are kept for a ticket). Later versions may add others.
+	// NoneFree The reason why `free` is 0. `inactive`: the pool is not active. `not_started`: the contract hasn't started. `ended`: the pool or contract has expired. `not_granted`: the contract doesn't include the product. `promised`: the seats are allocated to other pools. `too_small`: the pool has fewer units than one seat costs. `reserved`, `offered` or `in_use`: the seats are reserved, offered or in use. `other_pools`: other pools are using the contract's seats. `overdrawn`: more seats are in use than the contract grants. `share`: the site's quota is used up. `out_of_service`: the resources are out of service. `stale`: the data from the monitored server is out of date. `queue`: the seats are held for a queued request. Later versions may add other values.
 	NoneFree NoneFree `json:"none_free,omitempty"`
 
-	// Offered Seats held for tickets.
+	// Offered The seats that are offered to queued requests and not claimed yet.
 	Offered uint64 `json:"offered"`
 
-	// Reserved Reserved seats that nobody uses; not in answers to changes.
+	// Reserved The reserved seats that are not in use. Omitted in responses to writes.
 	Reserved uint64 `json:"reserved,omitempty"`
 
-	// Used Seats in use, including offered and lingering ones.
+	// Used The seats in use, including offered and lingering seats.
 	Used uint64 `json:"used"`
 
-	// Waiting Tickets that wait.
+	// Waiting The number of queued requests.
 	Waiting uint64 `json:"waiting"`
 }
 
-// Project An open project, which holds one token as long as somebody is connected (rules T1 to T4).
+// Project An open project. It holds one project token for as long as at least one user is connected (rules T1 to T4).
 //
 // Example: {"connections":4,"pool":"design","product":"review-team","project":"bridge","since":"2026-09-01T08:00:00Z"}
 type Project struct {
-	// Asked The hash of the request as the node received it, if you set `Licet-Prove` (rule C6). docs/formats.md has its form.
-	Asked       string `json:"asked,omitempty"`
+	// Asked The hash of the request as the node received it. Only set if you sent `Licet-Prove` (rule C6). docs/internals/formats.md describes how it is computed.
+	Asked string `json:"asked,omitempty"`
+
+	// Connections The number of connections to the project.
 	Connections uint64 `json:"connections"`
 
-	// Pool The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Pool The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Pool Name `json:"pool"`
 
-	// Product The product whose token it holds.
+	// Product The product whose token the project holds.
 	Product string `json:"product"`
 	Project string `json:"project"`
 
-	// Reservation The reservation that its token came from.
+	// Reservation The reservation that the token came from, if any.
 	Reservation string    `json:"reservation,omitempty"`
 	Since       time.Time `json:"since"`
 }
 
 // ProjectList defines model for ProjectList.
 type ProjectList struct {
-	// Next The `after` of the next page; absent on the last one.
+	// Next The value of `after` for the next page. Omitted on the last page.
 	Next     string    `json:"next,omitempty"`
 	Projects []Project `json:"projects"`
 }
 
 // PublicKey defines model for PublicKey.
 type PublicKey struct {
-	// ID The key's id in signed documents.
+	// ID The id by which signed documents refer to the key.
 	//
 	// Example: 9f86d081884c7d65
 	ID string `json:"id"`
 
-	// Pem An Ed25519 key as PEM "PUBLIC KEY" (RFC 8410).
+	// Pem An Ed25519 public key in PEM format (RFC 8410).
 	Pem string `json:"pem"`
 
-	// Vendor Whose key it is; absent if the cluster has only its unnamed first vendor.
+	// Vendor The vendor that owns the key. Omitted if the cluster has only its unnamed first vendor.
 	Vendor string `json:"vendor,omitempty"`
 }
 
-// Quantities A number for each area, for at most 64 areas. Their names are like other names.
+// Quantities A map from area name to a number, with up to 64 entries. Area names follow the same rules as other names.
 //
 // Example: {"extranet":20,"primary":15}
 type Quantities map[string]Count
 
-// Queue The writes that wait for the leader's next entry.
+// Queue The writes that are waiting to go into the leader's next log entry.
 type Queue struct {
 	Limit   int `json:"limit"`
 	Waiting int `json:"waiting"`
 }
 
-// RejectedRow defines model for RejectedRow.
+// RejectedRow A row of an uploaded list that was rejected.
 type RejectedRow struct {
-	// Code A Code.
+	// Code The error code that says why the row was rejected.
 	Code Code `json:"code"`
 
-	// Line The line of the file.
+	// Line The line number in the file.
 	Line uint32 `json:"line"`
 }
 
 // Renewal Example: {"handle":"bm90LXNlY3JldC1qdXN0LWFuLWV4","ttl":600}
 type Renewal struct {
-	// Handle The secret that came with a lease or ticket (rule K6).
+	// Handle The secret that was returned with a lease or ticket, and proves that you hold it (rule K6).
 	Handle Handle `json:"handle"`
 
-	// Idle For how many seconds nobody has used the program (rule L1). Send it only if the lease has `idle_after`: earlier versions refuse it.
+	// Idle How long the program has been idle, in seconds (rule L1). Send it only if the lease has `idle_after`, because earlier versions reject this field.
 	Idle uint32 `json:"idle,omitempty"`
 
-	// TTL In seconds; as before if it is absent.
+	// TTL The new lease time in seconds. Defaults to the current lease time.
 	TTL uint32 `json:"ttl,omitempty"`
 }
 
-// Renewed Example: {"ends":"2026-09-01T08:10:00Z","lease":42,"renewals":3,"ttl":600}
+// Renewed The result of a renewal.
+//
+// Example: {"ends":"2026-09-01T08:10:00Z","lease":42,"renewals":3,"ttl":600}
 type Renewed struct {
-	// Anchor The site whose node may extend it while that is cut off (rule S1).
+	// Anchor The site of the lease's home node, which can extend the lease during a network partition (rule S1).
 	Anchor string `json:"anchor,omitempty"`
 
-	// Asked The hash of the request as the node received it, if you set `Licet-Prove` (rule C6). docs/formats.md has its form.
+	// Asked The hash of the request as the node received it. Only set if you sent `Licet-Prove` (rule C6). docs/internals/formats.md describes how it is computed.
 	Asked string `json:"asked,omitempty"`
 
-	// CutOff The site that is cut off. Its node extended the lease by itself (rule S2).
-	CutOff string    `json:"cut_off,omitempty"`
-	Ends   time.Time `json:"ends"`
+	// CutOff The site that is isolated by a network partition. Only set if its node extended the lease on its own (rule S2).
+	CutOff string `json:"cut_off,omitempty"`
 
-	// IdleAfter The pool may take the seat back after so many idle seconds; absent if it never does.
+	// Ends When the lease expires unless it is renewed again.
+	Ends time.Time `json:"ends"`
+
+	// IdleAfter The idle timeout in seconds, after which the pool may reclaim the seat. Omitted if the pool never reclaims seats.
 	IdleAfter uint32 `json:"idle_after,omitempty"`
 	Lease     uint64 `json:"lease"`
-	Renewals  uint64 `json:"renewals"`
 
-	// RideFor With `cut_off`: for how many seconds from now the node can go on doing so.
+	// Renewals How many times the lease has been renewed.
+	Renewals uint64 `json:"renewals"`
+
+	// RideFor If `cut_off` is set, the number of seconds for which the node can keep extending the lease.
 	RideFor uint32 `json:"ride_for,omitempty"`
 
-	// RideUntil With `cut_off`: the same as a time.
+	// RideUntil If `cut_off` is set, the time until which the node can keep extending the lease.
 	RideUntil *time.Time `json:"ride_until,omitempty"`
 
-	// TTL For how many seconds the lease lasts from now on. With `warned`, it is 1 during the last second, too.
+	// TTL The number of seconds from now until the lease expires. If `warned` is set, the value is still 1 during the last second.
 	TTL uint32 `json:"ttl"`
 
-	// Validity How long the contract behind the seats lasts (rule C10). Only in the answer to a single checkout, claim or renewal. Without `Licet-Prove`, a node that is behind may leave it out.
+	// Validity How long the contract behind the seats is valid (rule C10). Only returned by a single checkout, claim or renewal. Unless you send `Licet-Prove`, a node that is lagging may omit it.
 	Validity *Validity `json:"validity,omitempty"`
 
-	// Values The vendor's values, if the seats have moved to another contract (rule U1). They replace those of the checkout.
+	// Values The custom values of the new contract, if the seats have moved to another contract (rule U1). They replace the values from the checkout.
 	Values *map[string]string `json:"values,omitempty"`
 
-	// Warned The seat is idle, so the lease was not extended (rule L2). Renew it without `idle` as soon as somebody uses the program.
+	// Warned True if the lease was not extended because the seat is idle (rule L2). Renew it without `idle` as soon as the program is used again.
 	Warned bool `json:"warned,omitempty"`
 }
 
-// Replaced A lease whose place the new one takes, ahead of the queue (rule K9). It must be for the same user, machine and product. If the checkout is refused, or has to wait, that lease stays.
+// Replaced An existing lease that the new lease replaces, taking over its seats without queueing (rule K9). It must be for the same user, machine and product. If the checkout is denied or queued, the existing lease continues.
 //
 // Example: {"handle":"bm90LXNlY3JldC1qdXN0LWFuLWV4","lease":42}
 type Replaced struct {
-	// Handle The secret that came with a lease or ticket (rule K6).
+	// Handle The secret that was returned with a lease or ticket, and proves that you hold it (rule K6).
 	Handle Handle `json:"handle"`
 	Lease  uint64 `json:"lease"`
 }
@@ -3790,39 +3933,43 @@ type Replaced struct {
 // RequestID A request id.
 type RequestID = string
 
-// Reservation Seats kept for users, domains, groups, machines or networks, at least one of them (rule P7).
+// Reservation Seats of a product that only certain users can check out. A reservation must list at least one user, domain, group, machine or network, and applies to every request that matches one of its entries. Everybody else shares the remaining seats (rule P7).
 type Reservation struct {
-	// Domains Domains, e-mail addresses, users, groups, machines or networks (rule W1).
+	// Domains A list of up to 1,000 domains, e-mail addresses, users, groups, machines or networks (rule W1).
 	Domains Entries `json:"domains,omitempty"`
 
-	// Groups Domains, e-mail addresses, users, groups, machines or networks (rule W1).
+	// Groups A list of up to 1,000 domains, e-mail addresses, users, groups, machines or networks (rule W1).
 	Groups Entries `json:"groups,omitempty"`
 
-	// Machines Domains, e-mail addresses, users, groups, machines or networks (rule W1).
+	// Machines A list of up to 1,000 domains, e-mail addresses, users, groups, machines or networks (rule W1).
 	Machines Entries `json:"machines,omitempty"`
 
-	// Name The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Name The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Name Name `json:"name"`
 
-	// Networks Domains, e-mail addresses, users, groups, machines or networks (rule W1).
+	// Networks A list of up to 1,000 domains, e-mail addresses, users, groups, machines or networks (rule W1).
 	Networks Entries `json:"networks,omitempty"`
-	Seats    uint64  `json:"seats"`
 
-	// Users Domains, e-mail addresses, users, groups, machines or networks (rule W1).
+	// Seats The number of seats to reserve, or units if the pool counts units. All reservations together must fit within the product's cap and the pool's size.
+	Seats uint64 `json:"seats"`
+
+	// Users A list of up to 1,000 domains, e-mail addresses, users, groups, machines or networks (rule W1).
 	Users Entries `json:"users,omitempty"`
 }
 
-// Responsible Example: {"address":"licenses@acme.example","contract":"acme-2026","overridden":true}
+// Responsible The contact address of a contract.
+//
+// Example: {"address":"licenses@acme.example","contract":"acme-2026","overridden":true}
 type Responsible struct {
 	Address string `json:"address"`
 
-	// Contract A contract's id, or VENDOR:ID. You need the vendor only if several use the id. `own:POOL` stands for a pool's own seats (rule V4).
+	// Contract A contract's id, or `VENDOR:ID` if several vendors use that id. `own:POOL` takes the place of a contract for the resource pool POOL (rule V4).
 	Contract ContractName `json:"contract"`
 
-	// Overridden It is not the contract's own address.
+	// Overridden True if the address overrides the one in the signed contract.
 	Overridden bool `json:"overridden"`
 
-	// Revision A checksum of what operators can change, for `If-Match` (rule E4). Compare it only for equality.
+	// Revision A checksum of the object's editable fields, for use in `If-Match` (rule E4). Compare revisions only for equality.
 	Revision Revision `json:"revision,omitempty"`
 }
 
@@ -3835,7 +3982,9 @@ type ResponsibleChange struct {
 // Restored Example: {"cluster":"01K4JQ2V9M4QH8M3T2W6R5E7YA","created":"2026-09-01T08:01:00Z","digest":"5f0c","index":1742,"node":"lyon","now_digest":"a3d1","now_index":9134}
 type Restored struct {
 	// Cluster The cluster that wrote the backup.
-	Cluster string    `json:"cluster"`
+	Cluster string `json:"cluster"`
+
+	// Created When the backup was written.
 	Created time.Time `json:"created"`
 
 	// Digest The digest of the backup.
@@ -3844,7 +3993,7 @@ type Restored struct {
 	// Index The Raft index of the backup.
 	Index uint64 `json:"index"`
 
-	// Node The node that wrote it.
+	// Node The node that wrote the backup.
 	Node string `json:"node"`
 
 	// NowDigest The digest of the restored state.
@@ -3854,110 +4003,113 @@ type Restored struct {
 	NowIndex uint64 `json:"now_index"`
 }
 
-// Restriction The users who may have seats (rule P5). Excluded beats included, but an included user beats an excluded domain. With any include rule, requests that match none are refused. Domains match whole labels; subdomains need `*.`.
+// Restriction Access rules that say who may check out seats. Without any rules, everybody may. As soon as there is one include rule, a request that matches no include rule is denied. Exclude rules override include rules, with one exception: a user who is included by name is allowed even if their domain is excluded. The same entry can't be both included and excluded. Each list holds up to 1,000 entries and is empty by default (rule P5).
 //
 // Example: {"exclude_emails":["mallory@acme.example"],"include_domains":["acme.example","*.acme.example"]}
 type Restriction struct {
-	// ExcludeDomains Domains, e-mail addresses, users, groups, machines or networks (rule W1).
+	// ExcludeDomains A list of up to 1,000 domains, e-mail addresses, users, groups, machines or networks (rule W1).
 	ExcludeDomains Entries `json:"exclude_domains,omitempty"`
 
-	// ExcludeEmails Domains, e-mail addresses, users, groups, machines or networks (rule W1).
+	// ExcludeEmails A list of up to 1,000 domains, e-mail addresses, users, groups, machines or networks (rule W1).
 	ExcludeEmails Entries `json:"exclude_emails,omitempty"`
 
-	// ExcludeGroups Domains, e-mail addresses, users, groups, machines or networks (rule W1).
+	// ExcludeGroups A list of up to 1,000 domains, e-mail addresses, users, groups, machines or networks (rule W1).
 	ExcludeGroups Entries `json:"exclude_groups,omitempty"`
 
-	// ExcludeMachines Domains, e-mail addresses, users, groups, machines or networks (rule W1).
+	// ExcludeMachines A list of up to 1,000 domains, e-mail addresses, users, groups, machines or networks (rule W1).
 	ExcludeMachines Entries `json:"exclude_machines,omitempty"`
 
-	// ExcludeNetworks Domains, e-mail addresses, users, groups, machines or networks (rule W1).
+	// ExcludeNetworks A list of up to 1,000 domains, e-mail addresses, users, groups, machines or networks (rule W1).
 	ExcludeNetworks Entries `json:"exclude_networks,omitempty"`
 
-	// ExcludeUsers Domains, e-mail addresses, users, groups, machines or networks (rule W1).
+	// ExcludeUsers A list of up to 1,000 domains, e-mail addresses, users, groups, machines or networks (rule W1).
 	ExcludeUsers Entries `json:"exclude_users,omitempty"`
 
-	// IncludeDomains Domains, e-mail addresses, users, groups, machines or networks (rule W1).
+	// IncludeDomains A list of up to 1,000 domains, e-mail addresses, users, groups, machines or networks (rule W1).
 	IncludeDomains Entries `json:"include_domains,omitempty"`
 
-	// IncludeEmails Domains, e-mail addresses, users, groups, machines or networks (rule W1).
+	// IncludeEmails A list of up to 1,000 domains, e-mail addresses, users, groups, machines or networks (rule W1).
 	IncludeEmails Entries `json:"include_emails,omitempty"`
 
-	// IncludeGroups Domains, e-mail addresses, users, groups, machines or networks (rule W1).
+	// IncludeGroups A list of up to 1,000 domains, e-mail addresses, users, groups, machines or networks (rule W1).
 	IncludeGroups Entries `json:"include_groups,omitempty"`
 
-	// IncludeMachines Domains, e-mail addresses, users, groups, machines or networks (rule W1).
+	// IncludeMachines A list of up to 1,000 domains, e-mail addresses, users, groups, machines or networks (rule W1).
 	IncludeMachines Entries `json:"include_machines,omitempty"`
 
-	// IncludeNetworks Domains, e-mail addresses, users, groups, machines or networks (rule W1).
+	// IncludeNetworks A list of up to 1,000 domains, e-mail addresses, users, groups, machines or networks (rule W1).
 	IncludeNetworks Entries `json:"include_networks,omitempty"`
 
-	// IncludeUsers Domains, e-mail addresses, users, groups, machines or networks (rule W1).
+	// IncludeUsers A list of up to 1,000 domains, e-mail addresses, users, groups, machines or networks (rule W1).
 	IncludeUsers Entries `json:"include_users,omitempty"`
 }
 
-// Revision A checksum of what operators can change, for `If-Match` (rule E4). Compare it only for equality.
+// Revision A checksum of the object's editable fields, for use in `If-Match` (rule E4). Compare revisions only for equality.
 type Revision = uint64
 
-// RidingSite A site that is cut off, with the seats that are kept for it (rule S2).
+// RidingSite A site that is isolated by a network partition, and the seats that are held for it (rule S2).
 type RidingSite struct {
-	// Here The node that answers is the one that is cut off.
+	// Here True if the responding node is itself the isolated one.
 	Here   bool   `json:"here"`
 	Leases uint64 `json:"leases"`
 
-	// Revoked How many of these leases end as soon as the site is back.
+	// Revoked How many of the leases will end as soon as the site is reachable again.
 	Revoked uint64 `json:"revoked"`
 	Seats   uint64 `json:"seats"`
 
-	// Site The site, or the id of a node that has none.
+	// Site The name of the site, or the id of a node that has no site.
 	Site string `json:"site"`
 
-	// Until When the last of them ends if the site stays cut off.
+	// Until When the last of the leases ends if the site stays isolated.
 	Until time.Time `json:"until"`
 }
 
-// Role What a node is in its cluster.
+// Role A node's current role in the cluster.
 type Role string
 
-// Rollback Whether the cluster can go back to the version before its last upgrade.
+// Rollback Whether the cluster can be rolled back to the version that it ran before its last upgrade.
 type Rollback struct {
+	// Closed When a rollback became impossible.
 	Closed *time.Time `json:"closed,omitempty"`
 
-	// ClosedBy What closed the way back; absent while it is open.
+	// ClosedBy The change that made a rollback impossible. Omitted while a rollback is still possible.
 	ClosedBy string `json:"closed_by,omitempty"`
-	Version  string `json:"version"`
+
+	// Version The version before the upgrade.
+	Version string `json:"version"`
 }
 
-// Safeguards What a member keeps for a disaster.
+// Safeguards The state of a member's backups and other disaster recovery measures.
 type Safeguards struct {
-	// Backup When it wrote its newest backup.
+	// Backup When the member wrote its latest backup.
 	Backup *time.Time `json:"backup,omitempty"`
 
-	// BackupEverySeconds 0 if it writes no backups.
+	// BackupEverySeconds The interval between scheduled backups, in seconds. 0 if the member writes none.
 	BackupEverySeconds uint64 `json:"backup_every_seconds"`
 
-	// BackupFault Why its last attempt failed.
+	// BackupFault Why the last backup failed, if it did.
 	BackupFault string `json:"backup_fault,omitempty"`
 
-	// Copies It is set up to copy its backups off the machine.
+	// Copies True if the member is configured to copy its backups off the machine.
 	Copies bool `json:"copies,omitempty"`
 
-	// Copy When it last did so.
+	// Copy When the member last copied a backup.
 	Copy *time.Time `json:"copy,omitempty"`
 
-	// CopyFault Why its last copy failed.
+	// CopyFault Why the last copy failed, if it did.
 	CopyFault string `json:"copy_fault,omitempty"`
 
-	// HasAuthority It holds the key of the cluster's authority.
+	// HasAuthority True if the member holds the private key of the cluster's certificate authority (CA).
 	HasAuthority bool `json:"has_authority,omitempty"`
 
-	// RecoveryFile When a recovery file was last written there.
+	// RecoveryFile When a recovery file was last written on the member.
 	RecoveryFile *time.Time `json:"recovery_file,omitempty"`
 
-	// RecoveryFileOutdated Keys have changed since.
+	// RecoveryFileOutdated True if keys have changed since the recovery file was written.
 	RecoveryFileOutdated bool `json:"recovery_file_outdated,omitempty"`
 }
 
-// ScimDocument A document from RFC 7643, sections 5 to 7.
+// ScimDocument A SCIM discovery document (RFC 7643, sections 5 to 7).
 type ScimDocument map[string]interface{}
 
 // ScimEmail defines model for ScimEmail.
@@ -3965,7 +4117,7 @@ type ScimEmail struct {
 	Display string `json:"display,omitempty"`
 	Primary bool   `json:"primary,omitempty"`
 
-	// Type For example `work`.
+	// Type The type of the address, such as `work`.
 	Type  string `json:"type,omitempty"`
 	Value string `json:"value"`
 }
@@ -3978,9 +4130,9 @@ type ScimError struct {
 	ScimType string   `json:"scimType,omitempty"`
 	Status   string   `json:"status"`
 
-	// Problem An RFC 9457 problem.
+	// Problem An error, in the problem details format of RFC 9457.
 	//
-	// Example: {"code":"contract_exhausted","detail":"Contract acme-2026, area primary: 5 asked, 0 free (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is free, reduce what has been given out, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
+	// Example: {"code":"contract_exhausted","detail":"Contract acme-2026 does not have enough left for area primary: you asked for 5, but it has 0 available (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is available, reduce other allocations, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
 	Problem Problem `json:"urn:licet:problem"`
 }
 
@@ -3988,7 +4140,7 @@ type ScimError struct {
 type ScimMeta struct {
 	Created time.Time `json:"created"`
 
-	// LastModified When it was last changed.
+	// LastModified When the user was last changed.
 	LastModified time.Time `json:"lastModified"`
 
 	// Location The user's path.
@@ -4006,16 +4158,16 @@ type ScimName struct {
 	MiddleName      string `json:"middleName,omitempty"`
 }
 
-// ScimPatch Operations on a user (RFC 7644, section 3.5.2), all of them or none.
+// ScimPatch A list of operations on a user (RFC 7644, section 3.5.2). Either all of them are applied or none is.
 //
 // Example: {"Operations":[{"op":"replace","path":"active","value":false}],"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"]}
 type ScimPatch = map[string]any
 
-// ScimUser An account in SCIM's format. licet does not keep other attributes that a provider sends.
+// ScimUser A named user in SCIM format. licet doesn't store any other attributes that an identity provider sends.
 //
 // Example: {"active":true,"emails":[{"primary":true,"type":"work","value":"ann@acme.example"}],"id":"mf0t4-YW5u","meta":{"created":"2026-09-01T08:01:00Z","lastModified":"2026-09-01T08:01:00Z","location":"/scim/v2/instances/1/primary/Users/mf0t4-YW5u","resourceType":"User"},"name":{"familyName":"Acker","givenName":"Ann"},"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"ann"}
 type ScimUser struct {
-	// Active The account is not blocked, or only until its next login (rule A9).
+	// Active True if the user is active, or is dormant and therefore blocked only until their next login (rule A9).
 	Active      *bool       `json:"active,omitempty"`
 	DisplayName string      `json:"displayName,omitempty"`
 	Emails      []ScimEmail `json:"emails,omitempty"`
@@ -4023,14 +4175,14 @@ type ScimUser struct {
 	// ExternalID The directory's own id for the user.
 	ExternalID string `json:"externalId,omitempty"`
 
-	// ID It stays the same as long as the account exists.
+	// ID The id that licet assigned. It stays the same for as long as the user exists.
 	ID      string    `json:"id"`
 	Meta    *ScimMeta `json:"meta,omitempty"`
 	Name    *ScimName `json:"name,omitempty"`
 	Schemas []string  `json:"schemas"`
 	Login   *Login    `json:"urn:licet:scim:Login,omitempty"`
 
-	// UserName The account's name.
+	// UserName The user's name in licet.
 	UserName string `json:"userName,omitempty"`
 }
 
@@ -4038,63 +4190,65 @@ type ScimUser struct {
 type ScimUserList struct {
 	Resources []ScimUser `json:"Resources"`
 
-	// ItemsPerPage How many this page has.
+	// ItemsPerPage The number of users on this page.
 	ItemsPerPage int      `json:"itemsPerPage"`
 	Schemas      []string `json:"schemas"`
 	StartIndex   int      `json:"startIndex"`
 
-	// TotalResults How many match.
+	// TotalResults The total number of matching users.
 	TotalResults int `json:"totalResults"`
 }
 
-// ScimUserRequest A user (RFC 7643, section 4.1). licet uses `userName` and `active`, keeps `name`, `emails`, `displayName` and `externalId`, and ignores other attributes. Without `active`, a new user is active and an existing one stays as it is. Attribute names can be in upper or lower case.
+// ScimUserRequest A user (RFC 7643, section 4.1). licet acts on `userName` and `active`, stores `name`, `emails`, `displayName` and `externalId`, and ignores all other attributes. If `active` is omitted, a new user is active and an existing user keeps their state. Attribute names are case-insensitive.
 //
 // Example: {"active":true,"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"ann@acme.example"}
 type ScimUserRequest = map[string]any
 
-// SeatLimit The most seats for those whom it names, or for everybody if it names nobody (rule W3).
+// SeatLimit The maximum number of seats that certain users can have at once, counting both leases and offers. A limit that lists no users, domains, groups, machines or networks applies to everybody, and must then have `each` set to `person` or `machine` (rule W3).
 type SeatLimit struct {
-	// Domains Domains, e-mail addresses, users, groups, machines or networks (rule W1).
+	// Domains A list of up to 1,000 domains, e-mail addresses, users, groups, machines or networks (rule W1).
 	Domains Entries `json:"domains,omitempty"`
 
-	// Each What has a count of its own; absent: all share one. Of such limits on one product, the first that matches applies.
+	// Each Set to `person`, `machine` or `group` to apply the limit to each user, machine or group separately. By default, everybody who matches shares one total. With `group`, the limit must list groups and nothing else. If several limits have the same `each` and `product`, the first one that matches applies, so put exceptions first.
 	Each string `json:"each,omitempty"`
 
-	// Groups Domains, e-mail addresses, users, groups, machines or networks (rule W1).
+	// Groups A list of up to 1,000 domains, e-mail addresses, users, groups, machines or networks (rule W1).
 	Groups Entries `json:"groups,omitempty"`
 
-	// Machines Domains, e-mail addresses, users, groups, machines or networks (rule W1).
+	// Machines A list of up to 1,000 domains, e-mail addresses, users, groups, machines or networks (rule W1).
 	Machines Entries `json:"machines,omitempty"`
 
-	// Name The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Name The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Name Name `json:"name"`
 
-	// Networks Domains, e-mail addresses, users, groups, machines or networks (rule W1).
+	// Networks A list of up to 1,000 domains, e-mail addresses, users, groups, machines or networks (rule W1).
 	Networks Entries `json:"networks,omitempty"`
 
-	// Product Absent: all products together.
+	// Product The product that the limit applies to. By default, the limit counts all of the pool's products together.
 	Product string `json:"product,omitempty"`
 
-	// Seats Units if the pool counts in units.
+	// Seats The maximum number of seats, or units if the pool counts units.
 	Seats uint64 `json:"seats"`
 
-	// Users Domains, e-mail addresses, users, groups, machines or networks (rule W1).
+	// Users A list of up to 1,000 domains, e-mail addresses, users, groups, machines or networks (rule W1).
 	Users Entries `json:"users,omitempty"`
 }
 
-// SeatMove Seats that go to another pool of the same contract; units, if the product grants those.
+// SeatMove A number of seats to move to another pool of the same contract. If the product grants units, the number is in units.
 type SeatMove struct {
-	// From The pool that gives them; absent: they are in no pool.
+	// From The source pool. Omit it to take seats that are not allocated to any pool.
 	From string `json:"from,omitempty"`
 
-	// FromRevision Nothing moves unless `from` has this revision (rule E4).
+	// FromRevision If set, nothing is moved unless the source pool has this revision (rule E4).
 	FromRevision uint64 `json:"from_revision,omitempty"`
-	Seats        uint64 `json:"seats"`
 
-	// To The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Seats The number of seats or units to move.
+	Seats uint64 `json:"seats"`
+
+	// To The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	To Name `json:"to"`
 
-	// ToRevision Nothing moves unless `to` has this revision.
+	// ToRevision If set, nothing is moved unless the destination pool has this revision.
 	ToRevision uint64 `json:"to_revision,omitempty"`
 }
 
@@ -4102,132 +4256,145 @@ type SeatMove struct {
 type SeatMoves struct {
 	Moves []SeatMove `json:"moves"`
 
-	// Product The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Product The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Product Name `json:"product"`
 }
 
-// Settings Example: {"alarm_percent":95,"offline_hours":168,"operator_address":"ops@acme.example","request_bytes":268435456,"request_limit":250000,"request_ttl_seconds":3600,"usage_hours":744,"usage_limit":250000,"warn_percent":80}
+// Settings The settings that apply to the whole cluster.
+//
+// Example: {"alarm_percent":95,"offline_hours":168,"operator_address":"ops@acme.example","request_bytes":268435456,"request_limit":250000,"request_ttl_seconds":3600,"usage_hours":744,"usage_limit":250000,"warn_percent":80}
 type Settings struct {
-	// AlarmPercent The percentage at which it gets a second warning.
+	// AlarmPercent The usage of an area or pool, in percent, at which the contact address gets a second warning. Defaults to 95.
 	AlarmPercent uint64 `json:"alarm_percent"`
 
-	// Currency The currency of the prices.
+	// Currency The currency of the prices. Defaults to EUR.
 	Currency string `json:"currency,omitempty"`
 
-	// JobWaitMinutes The target of verdicts: how long jobs may wait on average.
+	// JobWaitMinutes The target for recommendations: how long jobs may wait on average, in minutes. Defaults to 60.
 	JobWaitMinutes uint64 `json:"job_wait_minutes"`
 
-	// MissedPerThousand The target of verdicts: how many needs in a thousand may get no seat within ten minutes.
+	// MissedPerThousand The target for recommendations: how many requests per thousand may go unserved, which means that they get no seat within ten minutes. Defaults to 10.
 	MissedPerThousand uint64 `json:"missed_per_thousand"`
 
-	// OfflineHours For how many hours an application with accounts works without the cluster (rule I7).
+	// OfflineHours How long an application with named users keeps working without reaching the cluster, in hours. Defaults to 168, which is 7 days (rule I7).
 	OfflineHours uint64 `json:"offline_hours,omitempty"`
 
-	// OperatorAddress Address for notices that concern no contract, such as a lost node; absent: nobody gets them.
+	// OperatorAddress The e-mail address for notifications that aren't about a contract, such as an unreachable node. By default there is none, and these notifications aren't e-mailed.
 	OperatorAddress string `json:"operator_address,omitempty"`
 
-	// PseudonymDays After how many days reports show pseudonyms; 0 is always (rule R5).
+	// PseudonymDays The age at which reports replace names with pseudonyms, in days. 0 always uses pseudonyms. The default, 36500, turns this off (rule R5).
 	PseudonymDays uint64 `json:"pseudonym_days"`
 
-	// RequestBytes How many bytes of outcomes are remembered at most (rule E1).
+	// RequestBytes The maximum total size of the remembered write outcomes, in bytes. Defaults to 256 MiB (rule E1).
 	RequestBytes uint64 `json:"request_bytes"`
 
-	// RequestLimit How many outcomes are remembered at most (rule E1).
+	// RequestLimit The maximum number of write outcomes that the cluster remembers for retries. Defaults to 250,000 (rule E1).
 	RequestLimit uint64 `json:"request_limit"`
 
-	// RequestTTLSeconds How long the outcome of a request id is remembered (rule E1).
+	// RequestTTLSeconds How long the cluster remembers the outcome of a write so that it can be retried safely, in seconds. Defaults to 3600 (rule E1).
 	RequestTTLSeconds uint64 `json:"request_ttl_seconds"`
 
-	// RetentionDays After how many days history is deleted; 36500 is never (rule R3).
+	// RetentionDays The age at which history is deleted, in days. The default, 36500, keeps it forever (rule R3).
 	RetentionDays uint64 `json:"retention_days,omitempty"`
 
-	// UsageHours For how many hours usage is kept.
+	// UsageHours How long hourly usage statistics are kept, in hours. Defaults to 744, which is 31 days.
 	UsageHours uint64 `json:"usage_hours"`
 
-	// UsageLimit How many rows of usage are kept at most, one for each pool, product and hour with a change.
+	// UsageLimit The maximum number of hourly usage records to keep. There is one record for each pool, product and hour in which usage changed. Defaults to 250,000.
 	UsageLimit uint64 `json:"usage_limit"`
 
-	// WarnPercent The use of an area or pool, in percent, at which the responsible address gets a warning.
+	// WarnPercent The usage of an area or pool, in percent, at which the contract's contact address gets a first warning. Defaults to 80.
 	WarnPercent uint64 `json:"warn_percent"`
 }
 
-// SettingsChange Settings that you leave out stay as they are.
+// SettingsChange Changes to the cluster-wide settings. Omitted settings stay as they are.
 //
 // Example: {"request_ttl_seconds":7200}
 type SettingsChange struct {
-	// AlarmPercent The percentage at which it gets a second warning.
+	// AlarmPercent The usage of an area or pool, in percent, at which the contact address gets a second warning. Defaults to 95.
 	AlarmPercent *uint64 `json:"alarm_percent,omitempty"`
 
-	// Currency The currency of the prices.
+	// Currency The currency of the prices. Defaults to EUR.
 	Currency *string `json:"currency,omitempty"`
 
-	// JobWaitMinutes The target of verdicts: how long jobs may wait on average.
+	// JobWaitMinutes The target for recommendations: how long jobs may wait on average, in minutes. Defaults to 60.
 	JobWaitMinutes *uint64 `json:"job_wait_minutes,omitempty"`
 
-	// MissedPerThousand The target of verdicts: how many needs in a thousand may get no seat within ten minutes.
+	// MissedPerThousand The target for recommendations: how many requests per thousand may go unserved, which means that they get no seat within ten minutes. Defaults to 10.
 	MissedPerThousand *uint64 `json:"missed_per_thousand,omitempty"`
 
-	// OfflineHours For how many hours an application with accounts works without the cluster (rule I7).
+	// OfflineHours How long an application with named users keeps working without reaching the cluster, in hours. Defaults to 168, which is 7 days (rule I7).
 	OfflineHours *uint64 `json:"offline_hours,omitempty"`
 
-	// OperatorAddress An e-mail address; empty: nobody gets these notices.
+	// OperatorAddress The e-mail address for notifications that aren't about a contract. An empty string removes the address.
 	OperatorAddress *string `json:"operator_address,omitempty"`
 
-	// PseudonymDays After how many days reports show pseudonyms; 0 is always (rule R5).
+	// PseudonymDays The age at which reports replace names with pseudonyms, in days. 0 always uses pseudonyms. The default, 36500, turns this off (rule R5).
 	PseudonymDays *uint64 `json:"pseudonym_days,omitempty"`
 
-	// RequestBytes How many bytes of outcomes are remembered at most (rule E1).
+	// RequestBytes The maximum total size of the remembered write outcomes, in bytes. Defaults to 256 MiB (rule E1).
 	RequestBytes *uint64 `json:"request_bytes,omitempty"`
 
-	// RequestLimit How many outcomes are remembered at most (rule E1).
+	// RequestLimit The maximum number of write outcomes that the cluster remembers for retries. Defaults to 250,000 (rule E1).
 	RequestLimit *uint64 `json:"request_limit,omitempty"`
 
-	// RequestTTLSeconds How long the outcome of a request id is remembered (rule E1).
+	// RequestTTLSeconds How long the cluster remembers the outcome of a write so that it can be retried safely, in seconds. Defaults to 3600 (rule E1).
 	RequestTTLSeconds *uint64 `json:"request_ttl_seconds,omitempty"`
 
-	// RetentionDays After how many days history is deleted; 36500 is never (rule R3).
+	// RetentionDays The age at which history is deleted, in days. The default, 36500, keeps it forever (rule R3).
 	RetentionDays *uint64 `json:"retention_days,omitempty"`
 
-	// UsageHours For how many hours usage is kept.
+	// UsageHours How long hourly usage statistics are kept, in hours. Defaults to 744, which is 31 days.
 	UsageHours *uint64 `json:"usage_hours,omitempty"`
 
-	// UsageLimit How many rows of usage are kept at most, one for each pool, product and hour with a change.
+	// UsageLimit The maximum number of hourly usage records to keep. There is one record for each pool, product and hour in which usage changed. Defaults to 250,000.
 	UsageLimit *uint64 `json:"usage_limit,omitempty"`
 
-	// WarnPercent The use of an area or pool, in percent, at which the responsible address gets a warning.
+	// WarnPercent The usage of an area or pool, in percent, at which the contract's contact address gets a first warning. Defaults to 80.
 	WarnPercent *uint64 `json:"warn_percent,omitempty"`
 }
 
-// Share Example: {"contract":"acme","lines":[],"site":"lyon"}
+// Share A site's quota of a contract.
+//
+// Example: {"contract":"acme","lines":[],"site":"lyon"}
 type Share struct {
 	Contract string      `json:"contract"`
 	Lines    []ShareLine `json:"lines"`
 
-	// Revision A checksum of what operators can change, for `If-Match` (rule E4). Compare it only for equality.
+	// Revision A checksum of the object's editable fields, for use in `If-Match` (rule E4). Compare revisions only for equality.
 	Revision Revision `json:"revision,omitempty"`
 	Site     string   `json:"site"`
 }
 
-// ShareChange Example: {"areas":{"primary":100},"products":{"cad":20}}
+// ShareChange A site's quota, as the maximum number of named users in each area and of seats of each product.
+//
+// Example: {"areas":{"primary":100},"products":{"cad":20}}
 type ShareChange struct {
-	// Areas A number for each area, for at most 64 areas. Their names are like other names.
+	// Areas A map from area name to a number, with up to 64 entries. Area names follow the same rules as other names.
 	//
 	// Example: {"extranet":20,"primary":15}
 	Areas Quantities `json:"areas"`
 
-	// Products A number for each area, for at most 64 areas. Their names are like other names.
+	// Products A map from area name to a number, with up to 64 entries. Area names follow the same rules as other names.
 	//
 	// Example: {"extranet":20,"primary":15}
 	Products Quantities `json:"products"`
 }
 
-// ShareLine Example: {"name":"cad","of":"product","share":20,"taken":12}
+// ShareLine A site's quota for one area or product.
+//
+// Example: {"name":"cad","of":"product","share":20,"taken":12}
 type ShareLine struct {
+	// Name The name of the area or product.
 	Name string `json:"name"`
 
-	// Of area or product.
-	Of    string `json:"of"`
+	// Of What the quota applies to: `area` or `product`.
+	Of string `json:"of"`
+
+	// Share The quota.
 	Share uint64 `json:"share"`
+
+	// Taken How much of the quota the site is using.
 	Taken uint64 `json:"taken"`
 }
 
@@ -4236,34 +4403,36 @@ type ShareList struct {
 	Shares []Share `json:"shares"`
 }
 
-// SignedPermit A permit and what leads to its key. docs/formats.md explains the documents.
+// SignedPermit A signed offline permit, with the documents that are needed to verify it. docs/internals/formats.md describes the documents.
 type SignedPermit struct {
+	// Document The signed offline permit.
 	Document string `json:"document"`
 
-	// Proof Leads from the vendor's key to the document, if the contract is for this cluster (rule C6).
+	// Proof The signed documents that link the permit to the vendor's key. Only set if the contract is bound to this cluster (rule C6).
 	Proof string `json:"proof,omitempty"`
 
-	// Successors Lead from the cluster's earlier keys to its current one, with spaces between them.
+	// Successors The signed documents that link the cluster's earlier signing keys to its current key, separated by spaces.
 	Successors string `json:"successors,omitempty"`
 }
 
 // SigningKey defines model for SigningKey.
 type SigningKey struct {
-	// ID The first digits of a public key's hash.
+	// ID The id of a public key, which is the first 16 hex digits of its hash.
 	ID KeyID `json:"id"`
 
-	// State Signatures of a former key are valid; those of a retired one are not.
+	// State The state of a signing key. The cluster signs with the `current` key. Signatures of a `former` key are still valid, and signatures of a `retired` key are not.
 	State SigningKeyState `json:"state"`
 
-	// Stops In the answer to a retirement: the contracts whose seats the vendors' programs refuse until they are signed anew.
+	// Stops The contracts whose seats the vendors' programs will reject until the vendors sign them again. Only set in the response to retiring a key.
 	Stops *[]string `json:"stops,omitempty"`
 }
 
 // SigningKeyHolder defines model for SigningKeyHolder.
 type SigningKeyHolder struct {
+	// Answers True if the member responded.
 	Answers bool `json:"answers"`
 
-	// Current It has the private half of the current key.
+	// Current True if the member has the current private key.
 	Current bool `json:"current"`
 
 	// ID The id of a node.
@@ -4272,229 +4441,244 @@ type SigningKeyHolder struct {
 
 // SigningKeyList Example: {"keys":[{"id":"6a3803d5f059902a","state":"current"}],"members":[{"answers":true,"current":true,"id":"bordeaux"}]}
 type SigningKeyList struct {
-	// Keys The newest first.
+	// Keys The keys, newest first.
 	Keys []SigningKey `json:"keys"`
 
-	// Members Sorted by id.
+	// Members The members, sorted by id.
 	Members []SigningKeyHolder `json:"members"`
 }
 
 // SigningKeyRotation Example: {"key":"6a3803d5f059902a","missed":[{"id":"paris","reason":"connection refused"}],"reached":["bordeaux","lyon"]}
 type SigningKeyRotation struct {
-	// Key The first digits of a public key's hash.
+	// Key The id of a public key, which is the first 16 hex digits of its hash.
 	Key KeyID `json:"key"`
 
-	// Missed The members that did not answer. They get the key when they do.
+	// Missed The members that didn't respond. They get the key when they are reachable again.
 	Missed []MissedMember `json:"missed,omitempty"`
 
-	// Reached The members that have the key.
+	// Reached The members that have the new key.
 	Reached []NodeID `json:"reached"`
 }
 
-// SigningKeyState Signatures of a former key are valid; those of a retired one are not.
+// SigningKeyState The state of a signing key. The cluster signs with the `current` key. Signatures of a `former` key are still valid, and signatures of a `retired` key are not.
 type SigningKeyState string
 
-// SomeQuantities A number for each area, for 1 to 64 areas.
+// SomeQuantities A map from area name to a number, with 1 to 64 entries.
 //
 // Example: {"primary":15}
 type SomeQuantities = Quantities
 
 // Staged Example: {"accounts":5000,"expires":"2026-09-01T09:01:00Z","parts":1,"staging":"nightly-1742"}
 type Staged struct {
-	// Accounts The number of accounts in all parts.
+	// Accounts The number of users in all parts.
 	Accounts uint32 `json:"accounts"`
 
-	// Expires When the list is deleted unless you send more.
+	// Expires When the list is deleted unless you upload another part.
 	Expires time.Time `json:"expires"`
-	Parts   uint32    `json:"parts"`
 
-	// Staging The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Parts The number of parts uploaded so far.
+	Parts uint32 `json:"parts"`
+
+	// Staging The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Staging Name `json:"staging"`
 }
 
 // StagedAccount defines model for StagedAccount.
 type StagedAccount struct {
-	// Area The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Area The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Area Name `json:"area"`
 
-	// ExternalID The directory's permanent id of the person, by which a sync recognises a changed name.
+	// ExternalID The user's permanent id in the directory. A sync uses it to recognise a user whose name has changed.
 	ExternalID string `json:"external_id,omitempty"`
 
-	// Line Its line in your file, for error messages.
+	// Line The user's line number in your file, for error messages.
 	Line uint32 `json:"line,omitempty"`
 
-	// Name The name of an account, a user name or e-mail address: 1 to 254 bytes of printable UTF-8 without a slash that start with a letter, a digit or _. Any spelling finds it (rule N1).
+	// Name The name of a named user, which is a login name or an e-mail address. It has 1 to 254 bytes of printable UTF-8, starts with a letter, a digit or an underscore, and contains no slash. Lookups ignore differences in case and similar variations (rule N1).
 	Name AccountName `json:"name"`
 
-	// State Only active accounts count (rule A1).
+	// State The state of a named user. Only active users use a license (rule A1).
 	State *AccountState `json:"state,omitempty"`
 }
 
-// StagedList Example: {"parts":3,"sha256":"9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08","staging":"nightly-1742"}
+// StagedList A reference to a list that was uploaded with `stageAccounts`.
+//
+// Example: {"parts":3,"sha256":"9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08","staging":"nightly-1742"}
 type StagedList struct {
+	// Parts The number of parts that you uploaded.
 	Parts uint32 `json:"parts"`
 
-	// Sha256 SHA-256 in hex over all accounts in order, each as name, TAB, area, TAB, Yes (active) or No, LF.
+	// Sha256 The hex SHA-256 hash of all users in order. Each user is written as the name, a tab, the area, a tab, `Yes` (active) or `No`, and a line feed.
 	Sha256 string `json:"sha256"`
 
-	// Staging The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Staging The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Staging Name `json:"staging"`
 }
 
-// StateSummary A node's replicated state.
+// StateSummary A summary of a node's copy of the replicated state.
 type StateSummary struct {
-	// Clock The state's wall clock (rule D2).
+	// Clock The cluster's time, which is used for dates such as contract expiry (rule D2).
 	Clock time.Time `json:"clock"`
 
-	// Digest Replicas at the same index have the same digest.
+	// Digest A hash of the state. Nodes at the same index have the same digest.
 	Digest string `json:"digest"`
 
-	// Index The last entry that the digest includes.
+	// Index The index of the last log entry that the digest includes.
 	Index uint64 `json:"index"`
 
-	// LeaseClockMs The state's lease clock (rule D2).
+	// LeaseClockMs The lease clock in milliseconds. It is used for lease expiry, and runs only while the cluster has a leader (rule D2).
 	LeaseClockMs int64 `json:"lease_clock_ms"`
 
-	// Requests How many outcomes of requests are remembered (rule E1).
+	// Requests The number of write outcomes that the cluster remembers for retries (rule E1).
 	Requests uint64 `json:"requests"`
 	Term     uint64 `json:"term"`
 }
 
 // SyncList Example: {"accounts":[{"area":"primary","name":"ann@acme.example"}]}
 type SyncList struct {
-	// Accounts At least one, unless `areas` names areas.
+	// Accounts The users in the directory. The list can be empty only if you set the `areas` parameter.
 	Accounts []ListedAccount `json:"accounts"`
 }
 
-// SyncResult The result of a sync for an account. `still_blocked`: no seat is free; `admin_blocked`: an administrator blocked it; `not_moved`: no seat is free in the other area, so the account stays active where it is.
+// SyncResult The result of a sync for one user. `still_blocked` means that no license is free. `admin_blocked` means that an administrator blocked the user. `not_moved` means that no license is free in the new area, so the user stays active in the old one.
 type SyncResult = string
 
 // Synced Example: {"active":{"primary":15},"blocked":{"primary":1},"missing":[],"missing_total":0,"results":["unchanged","created_blocked"]}
 type Synced struct {
-	// Active A number for each area, for at most 64 areas. Their names are like other names.
+	// Active A map from area name to a number, with up to 64 entries. Area names follow the same rules as other names.
 	//
 	// Example: {"extranet":20,"primary":15}
 	Active Quantities `json:"active"`
 
-	// Blocked A number for each area, for at most 64 areas. Their names are like other names.
+	// Blocked A map from area name to a number, with up to 64 entries. Area names follow the same rules as other names.
 	//
 	// Example: {"extranet":20,"primary":15}
 	Blocked Quantities `json:"blocked"`
 
-	// Dormant The places in the list, from 0, of accounts that are `admin_blocked` only until their next login (rule A9).
+	// Dormant The zero-based positions in the list of the users who are `admin_blocked` only because they are dormant, until their next login (rule A9).
 	Dormant []uint32 `json:"dormant,omitempty"`
 
-	// Missing Accounts that were blocked because the list lacks them: the first 1,000 by name.
-	Missing      []AccountName `json:"missing"`
-	MissingTotal uint64        `json:"missing_total"`
+	// Missing The users who were blocked because they are missing from the list. Only the first 1,000 by name are included.
+	Missing []AccountName `json:"missing"`
 
-	// Renamed The places in the list, from 0, of accounts that had another name before. Their results say what else happened.
+	// MissingTotal The total number of users who were blocked because they are missing.
+	MissingTotal uint64 `json:"missing_total"`
+
+	// Renamed The zero-based positions in the list of the users who were renamed. `results` says what else happened to them.
 	Renamed []uint32 `json:"renamed,omitempty"`
 
-	// Results In the order of the list.
+	// Results The result for each user, in the order of the list.
 	Results []SyncResult `json:"results"`
 }
 
-// TakenBackup Example: {"actor":"token-3","node":"lyon","time":"2026-09-01T08:00:00Z"}
+// TakenBackup A backup that somebody downloaded.
+//
+// Example: {"actor":"token-3","node":"lyon","time":"2026-09-01T08:00:00Z"}
 type TakenBackup struct {
 	Actor string    `json:"actor"`
 	Node  string    `json:"node"`
 	Time  time.Time `json:"time"`
 }
 
-// Terms The conditions under which the vendor sells a product (rule C8).
+// Terms The license terms that the vendor has set for a product (rule C8).
 type Terms struct {
-	// BorrowDays The longest borrow. 0 forbids borrowing. Absent if the vendor leaves borrowing to you.
+	// BorrowDays The maximum number of days for which a seat can be borrowed. 0 forbids borrowing. Omitted if the vendor sets no limit.
 	BorrowDays *uint32 `json:"borrow_days,omitempty"`
 
-	// Cost How many units a seat takes.
+	// Cost The number of units that a seat costs.
 	Cost uint64 `json:"cost,omitempty"`
 
-	// EarlyReturn With `borrow_days`, whether a borrow can end early.
+	// EarlyReturn If `borrow_days` is set, whether a borrowed seat can be returned early.
 	EarlyReturn bool `json:"early_return,omitempty"`
 
-	// IdleMinutes The least idle time after which you may take a seat back.
+	// IdleMinutes The shortest idle time, in minutes, after which a pool may reclaim a seat.
 	IdleMinutes uint32 `json:"idle_minutes,omitempty"`
 
-	// Moves How many borrowed seats can be moved, returned early or revoked in 12 calendar months. If it is present, each borrow is locked to its machine.
+	// Moves The number of borrowed seats that can be moved, returned early or revoked within 12 calendar months. If this is set, every borrowed seat is locked to its machine.
 	Moves *uint32 `json:"moves,omitempty"`
 
-	// Seat What counts as one seat: person_machine, person or machine. Absent if each session does.
+	// Seat What counts as one seat: `person_machine`, `person` or `machine`. Omitted if each session counts as a seat.
 	Seat string `json:"seat,omitempty"`
 
-	// Sessions The most sessions that share one seat.
+	// Sessions The maximum number of sessions that can share one seat.
 	Sessions uint32 `json:"sessions,omitempty"`
 
-	// Uses The product whose units a seat takes.
+	// Uses The product whose units a seat costs.
 	Uses string `json:"uses,omitempty"`
 
-	// Values The vendor's own, which reach the program with its seat.
+	// Values Custom values, which the program receives with its seat.
 	Values map[string]string `json:"values,omitempty"`
 }
 
-// Ticket A place in the queue of a pool, or the seats that are offered to it. Position and number ahead are exact; `estimated_wait` depends on the pace of the last offers.
+// Ticket A queued request for seats. When it is the request's turn, licet offers seats to the ticket. `position` and `ahead` are exact, while `estimated_wait` is based on the rate of recent offers.
 //
 // Example: {"ahead":1,"client":"ws-18","count":1,"ends":"2026-09-01T08:02:00Z","estimated_wait":80,"id":7,"pool":"design","position":2,"product":"cad","since":"2026-09-01T08:00:00Z","state":"waiting","user":"bob@acme.example"}
 type Ticket struct {
-	// Ahead How many wait before it.
+	// Ahead The number of tickets ahead of this one.
 	Ahead uint64 `json:"ahead"`
 
-	// AnyPool The request named no pool. The ticket waits in all that could serve it, so `pool` can change until seats are offered (rule Q7).
-	AnyPool bool   `json:"any_pool,omitempty"`
-	Client  string `json:"client"`
-	Count   uint64 `json:"count"`
+	// AnyPool True if the request named no pool. The ticket then waits in every pool that could serve it, so `pool` can change until seats are offered (rule Q7).
+	AnyPool bool `json:"any_pool,omitempty"`
 
-	// Ends When the ticket is dropped unless you keep it, or when its offer ends.
+	// Client The host on which the seats will be used.
+	Client string `json:"client"`
+
+	// Count The number of seats requested.
+	Count uint64 `json:"count"`
+
+	// Ends When the ticket is dropped unless you keep it alive, or when its offer expires.
 	Ends time.Time `json:"ends"`
 
-	// EstimatedWait The estimated wait in seconds: its position times the mean time between the pool's last offers, or the time since the last one if longer. Absent if seats are offered, or if the pool has made no offer yet (rule Q3).
+	// EstimatedWait The estimated wait in seconds. It is the position multiplied by the average time between the pool's recent offers, or by the time since the last offer if that is longer. Omitted if seats are offered, or if the pool hasn't made an offer yet (rule Q3).
 	EstimatedWait uint64 `json:"estimated_wait,omitempty"`
 
-	// Handle The secret to keep and claim it; only in the answer to the checkout.
+	// Handle The secret that you need to keep the ticket alive and to claim its offer. Only returned by the checkout.
 	Handle string `json:"handle,omitempty"`
 
-	// HeadStart It stands as if it had come this many seconds earlier (rule Q8).
+	// HeadStart The request's priority, in seconds. It is queued as if it had arrived this much earlier (rule Q8).
 	HeadStart uint32 `json:"head_start,omitempty"`
 	ID        uint64 `json:"id"`
 
-	// Job As in the checkout.
+	// Job The job label from the checkout.
 	Job string `json:"job,omitempty"`
 
-	// OutOfService The operator's reason, while it waits for a seat that is out of service (rule V7).
+	// OutOfService If the request is waiting for a resource that is out of service, the reason that the operator gave (rule V7).
 	OutOfService string `json:"out_of_service,omitempty"`
 
-	// Pool The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Pool The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Pool Name `json:"pool"`
 
-	// Position Its place in the pool's queue, from 1; 0 if seats are offered.
+	// Position The position in the pool's queue, starting at 1. It is 0 once seats are offered.
 	Position uint64 `json:"position"`
 
-	// Product The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Product The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Product Name   `json:"product"`
 	Project string `json:"project,omitempty"`
 
-	// Seat As in the checkout.
-	Seat  string    `json:"seat,omitempty"`
+	// Seat The specific resource that the checkout asked for.
+	Seat string `json:"seat,omitempty"`
+
+	// Since When the request was queued.
 	Since time.Time `json:"since"`
 
-	// State `offered`: seats are held for it until `ends`.
+	// State `waiting`: the request is in the queue. `offered`: seats are held for it until `ends`.
 	State TicketState `json:"state"`
 
-	// Units The units that the seats take, if they take some (rule U2).
+	// Units The number of units that the seats cost, if the product costs units (rule U2).
 	Units uint64 `json:"units,omitempty"`
 	User  string `json:"user"`
 }
 
 // TicketLeft Example: {"already":false,"ticket":7}
 type TicketLeft struct {
-	// Already It was gone before.
+	// Already True if the ticket was already gone.
 	Already bool   `json:"already"`
 	Ticket  uint64 `json:"ticket"`
 }
 
 // TicketList defines model for TicketList.
 type TicketList struct {
-	// Next The `after` of the next page; absent on the last one.
+	// Next The value of `after` for the next page. Omitted on the last page.
 	Next    uint64   `json:"next,omitempty"`
 	Tickets []Ticket `json:"tickets"`
 }
@@ -4502,183 +4686,187 @@ type TicketList struct {
 // TicketState defines model for TicketState.
 type TicketState string
 
-// Time A time (RFC 3339).
+// Time A timestamp in RFC 3339 format.
 type Time = time.Time
 
-// Token Example: {"created":"2026-09-01T09:00:00Z","expires":"2027-01-01T00:00:00Z","id":7,"name":"render-farm","pools":["design"],"role":"client","state":"active"}
+// Token An API token.
+//
+// Example: {"created":"2026-09-01T09:00:00Z","expires":"2027-01-01T00:00:00Z","id":7,"name":"render-farm","pools":["design"],"role":"client","state":"active"}
 type Token struct {
 	Created time.Time `json:"created"`
 
-	// Customer Only the contracts of this customer, with their instances, pools and requests.
+	// Customer Limits the token to this customer's contracts, and to their instances, pools and license requests.
 	Customer string `json:"customer,omitempty"`
 
-	// Expires When the token expires; absent: never.
+	// Expires When the token expires. Omitted if it never does.
 	Expires *time.Time `json:"expires,omitempty"`
 
-	// Groups For the role client: the groups that its requests are in (rule W2).
+	// Groups For the `client` role, the groups that all of the token's requests belong to (rule W2).
 	Groups []Name `json:"groups,omitempty"`
 
-	// ID The number is never used again.
+	// ID The token's id, which is never reused.
 	ID uint64 `json:"id"`
 
-	// Instance The instance's serial number, for the role instance.
+	// Instance For the `instance` role, the serial number of the instance.
 	Instance uint64 `json:"instance,omitempty"`
 
-	// Leases Leases taken with it that have not ended. Only for tokens with a limit.
+	// Leases The number of current leases that were checked out with the token. Only set for tokens with a limit.
 	Leases uint64 `json:"leases,omitempty"`
 
-	// Made In the answer to a revocation: the tokens in force that it made, also through other tokens.
+	// Made The active tokens that were created with this token, directly or through other tokens. Only set in the response to a revocation.
 	Made []MadeToken `json:"made,omitempty"`
 
-	// Maker The actor who made it.
+	// Maker Who created the token, by their name in the audit trail.
 	Maker string `json:"maker,omitempty"`
 
-	// MaxHeadStart For the role client: the seconds of `head_start` that it may claim, even if a pool allows less (rule Q8).
+	// MaxHeadStart For the `client` role, the highest priority (`head_start`) that the token may request, in seconds. It applies even if a pool's own maximum is lower (rule Q8).
 	MaxHeadStart uint32 `json:"max_head_start,omitempty"`
 
-	// MaxLeases How many leases a client can have with it at a time, including lingering ones; absent: no limit.
+	// MaxLeases The maximum number of concurrent leases, including lingering ones. Omitted if there is no limit.
 	MaxLeases uint64 `json:"max_leases,omitempty"`
 
-	// MaxTickets How many tickets a client can have with it at a time, including those with an offer; absent: no limit.
+	// MaxTickets The maximum number of concurrent tickets, including those with an offer. Omitted if there is no limit.
 	MaxTickets uint64 `json:"max_tickets,omitempty"`
 
-	// Name The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Name The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Name Name `json:"name"`
 
-	// Names It may see names in reports.
+	// Names If true, the token may see real names in reports instead of pseudonyms.
 	Names bool `json:"names,omitempty"`
 
-	// Only The one task that is left of the role: reports for an auditor, help-desk for a site-operator, observe for an operator.
+	// Only Limits the role to one task: `reports` for an auditor, `help-desk` for a site operator, or `observe` for an operator.
 	Only string `json:"only,omitempty"`
 
-	// Person Whose company account has the role. Such a token has no secret.
+	// Person The company account that the role is assigned to. Such a token has no secret.
 	Person string `json:"person,omitempty"`
 
-	// Pools For the role client, sorted.
+	// Pools For the `client` role, the pools that the token may use, sorted by name.
 	Pools []PoolEntry `json:"pools,omitempty"`
 
-	// ReadOnly For the role instance: it changes nothing, and can't read the license key.
+	// ReadOnly For the `instance` role, prevents the token from changing anything and from reading the license key.
 	ReadOnly bool `json:"read_only,omitempty"`
 
-	// Revision A checksum of what operators can change, for `If-Match` (rule E4). Compare it only for equality.
+	// Revision A checksum of the object's editable fields, for use in `If-Match` (rule E4). Compare revisions only for equality.
 	Revision Revision `json:"revision,omitempty"`
 
-	// Revoked When it was revoked.
+	// Revoked When the token was revoked.
 	Revoked *time.Time `json:"revoked,omitempty"`
 
 	// Role The role of a token, certificate or user.
 	Role AccessRole `json:"role"`
 
-	// Site For the role site-operator.
+	// Site For the `site-operator` role, the site that the token is limited to.
 	Site string `json:"site,omitempty"`
 
-	// State Expired tokens are refused, and stay listed until you revoke them.
+	// State Whether the token is `active` or `expired`. Expired tokens are rejected, and stay in the list until you revoke them.
 	State TokenState `json:"state"`
 
-	// Tickets Tickets taken with it that are not gone. Only for tokens with a limit.
+	// Tickets The number of current tickets that were created with the token. Only set for tokens with a limit.
 	Tickets uint64 `json:"tickets,omitempty"`
 
-	// Token The secret, only in the answer to its creation.
+	// Token The secret. Only returned when the token is created.
 	Token string `json:"token,omitempty"`
 
-	// Used When it was last used, to about an hour; absent: never.
+	// Used When the token was last used, accurate to about an hour. Omitted if it has never been used.
 	Used *time.Time `json:"used,omitempty"`
 
-	// User The only user that a client can name; absent: any.
+	// User For the `client` role, the only user that the token can act for. If omitted, it can act for any user.
 	User string `json:"user,omitempty"`
 
-	// Vendor For the role vendor; needed only if the cluster has several.
+	// Vendor For the `vendor` role, the name of the vendor. It is needed only if the cluster has several vendors.
 	Vendor string `json:"vendor,omitempty"`
 }
 
-// TokenState Expired tokens are refused, and stay listed until you revoke them.
+// TokenState Whether the token is `active` or `expired`. Expired tokens are rejected, and stay in the list until you revoke them.
 type TokenState string
 
 // TokenBootstrap Example: {"name":"first"}
 type TokenBootstrap struct {
-	// Name The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Name The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Name *Name `json:"name,omitempty"`
 }
 
 // TokenCreation Example: {"expires":"2027-01-01T00:00:00Z","name":"render-farm","pools":["design"],"role":"client"}
 type TokenCreation struct {
-	// Customer Only the contracts of this customer, with their instances, pools and requests.
+	// Customer Limits the token to this customer's contracts, and to their instances, pools and license requests.
 	Customer string `json:"customer,omitempty"`
 
-	// Expires When the token expires; absent: never.
+	// Expires When the token expires. By default, it never does.
 	Expires *time.Time `json:"expires,omitempty"`
 
-	// Groups For the role client: the groups that its requests are in (rule W2).
+	// Groups For the `client` role, the groups that all of the token's requests belong to (rule W2).
 	Groups []Name `json:"groups,omitempty"`
 
-	// Instance The instance's serial number, for the role instance.
+	// Instance For the `instance` role, the serial number of the instance.
 	Instance uint64 `json:"instance,omitempty"`
 
-	// MaxHeadStart For the role client: the seconds of `head_start` that it may claim, even if a pool allows less (rule Q8).
+	// MaxHeadStart For the `client` role, the highest priority (`head_start`) that the token may request, in seconds. It applies even if a pool's own maximum is lower (rule Q8).
 	MaxHeadStart uint32 `json:"max_head_start,omitempty"`
 
-	// MaxLeases How many leases the role client can have at a time; 0 is no limit. Absent: 250,000.
+	// MaxLeases For the `client` role, the maximum number of concurrent leases. 0 means no limit. Defaults to 250,000.
 	MaxLeases *uint64 `json:"max_leases,omitempty"`
 
-	// MaxTickets How many tickets the role client can have at a time; 0 is no limit. Absent: 25,000.
+	// MaxTickets For the `client` role, the maximum number of concurrent tickets. 0 means no limit. Defaults to 25,000.
 	MaxTickets *uint64 `json:"max_tickets,omitempty"`
 
-	// Name The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Name The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Name Name `json:"name"`
 
-	// Names It may see names in reports.
+	// Names If true, the token may see real names in reports instead of pseudonyms.
 	Names bool `json:"names,omitempty"`
 
-	// Only The one task that is left of the role: reports for an auditor, help-desk for a site-operator, observe for an operator.
+	// Only Limits the role to one task: `reports` for an auditor, `help-desk` for a site operator, or `observe` for an operator.
 	Only string `json:"only,omitempty"`
 
-	// Person Gives the role to the company account with this name (`oidc.user_claim`), and makes no secret. For the roles operator, site-operator and auditor.
+	// Person Assigns the role to the company account with this name (see `oidc.user_claim`) instead of creating a secret. This works for the `operator`, `site-operator` and `auditor` roles.
 	Person string `json:"person,omitempty"`
 
-	// Pools For the role client, sorted.
+	// Pools For the `client` role, the pools that the token may use, sorted by name.
 	Pools []PoolEntry `json:"pools,omitempty"`
 
-	// ReadOnly For the role instance: it changes nothing, and can't read the license key.
+	// ReadOnly For the `instance` role, prevents the token from changing anything and from reading the license key.
 	ReadOnly bool `json:"read_only,omitempty"`
 
 	// Role The role of a token, certificate or user.
 	Role AccessRole `json:"role"`
 
-	// Site For the role site-operator.
+	// Site For the `site-operator` role, the site that the token is limited to.
 	Site string `json:"site,omitempty"`
 
-	// User The only user that a client can name; absent: any.
+	// User For the `client` role, the only user that the token can act for. If omitted, it can act for any user.
 	User string `json:"user,omitempty"`
 
-	// Vendor For the role vendor; needed only if the cluster has several.
+	// Vendor For the `vendor` role, the name of the vendor. It is needed only if the cluster has several vendors.
 	Vendor string `json:"vendor,omitempty"`
 }
 
-// TokenLimits Example: {"max_leases":500000}
+// TokenLimits Changes to a client token. Omitted fields stay as they are.
+//
+// Example: {"max_leases":500000}
 type TokenLimits struct {
-	// MaxHeadStart 0 leaves it to the pools.
+	// MaxHeadStart The highest priority (`head_start`) that the token may request, in seconds. With 0, only each pool's own maximum applies.
 	MaxHeadStart *uint32 `json:"max_head_start,omitempty"`
 
-	// MaxLeases 0 is no limit.
+	// MaxLeases The maximum number of concurrent leases. 0 means no limit.
 	MaxLeases *uint64 `json:"max_leases,omitempty"`
 
-	// MaxTickets 0 is no limit.
+	// MaxTickets The maximum number of concurrent tickets. 0 means no limit.
 	MaxTickets *uint64 `json:"max_tickets,omitempty"`
 
-	// Pools The pools in place of its present ones.
+	// Pools The pools that the token may use. The list replaces the current one.
 	Pools *[]PoolEntry `json:"pools,omitempty"`
 }
 
 // TokenList defines model for TokenList.
 type TokenList struct {
-	// Next The `after` of the next page; absent on the last one.
+	// Next The value of `after` for the next page. Omitted on the last page.
 	Next   uint64  `json:"next,omitempty"`
 	Tokens []Token `json:"tokens"`
 }
 
 // Totals Example: {"areas":{"primary":{"active":12,"blocked":1,"maximum":15}}}
 type Totals struct {
-	// Areas By name.
+	// Areas The totals for each area, by area name.
 	Areas map[string]AreaTotals `json:"areas"`
 }
 
@@ -4692,101 +4880,109 @@ type Transfer struct {
 type Usage struct {
 	Hours []UsageHour `json:"hours"`
 
-	// KeptFrom If earlier hours were asked for and are forgotten: the first hour that is known.
+	// KeptFrom The first hour that is still stored. Only set if you requested earlier hours that have been deleted.
 	KeptFrom *time.Time `json:"kept_from,omitempty"`
 
-	// Pool The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Pool The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Pool Name `json:"pool"`
 
-	// Product Absent for the whole pool.
+	// Product The product. Omitted if the usage is that of the whole pool.
 	Product string `json:"product,omitempty"`
 }
 
 // UsageHour defines model for UsageHour.
 type UsageHour struct {
-	// Denials How many checkouts were denied, by code.
+	// Denials The number of denied checkouts, by error code.
 	Denials map[string]uint64 `json:"denials"`
 
-	// HighWater The most seats in use at once.
+	// HighWater The peak number of concurrent seats in this hour.
 	HighWater uint64 `json:"high_water"`
 
-	// Hour When the hour begins.
+	// Hour The start of the hour.
 	Hour time.Time `json:"hour"`
 }
 
-// User The user of the seats, in any spelling (rule N1); an e-mail address if restrictions or reservations name domains or addresses.
+// User The user who gets the seats. Differences in case and similar variations of the name don't matter (rule N1). Use an e-mail address if the pool's restrictions or reservations list domains or addresses.
 type User = string
 
-// Validity How long the contract behind the seats lasts (rule C10). Only in the answer to a single checkout, claim or renewal. Without `Licet-Prove`, a node that is behind may leave it out.
+// Validity How long the contract behind the seats is valid (rule C10). Only returned by a single checkout, claim or renewal. Unless you send `Licet-Prove`, a node that is lagging may omit it.
 type Validity struct {
-	// Ends When the contract and its grace period end, or the pool if that is earlier; absent if neither does.
+	// Ends When the contract expires, including its grace period, or when the pool expires if that is earlier. Omitted if neither expires.
 	Ends *time.Time `json:"ends,omitempty"`
 
-	// Trial The seats are a trial's.
+	// Trial True if the seats come from a trial contract.
 	Trial bool `json:"trial,omitempty"`
 }
 
 // Vendor Example: {"admitted":"2026-09-01T08:00:00Z","keys":["9f86d081884c7d65"],"name":"north"}
 type Vendor struct {
-	// Admitted Absent if the cluster has had the vendor from the start.
+	// Admitted When the vendor was added. Omitted if the cluster was created with this vendor.
 	Admitted *time.Time `json:"admitted,omitempty"`
 
-	// Contracts In the answer to a change: how many contracts left or came back with it.
+	// Contracts The number of contracts that were removed or restored with the vendor. Only set in responses to writes.
 	Contracts uint64 `json:"contracts,omitempty"`
 
-	// Keys Its keys in force, the most senior first.
+	// Keys The ids of the vendor's active keys, highest rank first.
 	Keys []KeyID `json:"keys"`
 
-	// Name The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Name The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Name Name `json:"name"`
 
-	// Removed Absent unless it is removed.
+	// Removed When the vendor was removed, if it was.
 	Removed *time.Time `json:"removed,omitempty"`
 
-	// Revision A checksum of what operators can change, for `If-Match` (rule E4). Compare it only for equality.
+	// Revision A checksum of the object's editable fields, for use in `If-Match` (rule E4). Compare revisions only for equality.
 	Revision Revision `json:"revision,omitempty"`
 
-	// Tokens In the answer to a removal: how many tokens were revoked.
+	// Tokens The number of tokens that were revoked. Only set in the response to a removal.
 	Tokens uint64 `json:"tokens,omitempty"`
 }
 
 // VendorAdmission Example: {"keys":"-----BEGIN PUBLIC KEY-----\nMCowBQYDK2VwAyEAGb9ECWmEzf6FQbrBZ9w7lshQhqowtrbLDFw4rXAxZuE=\n-----END PUBLIC KEY-----\n","name":"north"}
 type VendorAdmission struct {
-	// Keys Up to 16 public keys as PEM, the most senior first.
+	// Keys Up to 16 public keys in PEM format, highest rank first. A key can revoke the keys that follow it.
 	Keys string `json:"keys"`
 
-	// Name The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Name The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Name Name `json:"name"`
 }
 
 // VendorKey defines model for VendorKey.
 type VendorKey struct {
-	// Added Absent if the cluster has had the key as long as its vendor.
+	// Added When the key was added. Omitted if it was added together with its vendor.
 	Added *time.Time `json:"added,omitempty"`
 
-	// AddedBy Who sent the statement.
+	// AddedBy Who submitted the key rotation record that added the key.
 	AddedBy string `json:"added_by,omitempty"`
 
-	// AddedWith The id of the key that signed it.
+	// AddedWith The id of the key that signed that record.
 	AddedWith string `json:"added_with,omitempty"`
 
-	// ID The first digits of a public key's hash.
+	// ID The id of a public key, which is the first 16 hex digits of its hash.
 	ID KeyID `json:"id"`
 
-	// Limits What the key can sign. Without limits it can sign anything.
+	// Limits Limits on the contracts that a key can sign. A key without limits can sign any contract.
 	Limits *VendorKeyLimits `json:"limits,omitempty"`
 
-	// Name Its name in the statement that added it.
+	// Name The key's name in the key rotation record that added it.
 	Name string `json:"name,omitempty"`
 
-	// Pem The public key.
-	Pem         string         `json:"pem"`
-	Revoked     *time.Time     `json:"revoked,omitempty"`
-	RevokedBy   string         `json:"revoked_by,omitempty"`
-	RevokedWith string         `json:"revoked_with,omitempty"`
-	State       VendorKeyState `json:"state"`
+	// Pem The public key in PEM format.
+	Pem string `json:"pem"`
 
-	// Vendor Whose key it is; absent if the cluster has only its unnamed first vendor.
+	// Revoked When the key was revoked, if it was.
+	Revoked *time.Time `json:"revoked,omitempty"`
+
+	// RevokedBy Who submitted the key rotation record that revoked the key.
+	RevokedBy string `json:"revoked_by,omitempty"`
+
+	// RevokedWith The id of the key that signed the revocation.
+	RevokedWith string `json:"revoked_with,omitempty"`
+
+	// State Whether a vendor key is active (`in_force`) or `revoked`.
+	State VendorKeyState `json:"state"`
+
+	// Vendor The vendor that owns the key. Omitted if the cluster has only its unnamed first vendor.
 	Vendor string `json:"vendor,omitempty"`
 }
 
@@ -4794,62 +4990,62 @@ type VendorKey struct {
 type VendorKeyChange struct {
 	Added *VendorKey `json:"added,omitempty"`
 
-	// Dropped The revisions that the revoked key signed, and that were waiting for their start.
+	// Dropped The pending contract revisions that were dropped because the revoked key signed them.
 	Dropped *[]DroppedRevision `json:"dropped,omitempty"`
 	Revoked *VendorKey         `json:"revoked,omitempty"`
 }
 
-// VendorKeyLimits What the key can sign. Without limits it can sign anything.
+// VendorKeyLimits Limits on the contracts that a key can sign. A key without limits can sign any contract.
 type VendorKeyLimits struct {
-	// Customers The only customers.
+	// Customers The only customers for which the key can sign contracts.
 	Customers []string `json:"customers,omitempty"`
 
-	// Products The most seats in each contract by product.
+	// Products The maximum number of seats in a contract, by product.
 	Products Quantities `json:"products,omitempty"`
 
-	// Until The latest end of a contract.
+	// Until The latest end date that a contract can have.
 	Until time.Time `json:"until"`
 
-	// Users The most accounts in each contract by area.
+	// Users The maximum number of named users in a contract, by area.
 	Users Quantities `json:"users,omitempty"`
 }
 
 // VendorKeyList defines model for VendorKeyList.
 type VendorKeyList struct {
-	// VendorKeys The most senior first.
+	// VendorKeys The keys, highest rank first.
 	VendorKeys []VendorKey `json:"vendor_keys"`
 }
 
-// VendorKeyState defines model for VendorKeyState.
+// VendorKeyState Whether a vendor key is active (`in_force`) or `revoked`.
 type VendorKeyState string
 
 // VendorList defines model for VendorList.
 type VendorList struct {
-	// Vendors The first vendor, and then the others by name.
+	// Vendors The cluster's first vendor, followed by the others sorted by name.
 	Vendors []Vendor `json:"vendors"`
 }
 
 // VendorRenaming Example: {"name":"themis"}
 type VendorRenaming struct {
-	// Name The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Name The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Name Name `json:"name"`
 }
 
 // VendorStatement Example: {"statement":"licet-vendor-v1.9f86d081884c7d65.eyJyZXZva2VzIjoiIn0.c2lnbmF0dXJl"}
 type VendorStatement struct {
-	// Statement A signed statement, as `licet vendor endorse` writes it.
+	// Statement A signed key rotation record, as `licet vendor endorse` writes it.
 	Statement string `json:"statement"`
 }
 
-// Watch The pool mirrors a feature of another license server (rule O1).
+// Watch Set for a monitored pool, which mirrors a feature of another license server (rule O1).
 type Watch struct {
-	// Seen When it was last observed; not in answers to changes.
+	// Seen The time of the last observation. Omitted in responses to writes.
 	Seen *time.Time `json:"seen,omitempty"`
 
-	// Server The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Server The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Server Name `json:"server"`
 
-	// Stale Nobody knows what is free, so the pool grants nothing (rule O5).
+	// Stale True if there is no current observation. licet then doesn't know what is free, so the pool grants no seats (rule O5).
 	Stale bool `json:"stale"`
 }
 
@@ -4857,26 +5053,26 @@ type Watch struct {
 type Webhook struct {
 	Changed time.Time `json:"changed"`
 
-	// Ended When it answered 410 to get no more notices; absent if it gets them. `PUT`, or a test that succeeds, starts it again.
+	// Ended When the webhook unsubscribed by responding with status 410. Omitted while it receives notifications. Replacing the webhook or sending it a successful test subscribes it again.
 	Ended *time.Time `json:"ended,omitempty"`
 
-	// Kinds The kinds of notices that it gets; absent if it gets all.
+	// Kinds The kinds of notification that the webhook receives. Omitted if it receives all kinds.
 	Kinds []string `json:"kinds,omitempty"`
 
-	// Name The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+	// Name The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Name Name `json:"name"`
 
-	// Revision A checksum of what operators can change, for `If-Match` (rule E4). Compare it only for equality.
+	// Revision A checksum of the object's editable fields, for use in `If-Match` (rule E4). Compare revisions only for equality.
 	Revision Revision `json:"revision,omitempty"`
 	URL      string   `json:"url"`
 }
 
 // WebhookDefinition Example: {"kinds":["node_lost"],"url":"https://hooks.acme.example/licet"}
 type WebhookDefinition struct {
-	// Kinds The kinds of notices that it gets; all if you name none.
+	// Kinds The kinds of notification that the webhook receives. By default, it receives all kinds.
 	Kinds []string `json:"kinds,omitempty"`
 
-	// URL An https URL, without a user.
+	// URL An HTTPS URL without credentials.
 	URL string `json:"url"`
 }
 
@@ -4885,19 +5081,19 @@ type WebhookList struct {
 	Webhooks []Webhook `json:"webhooks"`
 }
 
-// ActorFilter A text of one line without control characters, at most 254 bytes of UTF-8.
+// ActorFilter One line of text without control characters, up to 254 bytes of UTF-8.
 type ActorFilter = Line
 
-// AfterAccount The name of an account, a user name or e-mail address: 1 to 254 bytes of printable UTF-8 without a slash that start with a letter, a digit or _. Any spelling finds it (rule N1).
+// AfterAccount The name of a named user, which is a login name or an e-mail address. It has 1 to 254 bytes of printable UTF-8, starts with a letter, a digit or an underscore, and contains no slash. Lookups ignore differences in case and similar variations (rule N1).
 type AfterAccount = AccountName
 
-// AfterContract A contract's id, or VENDOR:ID. You need the vendor only if several use the id. `own:POOL` stands for a pool's own seats (rule V4).
+// AfterContract A contract's id, or `VENDOR:ID` if several vendors use that id. `own:POOL` takes the place of a contract for the resource pool POOL (rule V4).
 type AfterContract = ContractName
 
 // AfterEvent defines model for AfterEvent.
 type AfterEvent = uint64
 
-// AfterGroup The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+// AfterGroup The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 type AfterGroup = Name
 
 // AfterInstance defines model for AfterInstance.
@@ -4909,10 +5105,10 @@ type AfterLease = uint64
 // AfterNumber defines model for AfterNumber.
 type AfterNumber = uint64
 
-// AfterPool The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+// AfterPool The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 type AfterPool = Name
 
-// AfterProject A text of one line without control characters, at most 254 bytes of UTF-8.
+// AfterProject One line of text without control characters, up to 254 bytes of UTF-8.
 type AfterProject = Line
 
 // AfterRow defines model for AfterRow.
@@ -4930,10 +5126,10 @@ type BeforeRow = uint64
 // BlockMissing defines model for BlockMissing.
 type BlockMissing = uint32
 
-// ContractFilter A contract's id, or VENDOR:ID. You need the vendor only if several use the id. `own:POOL` stands for a pool's own seats (rule V4).
+// ContractFilter A contract's id, or `VENDOR:ID` if several vendors use that id. `own:POOL` takes the place of a contract for the resource pool POOL (rule V4).
 type ContractFilter = ContractName
 
-// ContractID A contract's id, or VENDOR:ID. You need the vendor only if several use the id. `own:POOL` stands for a pool's own seats (rule V4).
+// ContractID A contract's id, or `VENDOR:ID` if several vendors use that id. `own:POOL` takes the place of a contract for the resource pool POOL (rule V4).
 type ContractID = ContractName
 
 // DeliveryID defines model for DeliveryID.
@@ -4948,22 +5144,22 @@ type DryRun = bool
 // EmptiedAreas defines model for EmptiedAreas.
 type EmptiedAreas = string
 
-// EventPool The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+// EventPool The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 type EventPool = Name
 
 // EventTicket defines model for EventTicket.
 type EventTicket = uint64
 
-// EventUser A text of one line without control characters, at most 254 bytes of UTF-8.
+// EventUser One line of text without control characters, up to 254 bytes of UTF-8.
 type EventUser = Line
 
 // Force defines model for Force.
 type Force = bool
 
-// From A time (RFC 3339).
+// From A timestamp in RFC 3339 format.
 type From = Time
 
-// GroupName The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+// GroupName The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 type GroupName = Name
 
 // IDColumn defines model for IDColumn.
@@ -4984,7 +5180,7 @@ type LastEventID = uint64
 // LeaseID defines model for LeaseID.
 type LeaseID = uint64
 
-// LicenseRequestFilter A contract's id, or VENDOR:ID. You need the vendor only if several use the id. `own:POOL` stands for a pool's own seats (rule V4).
+// LicenseRequestFilter A contract's id, or `VENDOR:ID` if several vendors use that id. `own:POOL` takes the place of a contract for the resource pool POOL (rule V4).
 type LicenseRequestFilter = ContractName
 
 // LicenseRequestID defines model for LicenseRequestID.
@@ -5014,7 +5210,7 @@ type NameColumn = string
 // NoticeOfDelivery defines model for NoticeOfDelivery.
 type NoticeOfDelivery = uint64
 
-// OfCustomer A text of one line without control characters, at most 254 bytes of UTF-8.
+// OfCustomer One line of text without control characters, up to 254 bytes of UTF-8.
 type OfCustomer = Line
 
 // OnlyFull defines model for OnlyFull.
@@ -5026,16 +5222,16 @@ type OutcomeFilter = string
 // Part defines model for Part.
 type Part = uint32
 
-// PoolContractFilter A contract's id, or VENDOR:ID. You need the vendor only if several use the id. `own:POOL` stands for a pool's own seats (rule V4).
+// PoolContractFilter A contract's id, or `VENDOR:ID` if several vendors use that id. `own:POOL` takes the place of a contract for the resource pool POOL (rule V4).
 type PoolContractFilter = ContractName
 
-// PoolFilter The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+// PoolFilter The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 type PoolFilter = Name
 
-// PoolName The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+// PoolName The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 type PoolName = Name
 
-// ProjectFilter A text of one line without control characters, at most 254 bytes of UTF-8.
+// ProjectFilter One line of text without control characters, up to 254 bytes of UTF-8.
 type ProjectFilter = Line
 
 // ProofVersion defines model for ProofVersion.
@@ -5044,7 +5240,7 @@ type ProofVersion = uint32
 // Prove defines model for Prove.
 type Prove = bool
 
-// Reason A text of one line without control characters, at most 254 bytes of UTF-8.
+// Reason One line of text without control characters, up to 254 bytes of UTF-8.
 type Reason = Line
 
 // Renewals defines model for Renewals.
@@ -5062,13 +5258,13 @@ type Row = uint64
 // RowLease defines model for RowLease.
 type RowLease = uint64
 
-// RowPool The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+// RowPool The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 type RowPool = Name
 
-// RowUser A text of one line without control characters, at most 254 bytes of UTF-8.
+// RowUser One line of text without control characters, up to 254 bytes of UTF-8.
 type RowUser = Line
 
-// ScimArea The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+// ScimArea The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 type ScimArea = Name
 
 // ScimAttributes defines model for ScimAttributes.
@@ -5089,7 +5285,7 @@ type ScimID = string
 // ScimStartIndex defines model for ScimStartIndex.
 type ScimStartIndex = int
 
-// Search A text of one line without control characters, at most 254 bytes of UTF-8.
+// Search One line of text without control characters, up to 254 bytes of UTF-8.
 type Search = Line
 
 // Seen defines model for Seen.
@@ -5098,10 +5294,10 @@ type Seen = uint64
 // Serial defines model for Serial.
 type Serial = uint64
 
-// SigningKeyID The first digits of a public key's hash.
+// SigningKeyID The id of a public key, which is the first 16 hex digits of its hash.
 type SigningKeyID = KeyID
 
-// Staging The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+// Staging The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 type Staging = Name
 
 // StateColumn defines model for StateColumn.
@@ -5116,28 +5312,28 @@ type TicketID = uint64
 // Timeout defines model for Timeout.
 type Timeout = int
 
-// To A time (RFC 3339).
+// To A timestamp in RFC 3339 format.
 type To = Time
 
 // TokenID defines model for TokenID.
 type TokenID = uint64
 
-// UsageProduct The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+// UsageProduct The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 type UsageProduct = Name
 
-// UserFilter A text of one line without control characters, at most 254 bytes of UTF-8.
+// UserFilter One line of text without control characters, up to 254 bytes of UTF-8.
 type UserFilter = Line
 
-// VendorName The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+// VendorName The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 type VendorName = Name
 
 // Wait defines model for Wait.
 type Wait = int
 
-// WaitingIn The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+// WaitingIn The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 type WaitingIn = Name
 
-// WebhookName The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
+// WebhookName The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 type WebhookName = Name
 
 // WholeRow defines model for WholeRow.
@@ -5146,95 +5342,95 @@ type WholeRow string
 // WithSigningKey defines model for WithSigningKey.
 type WithSigningKey string
 
-// BadRequest An RFC 9457 problem.
+// BadRequest An error, in the problem details format of RFC 9457.
 //
-// Example: {"code":"contract_exhausted","detail":"Contract acme-2026, area primary: 5 asked, 0 free (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is free, reduce what has been given out, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
+// Example: {"code":"contract_exhausted","detail":"Contract acme-2026 does not have enough left for area primary: you asked for 5, but it has 0 available (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is available, reduce other allocations, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
 type BadRequest = Problem
 
-// Conflict An RFC 9457 problem.
+// Conflict An error, in the problem details format of RFC 9457.
 //
-// Example: {"code":"contract_exhausted","detail":"Contract acme-2026, area primary: 5 asked, 0 free (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is free, reduce what has been given out, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
+// Example: {"code":"contract_exhausted","detail":"Contract acme-2026 does not have enough left for area primary: you asked for 5, but it has 0 available (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is available, reduce other allocations, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
 type Conflict = Problem
 
-// Forbidden An RFC 9457 problem.
+// Forbidden An error, in the problem details format of RFC 9457.
 //
-// Example: {"code":"contract_exhausted","detail":"Contract acme-2026, area primary: 5 asked, 0 free (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is free, reduce what has been given out, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
+// Example: {"code":"contract_exhausted","detail":"Contract acme-2026 does not have enough left for area primary: you asked for 5, but it has 0 available (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is available, reduce other allocations, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
 type Forbidden = Problem
 
-// Gone An RFC 9457 problem.
+// Gone An error, in the problem details format of RFC 9457.
 //
-// Example: {"code":"contract_exhausted","detail":"Contract acme-2026, area primary: 5 asked, 0 free (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is free, reduce what has been given out, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
+// Example: {"code":"contract_exhausted","detail":"Contract acme-2026 does not have enough left for area primary: you asked for 5, but it has 0 available (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is available, reduce other allocations, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
 type Gone = Problem
 
-// Internal An RFC 9457 problem.
+// Internal An error, in the problem details format of RFC 9457.
 //
-// Example: {"code":"contract_exhausted","detail":"Contract acme-2026, area primary: 5 asked, 0 free (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is free, reduce what has been given out, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
+// Example: {"code":"contract_exhausted","detail":"Contract acme-2026 does not have enough left for area primary: you asked for 5, but it has 0 available (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is available, reduce other allocations, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
 type Internal = Problem
 
-// MediaType An RFC 9457 problem.
+// MediaType An error, in the problem details format of RFC 9457.
 //
-// Example: {"code":"contract_exhausted","detail":"Contract acme-2026, area primary: 5 asked, 0 free (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is free, reduce what has been given out, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
+// Example: {"code":"contract_exhausted","detail":"Contract acme-2026 does not have enough left for area primary: you asked for 5, but it has 0 available (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is available, reduce other allocations, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
 type MediaType = Problem
 
-// MethodNotAllowed An RFC 9457 problem.
+// MethodNotAllowed An error, in the problem details format of RFC 9457.
 //
-// Example: {"code":"contract_exhausted","detail":"Contract acme-2026, area primary: 5 asked, 0 free (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is free, reduce what has been given out, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
+// Example: {"code":"contract_exhausted","detail":"Contract acme-2026 does not have enough left for area primary: you asked for 5, but it has 0 available (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is available, reduce other allocations, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
 type MethodNotAllowed = Problem
 
-// NotFound An RFC 9457 problem.
+// NotFound An error, in the problem details format of RFC 9457.
 //
-// Example: {"code":"contract_exhausted","detail":"Contract acme-2026, area primary: 5 asked, 0 free (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is free, reduce what has been given out, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
+// Example: {"code":"contract_exhausted","detail":"Contract acme-2026 does not have enough left for area primary: you asked for 5, but it has 0 available (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is available, reduce other allocations, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
 type NotFound = Problem
 
-// PreconditionFailed An RFC 9457 problem.
+// PreconditionFailed An error, in the problem details format of RFC 9457.
 //
-// Example: {"code":"contract_exhausted","detail":"Contract acme-2026, area primary: 5 asked, 0 free (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is free, reduce what has been given out, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
+// Example: {"code":"contract_exhausted","detail":"Contract acme-2026 does not have enough left for area primary: you asked for 5, but it has 0 available (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is available, reduce other allocations, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
 type PreconditionFailed = Problem
 
 // ScimRefused defines model for ScimRefused.
 type ScimRefused = ScimError
 
-// TimedOut An RFC 9457 problem.
+// TimedOut An error, in the problem details format of RFC 9457.
 //
-// Example: {"code":"contract_exhausted","detail":"Contract acme-2026, area primary: 5 asked, 0 free (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is free, reduce what has been given out, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
+// Example: {"code":"contract_exhausted","detail":"Contract acme-2026 does not have enough left for area primary: you asked for 5, but it has 0 available (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is available, reduce other allocations, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
 type TimedOut = Problem
 
-// TooLarge An RFC 9457 problem.
+// TooLarge An error, in the problem details format of RFC 9457.
 //
-// Example: {"code":"contract_exhausted","detail":"Contract acme-2026, area primary: 5 asked, 0 free (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is free, reduce what has been given out, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
+// Example: {"code":"contract_exhausted","detail":"Contract acme-2026 does not have enough left for area primary: you asked for 5, but it has 0 available (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is available, reduce other allocations, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
 type TooLarge = Problem
 
-// TooManyRequests An RFC 9457 problem.
+// TooManyRequests An error, in the problem details format of RFC 9457.
 //
-// Example: {"code":"contract_exhausted","detail":"Contract acme-2026, area primary: 5 asked, 0 free (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is free, reduce what has been given out, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
+// Example: {"code":"contract_exhausted","detail":"Contract acme-2026 does not have enough left for area primary: you asked for 5, but it has 0 available (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is available, reduce other allocations, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
 type TooManyRequests = Problem
 
-// Unauthorized An RFC 9457 problem.
+// Unauthorized An error, in the problem details format of RFC 9457.
 //
-// Example: {"code":"contract_exhausted","detail":"Contract acme-2026, area primary: 5 asked, 0 free (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is free, reduce what has been given out, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
+// Example: {"code":"contract_exhausted","detail":"Contract acme-2026 does not have enough left for area primary: you asked for 5, but it has 0 available (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is available, reduce other allocations, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
 type Unauthorized = Problem
 
-// Unavailable An RFC 9457 problem.
+// Unavailable An error, in the problem details format of RFC 9457.
 //
-// Example: {"code":"contract_exhausted","detail":"Contract acme-2026, area primary: 5 asked, 0 free (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is free, reduce what has been given out, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
+// Example: {"code":"contract_exhausted","detail":"Contract acme-2026 does not have enough left for area primary: you asked for 5, but it has 0 available (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is available, reduce other allocations, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
 type Unavailable = Problem
 
-// Unprocessable An RFC 9457 problem.
+// Unprocessable An error, in the problem details format of RFC 9457.
 //
-// Example: {"code":"contract_exhausted","detail":"Contract acme-2026, area primary: 5 asked, 0 free (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is free, reduce what has been given out, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
+// Example: {"code":"contract_exhausted","detail":"Contract acme-2026 does not have enough left for area primary: you asked for 5, but it has 0 available (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is available, reduce other allocations, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
 type Unprocessable = Problem
 
-// Unsupported An RFC 9457 problem.
+// Unsupported An error, in the problem details format of RFC 9457.
 //
-// Example: {"code":"contract_exhausted","detail":"Contract acme-2026, area primary: 5 asked, 0 free (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is free, reduce what has been given out, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
+// Example: {"code":"contract_exhausted","detail":"Contract acme-2026 does not have enough left for area primary: you asked for 5, but it has 0 available (30 of 30 allocated).","facts":{"allocated":30,"area":"primary","asked":5,"contract":"acme-2026","free":0,"max":30},"next":"Ask for no more than is available, reduce other allocations, or ask the vendor for more.","request_id":"01J9ZQ4T3M8Y6V0R5W2K7C1XBN","status":409,"title":"Contract exhausted","type":"urn:licet:problem:contract_exhausted"}
 type Unsupported = Problem
 
 // GetProfileParams defines parameters for GetProfile.
 type GetProfileParams struct {
-	// Seconds How long `profile` takes; not for the others.
+	// Seconds How long to record a CPU profile, in seconds. Not allowed for the other kinds.
 	Seconds *uint32 `form:"seconds,omitempty" json:"seconds,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
@@ -5243,253 +5439,253 @@ type GetProfileParamsProfile string
 
 // ListScimGroupsParams defines parameters for ListScimGroups.
 type ListScimGroupsParams struct {
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ListScimTypesParams defines parameters for ListScimTypes.
 type ListScimTypesParams struct {
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // GetScimTypeParams defines parameters for GetScimType.
 type GetScimTypeParams struct {
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ListScimSchemasParams defines parameters for ListScimSchemas.
 type ListScimSchemasParams struct {
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // GetScimSchemaParams defines parameters for GetScimSchema.
 type GetScimSchemaParams struct {
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // GetScimConfigParams defines parameters for GetScimConfig.
 type GetScimConfigParams struct {
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ListScimUsersParams defines parameters for ListScimUsers.
 type ListScimUsersParams struct {
-	// Filter Selects users, such as `userName eq "ann@acme.example"`. Attributes that licet does not keep match nothing.
+	// Filter A SCIM filter, such as `userName eq "ann@acme.example"`. Attributes that licet doesn't store match nothing.
 	Filter *ScimFilter `form:"filter,omitempty" json:"filter,omitempty"`
 
-	// StartIndex The position of the page's first user, from 1; less counts as 1.
+	// StartIndex The position of the first user on the page, starting at 1. Lower values are treated as 1.
 	StartIndex *ScimStartIndex `form:"startIndex,omitempty" json:"startIndex,omitempty"`
 
-	// Count The length of a page, by default 100, at most 1000; less than 0 counts as 0.
+	// Count The maximum number of users on the page. The default is 100 and the maximum is 1000. Negative values are treated as 0.
 	Count *ScimCount `form:"count,omitempty" json:"count,omitempty"`
 
-	// Attributes The only attributes to return besides schemas and id, separated by commas.
+	// Attributes A comma-separated list of the attributes to return. `schemas` and `id` are always returned.
 	Attributes *ScimAttributes `form:"attributes,omitempty" json:"attributes,omitempty"`
 
-	// ExcludedAttributes Attributes not to return, separated by commas.
+	// ExcludedAttributes A comma-separated list of the attributes to omit.
 	ExcludedAttributes *ScimExcluded `form:"excludedAttributes,omitempty" json:"excludedAttributes,omitempty"`
 
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // CreateScimUserParams defines parameters for CreateScimUser.
 type CreateScimUserParams struct {
-	// Attributes The only attributes to return besides schemas and id, separated by commas.
+	// Attributes A comma-separated list of the attributes to return. `schemas` and `id` are always returned.
 	Attributes *ScimAttributes `form:"attributes,omitempty" json:"attributes,omitempty"`
 
-	// ExcludedAttributes Attributes not to return, separated by commas.
+	// ExcludedAttributes A comma-separated list of the attributes to omit.
 	ExcludedAttributes *ScimExcluded `form:"excludedAttributes,omitempty" json:"excludedAttributes,omitempty"`
 
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // DeleteScimUserParams defines parameters for DeleteScimUser.
 type DeleteScimUserParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // GetScimUserParams defines parameters for GetScimUser.
 type GetScimUserParams struct {
-	// Attributes The only attributes to return besides schemas and id, separated by commas.
+	// Attributes A comma-separated list of the attributes to return. `schemas` and `id` are always returned.
 	Attributes *ScimAttributes `form:"attributes,omitempty" json:"attributes,omitempty"`
 
-	// ExcludedAttributes Attributes not to return, separated by commas.
+	// ExcludedAttributes A comma-separated list of the attributes to omit.
 	ExcludedAttributes *ScimExcluded `form:"excludedAttributes,omitempty" json:"excludedAttributes,omitempty"`
 
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ChangeScimUserParams defines parameters for ChangeScimUser.
 type ChangeScimUserParams struct {
-	// Attributes The only attributes to return besides schemas and id, separated by commas.
+	// Attributes A comma-separated list of the attributes to return. `schemas` and `id` are always returned.
 	Attributes *ScimAttributes `form:"attributes,omitempty" json:"attributes,omitempty"`
 
-	// ExcludedAttributes Attributes not to return, separated by commas.
+	// ExcludedAttributes A comma-separated list of the attributes to omit.
 	ExcludedAttributes *ScimExcluded `form:"excludedAttributes,omitempty" json:"excludedAttributes,omitempty"`
 
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ReplaceScimUserParams defines parameters for ReplaceScimUser.
 type ReplaceScimUserParams struct {
-	// Attributes The only attributes to return besides schemas and id, separated by commas.
+	// Attributes A comma-separated list of the attributes to return. `schemas` and `id` are always returned.
 	Attributes *ScimAttributes `form:"attributes,omitempty" json:"attributes,omitempty"`
 
-	// ExcludedAttributes Attributes not to return, separated by commas.
+	// ExcludedAttributes A comma-separated list of the attributes to omit.
 	ExcludedAttributes *ScimExcluded `form:"excludedAttributes,omitempty" json:"excludedAttributes,omitempty"`
 
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ActivateParams defines parameters for Activate.
 type ActivateParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ListAuditParams defines parameters for ListAudit.
 type ListAuditParams struct {
-	// After Lists the rows after this one; use `next` of the previous page. Not together with `before`.
+	// After Lists the entries after the one with this number. Use `next` from the previous page. You can't combine this with `before`.
 	After *AfterRow `form:"after,omitempty" json:"after,omitempty"`
 
-	// Before Lists the rows before this one; use `previous` of the page that you have. Not together with `after`.
+	// Before Lists the entries before the one with this number. Use `previous` from the current page. You can't combine this with `after`.
 	Before *BeforeRow `form:"before,omitempty" json:"before,omitempty"`
 
-	// Limit The maximum length of a page.
+	// Limit The maximum number of items on a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Actor Lists the writes of this actor only.
+	// Actor Includes only the writes by this actor.
 	Actor *ActorFilter `form:"actor,omitempty" json:"actor,omitempty"`
 
-	// Kind Lists the writes of this kind only.
+	// Kind Includes only the writes of this kind.
 	Kind *KindFilter `form:"kind,omitempty" json:"kind,omitempty"`
 
-	// Outcome Lists the writes with this outcome only, `ok`, `refused` for any refusal, or the code of one.
+	// Outcome Includes only the writes with this outcome: `ok`, a specific error code, or `refused` for any error.
 	Outcome *OutcomeFilter `form:"outcome,omitempty" json:"outcome,omitempty"`
 
-	// RequestID Lists the write with this request id only.
+	// RequestID Includes only the write with this request id.
 	RequestID *RequestFilter `form:"request_id,omitempty" json:"request_id,omitempty"`
 
-	// Pool Lists only rows about this pool and its seats. In rows of earlier versions, a lease's end has only its number.
+	// Pool Lists only entries about this pool and its seats. Entries written by earlier versions identify an ended lease only by its id, without its pool.
 	Pool *RowPool `form:"pool,omitempty" json:"pool,omitempty"`
 
-	// User Lists only rows about this user or account, and those that they sent after signing in.
+	// User Lists only entries about this user, and the writes that they made while signed in.
 	User *RowUser `form:"user,omitempty" json:"user,omitempty"`
 
-	// Lease Lists only rows that name this lease.
+	// Lease Lists only entries about this lease.
 	Lease *RowLease `form:"lease,omitempty" json:"lease,omitempty"`
 
-	// Renewals With false, leaves out the rows that only keep a lease or a ticket alive.
+	// Renewals Set to false to omit the entries that only renew a lease or keep a ticket alive.
 	Renewals *Renewals `form:"renewals,omitempty" json:"renewals,omitempty"`
 
-	// Row Also returns `row`. A page then ends after 4 MiB of rows.
+	// Row Includes the raw entry in the `row` field. A page then ends after 4 MiB of entries.
 	Row *ListAuditParamsRow `form:"row,omitempty" json:"row,omitempty"`
 
-	// From Begin with the first row from this time on, as with `after`.
+	// From Starts with the first entry at or after this time, and pages forwards like `after`.
 	From *Time `form:"from,omitempty" json:"from,omitempty"`
 
-	// Without Leaves out these kinds, with commas between them.
+	// Without A comma-separated list of the kinds of write to omit.
 	Without *string `form:"without,omitempty" json:"without,omitempty"`
 
-	// Results Gives every row its `event` and `result`.
+	// Results Includes `event` and `result` in every entry.
 	Results *bool `form:"results,omitempty" json:"results,omitempty"`
 
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
@@ -5498,28 +5694,28 @@ type ListAuditParamsRow string
 
 // GetAuditRowParams defines parameters for GetAuditRow.
 type GetAuditRowParams struct {
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // GetBackupParams defines parameters for GetBackup.
 type GetBackupParams struct {
-	// SigningKey Includes the private half of the current signing key, so that another cluster can sign with it.
+	// SigningKey Includes the private key of the current signing key, so that another cluster can sign with it.
 	SigningKey *GetBackupParamsSigningKey `form:"signing_key,omitempty" json:"signing_key,omitempty"`
 
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
@@ -5528,1195 +5724,1195 @@ type GetBackupParamsSigningKey string
 
 // ReturnBorrowParams defines parameters for ReturnBorrow.
 type ReturnBorrowParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // BulkParams defines parameters for Bulk.
 type BulkParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // CheckoutParams defines parameters for Checkout.
 type CheckoutParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetProve `true` asks for `Licet-Proof`. A checkout then gets seats that can be proven, if its pool has a contract that is signed for this cluster.
+	// LicetProve Set to `true` to get a signed proof in the `Licet-Proof` header. If the pool has a contract that is signed for this cluster, a checkout then gets its seats from such a contract.
 	LicetProve *Prove `json:"Licet-Prove,omitempty"`
 
-	// LicetProofVersion With `2`, a proof also has the statements that lead to an added vendor key, and a borrow has its grant and `signed_validity`.
+	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`.
 	LicetProofVersion *ProofVersion `json:"Licet-Proof-Version,omitempty"`
 
-	// LicetSeen The highest `Licet-Index` of your earlier writes. If the cluster has not come that far, it went on from an older copy of its data, and writes that down.
+	// LicetSeen The highest `Licet-Index` that your earlier writes returned. If the cluster hasn't reached that index, it must have been restarted from an older copy of its data, and it records that fact.
 	LicetSeen *Seen `json:"Licet-Seen,omitempty"`
 
-	// LicetRideOut `true` anchors the lease at this node if its pool has `ride_out` (rule S1). Renew through the same node: it extends the lease while it is cut off.
+	// LicetRideOut Set to `true` to make this node the lease's home node, if the pool has a partition grace period (`ride_out`). Send renewals to the same node, because it can extend the lease while a network partition isolates it (rule S1).
 	LicetRideOut *RideOut `json:"Licet-Ride-Out,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ExplainCheckoutParams defines parameters for ExplainCheckout.
 type ExplainCheckoutParams struct {
-	// Address The IP address to suppose instead of the caller's (rule W1).
+	// Address The IP address to check network rules against. Defaults to the caller's address (rule W1).
 	Address *string `form:"address,omitempty" json:"address,omitempty"`
 
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // SetClockParams defines parameters for SetClock.
 type SetClockParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ListEndpointsParams defines parameters for ListEndpoints.
 type ListEndpointsParams struct {
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // GetExposureParams defines parameters for GetExposure.
 type GetExposureParams struct {
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ListGossipKeysParams defines parameters for ListGossipKeys.
 type ListGossipKeysParams struct {
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // RotateGossipKeyParams defines parameters for RotateGossipKey.
 type RotateGossipKeyParams struct {
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // CreateJoinTokenParams defines parameters for CreateJoinToken.
 type CreateJoinTokenParams struct {
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // LeaveClusterParams defines parameters for LeaveCluster.
 type LeaveClusterParams struct {
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ListMembersParams defines parameters for ListMembers.
 type ListMembersParams struct {
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // RemoveMemberParams defines parameters for RemoveMember.
 type RemoveMemberParams struct {
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ReplaceMemberParams defines parameters for ReplaceMember.
 type ReplaceMemberParams struct {
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ListSigningKeysParams defines parameters for ListSigningKeys.
 type ListSigningKeysParams struct {
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // RotateSigningKeyParams defines parameters for RotateSigningKey.
 type RotateSigningKeyParams struct {
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // RetireSigningKeyParams defines parameters for RetireSigningKey.
 type RetireSigningKeyParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // TransferLeadershipParams defines parameters for TransferLeadership.
 type TransferLeadershipParams struct {
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ListContractsParams defines parameters for ListContracts.
 type ListContractsParams struct {
-	// After Lists the contracts after this id; use `next` of the previous page.
+	// After Starts the page after the contract with this id. Use `next` from the previous page.
 	After *AfterContract `form:"after,omitempty" json:"after,omitempty"`
 
-	// Limit The maximum length of a page.
+	// Limit The maximum number of items on a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // PutContractParams defines parameters for PutContract.
 type PutContractParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // GetContractParams defines parameters for GetContract.
 type GetContractParams struct {
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ResetResponsibleParams defines parameters for ResetResponsible.
 type ResetResponsibleParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IfMatch Makes the change only if what it replaces still has this revision, from `ETag` or `revision` of an earlier read (rule E4, RFC 9110). Send one tag. `"1"` stands for a group, share or webhook that does not exist. `*` accepts any revision, like a request without this header.
+	// IfMatch Applies the change only if the object still has this revision, which you get from `ETag` or `revision` in an earlier read (rule E4, RFC 9110). Send exactly one tag. Use `"1"` to require that a group, quota or webhook does not exist yet. `*` accepts any revision, which is the same as omitting the header.
 	IfMatch *IfMatch `json:"If-Match,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // GetResponsibleParams defines parameters for GetResponsible.
 type GetResponsibleParams struct {
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // SetResponsibleParams defines parameters for SetResponsible.
 type SetResponsibleParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IfMatch Makes the change only if what it replaces still has this revision, from `ETag` or `revision` of an earlier read (rule E4, RFC 9110). Send one tag. `"1"` stands for a group, share or webhook that does not exist. `*` accepts any revision, like a request without this header.
+	// IfMatch Applies the change only if the object still has this revision, which you get from `ETag` or `revision` in an earlier read (rule E4, RFC 9110). Send exactly one tag. Use `"1"` to require that a group, quota or webhook does not exist yet. `*` accepts any revision, which is the same as omitting the header.
 	IfMatch *IfMatch `json:"If-Match,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ListSharesParams defines parameters for ListShares.
 type ListSharesParams struct {
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // RemoveShareParams defines parameters for RemoveShare.
 type RemoveShareParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IfMatch Makes the change only if what it replaces still has this revision, from `ETag` or `revision` of an earlier read (rule E4, RFC 9110). Send one tag. `"1"` stands for a group, share or webhook that does not exist. `*` accepts any revision, like a request without this header.
+	// IfMatch Applies the change only if the object still has this revision, which you get from `ETag` or `revision` in an earlier read (rule E4, RFC 9110). Send exactly one tag. Use `"1"` to require that a group, quota or webhook does not exist yet. `*` accepts any revision, which is the same as omitting the header.
 	IfMatch *IfMatch `json:"If-Match,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // PutShareParams defines parameters for PutShare.
 type PutShareParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IfMatch Makes the change only if what it replaces still has this revision, from `ETag` or `revision` of an earlier read (rule E4, RFC 9110). Send one tag. `"1"` stands for a group, share or webhook that does not exist. `*` accepts any revision, like a request without this header.
+	// IfMatch Applies the change only if the object still has this revision, which you get from `ETag` or `revision` in an earlier read (rule E4, RFC 9110). Send exactly one tag. Use `"1"` to require that a group, quota or webhook does not exist yet. `*` accepts any revision, which is the same as omitting the header.
 	IfMatch *IfMatch `json:"If-Match,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // GetContractTotalsParams defines parameters for GetContractTotals.
 type GetContractTotalsParams struct {
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // GetContractUsageParams defines parameters for GetContractUsage.
 type GetContractUsageParams struct {
-	// Month In UTC; the last month if it is absent.
+	// Month The month to report on, as YYYY-MM in UTC. Defaults to the previous month.
 	Month *Month `form:"month,omitempty" json:"month,omitempty"`
 
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetProofVersion With `2`, a proof also has the statements that lead to an added vendor key, and a borrow has its grant and `signed_validity`.
+	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`.
 	LicetProofVersion *ProofVersion `json:"Licet-Proof-Version,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ListCustomersParams defines parameters for ListCustomers.
 type ListCustomersParams struct {
-	// Search Lists only those with this text in their name (for leases, in the user or the client), in any case of letters.
+	// Search Lists only items whose name contains this text, ignoring case. For leases, the search covers the user and the host.
 	Search *Search `form:"search,omitempty" json:"search,omitempty"`
 
-	// After Use `next` of the previous page.
+	// After Where the page starts. Use `next` from the previous page.
 	After *Line `form:"after,omitempty" json:"after,omitempty"`
 
-	// Limit The maximum length of a page.
+	// Limit The maximum number of items on a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // AddCustomerParams defines parameters for AddCustomer.
 type AddCustomerParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ListDeliveriesParams defines parameters for ListDeliveries.
 type ListDeliveriesParams struct {
-	// After Lists the entries after this number; use `next` of the previous page.
+	// After Starts the page after the item with this number. Use `next` from the previous page.
 	After *AfterNumber `form:"after,omitempty" json:"after,omitempty"`
 
-	// Limit The maximum length of a page.
+	// Limit The maximum number of items on a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Notice Lists the deliveries of this notice only.
+	// Notice Lists only the deliveries of the notification with this id.
 	Notice *NoticeOfDelivery `form:"notice,omitempty" json:"notice,omitempty"`
 
-	// State Lists the deliveries in this state only.
+	// State Lists only the deliveries in this state.
 	State *StateOfDelivery `form:"state,omitempty" json:"state,omitempty"`
 
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ResendDeliveryParams defines parameters for ResendDelivery.
 type ResendDeliveryParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // FollowEventsParams defines parameters for FollowEvents.
 type FollowEventsParams struct {
-	// After The same as `Last-Event-ID`, for clients that can't set headers. 0 begins with the first event ever.
+	// After The same as `Last-Event-ID`, for clients that can't set headers. Use 0 to start with the very first event.
 	After *AfterEvent `form:"after,omitempty" json:"after,omitempty"`
 
-	// Pool Sends only events of this pool, its leases and its tickets. Rows of earlier versions name a lease that ends by its number alone, so after a break you may also get ends of other pools' leases.
+	// Pool Sends only events about this pool and its leases and tickets. Entries written by earlier versions identify an ended lease only by its id, so after reconnecting you may also receive such events for other pools.
 	Pool *EventPool `form:"pool,omitempty" json:"pool,omitempty"`
 
-	// User Sends only events about this user's seats, with the same exception.
+	// User Sends only events about this user's seats. As with `pool`, after reconnecting you may also receive events about other users' ended leases.
 	User *EventUser `form:"user,omitempty" json:"user,omitempty"`
 
 	// Ticket Sends only events about this ticket.
 	Ticket *EventTicket `form:"ticket,omitempty" json:"ticket,omitempty"`
 
-	// Actor Lists the writes of this actor only.
+	// Actor Includes only the writes by this actor.
 	Actor *ActorFilter `form:"actor,omitempty" json:"actor,omitempty"`
 
-	// Kind Lists the writes of this kind only.
+	// Kind Includes only the writes of this kind.
 	Kind *KindFilter `form:"kind,omitempty" json:"kind,omitempty"`
 
-	// Outcome Lists the writes with this outcome only, `ok`, `refused` for any refusal, or the code of one.
+	// Outcome Includes only the writes with this outcome: `ok`, a specific error code, or `refused` for any error.
 	Outcome *OutcomeFilter `form:"outcome,omitempty" json:"outcome,omitempty"`
 
-	// LastEventID The id of the last event that you got; the stream continues after it. It overrides `after`, so that a browser can repeat the URL.
+	// LastEventID The id of the last event that you received. The stream resumes after it. This header overrides `after`, so that a browser can reconnect with the same URL.
 	LastEventID *LastEventID `json:"Last-Event-ID,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ListGroupsParams defines parameters for ListGroups.
 type ListGroupsParams struct {
-	// After Lists the groups after this name; use `next` of the previous page.
+	// After Starts the page after the group with this name. Use `next` from the previous page.
 	After *AfterGroup `form:"after,omitempty" json:"after,omitempty"`
 
-	// Limit The maximum length of a page.
+	// Limit The maximum number of items on a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Customer The customer that an operator means, as its contracts name it. A customer's own token needs none (rule M1).
+	// Customer The hosted customer that the request is about, spelled as in its contracts. Operators use this parameter. A customer's own token doesn't need it (rule M1).
 	Customer *OfCustomer `form:"customer,omitempty" json:"customer,omitempty"`
 
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // DeleteGroupParams defines parameters for DeleteGroup.
 type DeleteGroupParams struct {
-	// Customer The customer that an operator means, as its contracts name it. A customer's own token needs none (rule M1).
+	// Customer The hosted customer that the request is about, spelled as in its contracts. Operators use this parameter. A customer's own token doesn't need it (rule M1).
 	Customer *OfCustomer `form:"customer,omitempty" json:"customer,omitempty"`
 
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IfMatch Makes the change only if what it replaces still has this revision, from `ETag` or `revision` of an earlier read (rule E4, RFC 9110). Send one tag. `"1"` stands for a group, share or webhook that does not exist. `*` accepts any revision, like a request without this header.
+	// IfMatch Applies the change only if the object still has this revision, which you get from `ETag` or `revision` in an earlier read (rule E4, RFC 9110). Send exactly one tag. Use `"1"` to require that a group, quota or webhook does not exist yet. `*` accepts any revision, which is the same as omitting the header.
 	IfMatch *IfMatch `json:"If-Match,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // GetGroupParams defines parameters for GetGroup.
 type GetGroupParams struct {
-	// Customer The customer that an operator means, as its contracts name it. A customer's own token needs none (rule M1).
+	// Customer The hosted customer that the request is about, spelled as in its contracts. Operators use this parameter. A customer's own token doesn't need it (rule M1).
 	Customer *OfCustomer `form:"customer,omitempty" json:"customer,omitempty"`
 
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // EditGroupParams defines parameters for EditGroup.
 type EditGroupParams struct {
-	// Customer The customer that an operator means, as its contracts name it. A customer's own token needs none (rule M1).
+	// Customer The hosted customer that the request is about, spelled as in its contracts. Operators use this parameter. A customer's own token doesn't need it (rule M1).
 	Customer *OfCustomer `form:"customer,omitempty" json:"customer,omitempty"`
 
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IfMatch Makes the change only if what it replaces still has this revision, from `ETag` or `revision` of an earlier read (rule E4, RFC 9110). Send one tag. `"1"` stands for a group, share or webhook that does not exist. `*` accepts any revision, like a request without this header.
+	// IfMatch Applies the change only if the object still has this revision, which you get from `ETag` or `revision` in an earlier read (rule E4, RFC 9110). Send exactly one tag. Use `"1"` to require that a group, quota or webhook does not exist yet. `*` accepts any revision, which is the same as omitting the header.
 	IfMatch *IfMatch `json:"If-Match,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // PutGroupParams defines parameters for PutGroup.
 type PutGroupParams struct {
-	// Customer The customer that an operator means, as its contracts name it. A customer's own token needs none (rule M1).
+	// Customer The hosted customer that the request is about, spelled as in its contracts. Operators use this parameter. A customer's own token doesn't need it (rule M1).
 	Customer *OfCustomer `form:"customer,omitempty" json:"customer,omitempty"`
 
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IfMatch Makes the change only if what it replaces still has this revision, from `ETag` or `revision` of an earlier read (rule E4, RFC 9110). Send one tag. `"1"` stands for a group, share or webhook that does not exist. `*` accepts any revision, like a request without this header.
+	// IfMatch Applies the change only if the object still has this revision, which you get from `ETag` or `revision` in an earlier read (rule E4, RFC 9110). Send exactly one tag. Use `"1"` to require that a group, quota or webhook does not exist yet. `*` accepts any revision, which is the same as omitting the header.
 	IfMatch *IfMatch `json:"If-Match,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ListInstancesParams defines parameters for ListInstances.
 type ListInstancesParams struct {
-	// Contract Lists the instances of this contract only.
+	// Contract Lists only the instances of this contract.
 	Contract *ContractFilter `form:"contract,omitempty" json:"contract,omitempty"`
 
-	// After Lists the instances after this serial number; use `next` of the previous page.
+	// After Starts the page after the instance with this serial number. Use `next` from the previous page.
 	After *AfterInstance `form:"after,omitempty" json:"after,omitempty"`
 
-	// Limit The maximum length of a page.
+	// Limit The maximum number of items on a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // CreateInstanceParams defines parameters for CreateInstance.
 type CreateInstanceParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // RemoveInstanceParams defines parameters for RemoveInstance.
 type RemoveInstanceParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // GetInstanceParams defines parameters for GetInstance.
 type GetInstanceParams struct {
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ResizeInstanceParams defines parameters for ResizeInstance.
 type ResizeInstanceParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IfMatch Makes the change only if what it replaces still has this revision, from `ETag` or `revision` of an earlier read (rule E4, RFC 9110). Send one tag. `"1"` stands for a group, share or webhook that does not exist. `*` accepts any revision, like a request without this header.
+	// IfMatch Applies the change only if the object still has this revision, which you get from `ETag` or `revision` in an earlier read (rule E4, RFC 9110). Send exactly one tag. Use `"1"` to require that a group, quota or webhook does not exist yet. `*` accepts any revision, which is the same as omitting the header.
 	IfMatch *IfMatch `json:"If-Match,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ListAccountsParams defines parameters for ListAccounts.
 type ListAccountsParams struct {
-	// Search Lists only those with this text in their name (for leases, in the user or the client), in any case of letters.
+	// Search Lists only items whose name contains this text, ignoring case. For leases, the search covers the user and the host.
 	Search *Search `form:"search,omitempty" json:"search,omitempty"`
 
-	// DormantDays Lists only active accounts that have not logged in for so many whole days (UTC), and have had their seat for as long.
+	// DormantDays Lists only active users who haven't logged in for this many full days (UTC), and who have been active for at least as long.
 	DormantDays *DormantDays `form:"dormant_days,omitempty" json:"dormant_days,omitempty"`
 
-	// WaitingIn Lists only the accounts that wait for a seat in this area, the longest waiting first (rule A3). The list has one page, so it takes no `after`.
+	// WaitingIn Lists only the users who are waiting for a license in this area, starting with the one who has waited longest (rule A3). The result is a single page, so you can't combine this with `after`.
 	WaitingIn *WaitingIn `form:"waiting_in,omitempty" json:"waiting_in,omitempty"`
 
-	// After Lists the accounts after this name; use `next` of the previous page.
+	// After Starts the page after the user with this name. Use `next` from the previous page.
 	After *AfterAccount `form:"after,omitempty" json:"after,omitempty"`
 
-	// Limit The maximum length of a page.
+	// Limit The maximum number of items on a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // CreateAccountParams defines parameters for CreateAccount.
 type CreateAccountParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // DeleteAccountParams defines parameters for DeleteAccount.
 type DeleteAccountParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // GetAccountParams defines parameters for GetAccount.
 type GetAccountParams struct {
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ChangeAccountParams defines parameters for ChangeAccount.
 type ChangeAccountParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IfMatch Makes the change only if what it replaces still has this revision, from `ETag` or `revision` of an earlier read (rule E4, RFC 9110). Send one tag. `"1"` stands for a group, share or webhook that does not exist. `*` accepts any revision, like a request without this header.
+	// IfMatch Applies the change only if the object still has this revision, which you get from `ETag` or `revision` in an earlier read (rule E4, RFC 9110). Send exactly one tag. Use `"1"` to require that a group, quota or webhook does not exist yet. `*` accepts any revision, which is the same as omitting the header.
 	IfMatch *IfMatch `json:"If-Match,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // AddReportedParams defines parameters for AddReported.
 type AddReportedParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // BlockDormantParams defines parameters for BlockDormant.
 type BlockDormantParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // RemoveDormancyRuleParams defines parameters for RemoveDormancyRule.
 type RemoveDormancyRuleParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IfMatch Makes the change only if what it replaces still has this revision, from `ETag` or `revision` of an earlier read (rule E4, RFC 9110). Send one tag. `"1"` stands for a group, share or webhook that does not exist. `*` accepts any revision, like a request without this header.
+	// IfMatch Applies the change only if the object still has this revision, which you get from `ETag` or `revision` in an earlier read (rule E4, RFC 9110). Send exactly one tag. Use `"1"` to require that a group, quota or webhook does not exist yet. `*` accepts any revision, which is the same as omitting the header.
 	IfMatch *IfMatch `json:"If-Match,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // SetDormancyRuleParams defines parameters for SetDormancyRule.
 type SetDormancyRuleParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IfMatch Makes the change only if what it replaces still has this revision, from `ETag` or `revision` of an earlier read (rule E4, RFC 9110). Send one tag. `"1"` stands for a group, share or webhook that does not exist. `*` accepts any revision, like a request without this header.
+	// IfMatch Applies the change only if the object still has this revision, which you get from `ETag` or `revision` in an earlier read (rule E4, RFC 9110). Send exactly one tag. Use `"1"` to require that a group, quota or webhook does not exist yet. `*` accepts any revision, which is the same as omitting the header.
 	IfMatch *IfMatch `json:"If-Match,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ExportAccountsParams defines parameters for ExportAccounts.
 type ExportAccountsParams struct {
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ImportAccountsParams defines parameters for ImportAccounts.
 type ImportAccountsParams struct {
-	// Area The area of all accounts. You need it if the file has no column area and the instance has several areas.
+	// Area The area for all users in the file. It is required if the file has no `area` column and the instance has several areas.
 	Area *ListArea `form:"area,omitempty" json:"area,omitempty"`
 
-	// NameColumn The column with the accounts' names, by its title or its number from 1. Without it, licet chooses.
+	// NameColumn The column that contains the user names, given by its heading or its number (starting at 1). By default, licet detects it.
 	NameColumn *NameColumn `form:"name_column,omitempty" json:"name_column,omitempty"`
 
-	// IDColumn The column with permanent ids, or `none`. Without it, licet chooses.
+	// IDColumn The column that contains the users' permanent ids, or `none`. By default, licet detects it.
 	IDColumn *IDColumn `form:"id_column,omitempty" json:"id_column,omitempty"`
 
-	// StateColumn The column with the accounts' states, or `none`. As `COLUMN=VALUE,VALUE` it also names the values of active accounts; all others are blocked. Without it, licet chooses.
+	// StateColumn The column that contains the users' states, or `none`. Use the form `COLUMN=VALUE,VALUE` to also list the values that mean active; users with any other value are blocked. By default, licet detects the column.
 	StateColumn *StateColumn `form:"state_column,omitempty" json:"state_column,omitempty"`
 
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ImportStagedParams defines parameters for ImportStaged.
 type ImportStagedParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // GetInstanceKeyParams defines parameters for GetInstanceKey.
 type GetInstanceKeyParams struct {
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetProofVersion With `2`, a proof also has the statements that lead to an added vendor key, and a borrow has its grant and `signed_validity`.
+	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`.
 	LicetProofVersion *ProofVersion `json:"Licet-Proof-Version,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // LogInParams defines parameters for LogIn.
 type LogInParams struct {
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // GetPermitParams defines parameters for GetPermit.
 type GetPermitParams struct {
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetProofVersion With `2`, a proof also has the statements that lead to an added vendor key, and a borrow has its grant and `signed_validity`.
+	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`.
 	LicetProofVersion *ProofVersion `json:"Licet-Proof-Version,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ForgetReportParams defines parameters for ForgetReport.
 type ForgetReportParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // DropStagedParams defines parameters for DropStaged.
 type DropStagedParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // StageAccountsParams defines parameters for StageAccounts.
 type StageAccountsParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // SyncAccountsParams defines parameters for SyncAccounts.
 type SyncAccountsParams struct {
-	// BlockMissing In each area that the list names, blocks the active and dormant accounts that are not listed. If they are more than this number, nothing is changed (`too_many_missing`). They stay blocked with reason `directory` until a sync lists them again.
+	// BlockMissing Blocks the active and dormant users who are missing from the list, in each area that the list covers. The value is the maximum number of users to block. If more are missing, nothing is changed and the request fails with `too_many_missing`. The users stay blocked with the reason `directory` until a sync lists them again.
 	BlockMissing *BlockMissing `form:"block_missing,omitempty" json:"block_missing,omitempty"`
 
-	// Areas Further areas, separated by commas, in which the directory has nobody active any more. `block_missing` applies to them too, and the list can then be empty.
+	// Areas A comma-separated list of additional areas in which the directory no longer has any active users. `block_missing` applies to these areas too. With this parameter, the list of users may be empty.
 	Areas *EmptiedAreas `form:"areas,omitempty" json:"areas,omitempty"`
 
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IfMatch Makes the change only if what it replaces still has this revision, from `ETag` or `revision` of an earlier read (rule E4, RFC 9110). Send one tag. `"1"` stands for a group, share or webhook that does not exist. `*` accepts any revision, like a request without this header.
+	// IfMatch Applies the change only if the object still has this revision, which you get from `ETag` or `revision` in an earlier read (rule E4, RFC 9110). Send exactly one tag. Use `"1"` to require that a group, quota or webhook does not exist yet. `*` accepts any revision, which is the same as omitting the header.
 	IfMatch *IfMatch `json:"If-Match,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // SyncStagedParams defines parameters for SyncStaged.
 type SyncStagedParams struct {
-	// BlockMissing In each area that the list names, blocks the active and dormant accounts that are not listed. If they are more than this number, nothing is changed (`too_many_missing`). They stay blocked with reason `directory` until a sync lists them again.
+	// BlockMissing Blocks the active and dormant users who are missing from the list, in each area that the list covers. The value is the maximum number of users to block. If more are missing, nothing is changed and the request fails with `too_many_missing`. The users stay blocked with the reason `directory` until a sync lists them again.
 	BlockMissing *BlockMissing `form:"block_missing,omitempty" json:"block_missing,omitempty"`
 
-	// Areas Further areas, separated by commas, in which the directory has nobody active any more. `block_missing` applies to them too, and the list can then be empty.
+	// Areas A comma-separated list of additional areas in which the directory no longer has any active users. `block_missing` applies to these areas too. With this parameter, the list of users may be empty.
 	Areas *EmptiedAreas `form:"areas,omitempty" json:"areas,omitempty"`
 
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IfMatch Makes the change only if what it replaces still has this revision, from `ETag` or `revision` of an earlier read (rule E4, RFC 9110). Send one tag. `"1"` stands for a group, share or webhook that does not exist. `*` accepts any revision, like a request without this header.
+	// IfMatch Applies the change only if the object still has this revision, which you get from `ETag` or `revision` in an earlier read (rule E4, RFC 9110). Send exactly one tag. Use `"1"` to require that a group, quota or webhook does not exist yet. `*` accepts any revision, which is the same as omitting the header.
 	IfMatch *IfMatch `json:"If-Match,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // GetInstanceTotalsParams defines parameters for GetInstanceTotals.
 type GetInstanceTotalsParams struct {
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // GetKeysParams defines parameters for GetKeys.
 type GetKeysParams struct {
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ListLeasesParams defines parameters for ListLeases.
 type ListLeasesParams struct {
-	// Pool Lists the leases of this pool only.
+	// Pool Lists only the leases in this pool.
 	Pool *PoolFilter `form:"pool,omitempty" json:"pool,omitempty"`
 
-	// User Lists the leases of this user only.
+	// User Lists only the leases of this user.
 	User *UserFilter `form:"user,omitempty" json:"user,omitempty"`
 
-	// Project Lists the connections to this project only.
+	// Project Lists only the connections to this project.
 	Project *ProjectFilter `form:"project,omitempty" json:"project,omitempty"`
 
-	// Search Lists only those with this text in their name (for leases, in the user or the client), in any case of letters.
+	// Search Lists only items whose name contains this text, ignoring case. For leases, the search covers the user and the host.
 	Search *Search `form:"search,omitempty" json:"search,omitempty"`
 
-	// After Lists the leases after this id; use `next` of the previous page.
+	// After Starts the page after the lease with this id. Use `next` from the previous page.
 	After *AfterLease `form:"after,omitempty" json:"after,omitempty"`
 
-	// Limit The maximum length of a page.
+	// Limit The maximum number of items on a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // RevokeLeaseParams defines parameters for RevokeLease.
 type RevokeLeaseParams struct {
-	// Reason The reason, for the holder and the audit trail.
+	// Reason The reason for revoking the lease. It is shown to the holder and recorded in the audit trail.
 	Reason *Reason `form:"reason,omitempty" json:"reason,omitempty"`
 
-	// Force Frees own seats at once, although their job may still run.
+	// Force Frees shared resources at once, even though their job may still be running.
 	Force *bool `form:"force,omitempty" json:"force,omitempty"`
 
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // GetLeaseParams defines parameters for GetLease.
 type GetLeaseParams struct {
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetHandle The secret handle. A client's token without a user needs it to read a lease, and to see whose a ticket is.
+	// LicetHandle The lease's secret handle. It is required if you use a client token that isn't limited to one user.
 	LicetHandle *string `json:"Licet-Handle,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // RenewLeaseParams defines parameters for RenewLease.
 type RenewLeaseParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetProve `true` asks for `Licet-Proof`. A checkout then gets seats that can be proven, if its pool has a contract that is signed for this cluster.
+	// LicetProve Set to `true` to get a signed proof in the `Licet-Proof` header. If the pool has a contract that is signed for this cluster, a checkout then gets its seats from such a contract.
 	LicetProve *Prove `json:"Licet-Prove,omitempty"`
 
-	// LicetProofVersion With `2`, a proof also has the statements that lead to an added vendor key, and a borrow has its grant and `signed_validity`.
+	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`.
 	LicetProofVersion *ProofVersion `json:"Licet-Proof-Version,omitempty"`
 
-	// LicetSeen The highest `Licet-Index` of your earlier writes. If the cluster has not come that far, it went on from an older copy of its data, and writes that down.
+	// LicetSeen The highest `Licet-Index` that your earlier writes returned. If the cluster hasn't reached that index, it must have been restarted from an older copy of its data, and it records that fact.
 	LicetSeen *Seen `json:"Licet-Seen,omitempty"`
 
-	// LicetRideOut `true` anchors the lease at this node if its pool has `ride_out` (rule S1). Renew through the same node: it extends the lease while it is cut off.
+	// LicetRideOut Set to `true` to make this node the lease's home node, if the pool has a partition grace period (`ride_out`). Send renewals to the same node, because it can extend the lease while a network partition isolates it (rule S1).
 	LicetRideOut *RideOut `json:"Licet-Ride-Out,omitempty"`
 
-	// LicetMayWait `true` lets the renewal wait up to a second, so that it shares one write to disk with others (rule K2). It does not wait if the lease has less than 5 s left, or the request less than 2 s.
+	// LicetMayWait Set to `true` to let the node delay the renewal by up to a second, so that it can write several renewals to disk together (rule K2). The node doesn't delay it if the lease expires in less than 5 seconds or the request times out in less than 2.
 	LicetMayWait *MayWait `json:"Licet-May-Wait,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ReturnLeaseParams defines parameters for ReturnLease.
 type ReturnLeaseParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ReturnMyLeaseParams defines parameters for ReturnMyLease.
 type ReturnMyLeaseParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ListMyPoolsParams defines parameters for ListMyPools.
 type ListMyPoolsParams struct {
-	// After Lists the pools after this name; use `next` of the previous page.
+	// After Starts the page after the pool with this name. Use `next` from the previous page.
 	After *AfterPool `form:"after,omitempty" json:"after,omitempty"`
 
-	// Limit The maximum length of a page.
+	// Limit The maximum number of items on a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // GetMySeatsParams defines parameters for GetMySeats.
 type GetMySeatsParams struct {
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // LeaveMyTicketParams defines parameters for LeaveMyTicket.
 type LeaveMyTicketParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ListNoticesParams defines parameters for ListNotices.
 type ListNoticesParams struct {
-	// After Lists the entries after this number; use `next` of the previous page.
+	// After Starts the page after the item with this number. Use `next` from the previous page.
 	After *AfterNumber `form:"after,omitempty" json:"after,omitempty"`
 
-	// Limit The maximum length of a page.
+	// Limit The maximum number of items on a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // TestNoticeParams defines parameters for TestNotice.
 type TestNoticeParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ObserveServerParams defines parameters for ObserveServer.
 type ObserveServerParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ForgetPersonParams defines parameters for ForgetPerson.
 type ForgetPersonParams struct {
-	// Customer The customer that an operator means, as its contracts name it. A customer's own token needs none (rule M1).
+	// Customer The hosted customer that the request is about, spelled as in its contracts. Operators use this parameter. A customer's own token doesn't need it (rule M1).
 	Customer *OfCustomer `form:"customer,omitempty" json:"customer,omitempty"`
 
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ShowPersonParams defines parameters for ShowPerson.
 type ShowPersonParams struct {
-	// Customer The customer that an operator means, as its contracts name it. A customer's own token needs none (rule M1).
+	// Customer The hosted customer that the request is about, spelled as in its contracts. Operators use this parameter. A customer's own token doesn't need it (rule M1).
 	Customer *OfCustomer `form:"customer,omitempty" json:"customer,omitempty"`
 
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // GetPersonParams defines parameters for GetPerson.
 type GetPersonParams struct {
-	// Name A login or an e-mail address.
+	// Name A login name or an e-mail address.
 	Name Line `form:"name" json:"name"`
 
-	// Product Also answer for this product.
+	// Product Also checks whether the person would get a seat of this product.
 	Product *Name `form:"product,omitempty" json:"product,omitempty"`
 
-	// Before Lists the rows before this one; use `previous` of the page that you have. Not together with `after`.
+	// Before Lists the entries before the one with this number. Use `previous` from the current page. You can't combine this with `after`.
 	Before *BeforeRow `form:"before,omitempty" json:"before,omitempty"`
 
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ListPoolsParams defines parameters for ListPools.
 type ListPoolsParams struct {
-	// Contract Lists the pools of this contract only.
+	// Contract Lists only the pools of this contract.
 	Contract *PoolContractFilter `form:"contract,omitempty" json:"contract,omitempty"`
 
-	// Search Lists only those with this text in their name (for leases, in the user or the client), in any case of letters.
+	// Search Lists only items whose name contains this text, ignoring case. For leases, the search covers the user and the host.
 	Search *Search `form:"search,omitempty" json:"search,omitempty"`
 
-	// Full Lists only pools that are full, have no free seat of a product although they are active, or in which somebody waits.
+	// Full Lists only pools that are full, that have queued requests, or that are active but have no free seat of one of their products.
 	Full *OnlyFull `form:"full,omitempty" json:"full,omitempty"`
 
-	// After Lists the pools after this name; use `next` of the previous page.
+	// After Starts the page after the pool with this name. Use `next` from the previous page.
 	After *AfterPool `form:"after,omitempty" json:"after,omitempty"`
 
-	// Limit The maximum length of a page.
+	// Limit The maximum number of items on a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // CreatePoolParams defines parameters for CreatePool.
 type CreatePoolParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
@@ -6725,121 +6921,121 @@ type DeletePoolParams struct {
 	// Force Ends all leases, offers and tickets of the pool.
 	Force *Force `form:"force,omitempty" json:"force,omitempty"`
 
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // GetPoolParams defines parameters for GetPool.
 type GetPoolParams struct {
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ReplacePoolParams defines parameters for ReplacePool.
 type ReplacePoolParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IfMatch Makes the change only if what it replaces still has this revision, from `ETag` or `revision` of an earlier read (rule E4, RFC 9110). Send one tag. `"1"` stands for a group, share or webhook that does not exist. `*` accepts any revision, like a request without this header.
+	// IfMatch Applies the change only if the object still has this revision, which you get from `ETag` or `revision` in an earlier read (rule E4, RFC 9110). Send exactly one tag. Use `"1"` to require that a group, quota or webhook does not exist yet. `*` accepts any revision, which is the same as omitting the header.
 	IfMatch *IfMatch `json:"If-Match,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ActivatePoolParams defines parameters for ActivatePool.
 type ActivatePoolParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // DeactivatePoolParams defines parameters for DeactivatePool.
 type DeactivatePoolParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ListProjectsParams defines parameters for ListProjects.
 type ListProjectsParams struct {
-	// After Lists the projects after this name; use `next` of the previous page.
+	// After Starts the page after the project with this name. Use `next` from the previous page.
 	After *AfterProject `form:"after,omitempty" json:"after,omitempty"`
 
-	// Limit The maximum length of a page.
+	// Limit The maximum number of items on a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ConvertProjectParams defines parameters for ConvertProject.
 type ConvertProjectParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetProve `true` asks for `Licet-Proof`. A checkout then gets seats that can be proven, if its pool has a contract that is signed for this cluster.
+	// LicetProve Set to `true` to get a signed proof in the `Licet-Proof` header. If the pool has a contract that is signed for this cluster, a checkout then gets its seats from such a contract.
 	LicetProve *Prove `json:"Licet-Prove,omitempty"`
 
-	// LicetProofVersion With `2`, a proof also has the statements that lead to an added vendor key, and a borrow has its grant and `signed_validity`.
+	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`.
 	LicetProofVersion *ProofVersion `json:"Licet-Proof-Version,omitempty"`
 
-	// LicetSeen The highest `Licet-Index` of your earlier writes. If the cluster has not come that far, it went on from an older copy of its data, and writes that down.
+	// LicetSeen The highest `Licet-Index` that your earlier writes returned. If the cluster hasn't reached that index, it must have been restarted from an older copy of its data, and it records that fact.
 	LicetSeen *Seen `json:"Licet-Seen,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ListTicketsParams defines parameters for ListTickets.
 type ListTicketsParams struct {
-	// After Lists the tickets after this id; use `next` of the previous page.
+	// After Starts the page after the ticket with this id. Use `next` from the previous page.
 	After *AfterTicket `form:"after,omitempty" json:"after,omitempty"`
 
-	// Limit The maximum length of a page.
+	// Limit The maximum number of items on a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
@@ -6848,91 +7044,91 @@ type GetUsageParams struct {
 	// Product Returns the usage of this product instead of the whole pool.
 	Product *UsageProduct `form:"product,omitempty" json:"product,omitempty"`
 
-	// From The first hour is the one with this time; by default, 24 hours before `to`.
+	// From The start of the period. The first hour returned is the hour that contains this time. Defaults to 24 hours before `to`.
 	From *From `form:"from,omitempty" json:"from,omitempty"`
 
-	// To Lists the hours that begin before this time, by default before now.
+	// To The end of the period. Only hours that begin before this time are returned. Defaults to now.
 	To *To `form:"to,omitempty" json:"to,omitempty"`
 
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ListPricesParams defines parameters for ListPrices.
 type ListPricesParams struct {
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // PutPriceParams defines parameters for PutPrice.
 type PutPriceParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // GetReportParams defines parameters for GetReport.
 type GetReportParams struct {
-	// Pool Only this pool; required for what-if, and not allowed for verdict.
+	// Pool Limits the report to this pool. Required for `what-if`, and not allowed for `verdict`.
 	Pool *Name `form:"pool,omitempty" json:"pool,omitempty"`
 
-	// Product Only this product.
+	// Product Limits the report to this product.
 	Product *Name `form:"product,omitempty" json:"product,omitempty"`
 
-	// Vendor Only this vendor's pools.
+	// Vendor Limits the report to this vendor's pools.
 	Vendor *Name `form:"vendor,omitempty" json:"vendor,omitempty"`
 
-	// From The first moment.
+	// From The start of the period, inclusive.
 	From *Time `form:"from,omitempty" json:"from,omitempty"`
 
-	// To The first moment that is too late.
+	// To The end of the period, exclusive.
 	To *Time `form:"to,omitempty" json:"to,omitempty"`
 
-	// By For usage: day, hour or all. For denials: reason, user, pool, product, site, hour or day. For seat-hours: site, group, user or cost-centre.
+	// By How to group the results. For `usage`: day, hour or all. For `denials`: reason, user, pool, product, site, hour or day. For `seat-hours`: site, group, user or cost-centre.
 	By *GetReportParamsBy `form:"by,omitempty" json:"by,omitempty"`
 
-	// Per For usage; forecast takes pool or product. total adds up all pools.
+	// Per What `usage` reports separately; `total` adds up all pools. `forecast` accepts only `pool` or `product`.
 	Per *GetReportParamsPer `form:"per,omitempty" json:"per,omitempty"`
 
-	// Within Seconds within which asking again is the same need; default 600.
+	// Within The time in seconds within which a user's retries count as the same request. Defaults to 600.
 	Within *int `form:"within,omitempty" json:"within,omitempty"`
 
-	// Idle Seconds after which a seat seems idle; default 43200.
+	// Idle The time in seconds after which a seat is reported as possibly idle. Defaults to 43200 (12 hours).
 	Idle *int `form:"idle,omitempty" json:"idle,omitempty"`
 
-	// Seats For what-if: up to nine numbers of further seats, with commas.
+	// Seats For `what-if`, up to nine changes in the number of seats to simulate, separated by commas.
 	Seats *string `form:"seats,omitempty" json:"seats,omitempty"`
 
-	// Zone For week: a time zone such as Europe/Paris; default UTC.
+	// Zone For `week`, the time zone, such as Europe/Paris. Defaults to UTC.
 	Zone *string `form:"zone,omitempty" json:"zone,omitempty"`
 
-	// Names Show names in place of pseudonyms (rule R5).
+	// Names Shows real names instead of pseudonyms (rule R5).
 	Names *bool `form:"names,omitempty" json:"names,omitempty"`
 
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
@@ -6947,139 +7143,139 @@ type GetReportParamsReport string
 
 // ListRequestsParams defines parameters for ListRequests.
 type ListRequestsParams struct {
-	// Contract Lists the requests of this contract only.
+	// Contract Lists only the requests for this contract.
 	Contract *LicenseRequestFilter `form:"contract,omitempty" json:"contract,omitempty"`
 
-	// After Lists the entries after this number; use `next` of the previous page.
+	// After Starts the page after the item with this number. Use `next` from the previous page.
 	After *AfterNumber `form:"after,omitempty" json:"after,omitempty"`
 
-	// Limit The maximum length of a page.
+	// Limit The maximum number of items on a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // OpenRequestParams defines parameters for OpenRequest.
 type OpenRequestParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // GetRequestParams defines parameters for GetRequest.
 type GetRequestParams struct {
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // CloseRequestParams defines parameters for CloseRequest.
 type CloseRequestParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // RestoreBackupParams defines parameters for RestoreBackup.
 type RestoreBackupParams struct {
-	// Into The id of the cluster whose data you want to replace; any other cluster refuses.
+	// Into The id of the cluster whose data you want to replace. As a safeguard, any other cluster rejects the request.
 	Into Name `form:"into" json:"into"`
 
-	// From The id of the cluster that wrote the backup; required if it is another one.
+	// From The id of the cluster that wrote the backup. Required if it differs from `into`.
 	From *Name `form:"from,omitempty" json:"from,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // FindParams defines parameters for Find.
 type FindParams struct {
-	// Q Words that the name must all contain. Capitals and accents don't count.
+	// Q The words to search for. A name must contain all of them, ignoring case and accents.
 	Q Line `form:"q" json:"q"`
 
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // MoveSeatsParams defines parameters for MoveSeats.
 type MoveSeatsParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // GetSettingsParams defines parameters for GetSettings.
 type GetSettingsParams struct {
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // UpdateSettingsParams defines parameters for UpdateSettings.
 type UpdateSettingsParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IfMatch Makes the change only if what it replaces still has this revision, from `ETag` or `revision` of an earlier read (rule E4, RFC 9110). Send one tag. `"1"` stands for a group, share or webhook that does not exist. `*` accepts any revision, like a request without this header.
+	// IfMatch Applies the change only if the object still has this revision, which you get from `ETag` or `revision` in an earlier read (rule E4, RFC 9110). Send exactly one tag. Use `"1"` to require that a group, quota or webhook does not exist yet. `*` accepts any revision, which is the same as omitting the header.
 	IfMatch *IfMatch `json:"If-Match,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // DeclareDarkParams defines parameters for DeclareDark.
 type DeclareDarkParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
@@ -7088,280 +7284,280 @@ type GetTicketParams struct {
 	// Wait How many seconds to wait for a change.
 	Wait *Wait `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetHandle The secret handle. A client's token without a user needs it to read a lease, and to see whose a ticket is.
+	// LicetHandle The ticket's secret handle. A client token that isn't limited to one user needs it to see who the ticket belongs to.
 	LicetHandle *string `json:"Licet-Handle,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ClaimOfferParams defines parameters for ClaimOffer.
 type ClaimOfferParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetProve `true` asks for `Licet-Proof`. A checkout then gets seats that can be proven, if its pool has a contract that is signed for this cluster.
+	// LicetProve Set to `true` to get a signed proof in the `Licet-Proof` header. If the pool has a contract that is signed for this cluster, a checkout then gets its seats from such a contract.
 	LicetProve *Prove `json:"Licet-Prove,omitempty"`
 
-	// LicetProofVersion With `2`, a proof also has the statements that lead to an added vendor key, and a borrow has its grant and `signed_validity`.
+	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`.
 	LicetProofVersion *ProofVersion `json:"Licet-Proof-Version,omitempty"`
 
-	// LicetSeen The highest `Licet-Index` of your earlier writes. If the cluster has not come that far, it went on from an older copy of its data, and writes that down.
+	// LicetSeen The highest `Licet-Index` that your earlier writes returned. If the cluster hasn't reached that index, it must have been restarted from an older copy of its data, and it records that fact.
 	LicetSeen *Seen `json:"Licet-Seen,omitempty"`
 
-	// LicetRideOut `true` anchors the lease at this node if its pool has `ride_out` (rule S1). Renew through the same node: it extends the lease while it is cut off.
+	// LicetRideOut Set to `true` to make this node the lease's home node, if the pool has a partition grace period (`ride_out`). Send renewals to the same node, because it can extend the lease while a network partition isolates it (rule S1).
 	LicetRideOut *RideOut `json:"Licet-Ride-Out,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // KeepTicketParams defines parameters for KeepTicket.
 type KeepTicketParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // LeaveQueueParams defines parameters for LeaveQueue.
 type LeaveQueueParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ListTokensParams defines parameters for ListTokens.
 type ListTokensParams struct {
-	// After Lists the tokens after this number; use `next` of the previous page.
+	// After Starts the page after the token with this id. Use `next` from the previous page.
 	After *AfterToken `form:"after,omitempty" json:"after,omitempty"`
 
-	// Limit The maximum length of a page.
+	// Limit The maximum number of items on a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Customer The customer that an operator means, as its contracts name it. A customer's own token needs none (rule M1).
+	// Customer The hosted customer that the request is about, spelled as in its contracts. Operators use this parameter. A customer's own token doesn't need it (rule M1).
 	Customer *OfCustomer `form:"customer,omitempty" json:"customer,omitempty"`
 
-	// Revoked List revoked tokens instead.
+	// Revoked Lists the revoked tokens instead.
 	Revoked *bool `form:"revoked,omitempty" json:"revoked,omitempty"`
 
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // CreateTokenParams defines parameters for CreateToken.
 type CreateTokenParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // BootstrapTokensParams defines parameters for BootstrapTokens.
 type BootstrapTokensParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // GetPrincipalParams defines parameters for GetPrincipal.
 type GetPrincipalParams struct {
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // RevokeTokenParams defines parameters for RevokeToken.
 type RevokeTokenParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // GetTokenParams defines parameters for GetToken.
 type GetTokenParams struct {
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // LimitTokenParams defines parameters for LimitToken.
 type LimitTokenParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IfMatch Makes the change only if what it replaces still has this revision, from `ETag` or `revision` of an earlier read (rule E4, RFC 9110). Send one tag. `"1"` stands for a group, share or webhook that does not exist. `*` accepts any revision, like a request without this header.
+	// IfMatch Applies the change only if the object still has this revision, which you get from `ETag` or `revision` in an earlier read (rule E4, RFC 9110). Send exactly one tag. Use `"1"` to require that a group, quota or webhook does not exist yet. `*` accepts any revision, which is the same as omitting the header.
 	IfMatch *IfMatch `json:"If-Match,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ListVendorKeysParams defines parameters for ListVendorKeys.
 type ListVendorKeysParams struct {
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ChangeVendorKeysParams defines parameters for ChangeVendorKeys.
 type ChangeVendorKeysParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ListVendorsParams defines parameters for ListVendors.
 type ListVendorsParams struct {
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // AdmitVendorParams defines parameters for AdmitVendor.
 type AdmitVendorParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // RemoveVendorParams defines parameters for RemoveVendor.
 type RemoveVendorParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // RenameVendorParams defines parameters for RenameVendor.
 type RenameVendorParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IfMatch Makes the change only if what it replaces still has this revision, from `ETag` or `revision` of an earlier read (rule E4, RFC 9110). Send one tag. `"1"` stands for a group, share or webhook that does not exist. `*` accepts any revision, like a request without this header.
+	// IfMatch Applies the change only if the object still has this revision, which you get from `ETag` or `revision` in an earlier read (rule E4, RFC 9110). Send exactly one tag. Use `"1"` to require that a group, quota or webhook does not exist yet. `*` accepts any revision, which is the same as omitting the header.
 	IfMatch *IfMatch `json:"If-Match,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // ListWebhooksParams defines parameters for ListWebhooks.
 type ListWebhooksParams struct {
-	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // DeleteWebhookParams defines parameters for DeleteWebhook.
 type DeleteWebhookParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IfMatch Makes the change only if what it replaces still has this revision, from `ETag` or `revision` of an earlier read (rule E4, RFC 9110). Send one tag. `"1"` stands for a group, share or webhook that does not exist. `*` accepts any revision, like a request without this header.
+	// IfMatch Applies the change only if the object still has this revision, which you get from `ETag` or `revision` in an earlier read (rule E4, RFC 9110). Send exactly one tag. Use `"1"` to require that a group, quota or webhook does not exist yet. `*` accepts any revision, which is the same as omitting the header.
 	IfMatch *IfMatch `json:"If-Match,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
 // PutWebhookParams defines parameters for PutWebhook.
 type PutWebhookParams struct {
-	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
-	// IfMatch Makes the change only if what it replaces still has this revision, from `ETag` or `revision` of an earlier read (rule E4, RFC 9110). Send one tag. `"1"` stands for a group, share or webhook that does not exist. `*` accepts any revision, like a request without this header.
+	// IfMatch Applies the change only if the object still has this revision, which you get from `ETag` or `revision` in an earlier read (rule E4, RFC 9110). Send exactly one tag. Use `"1"` to require that a group, quota or webhook does not exist yet. `*` accepts any revision, which is the same as omitting the header.
 	IfMatch *IfMatch `json:"If-Match,omitempty"`
 
-	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
