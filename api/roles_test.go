@@ -4,10 +4,8 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/hex"
-	"flag"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -16,11 +14,10 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/internal/connection"
+	"github.com/licet/licet/internal/manual"
 )
 
-// updateDocs makes TestRolesDocument rewrite the table instead of comparing it.
-var updateDocs = flag.Bool("update", false, "write the table of docs/roles.md")
-
+// updateDocs makes TestManualRoles rewrite the table instead of comparing it.
 // letters gives each role a letter for the table below. Scopes that change a role's rights have
 // their own letters.
 var letters = []holder{
@@ -48,7 +45,7 @@ type holder struct {
 
 const strangeInstance = 3
 
-// access says which roles may use each operation. It is written by hand, and docs/roles.md is
+// access says which roles may use each operation. It is written by hand, and docs/reference/roles.md is
 // generated from it. TestEveryRouteWithEveryRole fails if a route has no row here or serves another
 // role. Root, the token in a node's configuration, may use all operations.
 var access = map[string]string{
@@ -275,9 +272,9 @@ func TestTokenInTheURL(t *testing.T) {
 	}
 }
 
-// The table in docs/roles.md matches access. It groups requests by the roles that may send them,
+// The table in docs/reference/roles.md matches access. It groups requests by the roles that may send them,
 // with the most widely allowed first.
-func TestRolesDocument(t *testing.T) {
+func TestManualRoles(t *testing.T) {
 	requests := map[string][]string{}
 	for _, op := range operations() {
 		if !op.open() {
@@ -286,7 +283,7 @@ func TestRolesDocument(t *testing.T) {
 		}
 	}
 	var table strings.Builder
-	table.WriteString("| roles | requests |\n| --- | --- |\n")
+	table.WriteString(manual.Table("Roles", "Requests"))
 	for _, who := range slices.SortedFunc(maps.Keys(requests), func(a, b string) int { return cmp.Or(len(b)-len(a), strings.Compare(a, b)) }) {
 		var roles []string
 		for _, x := range letters {
@@ -299,26 +296,7 @@ func TestRolesDocument(t *testing.T) {
 			_, pathB, _ := strings.Cut(strings.Trim(b, "`"), " ")
 			return cmp.Or(strings.Compare(pathA, pathB), strings.Compare(a, b))
 		})
-		fmt.Fprintf(&table, "| %s | %s |\n", cmp.Or(strings.Join(roles, ", "), "any [person](console.md#my-seats)"), strings.Join(requests[who], ", "))
+		fmt.Fprintf(&table, "| %s | %s |\n", cmp.Or(strings.Join(roles, ", "), "any [signed-in user](../console.md#the-page-for-users)"), strings.Join(requests[who], ", "))
 	}
-	const file, begin, end = "../docs/roles.md", "<!-- table -->\n", "<!-- end of table -->"
-	text, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	before, rest, ok := strings.Cut(string(text), begin)
-	_, after, ok2 := strings.Cut(rest, end)
-	if !ok || !ok2 {
-		t.Fatal("docs/roles.md has no place for the table")
-	}
-	want := before + begin + "\n" + table.String() + "\n" + end + after
-	if *updateDocs {
-		if err := os.WriteFile(file, []byte(want), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		return
-	}
-	if want != string(text) {
-		t.Error("docs/roles.md has another table: go test ./api -run RolesDocument -update")
-	}
+	manual.CheckSections(t, "reference/roles.md", map[string]string{"table": table.String()})
 }

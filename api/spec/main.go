@@ -55,27 +55,35 @@ func main() {
 	}
 }
 
-// generate returns the generated files, keyed by their path in the repository.
-func generate(files fs.FS) (map[string][]byte, error) {
-	const first = "document.yaml"
-	var document object
-	if err := decode(files, first, &document); err != nil {
-		return nil, err
-	}
+// head is the file with the beginning of the document.
+const head = "document.yaml"
+
+// load reads all other files.
+func load(files fs.FS) (*source, error) {
 	names, err := fs.Glob(files, "*.yaml")
 	if err != nil {
 		return nil, err
 	}
-	all := source{Kinds: make(map[string]kind)}
+	all := &source{Kinds: make(map[string]kind)}
 	for _, name := range names {
-		if name == first {
+		if name == head {
 			continue
 		}
 		if err := all.read(files, name); err != nil {
 			return nil, err
 		}
 	}
-	if err := all.inherit(); err != nil {
+	return all, all.inherit()
+}
+
+// generate returns the generated files, keyed by their path in the repository.
+func generate(files fs.FS) (map[string][]byte, error) {
+	var document object
+	if err := decode(files, head, &document); err != nil {
+		return nil, err
+	}
+	all, err := load(files)
+	if err != nil {
 		return nil, err
 	}
 	nouns, err := all.nouns()

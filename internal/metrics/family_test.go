@@ -1,80 +1,32 @@
 package metrics
 
 import (
-	"flag"
-	"fmt"
-	"os"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
+
+	"github.com/licet/licet/internal/manual"
 )
 
-var update = flag.Bool("update", false, "write the tables of docs/metrics.md anew")
-
-const document = "../../docs/metrics.md"
-
-// row is a family as docs/metrics.md has it.
-func (f Family) row() string {
-	labels := ""
-	if len(f.Labels) > 0 {
-		labels = "{" + strings.Join(f.Labels, ",") + "}"
-	}
-	return fmt.Sprintf("| `%s%s` | %s | %s |", f.Name, labels, f.Type, f.Help)
-}
-
-// Every name is in the document with its labels, type and meaning, and the document has no other: names are
-// what dashboards and alert rules elsewhere rely on.
-func TestDocument(t *testing.T) {
-	if *update {
-		writeTables(t)
-	}
-	text, err := os.ReadFile(document)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var have, want []string
-	for _, line := range strings.Split(string(text), "\n") {
-		if strings.HasPrefix(line, "| `licet_") {
-			have = append(have, line)
+// Dashboards and alert rules elsewhere rely on these names, so the manual lists every one.
+func TestManualMetrics(t *testing.T) {
+	groups := map[string][]Family{"node": nodeFamilies, "seats": seatFamilies, "requests": requestFamilies, "raft": raftFamilies}
+	sections, listed := map[string]string{}, 0
+	for mark, families := range groups {
+		sections[mark] = manual.Table("Name and labels", "Type", "Meaning")
+		for _, f := range families {
+			name := f.Name
+			if len(f.Labels) > 0 {
+				name += "{" + strings.Join(f.Labels, ",") + "}"
+			}
+			sections[mark] += manual.Row("`"+name+"`", f.Type, f.Help)
+			listed++
 		}
 	}
-	for _, f := range Families() {
-		want = append(want, f.row())
+	if listed != len(Families()) {
+		t.Errorf("the manual lists %d of %d metrics", listed, len(Families()))
 	}
-	for _, line := range want {
-		if !slices.Contains(have, line) {
-			t.Errorf("%s lacks, or says otherwise:\n%s", document, line)
-		}
-	}
-	for _, line := range have {
-		if !slices.Contains(want, line) {
-			t.Errorf("%s has what no node exports, or says it otherwise:\n%s", document, line)
-		}
-	}
-}
-
-// writeTables replaces what stands between the marks "<!-- NAME -->" and the next blank line.
-func writeTables(t *testing.T) {
-	text, err := os.ReadFile(document)
-	if err != nil {
-		t.Fatal(err)
-	}
-	out := string(text)
-	for mark, list := range map[string][]Family{"node": nodeFamilies, "seats": seatFamilies, "requests": requestFamilies, "raft": raftFamilies} {
-		table := "<!-- " + mark + " -->\n| name and labels | type | meaning |\n| --- | --- | --- |\n"
-		for _, f := range list {
-			table += f.row() + "\n"
-		}
-		place := regexp.MustCompile(`(?s)<!-- ` + mark + ` -->\n.*?\n\n`)
-		if !place.MatchString(out) {
-			t.Fatalf("%s has no mark for %s", document, mark)
-		}
-		out = place.ReplaceAllLiteralString(out, table+"\n")
-	}
-	if err := os.WriteFile(document, []byte(out), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	manual.CheckSections(t, "reference/metrics.md", sections)
 }
 
 // Names follow Prometheus' conventions, so that they can be read without the document.

@@ -12,20 +12,13 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/offline/poolfile"
+	"github.com/licet/licet/internal/manual"
 )
 
-const (
-	migrationPage = "../../../../docs/migration.md"
-	flexnetPart   = "\n## Turn a FlexNet options file into a pool\n"
-)
-
-// The example of docs/migration.md comes to what the page says. -update writes the page's answers anew.
-func TestMigrationPage(t *testing.T) {
-	text, err := os.ReadFile(migrationPage)
-	if err != nil {
-		t.Fatal(err)
-	}
-	before, example, _ := strings.Cut(string(text), flexnetPart)
+// The example in the guide shows what the program prints.
+func TestManualMigration(t *testing.T) {
+	const heading = "\n## Convert the options file\n"
+	before, example, _ := strings.Cut(manual.Read(t, "migration.md"), heading)
 	fences := regexp.MustCompile("(?s)```(\\w+)\n(.*?)```").FindAllStringSubmatchIndex(example, -1)
 	if len(fences) < 4 {
 		t.Fatalf("%d fences", len(fences))
@@ -38,16 +31,11 @@ func TestMigrationPage(t *testing.T) {
 	line, _, _ := strings.Cut(strings.TrimPrefix(fence(1), "licet "), " >")
 	got := run(t, nil, strings.Fields(strings.Replace(line, "caddy.opt", file, 1))...)
 	errs := strings.ReplaceAll(got.Err, file, "caddy.opt")
-	if *update {
-		example = example[:fences[2][4]] + got.Out + example[fences[2][5]:fences[3][4]] + errs + example[fences[3][5]:]
-		if err := os.WriteFile(migrationPage, []byte(before+flexnetPart+example), 0o644); err != nil {
-			t.Fatal(err)
-		}
-		return
-	}
-	if got.Code != command.ExitNotAll || got.Out != fence(2) || errs != fence(3) {
+	if got.Code != command.ExitNotAll {
 		t.Errorf("exit code %d\n%s%s", got.Code, got.Out, errs)
 	}
+	example = example[:fences[2][4]] + got.Out + example[fences[2][5]:fences[3][4]] + errs + example[fences[3][5]:]
+	manual.Check(t, "migration.md", before+heading+example)
 }
 
 // imported is what lines come to: the pool's file without comments and head, and what could not be had.

@@ -1,8 +1,6 @@
 package flexnet
 
 import (
-	"flag"
-
 	"github.com/urfave/cli/v2"
 
 	"github.com/licet/licet/cmd/licet/command"
@@ -10,5 +8,3 @@ import (
 )
 
 var run = commandtest.Only(func() *cli.Command { return command.Group("pool", "", Import()) })
-
-var update = flag.Bool("update", false, "write the examples of the manual anew")

@@ -14,22 +14,18 @@ import (
 	"testing"
 
 	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/internal/manual"
 )
 
-const reportsPage = "../../../../docs/reports.md"
-
-// Each example of docs/reports.md says what the program says. -update writes the page anew.
-func TestReportsPage(t *testing.T) {
-	page, err := os.ReadFile(reportsPage)
-	if err != nil {
-		t.Fatal(err)
-	}
+// Each example in the guide shows what the program prints.
+func TestManualReports(t *testing.T) {
+	page := manual.Read(t, "reports.md")
 	trail, examples := officeFile(t), regexp.MustCompile("(?s)```sh\n(licet [^\n]*)\n```\n\n```text\n(.*?)```")
-	if n := len(examples.FindAll(page, -1)); n < 5 {
+	if n := len(examples.FindAllString(page, -1)); n < 5 {
 		t.Fatalf("%d examples found: the pattern no longer fits the page", n)
 	}
 	var pictures []string
-	next := examples.ReplaceAllStringFunc(string(page), func(example string) string {
+	next := examples.ReplaceAllStringFunc(page, func(example string) string {
 		parts := examples.FindStringSubmatch(example)
 		args := append(strings.Fields(parts[1])[1:], "--file", trail)
 		for i, word := range args {
@@ -43,16 +39,9 @@ func TestReportsPage(t *testing.T) {
 		if got.Code != command.ExitOK || got.Err != "" {
 			t.Errorf("%s: %+v", parts[1], got)
 		}
-		if !*update && got.Out != parts[2] {
-			t.Errorf("%s says\n%s\nand the page\n%s", parts[1], got.Out, parts[2])
-		}
 		return strings.Replace(example, "```text\n"+parts[2], "```text\n"+got.Out, 1)
 	})
-	if *update {
-		if err := os.WriteFile(reportsPage, []byte(next), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
+	manual.Check(t, "reports.md", next)
 	if len(pictures) == 0 {
 		t.Error("no example draws a picture")
 	}
