@@ -53,7 +53,7 @@ SUITE_TAGS := faults,runbook,ldap,upgrade,browser,docker,languages,size
 SUITE       = '$(BIN)/e2e.test' -program '$(CURDIR)/licet' -test.v -test.parallel $(PARALLEL) -test.timeout $(TIMEOUT)
 
 .DEFAULT_GOAL := build
-.PHONY: help run demo build test e2e faults faults-all sim sim-soak bounds sim-mutations race lint lint-languages fmt generate fuzz fuzz-long bench bench-quick microbench instructions hostile million size cover vuln formats promises runbook openssl prometheus ldap browser languages console-picture upgrade \
+.PHONY: help run demo build test e2e faults faults-all sim sim-soak bounds sim-mutations race lint lint-languages fmt generate fuzz fuzz-long bench bench-quick microbench instructions hostile million size cover vuln formats promises manual site runbook openssl prometheus ldap browser languages console-picture upgrade \
          image docker-up docker-down docker-test manifests generated-client dist release package package-test reproducible vagrant-up ci ahead-test suites clean
 
 help: ## list the targets
@@ -178,10 +178,23 @@ generated-client: build $(BIN)/tools.stamp ## generate a client from api/openapi
 	$(BIN)/oapi-codegen -generate types,client -package generated -o tools/generated/client.gen.go api/openapi.yaml
 	cd tools/generated && go test -count=1 .
 
-runbook: suites ## follow the commands of README.md and docs/, or of PAGE=get-started alone; needs bash, curl and openssl 3
+MANUAL := api api/spec config internal/metrics $(addprefix cmd/licet/,. command offline/flexnet offline/signing online/history)
+manual: ## regenerate the parts of the manual that come from the code
+	UPDATE_MANUAL=1 go test -count=1 -run '^TestManual' $(addprefix ./,$(MANUAL))
+
+# The site has the layout of the repository, so that the same links work in both. MkDocs doesn't check links to headings.
+site: ## build the manual as a website in site/; needs MkDocs and its Material theme (Debian: package mkdocs-material)
+	@command -v mkdocs >/dev/null || { echo 'make site needs MkDocs. On Debian: apt-get install mkdocs mkdocs-material' >&2; exit 1; }
+	@go test -count=1 -run '^(TestLinks|TestEveryPageIsListed)$$' .
+	@rm -rf '$(BIN)/site' && mkdir -p '$(BIN)/site'
+	@tar -c *.md LICENSE docs api/openapi.yaml examples/*/*.go | tar -x -C '$(BIN)/site'
+	mkdocs build --strict
+	@echo 'To read it, run "python3 -m http.server --bind 127.0.0.1 --directory site", and open http://127.0.0.1:8000/.'
+
+runbook: suites ## run the commands of README.md and docs/, or only those of PAGE=quick-start; needs bash, curl and openssl 3
 	cd e2e && $(SUITE) -test.run '^TestPages$$$(if $(PAGE),/^$(PAGE)$$)' $(TESTFLAGS)
 
-openssl: ## verify documents by docs/formats.md alone; needs openssl 3 and bash
+openssl: ## verify documents by docs/internals/formats.md alone; needs openssl 3 and bash
 	go test -tags=$(TAGS),openssl -count=1 -run OpenSSL -v ./fsm/signed ./cmd/licet/offline/signing
 
 prometheus: ## check alert rules, dashboard and metrics; needs promtool (Debian: package prometheus)
@@ -252,7 +265,7 @@ ahead-test:
 	@$(ROOMY) go list -export -test ./... >/dev/null
 
 clean: ## remove what was built
-	rm -rf .bin licet dist cover.out
+	rm -rf .bin licet dist site cover.out
 
 # Tools are built from the modules in tools/, which pin them, and again when those change.
 $(BIN)/tools.stamp: tools/go.mod tools/go.sum

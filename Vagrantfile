@@ -1,5 +1,5 @@
 # Three virtual machines, one for each site. `make vagrant-up` builds the package and generates the secrets on the host,
-# then starts the machines. deploy/provision installs a node on each; docs/operations.md describes the manual steps.
+# then starts the machines. deploy/provision installs a node on each; docs/deploy.md describes the manual steps.
 SITES = {
   "bordeaux" => "192.168.56.11",
   "lyon" => "192.168.56.12",

@@ -23,7 +23,7 @@ var (
 	// sourceFile ends the name of a file that can only be in the repository.
 	sourceFile = regexp.MustCompile(`\.(go|proto|txtar|md)$`)
 	// notSource matches what git, go, make and `licet dev` leave in a clone.
-	notSource = regexp.MustCompile(`^(\.git|\.bin|\.vagrant|dist|licet|licet-.*|cover\.out|.*\.test)$`)
+	notSource = regexp.MustCompile(`^(\.git|\.bin|\.vagrant|dist|site|licet|licet-.*|cover\.out|.*\.test)$`)
 )
 
 // foreignNames are rightly in the docs, although the repository doesn't have them.
@@ -32,19 +32,14 @@ var foreignNames = []string{
 	"SendAsApp", "ServicePrincipal", "MailboxPermission", // Exchange Online
 	"AppData", "MaxRetentionSec", "madvise", "perf", // Windows and Linux
 	"licet_applications", // Compose puts the project's name before the network's
-	"hello/main.go",      // the reader writes it
 	"FarSites",           // a pattern that finds BenchmarkFarSites
 }
 
 // TestDocsNameWhatExists: the identifiers and paths that the docs set in backticks are in the repository.
 func TestDocsNameWhatExists(t *testing.T) {
 	root := os.DirFS(".")
-	pages, err := fs.Glob(root, "docs/*.md")
-	if err != nil || len(pages) == 0 {
-		t.Fatalf("%d pages found: %v", len(pages), err)
-	}
 	source := readSource(t, root)
-	for _, page := range append(pages, "README.md", "CONTRIBUTING.md") {
+	for _, page := range append(manualPages(t), "README.md", "CONTRIBUTING.md") {
 		text, err := fs.ReadFile(root, page)
 		if err != nil {
 			t.Fatal(err)
@@ -54,6 +49,27 @@ func TestDocsNameWhatExists(t *testing.T) {
 				t.Errorf("%s names %s, which is not in the repository", page, name)
 			}
 		}
+	}
+}
+
+// Messages and comments send their readers to pages of the manual, which must exist.
+func TestMentionedPagesExist(t *testing.T) {
+	root := os.DirFS(".")
+	page, checked := regexp.MustCompile(`docs/[a-z/-]+\.md`), 0
+	for _, name := range readSource(t, root).paths {
+		text, err := fs.ReadFile(root, name)
+		if err != nil || strings.Contains(name, "testdata/released") || name == "docs_names_test.go" {
+			continue // directories, and files that may name other pages
+		}
+		for _, mentioned := range page.FindAllString(string(text), -1) {
+			checked++
+			if _, err := fs.Stat(root, mentioned); err != nil && !strings.HasSuffix(name, ".md") {
+				t.Errorf("%s: %v", name, err)
+			}
+		}
+	}
+	if checked < 100 {
+		t.Errorf("only %d mentions were found", checked)
 	}
 }
 

@@ -9,10 +9,10 @@ import (
 	"testing"
 )
 
-// TestArchitectureNamesWhatExists keeps docs/architecture.md true where a machine can tell:
+// TestArchitectureNamesWhatExists keeps docs/internals/architecture.md true where a machine can tell:
 // files that it names are there, and so is what it says is in them.
 func TestArchitectureNamesWhatExists(t *testing.T) {
-	text, err := os.ReadFile("docs/architecture.md")
+	text, err := os.ReadFile("docs/internals/architecture.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,7 +48,7 @@ func TestNamedTestsExist(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, x := range []struct{ file, names string }{
-		{"docs/testing.md", "`(Test[A-Za-z0-9]+)`"},
+		{"docs/internals/testing.md", "`(Test[A-Za-z0-9]+)`"},
 		{"Makefile", `(?:(?:BUSY|CALM) := |\|)(Test[A-Za-z0-9]+)`},
 	} {
 		text, err := os.ReadFile(x.file)
@@ -65,12 +65,8 @@ func TestNamedTestsExist(t *testing.T) {
 
 // TestLinks: what a page links to in this tree is there, and has the heading.
 func TestLinks(t *testing.T) {
-	files, err := filepath.Glob("docs/*.md")
-	if err != nil {
-		t.Fatal(err)
-	}
 	known := map[string]map[string]bool{}
-	for _, file := range append(files, "README.md", "CONTRIBUTING.md", "CHANGELOG.md") {
+	for _, file := range append(manualPages(t), "README.md", "CONTRIBUTING.md", "CHANGELOG.md") {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
@@ -112,4 +108,31 @@ func headings(t *testing.T, file string) map[string]bool {
 		all[strings.ReplaceAll(name, " ", "-")] = true
 	}
 	return all
+}
+
+// manualPages returns the pages below docs.
+func manualPages(t *testing.T) (pages []string) {
+	t.Helper()
+	for _, pattern := range []string{"docs/*.md", "docs/*/*.md"} {
+		found, err := filepath.Glob(pattern)
+		if err != nil || len(found) == 0 {
+			t.Fatalf("%d pages match %s: %v", len(found), pattern, err)
+		}
+		pages = append(pages, found...)
+	}
+	return pages
+}
+
+func TestEveryPageIsListed(t *testing.T) {
+	for _, index := range []string{"README.md", "mkdocs.yml"} {
+		text, err := os.ReadFile(index)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, page := range manualPages(t) {
+			if !strings.Contains(string(text), page) {
+				t.Errorf("%s doesn't list %s", index, page)
+			}
+		}
+	}
 }

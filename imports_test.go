@@ -126,9 +126,9 @@ func nodeFiles(t *testing.T) map[string][]*ast.File {
 	return files
 }
 
-// The picture in docs/architecture.md has each package of the node once, and imports only go down in it.
+// The picture in docs/internals/architecture.md has each package of the node once, and imports only go down in it.
 func TestNodeIsAsPictured(t *testing.T) {
-	text, err := os.ReadFile("docs/architecture.md")
+	text, err := os.ReadFile("docs/internals/architecture.md")
 	if err != nil {
 		t.Fatal(err)
 	}

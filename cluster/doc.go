@@ -1,6 +1,6 @@
 // Package cluster runs one node. It replicates the state machine of package fsm with
 // hashicorp/raft. Node only starts, stops and reports. Its parts do the work, each in a package
-// below internal, and docs/architecture.md has their picture. A node does four things:
+// below internal, and docs/internals/architecture.md has their picture. A node does four things:
 //
 // Found (package joining): new nodes find each other and promise themselves to one founder, which
 // starts Raft. Package identity ties the data directory to the node and its cluster.

@@ -45,7 +45,7 @@ var rare = []string{
 	`licet_raft_timeouts_total{timeout="heartbeat"}`, `licet_boltdb_get_seconds`, `licet_raft_rpc_seconds{rpc="request_vote"}`,
 }
 
-// A working cluster exports the metrics that docs/metrics.md lists, and each of them changes. A
+// A working cluster exports the metrics that docs/reference/metrics.md lists, and each of them changes. A
 // library metric that is misspelt or was renamed upstream would otherwise stay at 0 unnoticed.
 func TestMetricsOfACluster(t *testing.T) {
 	if !metricsTag {
@@ -203,7 +203,7 @@ func missing(t *testing.T, all []*metrics.Metrics) error {
 			}
 			want, ok := known[f.GetName()]
 			if !ok || want.Type != strings.ToLower(f.GetType().String()) || want.Help != f.GetHelp() {
-				t.Fatalf("%s (%s, %q) is not as docs/metrics.md has it", f.GetName(), f.GetType(), f.GetHelp())
+				t.Fatalf("%s (%s, %q) is not as docs/reference/metrics.md has it", f.GetName(), f.GetType(), f.GetHelp())
 			}
 			for _, x := range f.Metric {
 				name := seriesName(f.GetName(), x)

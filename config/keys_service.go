@@ -66,7 +66,7 @@ var serviceKeys = []key{
 		name: "oidc.roles",
 		doc: "Maps the identity provider's groups to licet roles. Each item is ROLE GROUP, or ROLE?SCOPE GROUP. A " +
 			"scope consists of site=, instance=, pool=, user= or user_claim=, joined by &. The first match applies. " +
-			"docs/roles.md has examples. In environment variables and with --set, a group name can't contain a comma.",
+			"docs/reference/roles.md has examples. In environment variables and with --set, a group name can't contain a comma.",
 		kind: many(func(c *Config) *[]string { return &c.OIDC.Roles }, parseGrant, itself, grantAllowed, 64),
 	},
 

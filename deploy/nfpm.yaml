@@ -24,10 +24,9 @@ contents:
   - {src: deploy/debian/copyright, dst: /usr/share/doc/licet/copyright, file_info: {mode: 0644}}
   - {src: deploy/debian/lintian-overrides, dst: /usr/share/lintian/overrides/licet, file_info: {mode: 0644}}
   - {src: README.md, dst: /usr/share/doc/licet/README.md, file_info: {mode: 0644}}
-  - {src: "${PACKAGE_FILES}/operations.md.gz", expand: true, dst: /usr/share/doc/licet/operations.md.gz, file_info: {mode: 0644}}
-  - {src: "${PACKAGE_FILES}/recovery.md.gz", expand: true, dst: /usr/share/doc/licet/recovery.md.gz, file_info: {mode: 0644}}
-  - {src: "${PACKAGE_FILES}/monitoring.md.gz", expand: true, dst: /usr/share/doc/licet/monitoring.md.gz, file_info: {mode: 0644}}
-  - {src: "${PACKAGE_FILES}/security.md.gz", expand: true, dst: /usr/share/doc/licet/security.md.gz, file_info: {mode: 0644}}
+  - {src: "docs/*.*", dst: /usr/share/doc/licet/docs/, file_info: {mode: 0644}}
+  - {src: "docs/reference/*", dst: /usr/share/doc/licet/docs/reference/, file_info: {mode: 0644}}
+  - {src: "docs/internals/*", dst: /usr/share/doc/licet/docs/internals/, file_info: {mode: 0644}}
   - {src: "${PACKAGE_FILES}/changelog.gz", expand: true, dst: /usr/share/doc/licet/changelog.gz, file_info: {mode: 0644}}
   - {src: "${PACKAGE_FILES}/licet.1.gz", expand: true, dst: /usr/share/man/man1/licet.1.gz, file_info: {mode: 0644}}
   - {src: "${PACKAGE_FILES}/licet.8.gz", expand: true, dst: /usr/share/man/man8/licet.8.gz, file_info: {mode: 0644}}

@@ -59,7 +59,7 @@ func buggy(t *testing.T) *edition {
 	return &edition{path: out}
 }
 
-// TestFaultBrokenEntry follows docs/recovery.md after an entry has ended the nodes: first an
+// TestFaultBrokenEntry follows docs/troubleshooting.md after an entry has ended the nodes: first an
 // administrator's command, then one that the leader would write again by itself.
 func TestFaultBrokenEntry(t *testing.T) {
 	newLab(t, 0) // the nodes need only its loopback interface

@@ -507,8 +507,8 @@ func (c *Cluster) settledNow() (apiv1.StateSummary, error) {
 	return first.State, nil
 }
 
-// wrongCounts is what a node logs when its counts are not those of its rows (rule D6).
-const wrongCounts = "counts differ from its data"
+// wrongCounts is part of what a node logs when its counts don't match its data (rule D6), also in release 0.4.0.
+const wrongCounts = "this node's counts "
 
 // finish is what holds at the end of every test: what runs has one state and
 // stops well, and no log tells of a crash or of wrong counts.

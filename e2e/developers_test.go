@@ -11,9 +11,9 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-const developersPage = "../docs/developers.md"
+const developersPage = "../docs/libraries.md"
 
-// TestProgramOutsideTheSource does what docs/developers.md says to somebody with a program of their own: in a directory outside the source, with the page's program and commands alone.
+// TestProgramOutsideTheSource does what docs/libraries.md says to somebody with a program of their own: in a directory outside the source, with the page's program and commands alone.
 func TestProgramOutsideTheSource(t *testing.T) {
 	t.Parallel()
 	source, err := filepath.Abs("..")

@@ -20,7 +20,7 @@ import (
 // defaultTiming takes back what tests set for slow machines.
 var defaultTiming = map[string]string{"raft.heartbeat_timeout": "500ms", "raft.election_timeout": "500ms"}
 
-// wanTiming is the profile for far sites of docs/operations.md.
+// wanTiming is the profile for far sites of docs/deploy.md.
 var wanTiming = map[string]string{"raft.heartbeat_timeout": "2s", "raft.election_timeout": "2s"}
 
 // BenchmarkFailover measures the time from kill -9 of the leader to the first write that a surviving node

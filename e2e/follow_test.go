@@ -56,7 +56,7 @@ func TestPages(t *testing.T) {
 	}
 	seatProgram(t) // the pages find it beside licet
 	for _, name := range pages(t) {
-		t.Run(strings.TrimSuffix(filepath.Base(name), ".md"), func(t *testing.T) {
+		t.Run(pageName(name), func(t *testing.T) {
 			parts := slices.DeleteFunc(mustReadPage(t, name), func(s *section) bool {
 				return s.excuse != "" || s.place == placeMachines || !slices.ContainsFunc(s.fences, (*fence).followed)
 			})
@@ -215,7 +215,9 @@ func (r *reader) newCluster() {
 	r.copy(filepath.Join(r.dir, "licet-dev"), filepath.Join(r.scratch, "licet-dev"))
 	r.prepare("start all")
 	r.well()
-	r.usePorts()
+	if code, _, errs := runLicet(r.t, r.environment(), "login", r.path("admin.licet")); code != 0 {
+		r.t.Fatalf("licet login: %d\n%s", code, errs)
+	}
 	code, keys, errs := runLicet(r.t, append(r.environment(), "LICET_TOKEN_FILE="+r.path("token")), "keys", "--out", "-")
 	if code != 0 {
 		r.t.Fatalf("licet keys: %d\n%s", code, errs)
@@ -297,6 +299,11 @@ func (r *reader) startShell() {
 		r.t.Fatal(err)
 	}
 	r.input, r.ends = input, bufio.NewReader(ends)
+	helpers, err := os.ReadFile("testdata/pages.sh")
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	r.run(&fence{page: "testdata/pages.sh", text: string(helpers)})
 }
 
 // environment is that of a reader's terminals. Who begins with the source has no licet in the PATH.
@@ -370,7 +377,9 @@ func (r *reader) follow(f *fence) {
 	if f.before != nil && r.running() > 1 {
 		r.well(f.before...)
 	}
-	r.fences++
+	if f.setup != "" {
+		r.run(&fence{page: f.page, line: f.line, text: f.setup})
+	}
 	switch {
 	case f.language == "text":
 		r.compare(f)
@@ -412,14 +421,20 @@ func (r *reader) save(f *fence) {
 	}
 }
 
-// local has the ports of this cluster for the default ones, and receivers that are there for those of examples.
+// local replaces the ports, paths and receivers of an installed cluster with those of the test.
 func (r *reader) local(text string) string {
-	return strings.NewReplacer("127.0.0.1:700", fmt.Sprint("127.0.0.1:", r.base/10), "smtp.example.com:587", r.inbox.mailAt, "https://hooks.example.com", r.inbox.hook.URL).Replace(text)
+	return strings.NewReplacer(
+		"127.0.0.1:700", fmt.Sprint("127.0.0.1:", r.base/10),
+		"/etc/licet/licet.yaml", "licet-dev/bordeaux.yaml",
+		"smtp.example.com:587", r.inbox.mailAt,
+		"https://hooks.example.com", r.inbox.hook.URL,
+	).Replace(text)
 }
 
 // run pastes commands into the shell.
 func (r *reader) run(f *fence) {
 	r.t.Helper()
+	r.fences++
 	script, output := filepath.Join(r.scratch, "fence.sh"), filepath.Join(r.scratch, fmt.Sprint("output-", r.fences))
 	text := r.local(checkedEnds(f.text))
 	if f.repeat {

@@ -250,8 +250,8 @@ func TestLDAP(t *testing.T) {
 	t.Run("as the page has it", func(t *testing.T) {
 		paste := func(of string, local ...string) (int, string) {
 			t.Helper()
-			command := strings.NewReplacer(append(local, "sync 7 ", fmt.Sprintf("sync %d ", serial), "/etc/licet/ldap-ca.pem", filepath.Join(d.dir, "ca.pem"),
-				"/etc/licet/ldap.password", d.write("password", "let-me-read\n"))...).Replace(fenceWith(t, "../docs/directories.md", of))
+			command := strings.NewReplacer(append(local, "sync intranet ", fmt.Sprintf("sync %d ", serial), "/etc/licet/ldap-ca.pem", filepath.Join(d.dir, "ca.pem"),
+				"/etc/licet/ldap.password", d.write("password", "let-me-read\n"))...).Replace(fenceWith(t, "../docs/named-users.md", of))
 			shell := exec.Command("bash", "-euc", command)
 			shell.Env = append(append(cleanEnvironment(), env...), "PATH="+filepath.Dir(program)+":"+os.Getenv("PATH"), "SSL_CERT_FILE="+filepath.Join(d.dir, "ca.pem"))
 			out, _ := shell.CombinedOutput()

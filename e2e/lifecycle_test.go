@@ -108,7 +108,7 @@ func TestGracefulStop(t *testing.T) {
 		t.Errorf("of 50 who waited, these were answered: %v; not answered: %v", polls.answers, polls.broken)
 	}
 	next := c.Leader()
-	if contains(leader.log(), "without having handed leadership over") {
+	if contains(leader.log(), "without transferring leadership") {
 		t.Error("the leader kept its office to the end")
 	}
 	if contains(leader.log(), "requests under way were cut off") {

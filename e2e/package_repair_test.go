@@ -8,17 +8,13 @@ import (
 	"testing"
 )
 
-// onBordeaux has the places and addresses of an installed cluster for those of `licet dev`, as the page says.
-var onBordeaux = strings.NewReplacer(
-	"licet-dev/bordeaux.yaml", "/etc/licet/licet.yaml",
-	"licet-dev/bordeaux", "/var/lib/licet",
-	"http://127.0.0.1:7001", "https://192.168.56.11:7001",
-)
+// onBordeaux replaces the address of `licet dev` with that of the installed cluster.
+var onBordeaux = strings.NewReplacer("http://127.0.0.1:7001", "https://192.168.56.11:7001")
 
-// breakdowns follows docs/recovery.md from top to bottom, as root of bordeaux. Before its first part the page has what `licet dev` alone needs.
+// breakdowns follows docs/backup.md from top to bottom, as root on bordeaux.
 func (m *machines) breakdowns(t *testing.T) {
 	followed := 0
-	for _, part := range mustReadPage(t, recoveryPage)[1:] {
+	for _, part := range mustReadPage(t, "../docs/backup.md") {
 		for _, f := range part.fences {
 			for _, what := range f.before {
 				m.prepare(what)
@@ -26,7 +22,7 @@ func (m *machines) breakdowns(t *testing.T) {
 			if f.language != "sh" {
 				continue
 			}
-			if strings.HasPrefix(f.text, "licet cluster replace ") {
+			if f.setup == "" && strings.HasPrefix(f.text, "licet cluster replace ") {
 				eventually(t, "licet status says what to do", func() error {
 					if out, _ := m.run(append(m.list[0].exec(), "licet", "status")...); !strings.Contains(out, "`"+strings.TrimSpace(f.text)+"`") {
 						return errors.New(out)
@@ -34,7 +30,7 @@ func (m *machines) breakdowns(t *testing.T) {
 					return nil
 				})
 			}
-			script := "cd /root; " + onBordeaux.Replace(checkedEnds(f.text))
+			script := "cd /root; " + onBordeaux.Replace(f.setup+"\n"+checkedEnds(f.text))
 			if strings.Contains(script, "licet-dev") {
 				t.Fatalf("%s: nothing says what this is on a machine:\n%s", f, script)
 			}

@@ -205,13 +205,13 @@ func TestPackageOnVagrantMachines(t *testing.T) {
 	}
 }
 
-// TestPackageInstalled: three machines are installed with the commands of docs/operations.md and form a cluster of
-// hardened services; they are upgraded with its commands and repaired with those of docs/recovery.md, a fourth joins, one is lost and another
+// TestPackageInstalled: three machines are installed with the commands of docs/deploy.md and form a cluster of
+// hardened services; they are upgraded and repaired as the manual says, a fourth joins, one is lost and another
 // takes its place, and the package leaves as it should.
 func TestPackageInstalled(t *testing.T) {
 	m := startMachines(t)
 	page := machineCommands(t)
-	m.install(page["Installing"])
+	m.install(page["Create the cluster"])
 	first, second, third := m.list[0], m.list[1], m.list[2]
 	contract := filepath.Join(m.source, "acme.yaml")
 	if err := os.WriteFile(contract, []byte(contractYAML("acme", 1, 30)), 0o600); err != nil {
@@ -235,10 +235,10 @@ func TestPackageInstalled(t *testing.T) {
 			return nil
 		})
 	})
-	t.Run("upgrade", func(t *testing.T) { m.upgrade(t, page["Upgrading"]) })
+	t.Run("upgrade", func(t *testing.T) { m.upgrade(t, page["Upgrade the nodes"]) })
 	t.Run("when things break", m.breakdowns)
 	t.Run("a further machine", func(*testing.T) {
-		m.addMachine(machine{ID: "nantes", Hostname: "nantes", IP: "192.168.56.14"}, page["Installing"])
+		m.addMachine(machine{ID: "nantes", Hostname: "nantes", IP: "192.168.56.14"}, page["Create the cluster"])
 	})
 	t.Run("a machine is lost", func(t *testing.T) {
 		m.must("docker", "kill", second.container())
@@ -253,7 +253,7 @@ func TestPackageInstalled(t *testing.T) {
 			t.Errorf("bordeaux reads %d instances", n)
 		}
 		m.must("docker", "rm", "-f", "-v", second.container())
-		m.addMachine(second, page["Installing"])
+		m.addMachine(second, page["Create the cluster"])
 		if n := m.instances(second); n != 2 {
 			t.Errorf("the new lyon reads %d instances", n)
 		}
@@ -262,11 +262,11 @@ func TestPackageInstalled(t *testing.T) {
 	t.Run("removal", func(t *testing.T) { m.removal(t, first) })
 }
 
-// machineCommands are the blocks of commands of the parts of the runbook that are for machines.
+// machineCommands are the blocks of commands in the sections of the manual that are for machines.
 func machineCommands(t *testing.T) map[string][]string {
 	t.Helper()
 	parts := map[string][]string{}
-	for _, part := range mustReadPage(t, runbook) {
+	for _, part := range slices.Concat(mustReadPage(t, "../docs/deploy.md"), mustReadPage(t, "../docs/upgrade.md")) {
 		if part.place != placeMachines {
 			continue
 		}
@@ -359,13 +359,12 @@ func (m *machines) files(t *testing.T, one machine) {
 	}
 	m.on(one, "sh", "-c", "zcat /usr/share/man/man8/licet.8.gz | head -1 | grep -q LICET")
 	m.on(one, "sh", "-c", "zcat /usr/share/man/man1/licet.1.gz | grep -qF 'licet checkout [POOL] PRODUCT'")
-	m.on(one, "sh", "-c", "zcat /usr/share/doc/licet/operations.md.gz | grep -q '^## Installing'")
-	m.on(one, "sh", "-c", "cd /usr/share/doc/licet && ls recovery.md.gz monitoring.md.gz security.md.gz")
+	m.on(one, "sh", "-c", "cd /usr/share/doc/licet && grep -q '^## Create the cluster' docs/deploy.md && ls docs/reference/errors.md")
 }
 
-// upgrade installs the next version on one machine after the other, as "Upgrading" in docs/operations.md does.
+// upgrade installs the next version on one machine after the other, as docs/upgrade.md says.
 func (m *machines) upgrade(t *testing.T, blocks []string) {
-	command := exec.Command("../deploy/package", filepath.Join(m.source, "next"), "0.1.0+next")
+	command := exec.Command("../deploy/package", filepath.Join(m.source, "next"), "99.0.0+next")
 	command.Env = append(cleanEnvironment(), "NFPM="+*nfpm)
 	if out, err := command.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
@@ -381,7 +380,7 @@ func (m *machines) upgrade(t *testing.T, blocks []string) {
 		if after := m.on(one, "systemctl", "show", "-P", "MainPID", "licet"); after == before {
 			t.Errorf("%s still runs the process from before the upgrade", one.ID)
 		}
-		if version := m.on(one, "dpkg-query", "-W", "-f", "${Version}", "licet"); version != "0.1.0+next" {
+		if version := m.on(one, "dpkg-query", "-W", "-f", "${Version}", "licet"); version != "99.0.0+next" {
 			t.Errorf("%s has version %s", one.ID, version)
 		}
 	}

@@ -11,26 +11,21 @@ import (
 	"testing"
 )
 
-const (
-	// runbook says how machines are installed and upgraded, recoveryPage what to do when something broke.
-	runbook      = "../docs/operations.md"
-	recoveryPage = "../docs/recovery.md"
-)
-
-// A page reads as text. Its fences of sh run from top to bottom in one shell, beside a cluster that `licet dev` made; a fence of text that follows
-// one is what its commands show. Comments, which readers don't see, say what differs from that:
+// The tests run each page's sh fences from top to bottom in one shell, logged in to a new cluster of `licet dev`.
+// A text fence after an sh fence is the expected output. HTML comments, which readers don't see, change that:
 //
-//	<!-- commands: in a new cluster -->          for a part (##), or before the first one: PLACE
-//	<!-- before: kill paris, wipe paris -->      for the fence that follows: what has happened before
-//	<!-- into: licet-dev/*.yaml -->              for a fence of yaml: the configurations that hold it from then on
-//	<!-- save: hello/main.go -->                 for a fence of yaml or go: the file that the reader makes of it
-//	<!-- example: ExampleClient_Hold -->         for a fence of go: the example of client/example_test.go that has it
-//	<!-- terminal: another -->                   for a fence whose command goes on; the text after it is what it shows by and by
-//	<!-- repeat: until it succeeds -->           for a fence whose answer depends on how busy the machine is
-//	<!-- not run: REASON -->                     for a fence
+//	<!-- commands: PLACE -->                 where a section (##) runs; before the first section, the whole page
+//	<!-- before: kill paris, wipe paris -->  what has happened to the nodes before the next fence
+//	<!-- setup: COMMANDS -->                 what the reader has already; testdata/pages.sh has helpers for it
+//	<!-- into: licet-dev/*.yaml -->          adds the next yaml fence to these configuration files
+//	<!-- save: design.yaml -->               saves the next fence as this file
+//	<!-- example: ExampleClient_Hold -->     the next go fence is part of this example in client/example_test.go
+//	<!-- terminal: another -->               the next fence keeps running, and its output arrives gradually
+//	<!-- repeat: until it succeeds -->       the next fence may fail at first on a busy machine
+//	<!-- not run: REASON -->                 skips the next fence
 //
-// Instead of a PLACE there may be "not run: REASON", or "by TestName" where another test follows the part; before the first part it holds for the page.
-// TestPackageInstalled follows what is on machines. A line of commands that does not end with 0 says so: `# ends with 3`.
+// PLACE is one of the constants below, "not run: REASON", or "by TestName" if another test runs the section.
+// TestPackageInstalled runs the sections for three machines. A command that fails says so: `# exits with status 3`.
 const (
 	placeNew      = "in a new cluster"
 	placeSource   = "in the source"
@@ -39,9 +34,11 @@ const (
 
 var (
 	places    = []string{placeNew, placeSource, placeMachines}
-	directive = regexp.MustCompile(`^<!-- (commands|before|into|save|example|terminal|repeat|not run): (.*) -->$`)
+	directive = regexp.MustCompile(`^<!-- (commands|before|setup|into|save|example|terminal|repeat|not run): (.*) -->$`)
 	// marks stand around what other tests write into a page.
 	marks       = regexp.MustCompile(`^<!-- (end of )?[a-z]+ -->$`)
+	indented    = regexp.MustCompile(`^(    |\t)`)
+	nestedItem  = regexp.MustCompile(`^ +- `)
 	preparation = regexp.MustCompile(`^(stop|kill|wipe|start) (all|[a-z0-9-]+)$`)
 )
 
@@ -59,6 +56,7 @@ type fence struct {
 	line           int
 	language, text string
 	before         []string
+	setup          string
 	into, save     string
 	example        string
 	terminal       bool
@@ -80,7 +78,7 @@ func (f *fence) followed() bool {
 
 // given says whether a comment has told anything of the fence.
 func (f *fence) given() bool {
-	return f.before != nil || f.into != "" || f.save != "" || f.example != "" || f.terminal || f.repeat || f.excuse != ""
+	return f.before != nil || f.setup != "" || f.into != "" || f.save != "" || f.example != "" || f.terminal || f.repeat || f.excuse != ""
 }
 
 // pageReader reads a page line by line, so that nothing between two fences is overlooked.
@@ -125,7 +123,7 @@ func (r *pageReader) line(n int, text string) {
 		}
 	case strings.HasPrefix(strings.TrimSpace(text), "```"), strings.HasPrefix(strings.TrimSpace(text), "~~~"):
 		r.openFence(n, text)
-	case strings.HasPrefix(text, "    "), strings.HasPrefix(text, "\t"):
+	case indented.MatchString(text) && !nestedItem.MatchString(text):
 		r.complain(n, "an indented block: put it into a fence")
 	case heading:
 		r.end(n)
@@ -155,8 +153,10 @@ func (r *pageReader) openFence(n int, text string) {
 	f.shown = f.language == "text" && last != nil && last.language == "sh" && last.excuse == ""
 	switch {
 	case r.at.excuse != "" || f.excuse != "":
-	case f.language != "yaml" && f.into != "", f.language != "yaml" && f.language != "go" && f.save != "":
-		r.complain(n, "only yaml and go go into a file")
+	case f.language != "yaml" && f.into != "":
+		r.complain(n, "only yaml goes into a configuration")
+	case f.save != "" && (f.language == "sh" || f.shown):
+		r.complain(n, "commands and their output can't be saved")
 	case f.language != "go" && f.example != "":
 		r.complain(n, "only go stands in examples")
 	case !f.shown && last != nil && last.terminal:
@@ -196,6 +196,8 @@ func (r *pageReader) directive(n int, text string) {
 				r.complain(n, "no test knows how to prepare %q; it can stop, kill, wipe and start a node, or all", what)
 			}
 		}
+	case "setup":
+		r.next.setup = m[2]
 	case "into":
 		r.next.into = m[2]
 	case "save":
@@ -220,7 +222,7 @@ func (r *pageReader) directive(n int, text string) {
 	}
 }
 
-var endsWith = regexp.MustCompile(`(?m)^(.*?) +# ends with ([0-9]+)$`)
+var endsWith = regexp.MustCompile(`(?m)^(.*?) +# exits with status ([0-9]+)$`)
 
 // checkedEnds has commands fail that do not end as the page says.
 func checkedEnds(commands string) string {
@@ -244,18 +246,27 @@ func mustReadPage(t *testing.T, name string) []*section {
 // pages are README.md and all of docs/.
 func pages(t *testing.T) []string {
 	t.Helper()
-	names, err := filepath.Glob("../docs/*.md")
-	if err != nil || len(names) == 0 {
-		t.Fatalf("%d pages found: %v", len(names), err)
+	var names []string
+	for _, pattern := range []string{"../docs/*.md", "../docs/*/*.md"} {
+		found, err := filepath.Glob(pattern)
+		if err != nil || len(found) == 0 {
+			t.Fatalf("%d pages match %s: %v", len(found), pattern, err)
+		}
+		names = append(names, found...)
 	}
 	return append([]string{"../README.md"}, names...)
+}
+
+// pageName names a page's test, for example quick-start or reference-cli.
+func pageName(file string) string {
+	return strings.NewReplacer("../docs/", "", "../", "", "/", "-", ".md", "").Replace(file)
 }
 
 // TestPagesAreUnderstood: each command of each page is run by a test, or has its reason why not.
 func TestPagesAreUnderstood(t *testing.T) {
 	t.Parallel()
 	for _, name := range pages(t) {
-		t.Run(filepath.Base(name), func(t *testing.T) { mustReadPage(t, name) })
+		t.Run(pageName(name), func(t *testing.T) { mustReadPage(t, name) })
 	}
 }
 

@@ -84,7 +84,7 @@ func TestWrongCountsAcrossAnUpgrade(t *testing.T) {
 }
 
 // TestWrongCountsBeforeAnUpgrade: a snapshot of 552d427 hides its wrong counts, so no version can replay what it decided by them
-// afterwards. The step in docs/recovery.md has that release count anew and take a new snapshot.
+// afterwards. The step in docs/upgrade.md has that release count anew and take a new snapshot.
 func TestWrongCountsBeforeAnUpgrade(t *testing.T) {
 	c := miscounting(t, snapshots)
 	c.putContract("load", 1_000_000)

@@ -1,6 +1,6 @@
 // Package fsm is licet's replicated state machine. It holds contracts, instances, accounts, pools,
 // leases, queues, tokens, notices and the audit trail, and applies commands to them. Comments cite
-// the rules of docs/rules.md by number.
+// the rules of docs/internals/rules.md by number.
 //
 // State.Apply takes one Raft log entry and returns an outcome for each of its commands. Step first
 // looks up the request id, so that a retry gets its earlier outcome. Otherwise decide calls the

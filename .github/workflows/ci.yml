@@ -1,4 +1,4 @@
-# Runs the gate on each push, and all steps each night. docs/testing.md describes both.
+# Runs the gate on each push, and all steps each night. docs/internals/testing.md describes both.
 name: CI
 
 on:

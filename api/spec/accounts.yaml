@@ -135,7 +135,7 @@ routes:
     summary: Imports named users from a CSV file.
     description: >-
       Either all users are created or none is (rule A2). The file can be an unmodified export from a directory, or have
-      the columns `name`, `area` and `account state` (`Yes` or `No`). docs/directories.md lists the formats. If the
+      the columns `name`, `area` and `account state` (`Yes` or `No`). docs/reference/user-lists.md lists the formats. If the
       import is rejected, the error gives the line number of each invalid row, or names the parameter that resolves the
       problem. If the file is too large for one request, upload it in parts with `stageAccounts`.
     parameters: [Serial, ListArea, NameColumn, IDColumn, StateColumn]
@@ -370,7 +370,7 @@ schemas:
 
   SignedPermit:
     description: >-
-      A signed offline permit, with the documents that are needed to verify it. docs/formats.md describes the documents.
+      A signed offline permit, with the documents that are needed to verify it. docs/internals/formats.md describes the documents.
     required: [document]
     properties:
       document: {type: string, description: The signed offline permit.}

@@ -251,7 +251,7 @@ schemas:
       asked:
         type: string
         description: >-
-          The hash of the request as the node received it. Only set if you sent `Licet-Prove` (rule C6). docs/formats.md
+          The hash of the request as the node received it. Only set if you sent `Licet-Prove` (rule C6). docs/internals/formats.md
           describes how it is computed.
     example: {lease: {id: 42, pool: design, product: cad, user: ann@acme.example, client: ws-17, count: 1, ttl: 300, since: "2026-09-01T08:00:00Z", ends: "2026-09-01T08:05:00Z", borrow: false, lingering: false, renewals: 0, handle: bm90LXNlY3JldC1qdXN0LWFuLWV4}}
 

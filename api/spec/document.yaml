@@ -73,4 +73,4 @@ components:
       scheme: bearer
       description: >-
         An API token, a token from the node's configuration, or a token from an OpenID Connect identity provider. An
-        instance can also use its license key for a few of its own routes (docs/roles.md).
+        instance can also use its license key for a few of its own routes (docs/reference/roles.md).

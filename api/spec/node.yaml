@@ -38,7 +38,7 @@ routes:
     kinds: [local, MayMeasure, whileDraining]
     summary: Returns this node's metrics for Prometheus.
     description: >-
-      The response is in the Prometheus text format, version 0.0.4, and docs/metrics.md lists the metrics. The node
+      The response is in the Prometheus text format, version 0.0.4, and docs/reference/metrics.md lists the metrics. The node
       responds from its local data. You need the `operator` or `auditor` role, or the token in
       `auth.metrics_token_file`, which gives access to this route only.
     responses:

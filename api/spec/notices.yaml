@@ -94,7 +94,7 @@ routes:
     summary: Creates or replaces a webhook.
     description: >-
       The webhook receives notifications in the Standard Webhooks format, signed with the cluster's signing key (see
-      `getKeys`). For details, see docs/notifications.md.
+      `getKeys`). For details, see docs/reference/events.md.
     parameters: [WebhookName]
     body: {schema: WebhookDefinition}
     responses:
@@ -159,7 +159,7 @@ schemas:
 
   Notice:
     description: >-
-      A notification. Which fields are set depends on `kind`, as listed in docs/notifications.md. Numbers that are 0 are
+      A notification. Which fields are set depends on `kind`, as listed in docs/reference/events.md. Numbers that are 0 are
       omitted. Newer versions may add kinds and fields, so ignore any that you don't know.
     required: [id, time, kind, subject, detail, next]
     properties:

@@ -81,7 +81,7 @@ func TestMentionedCommandsExist(t *testing.T) {
 		for _, part := range fences.FindAllString(string(text), -1) {
 			for _, found := range mention.FindAllStringSubmatch(part, -1) {
 				checked++
-				if fault := faultOf(app, found[1]); fault != "" && !slices.Contains(keptMentions, found[1]) {
+				if fault := faultOf(app, found[1]); fault != "" {
 					t.Errorf("%s: `licet %s`: %s", name, found[1], fault)
 				}
 			}
@@ -92,9 +92,6 @@ func TestMentionedCommandsExist(t *testing.T) {
 		t.Fatalf("%d mentions were checked: %v", checked, err)
 	}
 }
-
-// keptMentions are in a message that the state machine stores, so it can't change.
-var keptMentions = []string{"pool add-seat", "pool remove-seat"}
 
 func mayAdvise(name string) bool {
 	isSource := slices.Contains([]string{".go", ".md", ".yaml"}, path.Ext(name))

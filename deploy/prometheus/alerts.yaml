@@ -1,5 +1,5 @@
 # Prometheus alerting rules for licet. Use one job for each cluster, as in scrape.yaml.
-# Each alert's `next` annotation says what to do. See also docs/monitoring.md and docs/recovery.md.
+# Each alert's `next` annotation says what to do. See also docs/monitoring.md and docs/troubleshooting.md.
 # Severities: page (act now), ticket (act today), info (look when you have time).
 groups:
   - name: licet-cluster
@@ -11,7 +11,7 @@ groups:
         annotations:
           summary: "licet node {{ $labels.instance }} is unreachable"
           description: "Prometheus has not been able to scrape {{ $labels.instance }} for a minute. The cluster keeps working as long as a quorum (a majority of the voting nodes) is up."
-          next: "Run `licet status --all`. If the node is running, check the network and Prometheus' metrics token. If it has stopped, find the reason in the last lines of its log (`journalctl -u licet`), and start it. If it is permanently lost, replace it (docs/recovery.md)."
+          next: "Run `licet status --all`. If the node is running, check the network and Prometheus' metrics token. If it has stopped, find the reason in the last lines of its log (`journalctl -u licet`), and start it. If it is permanently lost, replace it (docs/troubleshooting.md)."
       - alert: LicetNoTargets
         expr: absent(up{job=~"licet.*"}) or (count by (job) (max_over_time(up{job=~"licet.*"}[1h])) unless count by (job) (up))
         for: 2m
@@ -27,7 +27,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }} has no leader: users can't check out or release license seats"
           description: "None of the reachable nodes is the leader, so the cluster accepts no writes. Leases don't expire in the meantime, so users who have a seat don't lose it."
-          next: "Run `licet status --all` and `licet doctor`. A quorum (a majority of the voting nodes) must be able to reach each other, so start any stopped nodes or fix the network between them. If the quorum is permanently lost, see docs/recovery.md."
+          next: "Run `licet status --all` and `licet doctor`. A quorum (a majority of the voting nodes) must be able to reach each other, so start any stopped nodes or fix the network between them. If the quorum is permanently lost, see docs/troubleshooting.md."
       - alert: LicetQuorumAtRisk
         expr: |
           licet_voters_reachable <= on (job, instance) floor(licet_members{suffrage="voter"} / 2) + 1

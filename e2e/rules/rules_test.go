@@ -115,14 +115,14 @@ var elsewhere = map[string]string{
 	"webhook_not_found": "TestWebhooks", "webhook_limit_reached": "TestWebhooks", "delivery_not_found": "TestDeliveriesAreGivenUp",
 }
 
-// TestEveryRuleAndCodeHasAScript: each rule of docs/rules.md has a script named after it, each such script its rule, and each code of a refusal is refused in one.
+// TestEveryRuleAndCodeHasAScript: each rule of docs/internals/rules.md has a script named after it, each such script its rule, and each code of a refusal is refused in one.
 func TestEveryRuleAndCodeHasAScript(t *testing.T) {
 	named, refused := "", ""
 	for name, text := range scriptTexts(t) {
 		named += strings.ToUpper(name[:2]) + " "
 		refused += text
 	}
-	text, err := os.ReadFile(filepath.Join("..", "..", "docs", "rules.md"))
+	text, err := os.ReadFile(filepath.Join("..", "..", "docs", "internals", "rules.md"))
 	check(t, err)
 	all := map[string]bool{}
 	for _, rule := range regexp.MustCompile(`\b[A-Z][0-9]\b`).FindAllString(string(text), -1) {
@@ -134,7 +134,7 @@ func TestEveryRuleAndCodeHasAScript(t *testing.T) {
 	}
 	for rule := range strings.FieldsSeq(named) {
 		if _, written := all[rule]; !written && rule[1] <= '9' {
-			t.Errorf("a script shows rule %s, which docs/rules.md does not have", rule)
+			t.Errorf("a script shows rule %s, which docs/internals/rules.md does not have", rule)
 		}
 	}
 	for what, shown := range all {

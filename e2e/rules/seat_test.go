@@ -401,7 +401,7 @@ func (p *player) conditions(ts *testscript.TestScript, x rules.Ask) []apiv1.Cond
 
 // cmdConditions holds the order of the conditions against the manual.
 func (p *player) cmdConditions(ts *testscript.TestScript, _ []string) {
-	manual, err := os.ReadFile("../../docs/rules.md")
+	manual, err := os.ReadFile("../../docs/internals/rules.md")
 	ts.Check(err)
 	_, documented, _ := strings.Cut(string(manual), "Conditions, in order: ")
 	documented, _, _ = strings.Cut(documented, ".")

@@ -1,11 +1,12 @@
 package accountlist
 
 import (
-	"os"
 	"regexp"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/licet/licet/internal/manual"
 )
 
 var testDay = time.Date(2026, 6, 15, 12, 0, 0, 0, time.UTC)
@@ -117,11 +118,7 @@ func TestDatesOfAWorkbook(t *testing.T) {
 
 // The manual's table has only columns that licet understands, and all marks that a directory is asked for.
 func TestColumnsOfTheManual(t *testing.T) {
-	page, err := os.ReadFile("../../docs/directories.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, rows, _ := strings.Cut(string(page), "| column | comes from |")
+	_, rows, _ := strings.Cut(manual.Read(t, "reference/user-lists.md"), "| Column | Comes from |")
 	rows, _, _ = strings.Cut(rows, "\n\n")
 	for _, mark := range Marks {
 		if !strings.Contains(rows, mark) {

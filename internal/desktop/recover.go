@@ -27,7 +27,7 @@ func (s Store) recoverBorrow(ctx context.Context, c *client.Client, r Request, k
 	brief, cancel := context.WithTimeout(ctx, glance)
 	defer cancel()
 	next, err := checkoutAsIs(client.WithDryRun(brief), c, r.Ask)
-	if Unanswered(err) {
+	if inDoubt(err) {
 		return false, err
 	}
 	// A denial means that there is no borrow to recover.

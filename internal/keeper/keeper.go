@@ -1,5 +1,5 @@
 // Package keeper keeps a seat for an application, as its child process. The two talk in lines on a
-// pipe, as docs/desktops.md describes. So proofs, clocks and retries exist once, for all languages.
+// pipe, as docs/internals/pipe-protocol.md describes. So proofs, clocks and retries exist once, for all languages.
 package keeper
 
 import (

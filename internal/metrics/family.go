@@ -13,14 +13,14 @@ const (
 	histogram = "histogram"
 )
 
-// Family is all there is to know about one name. docs/metrics.md has a row for each.
+// Family is all there is to know about one name. docs/reference/metrics.md has a row for each.
 type Family struct {
 	Name, Type string
 	Labels     []string
 	Unit, Help string
 }
 
-// Families returns all that a node exports of its own, in the order of docs/metrics.md. The slice is the caller's.
+// Families returns all that a node exports of its own, in the order of docs/reference/metrics.md. The slice is the caller's.
 func Families() []Family {
 	return slices.Concat(nodeFamilies, seatFamilies, requestFamilies, raftFamilies)
 }

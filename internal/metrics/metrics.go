@@ -1,8 +1,8 @@
-// Package metrics has what a node measures, for Prometheus: the names, which docs/metrics.md lists, the instruments
+// Package metrics has what a node measures, for Prometheus: the names, which docs/reference/metrics.md lists, the instruments
 // on the way of writes and reads, and what a scrape reads of the node and its state.
 //
 // A scrape works on an immutable view and on counters that the state keeps anyway; it holds up no write and
-// walks no leases. The number of series is bounded, see docs/metrics.md.
+// walks no leases. The number of series is bounded, see docs/reference/metrics.md.
 package metrics
 
 import (

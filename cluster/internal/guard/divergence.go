@@ -97,7 +97,7 @@ func (g *Guard) oddness(servers []raft.Server, with map[string]comparison) *fail
 		g.core.Options.ID, other, with[other].index)
 	if fault.Advice = replaceOdd(g.core.Options.ID); g.core.View().Rules() == fsm.RulesOfYears {
 		// A replaced node would replay the log as this one did, and differ again.
-		fault.Advice = `If the cluster is being upgraded, first follow "Wrong counts" in docs/recovery.md. ` + fault.Advice
+		fault.Advice = "If you are upgrading from 0.3.0, first force a recount, as docs/upgrade.md describes. " + fault.Advice
 	}
 	return fault
 }

@@ -46,7 +46,7 @@ func (t *trials) try(term uint64, v *fsm.View, c *fsmpb.Command, nowMs int64) (f
 	}
 	defer func() {
 		if p := recover(); p != nil {
-			fault = failure.Errorf(failure.Unsupported, "The leader's command %s hits a bug in this version and is held back: %v. See docs/recovery.md.", name, p)
+			fault = failure.Errorf(failure.Unsupported, "The leader's command %s hits a bug in this version and is held back: %v. See docs/troubleshooting.md.", name, p)
 		}
 	}()
 	if o, err := v.DryRun(c, nowMs); err == nil && !o.GetExpired().GetMore() {

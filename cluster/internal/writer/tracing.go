@@ -13,7 +13,7 @@ import (
 	"github.com/licet/licet/cluster/internal/replica"
 )
 
-// The span names along a write's path (see docs/decisions.md). A node only adds spans to existing
+// The span names along a write's path (see docs/internals/decisions.md). A node only adds spans to existing
 // traces. If a command is not traced, its proposal has no span and this file does nothing.
 const (
 	// spanForward runs on a follower, from queueing a command until the leader's answer. Each

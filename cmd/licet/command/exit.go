@@ -13,7 +13,7 @@ import (
 	"github.com/licet/licet/internal/desktop"
 )
 
-// Exit codes. Scripts rely on them; docs/cli.md and `licet help exit-codes` list them.
+// Exit codes. Scripts rely on them; docs/reference/cli.md and `licet help exit-codes` list them.
 const (
 	ExitOK          = 0
 	ExitInternal    = 1

@@ -66,7 +66,7 @@ func (f *reading) list(path string, value *yamlfile.Node, item func(path string,
 }
 
 func (f *reading) text(path string, value *yamlfile.Node) string {
-	if !f.is(path, value, "a text", yamlfile.Text, yamlfile.Integer, yamlfile.Fraction) {
+	if !f.is(path, value, "text", yamlfile.Text, yamlfile.Integer, yamlfile.Fraction) {
 		return ""
 	}
 	// A text after | or > ends with a line end.

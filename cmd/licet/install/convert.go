@@ -84,7 +84,7 @@ func (m *machine) takeAuthority(former config.Config, shared config.Shared) erro
 	}
 	if !transport.HasKey(shared.Files[server.AuthorityFile], key) {
 		return command.Usagef("Use the ca-key.pem that belongs to the nodes' ca.pem. "+
-			"If it is lost, first switch to a new CA, as described in docs/operations.md.",
+			"If it is lost, first switch to a new CA, as described in docs/tls.md.",
 			"convert: CA-KEY is not the private key of the CA in %s. Nothing was changed.", former.TLS.CA)
 	}
 	if former.TLS.CaKey == "" {

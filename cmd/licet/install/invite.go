@@ -117,7 +117,7 @@ func invite(c config.Config, ttl time.Duration, machines uint64) (invitation, er
 	if errors.Is(err, transport.ErrNoAuthorityKey) {
 		err = command.Failf(command.ExitRefused,
 			"Run `licet cluster convert`, or issue the new node's certificate manually; "+
-				"docs/operations.md describes both.",
+				"See docs/upgrade.md and docs/tls.md.",
 			"node %s can't invite other machines, because it does not have the CA key", c.Node.ID)
 	}
 	if list := server.InvitationsOf(c); err == nil {

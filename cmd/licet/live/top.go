@@ -171,7 +171,7 @@ func (o *overview) show(p *command.Page) {
 	}
 	if len(rows) > 0 {
 		p.Line("")
-		p.Table([]string{"POOL", "FULL", "USED", "SIZE", "PEAK", "WAITING", "DENIED", "STATE", "FREE", "WHY NONE"}, rows)
+		p.Table([]string{"POOL", "FULL", "USED", "SIZE", "PEAK", "WAITING", "DENIED", "STATE", "FREE", "WHY NONE|WHY NONE FREE"}, rows)
 	}
 	if kept != nil {
 		p.Line("PEAK and DENIED start at %s: the cluster no longer has data for earlier hours.", noun.When(*kept))
@@ -226,5 +226,5 @@ func (o *overview) showTickets(p *command.Page) {
 	for _, x := range o.Tickets {
 		rows = append(rows, []string{x.User, x.Client, x.Pool, x.Product, noun.Number(x.Count), cmp.Or(noun.Position(x).Code, string(x.State)), noun.Estimate(x), noun.When(x.Since)})
 	}
-	p.Table([]string{"WHO WAITS", "CLIENT", "POOL", "PRODUCT", "COUNT", "POSITION", "ESTIMATED WAIT", "SINCE"}, rows)
+	p.Table([]string{"WHO WAITS", "CLIENT|HOST", "POOL", "PRODUCT", "COUNT", "POSITION", "ESTIMATED WAIT", "SINCE"}, rows)
 }

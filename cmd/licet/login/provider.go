@@ -66,7 +66,7 @@ func (x *saved) signIn(s *command.Session, named apiv1.LoginProvider) error {
 	}
 	if err != nil {
 		return signInFailed(err, "Try again. If it keeps failing, "+
-			"ask an operator to check the identity provider's client "+named.ClientID+" (docs/roles.md).")
+			"ask an operator to check the identity provider's client "+named.ClientID+" (docs/sign-in.md).")
 	}
 	x.Provider = &provider{Issuer: named.Issuer, ClientID: named.ClientID, TokenURL: config.Endpoint.TokenURL, Session: rand.Text()}
 	if answer.RefreshToken == "" {

@@ -132,4 +132,4 @@ const Help = `The roles are:
   instance       activates one --instance and manages its named users
   client         checks out seats from --pools, for one --user or for any user
   vendor         loads the contracts of one --vendor and answers its license requests
-See docs/roles.md for details.`
+See docs/reference/roles.md for details.`

@@ -177,7 +177,7 @@ func LoadConfig(s *command.Session, file string) (config.Config, error) {
 		}
 		if _, err = issuerOptions(c.OIDC); err != nil {
 			return c, command.Usagef("Correct the configuration; "+
-				"docs/roles.md has an example, and `licet cluster config example` shows every key.", "%v", err)
+				"docs/sign-in.md has an example, and `licet cluster config example` shows every key.", "%v", err)
 		}
 		return c, nil
 	case errors.As(err, &faults):

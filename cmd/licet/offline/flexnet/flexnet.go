@@ -80,7 +80,7 @@ func importFlexnet(s *command.Session) error {
 		return nil
 	}
 	return command.Failf(command.ExitNotAll,
-		"Review these lines before you create the pool. See docs/migration.md for what licet offers instead.",
+		"Review these lines before you create the pool. See docs/reference/flexnet-options.md for what licet offers instead.",
 		"%s: licet has no exact equivalent for some lines:\n%v", s.Args[0], f.leftOut())
 }
 

@@ -127,7 +127,7 @@ func membersOf(s *command.Session) (*apiv1.GroupMembers, error) {
 	}
 	people, notes, err := accountlist.People(file, accountlist.Options{Name: s.String("name-column"), Sheet: s.String("sheet"), Spell: accountlist.Option.Flag})
 	if err != nil {
-		return nil, command.Usagef("docs/directories.md describes the supported list formats.",
+		return nil, command.Usagef("docs/reference/user-lists.md describes the supported list formats.",
 			"--users-from %s: %v", name, err)
 	}
 	if len(people) == 0 {

@@ -50,6 +50,6 @@ func noticeList(s *command.Session) error {
 		for _, n := range list.Notices {
 			rows = append(rows, []string{noun.Number(n.ID), noun.When(n.Time), n.Kind, n.Contract, n.Address, n.Subject})
 		}
-		p.Table([]string{"NOTICE", "TIME", "KIND", "CONTRACT", "MAILED TO", "SUBJECT"}, rows)
+		p.Table([]string{"NOTICE|NOTIFICATION", "TIME", "KIND", "CONTRACT", "MAILED TO", "SUBJECT"}, rows)
 	})
 }

@@ -24,7 +24,7 @@ func Webhook() *cli.Command {
 		command.Verb{
 			Name: "create", Usage: "create a webhook", Args: args, Run: webhookPut, New: true,
 			Flags: command.ReplaceFlags(kinds("all"), &cli.BoolFlag{Name: "replace", Usage: "if the webhook exists, replace it"}),
-			About: "URL must begin with https://. The cluster signs its requests; docs/notifications.md shows how you verify them.\n" +
+			About: "URL must begin with https://. The cluster signs its requests; docs/reference/events.md shows how you verify them.\n" +
 				"The kinds of notifications are:\n  " + strings.Join(noticeKinds(), "\n  "),
 		}.Command(),
 		command.Verb{

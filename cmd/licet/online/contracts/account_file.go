@@ -119,7 +119,7 @@ func malformedFile(name string, faults accountlist.Faults) error {
 	e := &client.Error{
 		Code: apiv1.CodeBadRequest, Status: http.StatusBadRequest, Detail: fmt.Sprintf("%s: %v", shownName(name), faults),
 		Next: "Fix the file, or add the flag that the message names. " +
-			"docs/directories.md describes the supported formats.",
+			"docs/reference/user-lists.md describes the supported formats.",
 	}
 	for _, x := range faults {
 		if x.Line > 0 {

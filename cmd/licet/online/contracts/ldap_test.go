@@ -14,6 +14,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/command/commandtest"
+	"github.com/licet/licet/internal/manual"
 )
 
 // entries makes one of each DN=VALUE,VALUE.
@@ -175,13 +176,10 @@ func TestDirectoryUnreachable(t *testing.T) {
 	}
 }
 
-// The commands of docs/directories.md are right, as far as that can be seen without the directories.
+// The commands of docs/named-users.md are right, as far as that can be seen without the directories.
 func TestDirectoriesPage(t *testing.T) {
-	page, err := os.ReadFile("../../../../docs/directories.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	commands := regexp.MustCompile("(?s)```sh\nlicet (account sync .*?)```").FindAllStringSubmatch(string(page), -1)
+	page := manual.Read(t, "named-users.md")
+	commands := regexp.MustCompile("(?s)```sh\nlicet (account sync intranet --ldap .*?)```").FindAllStringSubmatch(page, -1)
 	if len(commands) != 2 {
 		t.Fatalf("%d commands", len(commands))
 	}

@@ -124,5 +124,5 @@ func showShares(p *command.Page, list ...apiv1.Share) {
 			rows = append(rows, []string{x.Site, line.Of, line.Name, noun.Number(line.Share), noun.Number(line.Taken)})
 		}
 	}
-	p.Table([]string{"SITE", "OF", "NAME", "SHARE", "TAKEN"}, rows)
+	p.Table([]string{"SITE", "OF", "NAME", "SHARE|QUOTA", "TAKEN"}, rows)
 }

@@ -87,7 +87,7 @@ func (d *doctor) examineCertificate(c config.Config, certificates *transport.Cer
 	case name != c.Node.ID:
 		d.fail("certificates", "Correct tls.cert or node.id.", "%s is the certificate of node %s, not of %s", c.TLS.Cert, name, c.Node.ID)
 	case c.TLS.CaKey != "" && time.Until(ends) < noun.CertificateSoon:
-		d.warn("certificates", "Switch to a new CA, as described in docs/operations.md.",
+		d.warn("certificates", "Switch to a new CA, as described in docs/tls.md.",
 			"the CA certificate in %s %s", c.TLS.CA, ending(ends, time.Now()))
 	case c.TLS.CaKey != "":
 		d.ok("certificates", "the node issues its own certificate with %s, and renews it every day", c.TLS.CaKey)

@@ -43,7 +43,7 @@ func (f *findings) exposure(x *apiv1.Exposure) {
 		{
 			x.Unanchored, "the lease has no home node",
 			"If you have just set `ride_out` or restored a backup, wait for the next renewal. " +
-				"Otherwise the program doesn't request a home node; see docs/ride-out.md.",
+				"Otherwise the program doesn't request a home node; see docs/high-availability.md.",
 		},
 	} {
 		if part.seats > 0 {
@@ -89,7 +89,7 @@ func (d *doctor) examineRideOut(pools []apiv1.Pool) {
 	if len(without) > 0 {
 		d.warn("cuts",
 			"`licet pool update "+without[0]+" --ride-out 4h` keeps users working through a partition for four hours; "+
-				"docs/ride-out.md explains the trade-off.",
+				"docs/high-availability.md explains the trade-off.",
 			"these pools have no partition grace period: %s", strings.Join(without, ", "))
 	}
 }

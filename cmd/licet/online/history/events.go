@@ -26,7 +26,7 @@ func Events() *cli.Command {
 		},
 		About: "Each event is an entry of `licet audit list`. You get every event once and in order, even if nodes fail.\n" +
 			"Press Ctrl-C to stop.\n" +
-			"With -o json, each line is one event; docs/developers.md explains the fields.",
+			"With -o json, each line is one event; docs/reference/events.md explains the fields.",
 	}.Command()
 }
 

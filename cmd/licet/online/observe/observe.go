@@ -34,7 +34,7 @@ func Command() *cli.Command {
 			"  lmutil lmstat -a | licet observe ansys\n\n" +
 			"Each counted feature becomes a monitored pool named NAME.FEATURE. If the server is down, the\n" +
 			"command fails and the pools become stale: they grant no seats until the next successful\n" +
-			"observation. See docs/watching.md for details.",
+			"observation. See docs/flexnet-rlm.md for details.",
 	}.Command()
 }
 

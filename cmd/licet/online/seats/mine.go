@@ -71,7 +71,7 @@ func mineList(s *command.Session) error {
 		for _, x := range own.Tickets {
 			rows = append(rows, []string{"", noun.Number(x.ID), x.Pool, x.Product, x.Client, string(x.State), noun.Position(x).Code, noun.When(x.Since), x.Seat, x.Job})
 		}
-		p.Table(withSeatAndJob([]string{"LEASE", "TICKET", "POOL", "PRODUCT", "CLIENT", "STATE", "POSITION", "SINCE"}, rows))
+		p.Table(withSeatAndJob([]string{"LEASE", "TICKET", "POOL", "PRODUCT", "CLIENT|HOST", "STATE", "POSITION", "SINCE"}, rows))
 	})
 }
 

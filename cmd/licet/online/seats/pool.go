@@ -155,7 +155,7 @@ func poolUsage(s *command.Session) error {
 			}
 			rows = append(rows, []string{noun.When(h.Hour), noun.Number(h.HighWater), strings.Join(denials, ", ")})
 		}
-		p.Table([]string{"HOUR", "HIGH WATER", "DENIALS"}, rows)
+		p.Table([]string{"HOUR", "HIGH WATER|PEAK", "DENIALS"}, rows)
 		if u.KeptFrom != nil {
 			s.Caveats(p, "hours before "+noun.When(*u.KeptFrom)+" are no longer kept "+
 				"(settings usage_hours, usage_limit); `licet report usage` may still have them")

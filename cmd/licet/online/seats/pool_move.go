@@ -51,6 +51,6 @@ func moveSeats(s *command.Session) error {
 			used, size := noun.ShareOf(x, product)
 			rows = append(rows, []string{x.Definition.Name, product, noun.Amount(x, size), noun.Number(used), noun.Number(x.Use.Waiting)})
 		}
-		p.Table([]string{"POOL", "PRODUCT", "HAS", "USED", "WAITING"}, rows)
+		p.Table([]string{"POOL", "PRODUCT", "HAS|CAPACITY", "USED", "WAITING"}, rows)
 	})
 }

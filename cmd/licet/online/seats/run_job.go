@@ -53,7 +53,7 @@ const aboutJob = "Signals reach the program as they would without licet. While l
 	"--on-loss warn, licet neither terminates nor pauses the program.\n\n" +
 	"licet exits with the program's status. If a signal terminated the program, licet exits by the\n" +
 	"same signal, which shells report as 128 plus the signal number. See `licet help exit-codes` for\n" +
-	"the other statuses, and docs/run.md for the limitations of each operating system."
+	"the other statuses, and docs/reference/run.md for the limitations of each operating system."
 
 func jobFlags() []cli.Flag {
 	return []cli.Flag{

@@ -53,7 +53,7 @@ func withRealCause(s *command.Session, c *client.Client, ask apiv1.Checkout, err
 		}
 	case e.Code == apiv1.CodeProductNotInPool && runnable(ask.Product):
 		e.Next = "If " + ask.Product + " is the program, write -- before it."
-	case e.Code == apiv1.CodeUserBarred && strings.HasSuffix(e.Detail, "is not an e-mail address."):
+	case e.Code == apiv1.CodeUserBarred && strings.Contains(e.Detail, "is not an e-mail address"):
 		e.Next = "Pass your e-mail address with --user, or ask the operator to set the pool's login_domain."
 	case e.Code == apiv1.CodeForbidden:
 		explainToken(ctx, c, ask, e)

@@ -1,0 +1,88 @@
+# shellcheck shell=bash
+# Helpers for the setup comments in the manual. They create what a reader of a guide has already.
+
+# script NAME COMMAND writes a shell script.
+script() {
+	printf '#!/bin/sh\n%s\n' "$2" >"$1"
+	chmod +x "$1"
+}
+
+test_script() { script test.sh true; }
+
+# fake_lmutil puts an lmutil into the PATH that prints the sample of the FlexNet guide.
+fake_lmutil() {
+	mkdir bin
+	script bin/lmutil 'echo "Users of solver:  (Total of 4 licenses issued;  Total of 1 license in use)
+
+    ann ws-17 /dev/tty (v2.0) (flex/27000 101), start Mon 3/2 9:05"'
+	PATH=$PWD/bin:$PATH
+}
+
+# sign ID REVISION SEATS [TERMS] writes the contract ID.contract, like the one of the guide for vendors.
+sign() {
+	licet vendor sign - --key keys/vendor.key --out "$1.contract" <<-END
+		id: $1
+		revision: $2
+		customer: ${CUSTOMER:-Acme SA}
+		email: licenses@acme.example
+		start: 2026-01-01
+		expiry: 2035-12-31
+		products: {cad: {model: floating, quantity: $3${4:+, $4}}}
+		users: {primary: 40}
+		$(licet cluster keys | grep -o 'cluster_key: .*')
+	END
+}
+
+vendor_files() {
+	licet vendor keygen --dir keys
+	sign acme-2026 1 10
+}
+
+acme_contract() {
+	vendor_files
+	licet vendors add north keys/vendor.pub
+	licet contract apply acme-2026.contract
+}
+
+design_pool() {
+	acme_contract
+	licet pool create design --product cad --size 10
+}
+
+allow_borrowing() {
+	echo '{name: design, contract: acme-2026, size: 10, products: {cad: {max_checkout_days: 14, low_water: 4}}}' |
+		LICET_CONNECTION=licet-dev/admin.licet licet pool apply -f -
+}
+
+# use_machine NAME makes licet-seat keep its files in that machine's directory. The machine "offline" has no
+# connection file.
+use_machine() {
+	export XDG_CONFIG_HOME=$PWD/machines/$1 LICET_CONNECTION=$PWD/acme.licet
+	[ "$1" != offline ] || unset LICET_CONNECTION
+}
+
+# restore_moves lets the activation guide move its seat more often than its contract allows.
+restore_moves() {
+	sed 's/revision: 1/revision: 2/; s/moves: 3/moves: 9/' solo.yaml | licet vendor sign - --key keys/vendor.key |
+		LICET_CONNECTION=licet-dev/admin.licet licet contract apply -
+}
+
+# json_field NAME prints each value of a field of the JSON on standard input.
+json_field() { grep -o "\"$1\": *\"\?[^\",}]*" | sed 's/^[^:]*: *"\?//'; }
+
+licet_token() { json_field token <app.licet; }
+
+# order_json FILE prints the request with which a shop orders a signed contract.
+order_json() { printf '{"document": "%s"}' "$(sed 's/$/\\n/' "$1" | tr -d '\n')"; }
+
+two_purchases() {
+	licet vendor keygen --dir keys
+	licet vendors add north keys/vendor.pub
+	sign may 1 2 'overdraft: 1, borrow: {days: 0}'
+	sign october 1 1
+	licet contract apply may.contract
+	licet contract apply october.contract
+	licet pool apply -f - <<-END
+		{name: design, contract: may, more_contracts: [october], size: 4, shared: true, products: {cad: {max_checkout_days: 7}}}
+	END
+}
