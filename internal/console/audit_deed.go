@@ -155,7 +155,7 @@ var deeds = []deed{
 	{kind: "note_access", when: "what=audit_export", verb: "downloaded/download", what: "the audit trail"},
 	{kind: "note_access", when: "what=audit_names", verb: "read/read", what: "names in the audit trail"},
 	{kind: "note_access", when: "what=license_key", verb: "read/read", what: "the license key of {of}"},
-	{kind: "note_access", when: "what=report_names", verb: "read/read", what: "the report of {of} with names"},
+	{kind: "note_access", when: "what=report_names", verb: "read/read", what: "the {of} report with names"},
 	{kind: "note_access", when: "what=person", verb: "downloaded/download", what: "a person's data"},
 	{kind: "note_access", when: "what=join_token", verb: "created/create", what: "a join command for node {of}"},
 	{kind: "note_access", verb: "read/read", what: "confidential data"},

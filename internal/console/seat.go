@@ -179,7 +179,7 @@ func convertProject(v *visit) (*form, error) {
 	f.choice("product", "New token", &to.Product, sorted(d.Products)...).required().about(apiv1.CodeCapReached, apiv1.CodeProjectShared, apiv1.CodeQuantityReached)
 	f.do = func(ctx context.Context) (string, error) {
 		_, err := v.api.ConvertProject(ctx, d.Name, to)
-		return "Project " + to.Project + " now has a token of " + to.Product + ".", err
+		return "Project " + to.Project + " now has a token of type " + to.Product + ".", err
 	}
 	return f, nil
 }
