@@ -36,7 +36,8 @@ func administration(t *testing.T, w *week) {
 	b.click("Test: chat", "Send the test").sees("The test notification is queued", "chat")
 	b.click("Webhooks", "Remove: chat", "Remove the webhook").sees("There are no webhooks yet")
 
-	b.open(w.url("/groups")).click("Create a group").fill("Name", "leavers", "People", "leaver@acme.example").click("Create the group").sees("1 member")
+	b.open(w.url("/groups")).click("Create a group").fill("Name", "leavers", "Users", "leaver@acme.example").
+		click("Create the group").sees("1 member")
 	b.click("leaver@acme.example", "Erase personal data").
 		sees("1 other place").click("Confirm: Erase personal data").sees("The personal data was erased")
 	b.open(w.url("/groups/leavers")).sees("The group is empty").click("Delete", "Confirm: Delete").sees("was deleted")
@@ -56,7 +57,7 @@ func twoAdministrators(t *testing.T, w *week) {
 		t.Error("a note gave the instance a new key")
 	}
 
-	const first, second = "First warning at this percentage of use", "Second warning at this percentage of use"
+	const first, second = "First warning at this usage (%)", "Second warning at this usage (%)"
 	omar.click("Cluster", "Settings").fill(second, "97")
 	dana.click("Cluster", "Settings").fill(first, "85").click("Save")
 	omar.click("Save").sees("they changed 80 to 85").click("Save").click("Settings")

@@ -43,7 +43,7 @@ func refusedColleague(t *testing.T, w *week) {
 	own := w.engineer().
 		click("My seats").sees("desk@acme.example revoked your seat of sketch on bench-7, with the note “left open”")
 	own.searches("berg").sees("No results", "not nina")
-	own.open(w.url("/people/"+nina)).sees("This is not you", "not denied")
+	own.open(w.url("/people/"+nina)).sees("You can look up only yourself", "not denied")
 
 	w.on(w.nodes[0], "pool", "change", "--name", "sketch-lab", "--size", "2")
 	paris, err := time.LoadLocation("Europe/Paris")

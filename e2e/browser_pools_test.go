@@ -22,10 +22,13 @@ func renewal(t *testing.T, w *week) {
 	w.dana().must(w.http.PutContract(t.Context(), revision(1, 21, 2)))
 
 	b := w.dana().sees("on "+term).click("Contracts", "delta").sees("from 1 Jan 2026 until " + term).click("Create a pool")
-	b.fill("Name", "cad-lyon", "Seats", "22", "Requests that may wait", "many", "Site", "Le Havre").click("Create the pool")
-	b.complains("Name", "cad-lyon").complains("Seats", "21").complains("Requests that may wait", "whole number").complains("Site", "Le Havre")
-	b.fill("Name", "flow-lyon", "Seats", "10", "Requests that may wait", "9", "Site", "lyon", "Requests of one person that may wait", "2", "Seats of flow that nobody may borrow", "3")
-	b.fill("People there keep working for", "4 hours").
+	b.fill("Name", "cad-lyon", "Seats", "22", "Maximum queued requests", "many", "Site", "Le Havre").
+		click("Create the pool")
+	b.complains("Name", "cad-lyon").complains("Seats", "21").
+		complains("Maximum queued requests", "whole number").complains("Site", "Le Havre")
+	b.fill("Name", "flow-lyon", "Seats", "10", "Maximum queued requests", "9", "Site", "lyon",
+		"Maximum queued requests per user", "2", "Seats of flow that can't be borrowed", "3")
+	b.fill("Users at an isolated site keep working for", "4 hours").
 		click("Create the pool").sees("until "+term, "its seats stay valid for 4 hours")
 	b.click("Contracts", "delta", "Create a pool").fill("Name", "flow-spare", "Seats", "15", "Use only seats that other pools leave free", "on").click("Create the pool")
 	w.takes(apiv1.Checkout{Pool: "flow-spare", Product: "flow", User: "ann@acme.example", Count: 11}, "")

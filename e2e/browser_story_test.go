@@ -93,13 +93,14 @@ func TestBrowserNitroLM(t *testing.T) {
 	b.click("Create a pool").fill("Name", "ab", "Seats", "11").
 		sees("keep working for 4 hours", "stay in use for that long")
 	b.click("Create the pool").complains("Include a", "at least one product")
-	b.fill("Include a", "on", "Include b", "on", "Most seats of a", "3", "Days for which a may be borrowed", "7000").
-		click("Create the pool").complains("Days for which a may be borrowed", "3650")
-	b.fill("Days for which a may be borrowed", "7").click("Create the pool").complains("Seats", "10")
-	b.fill("Seats", "10", "Requests that may wait", "9", "Time to take a seat that is offered", "10 minutes", "Valid until", "2090-06-30").click("Create the pool").sees("until 30 Jun 2090", "Europe/Paris", "for 7 days")
+	b.fill("Include a", "on", "Include b", "on", "Maximum seats of a", "3", "Maximum days to borrow a", "7000").
+		click("Create the pool").complains("Maximum days to borrow a", "3650")
+	b.fill("Maximum days to borrow a", "7").click("Create the pool").complains("Seats", "10")
+	b.fill("Seats", "10", "Maximum queued requests", "9", "Time to claim an offered seat", "10 minutes",
+		"Valid until", "2090-06-30").click("Create the pool").sees("until 30 Jun 2090", "Europe/Paris", "for 7 days")
 	b.click("Access rules", "Edit: the whole pool").
 		fill("Allowed domains", "acme example").click("Save").complains("Allowed domains", "not a domain")
-	b.fill("Allowed domains", "acme.example", "Allowed addresses", "guest@other.example").click("Save")
+	b.fill("Allowed domains", "acme.example", "Allowed e-mail addresses", "guest@other.example").click("Save")
 	for user, answer := range map[string]string{"ann@acme.example": "Yes", "eve@other.example": "No", "guest@other.example": "Yes"} {
 		b.fill("User", user).click("Would they get a seat?").sees(answer + ", " + user)
 	}
@@ -127,7 +128,7 @@ func TestBrowserNitroLM(t *testing.T) {
 	b.click("Reports", "Usage").sees("ab 10").click("ab").downloads("Download as a spreadsheet", "Time (Europe/Paris)", "10")
 	b.click("Reports", "Denials").sees("cap reached 1 0 0 1 1 yes").click("Reports", "Forecast").sees("No full day")
 	b.click("Reports", "What if").fill("Pool", "ab", "Also try this many seats", "8").click("Show").sees("8 -2 5", "20 10 5")
-	b.click("Pools", "ab", "Access rules", "Edit: a").fill("Addresses that are kept out", "ann@acme.example").
+	b.click("Pools", "ab", "Access rules", "Edit: a").fill("Excluded e-mail addresses", "ann@acme.example").
 		click("Save").sees("Nothing has changed yet", "in use: ann@")
 
 	// ann has no role. She has left a program open at home, and waits for it at her desk.
@@ -144,7 +145,7 @@ func TestBrowserREVEN(t *testing.T) {
 	n := c.Leader()
 	b := manager(t, c, n, contractYAML("reven", 1, 5)+"products:\n  team: {model: team, quantity: 1}\n  mono: {model: mono, quantity: 2}\n")
 	b.click("Create a pool").fill("Name", "reven", "Seats", "3", "Site", "lyon", "Include team",
-		"on", "Most seats of team", "1", "Include mono", "on", "Most seats of mono", "2").click("Create the pool")
+		"on", "Maximum seats of team", "1", "Include mono", "on", "Maximum seats of mono", "2").click("Create the pool")
 	for _, x := range [][3]string{{"ann", "team", "A"}, {"bob", "team", "A"}, {"eve", "mono", "B"}, {"fay", "mono", "C"}} {
 		c.takes(apiv1.Checkout{Pool: "reven", User: x[0], Product: x[1], Project: x[2]}, "")
 	}
@@ -187,7 +188,8 @@ func furtherPurchases(t *testing.T, w *week) {
 		click("Save").sees("0 of 4 seats in use, from contract north:spring and north:autumn")
 	b.click("Pools", "Which pool serves a product?").fill("Product", "router").click("Show the pools").sees("from pool router")
 
-	b.open(w.url("/groups")).click("Create a group").fill("Name", "testers", "People", "ann\nbob").click("Create the group").sees("2 members")
+	b.open(w.url("/groups")).click("Create a group").fill("Name", "testers", "Users", "ann\nbob").
+		click("Create the group").sees("2 members")
 	b.click("Pools", "Create a resource pool").
 		fill("Name", "rigs", "Seats", "3").click("Create the pool", "Access rules", "Add a limit")
 	b.fill("Limit name", "one-each", "Maximum seats", "1", "For these groups", "testers").
@@ -205,12 +207,12 @@ func TestBrowserCluster(t *testing.T) {
 	b := newBrowser(t).open(n.URL()+"/cluster").types("Token", token)
 	b.load(chromedp.KeyEvent("\t\r")).sees("The leader is " + c.Leader().id)
 	saved := c.write("saved.backup", string(b.download("Download a backup")))
-	b.click("Edit the settings").fill("First warning at this percentage of use", "5").
-		click("Save").complains("First warning at this percentage of use", "20")
-	b.fill("First warning at this percentage of use", "70").click("Save").sees("percentage of use 70")
+	b.click("Edit the settings").fill("First warning at this usage (%)", "5").
+		click("Save").complains("First warning at this usage (%)", "20")
+	b.fill("First warning at this usage (%)", "70").click("Save").sees("at this usage (%) 70")
 	b.click("Restore a backup", "Continue on "+c.Leader().id).
 		fill("File", c.path("token")).click("Restore").complains("File", "damaged")
-	b.fill("File", saved).click("Restore").sees("will be lost").click("Confirm: Restore").sees("percentage of use 80")
+	b.fill("File", saved).click("Restore").sees("will be lost").click("Confirm: Restore").sees("at this usage (%) 80")
 
 	old := b.click("Keys").eval(`document.querySelectorAll("tbody")[1].querySelector("td").textContent`)
 	b.click("Replace: the signing key", "Replace the key", "Retire: "+old, "Confirm: Retire the key").sees("not " + old)

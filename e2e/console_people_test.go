@@ -45,7 +45,8 @@ func TestConsolePeople(t *testing.T) {
 		{"POST", "/seat-moves", `{"product":"cad","moves":[{"from":"lab","to":"of-paris","seats":1}]}`, "size in pool lab from 2 to 1"},
 		{
 			"DELETE", "/pools/of-lyon",
-			"", "tried to delete pool of-lyon, but the request was rejected. Pool of-lyon has 2 seats in use",
+			"", "tried to delete pool of-lyon, but the request was rejected. " +
+				"Pool of-lyon is still in use, with 2 seats taken",
 		},
 		{"PATCH", "/instances/1", `{"allocation":{"primary":12}}`, "changed instance of-lyon: users in primary from 200 to 12."},
 		{

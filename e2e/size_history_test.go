@@ -98,7 +98,8 @@ func TestSizeYear(t *testing.T) {
 	fmt.Printf("it has indexed its history after %.1f s, with %.1f s of processor time and %d MiB at most\n", time.Since(began).Seconds(), c.processor().Seconds(), c.peak())
 	fmt.Println("| `licet …` | month | year | node's memory |\n| --- | --- | --- | --- |")
 	for _, line := range []string{
-		"report verdict", "report verdict --product cad", "report week", "report seat-hours --by site", "report seat-hours --by group",
+		"report recommend", "report recommend --product cad", "report week",
+		"report seat-hours --by site", "report seat-hours --by group",
 		"report seat-hours --by user", "report seat-hours --by cost-centre", "report usage", "report forecast", "report denials", "report what-if --pool cad-lyon --seats 5",
 	} {
 		month, year := c.timed(line+" --from "+c.ago(31*24*time.Hour)), c.timed(line+" --from "+c.ago(365*24*time.Hour))
