@@ -66,7 +66,7 @@ func (v *visit) productHistory(p *page, x *product) (*page, error) {
 		if err != nil {
 			return nil, err
 		}
-		return v.spreadsheet(x.name+"-"+name, s.texts())
+		return v.spreadsheet(x.name+"-"+name, s.sheetOf(name))
 	}
 	// The refusals take as long as all the rest.
 	go h.denials() //nolint:errcheck // refusals gets the same answer
@@ -120,7 +120,7 @@ func (h *history) choose() bool {
 
 func (h *history) hours() string { return either(h.units == "", "Seat hours", "Unit hours") }
 
-var payers = map[string]string{"cost-centre": "Cost centre", "site": "Site", "group": "Group", "user": "Person"}
+var payers = map[string]string{"cost-centre": "Cost centre", "site": "Site", "group": "Group", "user": "User"}
 
 // caveats are the notes of the last report, but for the one about units, which the page has said.
 func (h *history) caveats() string {
@@ -214,7 +214,7 @@ func (h *history) week() {
 func (h *history) refusals() (*section, error) {
 	when := h.period.words
 	s := h.page.table("Denials "+when, "Nobody was denied, and nobody had to wait.",
-		"Person", "Missed", "Requests", "Main reason")
+		"User", "True denials", "Requests", "Main reason")
 	s.Half = true
 	a, err := h.denials()
 	if err != nil {
@@ -238,7 +238,7 @@ func (h *history) refusals() (*section, error) {
 		s.add(h.reported(x.Of), x.True, x.Requests, noun.Joined(": see the pool's ", either(x.Reason == report.Queueing, "had to wait", noun.Spoken(x.Reason)), noun.Spoken(x.Setting)))
 	}
 	if len(people) > 0 {
-		s.Lead = noun.Joined(" ", "“Missed” counts true denials: requests that got no seat within ten minutes. "+
+		s.Lead = noun.Joined(" ", "True denials are requests that got no seat within ten minutes. "+
 			"Jobs are expected to wait, so they don't count.", noted(a.Notes))
 	}
 	h.page.figure(fmt.Sprint(missed), either(missed == 1, "request", "requests")+" unserved for lack of "+

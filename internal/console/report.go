@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math"
@@ -97,7 +98,7 @@ func reportPage(v *visit) (*page, error) {
 	}
 	s.Lead = noted(r.notes)
 	if v.query.Has("download") {
-		return v.spreadsheet(kind.path, s.texts())
+		return v.spreadsheet(kind.path, s.sheetOf(kind.path))
 	}
 	s.Actions = []link{{Text: "Download as a spreadsheet", To: v.with("download", "true")}}
 	v.cut(s)
@@ -147,6 +148,37 @@ func (r *reading) poolNames() (names []string, err error) {
 func (r *reading) choosePool(f *form, names []string, none string) {
 	names = slices.Compact(slices.Sorted(slices.Values(append(names, "", r.query.Get("pool")))))
 	f.choice("pool", "Pool", &r.Pool, names...).Words = map[string]string{"": none}
+}
+
+// releasedHeadings maps the headings on a report's page to those in its spreadsheet, where the two differ.
+// Formulas and scripts find a column by its heading, so a spreadsheet keeps the headings that were released.
+var releasedHeadings = map[string]map[string]string{
+	"usage": {"Peak": "Most in use", "Denials": "Refusals"},
+	"refusals": {
+		"Denials": "Requests", "True denials": "Missed", "Served within 10 minutes": "Got one within 10 minutes",
+		"Undecided": "Too early to say", "Users": "People", "Seat shortage": "For want of seats", "User": "Person",
+	},
+	"idle": {"User": "Person", "Host": "Machine"},
+	"forecast": {
+		"Forecast": "Outlook", "Recent peak": "Most in use lately", "Recent days at capacity": "Days full lately",
+		"Weekly growth": "Growth a week", "Runs out on": "Runs out",
+	},
+	"what-if": {
+		"Change": "Difference", "Requests": "Needed a seat", "Unserved": "Missed", "Denials": "Refusals",
+		"Served from the queue": "Waited", "Hours that users wait": "Hours that people wait",
+		"Blocked by rules": "Missed by a rule", "Average job wait in minutes": "Minutes that a job waits",
+	},
+	"seat-hours": {"User": "Person"},
+}
+
+// sheetOf returns the section as the spreadsheet of the named report.
+func (s *section) sheetOf(name string) [][]string {
+	rows := s.texts()
+	rows[0] = slices.Clone(s.Head)
+	for i, heading := range s.Head {
+		rows[0][i] = cmp.Or(releasedHeadings[name][heading], heading)
+	}
+	return rows
 }
 
 // texts are the section as rows of a spreadsheet.

@@ -54,7 +54,7 @@ func rolesPage(v *visit) (*page, error) {
 		p.note("warn", v.offer(fsm.MayMakeTokens, link{Text: "Create a token", To: "/new/token"}), noIssuer)
 	}
 	s := p.table("Assigned roles", "No roles have been assigned here.",
-		"Person", "Role", "Only for", "Until", "Last used", "")
+		"User", "Role", "Only for", "Until", "Last used", "")
 	for after := uint64(0); ; {
 		a, err := v.api.Tokens(v.ctx, client.NumberPage{After: after, Limit: mostListed}, local)
 		if err != nil {
