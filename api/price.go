@@ -66,7 +66,7 @@ func (s *service) putPrice(c *call) (*answer, error) {
 		return nil, p
 	case len(keys) > 1:
 		p := problemf(apiv1.CodeProductAmbiguous,
-			"Several vendors have a product named %s: %s.", product, strings.Join(vendors, ", "))
+			"More than one vendor has a product named %s: %s.", product, strings.Join(vendors, ", "))
 		p.next = "Specify the vendor."
 		return nil, p
 	}

@@ -386,7 +386,7 @@ var (
 	InstanceKeepsAccounts = newCode("instance_keeps_accounts", 409,
 		"Instance {serial} has {accounts} named user{accounts:s} in licet, "+
 			"so it can't report its own user counts.",
-		"Activate it without user counts, or delete its users from licet first.")
+		"Activate it without user counts, or delete its named users first.")
 	ReportMissing = newCode("report_missing", 409,
 		"Instance {serial} has not reported any user counts.",
 		"If the instance manages its own users, report their numbers first. "+
@@ -539,7 +539,7 @@ var (
 	LeaseOutside = newCode("lease_outside", 409,
 		"Lease {lease} is an external lease: server {server} granted the seat, and licet only monitors it.",
 		"Close the program, or remove the checkout on that server. "+
-			"The lease ends when licet next observes the server.")
+			"The lease ends the next time that the server is observed.")
 	TooManyWatched = newCode("too_many_watched", 409,
 		"This would result in {pools} monitored pools, but the limit is {max}.",
 		"Delete monitored pools that you no longer need, or monitor fewer features.")

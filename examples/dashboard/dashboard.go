@@ -53,7 +53,7 @@ func (a *App) account(r *http.Request) (file string, exists bool) {
 
 func (a *App) logIn(w http.ResponseWriter, r *http.Request) {
 	if _, exists := a.account(r); !exists {
-		http.Error(w, "You have no account here.", http.StatusForbidden)
+		http.Error(w, "You have no account in this application.", http.StatusForbidden)
 		return
 	}
 	if err := a.License.MayLogIn(); err != nil {

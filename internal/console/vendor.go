@@ -160,7 +160,7 @@ func removeVendor(v *visit) (*form, error) {
 		try: func(dry context.Context) ([]string, error) {
 			a, err := v.api.RemoveVendor(dry, name)
 			if client.CodeOf(err) == apiv1.CodeVendorInUse {
-				return nil, refuse(http.StatusConflict, "%s Delete its pools and remove its instances first.", say(err))
+				return nil, refuse(http.StatusConflict, "%s Delete the vendor's pools and instances first.", say(err))
 			}
 			if err != nil {
 				return nil, err
