@@ -54,11 +54,12 @@ func TestEndsAreFoundByPersonAndPool(t *testing.T) {
 	f.node.expire(t)
 	const ann = "ann@acme.example, cad in lab: "
 	wantText(t, f.stories("?user=Ann@acme.example"),
-		"checkout: "+ann+"lease 1 taken", "check_in: "+ann+"lease 1 returned",
-		"checkout: "+ann+"lease 2 taken", "revoke: "+ann+"lease 2 revoked, last heard 1h1m0s ago",
-		"checkout: "+ann+"lease 3 taken", "expire: "+ann+"lease 3 ran out, last heard 1h0m0s ago")
+		"checkout: "+ann+"lease 1 checked out", "check_in: "+ann+"lease 1 checked in",
+		"checkout: "+ann+"lease 2 checked out", "revoke: "+ann+"lease 2 revoked, last seen 1h1m0s ago",
+		"checkout: "+ann+"lease 3 checked out", "expire: "+ann+"lease 3 expired, last seen 1h0m0s ago")
 	wantText(t, f.stories("?pool=lab&kind=expire"),
-		"expire: bob@acme.example, cad in lab: lease 4 ran out, last heard 1h1m0s ago; "+ann+"lease 3 ran out, last heard 1h0m0s ago")
+		"expire: bob@acme.example, cad in lab: lease 4 expired, last seen 1h1m0s ago; "+
+			ann+"lease 3 expired, last seen 1h0m0s ago")
 }
 
 // R2: a bulk that is too long for its row keeps the users of its items, also of refused ones.
@@ -69,8 +70,8 @@ func TestItemsOfABulkKeepTheirUsers(t *testing.T) {
 		items = append(items, fmt.Sprintf(`{"checkout":{"pool":"lab","product":"cad","user":"user-%d","client":"farm","cost_centre":"R&D"}}`, i))
 	}
 	f.do(request{method: "POST", path: "/v1/bulk", body: `{"items":[` + strings.Join(items, ",") + `]}`}).want(200)
-	wantText(t, f.stories("?user=user-1"), "bulk: user-1, cad in lab: lease 2 taken")
-	wantText(t, f.stories("?user=user-39"), "bulk: user-39, cad in lab: refused (pool full)")
+	wantText(t, f.stories("?user=user-1"), "bulk: user-1, cad in lab: lease 2 checked out")
+	wantText(t, f.stories("?user=user-39"), "bulk: user-39, cad in lab: denied (pool full)")
 	if row := f.audit("?kind=bulk").Rows[0]; row.Subject != nil || len(row.Seats) != 40 || row.Seats[0].CostCentre != "R&D" || row.Seats[39].CostCentre != "R&D" {
 		t.Errorf("%+v", row)
 	}

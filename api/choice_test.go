@@ -39,10 +39,11 @@ func TestChoiceFindsNoPool(t *testing.T) {
 	f := newStoryFixture(t, fsm.Rules)
 	for _, path := range []string{"/v1/checkouts", "/v1/checkouts/explain"} {
 		for more, want := range map[string]string{
-			`,"vendor":"nobody"`:                  "of vendor nobody.",
-			`,"vendor_keys":["0123456789abcdef"]`: "of the vendor with the key 0123456789abcdef.",
+			`,"vendor":"nobody"`:                  "from vendor nobody",
+			`,"vendor_keys":["0123456789abcdef"]`: "from the vendor with key 0123456789abcdef",
 		} {
-			if p := f.do(anyPool(path, more)).want(404).refused(apiv1.CodeNoPool); !strings.HasSuffix(p.Detail, want) {
+			p := f.do(anyPool(path, more)).want(404).refused(apiv1.CodeNoPool)
+			if !strings.HasSuffix(p.Detail, want+" is not in any pool that you can use.") {
 				t.Errorf("%s: %s", more, p.Detail)
 			}
 		}

@@ -114,7 +114,7 @@ func (f *fixture) markedState() string {
 
 // leak returns a marker that an answer has and its request has not.
 func leak(asked, answer string) string {
-	for _, found := range markers.FindAllString(strings.ReplaceAll(answer, "wait by design", ""), -1) {
+	for _, found := range markers.FindAllString(answer, -1) {
 		if words := strings.FieldsFunc(found, func(r rune) bool { return strings.ContainsRune(` "/<>`, r) }); !strings.Contains(asked, words[len(words)-1]) {
 			return found
 		}

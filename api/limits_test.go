@@ -39,7 +39,8 @@ func TestLimitsOfAToken(t *testing.T) {
 		return request{method: "POST", path: "/v1/checkouts", body: fmt.Sprintf(`{"pool":"two","product":"cad","user":%q,"client":"ws"}`, user)}
 	}
 	as(seat("ann")).want(201)
-	if p := as(seat("bob")).want(409).refused(apiv1.CodeClientLimitReached); p.Detail != fmt.Sprintf("API token %d (limited) is at its limit for leases: it has 1, and the maximum is 1.", made.ID) {
+	atLimit := fmt.Sprintf("API token %d (limited) has reached its limit on leases (1 of 1).", made.ID)
+	if p := as(seat("bob")).want(409).refused(apiv1.CodeClientLimitReached); p.Detail != atLimit {
 		t.Errorf("%+v", p)
 	}
 	asked := seat("bob")

@@ -47,10 +47,10 @@ func TestPoolsSayWhatTheyCanGive(t *testing.T) {
 	f.pool(`{"name":"lyon","contract":"site","size":10,"products":{"sim":{}}}`)
 	f.pool(`{"name":"paris","contract":"site","size":10,"products":{"sim":{}}}`)
 	f.pool(`{"name":"spare","contract":"site","size":15,"shared":true,"products":{"sim":{}}}`)
-	f.poolSays("spare", "0 of 11, gives out seats")
+	f.poolSays("spare", "0 of 11, is active")
 	f.takeSim("spare", 11).want(201)
 	f.takeSim("lyon", 7).want(201)
-	f.poolSays("spare", "11 of 11, is full: the rest is promised to other pools")
+	f.poolSays("spare", "11 of 11, is full: the rest is allocated to other pools")
 	if full := into[apiv1.PoolList](f.get("/v1/pools?full=true").want(200)).Pools; len(full) != 1 || full[0].Definition.Name != "spare" {
 		t.Errorf("the full pools are %+v", full)
 	}
@@ -60,9 +60,11 @@ func TestPoolsSayWhatTheyCanGive(t *testing.T) {
 		return into[apiv1.PoolChange](f.send("PUT", "/v1/pools/"+pool+"?dry_run=true", d).want(200)).Losses
 	}
 	wantLosses(t, resized("lyon", 7))
-	wantLosses(t, resized("lyon", 6), "Pool lyon will stop giving out seats. It will have 6 seats instead of 10, with 7 in use.")
+	wantLosses(t, resized("lyon", 6),
+		"Pool lyon will stop granting seats. It will have 6 seats instead of 10, with 7 in use.")
 	wantLosses(t, resized("lyon", 21),
-		"Pool spare will stop giving out sim: all are promised to other pools. It will have 0 seats instead of 11, with 11 in use.")
+		"Pool spare will stop granting sim: all seats are allocated to other pools. "+
+			"It will have 0 seats instead of 11, with 11 in use.")
 
 	revised := func(seats uint64, start time.Time) []apiv1.PoolLoss {
 		return into[apiv1.Contract](f.send("POST", "/v1/contracts?dry_run=true", simContract(t, 2, seats, start)).want(200)).Losses
@@ -70,18 +72,21 @@ func TestPoolsSayWhatTheyCanGive(t *testing.T) {
 	wantLosses(t, revised(40, begun))
 	for start, from := range map[time.Time]string{begun: "", later: " from " + noun.FirstDay(later)} {
 		wantLosses(t, revised(15, start),
-			"Pool lyon will stop giving out sim"+from+": more are in use than the contract grants. It will have 7 seats instead of 10, with 7 in use.",
-			"Pool paris will stop giving out sim"+from+": more are in use than the contract grants. It will have 0 seats instead of 10, with 0 in use.",
-			"Pool spare will stop giving out sim"+from+": all are promised to other pools. It will have 0 seats instead of 11, with 11 in use.")
+			"Pool lyon will stop granting sim"+from+": more seats are in use than the contract grants. "+
+				"It will have 7 seats instead of 10, with 7 in use.",
+			"Pool paris will stop granting sim"+from+": more seats are in use than the contract grants. "+
+				"It will have 0 seats instead of 10, with 0 in use.",
+			"Pool spare will stop granting sim"+from+": all seats are allocated to other pools. "+
+				"It will have 0 seats instead of 11, with 11 in use.")
 	}
 	asVendor := request{method: "POST", path: "/v1/contracts?dry_run=true", body: asJSON(simContract(t, 2, 15, begun))}
 	if told := into[apiv1.Contract](f.do(asVendor.with("Authorization", "Bearer "+f.issue("vendor", fsm.Vendor, fsm.Scope{}))).want(200)).Losses; told != nil {
 		t.Errorf("the vendor learns of the customer's pools: %+v", told)
 	}
 
-	f.poolSays("paris", "0 of 10, gives out seats")
+	f.poolSays("paris", "0 of 10, is active")
 	f.send("POST", "/v1/contracts", simContract(t, 2, 15, begun)).want(200)
-	f.poolSays("paris", "0 of 0, gives out no seats: more are in use than the contract grants")
+	f.poolSays("paris", "0 of 0, can't grant seats: more seats are in use than the contract grants")
 	f.takeSim("paris", 1).want(409).refused(apiv1.CodeQuantityReached)
 }
 
@@ -95,7 +100,7 @@ func TestShareLimitsCapacity(t *testing.T) {
 	f.send("POST", "/v1/contracts", simContract(t, 2, 9, epoch)).want(200)
 	f.takeSim("lab", 4).want(201)
 	f.takeSim("lab", 1).want(409)
-	f.poolSays("lab", "4 of 4, is full: the site's share allows no more")
+	f.poolSays("lab", "4 of 4, is full: the site's quota allows no more")
 }
 
 // A3, A6: an area counts who waits, and lists them in their order.

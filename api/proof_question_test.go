@@ -149,7 +149,7 @@ func TestChangedTicketsRenewalsAndConversionsAreRefused(t *testing.T) {
 	refused := func(suffix, field string, value any, call func() error) {
 		t.Helper()
 		g.suffix, g.change = suffix, func(_ http.Header, body map[string]any) { body[field] = value }
-		if err := call(); client.CodeOf(err) != client.CodeUnproven || !strings.Contains(err.Error(), "changed on its way") {
+		if err := call(); client.CodeOf(err) != client.CodeUnproven || !strings.Contains(err.Error(), "modified in transit") {
 			t.Errorf("%s with another %s: %v", suffix, field, err)
 		}
 		g.suffix = ""

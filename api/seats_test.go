@@ -177,7 +177,7 @@ func TestNestedFaults(t *testing.T) {
 		`{"name":"a","contract":"acme","size":4,"products":{"cad":{}},"valid_until":"tomorrow"}`:                                `valid_until: "tomorrow" is not a time`,
 		`{"name":"a","contract":"acme","size":4,"products":{"a b":{}}}`:                                                         "products",
 		`{"name":"a","contract":"acme","size":4,"shared":1,"products":{"cad":{}}}`:                                              "shared: it is a number instead of a boolean",
-		`{"name":"a","contract":"acme","size":4,"products":{"cad":{"restriction":{"include_emails":["` + "x\u0080" + `"]}}}}`:   "products.cad: restriction: include_emails[0]: it has bytes that are not printable text",
+		`{"name":"a","contract":"acme","size":4,"products":{"cad":{"restriction":{"include_emails":["` + "x\u0080" + `"]}}}}`:   "products.cad: restriction: include_emails[0]: it contains unprintable characters",
 	} {
 		f.do(request{method: "POST", path: "/v1/pools", body: body}.bad()).bad400(t, detail)
 	}

@@ -100,7 +100,8 @@ func TestRestoreWaitsForUpgrades(t *testing.T) {
 		})
 		leader.propose(createInstance("since", 1))
 		before := leader.node.Status()
-		if _, err := leader.restore(text, ""); codeOf(err) != cluster.Unsupported || !strings.Contains(err.Error(), old.options.ID+" (version 0.0.1-old)") {
+		behind := old.options.ID + " (version 0.0.1-old, reads up to format 0)"
+		if _, err := leader.restore(text, ""); codeOf(err) != cluster.Unsupported || !strings.Contains(err.Error(), behind) {
 			t.Errorf("a backup that %s could not read comes to %v", old.options.ID, err)
 		}
 		if after := leader.node.Status(); after.View.Digest() != before.View.Digest() || after.LastIndex != before.LastIndex {

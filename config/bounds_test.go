@@ -69,8 +69,10 @@ func TestBounds(t *testing.T) {
 		}
 	}
 	for i := range keys {
-		if k := &keys[i]; strings.Contains(k.allowed, " from ") && strings.Contains(k.allowed, " to ") &&
-			!strings.Contains(k.allowed, "port") && !tested[k.name] {
+		k := &keys[i]
+		allowed := strings.ReplaceAll(k.allowed, nameAllowed, "") // its "from" lists characters
+		if strings.Contains(allowed, " from ") && strings.Contains(allowed, " to ") &&
+			!strings.Contains(allowed, "port") && !tested[k.name] {
 			t.Errorf("%s has bounds and no row", k.name)
 		}
 	}

@@ -38,7 +38,7 @@ func TestContradictions(t *testing.T) {
 			name: "half of OAuth, beside a password", overrides: []string{"mail.user=licet", "mail.password_file=f", "mail.oauth_token_url=https://h/t"},
 			want: []string{
 				"--set mail.oauth_token_url: mail.oauth_token_url (https://h/t, --set) and mail.oauth_client_id (empty, the default) and " +
-					"mail.oauth_secret_file (empty, the default) and mail.user (licet, --set): OAuth needs all four settings settings",
+					"mail.oauth_secret_file (empty, the default) and mail.user (licet, --set): OAuth needs all four settings",
 				"--set mail.password_file: mail.password_file (given, --set) and mail.oauth_token_url (https://h/t, --set): use either a password or OAuth, not both",
 			},
 		},

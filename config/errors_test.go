@@ -50,23 +50,23 @@ func runErrorTests(t *testing.T, tests []errorTest) {
 
 func TestFileErrors(t *testing.T) {
 	runErrorTests(t, []errorTest{
-		{name: "not YAML", add: "raft: [\n", want: []string{"licet.yaml:10: not YAML: sequence end token ']' not found"}},
+		{name: "not YAML", add: "raft: [\n", want: []string{"licet.yaml:10: invalid YAML: sequence end token ']' not found"}},
 		{
 			name: "not YAML, the file's text cut from the library's message", add: "raft: |s3cret\n",
-			want: []string{"licet.yaml:10: not YAML: invalid header option:"},
+			want: []string{"licet.yaml:10: invalid YAML: invalid header option:"},
 		},
 		{
 			name: "reserved character", add: "raft: @s3cret\n",
-			want: []string{"licet.yaml:10: not YAML: '@' is a reserved character"},
+			want: []string{"licet.yaml:10: invalid YAML: '@' is a reserved character"},
 		},
 		{
 			name: "tab", add: "raft:\n\ttrailing_logs: 1\n",
-			want: []string{"licet.yaml:11: not YAML: the line is indented with a tab; use spaces"},
+			want: []string{"licet.yaml:11: invalid YAML: the line is indented with a tab; use spaces"},
 		},
 		{name: "not UTF-8", add: "raft: \xff\n", want: []string{"licet.yaml:10: the file is not UTF-8 text; save it as UTF-8"}},
 		{name: "NUL", add: "\n\x00", want: []string{"licet.yaml:11: the file is not UTF-8 text; save it as UTF-8"}},
-		{name: "brackets", add: strings.Repeat("[", 257), want: []string{"licet.yaml:10: lists and mappings are nested more than 32 deep; is a bracket not closed?"}},
-		{name: "second document", add: "---\nraft: {}\n", want: []string{"licet.yaml:11: a second document begins here, and a file may have only one"}},
+		{name: "brackets", add: strings.Repeat("[", 257), want: []string{"licet.yaml:10: lists and mappings are nested more than 32 deep; check for an unclosed bracket"}},
+		{name: "second document", add: "---\nraft: {}\n", want: []string{"licet.yaml:11: a second YAML document begins here, but the file may have only one"}},
 		{
 			name: "list at the top", replace: []string{valid, "- a\n"},
 			want: []string{"licet.yaml:1: found a list; allowed: sections (" + allNames + ")"},
@@ -97,7 +97,7 @@ func TestFileErrors(t *testing.T) {
 		},
 		{
 			name: "section that is no mapping", add: "log: info\n",
-			want: []string{"licet.yaml:10: log: found a text; allowed: the keys level, format"},
+			want: []string{"licet.yaml:10: log: found text; allowed: the keys level, format"},
 		},
 		{
 			name: "key twice", add: "log:\n  level: info\n  level: warn\n",
@@ -140,7 +140,7 @@ func TestFileErrors(t *testing.T) {
 		},
 		{
 			name: "value for a list", replace: []string{"  expect: 1\n", "  expect: 1\n  peers: 'a:1'\n"},
-			want: []string{"licet.yaml:7: cluster.peers: found a text; " + peersText},
+			want: []string{"licet.yaml:7: cluster.peers: found text; " + peersText},
 		},
 		{
 			name: "items have their own lines", replace: []string{"  expect: 1\n", "  expect: 3\n  peers:\n    - lyon:7101\n    - lyon\n    - LYON:7101\n    - [a]\n"},
@@ -266,7 +266,7 @@ func TestEnvironmentAndOverrideErrors(t *testing.T) {
 		},
 		{
 			name: "with a file that is not YAML nothing is called missing", replace: []string{valid, "{"}, overrides: []string{"log.format=xml"},
-			want: []string{"licet.yaml:1: not YAML: could not find flow mapping end token '}'", `--set log.format: found "xml"; allowed: text or json`},
+			want: []string{"licet.yaml:1: invalid YAML: could not find flow mapping end token '}'", `--set log.format: found "xml"; allowed: text or json`},
 		},
 	})
 }

@@ -211,7 +211,7 @@ func (y *year) end(app installed, seats uint64) {
 		mail, admin, login string
 	}{
 		{340, "expires in 25 days", "expires on 2027-01-01", "Welcome"},
-		{365, "grace until 2027-01-15", "grace period ends on 2027-01-15", "Welcome"},
+		{365, "the grace period ends on 2027-01-15", "grace period ends on 2027-01-15", "Welcome"},
 		{379, "has ended", "expired on 2027-01-15", "The license has expired"},
 	} {
 		y.clock.set(rules.Epoch.AddDate(0, 0, step.days))
@@ -290,7 +290,8 @@ func yearOfTheIntranet(t *testing.T) {
 	y.shows(app, "GET /admin", "2 users must be blocked")
 	y.mailed("2 users must be blocked")
 	y.must(y.operator.ChangeAccount(t.Context(), 1, "dan", apiv1.AccountChange{State: new(apiv1.AccountStateBlocked)}))
-	y.shows(app, "GET /admin/accounts", "ann last logged in on 2026-01-01\ncid has never logged in\ndan was blocked by an administrator\neve waits for a seat\n")
+	y.shows(app, "GET /admin/accounts", "ann last logged in on 2026-01-01\ncid has never logged in\n"+
+		"dan was blocked by an administrator\neve is waiting for a seat\n")
 
 	app = y.outage(open, app)
 	y.end(app, 9)

@@ -174,7 +174,7 @@ func (s *site) starts() bool {
 		s.crash(true)
 		return true
 	}
-	if !strings.Contains(err.Error(), "turned back in time") && !s.world.diskFaults(err) {
+	if !strings.Contains(err.Error(), "rolled back to an older state") && !s.world.diskFaults(err) {
 		s.world.violate("%s does not start: %v", s.id, err)
 	}
 	return false

@@ -199,7 +199,8 @@ func (s *site) watch(p *process) {
 		default:
 		}
 		s.world.note("%s can't go on: %v", s.id, err)
-		if !errors.Is(err, cluster.ErrNotMember) && !s.world.diskFaults(err) && !strings.Contains(err.Error(), "no majority ever had") {
+		if !errors.Is(err, cluster.ErrNotMember) && !s.world.diskFaults(err) &&
+			!strings.Contains(err.Error(), "uncommitted entries that conflict") {
 			s.world.violate("%s can't go on: %v", s.id, err)
 		}
 		if errors.Is(err, cluster.ErrNotMember) {

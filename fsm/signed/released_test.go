@@ -1,6 +1,7 @@
 package signed
 
 import (
+	"cmp"
 	"crypto/ed25519"
 	"fmt"
 	"os"
@@ -45,6 +46,15 @@ func releasedExamples() []example {
 	)
 }
 
+// renamedExamples has the current names of examples that the releases' files know by another name.
+var renamedExamples = map[string]string{
+	"A statement about vendor keys": "A key rotation record",
+	"A statement that limits a key": "A key rotation record with limits",
+	"Usage of a contract":           "A signed usage report",
+	"A permit":                      "An offline permit",
+	"A backup's seal":               "A backup seal",
+}
+
 // The page can change with the code, and these documents can't. Each line has the name of an example,
 // and the example as the release signed it. A release's file has only the documents that were new in it.
 func TestDocumentsOfReleases(t *testing.T) {
@@ -57,6 +67,7 @@ func TestDocumentsOfReleases(t *testing.T) {
 			}
 			for line := range strings.Lines(string(text)) {
 				name, document, _ := strings.Cut(strings.TrimSpace(line), ": ")
+				name = cmp.Or(renamedExamples[name], name)
 				at := slices.IndexFunc(all, func(e example) bool { return e.name == name })
 				if at < 0 {
 					t.Fatalf("the example %q is gone", name)

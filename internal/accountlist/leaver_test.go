@@ -93,7 +93,7 @@ func TestWhatIsSaidOfLeavers(t *testing.T) {
 		{"username,status,state\na,1,1\nb,2,1\nc,3,1\nd,4,1\ne,1,3", "", "a !b c d !e"},
 
 		{"upn,mail\ng_x#EXT#@t,gus@x\nh_i_y#EXT#@t,", "", "gus@x h_i@y; guests who are listed under the address…"},
-		{"name\ng_x#EXT#@t", "", "g_x#EXT#@t; guests don't sign in with…"},
+		{"name\ng_x#EXT#@t", "", "g_x#EXT#@t; line 2 has a name with #EXT#, which guests don't sign in with…"},
 	} {
 		if got := told(x.file, Options{State: x.state}); !matches(got, x.want) {
 			t.Errorf("%q, %q: %s", x.file, x.state, got)

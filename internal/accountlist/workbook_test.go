@@ -111,7 +111,7 @@ func TestSheets(t *testing.T) {
 		"one with areas": {book(`name="Old"`, bob, `name="Now"`, textRow("name", "area")+textRow("ann", "primary")), "", "ann"},
 		"no list":        {book(`name="Notes"`, textRow("Notes")), "", "in its first 50 rows, no sheet of the workbook has a header…"},
 		"no shared text": {book(`name="A"`, `<row><c r="B7" t="s"><v>0</v></c></row>`), "", `the workbook is damaged (the cell "B7" has no text)…`},
-		"a far column":   {book(`name="A"`, `<row><c r="ZZZ1"><v>1</v></c></row>`), "", `line 1: the cell "ZZZ1" is beyond the 1000 columns…`},
+		"a far column":   {book(`name="A"`, `<row><c r="ZZZ1"><v>1</v></c></row>`), "", `line 1: the cell "ZZZ1" is beyond the maximum of 1000 columns…`},
 		"a far row":      {book(`name="A"`, ann+`<row r="2000000000"/>`), "", "the workbook is damaged (the row after row 2 is out of place)…"},
 		"cut off":        {book(`name="A"`, ann+`<row>`), "", "the workbook is damaged…"},
 	} {

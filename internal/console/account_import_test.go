@@ -24,7 +24,7 @@ func TestImportAsksAndSaysWhatItRead(t *testing.T) {
 	form := url.Values{"_kept": {base64.RawURLEncoding.EncodeToString([]byte("uid,mail\nann,ann@acme.example\n"))}, "list_area": {areaOfList}}
 	wantPage(t, send("POST", "/instances/1/import", form.Encode()), 400, "choose one with the field “Name column”")
 	form.Set("name_column", "mail")
-	wantPage(t, send("POST", "/instances/1/import", form.Encode()), 400, "choose one with the field “Area”")
+	wantPage(t, send("POST", "/instances/1/import", form.Encode()), 400, "choose an area with the field “Area”")
 	form.Set("list_area", "extranet")
 	wantPage(t, send("POST", "/instances/1/import", form.Encode()), 200, "1 active", html.EscapeString(`name from "mail", all in area extranet`))
 }

@@ -82,7 +82,7 @@ func TestTwoAdministratorsChangeOneGroup(t *testing.T) {
 	lab.shown = `{"name":"lab","revision":80,"members":{"users":["ann","cid","dan"]}}`
 	typed := filledIn(opened, "users", "ann\r\nbob\r\neva")
 	told := send("POST", path, typed)
-	wantPage(t, told, 412, "People: they added dan, and removed bob.")
+	wantPage(t, told, 412, "Users: they added dan, and removed bob.")
 	wantPage(t, send("POST", path, filledIn(told)), 303, "")
 	lab.wantWrites(t, `"80" {"users":["ann","dan","eva"]}`)
 
