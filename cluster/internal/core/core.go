@@ -109,7 +109,7 @@ func (c *Core) Fail(err error) {
 	c.Broken.Store(true)
 	select {
 	case c.Failed <- err:
-		c.Log.Error("the node is stopping because of a fatal error", "reason", err)
+		c.Log.Error("the node is stopping because it can't continue", "reason", err)
 	default:
 	}
 }
