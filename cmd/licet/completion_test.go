@@ -40,6 +40,8 @@ func TestCompletion(t *testing.T) {
 		{"--output json pool li", "list"},
 		{"token create x --role site", "site-operator"},
 		{"run a b --on-loss ", "terminate warn"},
+		{"run a b --leftovers ", "wait end leave"},
+		{"run a b --leftovers=e", "--leftovers=end"},
 		{"contract apply ", ":files"},
 		{"contract apply --token-file x", ":files"},
 		{"contract apply --token-file=x", ":files"},

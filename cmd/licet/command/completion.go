@@ -96,15 +96,13 @@ func (t typed) complete(words []string) (found []suggestion, files bool) {
 	name, value, inOne := strings.Cut(last, "=")
 	switch {
 	case t.open != nil:
-		of, _ := MeaningOf(t.open)
-		found, files = t.values(of)
+		found, files = t.flagValues(t.open)
 	case strings.HasPrefix(last, "-") && inOne && !t.ended:
 		flag, _ := t.find(strings.TrimLeft(name, "-"))
 		if flag == nil {
 			return nil, false
 		}
-		of, _ := MeaningOf(flag)
-		if found, files = t.values(of); files {
+		if found, files = t.flagValues(flag); files {
 			return nil, true
 		}
 		return startWith(value, found, name+"="), false
@@ -167,6 +165,18 @@ func (t typed) argument() string {
 	return strings.Trim(names[len(t.words)], "[.]")
 }
 
+// flagValues suggests values for a flag. Flags that share the placeholder ACTION are told apart by name.
+func (t typed) flagValues(flag cli.Flag) (found []suggestion, files bool) {
+	switch flag.Names()[0] {
+	case "on-loss":
+		return words("terminate", "warn"), false
+	case "leftovers":
+		return words("wait", "end", "leave"), false
+	}
+	of, _ := MeaningOf(flag)
+	return t.values(of)
+}
+
 // values are those of a flag or argument, by what the help calls them.
 func (t typed) values(of string) (found []suggestion, files bool) {
 	switch of {
@@ -176,10 +186,6 @@ func (t typed) values(of string) (found []suggestion, files bool) {
 		return words(slices.Sorted(maps.Keys(shells))...), false
 	case "FORM":
 		return words(outputShort, outputWide, OutputJSON, OutputYAML, outputCSV), false
-	case "WHAT":
-		return words("terminate", "warn"), false
-	case "FATE":
-		return words("wait", "end", "leave"), false
 	case "ROLE":
 		for _, role := range t.s.Program.Roles {
 			found = append(found, suggestion{role, ""})
