@@ -46,6 +46,11 @@ var accountGoldens = []golden{
 	},
 	{name: "account-totals", args: "account totals 1", answer: totalsAnswer, request: "GET /v1/instances/1/totals"},
 	{name: "account-import", args: "account import 1 testdata/accounts.csv", answer: `{"active":2,"blocked":1}`, request: "POST /v1/instances/1/imports"},
+	{
+		name: "account-import-dry-run", args: "account import 1 testdata/accounts.csv --dry-run",
+		answer: `{"active":2,"blocked":1}`, request: "POST /v1/instances/1/imports?dry_run=true",
+		header: map[string]string{"Licet-Dry-Run": "true"},
+	},
 	{name: "account-export", args: "account export 1", answer: "name,area,account state\nann@acme.example,primary,Yes\nBob,primary,No\n", kind: "text/csv", request: "GET /v1/instances/1/export"},
 	{name: "account-sync", args: "account sync 1 testdata/accounts.csv", answer: syncedAnswer, request: "POST /v1/instances/1/syncs"},
 	{name: "account-sync-dry-run", args: "account sync 1 testdata/accounts.csv --block-missing 5 --dry-run", answer: syncedAnswer, request: "POST /v1/instances/1/syncs?block_missing=5&dry_run=true", header: map[string]string{"Licet-Dry-Run": "true"}},

@@ -106,6 +106,10 @@ var goldens = []golden{
 	{name: "queue-keep", args: "queue keep 7", answer: commandtest.TicketAnswer, request: "POST /v1/tickets/7/keep"},
 	{name: "queue-claim", args: "queue claim 7", answer: `{"lease":` + strings.TrimSuffix(commandtest.LeaseAnswer, "}") + `,"handle":"secret"}}`, status: 201, request: "POST /v1/tickets/7/claim"},
 	{name: "queue-leave", args: "queue leave 7", answer: `{"ticket":7,"already":false}`, request: "POST /v1/tickets/7/leave"},
+	{
+		name: "queue-leave-dry-run", args: "queue leave 7 --dry-run", answer: `{"ticket":7,"already":false}`,
+		request: "POST /v1/tickets/7/leave?dry_run=true", header: map[string]string{"Licet-Dry-Run": "true"},
+	},
 	{name: "keys", args: "keys", answer: commandtest.KeysAnswer, request: "GET /v1/keys"},
 }
 

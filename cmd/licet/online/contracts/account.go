@@ -344,6 +344,6 @@ func accountImport(s *command.Session) error {
 	}
 	a.Raw = withColumns(a.Raw, file)
 	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Imported) {
-		p.Line("Created %d active and %d blocked users.", x.Active, x.Blocked)
+		p.Done("create", "%d active and %d blocked users", x.Active, x.Blocked)
 	})
 }

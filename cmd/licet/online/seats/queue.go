@@ -145,9 +145,12 @@ func printLeft(s *command.Session, a *client.Answer[apiv1.TicketLeft], err error
 		return err
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.TicketLeft) {
-		if x.Already {
+		switch {
+		case x.Already:
 			p.Line("Ticket %d had already left the queue.", x.Ticket)
-		} else {
+		case p.DryRun:
+			p.Done("remove", "ticket %d from the queue", x.Ticket)
+		default:
 			p.Line("Ticket %d has left the queue.", x.Ticket)
 		}
 	})
