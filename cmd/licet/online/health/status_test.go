@@ -41,7 +41,7 @@ func TestStatus(t *testing.T) {
 		{"busy", func(s *apiv1.NodeStatus) { s.Queue = apiv1.Queue{Waiting: 3000, Limit: 4096} }, command.ExitOK, []string{"paris has 3000 writes waiting (the limit is 4096)"}},
 		{"nearly full", func(s *apiv1.NodeStatus) { s.Disk = &apiv1.DiskSpace{FreeBytes: 5 << 30, SizeBytes: 100 << 30} }, command.ExitOK, []string{"paris has only 5.0 GiB of disk space left (5 %)"}},
 		{"full in bytes", func(s *apiv1.NodeStatus) { s.Disk = &apiv1.DiskSpace{FreeBytes: 1 << 20, SizeBytes: 2 << 20} }, command.ExitOK, []string{"paris has only 1.0 MiB of disk space left (50 %)"}},
-		{"about to lose its certificate", func(s *apiv1.NodeStatus) { s.CertificateEnds = new(time.Now().Add(73 * time.Hour)) }, command.ExitOK, []string{"paris's node certificate expires in 3 days", "SIGHUP"}},
+		{"about to lose its certificate", func(s *apiv1.NodeStatus) { s.CertificateEnds = new(time.Now().Add(73 * time.Hour)) }, command.ExitOK, []string{"paris's node certificate expires in 3 days", "replace the CA", "SIGHUP"}},
 		{"without one for the API", func(s *apiv1.NodeStatus) { s.HTTPCertificateEnds = new(time.Now().Add(-73 * time.Hour)) }, command.ExitOK, []string{"paris's API or console certificate expired 3 days ago"}},
 		{"well in all that", func(s *apiv1.NodeStatus) {
 			s.Consensus.LastContactMs, s.CertificateEnds = new(int64(12)), new(time.Now().Add(1000*time.Hour))
@@ -149,12 +149,12 @@ func TestStatusBesideASilentNode(t *testing.T) {
 	})
 	endpoints := []string{"LICET_ENDPOINTS=http://" + silent.Addr().String() + "," + leader.URL}
 	got := run(t, endpoints, "status")
-	for _, want := range []string{"2 of 3 voters are healthy: if one more fails", silent.Addr().String() + " does not answer (no answer in time)"} {
+	for _, want := range []string{"2 of 3 voters are healthy: if one more fails", silent.Addr().String() + " is not responding (timed out)"} {
 		if !strings.Contains(got.Out, want) || got.Code != command.ExitOK {
 			t.Errorf("%q is not in\n%+v", want, got)
 		}
 	}
-	if got := run(t, endpoints, "cluster", "members"); got.Code != command.ExitOK || strings.Contains(got.Err, "does not answer") {
+	if got := run(t, endpoints, "cluster", "members"); got.Code != command.ExitOK || strings.Contains(got.Err, "is not responding") {
 		t.Errorf("a command waits for the silent node so long that it says so: %+v", got)
 	}
 }

@@ -43,7 +43,9 @@ func (f *findings) vitals(v *apiv1.NodeStatus, now time.Time) {
 		ends *time.Time
 	}{{"node certificate", v.CertificateEnds}, {"API or console certificate", v.HTTPCertificateEnds}} {
 		if c.ends != nil && c.ends.Sub(now) < noun.CertificateSoon {
-			f.add("Issue a new certificate, replace the file and send the node SIGHUP.",
+			// The status doesn't say who issued a certificate, so the next step covers both cases.
+			f.add("If the node issues this certificate itself (tls.ca_key), its CA is expiring: replace the CA, as "+
+				"described in docs/tls.md. Otherwise issue a new certificate, replace the file and send the node SIGHUP.",
 				"%s's %s %s", v.ID, c.name, ending(*c.ends, now))
 		}
 	}
