@@ -93,7 +93,8 @@ func TestAuditExport(t *testing.T) {
 		if strings.Join(seqs, " ") != c.seqs {
 			t.Errorf("%s: rows %v", c.args, seqs)
 		}
-		if strings.Contains(got.Err, "1 rows from before 1970-01-05T00:00:00Z are missing") != strings.Contains(string(text), `"gap"`) {
+		const missing = "entries from before 1970-01-05T00:00:00Z are missing (1 in total)"
+		if strings.Contains(got.Err, missing) != strings.Contains(string(text), `"gap"`) {
 			t.Errorf("%s: %s", c.args, got.Err)
 		}
 		want := command.ExitOK
@@ -110,7 +111,7 @@ func TestAuditExport(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := run(t, commandtest.At(exportFake(t, false).Server), "audit", "export", "--out", out)
-	if text, err := os.ReadFile(out); got.Code != command.ExitInternal || !strings.Contains(got.Err, "does not give whole rows") || err != nil || string(text) != "before" {
+	if text, err := os.ReadFile(out); got.Code != command.ExitInternal || !strings.Contains(got.Err, "too old to return complete entries") || err != nil || string(text) != "before" {
 		t.Errorf("%+v %q %v", got, text, err)
 	}
 }
@@ -118,7 +119,7 @@ func TestAuditExport(t *testing.T) {
 // D5: a row with a wrong date does not end an export early.
 func TestAuditExportAcrossASetback(t *testing.T) {
 	node := exportFake(t, true, apiv1.ClockSetback{Row: 6, To: time.Date(1970, 1, 3, 0, 0, 0, 0, time.UTC)})
-	if got := run(t, commandtest.At(node.Server), "audit", "export", "--to", "1970-01-03"); !strings.Contains(got.Err, "rows 1 to 5 were exported") {
+	if got := run(t, commandtest.At(node.Server), "audit", "export", "--to", "1970-01-03"); !strings.Contains(got.Err, "exported entries 1 to 5") {
 		t.Errorf("%+v", got)
 	}
 }

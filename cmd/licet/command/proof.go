@@ -26,6 +26,6 @@ func (s *Session) WithProof(proof, document string) string {
 // Unproven is the error for --proof if there is no proof.
 func Unproven(what string) error {
 	return Failf(ExitRefused,
-		"Send this cluster's key (`licet cluster keys`) to the vendor, and ask them to sign the contract for it.",
+		"Ask the vendor to issue the contract for this cluster's key, which `licet cluster keys` shows.",
 		"there is no proof for %s, because the vendor did not sign the contract for this cluster", what)
 }

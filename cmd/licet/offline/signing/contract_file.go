@@ -34,7 +34,7 @@ const contractFileHelp = `CONTRACT.yaml describes the contract (- reads standard
       borrow:             # if omitted, the customer sets the borrowing rules
         days: 14          # the longest time a seat can be borrowed; 0 forbids borrowing
         early_return: true  # a borrowed seat can be returned early or revoked (default: false)
-        moves: 3          # instead of early_return: allow this many moves or early returns in
+        # moves: 3        # instead of early_return: allow this many moves or early returns in
                           # 12 months; borrowed seats must then be locked to a machine
       values: {edition: pro, order: 4711}       # custom values, passed to your program with its seat
   extra:                  # additional seats for a limited period

@@ -27,10 +27,13 @@ func Doctor() *cli.Command {
 			"  cluster     fails if no node responds, there is no leader, or nodes are inconsistent with each other\n" +
 			"  node        fails if an endpoint does not respond; warns if a node is not ready or has a problem\n" +
 			"  replicas    fails if two nodes have different states at the same index; warns if a node is behind\n" +
+			"  history     warns if the audit trail will cover fewer days than its target, at the current rate\n" +
+			"  time        fails if the cluster's time differs from the clocks of its nodes\n" +
 			"  members     warns if a member is missing\n" +
 			"  quorum      warns if one more failure would stop writes\n" +
 			"  clocks      warns if clocks differ by more than a fifth of limits.max_clock_skew\n" +
 			"  versions    warns if nodes run different versions\n" +
+			"  counts      warns if a node's counts don't match its data\n" +
 			"  backups     warns if a node fails to write or copy a backup, if no node copies its backups, or if\n" +
 			"              the newest backup is older than twice backup.every\n" +
 			"  recovery    warns if the recovery file is outdated or missing\n" +
@@ -38,7 +41,10 @@ func Doctor() *cli.Command {
 			"  partitions  warns about pools and seats that would not keep working through a network partition;\n" +
 			"              in JSON and in a pipe, the name of this check is cuts\n" +
 			"  contracts   warns if a contract's vendor key was revoked, or the vendor's programs reject its seats\n" +
+			"  tokens      warns if an API token expires within 30 days and is past half of its lifetime\n" +
 			"  names       warns if a person exists twice in an instance, or a pool includes and excludes a user\n" +
+			"  pools       warns if a pool will soon shrink, can't use a contract's seats, has a limit that is too\n" +
+			"              small for one seat, or has stale data from a monitored server\n" +
 			"  groups      warns if a pool has rules for groups, and trusts the groups that clients send\n" +
 			"With --config, the command first checks this machine's node, whether or not it is running. Run\n" +
 			"the command as the node's user:\n" +

@@ -134,8 +134,8 @@ func (e *export) tell(s *command.Session) {
 		s.Note("exported entries %d to %d", e.first, e.last)
 	}
 	if e.missing > 0 {
-		s.Note("%d entries from before %s are missing; "+
-			"another node may have them, unless they were deleted because of their age", e.missing, noun.When(e.completeFrom))
+		s.Note("entries from before %s are missing (%d in total); another node may have them, "+
+			"unless they were deleted because of their age", noun.When(e.completeFrom), e.missing)
 	}
 }
 
