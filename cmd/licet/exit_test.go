@@ -65,7 +65,7 @@ func TestOutcomeUnknown(t *testing.T) {
 	f.Config.Handler = http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
 	environ := append(commandtest.At(f.Server), "LICET_TIMEOUT=300ms")
 	got := run(t, environ, "instance", "remove", "7")
-	if got.Code != command.ExitUnknown || !strings.Contains(got.Err, "It is not known whether the request was carried out") || !strings.Contains(got.Err, "with --request-id 01") {
+	if got.Code != command.ExitUnknown || !strings.Contains(got.Err, "The request may or may not have been applied") || !strings.Contains(got.Err, "with --request-id 01") {
 		t.Errorf("%+v", got)
 	}
 	if got := run(t, environ, "cluster", "leave"); got.Code != command.ExitUnknown || strings.Contains(got.Err, "--request-id") {

@@ -13,7 +13,7 @@ import (
 func TestGossipKeyMake(t *testing.T) {
 	t.Chdir(t.TempDir())
 	run.Want(t, command.ExitOK, "secrets/gossip.key", "gossip", "key", "make", "secrets/gossip.key")
-	run.Want(t, command.ExitUsage, "exists already", "gossip", "key", "make", "secrets/gossip.key")
+	run.Want(t, command.ExitUsage, "already exists", "gossip", "key", "make", "secrets/gossip.key")
 	run.Want(t, command.ExitOK, "", "tls", "init", "--nodes", "a", "--dir", "tls")
 	var keys []string
 	for _, file := range []string{"secrets/gossip.key", "tls/gossip.key"} {
@@ -82,7 +82,7 @@ func TestKeysAreSaved(t *testing.T) {
 		}
 	}
 	got := run(t, commandtest.At(i.Server), "instance", "create", "themis", "b", "--allocate", "primary=1", "--out", "no/l.key")
-	if got.Code != command.ExitInternal || !strings.Contains(got.Err, "The request itself was carried out. Get the key with `licet instance key 1`") {
+	if got.Code != command.ExitInternal || !strings.Contains(got.Err, "The change itself succeeded. Get the key with `licet instance key 1`") {
 		t.Errorf("%+v", got)
 	}
 }
@@ -118,5 +118,5 @@ func TestToken(t *testing.T) {
 func TestUnsignedContractIsNotApplied(t *testing.T) {
 	t.Chdir(t.TempDir())
 	commandtest.Write(t, "c.yaml", commandtest.ContractYAML)
-	run.Want(t, command.ExitUsage, "holds no signed contract", "contract", "apply", "c.yaml")
+	run.Want(t, command.ExitUsage, "contains no signed contract", "contract", "apply", "c.yaml")
 }

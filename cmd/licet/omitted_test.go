@@ -38,10 +38,10 @@ func TestPoolIsOptional(t *testing.T) {
 // A program's flags are its own, or licet asks for --. Calls of the first release, which end with whose seat it is, keep their meaning.
 func TestFlagsAfterTheProgram(t *testing.T) {
 	for line, want := range map[string]string{
-		"design cad solve -v":                                 "write -- before the program",
+		"design cad solve -v":                                 "put -- before the program",
 		"design cad solve --help":                             "--help could be meant for licet or for solve",
-		"design cad solve --count 3 -v -- x":                  "write -- before the program",
-		"--count 2 design cad solve -j4 --user ann":           "write -- before the program",
+		"design cad solve --count 3 -v -- x":                  "put -- before the program",
+		"--count 2 design cad solve -j4 --user ann":           "put -- before the program",
 		"design cad -- solve --count 3 -- x":                  "-- design cad solve --count 3 -- x",
 		"design cad solve in.dat --user ann":                  "--user=ann -- design cad solve in.dat",
 		"design cad solve --user ann --client=ws --wait 0":    "--user=ann --client=ws --wait=0 -- design cad solve",
@@ -52,7 +52,7 @@ func TestFlagsAfterTheProgram(t *testing.T) {
 		"design cad solve in.dat -o out.dat":                  "-o could be meant for licet or for solve",
 		"design cad curl --user ann https://intranet.example": "--user could be meant for licet or for curl",
 		"design cad cargo test -- --nocapture":                "-- could be meant for licet or for cargo",
-		"rigs ./test.sh --fast":                               "write -- before the program",
+		"rigs ./test.sh --fast":                               "put -- before the program",
 	} {
 		arranged, err := command.Arrange(program().App(command.Streams{}), strings.Fields("run "+line))
 		if err == nil {

@@ -200,7 +200,7 @@ func TestMailsThatCantBeRead(t *testing.T) {
 	commandtest.Write(t, "contract.yaml", strings.Replace(commandtest.ContractYAML, "revision: 2", "revision: 3", 1))
 	newer := run.Want(t, command.ExitOK, "", "vendor", "sign", "contract.yaml", "--key", "vendor.key").Out
 	commandtest.Write(t, "mail", commandtest.Folded(newer)+"\nAnn wrote:\n"+commandtest.Lined(commandtest.Folded(older), "> "))
-	run.Want(t, command.ExitRefused, "contract themis in revision 3 and contract themis in revision 2", "vendor", "verify", "mail", "--public-key", "vendor.pub")
+	run.Want(t, command.ExitRefused, "revision 3 of contract themis and revision 2 of contract themis", "vendor", "verify", "mail", "--public-key", "vendor.pub")
 	commandtest.Write(t, "mail", "\r\n")
 	run.Want(t, command.ExitRefused, "mail is empty", "vendor", "verify", "mail", "--public-key", "vendor.pub")
 	commandtest.Write(t, "mail", newer[:200])

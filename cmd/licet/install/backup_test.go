@@ -24,7 +24,7 @@ func TestBackupsLeaveTheMachine(t *testing.T) {
 	s.says("backup.copy_command: exit status 1: cp:", "doctor")
 	check(t, os.Mkdir(share, 0o700))
 	s.clock.ahead.Add(int64(time.Minute))
-	s.says("the last copy left bordeaux", "doctor")
+	s.says("bordeaux last copied a backup", "doctor")
 	list, err := backup.List(share)
 	check(t, err)
 	name, copies := filepath.Base(list[0].Path), &site{t: t, dir: share}

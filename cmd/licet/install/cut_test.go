@@ -40,7 +40,7 @@ func TestSeatComesHomeAndIsHandedOver(t *testing.T) {
 	paris.start()
 	await("it is at home", func(l apiv1.Lease) bool { return l.Anchor == "paris" })
 	paris.followsLeader()
-	paris.want(command.ExitRefused, "its node paris responds", "cluster", "declare-dark", "paris")
+	paris.want(command.ExitRefused, "its node paris is reachable", "cluster", "declare-dark", "paris")
 
 	paris.removed = true
 	paris.want(0, "left the cluster", "cluster", "leave")

@@ -137,7 +137,7 @@ func TestAllMachinesAreLost(t *testing.T) {
 	ca := first.read("ca.pem")
 	proven(first, ca)
 
-	sites[1].says("knows of a recovery file", "doctor")
+	sites[1].says("has a record of a recovery file", "doctor")
 	first.want(0, "", "recovery-file", at("recovery"), "--config", first.config())
 	sites[1].says("has the current keys", "doctor")
 	first.want(0, "", "cluster", "signing-key", "rotate")
@@ -388,7 +388,7 @@ auth: {operator_token_file: token}
 	}
 	s.stop()
 	s.start()
-	s.says("the last copy left bordeaux", "doctor")
+	s.says("bordeaux last copied a backup", "doctor")
 	s.says("has the current keys", "doctor")
 	s.says("aquitaine", "cluster", "members")
 	check(t, s.handshake("balancer.example", ca))

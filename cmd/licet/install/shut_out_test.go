@@ -196,7 +196,7 @@ func TestStolenNode(t *testing.T) {
 	left("a later token", "a member's certificate", "a person's token", "an invitation", "root's token", kept[0], "the gossip key", kept[1], kept[2])
 
 	stop := work(t, dir, "old.licet")
-	first.follow("At once", dir, asWritten)
+	first.follow("Revoke the node", dir, asWritten)
 	paris.stop()
 	left(kept...)
 	sites[1].says("a node was revoked", "doctor")
@@ -204,7 +204,7 @@ func TestStolenNode(t *testing.T) {
 	first.want(0, "would reject the seats of these contracts, including seats in use: maker:acme", "cluster", "signing-key", "retire", old, "--dry-run")
 	shutOut(command.ExitRefused, "will reject their seats: maker:acme", "--finish")
 
-	if said := first.follow("In the next days", dir, asWritten); strings.Contains(said, "is unreachable") {
+	if said := first.follow("Update desktops and contracts", dir, asWritten); strings.Contains(said, "is unreachable") {
 		t.Error(said)
 	}
 	// This must not spoil the new file.
@@ -213,7 +213,8 @@ func TestStolenNode(t *testing.T) {
 	stop()
 	stop = work(t, dir, "new.licet")
 	// The test doesn't wait until the old token has rested for two hours.
-	if said := first.follow("Finish", dir, strings.NewReplacer("--finish\n", "--finish --force")); strings.Contains(said, "acme") {
+	forced := strings.NewReplacer("--finish\n", "--finish --force")
+	if said := first.follow("Finish the revocation", dir, forced); strings.Contains(said, "acme") {
 		t.Error(said)
 	}
 	left()

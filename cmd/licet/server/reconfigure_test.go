@@ -5,6 +5,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/licet/licet/config"
@@ -33,7 +34,9 @@ func TestTakenOver(t *testing.T) {
 	}
 	var said []string
 	section := ""
-	for _, m := range regexp.MustCompile(`(?m)^(\w+):$|SIGHUP\.\n  (\w+):`).FindAllStringSubmatch(config.Example(), -1) {
+	// The comment above a key may be wrapped at any of its spaces.
+	reloadable := strings.ReplaceAll(`Reloaded on SIGHUP, without a restart\.`, " ", `[\s#]+`)
+	for _, m := range regexp.MustCompile(`(?m)^(\w+):$|`+reloadable+`\n  (\w+):`).FindAllStringSubmatch(config.Example(), -1) {
 		if section = cmp.Or(m[1], section); m[2] != "" {
 			said = append(said, section+"."+m[2])
 		}

@@ -20,9 +20,9 @@ func TestTLS(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 	ca, _ := os.ReadFile("tls/ca.pem")
-	run.Want(t, command.ExitUsage, "tls/ca.pem exists already", "tls", "init", "--nodes", "nice", "--dir", "tls")
+	run.Want(t, command.ExitUsage, "tls/ca.pem already exists", "tls", "init", "--nodes", "nice", "--dir", "tls")
 	run.Want(t, command.ExitOK, "tls/nice.pem", "tls", "node", "nice", "--dir", "tls")
-	run.Want(t, command.ExitUsage, "tls/nice.pem exists already", "tls", "node", "nice", "--dir", "tls")
+	run.Want(t, command.ExitUsage, "tls/nice.pem already exists", "tls", "node", "nice", "--dir", "tls")
 	if again, _ := os.ReadFile("tls/ca.pem"); string(again) != string(ca) {
 		t.Error("the authority was overwritten")
 	}
@@ -69,12 +69,12 @@ func TestTLSFromElsewhere(t *testing.T) {
 	if got.Out != "lyon/lyon.csr\nlyon/lyon-key.pem\n" || commandtest.Mode(t, "lyon/lyon-key.pem") != 0o600 {
 		t.Errorf("%+v", got)
 	}
-	run.Want(t, command.ExitUsage, "lyon/lyon.csr exists already", "tls", "request", "lyon", "--dir", "lyon")
+	run.Want(t, command.ExitUsage, "lyon/lyon.csr already exists", "tls", "request", "lyon", "--dir", "lyon")
 	run.Want(t, command.ExitUsage, "the request is for", "tls", "sign", "lyon", "lyon/lyon.csr", "--dir", "pki")
 	run.Want(t, command.ExitUsage, "the request is for", "tls", "sign", "paris", "lyon/lyon.csr", "--dir", "pki")
-	run.Want(t, command.ExitUsage, "holds no certificate request", "tls", "sign", "paris", "pki/ca.pem", "--dir", "pki")
+	run.Want(t, command.ExitUsage, "contains no PEM certificate request", "tls", "sign", "paris", "pki/ca.pem", "--dir", "pki")
 	run.Want(t, command.ExitOK, "pki/lyon.pem", "tls", "sign", "lyon@east", "lyon/lyon.csr", "--dir", "pki")
-	run.Want(t, command.ExitUsage, "pki/lyon.pem exists already", "tls", "sign", "lyon@east", "lyon/lyon.csr", "--dir", "pki")
+	run.Want(t, command.ExitUsage, "pki/lyon.pem already exists", "tls", "sign", "lyon@east", "lyon/lyon.csr", "--dir", "pki")
 
 	check := func(code int, contains string, args ...string) commandtest.Ran {
 		t.Helper()
@@ -87,10 +87,10 @@ func TestTLSFromElsewhere(t *testing.T) {
 	check(command.ExitOK, "site      any", "pki/bordeaux.pem")
 	check(command.ExitOK, `"role":"node","id":"lyon","site":"east"`, "pki/lyon.pem", "-o", "json")
 	check(command.ExitUsage, "bordeaux-key.pem", "pki/lyon.pem", "--key", "pki/bordeaux-key.pem")
-	check(command.ExitRefused, "certificate carries no licet role", "pki/ca.pem")
-	check(command.ExitUsage, "holds no certificate", "lyon/lyon.csr")
+	check(command.ExitRefused, "certificate has no licet role", "pki/ca.pem")
+	check(command.ExitUsage, "contains no PEM certificate", "lyon/lyon.csr")
 	run.Want(t, command.ExitOK, "", "tls", "init", "--nodes", "paris", "--dir", "other")
-	refused := check(command.ExitRefused, "Nodes will reject this certificate: other/paris.pem: certificate does not lead to the cluster's authority", "other/paris.pem")
+	refused := check(command.ExitRefused, "Nodes will reject this certificate: other/paris.pem: certificate is not signed by the cluster's CA", "other/paris.pem")
 	if !strings.Contains(refused.Err, "next: ") {
 		t.Errorf("%+v", refused)
 	}

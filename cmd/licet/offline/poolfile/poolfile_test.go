@@ -38,21 +38,21 @@ func TestPoolExample(t *testing.T) {
 func TestPoolFileFaults(t *testing.T) {
 	for text, want := range map[string]string{
 		"name: a\ncontract: b\nsize: -1\nproducts: {cad: {}}\n":  "p.yaml:3: size: -1 is not a whole number from 1 to 1000000000",
-		"name: a\ncontract: b\nsize: ten\nproducts: {cad: {}}\n": "p.yaml:3: size: a text instead of a whole number",
-		"name: a\nname: b\n": "p.yaml:2: name: it is given twice, first in line 1",
-		"name: a\ncontract: b\nsize: 1\nproducts: [cad]\n":                                          "p.yaml:4: products: a list instead of names with values",
+		"name: a\ncontract: b\nsize: ten\nproducts: {cad: {}}\n": "p.yaml:3: size: expected a whole number, but found text",
+		"name: a\nname: b\n": "p.yaml:2: name: the field is set twice, first in line 1",
+		"name: a\ncontract: b\nsize: 1\nproducts: [cad]\n":                                          "p.yaml:4: products: expected names with values, but found a list",
 		"name: a\ncontract: b\nsize: 1\nproducts:\n  cad: {colour: red}\n":                          "p.yaml:5: products.cad.colour: there is no such field",
-		"name: a\ncontract: b\nsize: 1\nproducts: {cad: {}}\nshared: 1\n":                           "p.yaml:5: shared: a number instead of true or false",
-		"name: a\ncontract: b\nsize: 1\nproducts: {cad: {}}\nlinger: 99999999999\n":                 "p.yaml:5: linger: 99999999999 is too great",
-		"name: a\ncontract: b\nsize: 1\nproducts: {cad: {}}\nrestriction: {include_domains: a.b}\n": "p.yaml:5: restriction.include_domains: a text instead of a list",
+		"name: a\ncontract: b\nsize: 1\nproducts: {cad: {}}\nshared: 1\n":                           "p.yaml:5: shared: expected true or false, but found a number",
+		"name: a\ncontract: b\nsize: 1\nproducts: {cad: {}}\nlinger: 99999999999\n":                 "p.yaml:5: linger: 99999999999 is too large",
+		"name: a\ncontract: b\nsize: 1\nproducts: {cad: {}}\nrestriction: {include_domains: a.b}\n": "p.yaml:5: restriction.include_domains: expected a list, but found text",
 		"name: a b\ncontract: b\nsize: 0\nproducts: {cad: {}}\n":                                    "p.yaml:1: name: \"a b\" is not a valid name",
 		"name: a\ncontract: b\nsize: 1\nproducts:\n  cad: {max_checkout_days: 3651}\n":              "p.yaml:5: products.cad.max_checkout_days: \"3651\" is not a whole number from 0 to 3650",
 		"name: a\ncontract: b\nsize: 1\nproducts:\n  cad:\n    reservations: [{name: x}]\n":         "p.yaml:6: products.cad.reservations[0].seats: the value is missing",
 		"name: a\n":  "p.yaml: size: the value is missing",
 		"x: &a {}\n": "p.yaml:1: x: there is no such field",
-		"restriction:\n  include_emails: [" + strings.Repeat("a@b.c, ", 1001) + "]\n": "p.yaml:2: restriction.include_emails: 1001 exceed the limit of 1000",
+		"restriction:\n  include_emails: [" + strings.Repeat("a@b.c, ", 1001) + "]\n": "p.yaml:2: restriction.include_emails: 1001 entries exceed the limit of 1000",
 		"restriction:\n  include_emails: ['']\n":                                      "p.yaml:2: restriction.include_emails[0]: the value is missing",
-		"- a\n":                                                                       "p.yaml:1: a list instead of a pool's fields",
+		"- a\n":                                                                       "p.yaml:1: expected a pool's fields, but found a list",
 		"name: a\nproducts: {cad: }\n":                                                "p.yaml: contract: the value is missing",
 	} {
 		if _, err := Format.Read("p.yaml", []byte(text)); err == nil || !strings.Contains(err.Error(), want) {
@@ -93,7 +93,7 @@ func TestPoolAsPeopleTypeIt(t *testing.T) {
 		"site: le\u00a0mans\n":                                   "U+00A0",
 		"linger: 5\u00a0# seconds\n":                             "U+00A0",
 		"lin\u00adger: 1\n":                                      "U+00AD",
-		"note: cost centre: 4711\n":                              "put a text with a colon in quotes",
+		"note: cost centre: 4711\n":                              "put quotes around a value that contains a colon",
 		"note: |\n  one\n  two\n":                                "write one line",
 		"restriction:\n  include_domains:\n  - *.acme.example\n": "put the text in quotes",
 	} {

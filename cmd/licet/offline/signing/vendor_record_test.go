@@ -110,11 +110,11 @@ func TestVendorSignsTerms(t *testing.T) {
 		!strings.Contains(said, "borrowed seats of solver can't be returned early") {
 		t.Errorf("it says: %s", said)
 	}
-	run.Want(t, command.ExitOK, `each person takes one seat of solver, with at most 4 sessions
-a seat of solver costs 42 of units
-a seat of solver can be taken back after 30 minutes idle at the earliest
+	run.Want(t, command.ExitOK, `each user takes one seat of solver, with at most 4 sessions
+a seat of solver costs 42 units of units
+an idle seat of solver can be released after 30 minutes at the earliest
 solver can be borrowed for at most 14 days, and can't be returned early
-solver has the values order="0042"
+solver has the custom values order="0042"
 `, "vendor", "verify", "a.contract", "--public-key", "vendor.pub")
 	for _, borrow := range []string{"{days: 14, early_return: true}", "{days: 0}"} {
 		if err := os.Remove("a.contract"); err != nil {

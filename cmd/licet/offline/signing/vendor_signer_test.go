@@ -31,7 +31,7 @@ func TestKeyWithPassword(t *testing.T) {
 		code    int
 		says    string
 	}{
-		{nil, command.ExitUsage, "nobody can type it here"},
+		{nil, command.ExitUsage, "there is no terminal to ask for it"},
 		{[]string{command.PasswordVariable + "=correct house"}, command.ExitUsage, "the password is wrong"},
 		{secret, command.ExitOK, ""},
 	} {

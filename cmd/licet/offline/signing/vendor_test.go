@@ -22,14 +22,14 @@ func TestVendor(t *testing.T) {
 		t.Errorf("vendor.key has mode %o", got)
 	}
 	secret, _ := os.ReadFile("vendor.key")
-	run.Want(t, command.ExitUsage, "vendor.key exists already and is not overwritten", "vendor", "keygen")
+	run.Want(t, command.ExitUsage, "vendor.key already exists and will not be overwritten", "vendor", "keygen")
 	if again, _ := os.ReadFile("vendor.key"); string(again) != string(secret) {
 		t.Error("the key was overwritten")
 	}
 	if err := os.Remove("vendor.key"); err != nil {
 		t.Fatal(err)
 	}
-	run.Want(t, command.ExitUsage, "vendor.pub exists already", "vendor", "keygen")
+	run.Want(t, command.ExitUsage, "vendor.pub already exists", "vendor", "keygen")
 	if _, err := os.Stat("vendor.key"); err == nil {
 		t.Error("half a pair was made")
 	}
@@ -168,10 +168,10 @@ func TestVerifyWithAMark(t *testing.T) {
 		}
 	}
 	commandtest.Write(t, "mark", "licet-mark-v1 2026-01-01T00:00:00Z 00000000\n")
-	run.Want(t, command.ExitRefused, "the mark of the clock can't be read", whole...)
+	run.Want(t, command.ExitRefused, "the record of the last known time can't be read", whole...)
 	if err := os.Remove("mark"); err != nil {
 		t.Fatal(err)
 	}
 	run.Want(t, command.ExitOK, "valid    true", whole...)
-	run.Want(t, command.ExitRefused, "the mark of the clock can't be stored", append(whole[:len(whole)-1], "no-such-directory/mark")...)
+	run.Want(t, command.ExitRefused, "the record of the last known time can't be saved", append(whole[:len(whole)-1], "no-such-directory/mark")...)
 }

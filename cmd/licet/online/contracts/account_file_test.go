@@ -83,7 +83,7 @@ func TestExportAsSaved(t *testing.T) {
 	}{
 		{one, "sync", command.ExitUsage, "choose one with --name-column", ""},
 		{one, "sync --name-column uid", command.ExitUsage, `set --state-column to "Status=VALUE,VALUE"`, ""},
-		{two, "import" + settled, command.ExitUsage, "the areas extranet, primary: choose one with --area", ""},
+		{two, "import" + settled, command.ExitUsage, "the areas extranet, primary: choose an area with --area", ""},
 		{one, "sync --area a --area b" + settled, command.ExitUsage, "takes a single area", ""},
 		{one, "sync" + settled, command.ExitOK, `name from "uid", all in area primary, state from "Status"`, `[{"area":"primary","name":"ann"}]`},
 		{two, "import --area extranet --id-column mail" + settled, command.ExitOK, `permanent id from "mail"`, "bob,extranet,No,bob@acme.example"},

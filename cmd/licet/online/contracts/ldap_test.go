@@ -43,7 +43,7 @@ func TestListing(t *testing.T) {
 	faults := []string{
 		"bob: the entry has no mail",
 		"cid: mail has 2 values, but licet needs exactly one; choose another attribute with --name-attribute",
-		`dan: mail: "=dan" does not start with a letter, digit or _, or ends with a space`,
+		`dan: mail: "=dan" must start with a letter, digit or _, and must not end with a space`,
 		"eve2: eve has the same mail: eve@ACME.example",
 	}
 	if !slices.Equal(l.faults, faults) {
@@ -183,13 +183,15 @@ func TestDirectoriesPage(t *testing.T) {
 	if len(commands) != 2 {
 		t.Fatalf("%d commands", len(commands))
 	}
+	node := commandtest.NewFake(t, 200, `{"instances":[{"serial":1,"name":"intranet"}]}`)
 	for _, c := range commands {
 		var args []string
 		for _, word := range regexp.MustCompile(`'[^']*'|[^\s\\]+`).FindAllString(c[1], -1) {
 			args = append(args, strings.Trim(word, "'"))
 		}
 		// What is missing is its files.
-		if got := run(t, nil, args...); got.Code != command.ExitUsage || !strings.Contains(got.Err, "/etc/licet/ldap") {
+		got := run(t, commandtest.At(node.Server), args...)
+		if got.Code != command.ExitUsage || !strings.Contains(got.Err, "/etc/licet/ldap") {
 			t.Errorf("%q: %+v", args, got)
 		}
 	}

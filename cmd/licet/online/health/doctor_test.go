@@ -41,13 +41,13 @@ func TestDoctorOfACluster(t *testing.T) {
 		{"versions differ", func(*apiv1.NodeStatus) {}, strings.Replace(well, `"version":"1"`, `"version":"2"`, 1), command.ExitOK, []string{"warn  versions      the members run different versions: 1, 2\n"}},
 		{"the disk is nearly full", func(s *apiv1.NodeStatus) { s.Disk = &apiv1.DiskSpace{FreeBytes: 1, SizeBytes: 1 << 40} }, well, command.ExitOK, []string{"warn  node          lyon has only 1 B of disk space left"}},
 		{"history lasts a year", func(s *apiv1.NodeStatus) { s.History = &apiv1.HistoryReach{ReachDays: 365, WantedDays: 365} }, well, command.ExitOK, []string{
-			"ok    history       at the present rate, the history of lyon will reach back 365 days\n",
+			"ok    history       at the current rate, the audit trail on lyon will cover 365 days\n",
 		}},
 		{"history is too short", func(s *apiv1.NodeStatus) { s.History = &apiv1.HistoryReach{ReachDays: 729, WantedDays: 730} }, well, command.ExitOK, []string{
-			"warn  history ", "729 days, short of the 730 days wanted\n      next: Raise audit.total_bytes",
+			"warn  history ", "729 days, which is less than the target of 730 days\n      next: Raise audit.total_bytes",
 		}},
 		{"renewals still take room", func(s *apiv1.NodeStatus) { s.History = &apiv1.HistoryReach{WantedDays: 365, KeepsRenewals: true} }, well, command.ExitOK, []string{
-			"less than a day, short of", "next: Renewals take room until",
+			"less than a day, which is less than the target of", "next: Lease renewals use extra space until",
 		}},
 		{"nobody leads", func(s *apiv1.NodeStatus) { s.Role, s.Leader, s.Ready = "candidate", "", false }, well, command.ExitInternal, []string{
 			"fail  cluster       1 of 1 nodes responded; no leader is known.\n      next: Start more nodes", "warn  members", "licet: 1 of", "next: Follow the next step under each failed check",

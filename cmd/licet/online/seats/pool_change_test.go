@@ -125,7 +125,7 @@ func TestPoolChangeUnknown(t *testing.T) {
 		p.ServeHTTP(w, r)
 	})
 	got := run(t, append(commandtest.At(f.Server), "LICET_TIMEOUT=300ms"), append(limitQueue, "--request-id", "one")...)
-	if got.Code != command.ExitUnknown || !strings.Contains(got.Err, "with --request-id one --if-revision 1742: the cluster carries it out only once.") {
+	if got.Code != command.ExitUnknown || !strings.Contains(got.Err, "with --request-id one --if-revision 1742. The cluster applies it only once.") {
 		t.Errorf("%+v", got)
 	}
 }
