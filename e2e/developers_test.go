@@ -21,10 +21,15 @@ func TestProgramOutsideTheSource(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := startCluster(t, setup{nodes: []string{"lyon"}})
-	if _, err := c.http.PutContract(t.Context(), c.sign(editorYAML("themis", 1, 1, regexp.MustCompile(`cluster_key: (\S+)`).FindStringSubmatch(c.fails(0, "keys"))[1]))); err != nil {
+	clusterKey := regexp.MustCompile(`cluster_key: \S+`).FindString(c.fails(0, "keys"))
+	contract := contractYAML("themis", 1, 5) + clusterKey + "\nproducts:\n  cad: {model: floating, quantity: 1}\n"
+	if _, err := c.http.PutContract(t.Context(), c.sign(contract)); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.http.CreatePool(t.Context(), apiv1.PoolDefinition{Name: "desk", Contract: "themis", Size: 1, Products: map[string]apiv1.PoolProduct{"editor": {}}}); err != nil {
+	pool := apiv1.PoolDefinition{
+		Name: "desk", Contract: "themis", Size: 1, Products: map[string]apiv1.PoolProduct{"cad": {}},
+	}
+	if _, err := c.http.CreatePool(t.Context(), pool); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := c.http.ActivatePool(t.Context(), "desk"); err != nil {

@@ -37,6 +37,7 @@ func (o *languageOffice) runExamples(t *testing.T) {
 func (o *languageOffice) followPage(t *testing.T) {
 	files := map[string]string{"python": "cad.py", "c": "cad.c", "cpp": "cad.cpp", "java": "Cad.java", "csharp": "Cad.cs"}
 	seen := map[string]bool{}
+	o.openPool(t, "page", trial{})
 	for _, part := range mustReadPage(t, developersPage) {
 		for i, f := range part.fences {
 			name, found := files[f.language]
@@ -53,11 +54,11 @@ func (o *languageOffice) followPage(t *testing.T) {
 					t.Fatal(err)
 				}
 				o.shell(t, dir, `ln -s "$DIST" dist; cp "$APPS/licet-seat" .`, "DIST="+o.dist, "APPS="+o.apps)
-				out := o.shell(t, dir, part.fences[i+1].text, "LICET_CONNECTION="+o.connectionFile("desk"))
+				out := o.shell(t, dir, part.fences[i+1].text, "LICET_CONNECTION="+o.connectionFile("page"))
 				if lastLines(out, 1) != "Drawing, with a seat." {
 					t.Errorf("it says %q", out)
 				}
-				if left := o.open("desk"); len(left.leases) > 0 {
+				if left := o.open("page"); len(left.leases) > 0 {
 					t.Errorf("the seat was not returned: %s", left)
 				}
 			})

@@ -342,7 +342,7 @@ products:
 	return o
 }
 
-// productOf: the examples and the page ask for an editor, and name no pool.
+// productOf: the examples ask for an editor, and name no pool.
 func (o *languageOffice) productOf(pool string) string {
 	if pool == "desk" {
 		return "editor"
