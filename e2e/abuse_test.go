@@ -501,7 +501,8 @@ func TestLimitsOfAClient(t *testing.T) {
 	}
 	leader := c.Leader()
 	leader.Kill()
-	if _, err := take("again"); client.CodeOf(err) != apiv1.CodeClientLimitReached || !strings.Contains(err.Error(), "the maximum is 2") {
+	_, err := take("again")
+	if client.CodeOf(err) != apiv1.CodeClientLimitReached || !strings.Contains(err.Error(), "on leases (2 of 2)") {
 		t.Errorf("after the leader's death: %v", err)
 	}
 	if _, err := limited.Return(t.Context(), one.Load().ID, one.Load().Handle); err != nil {

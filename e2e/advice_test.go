@@ -144,7 +144,7 @@ func (a audited) poolAgrees(p report.PoolVerdict, page *visitor, says func(strin
 	}
 	csv(fmt.Sprintf("pool_full,%d,%d,", today.Denials, today.Unmet), "denials")
 	shows("/reports/refusals?days=60&", "pool full|%d|%d|", today.Denials, today.Unmet)
-	page.reads("/products/render?pool="+p.Pool, fmt.Sprint(today.Unmet, " needs missed"), p.Why)
+	page.reads("/products/render?pool="+p.Pool, fmt.Sprint(today.Unmet, " requests unserved"), p.Why)
 
 	days, full := a.ask(report.Question{Kind: "usage"}).Points, map[string]int{}
 	for i, x := range days {

@@ -101,7 +101,7 @@ func (c *Cluster) recoverFromBug(bugs *edition, command string) (survivor *Node)
 		return nil
 	})
 	for _, n := range c.nodes {
-		if !n.running() && strings.Contains(n.log(), "`licet cluster recover` leaves the entry out") {
+		if !n.running() && strings.Contains(n.log(), "`licet cluster recover` skips the entry") {
 			survivor = n
 		}
 	}

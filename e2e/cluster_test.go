@@ -507,8 +507,13 @@ func (c *Cluster) settledNow() (apiv1.StateSummary, error) {
 	return first.State, nil
 }
 
-// wrongCounts is part of what a node logs when its counts don't match its data (rule D6), also in release 0.4.0.
-const wrongCounts = "this node's counts "
+// wrongCounts is part of what a node logs when its counts don't match its data or can't be checked (rule D6),
+// also in release 0.4.0.
+const wrongCounts = "this node's counts"
+
+// wipeAdvice is what a node says when it stops because its data can't be trusted.
+const wipeAdvice = "wipe the data directory or replace the disk if it is faulty, " +
+	"start the node and run `licet cluster replace`"
 
 // finish is what holds at the end of every test: what runs has one state and
 // stops well, and no log tells of a crash or of wrong counts.

@@ -46,11 +46,12 @@ func TestWaitIsToldInATerminal(t *testing.T) {
 	t.Parallel()
 	env := []string{"LICET_ENDPOINTS=http://127.0.0.1:1", "LICET_TIMEOUT=6s"}
 	x := startTerminal(t, 24, 200, env, program, "pool", "list")
-	x.reads(`^licet: http://127.0.0.1:1 does not answer \(connection refused\). Trying for another [0-4]s; Ctrl-C ends it.\r\n`)
+	x.reads(`^licet: http://127.0.0.1:1 is not responding \(connection refused\). ` +
+		`Retrying for another [0-4]s; press Ctrl-C to stop.\r\n`)
 	if code := x.exitCode(); code != 6 {
 		t.Errorf("exit code %d", code)
 	}
-	if _, _, errs := runLicet(t, env, "pool", "list"); strings.Contains(errs, "Trying") {
+	if _, _, errs := runLicet(t, env, "pool", "list"); strings.Contains(errs, "Retrying") {
 		t.Errorf("a script reads %q", errs)
 	}
 }

@@ -69,20 +69,22 @@ func rideOutACut(t *testing.T) {
 	lyon.setLine(line.Cut)
 	cut = time.Now()
 	works(2)
-	says(lyon, "site lyon is cut off: 2 seats ride out the cut until", "status")
-	says(paris, "site lyon is cut off: 2 seats ride out the cut until", "status")
-	says(lyon, "cut off", "run", "office", "cad", "--", "true")
+	const isolated = "site lyon is isolated: 2 seats stay in use through the network partition, until"
+	says(lyon, isolated, "status")
+	says(paris, isolated, "status")
+	says(lyon, "a network partition has isolated it", "run", "office", "cad", "--", "true")
 
 	lyon.Kill()
 	lyon.Start()
 	works(10)
 	says(paris, "2 of 2 in use", "checkout", "office", "cad", "--user", "eve", "--client", "ws")
-	says(paris, "ends when lyon is back, at ", "lease", "revoke", fmt.Sprint(bob.Lease().ID))
-	says(paris, "revoked, ends when lyon is back, at ", "lease", "list")
+	says(paris, "will end when lyon is reachable again, or at ", "lease", "revoke", fmt.Sprint(bob.Lease().ID))
+	says(paris, "revoked, ends when node lyon is reachable again, at ", "lease", "list")
 
 	lyon.setLine(line.Up)
-	eventually(t, "Ann hears that all is well, and Bob's seat is free", func() error {
-		if leases := o.leases(); len(leases) != 1 || leases[0].ID != lease.ID || !strings.Contains(ann.stderr(), "all is well") {
+	eventually(t, "Ann hears that the outage is over, and Bob's seat is free", func() error {
+		leases := o.leases()
+		if len(leases) != 1 || leases[0].ID != lease.ID || !strings.Contains(ann.stderr(), "reachable again") {
 			return fmt.Errorf("%+v: %s", leases, ann.stderr())
 		}
 		return nil
@@ -90,7 +92,8 @@ func rideOutACut(t *testing.T) {
 	if client.CodeOf(bob.Err()) != apiv1.CodeLeaseEnded {
 		t.Errorf("Bob's seat is free, and he has heard: %v", bob.Err())
 	}
-	told := regexp.MustCompile(`^note: Site lyon is cut off .* you can work until \d\d:\d\d\.\nnote: .* all is well\.\n$`)
+	told := regexp.MustCompile(`^note: A network outage has disconnected site lyon .* ` +
+		`you can work until \d\d:\d\d\.\nnote: .* reachable again\. You can keep working\.\n$`)
 	if err := syscall.Kill(pid, 0); err != nil || !ann.alive() || !told.MatchString(ann.stderr()) {
 		t.Errorf("the program: %v\n%s", err, ann.stderr())
 	}

@@ -120,7 +120,7 @@ func TestActivationMoves(t *testing.T) {
 	before, after := s.online("before"), s.online("after")
 	s.wants(before, 0, "has borrowed", "borrow cad --days 30")
 	s.wants(after, 3, "add --move to this command", "borrow cad --days 30 --client new")
-	s.wants(after, 0, "It was moved", "borrow cad --days 30 --client new --move")
+	s.wants(after, 0, "The seat was moved", "borrow cad --days 30 --client new --move")
 	s.wants(before, 3, "was moved or ended", "borrow cad --days 30")
 	s.wants(before, 0, "The request is in", "borrow cad --days 30 --request @request")
 	s.wants(after, 3, "write the request again", "borrow --for @request --out @response")

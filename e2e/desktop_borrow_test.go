@@ -71,11 +71,11 @@ func TestDesktopBorrows(t *testing.T) {
 	wants(0, "on 1 b1 7", "run bo"+show)
 	wants(0, "on 2 b2", "run bo --seat b2"+show)
 	wants(0, "on 2 b2", "run bo -- "+seat+" run bo"+show)
-	wants(3, "within a job that already has", "run bo -- "+seat+" run bo --seat b1"+show)
+	wants(3, "inside a job that already holds", "run bo -- "+seat+" run bo --seat b1"+show)
 	wants(3, "A job is using your borrowed seat", "run bo -- "+seat+" return bo")
 	second := o.write("second.sh", "env -u LICET_HELD "+seat+" run bo --seat b1"+show+" > "+o.path("second")+" 2>&1 &\n"+
 		"until grep -s waiting "+o.path("second")+"; do sleep 0.1; done")
-	wants(0, "which another job has", "run bo --leftovers leave -- sh "+second)
+	wants(0, "which another job is using", "run bo --leftovers leave -- sh "+second)
 	wants(0, "got seat b1 of bo after", "run bo --seat b2 -- sh "+o.write("after.sh", "until grep 'on 1' "+o.path("second")+"; do sleep 0.1; done; cat "+o.path("second")))
 	o.fails(0, "pool", "disable-seat", "bo", "b1", "--reason", "smoke")
 	wants(0, "on 2 b2", "run bo"+show)

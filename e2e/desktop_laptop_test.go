@@ -35,9 +35,9 @@ func TestSeatMovesToANewLaptop(t *testing.T) {
 		}
 	}
 	const activate = "borrow cad --days longest --client "
-	wants(seat, laptop("old"), 0, "The trial lasts until", activate+"old")
+	wants(seat, laptop("old"), 0, "The trial is valid until", activate+"old")
 	wants(seat, laptop("new"), 3, "1 of 1", activate+"new")
-	wants(program, admin, 3, "no early return", "lease revoke 1")
+	wants(program, admin, 3, "does not allow returning cad early", "lease revoke 1")
 	sell(2, "true")
 	wants(program, admin, 0, "has ended", "lease revoke 1")
 	wants(seat, laptop("new"), 0, "on new until", activate+"new")
@@ -53,7 +53,7 @@ func TestSeatMovesToANewLaptop(t *testing.T) {
 	for _, x := range regexp.MustCompile(`name="(_\w+)" value="([^"]*)"`).FindAllStringSubmatch(page, -1) {
 		form.Set(x[1], html.UnescapeString(x[2]))
 	}
-	v.wants(200, "has ended", "/seats/2/end", form.Encode())
+	v.wants(200, "was revoked", "/seats/2/end", form.Encode())
 
 	// The trial has 14 days of grace.
 	third := exec.CommandContext(t.Context(), seat, "keep", "1")

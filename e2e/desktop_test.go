@@ -34,7 +34,7 @@ func TestDesktop(t *testing.T) {
 	wants(program, admin, 1, "could not be written", create+filepath.Join(home, "nowhere", "x"))
 	wants(program, admin, 0, o.endpoints[2], create+filepath.Join(home, "default.licet"))
 	wants(program, desk, 0, "role client", "token self")
-	wants(seat, desk, 0, "token ok It has the role client for office.", "check")
+	wants(seat, desk, 0, "token ok The token has the role client for office.", "check")
 	wants(seat, desk, 0, "office cad 1 0 0", "free")
 	wants(seat, desk, 0, "UNTIL 1 office cad 1", "run office cad -- "+seat+" mine")
 	wants(seat, desk, 2, "`licet-seat help borrow`", "borrow cad --days 0")
@@ -54,7 +54,7 @@ func TestDesktop(t *testing.T) {
 	}
 	wants(seat, desk, 0, "office cad 0 1 0", "free")
 	wants(seat, desk, 0, "You have returned 1 seat of cad (lease 2)", "return cad")
-	wants(seat, desk, 0, "shorter than the 7 days that you asked for", "borrow cad --days 7")
+	wants(seat, desk, 0, "less than the 7 days that you asked for", "borrow cad --days 7")
 
 	wants(seat, append(desk, "LICET_TOKEN=licet_old"), 2, "for a new connection file", "free")
 
@@ -116,7 +116,7 @@ func TestDesktopHasOneSeat(t *testing.T) {
 	}
 	o.nodes[1].Kill()
 	o.write("end", "")
-	if said := <-ended; !strings.Contains(said, "could not be returned") {
+	if said := <-ended; !strings.Contains(said, "could not be released") {
 		t.Fatalf("the program has ended with %q", said)
 	}
 	o.nodes[1].Start()

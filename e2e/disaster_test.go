@@ -108,7 +108,7 @@ func TestDisaster(t *testing.T) {
 		t.Errorf("files are left: %q", left)
 	}
 	out := mustRun(t, "debug", "backup", file, "--public-key", public)
-	for _, want := range []string{id, state.Digest, "by one of the keys named", "instances         2"} {
+	for _, want := range []string{id, state.Digest, "by one of the keys in --public-key", "instances         2"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("licet debug backup does not say %q:\n%s", want, out)
 		}
@@ -149,7 +149,7 @@ func TestDisaster(t *testing.T) {
 	state = c.Settled()
 
 	bordeaux, lyon, paris := c.Node("bordeaux"), c.Node("lyon"), c.Node("paris")
-	if out := c.fails(3, "debug", "data", bordeaux.dataDir()); !strings.Contains(out, "a running node uses it") {
+	if out := c.fails(3, "debug", "data", bordeaux.dataDir()); !strings.Contains(out, "a running node is using it") {
 		t.Errorf("of a running node: %s", out)
 	}
 	c.fails(3, "cluster", "recover", "--config", c.path("bordeaux.yaml"), "--accept-loss")
@@ -173,11 +173,11 @@ func TestDisaster(t *testing.T) {
 	}
 	// A node whose files are damaged says so in a line, and does not start.
 	change(t, newestSnapshot(t, lyon.dataDir()), func(size int) int { return size / 2 })
-	c.refusedStart("lyon.yaml", "a snapshot could not be read", "wipe the data directory, start the node and run `licet cluster replace`")
+	c.refusedStart("lyon.yaml", "a snapshot could not be read", wipeAdvice)
 	if err := os.Truncate(filepath.Join(paris.dataDir(), "raft.db"), 20_000); err != nil {
 		t.Fatal(err)
 	}
-	c.refusedStart("paris.yaml", "raft.db: it is damaged", "wipe the data directory, start the node and run `licet cluster replace`")
+	c.refusedStart("paris.yaml", "raft.db: it is damaged", wipeAdvice)
 
 	mustRun(t, "cluster", "recover", "--config", c.path("bordeaux.yaml"), "--accept-loss")
 	bordeaux.Start()
@@ -187,7 +187,7 @@ func TestDisaster(t *testing.T) {
 	for _, n := range []*Node{lyon, paris} {
 		n.wipe()
 		n.Start()
-		if out := c.on(bordeaux, "cluster", "replace", n.id); !strings.Contains(out, n.id+" is back.") {
+		if out := c.on(bordeaux, "cluster", "replace", n.id); !strings.Contains(out, n.id+" has rejoined the cluster.") {
 			t.Errorf("it said %q", out)
 		}
 	}

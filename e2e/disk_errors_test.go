@@ -112,13 +112,14 @@ func TestFaultDiskReadOnly(t *testing.T) {
 		u.goesOn()
 		n.mendDisk()
 		switch said := grep(n.log()[from:], "licet: "); {
-		case contains(said, "read-only file system; the data directory can't be written: see to the disk and its mount, then start the node again"):
+		case contains(said, "read-only file system; the data directory is not writable: "+
+			"check the disk, its mount and the permissions, then start the node again"):
 			// While the file system gives up, it can lose a page that it has confirmed. Only the next start finds that out.
 			if from = len(n.log()); !n.startsOrEnds() {
-				n.ends(from, "raft.db: it is damaged", "wipe the data directory, start the node and run `licet cluster replace`")
+				n.ends(from, "raft.db: it is damaged", wipeAdvice)
 				u.replaceNode(n, u.c.nodes[3+i])
 			}
-		case contains(said, "input/output error; wipe the data directory, start the node and run `licet cluster replace`"):
+		case contains(said, "input/output error; "+wipeAdvice):
 			u.replaceNode(n, u.c.nodes[3+i])
 		default:
 			t.Errorf("%s said %q", n.id, said)
@@ -158,7 +159,7 @@ func TestFaultDiskFillsDuringStart(t *testing.T) {
 			n.Kill()
 			return true
 		}
-		n.ends(from, "no space left on device; the disk is full: make room, then start the node again")
+		n.ends(from, "no space left on device; the disk is full: free up space, then start the node again")
 		if said := n.log()[from:]; contains(said, "wipe") {
 			t.Errorf("after %d writes, %s wants its data wiped:\n%s", writes, n.id, lastLines(said, 5))
 		}
@@ -202,7 +203,7 @@ func TestFaultDiskFails(t *testing.T) {
 		n := which()
 		from := len(n.log())
 		n.shutDownDisk()
-		n.ends(from, "input/output error", "wipe the data directory, start the node and run `licet cluster replace`")
+		n.ends(from, "input/output error", wipeAdvice)
 		u.goesOn()
 		u.replaceNode(n, u.c.nodes[3+i])
 	}

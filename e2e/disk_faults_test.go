@@ -66,7 +66,7 @@ func TestFaultDiskFull(t *testing.T) {
 	if code := full.exitCode(); code != 1 {
 		t.Errorf("its exit code is %d instead of 1", code)
 	}
-	if text := full.log()[from:]; !contains(text, "the disk is full: make room, then start the node again") {
+	if text := full.log()[from:]; !contains(text, "the disk is full: free up space, then start the node again") {
 		t.Error("its log does not say that the disk is full")
 	}
 	l.waitAcknowledged(50)

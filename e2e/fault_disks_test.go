@@ -76,7 +76,7 @@ func (r *faultRun) breakDisk(n *Node) func() {
 	return func() {
 		n.ends(r.from[n])
 		n.mendDisk()
-		if contains(grep(n.log()[r.from[n]:], "licet: "), "wipe the data directory, start the node and run `licet cluster replace`") {
+		if contains(grep(n.log()[r.from[n]:], "licet: "), wipeAdvice) {
 			r.lost[n] = true
 		}
 		r.cure(n)
@@ -85,7 +85,7 @@ func (r *faultRun) breakDisk(n *Node) func() {
 
 // loses is for a node whose disk fails: it ends by itself, says that its data can't be relied upon, and is replaced.
 func (r *faultRun) loses(n *Node, reason string) func() {
-	n.ends(r.from[n], reason, "wipe the data directory, start the node and run `licet cluster replace`")
+	n.ends(r.from[n], reason, wipeAdvice)
 	r.lost[n] = true
 	return func() { r.cure(n) }
 }
@@ -152,7 +152,7 @@ func (r *faultRun) damage(n *Node, how func(dir string, draw *rand.Rand) (string
 	r.must(err)
 	r.say("%s: %s", n.id, did)
 	r.start(n)
-	n.ends(r.from[n], "wipe the data directory, start the node and run `licet cluster replace`")
+	n.ends(r.from[n], wipeAdvice)
 	r.lost[n] = true
 	return func() { r.cure(n) }
 }
@@ -169,7 +169,7 @@ func (r *faultRun) damageTrail(n *Node) func() {
 	return func() {
 		// A flipped bit can turn a row's field into an unknown one. The row then looks like a newer
 		// build's, and the node refuses to start.
-		const newer = "a newer version of licet wrote it"
+		const newer = "it was written by a newer version of licet"
 		eventually(r.t, n.id+" is ready, or has ended", func() error {
 			if !n.alive() {
 				return nil
@@ -209,7 +209,7 @@ func (r *faultRun) turnBack(n *Node) func() {
 		// As a virtual machine or a file system that was turned back: the same files with what was in them.
 		r.must(os.RemoveAll(filepath.Join(n.dataDir(), "snapshots")))
 		n.tool("cp", "-a", older+"/.", n.dataDir())
-		says = "was turned back in time"
+		says = "was rolled back to an older state"
 	}
 	r.start(n)
 	n.ends(r.from[n], says)

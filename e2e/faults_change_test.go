@@ -43,7 +43,7 @@ func (c *Cluster) replaceNode(old, fresh *Node) {
 	c.t.Helper()
 	fresh.Start()
 	out := c.on(c.Leader(), "cluster", "replace", old.id, fresh.id, "--wait", "80s")
-	if !contains(out, fresh.id+" is in the place of "+old.id) {
+	if !contains(out, fresh.id+" has replaced "+old.id) {
 		c.t.Errorf("replace said %q", out)
 	}
 	c.WaitReady(fresh)
@@ -77,7 +77,7 @@ func TestFaultCertificatesChange(t *testing.T) {
 		mustRun(t, "tls", "node", n.id, "--dir", c.path("next"))
 		// Key first: half of a pair is refused, and what was in use stays.
 		c.replace(n.id+"-key.pem", string(c.read("next/"+n.id+"-key.pem")))
-		n.reload("not reloaded, what was in use stays in use: node=" + n.id)
+		n.reload("reload failed; the previous version stays in use: node=" + n.id)
 		if n.shows() != before {
 			t.Errorf("%s shows half of a pair", n.id)
 		}
@@ -95,7 +95,7 @@ func TestFaultCertificatesChange(t *testing.T) {
 		}
 	}
 	for _, n := range c.nodes {
-		if text := grep(n.log(), "connection refused: "); text != "" {
+		if text := grep(n.log(), "rejected an incoming connection: "); text != "" {
 			t.Errorf("%s refused connections:\n%s", n.id, text)
 		}
 	}
@@ -193,7 +193,7 @@ func TestFaultGossipKeyChanges(t *testing.T) {
 	before := u.c.sameGossipKey()
 	u.lose(u.isolated(cut, allTraffic)...)
 	u.refuses(cut)
-	if out := u.c.on(u.leaderBut(cut), "gossip", "key", "rotate"); !contains(out, cut.id+" was not reached") {
+	if out := u.c.on(u.leaderBut(cut), "gossip", "key", "rotate"); !contains(out, cut.id+" could not be reached") {
 		t.Errorf("the command does not say that %s is cut off: %s", cut.id, out)
 	}
 	u.goesOn()

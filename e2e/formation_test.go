@@ -61,9 +61,9 @@ func TestFounderKilled(t *testing.T) {
 		{"has promised itself", promised("bordeaux")},
 		{"has one promise", promised("lyon")},
 		{"has all promises", promised("paris")},
-		{"founds", said("founding")},
+		{"founds", said("creating the cluster")},
 		{"is elected", said("entering leader state")},
-		{"leads", said("leading")},
+		{"leads", said("this node is now the leader")},
 	} {
 		t.Run(step.name, func(t *testing.T) {
 			t.Parallel()

@@ -546,7 +546,7 @@ func TestNodePort(t *testing.T) {
 			})
 		}
 	}
-	for _, reason := range []string{"provide a certificate", "does not lead to the cluster's authority", "certificate is not a node's"} {
+	for _, reason := range []string{"provide a certificate", "is not signed by the cluster's CA", "is not a node certificate"} {
 		c.nodes[0].WaitLog(0, reason)
 	}
 	c.Settled()

@@ -195,7 +195,7 @@ func TestLDAP(t *testing.T) {
 	t.Run("in a terminal", func(t *testing.T) {
 		x := startTerminal(t, 24, 100, env, append(append([]string{program, "account", "sync", fmt.Sprint(serial)}, d.flags(d.secure())...), "--area", "primary", "--dry-run")...)
 		x.reads(fmt.Sprintf(`\rentries read: %d \r\n`, people+1))
-		x.reads(fmt.Sprintf(`\raccounts sent: %d of %[1]d \r\n`, people))
+		x.reads(fmt.Sprintf(`\rusers sent: %d of %[1]d \r\n`, people))
 		if code := x.exitCode(); code != 0 {
 			t.Errorf("exit code %d", code)
 		}
@@ -262,7 +262,7 @@ func TestLDAP(t *testing.T) {
 		}
 		// OpenLDAP takes the filters of Active Directory, and has nobody who fits them.
 		code, out := paste("ldaps://dc1.acme.example", "ldaps://dc1.acme.example", d.secure(), "DC=acme,DC=example' ", "dc=acme,dc=example' ", "licet@acme.example", "cn=licet,dc=acme,dc=example")
-		if code != 3 || !strings.Contains(out, "returned no accounts") {
+		if code != 3 || !strings.Contains(out, "returned no users") {
 			t.Errorf("%d\n%.1000s", code, out)
 		}
 	})
@@ -277,7 +277,7 @@ func TestLDAP(t *testing.T) {
 			return nil
 		})
 		code, out, errs := sync(d.secure(), "--area", "primary", "--filter", "(uid=p00*)", "--block-missing", "20")
-		if code != 3 || !strings.Contains(errs, "a sync may block at most 20") {
+		if code != 3 || !strings.Contains(errs, "this sync may block at most 20") {
 			t.Errorf("%d\n%.500s\n%s", code, out, errs)
 		}
 		account(20, "active", "")
@@ -335,7 +335,7 @@ func TestLDAP(t *testing.T) {
 			"another authority":  {d.secure(), []string{"--ldap-ca", c.path("ca.pem")}, 2, "--ldap-ca"},
 			"a wrong password":   {d.secure(), []string{"--bind-password-file", c.path("token")}, 2, "Invalid Credentials"},
 			"a wrong base":       {d.secure(), []string{"--base", "ou=nobody,dc=acme,dc=example"}, 2, "No Such Object"},
-			"nobody":             {d.secure(), []string{"--filter", "(uid=nobody)"}, 3, "returned no accounts"},
+			"nobody":             {d.secure(), []string{"--filter", "(uid=nobody)"}, 3, "returned no users"},
 			"a limited reader":   {d.secure(), []string{"--bind-dn", personDN(1), "--bind-password-file", d.write("one", "one")}, 3, "size.prtotal=unlimited"},
 			"StartTLS elsewhere": {d.plain(), []string{"--ldap-ca", c.path("ca.pem")}, 2, "--ldap-ca"},
 			"no directory":       {c.nodes[0].URL(), nil, 2, "is not an address such as ldaps://"},

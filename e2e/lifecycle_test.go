@@ -111,7 +111,7 @@ func TestGracefulStop(t *testing.T) {
 	if contains(leader.log(), "without transferring leadership") {
 		t.Error("the leader kept its office to the end")
 	}
-	if contains(leader.log(), "requests under way were cut off") {
+	if contains(leader.log(), "requests in progress were aborted") {
 		t.Error("requests were cut off")
 	}
 	l.waitAcknowledged(20)
@@ -139,7 +139,8 @@ func TestReload(t *testing.T) {
 		}
 	}
 	small := map[string]string{"limits.body_bytes": "1KiB", "log.level": "debug", "raft.heartbeat_timeout": "900ms"}
-	reload(n.config(small), "configuration changed", "limits.body_bytes, log.level", "but not before a restart", "keys=raft.heartbeat_timeout")
+	reload(n.config(small), "configuration changed", "limits.body_bytes, log.level",
+		"need a restart to take effect", "keys=raft.heartbeat_timeout")
 	large := `{"contract": "load", "name": "` + strings.Repeat("x", 1200) + `", "allocation": {}}`
 	if r := mustAsk(t, "POST", n.URL()+"/v1/instances", large); r.status != http.StatusRequestEntityTooLarge {
 		t.Errorf("a body above the new limit is answered %s", r)
@@ -147,7 +148,7 @@ func TestReload(t *testing.T) {
 	// The request of before stands in the log now.
 	n.WaitLog(0, "[DEBUG]")
 	from := len(n.log())
-	reload("node:\n  id: Paris!\n", "not reloaded, what was in use stays in use", "what=configuration")
+	reload("node:\n  id: Paris!\n", "reload failed; the previous version stays in use", "what=configuration")
 	if contains(n.log()[from:], "configuration changed") {
 		t.Error("a faulty configuration was taken over")
 	}
@@ -210,7 +211,7 @@ func TestReplace(t *testing.T) {
 	defer cancel()
 	select {
 	case said := <-replaced:
-		if !strings.HasPrefix(said, "0 quimper is in the place of "+old.id) {
+		if !strings.HasPrefix(said, "0 quimper has replaced "+old.id) {
 			t.Fatalf("replace said %s", said)
 		}
 	case <-ctx.Done():
@@ -219,7 +220,7 @@ func TestReplace(t *testing.T) {
 	if m, err := c.member(fresh.id); err != nil || !m.Voter {
 		t.Errorf("the new member is %+v (%v)", m, err)
 	}
-	if out := c.on(asked, "cluster", "replace", old.id, fresh.id); !contains(out, "is in the place of") {
+	if out := c.on(asked, "cluster", "replace", old.id, fresh.id); !contains(out, "has replaced") {
 		t.Errorf("a repeat said %q", out)
 	}
 
@@ -229,10 +230,11 @@ func TestReplace(t *testing.T) {
 	if code := old.exitCode(); code != 8 {
 		t.Errorf("the removed node ended with exit code %d instead of 8", code)
 	}
-	if !contains(old.log()[from:], "was removed from the cluster, says its leader") {
+	if !contains(old.log()[from:], "was removed from the cluster, according to leader") {
 		t.Error("the log does not say why the node ended")
 	}
-	if code, _, errs := runLicet(t, nil, "server", "--config", c.path(old.id+".yaml")); code != 8 || !contains(errs, "next: Don't start it again.") {
+	code, _, errs := runLicet(t, nil, "server", "--config", c.path(old.id+".yaml"))
+	if code != 8 || !contains(errs, "next: Don't restart the node with this data.") {
 		t.Errorf("started once more, it ended with exit code %d:\n%s", code, errs)
 	}
 	l.waitAcknowledged(20)

@@ -234,7 +234,7 @@ func TestListsOfPeople(t *testing.T) {
 			if taker.takes == "entries" {
 				forms = map[string]string{"entries": file.text}
 				if file.refusal != "" || file.table && strings.Contains(file.text, ",") {
-					refusal = "can't be anybody's name"
+					refusal = "is not a valid user name"
 				}
 			}
 			if refusal != "" {

@@ -64,7 +64,8 @@ type terminalClient struct {
 func (x *terminalClient) set(lifetime time.Duration, ended bool) (refreshes int) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if x.lifetime = lifetime; ended {
+	x.lifetime = lifetime
+	if ended {
 		x.session = "ended"
 	}
 	return x.refreshes
@@ -151,7 +152,7 @@ func TestLogin(t *testing.T) {
 
 	t.Run("device flow and refresh", func(t *testing.T) {
 		u := newUser(t)
-		u.want(6, "can't be used", "login", all)
+		u.want(6, "can't use the OpenID Connect provider", "login", all)
 		u.logIn("enter the code WDJB-MJHT", all, "--ca", c.path("id-ca.pem"))
 		u.want(0, "operator", "token", "self")
 		before := provider.set(time.Hour, false)
@@ -161,7 +162,8 @@ func TestLogin(t *testing.T) {
 			commands.Go(func() { u.want(0, "operator", "token", "self") })
 		}
 		commands.Wait()
-		if n := provider.set(time.Hour, true) - before; n != 1 || before != 0 {
+		n := provider.set(time.Hour, true) - before
+		if n != 1 || before != 0 {
 			t.Errorf("%d refreshes of a valid token, and %d of an expired one", before, n)
 		}
 		u.expire()
@@ -191,7 +193,8 @@ func TestLogin(t *testing.T) {
 		}
 		watching := startLicet(t, u.env, "pool", "list", "--watch", "--every", "1s")
 		eventually(t, "the running command has refreshed its token", func() error {
-			if n := provider.set(30*time.Second, false) - before; n < 2 || !watching.alive() {
+			n := provider.set(30*time.Second, false) - before
+			if n < 2 || !watching.alive() {
 				return fmt.Errorf("%d refreshes", n)
 			}
 			return nil

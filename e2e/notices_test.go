@@ -115,7 +115,7 @@ func (p *postman) Mail(string, *smtp.MailOptions) error {
 	return nil
 }
 
-var noticeInMail = regexp.MustCompile(`Notice (\d+) \((\w+)\)`)
+var noticeInMail = regexp.MustCompile(`Notification (\d+) \((\w+)\)`)
 
 func (p *postman) Data(r io.Reader) error {
 	text, err := io.ReadAll(r)

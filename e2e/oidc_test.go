@@ -179,8 +179,8 @@ func TestOpenIDConnect(t *testing.T) {
 	run(3, audit, "cluster", "transfer")
 	run(3, designer, "gossip", "key", "rotate")
 	run(0, ops, "cluster", "transfer", "--to", follower.id)
-	leader.WaitLog(0, "leadership handed over")
-	if told := grep(leader.log(), "leadership handed over"); !strings.Contains(told, "by=oidc-ann-") {
+	leader.WaitLog(0, "leadership transferred")
+	if told := grep(leader.log(), "leadership transferred"); !strings.Contains(told, "by=oidc-ann-") {
 		t.Errorf("the log does not say who asked: %s", told)
 	}
 
@@ -214,7 +214,8 @@ func TestOpenIDConnectMisconfigured(t *testing.T) {
 		t.Fatalf("exit code %d: %s", code, said)
 	}
 	for grant, reason := range map[string]string{
-		"boss ops": "is not one of", "root ops": "is not one of", "metrics ops": "is not one of", "site-operator ops": "needs one", "client ops": "pools", "operator?site=paris ops": "does not take it",
+		"boss ops": "is not one of", "root ops": "is not one of", "metrics ops": "is not one of",
+		"site-operator ops": "needs one", "client ops": "pools", "operator?site=paris ops": "does not support it",
 		"client?pool=a&colour=red ops": "malformed", "client?pool=a&user=ann&user_claim=email ops": "user_claim=", "operator?user_claim=email ops": "user_claim=",
 		"client?pool=a&user_claim= ops": "user_claim=", "client?pool=%zz ops": "malformed",
 	} {

@@ -297,7 +297,8 @@ func (m *machines) install(blocks []string) {
 	for _, one := range m.list[1:] {
 		m.join(one, said)
 	}
-	if out := m.block(m.list[2], blocks[3]); !strings.Contains(out, "3 of 3 nodes answered") || !strings.Contains(out, "3 voters are well") {
+	out := m.block(m.list[2], blocks[3])
+	if !strings.Contains(out, "3 of 3 nodes responded") || !strings.Contains(out, "3 voters are healthy") {
 		m.t.Errorf("licet status and licet doctor say\n%s", out)
 	}
 }

@@ -16,14 +16,14 @@ func TestPasswordInATerminal(t *testing.T) {
 	before := x.found
 	x.reads(`^New password: $`)
 	x.types("correct horse\n")
-	x.reads(`^\r\nThe same again: $`)
+	x.reads(`^\r\nRepeat the password: $`)
 	x.types("correct horse\n")
 	x.reads(`^\r\nkey id +[0-9a-f]{16}`)
 	if code := x.exitCode(); code != 0 {
 		t.Errorf("keygen ends with %d", code)
 	}
 	x = startTerminal(t, 24, 200, nil, program, "vendor", "endorse", "--revokes", "34750f98bd59fcfc", "--key", filepath.Join(dir, "vendor.key"))
-	x.reads(`^Password of .*: $`)
+	x.reads(`^Password for .*: $`)
 	x.types("\x03")
 	x.reads(`: interrupted`)
 	if code := x.exitCode(); code == 0 || x.settings() != before {

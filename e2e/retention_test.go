@@ -26,16 +26,18 @@ func TestRetention(t *testing.T) {
 		t.Fatal("no file has the first rows")
 	}
 	do("settings", "set", "retention_days=2")
-	c.nodes[0].WaitLog(0, "are erased from this node")
+	c.nodes[0].WaitLog(0, "erased expired history")
 	if files := oldest(); files != nil {
 		t.Errorf("the first rows are in %v", files)
 	}
 	do("keys", "--out", c.path("cluster.pem"))
-	if out := do("audit", "verify", "--dir", c.nodes[0].dataDir(), "--public-key", c.path("cluster.pem")); !strings.Contains(out, "were deleted, as their time was over") {
-		t.Error(out)
+	verified := do("audit", "verify", "--dir", c.nodes[0].dataDir(), "--public-key", c.path("cluster.pem"))
+	if !strings.Contains(verified, "were deleted at the end of their retention period") {
+		t.Error(verified)
 	}
 	eventually(t, "reports begin later, with the seats that were taken before", func() error {
-		if out := do("report", "denials", "-o", "csv") + do("report", "holders"); !strings.Contains(out, "knows nothing before") || !strings.Contains(out, "display-wall") {
+		out := do("report", "denials", "-o", "csv") + do("report", "holders")
+		if !strings.Contains(out, "has no data before") || !strings.Contains(out, "display-wall") {
 			return errors.New(out)
 		}
 		return nil

@@ -193,11 +193,12 @@ func (f farm) testRefusals() {
 	f.occupy(apiv1.Checkout{Pool: "desk", Product: "cad"})
 	f.occupy(apiv1.Checkout{Product: "busy"})
 	f.run("desk cad", "true").ends(3).says(`Pool desk has 1 of 1 seats in use\. .*no queue`)
-	f.run("busy --wait 1s", "true").ends(3).says(`there was no seat within 1s: pool busy has 1 of 1 seats in use`)
+	f.run("busy --wait 1s", "true").ends(3).says(`no seat became free within 1s: pool busy has 1 of 1 seats in use`)
 	f.run("staff cad --user bob", "true").ends(3).says(`bob is not an e-mail address.*--user`)
 	f.run("desk sh", "true").ends(4).says(`If sh is the program, write -- before it`)
-	f.run("dsek cad", "true", f.token("", "desk")).ends(3).says(`not for pool dsek, but for desk`)
-	f.run("desk cad --user bob", "true", f.token("ci", "desk")).ends(3).says(`for the user ci, and licet asked for bob.*--user ci`)
+	f.run("dsek cad", "true", f.token("", "desk")).ends(3).says(`not valid for pool dsek, only for desk`)
+	f.run("desk cad --user bob", "true", f.token("ci", "desk")).ends(3).
+		says(`for the user ci, but the seat was requested for bob.*--user ci`)
 }
 
 func (f farm) testNames() {
@@ -208,10 +209,10 @@ func (f farm) testNames() {
 		}
 	})
 	const show = `echo "$LICET_SEAT $LICET_SEAT_NAME $LICET_SEAT_VALUE_ADDRESS"`
-	f.run("named --seat rig-b", show).ends(0).says(`got seat rig-b of named at once.*\n2 rig-b 192.0.2.2\n$`)
+	f.run("named --seat rig-b", show).ends(0).says(`got seat rig-b of named immediately.*\n2 rig-b 192.0.2.2\n$`)
 	f.run("named --count 2", show).ends(0).says(`\n1,2 rig-a,rig-b 192.0.2.1\n192.0.2.2\n$`)
 	f.run("named --seat rig-z", show).ends(4).says(`rig-z.*licet pool seat list named`)
-	f.run("named --seat rig-a", `$LICET run named --seat rig-a -- true`).ends(3).says(`within a job that already has`)
+	f.run("named --seat rig-a", `$LICET run named --seat rig-a -- true`).ends(3).says(`inside a job that already holds`)
 	release := f.occupy(apiv1.Checkout{Product: "named", Seat: "rig-b"})
 	j := f.run("named --seat rig-a", `$LICET run named --seat rig-b -- sh -c '`+show+`'`).says(`waiting for seat rig-b of named.*ann on ws-1 has had seat rig-b`)
 	release()
@@ -232,7 +233,8 @@ func (f farm) testPriority() {
 
 func (f farm) testNested() {
 	f.own("nest", 2)
-	const inner, refusal = `$LICET run nest -- sh -c 'echo inner $LICET_SEAT'`, `within a job that already has the seats of pool nest`
+	const inner = `$LICET run nest -- sh -c 'echo inner $LICET_SEAT'`
+	const refusal = `inside a job that already holds the seats it needs from pool nest`
 	token := f.token("", "nest")
 	f.run("nest", inner, token).ends(0).says(`^inner 2\n$`)
 	f.run("nest --count 2", inner, token).ends(3).says(refusal)
@@ -257,7 +259,7 @@ func (f farm) testNestedBehindATicket() {
 	f.own("behind", 2)
 	outer := f.run("behind", untilEnd+"; $LICET run behind -- true").says("runs")
 	both := f.run("behind --count 2", "true").says("position 1")
-	outer.touch("end").ends(3).says("within a job that already has")
+	outer.touch("end").ends(3).says("inside a job that already holds")
 	both.ends(0)
 }
 
@@ -265,15 +267,15 @@ func (f farm) testOrder() {
 	f.own("db", 1)
 	f.own("phone-x", 3)
 	release := f.occupy(apiv1.Checkout{Product: "db"})
-	f.run("db --also phoen", "true").ends(4).says(`^licet: No pool .* phoen`)
+	f.run("db --also phoen", "true").ends(4).says(`^licet: Product phoen is not in any pool`)
 	j := f.run("phone-x --count 2 --also db", `echo $LICET_SEAT $LICET_OF_PHONE_X_SEAT $LICET_OF_DB_SEAT $LICET_OF_DB_POOL`).says("waiting for a seat of db")
 	f.wantLeases("phone-x", 0)
 	release()
 	j.ends(0).says(`\n1,2 1,2 1 db\n$`)
 
 	f.occupy(apiv1.Checkout{Product: "phone-x"})
-	f.run("db --also phone-x/phone-x=3 --wait 0", "true").ends(3).says("Pool phone-x")
-	f.run("db --also phone-x=3 --wait 1s", "true").ends(3).says("no seat within 1s")
+	f.run("db --also phone-x/phone-x=3 --wait 0", "true").ends(3).says("are free in pool phone-x")
+	f.run("db --also phone-x=3 --wait 1s", "true").ends(3).says("no seat became free within 1s")
 	f.wantLeases("db", 0)
 	j = f.run("db --also phone-x=3", "true").says("waiting for a seat of phone-x")
 	f.wantLeases("db", 1)
@@ -290,7 +292,7 @@ func (f farm) testOnePool() {
 	a := f.run("suite cad --also suite/fem", "true").says("position 1")
 	b := f.run("suite fem --also suite/cad", "true").says("position 2")
 	release()
-	if log := a.ends(0).log() + b.ends(0).log(); !strings.Contains(log, "gives its seats of pool suite back") {
+	if log := a.ends(0).log() + b.ends(0).log(); !strings.Contains(log, "is releasing its seats in pool suite") {
 		f.t.Errorf("neither job gave way:\n%s", log)
 	}
 }
@@ -387,7 +389,7 @@ func (f farm) testDeleted() {
 	runs := f.run("doomed", untilEnd).says("runs")
 	waits := f.run("doomed", "true", f.token("", "doomed")).says("in use")
 	f.must(f.c.http.DeletePool(f.t.Context(), "doomed", true))
-	waits.ends(4).says("While the job waited, pool doomed was deleted")
+	waits.ends(4).says("While the job was waiting, pool doomed was deleted")
 	runs.ends(9).says("pool doomed was deleted")
 }
 

@@ -431,8 +431,8 @@ func TestRunLosesTheNetwork(t *testing.T) {
 		want         int
 		says         string
 	}{
-		{"terminate", "trap 'echo > told; exit 5' TERM; while :; do sleep 0.05; done", nil, 9, "the program was ended"},
-		{"warn", "until test -e told; do sleep 0.05; done; exit 5", []string{"--on-loss", "warn"}, 5, "the program goes on"},
+		{"terminate", "trap 'echo > told; exit 5' TERM; while :; do sleep 0.05; done", nil, 9, "the program was terminated"},
+		{"warn", "until test -e told; do sleep 0.05; done; exit 5", []string{"--on-loss", "warn"}, 5, "the program keeps running"},
 	} {
 		h := o.run("ann", tt.script, tt.flags...)
 		h.pid()
@@ -477,7 +477,7 @@ func TestRunWaits(t *testing.T) {
 	if h := o.run("cid", "exit 0", "--wait", "0"); h.ends() != 3 || !strings.Contains(h.stderr(), "licet: ") {
 		t.Errorf("exit code %d without a queue: %s", h.exitCode(), h.stderr())
 	}
-	if h := o.run("cid", "exit 0", "--wait", "1s"); h.ends() != 3 || !strings.Contains(h.stderr(), "there was no seat within 1s") {
+	if h := o.run("cid", "exit 0", "--wait", "1s"); h.ends() != 3 || !strings.Contains(h.stderr(), "no seat became free within 1s") {
 		t.Errorf("exit code %d after a second: %s", h.exitCode(), h.stderr())
 	}
 	second := o.run("bob", "exit 4")

@@ -41,10 +41,10 @@ func TestEverythingIsReplacedUnderLoad(t *testing.T) {
 		for _, n := range c.nodes {
 			old := string(c.read(n.id + ".pem"))
 			c.replace(n.id+".pem", "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n")
-			n.reload("[ERROR] not reloaded, what was in use stays in use: node=" + n.id)
+			n.reload("[ERROR] reload failed; the previous version stays in use: node=" + n.id)
 			c.replace(n.id+".pem", string(c.read("next/"+n.id+".pem")))
 			// Certificate and key belong together, so half of a pair is refused as well.
-			n.reload("[ERROR] not reloaded, what was in use stays in use: node=" + n.id)
+			n.reload("[ERROR] reload failed; the previous version stays in use: node=" + n.id)
 			c.replace(n.id+"-key.pem", string(c.read("next/"+n.id+"-key.pem")))
 			n.reload("reloaded: node=" + n.id)
 			if old == string(c.read(n.id+".pem")) {
@@ -71,8 +71,8 @@ func TestEverythingIsReplacedUnderLoad(t *testing.T) {
 	l.check(entries)
 	c.Settled()
 	for _, n := range c.nodes {
-		if strings.Contains(n.log(), "connection refused: ") {
-			t.Errorf("%s refused a connection:\n%s", n.id, grep(n.log(), "connection refused: "))
+		if strings.Contains(n.log(), "rejected an incoming connection: ") {
+			t.Errorf("%s refused a connection:\n%s", n.id, grep(n.log(), "rejected an incoming connection: "))
 		}
 	}
 }
@@ -91,7 +91,7 @@ func (c *Cluster) rotateUnderLoad(l *load) {
 	down := c.Follower()
 	down.Stop()
 	out = c.on(c.Leader(), "gossip", "key", "rotate")
-	if !strings.Contains(out, down.id+" was not reached") {
+	if !strings.Contains(out, down.id+" could not be reached") {
 		t.Errorf("the command does not say that %s is down: %s", down.id, out)
 	}
 	down.Start()
@@ -191,7 +191,7 @@ func TestDevelopmentClusterIsSecured(t *testing.T) {
 		}
 		eventually(t, "one rotated key", func() error {
 			code, out, errs := runLicet(t, env, "gossip", "key", "show")
-			if code != 0 || !strings.Contains(out, "All members that answer have the same key.") || strings.Count(out, " 3\n") != 3 {
+			if code != 0 || !strings.Contains(out, "All reachable members have the same key.") || strings.Count(out, " 3\n") != 3 {
 				return fmt.Errorf("exit code %d: %s%s", code, out, errs)
 			}
 			return nil

@@ -75,11 +75,13 @@ func TestWrongCountsAcrossAnUpgrade(t *testing.T) {
 			return nil
 		})
 	}
-	says("the counts of "+c.nodes[1].id+" differ from its data (tallies)", "doctor")
+	says("the counts on "+c.nodes[1].id+" don't match its data (tallies)", "doctor")
 	c.upgrade(t, c.nodes[2])
 	says("recount", "audit", "list", "--kind", "recount", "-o", "json")
 	c.seatsForAnn(1, apiv1.CodeLimitReached)
-	says("4 of 2", "explain", "both", "cad", "--user", "ann", "--client", "ws-1")
+	for _, want := range []string{"allows at most 2 seats", "with 4 already in use"} {
+		says(want, "explain", "both", "cad", "--user", "ann", "--client", "ws-1")
+	}
 	c.trailWhole()
 }
 

@@ -68,7 +68,7 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 		open.check("the " + step.name)
 		// Status mentions a rollback only if the earlier build lacks something that this one has.
 		said := c.on(c.Leader(), "status")
-		offered := strings.Contains(said, "from version "+before.version+" can still be undone")
+		offered := strings.Contains(said, "You can still roll back to version "+before.version)
 		if step.to == now && (lacksRevision6 && !offered || strings.Contains(said, closed)) {
 			t.Errorf("after the %s, status says\n%s", step.name, said)
 		}

@@ -104,7 +104,7 @@ func TestVendorsProgram(t *testing.T) {
 		}
 		return err
 	})
-	if err := seat.Close(); err != nil || !strings.Contains(fmt.Sprint(seat.Err()), "returned") {
+	if err := seat.Close(); err != nil || !strings.Contains(fmt.Sprint(seat.Err()), "released") {
 		t.Errorf("%v, %v", err, seat.Err())
 	}
 

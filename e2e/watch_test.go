@@ -52,7 +52,9 @@ func TestWatching(t *testing.T) {
 	if code != 0 {
 		t.Errorf("before the first start: exit code %d", code)
 	}
-	wants("before the first start", out, "ok    data", "holds no node's data yet", "warn  peers", "does not answer yet", "warn  cluster       there is none yet", "is free: the node does not run")
+	wants("before the first start", out, "ok    data", "contains no node data yet",
+		"warn  peers", "is not responding yet", "warn  cluster       the nodes have not formed a cluster yet",
+		"is free; the node is not running")
 
 	for _, n := range c.nodes {
 		n.Start()
@@ -74,15 +76,18 @@ func TestWatching(t *testing.T) {
 		}
 		return nil
 	})
-	wants("what nobody has set up", out, "warn  backups       no node that answers copies", "warn  recovery")
-	wants("a cluster that is well", out, "ok    config", "ok    certificates", "ok    disk", "ok    space", fmt.Sprintf("node %s runs", first.id), "ok    quorum        3 voters are well; 1 may fail", "ok    versions", "ok    clocks")
+	wants("what nobody has set up", out, "warn  backups       no reachable node copies", "warn  recovery")
+	wants("a cluster that is well", out, "ok    config", "ok    certificates", "ok    disk", "ok    space",
+		fmt.Sprintf("node %s is running", first.id),
+		"ok    quorum        3 voters are healthy; the cluster can tolerate the failure of 1", "ok    versions", "ok    clocks")
 
 	// The leader reaches one member less; that member's own machine says what is to be done.
 	victim := c.Follower()
 	victim.Kill()
-	leader.WaitLog(0, "a member is out of reach: node="+leader.id+" member="+victim.id)
+	leader.WaitLog(0, "a member is unreachable: node="+leader.id+" member="+victim.id)
 	_, out = doctor(victim)
-	wants("a node that is down", out, "is free: the node does not run", "has the data of node "+victim.id, "warn  members       member "+victim.id, "2 of 3 voters are well: if one more fails")
+	wants("a node that is down", out, "is free; the node is not running", "has the data of node "+victim.id,
+		"warn  members       member "+victim.id, "2 of 3 voters are healthy: if one more fails")
 
 	// Nobody is left to write with: the last one says so once, however often it tries to be elected.
 	last := c.Node(otherThan(c, leader, victim))
@@ -104,7 +109,7 @@ func TestWatching(t *testing.T) {
 	leader.Start()
 	victim.Start()
 	c.WaitReady(c.nodes...)
-	last.WaitLog(from, "there is a leader")
+	last.WaitLog(from, "leader elected")
 	for _, n := range c.nodes {
 		if strings.Contains(n.log(), secret) {
 			t.Errorf("the log of %s has the token for metrics", n.id)
