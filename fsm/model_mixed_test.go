@@ -371,6 +371,9 @@ func playMixed(t *rapid.T, met map[[2]string]bool) {
 	for range 3 {
 		t.Repeat(actions)
 	}
+	if m.asks != nil {
+		m.checkProgress(t)
+	}
 }
 
 // D1, D6, Q1, U1, U2: whichever settings meet in a pool, the rules hold, the counts are those of the rows, and

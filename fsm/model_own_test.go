@@ -183,6 +183,7 @@ func playOwn(t *rapid.T, met map[[2]string]bool) {
 	for range 3 {
 		t.Repeat(actions)
 	}
+	m.checkProgress(t)
 }
 
 // V5 to V8, Q1, D1, D6: mixedRules hold for own seats too, whichever of their settings meet.
@@ -190,7 +191,13 @@ func TestMixedOwnSeats(t *testing.T) {
 	t.Parallel()
 	met := map[[2]string]bool{}
 	rapid.Check(t, func(t *rapid.T) { playOwn(t, met) })
-	wanted := [][2]string{{"got the seat that it named", ""}, {"returned after a revocation", ""}, {"passed a ticket for another seat", ""}, {"kept its seats under a new lease", ""}}
+	wanted := [][2]string{
+		{"got the seat that it named", ""},
+		{"returned after a revocation", ""},
+		{"passed a ticket for another seat", ""},
+		{"kept its seats under a new lease", ""},
+		{"served among later jobs", ""},
+	}
 	for _, setting := range seatmix.OwnSettings {
 		wanted = append(wanted, [2]string{setting.Name, "names"}, [2]string{setting.Name, "out of service"})
 	}

@@ -43,6 +43,7 @@ var mixedRules = []struct {
 var mixedMilestones = []string{
 	"borne by two", "borne by two, in units", "moved at an end", "moved by a renewal", "moved by a change of the pool", "cost changed",
 	"ended with its contract", "contract_in_use", "passed a ticket", "seat for a new release", "replaced",
+	"served among later jobs",
 }
 
 // mixedStep is one command, with the state before and after it.

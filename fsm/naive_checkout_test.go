@@ -261,7 +261,8 @@ func (r *naiveRequest) checkQueue() *fsmpb.Refusal {
 		return nil
 	}
 	first, line := n.queue(p.Contract, r.turn())
-	if !line.holds(p, r.ask.Product, r.lane, r.ask.Count) && (first == nil || r.claims == 0) {
+	held := line.holds(p, r.ask.Product, r.lane, r.ask.Count) || n.behindInLimit(p, r.ask, r.turn())
+	if !held && (first == nil || r.claims == 0) {
 		return nil
 	}
 	return refuse(QueueAhead, "pool", p.Name, "product", r.ask.Product, "asked", r.ask.Count, "used", n.used(p.Name, ""), "limit", p.Size,

@@ -105,6 +105,9 @@ func (n *naive) queue(contract string, until *fsmpb.TicketRecord) (first *naiveO
 			if t.Offered || !n.stands(t, p.Name) || p.Contract != contract || !p.active || n.over(p) || n.limitRefusal(p, t.Ask, false, nil, 0) != nil {
 				continue
 			}
+			if n.behindInLimit(p, t.Ask, t) {
+				continue
+			}
 			if first = b.serve(t, p); first != nil {
 				return first, b
 			}

@@ -141,6 +141,9 @@ func (n *naive) room(p *naivePool, product string, count uint64, lane string) (r
 		kept += n.kept(p, other, product, lane)
 	}
 	keptHere := n.kept(p, x, product, lane)
+	if reserved == count {
+		kept, keptHere = 0, 0 // P7: a reservation doesn't wait for the others
+	}
 	line := c.line(product)
 	bears := line.Quantity + line.Overdraft
 	left := bears - min(bears, n.promised(p.Contract, product))

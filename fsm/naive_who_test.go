@@ -175,6 +175,29 @@ func (n *naive) limitRefusal(p *naivePool, ask *fsmpb.Checkout, joins bool, own 
 	return nil
 }
 
+// behindInLimit reports whether a request would take room in a limit that an earlier ticket keeps (W3).
+func (n *naive) behindInLimit(p *naivePool, ask *fsmpb.Checkout, turn *fsmpb.TicketRecord) bool {
+	own := n.asker(p, ask).counts()
+	for _, t := range n.waiting(p.Name, "") {
+		if byTurn(t, turn) >= 0 || n.passable(t, p) {
+			continue
+		}
+		counts := n.asker(p, t.Ask).counts()
+		order := []string{"person", "machine", "group", ""}
+		slices.SortStableFunc(counts, func(a, b naiveCount) int { return slices.Index(order, a.Each) - slices.Index(order, b.Each) })
+		for _, c := range counts {
+			withTicket := n.counted(p, c, n.leases, 0) + t.Ask.Count
+			if slices.Contains(own, c) && withTicket+ask.Count > c.Seats {
+				return true
+			}
+			if withTicket > c.Seats {
+				break
+			}
+		}
+	}
+	return false
+}
+
 func (r *naiveRequest) checkLimits() *fsmpb.Refusal {
 	return r.n.limitRefusal(r.pool, r.ask, r.open != nil, r.own, r.claims)
 }

@@ -82,7 +82,7 @@ func (t *tables) withAllSeats(cmd *fsmpb.PutPool) (*fsmpb.PutPool, *fsmpb.Refusa
 	if len(next.Seats) == 0 {
 		return cmd, nil
 	}
-	if err := normalSeats(next.Pool, old); err != nil {
+	if err := t.normalSeats(next.Pool, old); err != nil {
 		return nil, invalid(err)
 	}
 	for _, was := range old.Seats {
@@ -95,7 +95,7 @@ func (t *tables) withAllSeats(cmd *fsmpb.PutPool) (*fsmpb.PutPool, *fsmpb.Refusa
 }
 
 // normalSeats makes a pool's list as long as its size, and sorts it. It drops a list that says no more than the size.
-func normalSeats(p *fsmpb.Pool, old *Pool) error {
+func (t *tables) normalSeats(p *fsmpb.Pool, old *Pool) error {
 	if err := between("number of seats", uint64(len(p.Seats)), 1, MaxListedSeats); err != nil {
 		return err
 	}
@@ -114,7 +114,7 @@ func normalSeats(p *fsmpb.Pool, old *Pool) error {
 	for len(p.Seats) < size {
 		p.Seats = append(p.Seats, new(fsmpb.OwnSeat))
 	}
-	if err := inheritSeats(p.Seats, old); err != nil {
+	if err := t.inheritSeats(p.Seats, old); err != nil {
 		return err
 	}
 	slices.SortFunc(p.Seats, func(a, b *fsmpb.OwnSeat) int { return cmp.Compare(a.Number, b.Number) })
@@ -127,7 +127,7 @@ func normalSeats(p *fsmpb.Pool, old *Pool) error {
 }
 
 // inheritSeats fills in the numbers and the states of service that a list leaves out.
-func inheritSeats(list []*fsmpb.OwnSeat, old *Pool) error {
+func (t *tables) inheritSeats(list []*fsmpb.OwnSeat, old *Pool) error {
 	taken := map[string]bool{}
 	for _, x := range list {
 		x.Number = cmp.Or(x.Number, old.names.seats[x.Name].GetNumber())
@@ -145,7 +145,9 @@ func inheritSeats(list []*fsmpb.OwnSeat, old *Pool) error {
 				x.Number = last
 			}
 		}
-		if was := cmp.Or(old.names.seats[x.Name], old.seatNumbered(x.Number)); x.OutOfService == nil && was != nil {
+		was := cmp.Or(old.names.seats[x.Name], old.seatNumbered(x.Number))
+		replaced := x.Name != "" && was.GetName() != "" && x.Name != was.Name && t.follows(faultsStayWithNames)
+		if x.OutOfService == nil && was != nil && !replaced {
 			x.OutOfService = was.OutOfService
 		}
 		if x.GetOutOfService() == "" {

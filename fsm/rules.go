@@ -182,6 +182,17 @@ const (
 	replacementsCrossPools RuleChange = RulesOfActivation
 )
 
+// These changes give every ticket its turn.
+const (
+	// ticketsKeepTheirRoom keeps room in limits for a waiting ticket, and in the pool for one that waits for a
+	// certain own seat (Q1, V6, W3).
+	ticketsKeepTheirRoom RuleChange = RulesOfActivation
+	// reservationsGiveWay serves a reservation even if the pool has too few seats left for the others (P7).
+	reservationsGiveWay RuleChange = RulesOfActivation
+	// faultsStayWithNames keeps a new own seat from inheriting the fault of the one that had its number (V7).
+	faultsStayWithNames RuleChange = RulesOfActivation
+)
+
 // In reports whether a revision of the rules has a change.
 func (c RuleChange) In(rules uint32) bool { return rules >= uint32(c) }
 

@@ -407,6 +407,10 @@ func (r *request) checkQueue() *fsmpb.Refusal {
 		return nil
 	}
 	ahead, held := r.heldBack(r.queueAhead())
+	limits := limitQueue{t: r.t, p: r.pool}
+	if !held && limits.blocks(r.ask, r.turn()) {
+		ahead, held = r.t.use(r.pool).waiting, true
+	}
 	if !held && r.t.follows(borrowsCountUntilTheyEnd) {
 		// Behind the tickets, the request may have got seats of other contracts.
 		return r.checkCovers()

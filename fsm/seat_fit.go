@@ -189,6 +189,8 @@ func (t *tables) fitPool(p *Pool, who claimant) (seats, *lack) {
 		return got, &lack{code: PoolFull, used: total.used, limit: size, whole: true}
 	case u.used+who.count > most:
 		return got, &lack{code: CapReached, used: u.used, limit: most}
+	case who.count <= own && t.follows(reservationsGiveWay):
+		// If other reservations counted here, a pool with too few seats for them all would serve none.
 	case total.used+who.count+total.unused-own > size:
 		return got, &lack{code: SeatsReserved, used: total.used + total.unused - own, limit: size, whole: true}
 	case u.used+who.count+u.unused-own > most:

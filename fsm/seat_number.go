@@ -108,14 +108,19 @@ func (t *tables) sizeInService(p *Pool) uint64 {
 }
 
 // outOfService returns a seat that must be put back before a request can be served, or nil.
-func (p *Pool) outOfService(ask *fsmpb.Checkout, lane string) *fsmpb.OwnSeat {
+func (t *tables) outOfService(p *Pool, ask *fsmpb.Checkout, lane string) *fsmpb.OwnSeat {
 	if len(p.names.out) == 0 {
 		return nil
 	}
 	if x := p.Seat(ask.Seat); x.GetOutOfService() != "" {
 		return x
 	}
-	if only := p.Products[0]; ask.Count+reservedSeats(only, only, lane)+uint64(len(p.names.out)) > p.Size {
+	only := p.Products[0]
+	others := reservedSeats(only, only, lane)
+	if ask.Count <= reservationNamed(only, lane).GetSeats() && t.follows(reservationsGiveWay) {
+		others = 0
+	}
+	if ask.Count+others+uint64(len(p.names.out)) > p.Size {
 		return p.names.out[0]
 	}
 	return nil
@@ -126,12 +131,12 @@ func (t *tables) awaitedRepair(p *Pool, x *Ticket) *fsmpb.OwnSeat {
 	if len(p.names.out) == 0 {
 		return nil
 	}
-	return p.outOfService(x.Ask, t.waiter(p, x).lane)
+	return t.outOfService(p, x.Ask, t.waiter(p, x).lane)
 }
 
 // awaitedSeat returns the lack of a claimant that no other free seat would help (rules V6, V7).
 func (t *tables) awaitedSeat(p *Pool, who claimant) *lack {
-	if x := p.outOfService(who.ask, who.lane); x != nil {
+	if x := t.outOfService(p, who.ask, who.lane); x != nil {
 		return &lack{code: SeatOutOfService, seat: x}
 	}
 	if x := p.Seat(who.ask.Seat); x != nil {
@@ -140,6 +145,49 @@ func (t *tables) awaitedSeat(p *Pool, who claimant) *lack {
 		}
 	}
 	return nil
+}
+
+// overbooked reports whether a pool has more reserved seats than seats in service (rule P7).
+func (t *tables) overbooked(p *Pool) bool {
+	if len(p.names.out) == 0 || !t.follows(reservationsGiveWay) {
+		return false
+	}
+	return reservedSeats(p.Products[0], nil, "")+uint64(len(p.names.out)) > p.Size
+}
+
+// leaseOnSeat returns the lease that has the own seat that a request names, or nil.
+func (t *tables) leaseOnSeat(p *Pool, ask *fsmpb.Checkout) *Lease {
+	seat := p.Seat(ask.Seat)
+	if seat == nil {
+		return nil
+	}
+	id, _ := t.holderOfSeat(p.ID, seat.Number)
+	l, _ := t.leases.get(id)
+	return l
+}
+
+// needsRoom reports whether the seat that a claimant awaits may go back to somebody else's reservation when it
+// becomes free. The claimant then needs room from another seat (rule V6).
+func (t *tables) needsRoom(p *Pool, who claimant) bool {
+	if len(p.Products[0].Reservations) == 0 || !t.follows(ticketsKeepTheirRoom) {
+		return false
+	}
+	holder := t.leaseOnSeat(p, who.ask)
+	return holder == nil || holder.held.reserved == holder.held.count && holder.held.reservation != who.lane
+}
+
+// takesRoomOf reports whether a claimant would take the last room of a ticket in one of these lanes.
+func (t *tables) takesRoomOf(lanes []string, p *Pool, who claimant) bool {
+	competes := func(lane string) bool {
+		theirs := t.ownUnused(p, claimant{product: who.product, lane: lane})
+		return lane == who.lane || theirs == 0 && who.count > t.ownUnused(p, who)
+	}
+	if !slices.ContainsFunc(lanes, competes) {
+		return false
+	}
+	who.count++
+	_, short := t.fitPool(p, who)
+	return short != nil
 }
 
 func (x *lack) seatRefusal(p *Pool) *fsmpb.Refusal {

@@ -18,9 +18,8 @@ func (t *tables) smaller(list []head, first head) []head {
 		return list
 	}
 	from := waiter{pool: first.pool, product: first.product, lane: first.lane, kind: first.kind}
-	var limited lastLimited
 	for range maxPassing {
-		w := limited.next(t, first.block.of, t.waiterCounts, from)
+		w := first.block.limits.nextWaiter(t.waiterCounts, from)
 		if w.pool != from.pool || w.product != from.product || w.lane != from.lane || w.kind != from.kind {
 			break
 		}

@@ -13,13 +13,18 @@ type holdback struct {
 	// lanes lists the products and reservations that the earlier tickets wait for. They hold back only requests
 	// for the same seats.
 	lanes [][2]string
+	// reservations is true if a ticket waits for a seat that several reservations compete for.
+	reservations bool
+	// named lists the lanes of tickets that wait for a certain own seat, and also need room in the pool.
+	named  []string
+	limits limitQueue
 }
 
 // holds reports whether a claimant must wait behind earlier tickets. own is the number of free
 // seats in its reservation. If those are enough, only tickets in the same lane hold it back.
 func (b *holdback) holds(who claimant, own uint64) bool {
 	if who.lane != "" && who.count <= own {
-		return slices.Contains(b.lanes, [2]string{who.product, who.lane})
+		return b.reservations || slices.Contains(b.lanes, [2]string{who.product, who.lane})
 	}
 	return b.pool || slices.ContainsFunc(b.lanes, func(lane [2]string) bool { return lane[0] == who.product })
 }
@@ -43,9 +48,8 @@ func (t *tables) heads(p *Pool, list []head, b *holdback) []head {
 	// left counts the waiting tickets that may be in lanes not yet seen. A product with one
 	// vendor's contract and no reservations has only one lane, so the loop can often stop early.
 	left, from := t.use(p).waiting, waiter{pool: p.ID}
-	var limited lastLimited
 	for left > 0 {
-		first := limited.next(t, p, t.waiters, from)
+		first := b.limits.nextWaiter(t.waiters, from)
 		if first.pool != p.ID {
 			return list
 		}
@@ -127,7 +131,7 @@ func (t *tables) queuesOf(contract string) []*Pool { return t.poolsIn(t.queues, 
 // add includes a pool's queue in the scan, if the pool is active and has not ended.
 func (q *queueScan) add(p *Pool) {
 	if at, found := q.find(p.ID); !found && p.Active && !q.t.over(p) {
-		b := &holdback{of: p}
+		b := &holdback{of: p, limits: limitQueue{t: q.t, p: p}}
 		q.blocks = slices.Insert(q.blocks, at, b)
 		q.heads = q.t.heads(p, q.heads, b)
 	}
@@ -164,10 +168,14 @@ func (q *queueScan) next() (*Ticket, seats, *Pool) {
 		}
 		ticket, _ := q.t.tickets.get(head.id)
 		who := q.t.claimantOf(b.of, ticket.Ask, head.lane)
-		if q.t.awaitedSeat(b.of, who) != nil {
-			continue // it can use no other seat, so it holds nobody back
-		}
 		passable := q.t.passable(b.of, ticket)
+		if short := q.t.awaitedSeat(b.of, who); short != nil {
+			// It can use no other seat, so it holds none back. It may still need room for the one that it awaits.
+			if short.code == SeatInUse && !passable && q.t.needsRoom(b.of, who) {
+				b.named = append(b.named, who.lane)
+			}
+			continue
+		}
 		if q.holds(b.of, who) {
 			if !passable {
 				b.add(who, false)
@@ -190,6 +198,9 @@ func (q *queueScan) next() (*Ticket, seats, *Pool) {
 // until Expire removes it. Its seats then go to the tickets behind it.
 func (q *queueScan) skip(x head, who claimant, short *lack) {
 	b, exact := x.block, q.t.follows(queuesAreServedLast)
+	if q.t.overbooked(b.of) && who.count <= q.t.ownUnused(b.of, who) {
+		b.reservations = true
+	}
 	if short == nil || short.code != QuantityReached {
 		b.add(who, short == nil || short.whole)
 		return
@@ -207,7 +218,8 @@ func (q *queueScan) skip(x head, who claimant, short *lack) {
 // holds reports whether a claimant in pool p must wait behind the tickets that the scan has skipped, whichever
 // contract would bear its seats.
 func (q *queueScan) holds(p *Pool, who claimant) bool {
-	return q.block(p).holds(who, q.t.ownUnused(p, who)) || q.rivals(p, who) > 0
+	b := q.block(p)
+	return b.holds(who, q.t.ownUnused(p, who)) || q.t.takesRoomOf(b.named, p, who) || q.rivals(p, who) > 0
 }
 
 // queueAhead returns a scan that has passed the tickets before a request, or nil if there are none.

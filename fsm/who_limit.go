@@ -259,15 +259,20 @@ func (t *tables) fullQuota(p *Pool, quotas []quota, count uint64, joins share) (
 	return quota{}, 0, false
 }
 
-// atLimit reports whether a ticket waits for one of its own limits. It then gets no offer, and
-// holds nobody back (rule W3). Joins is the holding that it would join, if any.
+// atLimit reports whether a ticket waits for one of its own limits. It then gets no offer, and holds back only
+// requests that count towards those limits (rule W3). Joins is the holding that it would join, if any.
 func (t *tables) atLimit(p *Pool, x *Ticket, joins share) bool {
 	if len(p.Limits) == 0 {
 		return false
 	}
-	who := t.claimantOf(p, x.Ask, t.lane(p, p.product(x.Ask.Product), x.Ask))
-	_, _, full := t.fullQuota(p, t.asker(p, x.Ask).quotas(who.product), t.weightOf(p, who, joins, nil), joins)
+	_, _, full := t.fullQuota(p, t.asker(p, x.Ask).quotas(x.Ask.Product), t.weightIn(p, x.Ask, joins), joins)
 	return full
+}
+
+// weightIn is weightOf for a request without an offer.
+func (t *tables) weightIn(p *Pool, ask *fsmpb.Checkout, joins share) uint64 {
+	who := t.claimantOf(p, ask, t.lane(p, p.product(ask.Product), ask))
+	return t.weightOf(p, who, joins, nil)
 }
 
 func (r *request) refuseLimit(code Code, q quota, used, count uint64) *fsmpb.Refusal {
@@ -286,35 +291,6 @@ func (r *request) refuseLimit(code Code, q quota, used, count uint64) *fsmpb.Ref
 	}
 	return refuse(code, "pool", r.pool.Name, "product", r.product.Name, "name", q.Name, "whose", whose,
 		"asked", r.ask.Count, "used", used, "max", q.Seats)
-}
-
-// lastLimited is the request of the last ticket that a scan of a queue found at its limit. Thousands
-// of one person's jobs can wait in a row, and need only one look at the limits.
-type lastLimited struct{ ask *fsmpb.Checkout }
-
-// next returns the first waiter of an index from one on, and passes over the pool's tickets that are at their limit.
-func (l *lastLimited) next(t *tables, p *Pool, x index[waiter], from waiter) (found waiter) {
-	x.keys.Ascend(from, func(w waiter) bool {
-		skips := len(p.Limits) > 0 && w.pool == p.ID && l.skips(t, p, w)
-		if !skips {
-			found = w
-		}
-		return skips
-	})
-	return found
-}
-
-func (l *lastLimited) skips(t *tables, p *Pool, w waiter) bool {
-	x, _ := t.tickets.get(w.id)
-	a, b := x.Ask, l.ask
-	alike := b != nil && a.User == b.User && a.Client == b.Client && a.Machine == b.Machine && a.Product == b.Product && a.Count == b.Count &&
-		a.Ip == b.Ip && a.Logins == b.Logins && kindOfAsk(p, a) == kindOfAsk(p, b) &&
-		slices.Equal(a.Groups, b.Groups) && slices.Equal(a.VouchedGroups, b.VouchedGroups)
-	if !alike && !t.atLimit(p, x, share{}) {
-		return false
-	}
-	l.ask = a
-	return true
 }
 
 // counts reports whether the quota counts the same seats as the limit x would for of.

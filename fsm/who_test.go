@@ -133,11 +133,6 @@ func TestCheckoutThatChangesALimitServesTheQueue(t *testing.T) {
 			[]*fsmpb.Body{ask("cy", "h1", "g", 1), ask("cy", "h1", "f", 1), ask("ann", "h2", "f", 2), ask("dan", "h3", "f", 1)},
 			ask("bob", "h1", "g", 1), 2,
 		},
-		{
-			"the first ticket reaches its limit", 2,
-			[]*fsmpb.Body{ask("cy", "h1", "f", 1), ask("ann", "h2", "f", 2), ask("dan", "h3", "f", 1)},
-			ask("bob", "localhost", "g", 1), 2,
-		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()

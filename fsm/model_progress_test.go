@@ -1,0 +1,190 @@
+package fsm
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/licet/licet/fsm/fsmpb"
+)
+
+// progressRun continues a random history on a copy of its state, with jobs that do nothing but start and finish.
+type progressRun struct {
+	t   *rapid.T
+	s   *State
+	now time.Time
+	// asks holds the request behind each lease.
+	asks map[uint64]*fsmpb.Checkout
+	// served holds the tickets that have got their seats.
+	served map[uint64]bool
+}
+
+// maxOvertaken is how many jobs may finish before a ticket is served. No history has a third as many jobs at a time.
+const maxOvertaken = 150
+
+// checkProgress checks that the tickets at the end of a history get their turn (Q1, Q9).
+func (m *mixedRun) checkProgress(t *rapid.T) {
+	start := &progressRun{t: t, s: m.s.View().Fork(), now: m.now, asks: m.asks, served: map[uint64]bool{}}
+	start.fillQueues(m.own)
+	waiting := start.s.tickets.rows.Values()
+
+	idle := start.fork()
+	for idle.finishOldest(false) {
+	}
+	for _, x := range idle.s.tickets.rows.Values() {
+		if idle.fork().grantsAlone(x) {
+			t.Fatalf("Q9: all jobs have finished, and ticket %d still waits for %v", x.ID, x.Ask)
+		}
+	}
+
+	busy := start.fork()
+	lacked := map[uint64][]Code{}
+	starves := func(x *Ticket) bool {
+		now, waits := busy.s.tickets.get(x.ID)
+		if !waits || !idle.served[x.ID] {
+			return false
+		}
+		lacked[x.ID] = append(lacked[x.ID], busy.lack(now))
+		return !alternates(lacked[x.ID])
+	}
+	for finished := 0; ; finished++ {
+		waiting = slices.DeleteFunc(waiting, func(x *Ticket) bool { return !starves(x) })
+		if len(waiting) == 0 {
+			return
+		}
+		if !busy.finishOldest(true) || finished == maxOvertaken {
+			t.Fatalf("Q9: %d jobs have finished, and ticket %d still waits:\n%s", finished, waiting[0].ID, busy)
+		}
+		m.met[[2]string{"served among later jobs", ""}] = true
+	}
+}
+
+// alternates recognises the exception of rule Q9: the pool and the contract were full in turn.
+func alternates(lacked []Code) bool {
+	poolWasFull := slices.Contains(lacked, PoolFull) || slices.Contains(lacked, SeatsReserved)
+	return poolWasFull && slices.Contains(lacked, QuantityReached)
+}
+
+// lack returns why a ticket's request would be denied now, or "" if it would be granted.
+func (r *progressRun) lack(x *Ticket) Code {
+	again := &request{t: &r.s.tables, ask: x.Ask, claims: x.ID}
+	return Code(again.decide(asking).GetCode())
+}
+
+func (r *progressRun) String() (text string) {
+	for _, p := range r.s.pools.rows.Values() {
+		text += fmt.Sprintln("pool", p.Pool)
+	}
+	for _, l := range r.s.leases.rows.Values() {
+		text += fmt.Sprintln("lease", l.ID, l.numbers(), briefAsk(r.asks[l.ID]))
+	}
+	for _, x := range r.s.tickets.rows.Values() {
+		text += fmt.Sprintln("ticket", x.ID, x.Offered, briefAsk(x.Ask))
+	}
+	return text
+}
+
+func briefAsk(x *fsmpb.Checkout) string {
+	return fmt.Sprintf("%s %s ×%d %s by %s on %s %v",
+		x.GetPool(), x.GetProduct(), x.GetCount(), x.GetSeat(), x.GetUser(), x.GetClient(), x.GetGroups())
+}
+
+func (r *progressRun) fork() *progressRun {
+	return &progressRun{t: r.t, s: r.s.View().Fork(), now: r.now, asks: maps.Clone(r.asks), served: map[uint64]bool{}}
+}
+
+func (r *progressRun) apply(body *fsmpb.Body) *fsmpb.Outcome {
+	c := mustCommand(r.t, fmt.Sprint("progress-", r.s.index), body)
+	outcomes, err := r.s.Apply(r.s.index+1, 1, mustEntry(r.t, 1, r.now, c))
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	return outcomes[0]
+}
+
+// ask queues a job. It claims no priority, which would let it overtake tickets because the clock stands still here.
+func (r *progressRun) ask(like *fsmpb.Checkout) *fsmpb.Outcome {
+	ask := publicAsk(like)
+	ask.Holder, ask.Queue, ask.HeadStart, ask.BorrowDays = holder(1), true, 0, 0
+	o := r.apply(checkoutBody(ask))
+	if l := o.GetLease().GetLease(); l != nil {
+		r.asks[l.Id] = ask
+	}
+	return o
+}
+
+// fillQueues adds jobs to each pool, and lets the time pass in which small requests may pass big ones.
+func (r *progressRun) fillQueues(own bool) {
+	for _, p := range r.s.pools.rows.Values() {
+		draw := worldOf(r.t, r.now).Ask
+		if own {
+			draw = worldOf(r.t, r.now).OwnAsk
+		}
+		for range 6 {
+			r.ask(draw(p.Pool))
+		}
+	}
+	r.now = r.s.clock.Wall().Add(31 * time.Second)
+	for range 3 {
+		r.apply(expireBody())
+	}
+}
+
+// finishOldest starts the jobs that have an offer, and ends the oldest. With again, the same job is queued once more
+// before that. It reports whether any job was running.
+func (r *progressRun) finishOldest(again bool) bool {
+	r.claimOffers()
+	if r.s.leases.len() == 0 {
+		return false
+	}
+	l := r.s.leases.rows.Values()[0]
+	// A job that takes over a shared or a lingering seat goes on using that seat, and overtakes nobody.
+	keepsSeat := l.holdingKey() != "" || l.Lingering
+	if ask := r.asks[l.ID]; again && ask != nil && !keepsSeat {
+		r.ask(ask)
+	}
+	// This also ends borrows, and leases that wait for their home node or their job.
+	if l, runs := r.s.leases.get(l.ID); runs {
+		r.s.endLease(l, causeReturned)
+		r.s.settle()
+	}
+	r.apply(expireBody())
+	return true
+}
+
+func (r *progressRun) claimOffers() {
+	for {
+		tickets := r.s.tickets.rows.Values()
+		i := slices.IndexFunc(tickets, func(x *Ticket) bool { return x.Offered })
+		if i < 0 {
+			return
+		}
+		x := tickets[i]
+		if l := r.apply(claimBody(x.ID, holder(1))).GetLease().GetLease(); l != nil {
+			r.asks[l.Id], r.served[x.ID] = x.Ask, true
+		} else {
+			r.leave(x)
+		}
+	}
+}
+
+func (r *progressRun) leave(x *Ticket) {
+	r.apply(&fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: &fsmpb.LeaveQueue{Ticket: x.ID, Holder: holder(1)}}})
+}
+
+// grantsAlone reports whether a ticket gets its seats once all other tickets have left.
+func (r *progressRun) grantsAlone(x *Ticket) bool {
+	for _, other := range r.s.tickets.rows.Values() {
+		if other.ID != x.ID {
+			r.leave(other)
+		}
+	}
+	now, waits := r.s.tickets.get(x.ID)
+	if !waits || now.Offered {
+		return waits
+	}
+	return r.lack(now) == ""
+}
