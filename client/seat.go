@@ -158,7 +158,8 @@ func withoutRequestID(ctx context.Context) context.Context {
 // Resume returns a new Seat for a lease whose Seat was lost because no node could renew it. The
 // cluster keeps leases through an outage, so the program can continue without losing its seat to a
 // queued request. ask is the request that obtained the lease. If the error says that the lease has
-// ended, call Hold instead.
+// ended, call Hold instead. Once Resume has succeeded, closing the lost Seat doesn't affect the
+// lease.
 //
 // A renewal does not prove which product a lease is for. With VendorKeys, take lease only from
 // Seat.Lease, and never from a file.
@@ -173,6 +174,7 @@ func (c *Client) Resume(ctx context.Context, ask apiv1.Checkout, lease apiv1.Lea
 		s.end(err)
 		return nil, err
 	}
+	unreturned.Delete(lease.Handle)
 	s.sleeps.seen = sent
 	s.renewed(sent, a.Value)
 	go s.keep()
@@ -312,14 +314,13 @@ func (s *Seat) Err() error { return context.Cause(s.ctx) }
 // client's Timeout. An error means that the check-in may have failed; the seat is then free one TTL
 // after its last renewal. Further calls return the same result.
 //
-// Close does not check in a lost seat, unless it is a shared resource. The next job may be waiting
-// for confirmation that this one has stopped using the resource.
+// Close does not check in a lost seat, unless it is a shared resource. The next job gets a lost
+// resource only after Close, or when the lease expires (rule V8). So call Close as soon as the
+// program has stopped using the resource, and no earlier.
 func (s *Seat) Close() error {
 	s.end(ErrReturned)
 	<-s.over
-	if lease := s.Lease(); errors.Is(s.Err(), ErrLost) && lease.SeatNumbers != nil && !lease.Borrow {
-		s.cleared.Do(func() { s.drop(lease) })
-	}
+	s.cleared.Do(s.returnResources)
 	return s.returned
 }
 
@@ -347,7 +348,11 @@ func (s *Seat) keep() {
 	if s.cut.settled != nil {
 		<-s.cut.settled
 	}
-	if lease := s.Lease(); !errors.Is(s.Err(), ErrLost) && !s.idle.released.Load() && !lease.Borrow {
+	switch lease := s.Lease(); {
+	case errors.Is(s.Err(), ErrLost) || lease.Borrow:
+	case s.idle.released.Load():
+		s.returnAtClose()
+	default:
 		_, s.returned = s.c.Return(context.WithoutCancel(s.ctx), lease.ID, lease.Handle)
 	}
 }
@@ -544,6 +549,7 @@ func (s *Seat) tooLate() error {
 // lose ends the seat, unless a borrow has taken the place of its lease.
 func (s *Seat) lose(why error) {
 	if s.leased.Err() == nil {
+		s.returnAtClose()
 		s.end(fmt.Errorf("%w: %w", ErrLost, why))
 	}
 }

@@ -218,10 +218,15 @@ func (s *Seat) release() {
 	s.tell(SeatEvent{Kind: SeatReleased, Err: why})
 }
 
-// regain returns the idle lease, waits until the program is used, and takes a seat again.
+// regain returns the idle lease, waits until the program is used, and takes a seat again. A lease
+// of shared resources is left to expire, because the program needs time to stop using them.
 func (s *Seat) regain() {
-	// If this fails, the lease runs out in a moment.
-	_, _ = s.c.Return(s.leased, s.Lease().ID, s.Lease().Handle)
+	if lease := s.Lease(); lease.SeatNumbers == nil {
+		// If this fails, the lease runs out in a moment.
+		_, _ = s.c.Return(s.leased, lease.ID, lease.Handle)
+	} else if s.renewIdle() {
+		return
+	}
 	s.queueUp(s.awaitUse)
 }
 

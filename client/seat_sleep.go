@@ -112,14 +112,11 @@ func (s *Seat) takeAgain() {
 func (s *Seat) retake(tell ...func(apiv1.Ticket)) error {
 	ask, old := s.ask, s.Lease()
 	ask.Queue = len(tell) > 0
-	if old.SeatNumbers != nil {
-		ask.Pool = old.Pool
-	}
 	named := rig.Again(ask, old)
 	lease, sent, err := s.c.obtain(s.leased, named, tell)
-	if code := CodeOf(err); named.Seat != ask.Seat && (code == apiv1.CodeUnsupported || code == apiv1.CodeBadRequest) {
-		// The cluster is too old to be asked for a number.
-		lease, sent, err = s.c.obtain(s.leased, ask, tell)
+	if named.Seat != ask.Seat && rig.CannotName(CodeOf(err)) {
+		named.Seat = ask.Seat
+		lease, sent, err = s.c.obtain(s.leased, named, tell)
 	}
 	if err != nil {
 		return err

@@ -21,16 +21,29 @@ func Of(l apiv1.Lease) (seats []apiv1.LentSeat) {
 	return seats
 }
 
+// Name returns a shared resource's name, or its number if it has none.
+func Name(x apiv1.LentSeat) string { return cmp.Or(x.Name, fmt.Sprint(x.Number)) }
+
 // Again returns the request for the seats of an earlier lease. A request can name only one seat.
 func Again(ask apiv1.Checkout, old apiv1.Lease) apiv1.Checkout {
-	if seats := Of(old); len(seats) == 1 {
-		ask.Seat = cmp.Or(seats[0].Name, fmt.Sprint(seats[0].Number))
+	seats := Of(old)
+	if len(seats) > 0 {
+		ask.Pool = old.Pool
+	}
+	if len(seats) == 1 {
+		ask.Seat = Name(seats[0])
 	}
 	if old.Watched && old.Handle != "" {
 		// The program still has its seats at the other server, and must not wait for those (rule O4).
 		ask.Pool, ask.Replaces = old.Pool, &apiv1.Replaced{Lease: old.ID, Handle: old.Handle}
 	}
 	return ask
+}
+
+// CannotName reports whether a request from Again may have failed because the cluster is too old to be asked for a
+// particular resource.
+func CannotName(code apiv1.Code) bool {
+	return code == apiv1.CodeUnsupported || code == apiv1.CodeBadRequest
 }
 
 // CheckSame returns an error unless a job that began with one lease can go on with another. It knows its seats by

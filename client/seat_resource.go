@@ -1,0 +1,61 @@
+package client
+
+import (
+	"maps"
+	"sync"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/rig"
+)
+
+// unreturned maps the handle of each lost lease of shared resources to the Seat that checks the lease in when it is
+// closed. Resume removes the entry, because closing the lost Seat would otherwise free the resources under the resumed
+// one. The map is not part of a Client, because another Client may resume the lease.
+var unreturned sync.Map
+
+// Resources returns the shared resources that the seat has, such as test rigs, with their names, numbers and values
+// (rules V5, V6). A resource without a name has its number as its name. To ask for one particular resource, set
+// Checkout.Seat.
+//
+// The result is nil for a vendor's seat. It is also nil for a borrowed seat, whose token doesn't name its resources.
+func (s *Seat) Resources() (resources []apiv1.LentSeat) {
+	for _, x := range rig.Of(s.Lease()) {
+		resources = append(resources, apiv1.LentSeat{Number: x.Number, Name: rig.Name(x), Values: maps.Clone(x.Values)})
+	}
+	return resources
+}
+
+// returnAtClose notes that the program may still be using the lease's shared resources, although the Seat has stopped
+// renewing the lease (rule V8). The channel stands for the Seat, so that a Seat that is never closed can be collected.
+func (s *Seat) returnAtClose() {
+	if lease := s.Lease(); lease.SeatNumbers != nil {
+		unreturned.Store(lease.Handle, s.over)
+	}
+}
+
+// returnResources checks in a lease that returnAtClose has noted, unless another Seat has resumed it.
+func (s *Seat) returnResources() {
+	if lease := s.Lease(); unreturned.CompareAndDelete(lease.Handle, s.over) {
+		s.drop(lease)
+	}
+}
+
+// renewIdle waits until somebody uses the program again, and renews the idle lease of its shared resources if that
+// lease still exists. It reports whether the Seat needs no new lease, because it is held again or has ended.
+func (s *Seat) renewIdle() bool {
+	if !s.awaitUse() {
+		return true
+	}
+	lease, sent := s.Lease(), s.c.clock()
+	a, err := s.c.Renew(s.leased, lease.ID, lease.Handle, 0)
+	switch {
+	case err == nil:
+		s.renewed(sent, a.Value)
+		s.back()
+	case causeOf(err) == "revoked":
+		s.lose(err)
+	default:
+		return false
+	}
+	return true
+}
