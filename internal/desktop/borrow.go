@@ -190,7 +190,7 @@ func (s Store) inUse(r Request) (most uint64) {
 // isMetBy reports whether a borrow is large and long enough. Only the cluster knows what is longest today.
 func (r Request) isMetBy(e Entry) bool {
 	b, err := r.verifier(e).VerifyBorrow(e.text())
-	if err != nil {
+	if err != nil || r.Ask.Seat != "" && len(r.rigsFor(e)) == 0 {
 		return false
 	}
 	return b.Count >= r.Ask.Count && r.Ask.BorrowDays != client.Longest && r.IsLongEnough(time.Until(b.Expiry))

@@ -29,7 +29,7 @@ var errBusy = errors.New("another job is using it")
 // Seat is the seat of a job or an application.
 type Seat struct {
 	*client.Seat
-	// rigs are the own seats of a borrow that the job has to itself.
+	// rigs are the shared resources of a borrow that the job or the application has to itself.
 	rigs  []apiv1.LentSeat
 	locks []*flock.Flock
 	// place is its part of a borrow that limits its programs, or nil.
@@ -138,6 +138,9 @@ func (r Request) occupy(ctx context.Context, c *client.Client, e Entry, seat *Se
 
 // inService drops the seats that the cluster has taken from a borrow, if it answers. The error says why.
 func (e Entry) inService(ctx context.Context, c *client.Client, rigs []apiv1.LentSeat) (_ []apiv1.LentSeat, why error) {
+	if c == nil {
+		return rigs, nil
+	}
 	ctx, cancel := context.WithTimeout(ctx, glance)
 	defer cancel()
 	if e.hasEnded(ctx, c) {

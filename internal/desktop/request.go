@@ -80,9 +80,12 @@ func (s Store) EndpointsOf(r Request) []string {
 	return nil
 }
 
-// leases is like borrows, for the ordinary leases whose place another may take.
+// leases is like borrows, for the ordinary leases whose place another may take. It leaves out the shared resources of a
+// licet-seat that has died, because its application may still be using them.
 func (s Store) leases(r Request) []Entry {
-	return slices.DeleteFunc(s.ofProduct(r), func(e Entry) bool { return !e.Follows || !r.means(e) })
+	return slices.DeleteFunc(s.ofProduct(r), func(e Entry) bool {
+		return !e.Follows || !r.means(e) || e.Lease.SeatNumbers != nil && e.isAbandoned()
+	})
 }
 
 // isOfVendor reports whether an entry from ofProduct is sure to be of the vendor that is meant.

@@ -72,7 +72,7 @@ func (s Store) resetMarks(ctx context.Context, c *client.Client, r Request, unus
 	return some
 }
 
-// borrowed is like Hold. If the request is a job's, no other job gets the company's own seats that it returns.
+// borrowed is like Hold. If the request is a job's, it also asks the cluster briefly about the borrow.
 func (s Store) borrowed(ctx context.Context, c *client.Client, r Request) (*Seat, error) {
 	if r.Child {
 		return s.Hold(ctx, r)
@@ -80,13 +80,13 @@ func (s Store) borrowed(ctx context.Context, c *client.Client, r Request) (*Seat
 	brief, cancel := context.WithTimeout(ctx, glance)
 	defer cancel()
 	entries, _ := r.ofVendor(brief, c, slices.DeleteFunc(s.ofProduct(r), func(e Entry) bool { return !e.Lease.Borrow }))
-	return r.hold(ctx, entries, func(e Entry, seat *Seat) error { return r.occupy(ctx, c, e, seat) })
+	return r.hold(ctx, c, entries)
 }
 
 // Hold returns a seat that was borrowed before, and contacts no node. If there is none, the seat is
 // nil. The error then says why the newest borrow does not serve, if there is a borrow at all.
 func (s Store) Hold(ctx context.Context, r Request) (*Seat, error) {
-	return r.hold(ctx, s.ofProduct(r), func(Entry, *Seat) error { return nil })
+	return r.hold(ctx, nil, s.ofProduct(r))
 }
 
 // BorrowedFrom returns the pool of a borrow that serves the request, even if it is in use, or "".
@@ -100,15 +100,15 @@ func (s Store) BorrowedFrom(ctx context.Context, r Request) string {
 	return ""
 }
 
-// hold uses the first borrow that serves. One of the company's own seats must also pass own.
-func (r Request) hold(ctx context.Context, entries []Entry, own func(Entry, *Seat) error) (_ *Seat, unusable error) {
+// hold uses the first borrow that serves. No other program gets the shared resources that it returns. c may be nil.
+func (r Request) hold(ctx context.Context, c *client.Client, entries []Entry) (_ *Seat, unusable error) {
 	for _, e := range entries {
 		if !e.Lease.Borrow {
 			continue
 		}
 		held, err := r.verifier(e).Hold(ctx, r.Ask, e.text())
 		if seat := (&Seat{Seat: held}); err == nil {
-			if err = r.enter(ctx, e, seat, own); err == nil {
+			if err = r.enter(ctx, c, e, seat); err == nil {
 				return seat, nil
 			}
 			_ = seat.Close() // the borrow stays
@@ -121,14 +121,14 @@ func (r Request) hold(ctx context.Context, entries []Entry, own func(Entry, *Sea
 }
 
 // enter gives a seat its part of a valid borrow.
-func (r Request) enter(ctx context.Context, e Entry, seat *Seat, own func(Entry, *Seat) error) error {
+func (r Request) enter(ctx context.Context, c *client.Client, e Entry, seat *Seat) error {
 	switch {
 	case !r.IsForHere() && !r.isMine(e):
 		return fmt.Errorf("%w: %s", client.ErrOtherClient, e.Lease.Client)
 	case r.Ask.Seat != "" && len(r.rigsFor(e)) == 0:
 		return errors.New("it is not seat " + r.Ask.Seat)
 	case e.Lease.SeatNumbers != nil:
-		if err := own(e, seat); err != nil {
+		if err := r.occupy(ctx, c, e, seat); err != nil {
 			return err
 		}
 	}

@@ -40,7 +40,7 @@ func (k *keeper) pass(h *holding, e client.SeatEvent) {
 	case e.Message != "":
 		// The state comes first, so that whoever hears the notice can read cut_until.
 		if h.Left() > 0 {
-			k.say(h.held)
+			k.sayHeld(h)
 		}
 		k.out.send(line{"notice", "code", noticeCodes[e.Kind], "message", e.Message})
 	case e.Kind == client.SeatWarned:

@@ -25,12 +25,19 @@ const Protocol = "1"
 // seat is then free after its TTL.
 const closeWithin = 5 * time.Second
 
-// Serve answers one request. It returns when that is done, when the application closes or ends, or
-// when ctx ends. It reports whether the request went well.
-func Serve(ctx context.Context, protocol string, in io.Reader, out io.Writer) bool {
+// Serve answers one request. It returns when that is done, or when the application closes or ends, and
+// reports whether the request went well. It also returns when signalled ends, unless the application has
+// shared resources. That application may have got the same signal, and needs them while it cleans up.
+func Serve(signalled context.Context, protocol string, in io.Reader, out io.Writer) bool {
 	k := &keeper{out: newSender(out), store: desktop.Open(os.Getenv), again: make(chan struct{}, 1)}
-	ctx, stop := context.WithCancel(ctx)
+	ctx, stop := context.WithCancel(context.WithoutCancel(signalled))
 	defer stop()
+	ignoreSignal := context.AfterFunc(signalled, func() {
+		if !k.hasResources() {
+			stop()
+		}
+	})
+	defer ignoreSignal()
 	last := make(chan line, 1)
 	go func() { last <- k.serve(ctx, stop, protocol, in) }()
 	l := line{"closed"}

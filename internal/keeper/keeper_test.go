@@ -2,6 +2,7 @@ package keeper
 
 import (
 	"bufio"
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -22,6 +23,11 @@ type node struct {
 	leases, returns atomic.Int64
 	// refusal is the code for every renewal, if it is set.
 	refusal atomic.Pointer[string]
+	// numbers are the shared resources of each new lease, or nil for a vendor's seats.
+	numbers atomic.Pointer[[]uint32]
+	// asked is the latest checkout, and denial is the code for each one that names a resource.
+	asked  atomic.Pointer[apiv1.Checkout]
+	denial atomic.Pointer[apiv1.Code]
 }
 
 func startNode(t *testing.T) *node {
@@ -40,28 +46,50 @@ func startNode(t *testing.T) *node {
 
 func (n *node) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "application/json")
-	var idle apiv1.Renewal
-	_ = json.NewDecoder(r.Body).Decode(&idle)
+	var body struct {
+		apiv1.Checkout
+		Idle uint32
+	}
+	_ = json.NewDecoder(r.Body).Decode(&body)
 	switch code := n.refusal.Load(); {
 	case r.URL.Query().Has("dry_run"):
 		fmt.Fprint(w, `{"lease":{"pool":"p","product":"cad","count":1}}`)
 	case r.URL.Path == "/v1/checkouts" && (code == nil || *code != "unauthorized"):
-		n.refusal.Store(nil)
-		fmt.Fprintf(w, `{"lease":{"id":%d,"pool":"p","product":"cad","count":1,"ttl":3,"idle_after":1,"handle":"h","values":{"tier":"a\tb"}}}`, n.leases.Add(1))
+		n.checkout(w, body.Checkout)
 	case strings.HasSuffix(r.URL.Path, "/return"):
 		n.returns.Add(1)
 		fmt.Fprint(w, `{}`)
 	case code != nil && *code == "cut":
 		fmt.Fprint(w, `{"ttl":3,"cut_off":"lyon","ride_for":20}`)
+	case code != nil && *code == "revoked":
+		w.Header().Set("Content-Type", "application/problem+json")
+		w.WriteHeader(http.StatusGone)
+		fmt.Fprint(w, `{"code":"lease_ended","detail":"No.","facts":{"cause":"revoked"}}`)
 	case code != nil:
 		w.Header().Set("Content-Type", "application/problem+json")
 		w.WriteHeader(map[string]int{"lease_ended": http.StatusGone, "no_leader": http.StatusServiceUnavailable, "unauthorized": http.StatusUnauthorized}[*code])
 		fmt.Fprintf(w, `{"code":%q,"detail":"No."}`, *code)
-	case idle.Idle > 0:
+	case body.Idle > 0:
 		fmt.Fprint(w, `{"ttl":2,"idle_after":1,"warned":true}`)
 	default:
 		fmt.Fprint(w, `{"ttl":3,"idle_after":1}`)
 	}
+}
+
+func (n *node) checkout(w http.ResponseWriter, ask apiv1.Checkout) {
+	n.asked.Store(&ask)
+	if code := n.denial.Load(); code != nil && *code != "" && ask.Seat != "" {
+		w.Header().Set("Content-Type", "application/problem+json")
+		w.WriteHeader(http.StatusConflict)
+		fmt.Fprintf(w, `{"code":%q,"detail":"No."}`, *code)
+		return
+	}
+	n.refusal.Store(nil)
+	id := n.leases.Add(1)
+	_ = json.NewEncoder(w).Encode(apiv1.CheckoutDone{Lease: &apiv1.Lease{
+		ID: uint64(id), Pool: "p", Product: "cad", Count: 1, TTL: 3, IdleAfter: 1, Handle: fmt.Sprint("h", id),
+		Values: &map[string]string{"tier": "a\tb"}, SeatNumbers: n.numbers.Load(),
+	}})
 }
 
 // application is the other end of the pipe.
@@ -72,12 +100,16 @@ type application struct {
 }
 
 func startApplication(t *testing.T, protocol, first string) *application {
+	return startApplicationUntil(t.Context(), t, protocol, first)
+}
+
+func startApplicationUntil(signalled context.Context, t *testing.T, protocol, first string) *application {
 	in, tell := io.Pipe()
 	hear, out := io.Pipe()
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		Serve(t.Context(), protocol, in, out)
+		Serve(signalled, protocol, in, out)
 	}()
 	hangs := time.AfterFunc(time.Minute, func() { _ = hear.Close() })
 	t.Cleanup(func() {

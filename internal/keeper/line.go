@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// maxLine bounds a line of the application, in bytes.
+// maxLine bounds a line in either direction, in bytes.
 const maxLine = 64 << 10
 
 // line is one message: a word, and then names and values in turn.

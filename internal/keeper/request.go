@@ -71,7 +71,7 @@ func (r *request) set(name, value string) (err error) {
 	ask := &r.Ask
 	texts := map[string]*string{
 		"product": &ask.Product, "pool": &ask.Pool, "user": &ask.User, "client": &ask.Client, "project": &ask.Project,
-		"cost_centre": &ask.CostCentre, "connection": &r.file, "vendor": &r.vendor,
+		"cost_centre": &ask.CostCentre, "seat": &ask.Seat, "job": &ask.Job, "connection": &r.file, "vendor": &r.vendor,
 	}
 	switch name {
 	case "vendor_key":

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
@@ -34,6 +35,8 @@ type keeper struct {
 	store desktop.Store
 	// again has a value if the application has asked for its seat again.
 	again chan struct{}
+	// began is the application's first lease if that had shared resources, and otherwise nil.
+	began atomic.Pointer[apiv1.Lease]
 
 	mu sync.Mutex
 	// state makes the line that says how things stand. It is nil before the first answer.
@@ -79,6 +82,9 @@ type holding struct {
 // keep takes a seat and keeps it until ctx ends. It fails earlier only in the first attempt.
 func (k *keeper) keep(ctx context.Context) error {
 	h, err := k.take(ctx, &holding{})
+	if err == nil {
+		k.begin(h.Lease())
+	}
 	for err == nil {
 		why := k.watch(ctx, h)
 		h.kept = !h.Lease().Borrow && errors.Is(h.Err(), client.ErrLost) && !endedOnPurpose(why)
@@ -99,7 +105,7 @@ func (k *keeper) keep(ctx context.Context) error {
 // lost, if any.
 func (k *keeper) take(ctx context.Context, old *holding) (*holding, error) {
 	c, err := k.connect()
-	seat, unusable := k.store.Hold(ctx, k.Request)
+	seat, unusable := k.onlySame(k.store.Hold(ctx, k.wanted()))
 	if seat == nil && err == nil && old.kept {
 		// To give the lease back and ask again would let the queue have it.
 		var resumed *client.Seat
@@ -110,15 +116,13 @@ func (k *keeper) take(ctx context.Context, old *holding) (*holding, error) {
 		if old.kept = err != nil && !endedOnPurpose(err) && client.CodeOf(err) != apiv1.CodeLeaseNotFound; !old.kept {
 			old.note.Stop(nil)
 		}
-		if !desktop.Unanswered(err) {
+		if !desktop.Unanswered(err) && !k.resourcesRevoked(err) {
 			err = nil
 		}
 	}
 	if seat == nil && err == nil {
-		r := k.Request
-		r.Waits = k.sayBorrowBusy
 		// Its error says why a borrow doesn't serve.
-		seat, err = k.store.Take(ctx, c, r, k.sayTicket)
+		seat, err = k.checkout(ctx, c)
 		unusable = nil
 	}
 	if seat != nil {
@@ -149,6 +153,10 @@ func (k *keeper) sayBorrowBusy() {
 func (k *keeper) sayLost(why error, retry bool) {
 	l := append(problem("lost", why), "retry", map[bool]string{false: "0", true: "1"}[retry])
 	k.say(func() line { return l })
+}
+
+func (k *keeper) sayHeld(h *holding) {
+	k.say(func() line { return k.withResources(h.held()) })
 }
 
 // deadline returns how long the application may rely on the seat, and until when on the wall clock.
@@ -187,7 +195,7 @@ func (k *keeper) watch(ctx context.Context, h *holding) error {
 		// After a sleep nothing is left, and nothing is said until the seat is back or lost.
 		if left, until := h.deadline(); left > 0 && until.Sub(said).Abs() > drift {
 			said = until
-			k.say(h.held)
+			k.sayHeld(h)
 		}
 		select {
 		case <-ctx.Done():
@@ -223,14 +231,15 @@ func (h *holding) release(ctx context.Context) {
 
 // regain reports a loss and gets a seat again. It fails only when ctx ends.
 func (k *keeper) regain(ctx context.Context, old *holding, why error) (*holding, error) {
-	retry := !endedOnPurpose(why)
+	retry := !endedOnPurpose(why) && !k.resourcesGone(why)
 	if old.Lease().Borrow {
 		why = &client.Error{
 			Code: apiv1.CodeLeaseEnded, Detail: "The borrowed seat can't be used any more: " + why.Error() + ".",
 			Next: cmp.Or(desktop.AfterLicense(why), "Connect to the license server."),
 		}
 	}
-	if !old.kept {
+	// A lease of shared resources stays until the application closes its seat, or has the resources again.
+	if !old.kept && (!k.hasResources() || old.Lease().Borrow) {
 		old.release(ctx)
 	}
 	for pause, said := time.Duration(0), apiv1.Code(""); ; pause = min(2*pause+time.Second, maxPause) {
@@ -260,7 +269,11 @@ func (k *keeper) regain(ctx context.Context, old *holding, why error) (*holding,
 			go old.release(ctx)
 			return h, nil
 		}
-		if why = err; k.waited() {
+		why = err
+		if k.resourcesGone(why) {
+			retry, said = false, ""
+		}
+		if k.waited() {
 			said = ""
 		}
 		if client.CodeOf(err) == client.CodeUnreachable {
