@@ -34,6 +34,9 @@ type trial struct {
 	forks, alone bool
 	// newLibrary: the applications of firstRelease can't pass it. newChild: its licet-seat can't.
 	newLibrary, newChild bool
+	// rigs: its pool has shared resources, which need today's licet-seat. todaysLibrary: no release's application
+	// can pass it.
+	rigs, todaysLibrary bool
 	// only names the languages that it is for, if not all.
 	only string
 	run  func(a *application)
@@ -43,6 +46,7 @@ type trial struct {
 // today's libraries go through them with today's applications.
 func (tr trial) suits(l *language) bool {
 	return (!tr.forks || l.forks) && (!tr.newLibrary || !l.firstLibrary) && (!tr.newChild || !l.firstChild) &&
+		(!tr.rigs || l.olderChild == "") && (!tr.todaysLibrary || l.name == l.kind) &&
 		(tr.ttl == 0 || !l.rebuilt) && (tr.only == "" || slices.Contains(strings.Fields(tr.only), l.kind))
 }
 
@@ -55,6 +59,10 @@ func allTrials() []trial {
 	}
 	for _, tr := range guestTrials {
 		tr.newLibrary = true
+		all = append(all, tr)
+	}
+	for _, tr := range rigTrials {
+		tr.rigs = true
 		all = append(all, tr)
 	}
 	return all
@@ -352,11 +360,15 @@ func (o *languageOffice) productOf(pool string) string {
 
 func (o *languageOffice) openPool(t *testing.T, name string, tr trial) {
 	t.Helper()
-	_, err := o.http.CreatePool(t.Context(), apiv1.PoolDefinition{
+	pool := apiv1.PoolDefinition{
 		Name: name, Contract: "acme", Size: 1, Products: map[string]apiv1.PoolProduct{o.productOf(name): {MaxCheckoutDays: 7}},
 		QueueLimit: 9, TTLMin: 10, TTLDefault: cmp.Or(tr.ttl, 3600), IdleAfter: tr.idle, IdleAlways: tr.idle > 0,
-	})
-	if err == nil {
+	}
+	if tr.rigs {
+		pool.Contract, pool.Size, pool.Seats = "own:"+name, uint64(len(trialRigs)), trialRigs
+	}
+	_, err := o.http.CreatePool(t.Context(), pool)
+	if err == nil && !tr.rigs {
 		_, err = o.http.ActivatePool(t.Context(), name)
 	}
 	if err != nil {
@@ -405,6 +417,9 @@ func (o *languageOffice) try(t *testing.T, tr trial, languages []*language) {
 					m.arrived.Done()
 					m.arrived.Wait()
 					m.once.Do(f)
+				}
+				if tr.rigs {
+					a.key = "" // no vendor signs for shared resources
 				}
 				o.openPool(t, a.pool, tr)
 				defer a.finish()

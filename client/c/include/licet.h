@@ -85,6 +85,12 @@ typedef struct licet_request {
     void (*on_notice)(const char *message, void *context);
     /* Passed to every callback. */
     void *context;
+
+    /* The name or number of one particular shared resource, such as a test rig. By default, any
+     * free one is checked out. */
+    const char *seat;
+    /* A label for the job that appears in lists, such as the URL of its CI page. */
+    const char *job;
 } licet_request;
 
 /* A seat that renews itself until it is closed. */
@@ -114,10 +120,17 @@ int licet_value(licet_seat *seat, const char *name, char *text, size_t size);
  *   cut_until           during a network outage, the time until which the seat stays valid
  *   trial               present if the seat belongs to a trial
  *   contract_ends       when the contract or pool expires, if it does
- *   days_left           the number of days until contract_ends, rounded up */
+ *   days_left           the number of days until contract_ends, rounded up
+ *
+ * A seat of shared resources, such as test rigs, also has these details, for I from 0 to count - 1:
+ *
+ *   resource.I.number      the resource's number in its pool
+ *   resource.I.name        its name, or its number if it has none
+ *   resource.I.value.NAME  one of its values, such as resource.0.value.address */
 int licet_detail(licet_seat *seat, const char *name, char *text, size_t size);
 
-/* Releases the seat and frees its memory. This takes at most five seconds. seat may be NULL. */
+/* Releases the seat and frees its memory. This takes at most five seconds. seat may be NULL.
+ * Also close a seat that is lost, because the next job may be waiting for its shared resources. */
 void licet_close(licet_seat *seat);
 
 /* The buffer size for a time in RFC 3339 format. */

@@ -83,8 +83,8 @@ public:
     // Returns whether the seat belongs to a trial.
     bool trial() const { return !detail("trial").empty(); }
 
-    // Returns a detail of the seat, such as "pool" or "days_left" (see licet_detail), or "" if
-    // there is no such detail.
+    // Returns a detail of the seat, such as "pool" or "resource.0.name" (see licet_detail), or ""
+    // if there is no such detail.
     std::string detail(const std::string &name) const {
         for (std::string text(64, 0);;) {
             const int length = licet_detail(get(), name.c_str(), &text[0], text.size());

@@ -221,6 +221,8 @@ static void put_request(request_line *line, const char *verb, const licet_reques
     put_field(line, "vendor", r->vendor);
     put_field(line, "connection", r->connection);
     put_field(line, "pool", r->pool);
+    put_field(line, "seat", r->seat);
+    put_field(line, "job", r->job);
     put_field(line, "user", r->user);
     put_field(line, "client", r->client);
     put_field(line, "project", r->project);

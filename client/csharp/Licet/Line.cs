@@ -1,6 +1,7 @@
 using System;
 using System.Collections.Generic;
 using System.Globalization;
+using System.Linq;
 
 namespace Licet
 {
@@ -23,8 +24,6 @@ namespace Licet
 
         public string Word { get; }
 
-        public IEnumerable<KeyValuePair<string, string>> Fields => fields;
-
         public string this[string name]
         {
             get
@@ -32,6 +31,14 @@ namespace Licet
                 string value;
                 return fields.TryGetValue(name, out value) ? value : null;
             }
+        }
+
+        /// <summary>The fields that begin with a prefix, under the rest of their names.</summary>
+        public IReadOnlyDictionary<string, string> Under(string prefix)
+        {
+            return fields
+                .Where(field => field.Key.StartsWith(prefix, StringComparison.Ordinal))
+                .ToDictionary(field => field.Key.Substring(prefix.Length), field => field.Value);
         }
 
         public DateTimeOffset? Moment(string name)

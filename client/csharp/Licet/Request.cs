@@ -51,6 +51,16 @@ namespace Licet
         /// <summary>The pool. By default, the license server chooses one.</summary>
         public string Pool { get; set; }
 
+        /// <summary>
+        /// The name or number of one particular shared resource. By default, any free one is used.
+        /// </summary>
+        public string Seat { get; set; }
+
+        /// <summary>
+        /// A label for the job that appears in lists, such as the URL of its CI page.
+        /// </summary>
+        public string Job { get; set; }
+
         /// <summary>The user. The default is the login name.</summary>
         public string User { get; set; }
 
@@ -91,6 +101,8 @@ namespace Licet
             Put(line, "vendor", Vendor);
             Put(line, "connection", Connection);
             Put(line, "pool", Pool);
+            Put(line, "seat", Seat);
+            Put(line, "job", Job);
             Put(line, "user", User);
             Put(line, "client", Client);
             Put(line, "project", Project);

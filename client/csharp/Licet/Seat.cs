@@ -1,6 +1,5 @@
 using System;
 using System.Collections.Generic;
-using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 
@@ -13,8 +12,6 @@ namespace Licet
     /// </summary>
     public sealed class Seat : IDisposable
     {
-        private const string ValuePrefix = "value.";
-
         private readonly Child child;
 
         // It guards the fields below it.
@@ -116,9 +113,13 @@ namespace Licet
         public bool IsHeld => child.Verdict() == null;
 
         /// <summary>The contract's custom values, such as the product's edition.</summary>
-        public IReadOnlyDictionary<string, string> Values => child.Grant.Fields
-            .Where(field => field.Key.StartsWith(ValuePrefix, StringComparison.Ordinal))
-            .ToDictionary(field => field.Key.Substring(ValuePrefix.Length), field => field.Value);
+        public IReadOnlyDictionary<string, string> Values => child.Grant.Under("value.");
+
+        /// <summary>
+        /// The seat's shared resources, such as test rigs, or none for a vendor's seat. They never
+        /// change. If the seat is lost, dispose of it once you have stopped using them.
+        /// </summary>
+        public IReadOnlyList<Resource> Resources => Resource.AllIn(child.Grant);
 
         /// <summary>The pool that the seat comes from.</summary>
         public string Pool => child.Grant["pool"];

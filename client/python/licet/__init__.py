@@ -9,7 +9,9 @@ The package includes the helper program licet-seat. It runs as a child process, 
 license server and renews the seat.
 """
 
-from ._protocol import Error, Place, Request
+from ._protocol import Error, Place, Request, Resource
 from ._seat import LONGEST, Seat, borrow, return_borrow, seat
 
-__all__ = ["LONGEST", "Error", "Place", "Request", "Seat", "borrow", "return_borrow", "seat"]
+__all__ = [
+    "LONGEST", "Error", "Place", "Request", "Resource", "Seat", "borrow", "return_borrow", "seat",
+]

@@ -46,6 +46,18 @@ class Place(NamedTuple):
     estimate: int | None
 
 
+class Resource(NamedTuple):
+    """A shared resource, such as a test rig.
+
+    `number` is its number in its pool. `name` is its name, or its number if it has none. `values`
+    are what the operator has attached to it, such as its address.
+    """
+
+    number: int
+    name: str
+    values: dict[str, str]
+
+
 class Request(TypedDict, total=False):
     """The keyword arguments that describe a request for a seat. All are optional."""
 
@@ -63,6 +75,10 @@ class Request(TypedDict, total=False):
     sha256: str | None
     #: The pool. By default, the license server chooses one.
     pool: str | None
+    #: The name or number of one particular shared resource. By default, any free one is used.
+    seat: str | int | None
+    #: A label for the job that appears in lists, such as the URL of its CI page.
+    job: str | None
     #: The user. The default is the login name.
     user: str | None
     #: The host. The default is this computer's host name.

@@ -12,7 +12,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from ._child import Child
-from ._protocol import Error, Place, Request
+from ._protocol import Error, Place, Request, Resource
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -37,8 +37,19 @@ class SeatBase:
     @property
     def values(self) -> dict[str, str]:
         """The contract's custom values, such as the product's edition."""
-        return {name.removeprefix("value."): text
-                for name, text in (self._child.grant or {}).items() if name.startswith("value.")}
+        return _under("value.", self._child.grant or {})
+
+    @property
+    def resources(self) -> list[Resource]:
+        """The seat's shared resources, such as test rigs. Empty for a vendor's seat.
+
+        They never change. If the seat is lost, close it once you have stopped using them.
+        """
+        grant = self._child.grant or {}
+        found: list[Resource] = []
+        while fields := _under(f"resource.{len(found)}.", grant):
+            found.append(Resource(int(fields["number"]), fields["name"], _under("value.", fields)))
+        return found
 
     @property
     def pool(self) -> str:
@@ -156,6 +167,11 @@ def return_borrow(product: str, **request: Unpack[Request]) -> None:
     child = Child("return", request, product=product)
     _await_grant(child)
     child.close()
+
+
+def _under(prefix: str, fields: dict[str, str]) -> dict[str, str]:
+    return {name.removeprefix(prefix): text
+            for name, text in fields.items() if name.startswith(prefix)}
 
 
 def _moment(text: str) -> datetime.datetime:

@@ -1,5 +1,6 @@
 using System;
 using System.Diagnostics;
+using System.Linq;
 using System.Threading;
 using Licet;
 
@@ -115,6 +116,18 @@ internal sealed class Trial : IProgress<Place>
                 request.Groups.Add("lyon");
                 request.Count = 2;
                 request.Ttl = TimeSpan.FromSeconds(77);
+                break;
+            case "rig-b":
+                request.Seat = "rig-b";
+                request.Job = "nightly 7";
+                break;
+            case "three":
+                request.Seat = null;
+                request.Count = 3;
+                break;
+            case "resources":
+                Console.WriteLine("resources " + string.Concat(seat.Resources.Select(x =>
+                    $"{x.Number}/{x.Name}/{(x.Values.ContainsKey("address") ? x.Values["address"] : "")};")));
                 break;
             case "deaf":
                 seat = Seat.Take(request);

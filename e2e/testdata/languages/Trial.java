@@ -6,6 +6,7 @@ import java.io.InputStreamReader;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.LocalDate;
+import java.util.stream.Collectors;
 import licet.LicetException;
 import licet.Request;
 import licet.Seat;
@@ -71,6 +72,14 @@ final class Trial {
     } else if (command.equals("settings")) {
       request.vendor("acme").client("ws-9").project("bridge").costCentre("4711").count(2)
           .released(LocalDate.of(2026, 9, 1)).groups("design", "lyon").ttl(Duration.ofSeconds(77));
+    } else if (command.equals("rig-b")) {
+      request.seat("rig-b").job("nightly 7");
+    } else if (command.equals("three")) {
+      request.seat(null).count(3);
+    } else if (command.equals("resources")) {
+      say("resources " + seat.resources().stream()
+          .map(x -> x.number() + "/" + x.name() + "/" + x.values().getOrDefault("address", ""))
+          .map(text -> text + ";").collect(Collectors.joining()));
     } else if (command.equals("close")) {
       seat.close();
       say("closed");

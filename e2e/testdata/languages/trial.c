@@ -70,6 +70,20 @@ static bool next(char line[1024]) {
     return true;
 }
 
+static void resources(void) {
+    static const char *const parts[] = {"number", "name", "value.address"};
+    char all[2048] = "", name[64], text[256];
+    licet_detail(seat, "count", text, sizeof text);
+    for (int i = 0, count = atoi(text); i < count; i++) {
+        for (int j = 0; j < 3; j++) {
+            snprintf(name, sizeof name, "resource.%d.%s", i, parts[j]);
+            if (licet_detail(seat, name, text, sizeof text) < 0 && j == 0) break;
+            snprintf(all + strlen(all), sizeof all - strlen(all), "%s%c", text, "//;"[j]);
+        }
+    }
+    say("resources", all);
+}
+
 #ifndef _WIN32
 static void interrupted(int number) { (void)number; }
 
@@ -150,6 +164,12 @@ int main(void) {
             request.vendor = "acme", request.client = "ws-9", request.project = "bridge";
             request.cost_centre = "4711", request.released = "2026-09-01", request.groups = groups;
             request.count = 2, request.ttl = 77;
+        } else if (!strcmp(command, "rig-b")) {
+            request.seat = "rig-b", request.job = "nightly 7";
+        } else if (!strcmp(command, "three")) {
+            request.seat = NULL, request.count = 3;
+        } else if (!strcmp(command, "resources")) {
+            resources();
         } else if (!strcmp(command, "close")) {
             licet_close(seat);
             seat = NULL;

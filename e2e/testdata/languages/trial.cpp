@@ -59,6 +59,16 @@ static licet::seat take(licet::request request, const std::string &command) {
     return licet::seat(request, callbacks);
 }
 
+static std::string resources(const licet::seat &seat) {
+    std::string all;
+    for (int i = 0;; i++) {
+        const std::string prefix = "resource." + std::to_string(i) + ".";
+        if (seat.detail(prefix + "number").empty()) return all;
+        all += seat.detail(prefix + "number") + "/" + seat.detail(prefix + "name") + "/" +
+               seat.detail(prefix + "value.address") + ";";
+    }
+}
+
 int main(int argc, char **) {
     licet::request request("cad");
     const char **fields[] = {&request.pool,       &request.user,    &request.vendor_key,
@@ -107,6 +117,12 @@ int main(int argc, char **) {
                 request.vendor = "acme", request.client = "ws-9", request.project = "bridge";
                 request.cost_centre = "4711", request.released = "2026-09-01";
                 request.groups = groups, request.count = 2, request.ttl = 77;
+            } else if (command == "rig-b") {
+                request.seat = "rig-b", request.job = "nightly 7";
+            } else if (command == "three") {
+                request.seat = nullptr, request.count = 3;
+            } else if (command == "resources") {
+                say("resources " + resources(seats.back()));
             } else if (command == "close") {
                 seats.clear();
                 say("closed");

@@ -60,6 +60,9 @@ def use(seat: licet.Seat, command: str) -> None:
         say(f"{'trial' if seat.trial else 'bought'} {ends.isoformat() if ends else 'none'}")
     elif command == "value":
         say(f"value {seat.values.get('edition')}")
+    elif command == "resources":
+        say("resources " + "".join(
+            f"{x.number}/{x.name}/{x.values.get('address', '')};" for x in seat.resources))
     elif command == "active":
         seat.active()
     elif command == "close":
@@ -122,6 +125,10 @@ def main() -> None:
                 request.update({"vendor": "acme", "client": "ws-9", "project": "bridge",
                                 "cost_centre": "4711", "released": datetime.date(2026, 9, 1),
                                 "groups": groups, "count": 2, "ttl": 77})
+            elif command == "rig-b":
+                request.update({"seat": "rig-b", "job": "nightly 7"})
+            elif command == "three":
+                request.update({"seat": None, "count": 3})
             elif command == "borrow":
                 say(f"borrowed {licet.borrow('cad', 2, **request).isoformat()}")
             elif command == "activate":

@@ -17,6 +17,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The lines that licet-seat reads and writes, and how it is started. */
@@ -53,6 +54,14 @@ final class Protocol {
     }
     fields.put("", parts[0]);
     return fields;
+  }
+
+  /** Returns the fields whose names begin with a prefix, under the rest of their names. */
+  static Map<String, String> under(String prefix, Map<String, String> fields) {
+    return fields.entrySet().stream()
+        .filter(field -> field.getKey().startsWith(prefix))
+        .collect(Collectors.toUnmodifiableMap(
+            field -> field.getKey().substring(prefix.length()), Map.Entry::getValue));
   }
 
   private static String unescape(String text) {

@@ -84,6 +84,16 @@ public final class Request {
     return set("pool", name);
   }
 
+  /** Asks for one particular shared resource, by name or number, instead of any free one. */
+  public Request seat(String name) {
+    return set("seat", name);
+  }
+
+  /** Sets a label for the job that appears in lists, such as the URL of its CI page. */
+  public Request job(String label) {
+    return set("job", label);
+  }
+
   /** Sets the user. The default is the login name. */
   public Request user(String name) {
     return set("user", name);

@@ -5,16 +5,16 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.OffsetDateTime;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** A seat that renews itself until it is closed. It is thread-safe. */
 public final class Seat implements AutoCloseable {
-  private static final String VALUE = "value.";
-
   private final Child child;
   private volatile long nextActivity = Child.steadyMillis();
 
@@ -32,7 +32,7 @@ public final class Seat implements AutoCloseable {
     return child.verdict() == null;
   }
 
-  /** Throws {@link LicetException} unless the seat is held. */
+  /** Throws a LicetException unless the seat is held. */
   public void check() throws LicetException {
     LicetException loss = child.verdict();
     if (loss != null) {
@@ -53,10 +53,20 @@ public final class Seat implements AutoCloseable {
 
   /** Returns the contract's custom values, such as the product's edition. */
   public Map<String, String> values() {
-    return child.grant().entrySet().stream()
-        .filter(field -> field.getKey().startsWith(VALUE))
-        .collect(Collectors.toUnmodifiableMap(
-            field -> field.getKey().substring(VALUE.length()), Map.Entry::getValue));
+    return Protocol.under("value.", child.grant());
+  }
+
+  /**
+   * Returns the seat's shared resources, such as test rigs, or an empty list for a vendor's seat.
+   * They never change. If the seat is lost, close it once you have stopped using them.
+   */
+  public List<Resource> resources() {
+    Map<String, String> grant = child.grant();
+    return Stream.iterate(0, i -> i + 1)
+        .map(i -> Protocol.under("resource." + i + ".", grant))
+        .takeWhile(fields -> !fields.isEmpty())
+        .map(Resource::new)
+        .collect(Collectors.toUnmodifiableList());
   }
 
   /** Returns the pool that the seat comes from. */
