@@ -49,6 +49,7 @@ func (d *dev) explain(ctx context.Context) error {
 	defer d.mu.Unlock()
 	return text.Execute(d.out, map[string]any{
 		"Console": console, "Nodes": nodes, "Token": file.Token, "Dir": d.dir, "Licet": d.shown(),
+		"Endpoints": strings.Join(file.Endpoints, ","),
 	})
 }
 
