@@ -277,7 +277,13 @@ var mutations = []mutation{
 	{name: "a conversion tells seats instead of units", edits: without("conversionsTellUnits"), test: "./fsm TestTogether.*"},
 	{name: "a revoked rig is lent while its job runs", edits: without("OwnSeatsAwaitHolders"), test: "./fsm TestMixedOwnSeats"},
 	{name: "a ticket for a busy rig holds the others back", edits: []edit{
-		{"fsm/seat_queue.go", "if q.t.awaitedSeat(b.of, who) != nil {", "if false {"},
+		{"fsm/seat_queue.go", "short := q.t.awaitedSeat(b.of, who); short != nil {", "short := new(lack); false {"},
+	}, test: "./fsm TestMixedOwnSeats"},
+	{name: "a ticket for a reserved rig keeps no room", edits: []edit{
+		{"fsm/seat_number.go", "if len(p.Products[0].Reservations) == 0 ||", "if true ||"},
+	}, test: "./fsm TestMixedOwnSeats"},
+	{name: "a ticket keeps no room in its limits", edits: []edit{
+		{"fsm/seat_limit_queue.go", "if len(l.p.Limits) == 0 ||", "if true ||"},
 	}, test: "./fsm TestMixedOwnSeats"},
 	{name: "an offer outlives its rig", edits: []edit{
 		{"fsm/pool.go", "\ts.withdrawUnseated(p)\n", ""},
