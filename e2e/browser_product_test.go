@@ -34,7 +34,7 @@ func historyBegins(now time.Time) time.Time {
 // productsAndTheirVerdicts has dana read the verdicts and their charts, and move seats while omar
 // changes a pool.
 func productsAndTheirVerdicts(t *testing.T, w *week) {
-	b := w.dana().click("Products").sees("to Lyon", "You could give up", "saves")
+	b := w.dana().click("Products").sees("to Lyon", "You could drop", "saves")
 	b.click("cad").sees("You don't need more seats", "Weekly pattern in cad-lyon", "cc-4100", "pool full")
 	if *readmePicture != "" {
 		b.productPicture(*readmePicture)
@@ -77,7 +77,7 @@ func productsAndTheirVerdicts(t *testing.T, w *week) {
 		t.Fatalf("a refused move left Lyon %d of %d seats", lyon, all)
 	}
 	b.click("Cancel", button, "Confirm: Move the seats").
-		sees("The seats were moved", "You could give up", "not to Lyon")
+		sees("The seats were moved", "You could drop", "not to Lyon")
 	if lyon, all := sizes(); button != fmt.Sprintf("Move %d seats to Lyon", lyon-before) || all != total {
 		t.Errorf("after %q, Lyon has %d of %d seats instead of %d of %d", button, lyon, all, before, total)
 	}

@@ -512,7 +512,7 @@ func (c *Cluster) settledNow() (apiv1.StateSummary, error) {
 const wrongCounts = "this node's counts"
 
 // wipeAdvice is what a node says when it stops because its data can't be trusted.
-const wipeAdvice = "wipe the data directory or replace the disk if it is faulty, " +
+const wipeAdvice = "wipe the data directory (and replace the disk if it is faulty), " +
 	"start the node and run `licet cluster replace`"
 
 // finish is what holds at the end of every test: what runs has one state and

@@ -242,14 +242,14 @@ groups:
         annotations:
           summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           description: "When a node certificate expires, the other nodes reject the node. When an http certificate expires, clients can't connect to its API."
-          next: "Issue a new certificate, replace the old file, and send the node SIGHUP (`systemctl reload licet`). Open connections are not interrupted."
+          next: "If the node issues this certificate itself (tls.ca_key), replace its CA as docs/tls.md describes. Otherwise issue a new certificate, replace the old file, and send the node SIGHUP (`systemctl reload licet`). Open connections are not interrupted."
       - alert: LicetCertificateExpiresNow
         expr: licet_certificate_expiry_timestamp_seconds - time() < 2 * 86400
         labels: {severity: page}
         annotations:
           summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires within two days"
           description: "Time left: {{ $value | humanizeDuration }}. When a node certificate expires, the other nodes reject the node. When an http certificate expires, clients can't connect to its API."
-          next: "Issue a new certificate now, replace the old file, and send the node SIGHUP (`systemctl reload licet`). Open connections are not interrupted."
+          next: "If the node issues this certificate itself (tls.ca_key), replace its CA as docs/tls.md describes. Otherwise issue a new certificate now, replace the old file, and send the node SIGHUP (`systemctl reload licet`). Open connections are not interrupted."
       - alert: LicetContractEnds
         expr: max by (job, contract) (licet_contract_end_timestamp_seconds) - time() < 30 * 86400 and max by (job, contract) (licet_contract_end_timestamp_seconds) - time() > 0
         labels: {severity: info}

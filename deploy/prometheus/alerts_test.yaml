@@ -301,7 +301,7 @@ tests:
             exp_annotations:
               summary: "The node certificate of a:1 expires in 29d 22h 0m 0s"
               description: "When a node certificate expires, the other nodes reject the node. When an http certificate expires, clients can't connect to its API."
-              next: "Issue a new certificate, replace the old file, and send the node SIGHUP (`systemctl reload licet`). Open connections are not interrupted."
+              next: "If the node issues this certificate itself (tls.ca_key), replace its CA as docs/tls.md describes. Otherwise issue a new certificate, replace the old file, and send the node SIGHUP (`systemctl reload licet`). Open connections are not interrupted."
   - name: LicetCertificateExpiresNow
     interval: 1m
     input_series:

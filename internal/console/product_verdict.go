@@ -33,7 +33,7 @@ func (x *product) advice() (level, words string) {
 	case verdict.Advice == report.Buy:
 		return "fail", "Buy " + noun.Count(verdict.Buy, "more "+x.measure())
 	case verdict.Advice == report.HardlyUsed, verdict.Advice == report.Drop:
-		return "", "You could give up " + noun.Count(verdict.Drop, x.measure())
+		return "", "You could drop " + noun.Count(verdict.Drop, x.measure())
 	case verdict.Advice == report.Keep:
 		return "ok", "You have enough " + x.measure() + "s"
 	case verdict.Advice == report.TooEarly:

@@ -69,7 +69,7 @@ func LeaseState(x apiv1.Lease) string {
 	case x.Revoked:
 		return "revoked, stopping"
 	case x.Riding:
-		return "isolated with node " + x.Anchor
+		return "in use at isolated " + x.Anchor
 	case x.Outside:
 		return "outside"
 	case x.Borrow:

@@ -74,7 +74,7 @@ func (j *judgement) advise() {
 		j.say(Move, "%s too few %ss, but there are enough elsewhere. %s",
 			named(needy, "has", "have"), j.measure, j.deeds())
 	case len(hindered) > 0:
-		j.say(Check, "%s settings that make users wait. Change the settings before you buy or give up any %ss.",
+		j.say(Check, "%s settings that make users wait. Change the settings before you buy or drop any %ss.",
 			named(hindered, "has", "have"), j.measure)
 	case len(unsolved) > 0:
 		j.say(Check, "%s checkouts, but licet can't tell how many seats would have prevented that. "+
@@ -86,7 +86,7 @@ func (j *judgement) advise() {
 	}
 }
 
-// deeds says in whole sentences what to move, buy and give up, and what that costs or saves.
+// deeds says in whole sentences what to move, buy and drop, and what that costs or saves.
 func (j *judgement) deeds() string {
 	var words []string
 	if j.moved > 0 {
@@ -99,7 +99,7 @@ func (j *judgement) deeds() string {
 		words = append(words, "buy "+counted(j.Buy, "more "+j.measure)+j.priced(" for %s a year", j.Cost))
 	}
 	if j.Drop > 0 {
-		words = append(words, "give up "+counted(j.Drop, j.measure)+j.priced(" to save %s a year", j.Saving))
+		words = append(words, "drop "+counted(j.Drop, j.measure)+j.priced(" to save %s a year", j.Saving))
 	}
 	var sentences []string
 	if actions := listed(words); actions != "" {

@@ -117,7 +117,7 @@ func (j *judgement) balance() {
 	case j.Peak == 0 && denials == 0:
 		j.Drop, j.Unused = j.Owned, j.Owned
 	case j.Drop > 0 && slices.ContainsFunc(j.pools, func(x *poolUse) bool { return x.hindered || x.unsolved() }):
-		j.because(medium, "At the recorded usage you could give up %s, but the users who were denied may need more.",
+		j.because(medium, "At the recorded usage you could drop %s, but the users who were denied may need more.",
 			counted(j.Drop, j.measure))
 		j.Drop = 0
 	}

@@ -72,7 +72,7 @@ func TestVerdict(t *testing.T) {
 	}{
 		"move": {
 			history: func(r recorded) { r.work(80, 3, 2); r.work(14, 7, 2) },
-			advice:  report.Move, sentence: "Pool lyon has too few seats, but there are enough elsewhere. Move 3 seats and give up 5 seats.",
+			advice:  report.Move, sentence: "Pool lyon has too few seats, but there are enough elsewhere. Move 3 seats and drop 5 seats.",
 			sure: "high",
 			why: "With today's 4 seats, somebody would wait for more than 10 minutes about 42 times in 94 days " +
 				"(12.4 % of 338 requests). With 7 seats, nobody would wait for more than 10 minutes. " +
@@ -97,7 +97,7 @@ func TestVerdict(t *testing.T) {
 				r.site("lyon", 4, &fsmpb.Reservation{Name: "board", Seats: 2, Groups: []string{"board"}})
 				r.work(21, 4, 2)
 			},
-			advice: report.Check, sentence: "Pool lyon has settings that make users wait. Change the settings before you buy or give up any seats.",
+			advice: report.Check, sentence: "Pool lyon has settings that make users wait. Change the settings before you buy or drop any seats.",
 			sure: "medium", why: `The setting "reservations" of pool lyon blocked 42 requests`,
 		},
 		"both are full": {
@@ -106,17 +106,17 @@ func TestVerdict(t *testing.T) {
 		},
 		"seats in no pool go first": {
 			history: func(r recorded) { r.work(21, 7, 2) }, unpooled: 2,
-			advice: report.Move, sentence: "Pool lyon has too few seats, but there are enough elsewhere. Move 3 seats and give up 7 seats.",
+			advice: report.Move, sentence: "Pool lyon has too few seats, but there are enough elsewhere. Move 3 seats and drop 7 seats.",
 			sure: "medium", moves: moves{{To: "lyon", Seats: 2}, {From: "paris", To: "lyon", Seats: 1}},
 		},
 		"already enlarged": {
 			history: func(r recorded) { r.work(21, 6, 2); r.site("lyon", 6); r.work(1, 5, 2) },
 			advice:  report.Drop, sure: "medium",
-			sentence: "This product's usage peaked at 7 of 16 seats, and fewer seats would still meet the target. Give up 8 seats.",
+			sentence: "This product's usage peaked at 7 of 16 seats, and fewer seats would still meet the target. Drop 8 seats.",
 		},
 		"a busy season counts": {
 			history: func(r recorded) { r.work(3, 6, 2); r.work(57, 1, 1) },
-			advice:  report.Move, sentence: "Pool lyon has too few seats, but there are enough elsewhere. Move 2 seats and give up 6 seats.",
+			advice:  report.Move, sentence: "Pool lyon has too few seats, but there are enough elsewhere. Move 2 seats and drop 6 seats.",
 			sure: "medium", moves: moves{{From: "paris", To: "lyon", Seats: 2}},
 		},
 		"seldom": {
@@ -132,7 +132,7 @@ func TestVerdict(t *testing.T) {
 		"hardly used": {
 			history: func(r recorded) { r.work(2, 1, 3); r.work(20, 0, 0) },
 			advice:  report.HardlyUsed, sure: "medium",
-			sentence: "This product is hardly used: it was in use on 2 days, and usage peaked at 4 of 14 seats. Give up 10 seats.",
+			sentence: "This product is hardly used: it was in use on 2 days, and usage peaked at 4 of 14 seats. Drop 10 seats.",
 		},
 		"too little history": {
 			history: func(r recorded) { r.work(20, 7, 2) },

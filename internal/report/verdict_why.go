@@ -161,8 +161,11 @@ func (j *judgement) usersWaiting(pool *poolUse, x Scenario) string {
 // howOften is "about 44 times a year", or names the number of days that were simulated if those are not a year.
 func (j *judgement) howOften(t *Trial, n uint64) string {
 	times := fmt.Sprintf("about %d times", n)
-	if n == 1 {
+	switch n {
+	case 1:
 		times = "once"
+	case 2:
+		times = "twice"
 	}
 	days := min(j.Days, int(math.Ceil(t.Until.Sub(t.From).Hours()/24)))
 	if days == 365 || days == 366 {

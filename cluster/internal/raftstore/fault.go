@@ -15,7 +15,7 @@ const (
 	mendMount = "the data directory is not writable: check the disk, its mount and the permissions, then start the " +
 		"node again"
 	raise   = "the node has run out of open files or memory: raise its limits, then start the node again"
-	replace = "wipe the data directory or replace the disk if it is faulty, start the node and run " +
+	replace = "wipe the data directory (and replace the disk if it is faulty), start the node and run " +
 		"`licet cluster replace` with its id"
 )
 

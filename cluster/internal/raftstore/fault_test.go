@@ -57,7 +57,7 @@ func TestDiskFaultsSayWhatToDo(t *testing.T) {
 		{func() error { return syscall.EMFILE }, "too many open files; the node has run out of open files or memory"},
 		{func() error { return fmt.Errorf("%w, then %w", syscall.ENOSPC, syscall.EIO) }, "input/output error; wipe the data directory"},
 		{func() error { return syscall.EROFS }, "read-only file system; the data directory is not writable"},
-		{func() error { return &os.PathError{Op: "fsync", Path: "raft.db", Err: syscall.EIO} }, "input/output error; wipe the data directory or replace the disk if it is faulty, start the node and run `licet cluster replace`"},
+		{func() error { return &os.PathError{Op: "fsync", Path: "raft.db", Err: syscall.EIO} }, "input/output error; wipe the data directory (and replace the disk if it is faulty), start the node and run `licet cluster replace`"},
 		{func() error { panic("page 7: invalid page type") }, "it is damaged: page 7: invalid page type; wipe the data directory"},
 	} {
 		var failed error

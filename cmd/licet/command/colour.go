@@ -20,7 +20,7 @@ const (
 var striking = map[string]map[string]string{
 	"READY":   {"no": red},
 	"HEALTHY": {"no": red},
-	"CLOCK":   {"not believed": red},
+	"CLOCK":   {"not believed": red, "not in sync": red},
 	"STATE":   {"ended": red, "inactive": yellow, "deleting": yellow},
 }
 

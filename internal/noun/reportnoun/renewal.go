@@ -29,7 +29,7 @@ var Verdicts = table([]column[verdict]{
 	{"verdict|recommendation", inList, "", func(x verdict) any { return x.Sentence }},
 	{"sure|certainty", inList, "", func(x verdict) any { return x.Sure }},
 	{"why", inList, "", func(x verdict) any { return strings.Join(append(PoolWords(x), x.Why), " ") }},
-	{"drop|give up", inList, "", func(x verdict) any { return x.Drop }},
+	{"drop", inList, "", func(x verdict) any { return x.Drop }},
 	{"unused", inList, "", func(x verdict) any { return x.Unused }},
 	{"price", inList | ifUsed, "", func(x verdict) any { return only(x.Price > 0, exact(x.Price)) }},
 	{"cost", inList | ifUsed, "", func(x verdict) any { return only(x.Price > 0, exact(x.Cost)) }},

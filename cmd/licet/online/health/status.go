@@ -205,13 +205,17 @@ func showVitals(p *command.Page, nodes []Asked) {
 		if v := x.Value; v != nil {
 			behind := v.Consensus.CommitIndex - min(v.Consensus.CommitIndex, v.Consensus.AppliedIndex)
 			rows = append(rows, []string{
-				v.ID, v.Version, noun.Number(behind), noun.Contact(v.Consensus.LastContactMs), strconv.Itoa(v.Queue.Waiting), trust(v.Clock), space(v.Disk), until(v.CertificateEnds),
+				v.ID, v.Version, noun.Number(behind), noun.Contact(v.Consensus.LastContactMs),
+				strconv.Itoa(v.Queue.Waiting), trust(v.Clock), strings.Replace(trust(v.Clock), "believed", "in sync", 1),
+				space(v.Disk), until(v.CertificateEnds),
 			})
 		}
 	}
 	if rows != nil {
 		p.Line("")
-		p.Table([]string{"NODE", "VERSION", "TO APPLY", "LAST CONTACT", "WAITING", "CLOCK", "DISK FREE", "CERTIFICATE"}, rows)
+		p.Table([]string{
+			"NODE", "VERSION", "TO APPLY", "LAST CONTACT", "WAITING", "CLOCK|", "|CLOCK", "DISK FREE", "CERTIFICATE",
+		}, rows)
 	}
 }
 
