@@ -93,7 +93,7 @@ var noTable = map[string]string{
 	"cluster leave": "it shows nothing", "cluster replace": "TestReplace", "mine": "TestConsoleWithIssuer of e2e",
 	"cluster recover": "TestDisaster of e2e", "backup": "TestDisaster of e2e", "restore": "TestDisaster of e2e",
 	"token limit": "scopes.txtar of e2e", "share list": "scopes.txtar of e2e", "share set": "scopes.txtar of e2e", "share remove": "scopes.txtar of e2e",
-	"group import": "TestGroupImport", "observe": "e2e/testdata/watching.txtar",
+	"group import": "TestGroupImport", "observe": "e2e/testdata/watching.txtar", "slurm sync": "TestSync of slurm",
 	"person show": "TestForget of e2e", "person forget": "TestForget of e2e",
 	"convert": "TestConvert of install", "shut-out": "TestStolenNode of install",
 	"init": "TestThreeYears of install", "join": "TestThreeYears of install", "invite": "TestJoin of install", "recovery-file": "TestAllMachinesAreLost of install",

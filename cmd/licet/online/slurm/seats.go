@@ -1,0 +1,185 @@
+package slurm
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/internal/noun"
+)
+
+// jobLabel begins the label that `licet run` gives to the lease of a Slurm job. The job's id follows.
+const jobLabel = "Slurm job "
+
+// cluster reads pools from licet during one sync.
+type cluster struct {
+	ctx    context.Context
+	client *client.Client
+	// unusable is why no request can succeed. With it, only the first license waits for the timeout.
+	unusable error
+}
+
+func connect(s *command.Session) *cluster {
+	c, err := s.Client()
+	return &cluster{ctx: s.Ctx(), client: c, unusable: err}
+}
+
+func (c *cluster) close() {
+	if c.client != nil {
+		c.client.Close()
+	}
+}
+
+// usage is the state of one product of a pool.
+type usage struct {
+	pool    apiv1.Pool
+	product string
+	free    uint64
+	leases  []apiv1.Lease
+}
+
+// count sets the license's numbers. What a running job has requested but not checked out yet is still
+// free in licet, and Slurm subtracts it by itself. So only the seats that jobs hold are added back.
+func (l *license) count(pools *cluster, slurm controller) error {
+	u, err := pools.usage(l.Pool, l.Product)
+	if err != nil {
+		return err
+	}
+	jobs, err := slurm.jobs(l.Name)
+	if err != nil {
+		return err
+	}
+	l.Product, l.Free, l.Held = u.product, u.free, heldBy(jobs, u.leases)
+	l.Reserved = l.Total - min(l.Total, l.Free+l.Held)
+	if l.Free+l.Held > l.Total {
+		l.Note = fmt.Sprintf("raise the count in Slurm to use all %d seats", l.Free+l.Held)
+	}
+	// Otherwise Slurm would start the next job as soon as one ends, although that seat won't be free.
+	if why := u.whyNoHandover(); why != "" {
+		l.Reserved, l.Note = l.Total, why
+	}
+	return nil
+}
+
+// whyNoHandover says why a seat that a job releases would not be free for the next job, or is empty.
+func (u usage) whyNoHandover() string {
+	use := u.pool.Use.Products[u.product]
+	switch {
+	case u.free > 0:
+		return ""
+	case u.pool.State != apiv1.PoolStateActive:
+		return "the pool is not active"
+	case u.pool.Use.Waiting > 0:
+		return "requests are waiting in licet's queue"
+	case exceeds(use.Used, use.Capacity), exceeds(u.pool.Use.Used, u.pool.Use.Capacity):
+		return "more seats are in use than the pool has"
+	}
+	return ""
+}
+
+func exceeds(used uint64, capacity *uint64) bool { return capacity != nil && used > *capacity }
+
+// usage reads a product's free seats and its leases. An empty product means the pool's only one.
+func (c *cluster) usage(pool, product string) (usage, error) {
+	if c.unusable != nil {
+		return usage{}, c.unusable
+	}
+	u, err := c.read(pool, product)
+	if err == nil {
+		return u, nil
+	}
+	f, _ := command.AsFailure(err) // the JSON is not needed
+	if f.Exit == command.ExitUnreachable {
+		c.unusable = err
+	}
+	if client.CodeOf(err) == apiv1.CodeForbidden {
+		f.Next = "Use a token that can list leases: `licet token create slurm --role auditor --out slurm.token`."
+	}
+	return u, f
+}
+
+// read gets the pool both before and after its leases. A seat that a job checks out or releases
+// meanwhile would otherwise count as both free and held.
+func (c *cluster) read(pool, product string) (usage, error) {
+	before, err := c.readPool(pool, product)
+	if err != nil {
+		return usage{}, err
+	}
+	var leases []apiv1.Lease
+	for lease, err := range c.client.AllLeases(c.ctx, client.LeasePage{Pool: pool}) {
+		if err != nil {
+			return usage{}, err
+		}
+		if lease.Product == before.product && !lease.Lingering {
+			leases = append(leases, lease)
+		}
+	}
+	u, err := c.readPool(pool, before.product)
+	u.free, u.leases = min(u.free, before.free), leases
+	return u, err
+}
+
+func (c *cluster) readPool(name, product string) (usage, error) {
+	a, err := c.client.Pool(c.ctx, name)
+	if err != nil {
+		return usage{}, err
+	}
+	pool := a.Value
+	products := slices.Sorted(maps.Keys(pool.Use.Products))
+	if product == "" && len(products) == 1 {
+		product = products[0]
+	}
+	use, found := pool.Use.Products[product]
+	switch {
+	case !found:
+		return usage{}, command.Failf(command.ExitUsage, "Name one of them, as in LICENSE="+name+"/PRODUCT.",
+			"pool %s has the products %s", name, noun.Some(products))
+	case pool.Watch != nil && pool.Watch.Stale:
+		return usage{}, command.Failf(command.ExitRefused,
+			fmt.Sprintf("Check that the license server is up, and that `licet observe %s` runs.", pool.Watch.Server),
+			"pool %s is stale", name)
+	case use.Free == nil:
+		return usage{}, command.Failf(command.ExitRefused, "Upgrade all nodes first.",
+			"this version of the cluster doesn't report free seats")
+	}
+	return usage{pool: pool, product: product, free: *use.Free}, nil
+}
+
+// heldBy returns how many seats the jobs hold. Each job counts for no more than it requested from Slurm.
+func heldBy(jobs []job, leases []apiv1.Lease) (held uint64) {
+	labelled := map[string]uint64{}
+	others := map[login]uint64{}
+	for _, lease := range leases {
+		if id, ok := strings.CutPrefix(lease.Job, jobLabel); ok {
+			labelled[id] += lease.Count
+		} else {
+			others[loginOf(lease.User, lease.Client)] += lease.Count
+		}
+	}
+	for _, j := range jobs {
+		has := min(j.requested, labelled[j.id])
+		for _, node := range j.nodes {
+			key := loginOf(j.user, node)
+			more := min(j.requested-has, others[key])
+			others[key] -= more
+			has += more
+		}
+		held += has
+	}
+	return held
+}
+
+// login is a user on a host. It identifies the leases of programs that run without `licet run`.
+type login struct{ user, host string }
+
+// loginOf ignores case and domains, in which Slurm and license servers often differ.
+func loginOf(user, host string) login {
+	user, _, _ = strings.Cut(user, "@")
+	host, _, _ = strings.Cut(host, ".")
+	return login{strings.ToLower(user), strings.ToLower(host)}
+}
