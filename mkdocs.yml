@@ -23,6 +23,7 @@ nav:
   - Use it today:
       - docs/flexnet-rlm.md
       - docs/jobs.md
+      - docs/slurm.md
   - Administer:
       - docs/pools.md
       - docs/access-rules.md
