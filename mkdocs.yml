@@ -9,6 +9,7 @@ theme:
   features: [navigation.tabs, navigation.top, search.highlight]
 extra_css: [docs/site.css]
 markdown_extensions:
+  - pymdownx.highlight: {pygments_lang_class: true}
   - pymdownx.superfences
   - toc: {permalink: true, toc_depth: 3}
 nav:

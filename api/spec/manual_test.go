@@ -200,8 +200,8 @@ func (p routePage) route(op operation, commonErrors []string) string {
 	var rows string
 	var common []string
 	for _, listed := range as[[]any](get(op.object, "parameters")) {
-		parameter, shared := p.resolve(listed)
-		if shared && isCommon(parameter) {
+		parameter := p.resolve(listed)
+		if p.isCommon(refName(listed)) {
 			common = append(common, text(parameter, "name"))
 		} else {
 			rows += p.parameterRow(parameter)
@@ -241,19 +241,32 @@ func (p routePage) content(body object) string {
 	return strings.Join(forms, ", or ")
 }
 
-// resolve returns a parameter, and whether several operations share it.
-func (p routePage) resolve(listed any) (object, bool) {
-	if ref := text(as[object](listed), "$ref"); ref != "" {
-		return at(p.document, "components", "parameters", path.Base(ref)), true
+// refName returns the name of the component to which a value refers, or ".".
+func refName(value any) string { return path.Base(text(as[object](value), "$ref")) }
+
+func (p routePage) resolve(listed any) object {
+	if shared := at(p.document, "components", "parameters", refName(listed)); shared != nil {
+		return shared
 	}
-	return as[object](listed), false
+	return as[object](listed)
 }
 
-func isCommon(parameter object) bool { return get(parameter, "in") != "path" }
+// isCommon reports whether so many operations have a parameter that the page describes it only once.
+func (p routePage) isCommon(component string) bool {
+	parameter, uses := at(p.document, "components", "parameters", component), 0
+	for _, op := range p.operations() {
+		for _, listed := range as[[]any](get(op.object, "parameters")) {
+			if refName(listed) == component {
+				uses++
+			}
+		}
+	}
+	return parameter != nil && get(parameter, "in") != "path" && uses >= 5
+}
 
 func (p routePage) parameterRow(parameter object) string {
 	kind := p.schemas.typeOf(get(parameter, "schema"))
-	if as[bool](get(parameter, "required")) && isCommon(parameter) {
+	if as[bool](get(parameter, "required")) && get(parameter, "in") != "path" {
 		kind += ", required"
 	}
 	return manual.Row("`"+text(parameter, "name")+"`", text(parameter, "in"), kind, text(parameter, "description"))
@@ -262,8 +275,8 @@ func (p routePage) parameterRow(parameter object) string {
 func (p routePage) commonParameters() string {
 	table := manual.Table("Parameter", "In", "Type", "Description")
 	for _, e := range at(p.document, "components", "parameters") {
-		if parameter := as[object](e.Value); isCommon(parameter) {
-			table += p.parameterRow(parameter)
+		if p.isCommon(as[string](e.Key)) {
+			table += p.parameterRow(as[object](e.Value))
 		}
 	}
 	return table
