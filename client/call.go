@@ -123,6 +123,9 @@ func (c *Client) do(parent context.Context, r *request) (*reply, *Error) {
 		}
 		h.attempts++
 		got, f := c.try(ctx, s.endpoint, r)
+		if f == nil || f.Raw != nil {
+			c.answered.Store(true)
+		}
 		if f == nil {
 			c.preferred.Store(t.index(s))
 			got.meta.Attempts = h.attempts

@@ -18,13 +18,28 @@ import (
 // If ctx is done before the response arrives, Checkout spends up to three more seconds releasing
 // any seats that were granted. It does not do that if you set a request id with WithRequestID,
 // because you can then repeat the request and get the seats.
+//
+// If ask.Queue is set and ctx comes from WithOutageHandler, Checkout waits for an outage to end. It
+// then sends the request again if the lease of an earlier attempt has expired meanwhile.
 func (c *Client) Checkout(ctx context.Context, ask apiv1.Checkout) (*Answer[apiv1.CheckoutDone], error) {
-	cut := c.cutShort(ctx)
-	a, err := c.take(ctx, ask)
-	if _, own := ctx.Value(requestIDKey{}).(string); !own && cut() {
-		c.undo(ctx, ask, err)
+	_, own := ctx.Value(requestIDKey{}).(string)
+	waits := ask.Queue && outageHandler(ctx) != nil && !isDryRun(ctx)
+	for ; ; ctx = withoutRequestID(ctx) {
+		cut := c.cutShort(ctx)
+		a, sent, err := c.takeInOutage(ctx, ask)
+		if !own && (waits || cut()) {
+			c.undo(ctx, ask, err)
+		}
+		if err != nil || !waits || a.Value.Lease == nil {
+			return a, err
+		}
+		switch _, err := c.refresh(ctx, a.Value.Lease, sent); {
+		case err == nil:
+			return a, nil
+		case !ended(err):
+			return nil, err
+		}
 	}
-	return a, err
 }
 
 // cutShort returns a function that reports whether ctx, and not the client's Timeout, ended a call.

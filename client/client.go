@@ -94,6 +94,8 @@ type Client struct {
 	// seen is the highest log index in any answer to a write.
 	seen    *atomic.Uint64
 	setBack func(seen, met uint64)
+	// answered is true once any node has responded, which shows that the endpoints are right.
+	answered *atomic.Bool
 	// vendors holds the parsed Options.VendorKeys.
 	vendors []ed25519.PublicKey
 	older   *olderTickets
@@ -132,6 +134,7 @@ func New(o Options) (*Client, error) {
 		endpoints: endpoints, token: o.Token, timeout: timeout, attempt: min(cmp.Or(o.Attempt, DefaultAttempt), timeout),
 		http: hc, waiting: o.Waiting, preferred: new(atomic.Int32), clock: newClock(), vendors: vendors, provable: o.ProvableSeats,
 		seen: new(atomic.Uint64), setBack: o.SetBack, older: new(olderTickets), currentToken: o.CurrentToken,
+		answered: new(atomic.Bool),
 	}, nil
 }
 

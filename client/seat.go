@@ -88,7 +88,10 @@ type Seat struct {
 // If the request is queued, Hold waits for an offer and claims it, unless ctx is done first
 // (rules Q2, Q3). While it waits, it calls each tell function with the current ticket, on the
 // caller's goroutine: at the start, after each change, and at least three times per ticket TTL.
-// Hold keeps waiting through an outage, and queues again if the ticket was dropped in the meantime.
+//
+// A request that may queue keeps waiting through a network partition or another outage, even if it
+// starts during one, and queues again if its ticket was dropped in the meantime. It fails only if no
+// node has ever responded to the client; see RetryInOutage.
 //
 // The error is an *Error, joined with the context's error if ctx is done. Hold does not support dry
 // runs or borrowing; use Checkout for those.
@@ -116,21 +119,12 @@ func (c *Client) Hold(ctx context.Context, ask apiv1.Checkout, tell ...func(apiv
 // request that got it was sent.
 func (c *Client) obtain(ctx context.Context, ask apiv1.Checkout, tell []func(apiv1.Ticket)) (*apiv1.Lease, time.Duration, error) {
 	again := false
+	if ask.Queue {
+		ctx = withOutageLog(ctx)
+	}
 	for first := ctx; ; first = withoutRequestID(ctx) {
-		sent := c.clock()
-		cut := c.cutShort(first)
-		a, err := c.take(first, ask)
-		if cut() {
-			c.undo(first, ask, err)
-		}
-		if err == nil && a.Value.Ticket != nil {
-			w := waiting{c: c, ticket: *a.Value.Ticket, wanted: seatsOf(ask), tell: tell}
-			if a, err = w.wait(withoutRequestID(ctx)); err != nil {
-				w.leave(withoutRequestID(ctx))
-			}
-			sent = w.sent
-		}
-		switch code := CodeOf(err); {
+		a, sent, err := c.takeOrWait(first, ask, tell)
+		switch {
 		case err == nil && a.Value.Lease == nil:
 			return nil, 0, &Error{
 				Code: CodeBadAnswer, Detail: "The license server's response to the checkout contains no seat.",
@@ -143,10 +137,36 @@ func (c *Client) obtain(ctx context.Context, ask apiv1.Checkout, tell []func(api
 		case errors.Is(err, errOlderTicket) && !again:
 			// The cluster may have been upgraded during the wait. A new ticket will have its proof.
 			again = true
-		case code != apiv1.CodeTicketGone && code != apiv1.CodeTicketNotFound:
+		case !expired(err):
 			return nil, 0, err
 		}
 	}
+}
+
+// takeOrWait makes one checkout, and follows its ticket if it gets one.
+func (c *Client) takeOrWait(ctx context.Context, ask apiv1.Checkout, tell []func(apiv1.Ticket)) (*Answer[apiv1.CheckoutDone], time.Duration, error) {
+	cut := c.cutShort(ctx)
+	a, sent, err := c.takeInOutage(ctx, ask)
+	if cut() || ask.Queue && c.answered.Load() {
+		c.undo(ctx, ask, err)
+	}
+	ctx = withoutRequestID(ctx)
+	if err == nil && a.Value.Ticket != nil {
+		w := waiting{c: c, ticket: *a.Value.Ticket, wanted: seatsOf(ask), tell: tell}
+		if a, err = w.wait(ctx); err != nil {
+			w.leave(ctx)
+		}
+		sent = w.sent
+	}
+	if err == nil && ask.Queue && a.Value.Lease != nil {
+		sent, err = c.refresh(ctx, a.Value.Lease, sent)
+	}
+	return a, sent, err
+}
+
+// expired reports whether a ticket or a lease was gone before the caller could use it.
+func expired(err error) bool {
+	return ended(err) || CodeOf(err) == apiv1.CodeTicketGone || CodeOf(err) == apiv1.CodeTicketNotFound
 }
 
 // withoutRequestID removes the caller's request id from ctx, because it is meant only for the

@@ -239,17 +239,24 @@ func (s *Seat) queueUp(wanted func() bool) {
 			s.tell(SeatEvent{Kind: SeatWaiting, Ticket: &t})
 		}
 	}
-	for said := apiv1.Code(""); wanted(); sleep(s.leased, askAgainAfter) {
-		switch err := s.retake(queued); {
+	var said apiv1.Code
+	delayed := func(err error) bool {
+		if CodeOf(err) != said {
+			said = CodeOf(err)
+			s.tell(SeatEvent{Kind: SeatWaiting, Err: err})
+		}
+		return true
+	}
+	for ctx := WithOutageHandler(s.leased, delayed); wanted(); sleep(s.leased, askAgainAfter) {
+		switch err := s.retake(ctx, queued); {
 		case err == nil:
 			s.back()
 			return
 		case s.leased.Err() != nil:
 		case !s.mayPass(err):
 			s.lose(err)
-		case CodeOf(err) != said:
-			said = CodeOf(err)
-			s.tell(SeatEvent{Kind: SeatWaiting, Err: err})
+		default:
+			delayed(err)
 		}
 	}
 }

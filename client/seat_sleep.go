@@ -1,6 +1,7 @@
 package client
 
 import (
+	"context"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -92,7 +93,7 @@ func (s *Seat) takeAgain() {
 			s.queueUp(func() bool { return s.leased.Err() == nil })
 			return
 		default:
-			err = s.retake()
+			err = s.retake(s.leased)
 		}
 		if err == nil {
 			s.back()
@@ -109,14 +110,14 @@ func (s *Seat) takeAgain() {
 
 // retake checks out a new lease. It queues if there is somebody to tell of the ticket. A program that
 // has the company's own seats knows which, so no others will do.
-func (s *Seat) retake(tell ...func(apiv1.Ticket)) error {
+func (s *Seat) retake(ctx context.Context, tell ...func(apiv1.Ticket)) error {
 	ask, old := s.ask, s.Lease()
 	ask.Queue = len(tell) > 0
 	named := rig.Again(ask, old)
-	lease, sent, err := s.c.obtain(s.leased, named, tell)
+	lease, sent, err := s.c.obtain(ctx, named, tell)
 	if named.Seat != ask.Seat && rig.CannotName(CodeOf(err)) {
 		named.Seat = ask.Seat
-		lease, sent, err = s.c.obtain(s.leased, named, tell)
+		lease, sent, err = s.c.obtain(ctx, named, tell)
 	}
 	if err != nil {
 		return err

@@ -50,6 +50,7 @@ func (w *waiting) wait(ctx context.Context) (*Answer[apiv1.CheckoutDone], error)
 	}
 	w.kept = w.c.clock()
 	w.say()
+	handle := outageHandler(ctx)
 	for failed := 0; ; {
 		err := w.step(ctx)
 		switch {
@@ -58,7 +59,7 @@ func (w *waiting) wait(ctx context.Context) (*Answer[apiv1.CheckoutDone], error)
 		case err == nil:
 			failed = 0
 			w.say()
-		case !isTemporary(err) || !sleep(ctx, backOff(failed)):
+		case !isTemporary(err), ctx.Err() != nil, handle != nil && !handle(err), !sleep(ctx, backOff(failed)):
 			return nil, err
 		default:
 			failed++

@@ -199,7 +199,18 @@ func (s Store) checkout(ctx context.Context, c *client.Client, r Request, tell .
 	if r.Offline {
 		return nil, &client.Error{Code: client.CodeUnreachable, Detail: "This computer has no connection file."}
 	}
-	dead, err := r.ofVendor(ctx, c, s.abandoned(r))
+	dead := s.abandoned(r)
+	if r.Ask.Queue && len(dead) > 0 {
+		// The requests that replace a lease don't queue, and so would not wait for an outage to end.
+		err := c.RetryInOutage(ctx, func() error {
+			_, err := c.Lease(ctx, dead[0].Lease.ID, client.WithHandle(dead[0].Lease.Handle))
+			return err
+		})
+		if Unanswered(err) {
+			return nil, err
+		}
+	}
+	dead, err := r.ofVendor(ctx, c, dead)
 	if err != nil {
 		return nil, err
 	}

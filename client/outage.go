@@ -1,0 +1,107 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"log"
+	"sync"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+)
+
+type outageKey struct{}
+
+// WithOutageHandler returns a context in which a request that may wait reports network partitions
+// and other outages to handle. That applies to Hold, Await, RetryInOutage, and a Checkout with Queue
+// set, which otherwise fails after the client's Timeout. handle is called after each failure, on the
+// caller's goroutine, and returns whether to keep waiting.
+func WithOutageHandler(ctx context.Context, handle func(error) (wait bool)) context.Context {
+	return context.WithValue(ctx, outageKey{}, handle)
+}
+
+// outageHandler returns the context's handler, or nil.
+func outageHandler(ctx context.Context) func(error) bool {
+	handle, _ := ctx.Value(outageKey{}).(func(error) bool)
+	return handle
+}
+
+// withOutageLog gives a context without a handler one that always waits, and logs the reason once.
+func withOutageLog(ctx context.Context) context.Context {
+	if outageHandler(ctx) != nil {
+		return ctx
+	}
+	var once sync.Once
+	return WithOutageHandler(ctx, func(err error) bool {
+		once.Do(func() { log.Print("Waiting for the license servers to be available again: ", err) })
+		return true
+	})
+}
+
+// RetryInOutage calls try until it succeeds, fails for another reason than an outage, or ctx is
+// done, and returns its last error. try must be safe to repeat, like a read.
+//
+// If no node has ever responded to this client, the endpoints may be wrong, so RetryInOutage doesn't
+// retry. Unless ctx comes from WithOutageHandler, the reason for the wait goes to the standard logger.
+func (c *Client) RetryInOutage(ctx context.Context, try func() error) error {
+	handle := outageHandler(withOutageLog(ctx))
+	for failed := 0; ; failed++ {
+		err := try()
+		if !isTemporary(err) || !c.answered.Load() || ctx.Err() != nil || !handle(err) || !sleep(ctx, backOff(failed)) {
+			return err
+		}
+	}
+}
+
+// takeInOutage is like take, but a request that may queue waits for an outage to end. It also
+// returns when the checkout that the response belongs to was first sent, on the client's clock.
+func (c *Client) takeInOutage(ctx context.Context, ask apiv1.Checkout) (*Answer[apiv1.CheckoutDone], time.Duration, error) {
+	var a *Answer[apiv1.CheckoutDone]
+	var sent time.Duration
+	// doubt is the error of an attempt that may have been applied. Later attempts repeat its request id (rule E2).
+	var doubt *Error
+	try := func() (err error) {
+		if doubt != nil {
+			a, err = c.take(WithRequestID(ctx, doubt.RequestID), ask)
+			return err
+		}
+		sent = c.clock()
+		a, err = c.take(ctx, ask)
+		if CodeOf(err) == apiv1.CodeOutcomeUnknown {
+			doubt, _ = errors.AsType[*Error](err)
+		}
+		return err
+	}
+	var err error
+	if ask.Queue && outageHandler(ctx) != nil {
+		err = c.RetryInOutage(ctx, try)
+	} else {
+		err = try()
+	}
+	if doubt != nil && isTemporary(err) {
+		err = doubt
+	}
+	return a, sent, err
+}
+
+// refresh renews a lease that was granted long before its response arrived, because an outage came
+// in between. It returns when the request was sent from which the lease time now counts.
+func (c *Client) refresh(ctx context.Context, lease *apiv1.Lease, sent time.Duration) (time.Duration, error) {
+	if lease.Borrow || c.clock()-sent <= seconds(lease.TTL)/2 {
+		return sent, nil
+	}
+	// An isolated node's extension won't do, because it may be shorter than the lease time.
+	plain := *c
+	plain.anchors = false
+	err := c.RetryInOutage(ctx, func() error {
+		sent = c.clock()
+		_, err := plain.Renew(withoutRequestID(ctx), lease.ID, lease.Handle, 0)
+		return err
+	})
+	if err != nil {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(withoutRequestID(ctx)), leaveWithin)
+		defer cancel()
+		c.putBack(ctx, apiv1.CheckoutDone{Lease: lease})
+	}
+	return sent, err
+}

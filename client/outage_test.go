@@ -1,0 +1,92 @@
+package client_test
+
+import (
+	"context"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+)
+
+func leaderless(w http.ResponseWriter, r *http.Request) bool {
+	problem(503, "no_leader")(w, r)
+	return true
+}
+
+// holdThrough starts a Hold that may queue, and ends the office's outage after some time.
+func (o *office) holdThrough(t *testing.T, lasts time.Duration) *client.Seat {
+	t.Helper()
+	c, _ := o.open(t)
+	var told atomic.Bool
+	ctx := client.WithOutageHandler(t.Context(), func(error) bool {
+		told.Store(true)
+		return true
+	})
+	time.AfterFunc(lasts, func() { o.set(func() { o.weather = nil }) })
+	ask := askAnn
+	ask.Queue = true
+	s, err := c.Hold(ctx, ask)
+	if err != nil || !told.Load() {
+		t.Fatalf("error %v; the handler was called: %t", err, told.Load())
+	}
+	t.Cleanup(func() { _ = s.Close() })
+	mustHeld(t, s, "after the outage")
+	return s
+}
+
+func TestHoldStartsInAPartition(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o := newOffice(30 * time.Second)
+		o.weather = leaderless
+		o.holdThrough(t, 5*time.Minute)
+	})
+}
+
+// E2: a checkout that was applied just before the partition is repeated, and not made a second time. If its lease
+// has expired meanwhile, the program gets a new one.
+func TestHoldRepeatsAnUnknownCheckout(t *testing.T) {
+	for lasts, want := range map[time.Duration]uint64{40 * time.Second: 1, 110 * time.Second: 1, 5 * time.Minute: 2} {
+		synctest.Test(t, func(t *testing.T) {
+			o := newOffice(2 * time.Minute)
+			var applied atomic.Bool
+			o.weather = func(w http.ResponseWriter, r *http.Request) bool {
+				if !strings.HasSuffix(r.URL.Path, "/checkouts") || applied.Swap(true) {
+					return leaderless(w, r)
+				}
+				o.decide(r)
+				broken(w, r)
+				return true
+			}
+			s := o.holdThrough(t, lasts)
+			if id := s.Lease().ID; id != want || s.Left() < time.Minute {
+				t.Errorf("after %s: lease %d with %s left, want lease %d", lasts, id, s.Left(), want)
+			}
+		})
+	}
+}
+
+func TestRequestsThatDontWaitForAnOutage(t *testing.T) {
+	for _, x := range []struct {
+		weather     func(http.ResponseWriter, *http.Request) bool
+		queue, wait bool
+	}{{leaderless, false, true}, {leaderless, true, false}, {dead, true, true}} {
+		synctest.Test(t, func(t *testing.T) {
+			o := newOffice(30 * time.Second)
+			o.weather = x.weather
+			c, _ := o.open(t)
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			ask := askAnn
+			ask.Queue = x.queue
+			_, err := c.Hold(client.WithOutageHandler(ctx, func(error) bool { return x.wait }), ask)
+			if code := client.CodeOf(err); ctx.Err() != nil || code != apiv1.CodeNoLeader && code != apiv1.CodeOutcomeUnknown {
+				t.Errorf("%+v: %v", x, err)
+			}
+		})
+	}
+}
