@@ -4110,7 +4110,7 @@ paths:
         - {$ref: "#/components/parameters/Reason"}
         - name: force
           in: query
-          description: Frees shared resources at once, even though their job may still be running.
+          description: Frees shared resources at once, even though their job may still be running or the lease's home node is isolated. It has no effect on a vendor's seats (rule S4).
           schema: {type: boolean, default: false}
         - {$ref: "#/components/parameters/DryRun"}
         - {$ref: "#/components/parameters/IdempotencyKey"}

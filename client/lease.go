@@ -60,7 +60,8 @@ func (c *Client) Revoke(ctx context.Context, id uint64, reason string) (*Answer[
 }
 
 // RevokeByForce is like Revoke, but frees a shared resource immediately, even though its job may
-// still be running.
+// still be running, and even if a network partition has isolated the lease's home node (rule S4).
+// A vendor's seat still waits for its home node; the response then has WaitsFor set.
 func (c *Client) RevokeByForce(ctx context.Context, id uint64, reason string) (*Answer[apiv1.LeaseEnded], error) {
 	return c.revoke(ctx, id, reason, "true")
 }

@@ -20,6 +20,9 @@ func (x *mixedStep) anchors() string {
 		if _, kept := x.now.leases.get(l.ID); kept || x.body.GetCheckIn().GetLease() == l.ID {
 			continue
 		}
+		if cmd := x.body.GetRevoke(); cmd.GetForce() && cmd.Lease == l.ID && IsOwn(x.was.poolNumbered(l.pool).Contract) {
+			continue
+		}
 		for _, a := range l.anchorage.GetAnchors() {
 			if confirmed := c != nil && (l.withdrawn() || c.Left || a.EndsMs <= now); !confirmed && a.UntilMs > now {
 				return fmt.Sprintf("lease %d is gone, and %v has not confirmed", l.ID, a)

@@ -26,9 +26,8 @@ type mixedRun struct {
 	asks map[uint64]*fsmpb.Checkout
 	// met holds the pairs of settings that a pool had while it was in use. A milestone is paired with "".
 	met map[[2]string]bool
-	// own is true if the pools have the company's own seats. forced holds their leases that were revoked by force.
-	own    bool
-	forced map[uint64]bool
+	// own is true if the pools have the company's own seats.
+	own bool
 	// lines holds what each server lists. It is nil unless the pools are watched.
 	lines map[string][]*fsmpb.ObservedLine
 	// laptops have the signed borrows that are still valid.

@@ -93,13 +93,15 @@ func (x *mixedStep) stopping() string {
 		// The job goes on under the lease that replaces its own (rule K9), so that one must have the same seats.
 		kept := x.body.GetCheckout().GetReplaces().GetLease() == l.ID && slices.Equal(x.outcome.GetLease().GetLease().GetSeatNumbers(), l.numbers())
 		x.reached("kept its seats under a new lease", kept)
-		if x.forced[l.ID] = x.forced[l.ID] || x.body.GetRevoke().GetForce(); !returned && !kept && !x.forced[l.ID] {
+		forced := x.body.GetRevoke().GetForce() && x.body.GetRevoke().GetLease() == l.ID
+		if !returned && !kept && !forced {
 			return fmt.Sprint("the job of lease ", l.ID, " may still run on ", l.numbers())
 		}
 	}
-	if cmd := x.body.GetRevoke(); cmd.GetForce() {
-		// Its anchors may keep it a little longer.
-		x.forced[cmd.Lease] = true
+	if cmd := x.body.GetRevoke(); cmd.GetForce() && x.outcome.GetRefusal() == nil {
+		if l, stays := x.now.leases.get(cmd.Lease); stays && len(l.numbers()) > 0 {
+			return fmt.Sprint("lease ", l.ID, " was revoked by force, and keeps ", l.numbers())
+		}
 	}
 	return ""
 }
@@ -171,7 +173,7 @@ func (m *mixedRun) endOwnLease(t *rapid.T) {
 }
 
 func playOwn(t *rapid.T, met map[[2]string]bool) {
-	m := &mixedRun{replica: newReplica(t), own: true, asks: map[uint64]*fsmpb.Checkout{}, forced: map[uint64]bool{}, met: met}
+	m := &mixedRun{replica: newReplica(t), own: true, asks: map[uint64]*fsmpb.Checkout{}, met: met}
 	m.follow(Rules)
 	m.twin = m.s.View().Fork()
 	m.step(groupBody(&fsmpb.ChangeGroup{Group: "eng", Replace: true, Add: seatmix.Members[0]}))

@@ -89,7 +89,7 @@ var watchedSettings = seatmix.Without("purchases", "stricter seat", "idle", "siz
 
 func playWatched(t *rapid.T, met map[[2]string]bool) {
 	m := &mixedRun{
-		replica: newReplica(t), asks: map[uint64]*fsmpb.Checkout{}, forced: map[uint64]bool{}, met: met, lines: map[string][]*fsmpb.ObservedLine{},
+		replica: newReplica(t), asks: map[uint64]*fsmpb.Checkout{}, met: met, lines: map[string][]*fsmpb.ObservedLine{},
 	}
 	m.follow(Rules)
 	m.twin = m.s.View().Fork()

@@ -193,6 +193,10 @@ const (
 	faultsStayWithNames RuleChange = RulesOfActivation
 )
 
+// forceOverridesAnchors lets a forced revocation free shared resources without waiting for the lease's home
+// nodes (S4, V8).
+const forceOverridesAnchors RuleChange = RulesOfActivation
+
 // In reports whether a revision of the rules has a change.
 func (c RuleChange) In(rules uint32) bool { return rules >= uint32(c) }
 

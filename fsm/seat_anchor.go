@@ -130,6 +130,16 @@ func (s *State) dropAnchors(l *Lease, drops func(*fsmpb.Anchor) bool) *Lease {
 	return next
 }
 
+// overrideAnchors takes the anchors off a lease of shared resources that is revoked by force, and returns the lease
+// as it is stored then (rule S4). A vendor's seats keep theirs: freeing those must appear in the signed usage
+// report, and takes an operator's rights (rule S5).
+func (s *State) overrideAnchors(l *Lease) *Lease {
+	if l.anchorage == nil || !s.follows(forceOverridesAnchors) || !IsOwn(s.poolNumbered(l.pool).Contract) {
+		return l
+	}
+	return s.dropAnchors(l, func(*fsmpb.Anchor) bool { return true })
+}
+
 // withdrawLease ends a lease for its holder. Its seats stay taken until its anchors know (rule S4),
 // and own seats until their job has stopped (rule V8). It returns false, and changes nothing, if
 // there is nobody to wait for.

@@ -402,6 +402,9 @@ func (s *State) revoke(cmd *fsmpb.Revoke) (fsmpb.Result, *fsmpb.Refusal) {
 	if refusal := cmp.Or(s.outsideRefusal(l), s.returnRefusal(l)); refusal != nil {
 		return nil, refusal
 	}
+	if cmd.Force {
+		l = s.overrideAnchors(l)
+	}
 	withdrawn := s.withdrawUntil(l, causeRevoked, !cmd.Force && s.mayStillRun(l))
 	result := s.endResult(l.ID, withdrawn)
 	if !withdrawn {

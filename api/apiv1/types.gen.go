@@ -6663,7 +6663,7 @@ type RevokeLeaseParams struct {
 	// Reason The reason for revoking the lease. It is shown to the holder and recorded in the audit trail.
 	Reason *Reason `form:"reason,omitempty" json:"reason,omitempty"`
 
-	// Force Frees shared resources at once, even though their job may still be running.
+	// Force Frees shared resources at once, even though their job may still be running or the lease's home node is isolated. It has no effect on a vendor's seats (rule S4).
 	Force *bool `form:"force,omitempty" json:"force,omitempty"`
 
 	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.

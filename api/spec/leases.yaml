@@ -69,7 +69,9 @@ routes:
       - Reason
       - name: force
         in: query
-        description: Frees shared resources at once, even though their job may still be running.
+        description: >-
+          Frees shared resources at once, even though their job may still be running or the lease's home node is
+          isolated. It has no effect on a vendor's seats (rule S4).
         schema: {type: boolean, default: false}
     responses:
       200: {description: The lease has ended., schema: LeaseEnded}

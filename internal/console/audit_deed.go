@@ -127,6 +127,7 @@ var deeds = []deed{
 	{kind: "renew", verb: "renewed/renew", what: "{seat:lease}"},
 	{kind: "check_in", verb: "checked/check", what: "in {seat:lease}"},
 	{kind: "return_borrow", verb: "returned/return", what: "a borrowed seat"},
+	{kind: "revoke", when: "force", verb: "revoked/revoke", what: "{seat:lease} by force[, with the note “{reason}”]"},
 	{kind: "revoke", verb: "revoked/revoke", what: "{seat:lease}[, with the note “{reason}”]"},
 	{kind: "convert_project", verb: "converted/convert", what: "project {project} in {pool:pool} to {product}"},
 	{kind: "keep_ticket", verb: "kept/keep", what: "a place in a queue"},

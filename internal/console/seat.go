@@ -146,12 +146,16 @@ func endSeat(v *visit) (*form, error) {
 		if err == nil && done.Value.Kept {
 			return []string{"This program may close, and unsaved work may be lost.", "Other programs share the seat, so it stays in use."}, nil
 		}
-		return []string{
+		lines := []string{
 			fmt.Sprintf("%s will lose %s on %s.", x.User, noun.Held(x.Product, x.Project, x.Count), x.Client),
 			either(x.Borrow, "The seat is borrowed: the program on that host may still run until "+
 				v.moment(x.Ends)+". Another host can borrow the seat immediately.",
 				"The program may close, and unsaved work may be lost."),
-		}, err
+		}
+		if err == nil {
+			lines = append(lines, v.staysTaken(x, done.Value)...)
+		}
+		return lines, err
 	}
 	f.do = func(ctx context.Context) (string, error) {
 		a, err := v.api.Revoke(ctx, x.ID, reason)
@@ -161,6 +165,20 @@ func endSeat(v *visit) (*form, error) {
 		return "The seat of " + x.User + " " + cmp.Or(v.endsWhenBack(a.Value), "was revoked") + ".", nil
 	}
 	return f, nil
+}
+
+// staysTaken says until when a revoked seat stays taken, and how to free a shared resource earlier.
+func (v *visit) staysTaken(l apiv1.Lease, x apiv1.LeaseEnded) []string {
+	until := v.endsWhenBack(x)
+	if until == "" {
+		return nil
+	}
+	lines := []string{"The seat stays taken for now, and " + until + "."}
+	if l.SeatNumbers != nil {
+		lines = append(lines, fmt.Sprintf("To free it at once, run “licet lease revoke %d --force”. "+
+			"A job that is still running then shares the resource with the next one.", l.ID))
+	}
+	return lines
 }
 
 func convertProject(v *visit) (*form, error) {

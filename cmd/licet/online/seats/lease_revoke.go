@@ -22,12 +22,16 @@ func revokeVerb() *cli.Command {
 				Name: "reason", Usage: "`TEXT` that tells the user why, and is recorded in the audit trail",
 			},
 			&cli.BoolFlag{
-				Name: "force", Usage: "free a shared resource immediately, even if its job may still be running",
+				Name: "force", Usage: "free a shared resource immediately, even if its job may still be running or its site is isolated",
 			}),
 		About: "LEASE is a number from `licet lease list`. The user's program finds out when it next renews the\n" +
 			"lease.\n" +
 			"A shared resource goes to the next job only after the current job has stopped or its lease has\n" +
-			"expired.\n" +
+			"expired. With --force, it is free at once, and a job that is still running shares it with the\n" +
+			"next one.\n" +
+			"If a network partition isolates the lease's home node, the seat stays taken until that node is\n" +
+			"reachable again, or the partition grace period is over. --force overrides that for a shared\n" +
+			"resource. A vendor's seats can only be freed earlier with `licet cluster mark-down`.\n" +
 			"A borrowed seat is free immediately, but the laptop that borrowed it can keep working until the\n" +
 			"borrowing period ends.",
 	}.Command()
@@ -50,7 +54,28 @@ func leaseRevoke(s *command.Session) error {
 	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == apiv1.CodeLeaseEnded {
 		e.Next = "There is nothing left to revoke. `licet lease list` shows who has seats now."
 	}
-	return printEnded(s, a, err)
+	if err := printEnded(s, a, err); err != nil {
+		return err
+	}
+	noteForce(s, a)
+	return nil
+}
+
+// noteForce says what --force did, could not do, or would do.
+func noteForce(s *command.Session, a *client.Answer[apiv1.LeaseEnded]) {
+	switch x, force := a.Value, s.Bool("force"); {
+	case x.Already:
+	case x.EndsBy != nil && force:
+		s.Note("--force can't free the seat of lease %d before %s is reachable: it frees only shared resources, and "+
+			"only once the cluster's upgrade is finalised. If no programs are running at that site, use "+
+			"`licet cluster mark-down %[2]s`", x.Lease, x.WaitsFor)
+	case x.EndsBy != nil:
+		s.Note("the seat of lease %d stays taken while %s is isolated. If it is a shared resource and its job has "+
+			"stopped, `licet lease revoke %[1]d --force` frees it now", x.Lease, x.WaitsFor)
+	case force:
+		s.Note("with --force, a job that is still running on lease %d can share its resource with the next job, "+
+			"until it reaches the cluster or its time runs out", x.Lease)
+	}
 }
 
 func revoke(s *command.Session, id uint64) (*client.Answer[apiv1.LeaseEnded], error) {
@@ -99,5 +124,8 @@ func revokeOfUser(s *command.Session) error {
 			p.Line("%s on %s: %s", command.Clean(x.Product), command.Clean(x.Client), endedWords(a))
 		}
 	})
+	for _, a := range answers {
+		noteForce(s, a)
+	}
 	return cmp.Or(failed, err)
 }
