@@ -192,11 +192,10 @@ func checkout(s *command.Session) error {
 	}
 	ask.Queue = s.Bool("queue") || patience > 0
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.CheckoutDone], error) {
-		a, err := c.Checkout(ctx, ask)
-		if err != nil || a.Value.Ticket == nil || patience == 0 || a.DryRun {
-			return a, err
+		if patience == 0 || s.Bool("dry-run") {
+			return c.Checkout(ctx, ask)
 		}
-		return waitAndClaim(s, c, a, patience)
+		return waitAndClaim(ctx, s, c, ask, patience)
 	})
 	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == apiv1.CodeNoPool && poolExists(s, ask.Product) {
 		e.Next = "If you mean the pool " + ask.Product + ", name the product after it: `licet checkout " + ask.Product + " PRODUCT`."
@@ -212,16 +211,30 @@ func patienceOf(s *command.Session) (time.Duration, error) {
 	return s.Duration("wait", 0, 1, maxPatience)
 }
 
-// waitAndClaim keeps a ticket until its seats are offered, and claims them. When the time is up, the
-// answer is that of before.
-func waitAndClaim(s *command.Session, c *client.Client, a *client.Answer[apiv1.CheckoutDone], patience time.Duration) (*client.Answer[apiv1.CheckoutDone], error) {
-	ctx, cancel := context.WithTimeout(s.Ctx(), patience)
+// waitAndClaim checks out seats, and waits for them in the queue and through outages. When the time is up, the
+// answer is the one with the ticket.
+func waitAndClaim(ctx context.Context, s *command.Session, c *client.Client, ask apiv1.Checkout, patience time.Duration) (*client.Answer[apiv1.CheckoutDone], error) {
+	note := outageNote(s)
+	outage := within(patience, note)
+	// Only the first checkout has the user's request id.
+	later := client.WithOutageHandler(s.Ctx(), outage)
+	limited, cancel := context.WithTimeout(client.WithOutageHandler(s.Ctx(), note), patience)
 	defer cancel()
-	done, err := c.Await(ctx, *a.Value.Ticket)
-	if err != nil && ctx.Err() != nil && s.Ctx().Err() == nil {
-		return a, nil // that the time is up is no error: the ticket is there
+	for ctx = client.WithOutageHandler(ctx, outage); ; ctx = later {
+		a, err := c.Checkout(ctx, ask)
+		if err != nil || a.Value.Ticket == nil {
+			return a, err
+		}
+		done, err := c.Await(limited, *a.Value.Ticket)
+		switch code := client.CodeOf(err); {
+		case code == apiv1.CodeTicketGone, code == apiv1.CodeTicketNotFound:
+			// The ticket expired during an outage.
+		case err != nil && limited.Err() != nil && s.Ctx().Err() == nil:
+			return a, nil // that the time is up is no error: the ticket is there
+		default:
+			return done, err
+		}
 	}
-	return done, err
 }
 
 // secretOf is the secret that came with a lease or ticket, and what it is.

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/licet/licet/cmd/licet/command"
@@ -65,5 +66,35 @@ func TestCheckoutWaits(t *testing.T) {
 	f.Config.Handler = queueFake(1_000_000)
 	if got := run(t, commandtest.At(f.Server), append(bob, "--wait", "30ms")...); got.Code != command.ExitQueued {
 		t.Errorf("%+v", got)
+	}
+}
+
+// A command that may wait does so through a partition, and says why once. Its ticket may be gone afterwards.
+func TestCommandsWaitThroughAPartition(t *testing.T) {
+	for args, want := range map[string]int{
+		strings.Join(bob, " ") + " --wait 1m":         command.ExitOK,
+		"run design cad --also fem --wait 1m -- true": command.ExitOK,
+		"run design cad --wait 0 -- true":             command.ExitUnreachable,
+	} {
+		var checkouts, polls atomic.Int32
+		healed := queueFake(0)
+		f := commandtest.NewFake(t, 200, "")
+		f.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			w.Header().Set("Content-Type", "application/problem+json")
+			switch {
+			case r.URL.Path == "/v1/checkouts" && checkouts.Add(1) <= 2:
+				w.WriteHeader(http.StatusServiceUnavailable)
+				_, _ = io.WriteString(w, `{"code":"no_leader","detail":"Lyon is isolated.","facts":{"alone_seconds":15}}`)
+			case r.URL.Path == "/v1/tickets/7" && polls.Add(1) == 1:
+				w.WriteHeader(http.StatusGone)
+				_, _ = io.WriteString(w, `{"code":"ticket_gone","detail":"The ticket has expired."}`)
+			default:
+				healed.ServeHTTP(w, r)
+			}
+		})
+		got := run(t, commandtest.At(f.Server), strings.Fields(args)...)
+		if got.Code != want || strings.Count(got.Err, "Lyon is isolated") != 1 {
+			t.Errorf("%s: %+v", args, got)
+		}
 	}
 }

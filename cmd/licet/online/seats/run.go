@@ -8,6 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/internal/desktop"
 )
@@ -24,9 +25,10 @@ func Run() *cli.Command {
 			"that you may use.\n\n" +
 			"The seat is checked out for your login on this host, unless you pass --user or --client. In a\n" +
 			"CI job, --job defaults to the job's URL or id.\n" +
-			"With --also, every job checks out its seats in the same order, which prevents deadlocks, and\n" +
-			"releases them all if it can't get one. --count, --seat, --project and --vendor apply only to\n" +
-			"PRODUCT.\n\n" +
+			"With --also, the program starts when it has all its products. While the job waits for one, it\n" +
+			"keeps the others only for a limited time, so jobs don't deadlock. --count, --seat, --project\n" +
+			"and --vendor apply only to PRODUCT.\n" +
+			"A job that may wait also waits for a network partition to end.\n\n" +
 			"The program inherits your input, output and environment, including LICET_TOKEN. To keep the\n" +
 			"token out of its environment, use LICET_TOKEN_FILE. `licet help environment` lists the\n" +
 			"variables that tell the program which seats it has.\n\n" +
@@ -85,13 +87,20 @@ func runProgram(s *command.Session) error {
 		return err
 	}
 	defer c.Close()
-	if err := putInOrder(s, c, asks); err != nil {
-		return err
-	}
+	begun, outage := time.Now(), outageNote(s)
+	kinds, err := putInOrder(client.WithOutageHandler(s.Ctx(), within(patience, outage)), s, c, asks)
 	signals := j.listen()
-	seats := takeSeats(s, c, asks, s.Args[1])
+	if err != nil {
+		select {
+		case signal := <-signals:
+			return endedBy(signal)
+		default:
+			return err
+		}
+	}
+	seats := takeSeats(s, c, kinds, outage)
 	defer seats.close()
-	if err := seats.await(signals, patience); err != nil {
+	if err := seats.await(signals, begun, patience); err != nil {
 		return err
 	}
 	return j.run(seats)

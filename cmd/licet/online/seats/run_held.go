@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"math"
-	"math/rand/v2"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -34,19 +33,17 @@ type held interface {
 	poolGone() string
 }
 
-// The products of one pool share its size, so no order keeps two jobs from waiting for each other
-// there. A job therefore gives way after a random time between half of its turn and all of it. The
-// turn doubles each time, so that it comes to outlast the queue.
-const firstTurn, longestTurn = 10 * time.Second, 24 * time.Hour
-
-// seatSet takes and holds all kinds of seats of a job. It never waits for one while it holds a later
-// one, also when it takes them again after a suspension.
+// seatSet takes and holds all kinds of seats of a job. It waits for them as run_turn.go describes,
+// also when it takes them again after a suspension.
 type seatSet struct {
 	s *command.Session
 	c *client.Client
 	// kinds are in the order of taking. first is the product that the arguments name.
 	kinds []*seatKind
 	first string
+	// outage is told why the job waits for the cluster, and begun is when it first asked for a seat.
+	outage func(error) bool
+	begun  time.Time
 	// complete is closed when the job may start, and over when all seats have gone back.
 	complete, over chan struct{}
 	// lost ends with the reason why the job can't have its seats.
@@ -59,14 +56,15 @@ type seatSet struct {
 	// Only keep uses the rest, until over is closed. awaited is nil while the job has all its seats.
 	started bool
 	awaited *seatKind
-	turn    time.Duration
-	giveWay <-chan time.Time
+	turns
 }
 
 // seatKind is one request of a job.
 type seatKind struct {
-	ask  apiv1.Checkout
-	seat atomic.Pointer[desktop.Seat]
+	ask apiv1.Checkout
+	// group is the same for the kinds that can compete for the same seats.
+	group string
+	seat  atomic.Pointer[desktop.Seat]
 	// began is the lease with which the job started.
 	began apiv1.Lease
 	// queued is the pool of its last ticket, or nil if it has had none.
@@ -76,24 +74,27 @@ type seatKind struct {
 	// while the seat takes its lease again.
 	stop func()
 	away bool
+	// waits is true while the request is queued, and broken if it waits for a resource that is out of service.
+	waits, broken bool
+	// kept is true if its ticket has stayed while the job gave way. had is true once it has had a seat.
+	kept, had bool
 }
 
-// seatNews is what has become of a kind: it has a seat, there is an error, or else an event.
+// seatNews is what has become of a kind: it has a seat, there is an error, it waits, or else an event.
 type seatNews struct {
 	of    *seatKind
 	seat  *desktop.Seat
 	err   error
 	event client.SeatEvent
+	// waits is the ticket. It is empty in a wait for a borrowed seat.
+	waits *apiv1.Ticket
 }
 
 // takeSeats begins to take seats in the given order. The caller closes the set.
-func takeSeats(s *command.Session, c *client.Client, asks []apiv1.Checkout, first string) *seatSet {
+func takeSeats(s *command.Session, c *client.Client, kinds []*seatKind, outage func(error) bool) *seatSet {
 	x := &seatSet{
-		s: s, c: c, first: first, turn: firstTurn,
+		s: s, c: c, kinds: kinds, first: s.Args[1], outage: outage, begun: time.Now(),
 		complete: make(chan struct{}), over: make(chan struct{}), news: make(chan seatNews), events: make(chan client.SeatEvent),
-	}
-	for _, ask := range asks {
-		x.kinds = append(x.kinds, &seatKind{ask: ask})
 	}
 	// A signal is not the end of the seats, which last until the job has ended.
 	ctx := context.WithoutCancel(s.Ctx())
@@ -122,27 +123,19 @@ func (x *seatSet) keep(ctx context.Context) {
 				x.hear(ctx, n)
 			}
 		case <-x.giveWay:
-			x.s.Note("the job is releasing its seats in pool %s and queuing again, "+
-				"in case another job is waiting for them", x.awaited.ask.Pool)
-			x.giveBack(x.firstOfPool(x.awaited))
-			x.turn = min(2*x.turn, longestTurn)
+			x.yield()
+		case <-x.pause:
+			x.pause = nil
 		}
 	}
-	x.giveBack(0)
+	x.release(x.kinds...)
 }
 
 // advance takes the first seat that is missing, or else lets the job run.
 func (x *seatSet) advance(ctx context.Context) {
-	i := slices.IndexFunc(x.kinds, func(k *seatKind) bool { return k.seat.Load() == nil || k.away })
-	switch {
+	switch i := slices.IndexFunc(x.kinds, (*seatKind).missing); {
 	case i >= 0:
-		if x.awaited = x.kinds[i]; x.awaited.stop != nil {
-			return
-		}
-		if x.firstOfPool(x.awaited) < i {
-			x.giveWay = time.After(x.turn/2 + rand.N(x.turn/2)) //nolint:gosec // G404: it only keeps two jobs out of step
-		}
-		x.begin(ctx, x.awaited)
+		x.pursue(ctx, x.kinds[i])
 	case x.awaited != nil && !x.confirm(ctx):
 		if x.lost.Err() == nil {
 			x.advance(ctx)
@@ -150,12 +143,22 @@ func (x *seatSet) advance(ctx context.Context) {
 	case !x.started:
 		for _, k := range x.kinds {
 			k.began = k.seat.Load().Lease()
+			x.sayGot(k.began)
 		}
-		x.started, x.awaited = true, nil
+		x.started = true
+		x.endWait()
 		close(x.complete)
 	case x.awaited != nil:
-		x.awaited = nil
+		x.endWait()
 		x.tell(ctx, client.SeatEvent{Kind: client.SeatRegained})
+	}
+}
+
+// endWait forgets the wait that is over, so that one after a suspension starts afresh.
+func (x *seatSet) endWait() {
+	x.awaited, x.turns = nil, turns{}
+	for _, k := range x.kinds {
+		k.kept = false
 	}
 }
 
@@ -179,48 +182,49 @@ func (x *seatSet) confirm(ctx context.Context) bool {
 func (x *seatSet) hear(ctx context.Context, n seatNews) {
 	switch k := n.of; {
 	case n.seat != nil:
-		x.giveWay = nil
 		if err := rig.CheckSame(k.began, n.seat.Lease()); err != nil {
 			x.fail(fmt.Errorf("%w: %w", client.ErrLost, err))
 			return
 		}
 		k.seat.Store(n.seat)
+		x.served(k)
+	case n.waits != nil:
+		x.mustWait(k, n.waits.OutOfService != "")
 	case n.err == nil:
 		x.follow(ctx, k, n.event)
+	case k.seat.Load() == nil && x.mayAskAgain(k, n.err):
+		x.askAgainLater(k)
 	case k.seat.Load() == nil && x.started:
 		x.fail(fmt.Errorf("%w: %w", client.ErrLost, n.err))
 	case k.seat.Load() == nil, x.started:
+		x.awaited = k
 		x.fail(n.err)
 	default:
 		x.s.Note("%s: %v; the job has not started yet, and is queuing again", k.ask.Product, withoutStop(n.err.Error()))
-		x.giveBack(slices.Index(x.kinds, k))
+		x.release(k)
 	}
 }
 
 // fail ends all taking. What the job has stays until it has ended.
 func (x *seatSet) fail(why error) {
 	x.lose(why)
-	x.giveWay = nil
+	x.giveWay, x.pause = nil, nil
 }
 
 // follow acts on an event of a seat.
 func (x *seatSet) follow(ctx context.Context, k *seatKind, e client.SeatEvent) {
 	switch e.Kind {
 	case client.SeatRegained:
-		k.away = false
+		x.served(k)
 		return
 	case client.SeatLapsed, client.SeatReleased, client.SeatWaiting:
 		k.away = true
 	}
 	// The job hears it first, so that it is paused before its other seats go.
 	x.tell(ctx, e)
-	if e.Kind != client.SeatWaiting || x.lost.Err() != nil {
-		return
-	}
-	if from := x.firstOfPool(k); x.kinds[from] != k {
-		x.giveBack(from)
-	} else {
-		x.giveBack(from + 1)
+	// During an outage, other jobs couldn't get the seats either.
+	if e.Kind == client.SeatWaiting && !desktop.Unanswered(e.Err) {
+		x.mustWait(k, e.Ticket != nil && e.Ticket.OutOfService != "")
 	}
 }
 
@@ -230,24 +234,6 @@ func (x *seatSet) tell(ctx context.Context, e client.SeatEvent) {
 		case x.events <- e:
 		case <-ctx.Done():
 		}
-	}
-}
-
-// firstOfPool returns the place of the first kind that has the same pool as k.
-func (x *seatSet) firstOfPool(k *seatKind) int {
-	return slices.IndexFunc(x.kinds, func(other *seatKind) bool {
-		return other == k || k.ask.Pool != "" && other.ask.Pool == k.ask.Pool
-	})
-}
-
-// giveBack returns the seats from a place in the order on, the last one first.
-func (x *seatSet) giveBack(from int) {
-	for _, k := range slices.Backward(x.kinds[from:]) {
-		if k.seat.Store(nil); k.stop != nil {
-			k.stop()
-			x.giveWay = nil
-		}
-		k.stop, k.away = nil, false
 	}
 }
 

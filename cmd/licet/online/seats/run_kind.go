@@ -2,6 +2,7 @@ package seats
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"strings"
 
@@ -61,34 +62,60 @@ func alsoOf(text string, ask apiv1.Checkout) (_ apiv1.Checkout, err error) {
 	return ask, cmp.Or(errs[:]...)
 }
 
-// putInOrder sorts requests into the order in which all jobs take their seats, so that no two wait
-// for each other. That needs their pools, which a dry run chooses. It also tells of a refusal before
-// the job has waited for anything.
-func putInOrder(s *command.Session, c *client.Client, asks []apiv1.Checkout) error {
+// sharedPools is the group of all shared pools, which can draw on the same seats of a contract. It sorts after the
+// name of any pool.
+const sharedPools = "~shared"
+
+// putInOrder sorts requests into the order in which all jobs take their seats, so that no two wait for each other.
+// Each pool that has seats of its own is a group, and the shared pools together are the last. That needs the pools,
+// which a dry run chooses. The dry run also reports a denial before the job has waited for anything.
+func putInOrder(ctx context.Context, s *command.Session, c *client.Client, asks []apiv1.Checkout) ([]*seatKind, error) {
 	if len(asks) == 1 {
-		return nil
+		return []*seatKind{{ask: asks[0]}}, nil
 	}
-	for i, ask := range asks {
-		if pool := borrowedFrom(s, c, ask); pool != "" {
-			// A job may have to wait for a borrowed rig, too. Only the cluster can tell whose a pool is.
-			if ask.Vendor == "" {
-				asks[i].Pool = pool
-			}
-			continue
+	var kinds []*seatKind
+	for _, ask := range asks {
+		k, err := kindOf(ctx, s, c, ask)
+		if err != nil {
+			return nil, withRealCause(s, c, ask, err)
 		}
-		ask.Job = ""
-		a, err := c.Checkout(client.WithDryRun(s.Ctx()), ask)
-		switch {
-		case err != nil:
-			return withRealCause(s, c, ask, err)
-		case a.Value.Lease != nil:
-			asks[i].Pool, asks[i].Vendor = a.Value.Lease.Pool, ""
-		case a.Value.Ticket != nil:
-			asks[i].Pool, asks[i].Vendor = a.Value.Ticket.Pool, ""
-		}
+		kinds = append(kinds, k)
 	}
-	slices.SortFunc(asks, func(a, b apiv1.Checkout) int {
-		return cmp.Or(strings.Compare(a.Pool, b.Pool), strings.Compare(a.Product, b.Product))
+	slices.SortFunc(kinds, func(a, b *seatKind) int {
+		return cmp.Or(strings.Compare(a.group, b.group), strings.Compare(a.ask.Product, b.ask.Product))
 	})
-	return nil
+	return kinds, nil
+}
+
+// kindOf finds the pool and the group of a request.
+func kindOf(ctx context.Context, s *command.Session, c *client.Client, ask apiv1.Checkout) (*seatKind, error) {
+	if pool := borrowedFrom(s, c, ask); pool != "" {
+		// A job may have to wait for a borrowed rig, too. Only the cluster can tell whose a pool is.
+		if ask.Vendor == "" {
+			ask.Pool = pool
+		}
+		return &seatKind{ask: ask, group: pool}, nil
+	}
+	dry := ask
+	dry.Job = ""
+	a, err := c.Checkout(client.WithDryRun(ctx), dry)
+	switch {
+	case err != nil:
+		return nil, err
+	case a.Value.Lease != nil:
+		ask.Pool, ask.Vendor = a.Value.Lease.Pool, ""
+	case a.Value.Ticket != nil:
+		ask.Pool, ask.Vendor = a.Value.Ticket.Pool, ""
+	}
+	k := &seatKind{ask: ask, group: ask.Pool}
+	if !ask.Queue {
+		return k, nil // a job that doesn't wait can't deadlock
+	}
+	return k, c.RetryInOutage(ctx, func() error {
+		pool, err := c.Pool(ctx, ask.Pool)
+		if err == nil && pool.Value.Definition.Shared {
+			k.group = sharedPools
+		}
+		return err
+	})
 }

@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/internal/noun"
 )
 
@@ -19,13 +21,14 @@ const (
 	askEvery = 30 * time.Second
 	// holdersShown is how many leases the log names, of the holdersRead that it looks at.
 	holdersShown, holdersRead = 5, 100
+	// outagesApart is longer than the time between two failures in one outage.
+	outagesApart = 5 * time.Minute
 )
 
 // waitLog tells of the wait for one kind of seat.
 type waitLog struct {
-	x     *seatSet
-	kind  *seatKind
-	since time.Time
+	x    *seatSet
+	kind *seatKind
 	// position, cause and holders are what was said last. asked is when the cluster was asked for the last two.
 	position uint64
 	cause    string
@@ -33,6 +36,8 @@ type waitLog struct {
 	asked    time.Time
 	// broken is why the seat was out of service then.
 	broken string
+	// brief is true if the log of another kind says who has the seats of the same pool.
+	brief bool
 }
 
 // wanted says what the job waits for. After a suspension it asks for its seat, even if the user has named none.
@@ -48,14 +53,11 @@ func (w *waitLog) wanted(seat string) string {
 
 // ticket says what has changed: the client tells of tickets that have not, too.
 func (w *waitLog) ticket(ctx context.Context, t apiv1.Ticket) {
-	if w.kind.queued.Store(&t.Pool); t.State != apiv1.TicketStateWaiting {
-		return
-	}
 	if t.Position != w.position {
 		w.position = t.Position
 		w.x.s.Note("waiting for %s: position %d in the queue%s", w.wanted(t.Seat), t.Position, clause(noun.Estimate(t)))
 	}
-	if time.Since(w.asked) < askEvery && t.OutOfService == w.broken || w.x.s.JSON() {
+	if time.Since(w.asked) < askEvery && t.OutOfService == w.broken || w.brief || w.x.s.JSON() {
 		return
 	}
 	w.asked, w.broken = time.Now(), t.OutOfService
@@ -137,14 +139,36 @@ func seatsIn(l apiv1.Lease) string {
 	return fmt.Sprintf("the seats %s of %s", noun.Some(strings.Split(noun.SeatNames(l), ",")), l.Product)
 }
 
-// got says which seat the job has, unless it came at once and has no name.
-func (w *waitLog) got(l apiv1.Lease) {
+// sayGot says which seat the job starts with, unless the job didn't wait and the seat has no name.
+func (x *seatSet) sayGot(l apiv1.Lease) {
 	switch {
-	case w.position != 0:
-		w.x.s.Note("got %s after %s (lease %d)", seatsIn(l), noun.Lasting(time.Since(w.since)), l.ID)
+	case !x.since.IsZero():
+		x.s.Note("got %s after %s (lease %d)", seatsIn(l), noun.Lasting(time.Since(x.begun)), l.ID)
 	case noun.SeatNames(l) != noun.SeatNumbers(l):
-		w.x.s.Note("got %s immediately (lease %d)", seatsIn(l), l.ID)
+		x.s.Note("got %s immediately (lease %d)", seatsIn(l), l.ID)
 	}
+}
+
+// outageNote returns a handler for client.WithOutageHandler that says once in each outage why the command is
+// waiting.
+func outageNote(s *command.Session) func(error) bool {
+	var mu sync.Mutex
+	var last time.Time
+	return func(err error) bool {
+		mu.Lock()
+		defer mu.Unlock()
+		if time.Since(last) > outagesApart {
+			s.Note("waiting for the cluster to be available again: %s", withoutStop(err.Error()))
+		}
+		last = time.Now()
+		return true
+	}
+}
+
+// within makes an outage handler give up after some time from now. A patience of 0 lasts for ever.
+func within(patience time.Duration, handle func(error) bool) func(error) bool {
+	begun := time.Now()
+	return func(err error) bool { return (patience == 0 || time.Since(begun) < patience) && handle(err) }
 }
 
 // hear tells of a wait in the middle of the job.
@@ -154,6 +178,7 @@ func (w *waitLog) hear(ctx context.Context, e client.SeatEvent) {
 		*w = waitLog{x: w.x, kind: w.kind}
 	case e.Kind != client.SeatWaiting:
 	case e.Ticket != nil:
+		w.kind.queued.Store(&e.Ticket.Pool)
 		w.ticket(ctx, *e.Ticket)
 	default:
 		w.x.s.Note("waiting for %s: %v", w.wanted(w.kind.ask.Seat), e.Err)

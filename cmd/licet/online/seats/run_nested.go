@@ -89,13 +89,13 @@ func processExists(pid int) bool {
 func waitsForItself(ctx context.Context, s *command.Session, c *client.Client, ask apiv1.Checkout, own []apiv1.Lease) error {
 	ctx, cancel := context.WithTimeout(ctx, askWithin)
 	defer cancel()
-	k := knot{ask: ask, outer: outerSeats(ctx, s, c)}
+	k := knot{ask: ask, outer: outerSeats(ctx, s, c), leases: own}
 	for _, l := range own {
 		if l.Pool == ask.Pool && l.Product != ask.Product {
 			k.own += outerOf(l).weight
 		}
 	}
-	if len(k.outer) == 0 && k.own == 0 {
+	if len(k.outer) == 0 && k.own == 0 && !slices.ContainsFunc(own, func(l apiv1.Lease) bool { return l.Units > 0 }) {
 		return nil
 	}
 	a, err := explainAsk(ctx, c, ask)
@@ -124,8 +124,9 @@ func waitsForItself(ctx context.Context, s *command.Session, c *client.Client, a
 type knot struct {
 	ask   apiv1.Checkout
 	outer []outerSeat
-	// own is what the job itself has in the request's pool.
-	own uint64
+	// own is what the job itself has in the request's pool, and leases is all that it has.
+	own    uint64
+	leases []apiv1.Lease
 }
 
 // weight adds up the outer seats of a pool and a product. An empty name stands for any.
@@ -145,22 +146,21 @@ func (k knot) blocks(ctx context.Context, c *client.Client, pool string, x apiv1
 			return o.pool == pool && strings.Contains(o.names, "/"+k.ask.Seat+"/")
 		})
 	}
-	number := func(fact string) uint64 {
-		n, _ := x.Facts[fact].Int()
-		return uint64(max(n, 0))
+	if k.blocksItself(ctx, c, pool, x) {
+		return true
 	}
-	stays, most := k.weight(pool, k.ask.Product), number("limit")
+	stays, most := k.weight(pool, k.ask.Product), factOf(x, "limit")
 	switch x.Code {
 	case apiv1.CodePoolFull:
 		stays = k.weight(pool, "") + k.own
 	case apiv1.CodeQuantityReached:
 		// Other pools may have the rest of the contract's seats.
 		stays = k.weight("", k.ask.Product)
-		return stays > 0 && stays+number("asked") > most
+		return stays > 0 && stays+k.asked(x) > most
 	case apiv1.CodeLimitReached:
-		most = number("max")
+		most = factOf(x, "max")
 	}
-	if stays > 0 && most > 0 && stays+number("asked") > most {
+	if stays > 0 && most > 0 && stays+k.asked(x) > most {
 		return true
 	}
 	// It also waits for them if nobody else has a seat to return.
@@ -172,14 +172,65 @@ func (k knot) blocks(ctx context.Context, c *client.Client, pool string, x apiv1
 	return err == nil && a.Value.Use.Used <= stays
 }
 
+func factOf(x apiv1.Condition, name string) uint64 {
+	n, _ := x.Facts[name].Int() // a missing fact counts as 0
+	return uint64(max(n, 0))
+}
+
+// asked returns the seats or units that the request needs.
+func (k knot) asked(x apiv1.Condition) uint64 {
+	return max(factOf(x, "asked"), max(k.ask.Count, 1)*factOf(x, "cost"))
+}
+
+// blocksItself reports whether a limit, a reservation or a contract's units leave no room for the request beside the
+// job's other seats.
+func (k knot) blocksItself(ctx context.Context, c *client.Client, pool string, x apiv1.Condition) bool {
+	if len(k.leases) == 0 {
+		return false
+	}
+	a, err := c.Pool(ctx, pool)
+	if err != nil {
+		return false // it asks again with the next news of the ticket
+	}
+	switch x.Code {
+	case apiv1.CodeLimitReached:
+		allProducts := slices.ContainsFunc(a.Value.Definition.Limits, func(l apiv1.SeatLimit) bool {
+			return l.Name == x.Facts["name"].String() && l.Product == ""
+		})
+		return allProducts && k.own > 0 && k.own+k.asked(x) > factOf(x, "max")
+	case apiv1.CodeSeatsReserved:
+		return k.own > 0 && a.Value.Use.Used <= k.own
+	case apiv1.CodeQuantityReached:
+		units := k.unitsIn(ctx, c, a.Value)
+		return units > 0 && units+k.asked(x) > factOf(x, "limit")
+	}
+	return false
+}
+
+// unitsIn adds up the job's units that surely come from the same supply as those of a pool.
+func (k knot) unitsIn(ctx context.Context, c *client.Client, pool apiv1.Pool) (sum uint64) {
+	d := pool.Definition
+	for _, l := range k.leases {
+		if pool.Units == "" || len(d.MoreContracts) > 0 || l.Contracts != d.Contract {
+			continue
+		}
+		other, err := c.Pool(ctx, l.Pool)
+		if err == nil && other.Value.Units == pool.Units && (l.Pool == d.Name || d.Shared && other.Value.Definition.Shared) {
+			sum += l.Units
+		}
+	}
+	return sum
+}
+
 // failure is the error for a pool that is blocked, or nil if there is none.
 func (k knot) failure(pool string) error {
 	switch {
 	case pool == "":
 		return nil
 	case len(k.outer) == 0:
-		return command.Failf(command.ExitRefused, "Ask for fewer seats, or ask the operator for a larger pool.",
-			"pool %s is too small for %s together with the seats that the job already has there", pool, k.ask.Product)
+		return command.Failf(command.ExitRefused, "Ask for fewer seats, or ask the operator for a larger pool or a higher limit.",
+			"pool %s, or what it allows you, is too small for %s together with the job's other seats",
+			pool, k.ask.Product)
 	}
 	return command.Failf(command.ExitRefused,
 		"To use the outer job's seat, start the program without a second licet run. If it needs more seats, "+

@@ -3,6 +3,7 @@ package seats
 import (
 	"os/exec"
 
+	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
@@ -25,6 +26,10 @@ func findPoolBeforeDashes(s *command.Session) error {
 	}
 	defer c.Close()
 	a, err := c.Pool(s.Ctx(), pool)
+	if client.CodeOf(err) == apiv1.CodeNoLeader {
+		// The job may wait for the partition to end, and must not mistake its product for its program then.
+		a, err = c.Pool(s.Ctx(), pool, client.Stale())
+	}
 	switch code := client.CodeOf(err); {
 	case code == client.CodeUnreachable, code == client.CodeUntrusted:
 		return forPeople(err)

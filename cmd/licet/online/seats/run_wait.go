@@ -16,10 +16,10 @@ import (
 )
 
 // await ends when the job has all its seats, one is refused, the patience is at its end, or a signal says so.
-func (x *seatSet) await(signals <-chan os.Signal, patience time.Duration) error {
+func (x *seatSet) await(signals <-chan os.Signal, begun time.Time, patience time.Duration) error {
 	var late <-chan time.Time
 	if patience > 0 {
-		late = time.After(patience)
+		late = time.After(patience - time.Since(begun))
 	}
 	select {
 	case <-x.complete:
@@ -55,10 +55,11 @@ func (x *seatSet) begin(ctx context.Context, k *seatKind) {
 		case <-ctx.Done():
 		}
 	}
-	log := &waitLog{x: x, kind: k, since: time.Now()}
+	samePool := func(other *seatKind) bool { return other.waits && other.ask.Pool == ask.Pool }
+	log := &waitLog{x: x, kind: k, brief: slices.ContainsFunc(x.kinds, samePool)}
 	go func() {
 		defer close(done)
-		seat, err := x.take(ctx, ask, log)
+		seat, err := x.take(ctx, ask, log, send)
 		if err != nil {
 			send(seatNews{of: k, err: err})
 			return
@@ -66,7 +67,7 @@ func (x *seatSet) begin(ctx context.Context, k *seatKind) {
 		for x.hold(ctx, k, seat, log, send) {
 			// Whoever returns a borrow is back at the company, and doesn't mean to end the program.
 			ask.Queue = false
-			if seat, err = x.take(ctx, ask, log); err != nil {
+			if seat, err = x.take(ctx, ask, log, send); err != nil {
 				err = fmt.Errorf("the borrowed seat was returned, and no other seat is available: %w", err)
 				send(seatNews{of: k, err: err})
 				return
@@ -96,7 +97,6 @@ func (x *seatSet) hold(ctx context.Context, k *seatKind, seat *desktop.Seat, log
 	if k.ask.Queue {
 		seat.WaitAfterSleep()
 	}
-	log.got(seat.Lease())
 	send(seatNews{of: k, seat: seat})
 	for events := seat.Events(); ; {
 		select {
@@ -121,24 +121,36 @@ func (x *seatSet) hold(ctx context.Context, k *seatKind, seat *desktop.Seat, log
 }
 
 // take waits for a seat, unless that wait could never end.
-func (x *seatSet) take(ctx context.Context, ask apiv1.Checkout, log *waitLog) (*desktop.Seat, error) {
-	ctx, refuse := context.WithCancelCause(ctx)
+func (x *seatSet) take(ctx context.Context, ask apiv1.Checkout, log *waitLog, send func(seatNews)) (*desktop.Seat, error) {
+	ctx, refuse := context.WithCancelCause(client.WithOutageHandler(ctx, x.outage))
 	var hopeless error
 	tell := func(t apiv1.Ticket) {
-		if log.ticket(ctx, t); t.State == apiv1.TicketStateWaiting && hopeless == nil {
-			if hopeless = waitsForItself(ctx, x.s, x.c, ask, x.leases()); hopeless != nil {
-				refuse(hopeless)
-			}
+		log.kind.queued.Store(&t.Pool)
+		if t.State != apiv1.TicketStateWaiting || hopeless != nil {
+			return
+		}
+		// This comes before the news, on which the job may release the seats that are in its own way.
+		if hopeless = x.waitsInVain(ctx, ask); hopeless != nil {
+			refuse(hopeless)
+			return
+		}
+		send(seatNews{of: log.kind, waits: &t})
+		if ctx.Err() == nil {
+			log.ticket(ctx, t)
 		}
 	}
-	seat, err := holdSeat(ctx, x.s, x.c, ask, tell, log.borrowBusy)
+	busy := func() {
+		log.borrowBusy()
+		send(seatNews{of: log.kind, waits: new(apiv1.Ticket)})
+	}
+	seat, err := holdSeat(ctx, x.s, x.c, ask, tell, busy)
 	// Earlier versions know no jobs and take no seat's number. Unless the user gave them, they are not needed.
 	plain := ask
 	if plain.Seat = log.kind.ask.Seat; !x.s.IsSet("job") {
 		plain.Job = ""
 	}
 	if code := client.CodeOf(err); (code == apiv1.CodeUnsupported || code == apiv1.CodeBadRequest) && (plain.Job != ask.Job || plain.Seat != ask.Seat) {
-		seat, err = holdSeat(ctx, x.s, x.c, plain, tell, log.borrowBusy)
+		seat, err = holdSeat(ctx, x.s, x.c, plain, tell, busy)
 	}
 	if hopeless != nil {
 		if seat != nil {
@@ -147,6 +159,16 @@ func (x *seatSet) take(ctx context.Context, ask apiv1.Checkout, log *waitLog) (*
 		return nil, hopeless
 	}
 	return seat, err
+}
+
+// waitsInVain returns an error if a request could only be served with seats that this job or one around it holds.
+func (x *seatSet) waitsInVain(ctx context.Context, ask apiv1.Checkout) error {
+	own := x.leases()
+	err := waitsForItself(ctx, x.s, x.c, ask, own)
+	if len(x.leases()) < len(own) {
+		return nil // the job gave way meanwhile, so the cluster may have counted another job's seats
+	}
+	return err
 }
 
 // holdSeat takes a seat. On a desktop, one that was borrowed before comes first.
@@ -187,13 +209,18 @@ func (x *seatSet) leases() (list []apiv1.Lease) {
 // returnSeat tells the user of the error that it returns.
 func (x *seatSet) returnSeat(seat *desktop.Seat) error {
 	err := seat.Close()
-	switch {
+	switch lease := seat.Lease(); {
 	case err == nil:
-	case !seat.CutUntil().IsZero():
-		x.s.Note("the seat can't be released during the network outage; it becomes free soon after the outage ends")
+	case lease.Anchor == "" && seat.CutUntil().IsZero():
+		x.s.Note("the seat could not be released (%s); it becomes free when the cluster lets its lease expire, "+
+			"at the earliest one lease time (TTL) after the last renewal", withoutStop(err.Error()))
 	default:
-		x.s.Note("the seat could not be released (%v); it becomes free when its lease expires, "+
-			"one lease time (TTL) after the last renewal", err)
+		next := ""
+		if lease.SeatNumbers != nil {
+			next = fmt.Sprintf(". At a site that has a quorum, `licet lease revoke %d --force` frees it now", lease.ID)
+		}
+		x.s.Note("the seat could not be released (%s); it stays taken until its lease has expired and its home "+
+			"node can reach the cluster, or until the partition grace period is over%s", withoutStop(err.Error()), next)
 	}
 	return err
 }
