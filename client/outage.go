@@ -55,7 +55,9 @@ func (c *Client) RetryInOutage(ctx context.Context, try func() error) error {
 
 // takeInOutage is like take, but a request that may queue waits for an outage to end. It also
 // returns when the checkout that the response belongs to was first sent, on the client's clock.
-func (c *Client) takeInOutage(ctx context.Context, ask apiv1.Checkout) (*Answer[apiv1.CheckoutDone], time.Duration, error) {
+func (c *Client) takeInOutage(
+	ctx context.Context, ask apiv1.Checkout,
+) (*Answer[apiv1.CheckoutDone], time.Duration, error) {
 	var a *Answer[apiv1.CheckoutDone]
 	var sent time.Duration
 	// doubt is the error of an attempt that may have been applied. Later attempts repeat its request id (rule E2).

@@ -84,7 +84,8 @@ func TestRequestsThatDontWaitForAnOutage(t *testing.T) {
 			ask := askAnn
 			ask.Queue = x.queue
 			_, err := c.Hold(client.WithOutageHandler(ctx, func(error) bool { return x.wait }), ask)
-			if code := client.CodeOf(err); ctx.Err() != nil || code != apiv1.CodeNoLeader && code != apiv1.CodeOutcomeUnknown {
+			code := client.CodeOf(err)
+			if ctx.Err() != nil || code != apiv1.CodeNoLeader && code != apiv1.CodeOutcomeUnknown {
 				t.Errorf("%+v: %v", x, err)
 			}
 		})

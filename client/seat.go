@@ -144,7 +144,9 @@ func (c *Client) obtain(ctx context.Context, ask apiv1.Checkout, tell []func(api
 }
 
 // takeOrWait makes one checkout, and follows its ticket if it gets one.
-func (c *Client) takeOrWait(ctx context.Context, ask apiv1.Checkout, tell []func(apiv1.Ticket)) (*Answer[apiv1.CheckoutDone], time.Duration, error) {
+func (c *Client) takeOrWait(
+	ctx context.Context, ask apiv1.Checkout, tell []func(apiv1.Ticket),
+) (*Answer[apiv1.CheckoutDone], time.Duration, error) {
 	cut := c.cutShort(ctx)
 	a, sent, err := c.takeInOutage(ctx, ask)
 	if cut() || ask.Queue && c.answered.Load() {

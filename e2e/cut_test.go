@@ -72,7 +72,7 @@ func rideOutACut(t *testing.T) {
 	const isolated = "site lyon is isolated: 2 seats stay in use through the network partition, until"
 	says(lyon, isolated, "status")
 	says(paris, isolated, "status")
-	says(lyon, "a network partition has isolated it", "run", "office", "cad", "--", "true")
+	says(lyon, "a network partition has isolated it", "run", "office", "cad", "--wait", "0", "--", "true")
 
 	lyon.Kill()
 	lyon.Start()

@@ -157,7 +157,8 @@ func TestJobsWait(t *testing.T) {
 		"log": farm.testLog, "refusals": farm.testRefusals, "names": farm.testNames, "priority": farm.testPriority,
 		"nested": farm.testNested, "nested behind a ticket": farm.testNestedBehindATicket, "suspended and watched": farm.testSuspendedAndWatched,
 		"order": farm.testOrder, "one pool": farm.testOnePool, "suspended": farm.testSuspended, "revoked": farm.testRevoked,
-		"revoked in the wait": farm.testRevokedInTheWait, "other rig": farm.testOtherRig, "deleted": farm.testDeleted, "offered": farm.testOffered,
+		"suspended, second seat": farm.testSuspendedSecondSeat,
+		"other rig":              farm.testOtherRig, "deleted": farm.testDeleted, "offered": farm.testOffered,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -278,37 +279,40 @@ func (f farm) testOrder() {
 	f.run("db --also phone-x=3 --wait 1s", "true").ends(3).says("no seat became free within 1s")
 	f.wantLeases("db", 0)
 	j = f.run("db --also phone-x=3", "true").says("waiting for a seat of phone-x")
-	f.wantLeases("db", 1)
+	f.run("db", "true").ends(0)
 	f.must(nil, j.signal(syscall.SIGTERM))
 	j.exitCode()
 	f.wantLeases("db", 0)
 }
 
-// Two jobs each get one of the pool's two seats, and need the other.
+// Two jobs each need both of the pool's seats.
 func (f farm) testOnePool() {
 	f.bought(apiv1.PoolDefinition{Name: "suite", Size: 2, QueueLimit: 9})
 	f.run("suite cad --count 2 --also suite/fem", "true").ends(3).says("too small")
 	release := f.occupy(apiv1.Checkout{Pool: "suite", Product: "cad", Count: 2})
 	a := f.run("suite cad --also suite/fem", "true").says("position 1")
-	b := f.run("suite fem --also suite/cad", "true").says("position 2")
+	b := f.run("suite fem --also suite/cad", "true").says("position 3")
 	release()
-	if log := a.ends(0).log() + b.ends(0).log(); !strings.Contains(log, "is releasing its seats in pool suite") {
-		f.t.Errorf("neither job gave way:\n%s", log)
-	}
+	a.ends(0)
+	b.ends(0)
 }
 
-// While a job is suspended, another takes its first seat and waits for its second.
-func (f farm) testSuspended() {
-	f.own("a-db", 1, func(d *apiv1.PoolDefinition) { d.TTLMin, d.TTLDefault = 10, 10 })
-	f.own("a-rig", 1)
-	j := f.run("a-rig --also a-db", untilEnd).says("runs")
+func (f farm) testSuspended()           { f.suspendWith("a-db", "a-rig") }
+func (f farm) testSuspendedSecondSeat() { f.suspendWith("c-rig", "c-db") }
+
+// While a job is suspended, somebody takes one of its seats. The job doesn't keep the other one while it waits.
+func (f farm) suspendWith(lapses, stays string) {
+	f.own(lapses, 1, func(d *apiv1.PoolDefinition) { d.TTLMin, d.TTLDefault = 10, 10 })
+	f.own(stays, 1)
+	j := f.run(stays+" --also "+lapses, untilEnd).says("runs")
 	f.must(nil, j.signal(syscall.SIGSTOP))
-	other := f.run("a-db --also a-rig", untilEnd).says("waiting for a seat of a-rig")
+	release := f.occupy(apiv1.Checkout{Product: lapses, Queue: true})
 	f.must(nil, j.signal(syscall.SIGCONT))
-	other.says("runs").touch("end").ends(0)
+	f.run(stays, "true").ends(0)
+	release()
 	j.says("has a seat again")
-	f.wantLeases("a-db", 1)
-	f.wantLeases("a-rig", 1)
+	f.wantLeases(lapses, 1)
+	f.wantLeases(stays, 1)
 	j.touch("end").ends(0)
 }
 
@@ -357,17 +361,6 @@ func rigs(pool string, names ...string) apiv1.PoolDefinition {
 		d.Seats = append(d.Seats, apiv1.OwnSeat{Name: name})
 	}
 	return d
-}
-
-// A job doesn't start on a seat that was revoked while it waited for another.
-func (f farm) testRevokedInTheWait() {
-	f.own("c-db", 1)
-	f.own("c-rig", 1)
-	release := f.occupy(apiv1.Checkout{Product: "c-rig"})
-	j := f.run("c-rig --also c-db", "echo runs").says("waiting for a seat of c-rig")
-	f.must(f.c.http.Revoke(f.t.Context(), f.wantLeases("c-db", 1)[0].ID, "it smokes"))
-	release()
-	j.ends(0).says("it smokes; the job has not started.*runs")
 }
 
 // A suspended job waits for its rig by name, and doesn't take the one that has got its number.

@@ -74,7 +74,7 @@ var stateOnly = map[string]int{
 	// It is so between an end and the leader's command, for which a real leader leaves no time.
 	"a4-block-delete": 2, "c5-pools": 3, "k7-dry-run": 4, "k7-explain": 5, "p3-valid-until": 1, "p6-deletion": 3,
 	// The anchors of a cluster confirm at once.
-	"s1-anchors": 4, "s4-withdrawn": 2,
+	"s1-anchors": 4, "s4-forced": 1, "s4-withdrawn": 2,
 }
 
 // elsewhere are the rules and codes that no script can show, and what does.

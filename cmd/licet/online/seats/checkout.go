@@ -213,7 +213,9 @@ func patienceOf(s *command.Session) (time.Duration, error) {
 
 // waitAndClaim checks out seats, and waits for them in the queue and through outages. When the time is up, the
 // answer is the one with the ticket.
-func waitAndClaim(ctx context.Context, s *command.Session, c *client.Client, ask apiv1.Checkout, patience time.Duration) (*client.Answer[apiv1.CheckoutDone], error) {
+func waitAndClaim(
+	ctx context.Context, s *command.Session, c *client.Client, ask apiv1.Checkout, patience time.Duration,
+) (*client.Answer[apiv1.CheckoutDone], error) {
 	note := outageNote(s)
 	outage := within(patience, note)
 	// Only the first checkout has the user's request id.

@@ -71,6 +71,7 @@ func TestCheckoutWaits(t *testing.T) {
 
 // A command that may wait does so through a partition, and says why once. Its ticket may be gone afterwards.
 func TestCommandsWaitThroughAPartition(t *testing.T) {
+	const isolated = `{"code":"no_leader","detail":"Lyon is isolated.","facts":{"alone_seconds":15}}`
 	for args, want := range map[string]int{
 		strings.Join(bob, " ") + " --wait 1m":         command.ExitOK,
 		"run design cad --also fem --wait 1m -- true": command.ExitOK,
@@ -84,7 +85,7 @@ func TestCommandsWaitThroughAPartition(t *testing.T) {
 			switch {
 			case r.URL.Path == "/v1/checkouts" && checkouts.Add(1) <= 2:
 				w.WriteHeader(http.StatusServiceUnavailable)
-				_, _ = io.WriteString(w, `{"code":"no_leader","detail":"Lyon is isolated.","facts":{"alone_seconds":15}}`)
+				_, _ = io.WriteString(w, isolated)
 			case r.URL.Path == "/v1/tickets/7" && polls.Add(1) == 1:
 				w.WriteHeader(http.StatusGone)
 				_, _ = io.WriteString(w, `{"code":"ticket_gone","detail":"The ticket has expired."}`)

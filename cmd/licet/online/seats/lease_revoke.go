@@ -22,7 +22,8 @@ func revokeVerb() *cli.Command {
 				Name: "reason", Usage: "`TEXT` that tells the user why, and is recorded in the audit trail",
 			},
 			&cli.BoolFlag{
-				Name: "force", Usage: "free a shared resource immediately, even if its job may still be running or its site is isolated",
+				Name:  "force",
+				Usage: "free a shared resource immediately, even if its job may still be running at an isolated site",
 			}),
 		About: "LEASE is a number from `licet lease list`. The user's program finds out when it next renews the\n" +
 			"lease.\n" +

@@ -77,7 +77,9 @@ func inLab(t *testing.T, test func(*lab)) {
 func (l *lab) startNode(wires *network.Network) *cluster.Node {
 	const address = "127.0.0.1:7101"
 	dir, valid := l.t.TempDir(), transport.Validity{For: 24 * time.Hour}
-	files := transport.Files{CA: filepath.Join(dir, "ca"), Certificate: filepath.Join(dir, "pem"), Key: filepath.Join(dir, "key")}
+	files := transport.Files{
+		CA: filepath.Join(dir, "ca"), Certificate: filepath.Join(dir, "pem"), Key: filepath.Join(dir, "key"),
+	}
 	ca, err := transport.NewAuthority("lab", valid)
 	l.must(nil, err)
 	l.must(nil, ca.Pair().Write(files.CA, filepath.Join(dir, "ca-key")))
@@ -131,31 +133,30 @@ func (w *lockedBuffer) Write(p []byte) (int, error) {
 
 // run runs a job with the arguments of licet run, which keeps its seats for some time.
 func (l *lab) run(args string, lasts time.Duration) (j labJob) {
-	verb := func() *cli.Command {
-		return command.Verb{Name: "run", Args: []string{"[POOL]", "PRODUCT", "PROGRAM..."}, Flags: Run().Flags, Run: func(s *command.Session) error {
-			begun := time.Now()
-			asks, patience, err := asksOf(s)
-			if err != nil {
-				return err
-			}
-			kinds, err := putInOrder(s.Ctx(), s, l.c, asks)
-			if err != nil {
-				return err
-			}
-			seats := takeSeats(s, l.c, kinds, outageNote(s))
-			defer seats.close()
-			if err := seats.await(nil, begun, patience); err != nil {
-				return err
-			}
-			pass(lasts)
-			if len(seats.leases()) != len(asks) {
-				return fmt.Errorf("the job ran with %d of %d seats", len(seats.leases()), len(asks))
-			}
-			return seats.Err()
-		}}.Command()
+	verb := command.Verb{Name: "run", Args: []string{"[POOL]", "PRODUCT", "PROGRAM..."}, Flags: Run().Flags}
+	verb.Run = func(s *command.Session) error {
+		begun := time.Now()
+		asks, patience, err := asksOf(s)
+		if err != nil {
+			return err
+		}
+		kinds, err := putInOrder(s.Ctx(), s, l.c, asks)
+		if err != nil {
+			return err
+		}
+		seats := takeSeats(s, l.c, kinds, outageNote(s))
+		defer seats.close()
+		if err := seats.await(nil, begun, patience); err != nil {
+			return err
+		}
+		pass(lasts)
+		if len(seats.leases()) != len(asks) {
+			return fmt.Errorf("the job ran with %d of %d seats", len(seats.leases()), len(asks))
+		}
+		return seats.Err()
 	}
 	var log lockedBuffer
-	j.code = command.Program{Commands: []func() *cli.Command{verb}}.Run(l.t.Context(),
+	j.code = command.Program{Commands: []func() *cli.Command{verb.Command}}.Run(l.t.Context(),
 		strings.Fields("licet run "+args+" -- true"), command.Streams{Out: &log, Err: &log})
 	j.log = log.b.String()
 	return j
@@ -183,7 +184,8 @@ func (l *lab) loadContract() {
 	floating := func(n uint64) signed.Product { return signed.Product{Model: signed.Floating, Quantity: n} }
 	today := time.Now().UTC().Truncate(24 * time.Hour)
 	c := signed.Contract{
-		ID: "lab", Revision: 1, Customer: "Example", Email: "it@example.com", Start: today, Expiry: today.AddDate(1, 0, 0),
+		ID: "lab", Revision: 1, Customer: "Example", Email: "it@example.com",
+		Start: today, Expiry: today.AddDate(1, 0, 0),
 		Products: map[string]signed.Product{
 			"sim": floating(1), "mesh": floating(1), "cad": floating(9), "fem": floating(9),
 			"units": floating(10), "solver": floating(0), "viewer": floating(0),

@@ -215,7 +215,10 @@ func (k knot) unitsIn(ctx context.Context, c *client.Client, pool apiv1.Pool) (s
 			continue
 		}
 		other, err := c.Pool(ctx, l.Pool)
-		if err == nil && other.Value.Units == pool.Units && (l.Pool == d.Name || d.Shared && other.Value.Definition.Shared) {
+		if err != nil {
+			continue // the job then keeps waiting, and asks again later
+		}
+		if other.Value.Units == pool.Units && (l.Pool == d.Name || d.Shared && other.Value.Definition.Shared) {
 			sum += l.Units
 		}
 	}
@@ -228,7 +231,8 @@ func (k knot) failure(pool string) error {
 	case pool == "":
 		return nil
 	case len(k.outer) == 0:
-		return command.Failf(command.ExitRefused, "Ask for fewer seats, or ask the operator for a larger pool or a higher limit.",
+		return command.Failf(command.ExitRefused,
+			"Ask for fewer seats, or ask the operator for a larger pool or a higher limit.",
 			"pool %s, or what it allows you, is too small for %s together with the job's other seats",
 			pool, k.ask.Product)
 	}

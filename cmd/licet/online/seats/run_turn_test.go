@@ -156,7 +156,8 @@ func TestSeatIsRevokedInTheWait(t *testing.T) {
 		all.Go(func() { l.finish("phones", 90*time.Second) })
 		pass(time.Second)
 		all.Go(func() {
-			if log := l.finish("phones --also boards", time.Second).log; !strings.Contains(log, "it smokes; the job has not started") {
+			log := l.finish("phones --also boards", time.Second).log
+			if !strings.Contains(log, "it smokes; the job has not started") {
 				t.Errorf("the log is:\n%s", log)
 			}
 		})
@@ -171,13 +172,16 @@ func TestSeatIsRevokedInTheWait(t *testing.T) {
 func TestJobThatCanNeverBeServedFails(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.bought(apiv1.PoolDefinition{Name: "small", Size: 1}, "cad", "fem")
-		l.bought(apiv1.PoolDefinition{Name: "limited", Size: 2, Limits: []apiv1.SeatLimit{{Name: "one", Each: "person", Seats: 1}}}, "cad", "fem")
+		limits := []apiv1.SeatLimit{{Name: "one", Each: "person", Seats: 1}}
+		l.bought(apiv1.PoolDefinition{Name: "limited", Size: 2, Limits: limits}, "cad", "fem")
 		kept := []apiv1.Reservation{{Name: "boss", Seats: 1, Users: apiv1.Entries{"boss"}}}
-		l.bought(apiv1.PoolDefinition{Name: "reserved", Size: 2, Products: map[string]apiv1.PoolProduct{"cad": {Reservations: kept}}}, "fem")
+		products := map[string]apiv1.PoolProduct{"cad": {Reservations: kept}}
+		l.bought(apiv1.PoolDefinition{Name: "reserved", Size: 2, Products: products}, "fem")
 		l.bought(apiv1.PoolDefinition{Name: "units-a", Size: 10, Shared: true}, "solver")
 		l.bought(apiv1.PoolDefinition{Name: "units-b", Size: 10, Shared: true}, "viewer")
 		for _, args := range []string{
-			"small cad --also small/fem", "limited cad --also limited/fem", "reserved cad --also reserved/fem", "solver --also viewer",
+			"small cad --also small/fem", "limited cad --also limited/fem",
+			"reserved cad --also reserved/fem", "solver --also viewer",
 		} {
 			if j := l.run(args+" --wait 1m", 0); j.code != command.ExitRefused || !strings.Contains(j.log, "too small") {
 				t.Errorf("%s: %+v", args, j)

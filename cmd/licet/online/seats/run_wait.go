@@ -121,7 +121,9 @@ func (x *seatSet) hold(ctx context.Context, k *seatKind, seat *desktop.Seat, log
 }
 
 // take waits for a seat, unless that wait could never end.
-func (x *seatSet) take(ctx context.Context, ask apiv1.Checkout, log *waitLog, send func(seatNews)) (*desktop.Seat, error) {
+func (x *seatSet) take(
+	ctx context.Context, ask apiv1.Checkout, log *waitLog, send func(seatNews),
+) (*desktop.Seat, error) {
 	ctx, refuse := context.WithCancelCause(client.WithOutageHandler(ctx, x.outage))
 	var hopeless error
 	tell := func(t apiv1.Ticket) {
