@@ -187,6 +187,8 @@ const (
 	// ticketsKeepTheirRoom keeps room in limits for a waiting ticket, and in the pool for one that waits for a
 	// certain own seat (Q1, V6, W3).
 	ticketsKeepTheirRoom RuleChange = RulesOfActivation
+	// lingeringYieldsToOldTickets frees a returned seat at once if the first ticket has waited for long (K3, Q9).
+	lingeringYieldsToOldTickets RuleChange = RulesOfActivation
 	// reservationsGiveWay serves a reservation even if the pool has too few seats left for the others (P7).
 	reservationsGiveWay RuleChange = RulesOfActivation
 	// faultsStayWithNames keeps a new own seat from inheriting the fault of the one that had its number (V7).

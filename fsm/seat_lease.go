@@ -349,7 +349,7 @@ func (s *State) letGo(l *Lease) {
 		s.takeIdle(l)
 		return
 	}
-	if p.Linger == 0 || l.Project != "" || s.sharesWithOthers(l) {
+	if p.Linger == 0 || l.Project != "" || s.sharesWithOthers(l) || s.lingerWouldStarve(p) {
 		s.endLease(l, causeReturned)
 		return
 	}

@@ -78,3 +78,17 @@ func (s *State) offerLingering(p *Pool) bool {
 	}
 	return false
 }
+
+// maxWaitBesideLingerMs is how long the first ticket of a pool waits before seats stop lingering there (rule Q9).
+const maxWaitBesideLingerMs = 60 * 60 * 1000
+
+// lingerWouldStarve reports whether a seat must go to the queue instead of lingering. Otherwise a user with a steady
+// stream of jobs could keep it for ever.
+func (t *tables) lingerWouldStarve(p *Pool) bool {
+	if t.use(p).waiting == 0 || !t.follows(lingeringYieldsToOldTickets) {
+		return false
+	}
+	first, _ := t.waiting.from(ticketKey{pool: p.ID})
+	x, ok := t.tickets.get(first.id)
+	return ok && t.clock.WallMs-x.SinceMs >= maxWaitBesideLingerMs
+}
