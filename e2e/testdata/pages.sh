@@ -57,14 +57,8 @@ allow_borrowing() {
 # use_machine NAME makes licet-seat keep its files in that machine's directory. The machine "offline" has no
 # connection file.
 use_machine() {
-	export XDG_CONFIG_HOME=$PWD/machines/$1 LICET_CONNECTION=$PWD/acme.licet
+	export XDG_CONFIG_HOME=$PWD/machines/$1 LICET_CONNECTION=$PWD/laptop.licet
 	[ "$1" != offline ] || unset LICET_CONNECTION
-}
-
-# restore_moves lets the activation guide move its seat more often than its contract allows.
-restore_moves() {
-	sed 's/revision: 1/revision: 2/; s/moves: 3/moves: 9/' solo.yaml | licet vendor sign - --key keys/vendor.key |
-		LICET_CONNECTION=licet-dev/admin.licet licet contract apply -
 }
 
 # json_field NAME prints each value of a field of the JSON on standard input.
