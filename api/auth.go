@@ -263,7 +263,12 @@ func (s *service) authorise(c *call, rt *route) error {
 		return c.mustBePerson()
 	}
 	if reason := p.Lacks(rt.right); reason != "" {
-		return forbidden(p, reason)
+		denied := forbidden(p, reason)
+		if rt.right == fsm.MayChangeVendorKeys {
+			denied.next = "Use a token with the role vendor. " +
+				"An operator can create one with `licet token create NAME --role vendor`."
+		}
+		return denied
 	}
 	if !p.Scoped() || rt.kind != read || rt.scopeParam == "" {
 		// For writes, the scope is checked against the command, which includes the path's values.

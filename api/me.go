@@ -22,7 +22,7 @@ func (c *call) mustBePerson() error {
 	if c.person() != "" {
 		return nil
 	}
-	p := forbidden(c.principal, "the token doesn't identify a person")
+	p := forbidden(c.principal, "it needs a personal sign-in or token, and this token belongs to no user")
 	p.next = "Use a client token that is limited to one user, or an OpenID Connect token that has the claim set in " +
 		"oidc.user_claim."
 	return p

@@ -158,7 +158,7 @@ func (s *service) namer(c *call, v *fsm.View, q report.Question) (func(what, nam
 	recent := lacks == "" && days > 0
 	switch {
 	case q.Names && lacks != "":
-		return nil, forbidden(c.principal, "it lacks the permission "+string(fsm.MaySeeNames))
+		return nil, forbidden(c.principal, `it lacks the permission "`+string(fsm.MaySeeNames)+`"`)
 	case !q.NamesPeople():
 	case q.Names && days != fsm.ForEver:
 		if err := s.writeAccess(c, fsm.AccessNames, q.Kind+", at any age"); err != nil {

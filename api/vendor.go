@@ -120,8 +120,9 @@ func (s *service) adviseAdmission(err error) error {
 			// These are the first vendor's keys. There may be none, or the caller may be another.
 			p.detail = before + "."
 		}
-		p.next = "If the vendor is new, an operator must add it first with `licet vendors add NAME FILE`. " +
-			"If only its key is new, get a key rotation record from the vendor and run `licet vendors key apply`. " +
+		p.next = "Add the vendor with `licet vendors add NAME FILE`, as an operator. If the vendor was already " +
+			"added and only its key is new, " +
+			"get a key rotation record from the vendor and run `licet vendors key apply`. " +
 			"The setting cluster.vendor_keys applies only when the cluster starts for the first time."
 		return p
 	}

@@ -214,8 +214,9 @@ var nodeKeys = []key{
 		name: "cluster.rejoin", def: "false",
 		doc: "Whether nodes rejoin the cluster automatically. If this node's data directory is a copy or belongs to " +
 			"a removed member, the node joins as a new member and keeps only its audit trail. " +
-			"If most voters have copied directories, they continue with their data instead. While this node is the " +
-			"leader, it adds such nodes, and nodes that have lost their data, without `licet cluster replace`.",
+			"If a quorum of the voters have copied directories, they continue with their data instead. " +
+			"While this node is the leader, " +
+			"it adds such nodes, and nodes that have lost their data, without `licet cluster replace`.",
 		kind: truth(func(c *Config) *bool { return &c.Cluster.Rejoin }),
 	},
 	{

@@ -69,7 +69,7 @@ func rideOutACut(t *testing.T) {
 	lyon.setLine(line.Cut)
 	cut = time.Now()
 	works(2)
-	const isolated = "site lyon is isolated: 2 seats stay in use through the network partition, until"
+	const isolated = "site lyon is unreachable: 2 seats stay in use for the partition grace period, until"
 	says(lyon, isolated, "status")
 	says(paris, isolated, "status")
 	says(lyon, "a network partition has isolated it", "run", "office", "cad", "--wait", "0", "--", "true")

@@ -255,7 +255,7 @@ func (p Principal) Scoped() bool {
 	return p.Role == SiteOperator || p.Role == OfInstance || p.Role == Licensee || p.Role == OfClient || p.Role == Vendor || p.Scope.Site+p.Scope.Customer != ""
 }
 
-func lacks(r Right) string { return "it lacks the right " + string(r) }
+func lacks(r Right) string { return `it lacks the permission "` + string(r) + `"` }
 
 func (v *View) judge(p Principal, t target) (Verdict, string) {
 	if reason := p.Lacks(t.right); reason != "" {

@@ -124,9 +124,11 @@ func meaningOf(r *fsmpb.Refusal) meaning {
 		m = cmp.Or(neverMeanings[NoneFree(fact(r, "why").GetText())], neverMeanings[""])
 		m.detail += seatCost
 	case code == ContractExhausted && fact(r, "of").GetText() == "product":
-		// The operator never typed the number in the message, so explain where it comes from (rule P1).
-		m.next = "A pool is allocated its full size of each product, unless the product has a lower cap. " +
-			"Set a cap, make the pool smaller or shared, or ask the vendor for more."
+		// The operator may never have typed the number that the pool needs (rule P1).
+		m.detail = "Contract {contract} has {max} seat{max:s} of {line}, of which this pool can have at most {free}. " +
+			"The pool would need {asked}."
+		m.next = "Make this pool or another one smaller, cap the product, make the pool shared, " +
+			"or ask the vendor for more seats."
 	case code == QueueFull && fact(r, "limit") != nil && fact(r, "limit").GetNumber() == 0:
 		m.detail = "No seat is free for product {product} in pool {pool}, and the pool has no queue."
 		m.next = "Try again later. An operator can enable the queue with `licet pool update {pool} --queue-limit N`."

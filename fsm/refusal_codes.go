@@ -503,8 +503,8 @@ var (
 		"The pool name {pool} is not available, because somebody else has or had a pool with that name.",
 		"Choose another name, for example one that starts with the name of your company or site.")
 	PoolFixed = newCode("pool_fixed", 409,
-		"Only an operator can mark pool {pool} as fixed. While it is fixed, "+
-			"only an operator can change its size or expiry, delete it, or add seats in other pools of its contract.",
+		"Pool {pool} is fixed, or this change would mark it as fixed. Only an operator can set or remove that mark, "+
+			"change a fixed pool's size or expiry, delete it, or add seats in other pools of its contract.",
 		"Ask the operator of this cluster. To ask the vendor for more seats, use `licet contract request create`.")
 	CustomerDiffers = newCode("customer_differs", 409,
 		"{what} belongs to one customer, and this change would transfer it to another, "+

@@ -51,7 +51,7 @@ func TestRefusalText(t *testing.T) {
 		t.Errorf("Next is %q instead of %q", got, want)
 	}
 	r = refuse(ContractExhausted, "contract", "themis", "of", "product", "line", "editor", "asked", uint64(6), "free", uint64(5), "allocated", uint64(25), "max", uint64(30))
-	if got, want := Next(r), "A pool is allocated its full size of each product, unless "; !strings.HasPrefix(got, want) {
+	if got, want := Next(r), "Make this pool or another one smaller, cap the product, "; !strings.HasPrefix(got, want) {
 		t.Errorf("Next is %q instead of %q…", got, want)
 	}
 	r = refuse(PersonHasSeats, "leases", uint64(1), "tickets", uint64(0))

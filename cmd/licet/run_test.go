@@ -109,6 +109,8 @@ var misuse = []struct {
 	{"completion tcsh", `"tcsh" is not one of the shells bash, zsh and fish`},
 	{"contract", "contract: a command is missing: apply, list, show"},
 	{"contract lst", `contract has no command "lst"; did you mean "list"?`},
+	{"vendor add", `vendor has no command "add"; did you mean "licet vendors add"?`},
+	{"vendors sign", `vendors has no command "sign"; did you mean "licet vendor sign"?`},
 	{"contract list extra", `contract list: "extra" is one argument too many`},
 	{"contract list --stael", "did you mean --stale?"},
 	{"contract show", "contract show: CONTRACT is missing"},

@@ -129,7 +129,7 @@ func valueText(path string, value any) string {
 	case json.Number:
 		n, err := strconv.ParseUint(x.String(), 10, 64)
 		if scale, has := Scales[path[strings.LastIndexByte(path, '.')+1:]]; has && err == nil {
-			return scale.Spell(n, MaxExact)
+			return scale.Spell(n, neverDays)
 		}
 	}
 	return Text(value)

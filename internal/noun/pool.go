@@ -19,7 +19,10 @@ var Pools = Table[pool]{
 	{"contract", inBoth | wide, "", func(x pool) any { return ContractsOf(x.Definition) }},
 	{"site", inDetails, "", func(x pool) any { return x.Definition.Site }},
 	{"revision", inDetails, "", func(x pool) any { return x.Revision }},
-	{"state", inBoth, "State", func(x pool) any { return poolLabel(x) }},
+	{"state|", inBoth, "State", func(x pool) any { return poolLabel(x) }},
+	{"|state", inBoth, "", func(x pool) any {
+		return either(x.State == apiv1.PoolStateActive && x.Watch != nil && x.Watch.Stale, "stale", string(x.State))
+	}},
 	{"size", inBoth, "", func(x pool) any { return x.Definition.Size }},
 	{"counts", inDetails, "", func(x pool) any { return only(x.Units != "", "units of product "+x.Units) }},
 	{"has now|current capacity", inDetails, "", func(x pool) any {

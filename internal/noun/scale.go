@@ -37,6 +37,9 @@ var (
 	InDays    = Scale{units: timeUnits, each: secondsPerDay}
 )
 
+// neverDays is the largest value of the settings that can be "never". It equals fsm.ForEver.
+const neverDays = 36_500
+
 // Scales has the fields that are durations or sizes, by name.
 var Scales = map[string]Scale{
 	"offline_hours":       {timeUnits, 3600, false},

@@ -35,7 +35,7 @@ func Terms(product string, t *apiv1.Terms) (lines []string) {
 		say("each %s takes one seat of %s, with %s", seatKinds[signed.SeatKind(t.Seat)], product, sessions)
 	}
 	if t.Uses != "" {
-		say("a seat of %s costs %s of %s", product, Count(t.Cost, "unit"), t.Uses)
+		say("a seat of %s costs %s of product %s", product, Count(t.Cost, "unit"), t.Uses)
 	}
 	if t.IdleMinutes > 0 {
 		say("an idle seat of %s can be released after %s at the earliest", product, Count(t.IdleMinutes, "minute"))

@@ -85,7 +85,7 @@ func (c *Checker) MayAdminister(who fsm.Principal) *failure.Error {
 	}
 	is, fault := c.VerifiedPrincipal(who)
 	if fault == nil && !is.Role.Has(fsm.MayAdminister) {
-		fault = ForbiddenTo(is, "it lacks the permission "+string(fsm.MayAdminister))
+		fault = ForbiddenTo(is, `it lacks the permission "`+string(fsm.MayAdminister)+`"`)
 	}
 	if fault != nil && c.core.LeadsTerm.Load() == 0 {
 		// A new leader may not have applied the caller's token yet, so let the caller retry.

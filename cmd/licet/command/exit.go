@@ -43,7 +43,7 @@ const ExitCodesHelp = `Exit codes:
   7  queued: you have a ticket, but no seats yet (licet checkout)
   8  licet server: the node was removed from its cluster or has left it. Do not start it again with this data
   9  licet run: the seat was lost, and licet stopped the program
-  10  licet import: finished, but licet has no equivalent for parts of the file
+  10  licet pool from-flexnet: finished, but licet has no equivalent for parts of the file
   126  licet run: the program can't be executed
   127  licet run: the program was not found
   128+N  licet run: the program was terminated by signal N. Once the program has started, all other codes are its own

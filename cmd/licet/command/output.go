@@ -60,6 +60,9 @@ func List[T any](p *Page, columns noun.Table[T], all []T) {
 // name is a heading or a key as this page's reader knows it. Only the short and the wide form are for people.
 func (p *Page) name(declared string) string { return noun.NameFor(declared, p.Short || p.Wide) }
 
+// Word picks one side of a value such as "whole|intact", as is done for headings; see [noun.NameFor].
+func (p *Page) Word(declared string) string { return p.name(declared) }
+
 // named returns the header and then the rows, with only the columns that have a name on this page.
 func (p *Page) named(header []string, rows [][]string) [][]string {
 	table := make([][]string, 1+len(rows))

@@ -17,6 +17,9 @@ var synonyms = [][]string{
 	{"checkin", "return", "release"},
 }
 
+// twins are groups whose names are easily confused.
+var twins = map[string]string{"vendor": "vendors", "vendors": "vendor"}
+
 // unknownCommand is the error for a word that names no command.
 func (a *arranger) unknownCommand(word string) error {
 	names := namesOf(a.commands())
@@ -28,6 +31,9 @@ func (a *arranger) unknownCommand(word string) error {
 
 // meant guesses the command for a synonym, a command of another group, or a typo. It may return "".
 func (a *arranger) meant(word string, names []string) string {
+	if twin := a.app.Command(twins[a.name()]); twin != nil && slices.Contains(namesOf(twin.Subcommands), word) {
+		return "licet " + twin.Name + " " + word
+	}
 	for _, verbs := range synonyms {
 		i := slices.IndexFunc(verbs, func(verb string) bool { return slices.Contains(names, verb) })
 		if i >= 0 && slices.Contains(verbs, word) {

@@ -62,7 +62,7 @@ func debugBackup(s *command.Session) error {
 	return s.PrintOwn(summary, func(p *command.Page) {
 		p.Fields("cluster", b.Cluster, "written by", fmt.Sprintf("node %s, version %s", b.Node, b.Version), "at", noun.When(b.Created),
 			"index", noun.Number(b.Index), "term", noun.Number(b.Term), "state's clock", noun.When(summary.Clock), "digest", b.Digest, "sha256", b.SHA256,
-			"seal", map[string]string{
+			"seal|signature", map[string]string{
 				"own":      "intact; pass --public-key to check who signed it",
 				"verified": "signed by one of the keys in --public-key",
 			}[summary.Seal])
@@ -72,11 +72,13 @@ func debugBackup(s *command.Session) error {
 
 func showCounts(p *command.Page, counts []fsm.Count) {
 	p.Line("")
+	renamed := map[string]string{"accounts": "|named users", "notices": "|notifications", "audit rows": "|audit entries"}
 	var rows [][]string
 	for _, c := range counts {
-		rows = append(rows, []string{c.Name, noun.Number(uint64(c.N))}) //nolint:gosec // G115: a count or a length is not negative
+		n := uint64(c.N) //nolint:gosec // G115: a count or a length is not negative
+		rows = append(rows, []string{p.Word(c.Name + renamed[c.Name]), noun.Number(n)})
 	}
-	p.Table([]string{"HOLDS", "NUMBER"}, rows)
+	p.Table([]string{"HOLDS|CONTENTS", "NUMBER"}, rows)
 }
 
 // dataSummary is what is said of a data directory.
@@ -215,7 +217,7 @@ func showData(p *command.Page, d dataSummary) {
 	p.Table([]string{"MEMBER", "ROLE", "ADDRESS"}, rows)
 	rows = nil
 	for _, f := range d.Snapshots {
-		state := "whole"
+		state := p.Word("whole|intact")
 		if f.Fault != "" {
 			state = f.Fault
 		}

@@ -38,9 +38,9 @@ func endorseVerb() command.Verb {
 		),
 		About: "A key can revoke itself and the keys listed after it in `licet vendors key list`. A new key\n" +
 			"goes to the end of that list, or takes the position of the key that it replaces.\n\n" +
-			"Apply the record to a cluster with `licet vendors key apply`. Programs that have the signing\n" +
-			"key built in then accept the added key too. Programs built with the 0.2.0 client library need\n" +
-			"--older-programs, and accept the added key only if they have the key that signs this record\n" +
+			"Apply the record to a cluster with `licet vendors key apply`. Programs that have your vendor\n" +
+			"key (--key) built in then accept the added key too. Programs built with the 0.2.0 client library\n" +
+			"need --older-programs, and accept the added key only if they have the key that signs this record\n" +
 			"built in. The cluster must run a release later than 0.2.0.\n\n" + limitsHelp + "\n\n" + signerHelp,
 	}
 }

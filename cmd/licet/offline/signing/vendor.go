@@ -161,10 +161,23 @@ func vendorSign(s *command.Session) error {
 	} else {
 		err = s.Write([]byte(document + "\n"))
 	}
-	if err == nil {
-		noteTerms(s, contract)
+	if err != nil {
+		return err
 	}
-	return err
+	noteTerms(s, contract)
+	if !s.Short() {
+		return nil
+	}
+	if cluster == nil {
+		s.Note("contract %s has no cluster_key, so applications that check your vendor key will reject its seats",
+			contract.ID)
+	}
+	if !s.IsSet("out") {
+		return nil
+	}
+	return s.PrintOwn(nil, func(p *command.Page) {
+		p.Done("sign", "contract %s, revision %d, into %s", contract.ID, contract.Revision, s.String("out"))
+	})
 }
 
 // noteTerms says what a vendor may not expect of a contract's terms, also in clusters and programs of the release before them.

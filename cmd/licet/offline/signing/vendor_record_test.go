@@ -111,7 +111,7 @@ func TestVendorSignsTerms(t *testing.T) {
 		t.Errorf("it says: %s", said)
 	}
 	run.Want(t, command.ExitOK, `each user takes one seat of solver, with at most 4 sessions
-a seat of solver costs 42 units of units
+a seat of solver costs 42 units of product units
 an idle seat of solver can be released after 30 minutes at the earliest
 solver can be borrowed for at most 14 days, and can't be returned early
 solver has the custom values order="0042"

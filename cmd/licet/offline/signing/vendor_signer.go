@@ -51,6 +51,9 @@ func signerOf(s *command.Session) (crypto.Signer, error) {
 		}
 		return outsideKey{s, command, public}, nil
 	}
+	if _, err := signed.ParsePublicKey(text); err == nil {
+		return nil, s.Usagef("--key: %s is the public key; pass the private key (vendor.key), or add --sign-with", name)
+	}
 	if text, err = unlockKey(s, name, text); err != nil {
 		return nil, err
 	}

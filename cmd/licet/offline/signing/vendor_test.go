@@ -55,7 +55,7 @@ func TestVendor(t *testing.T) {
 	run.Want(t, command.ExitRefused, "malformed", "vendor", "verify", "c.yaml", "--key", "vendor.pub")
 	run.Want(t, command.ExitUsage, "no PEM block", "vendor", "verify", "c.signed", "--key", "c.yaml")
 	leak := run.Want(t, command.ExitUsage, `found instead of "PUBLIC KEY"`, "vendor", "verify", "c.signed", "--key", "vendor.key")
-	run.Want(t, command.ExitUsage, `found instead of "PRIVATE KEY"`, "vendor", "sign", "c.yaml", "--key", "vendor.pub")
+	run.Want(t, command.ExitUsage, "vendor.pub is the public key", "vendor", "sign", "c.yaml", "--key", "vendor.pub")
 	if body := strings.Split(string(secret), "\n")[1]; strings.Contains(leak.Err, body) {
 		t.Error("the secret is shown")
 	}

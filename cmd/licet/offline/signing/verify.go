@@ -239,7 +239,7 @@ func ShowUsage(p *command.Page, u apiv1.ContractUsage, more ...string) {
 		titles = append(titles, "SEAT HOURS")
 	}
 	showPeaks(p, titles, u.Products)
-	showPeaks(p, []string{"AREA", "MOST ACCOUNTS", "OVERDRAFT"}, u.Areas)
+	showPeaks(p, []string{"AREA", "MOST ACCOUNTS|PEAK USERS", "OVERDRAFT"}, u.Areas)
 	for _, name := range slices.Sorted(maps.Keys(u.Products)) {
 		if x := u.Products[name]; x.EarlyReturns > 0 {
 			p.Line("Early returns of %s: %s with %.1f days left in total. "+

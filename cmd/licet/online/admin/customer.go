@@ -1,7 +1,9 @@
 package admin
 
 import (
+	"bytes"
 	"context"
+	"os"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -47,8 +49,8 @@ func Customer() *cli.Command {
 		}.Command(),
 		command.Verb{
 			Name: "list", Usage: "list the customers by renewal date", Flags: command.ViewFlags(), Run: customerList,
-			About: "DUE is when the customer's next contract or pool expires. " +
-				"REFUSALS counts the denials of the last 30 days.",
+			About: "RENEWAL DUE is when the customer's next contract or pool expires. DENIALS counts the denials of\n" +
+				"the last 30 days. In a pipe, these columns are called DUE and REFUSALS.",
 		}.Command(),
 	)
 }
@@ -137,7 +139,11 @@ func saveSetup(s *command.Session, x apiv1.CustomerSetup, name string, file *con
 	}{CustomerSetup: x}
 	if x.Desktops != nil {
 		file.Token, x.Desktops.Token, shown.Connection = x.Desktops.Token, "", name
+		replaces := differs(name, file.Text())
 		err = file.saving.All(name, file.Text())
+		if err == nil && replaces {
+			s.Note("replaced the existing file %s, which had different content", name)
+		}
 	}
 	if a := x.Administrator; err == nil && a != nil && out != nil {
 		shown.File = s.String("out")
@@ -160,6 +166,16 @@ func saveSetup(s *command.Session, x apiv1.CustomerSetup, name string, file *con
 			p.Line("\nthe administrator's token\n%s", command.Clean(a.Token))
 		}
 	})
+}
+
+// differs reports whether a regular file exists with content other than text.
+func differs(name string, text []byte) bool {
+	info, err := os.Stat(name)
+	if name == "-" || err != nil || !info.Mode().IsRegular() {
+		return false
+	}
+	old, err := os.ReadFile(name) //nolint:gosec // G304: the user named the file
+	return err == nil && !bytes.Equal(old, text)
 }
 
 func showSetup(p *command.Page, x apiv1.CustomerSetup) {

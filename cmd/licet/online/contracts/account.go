@@ -213,7 +213,7 @@ func showAccount(p *command.Page, a apiv1.Account, deleted bool) {
 	if a.Login != nil {
 		may := "allowed"
 		if !a.Login.Allowed {
-			may = "refused (" + a.Login.Reason + ")"
+			may = p.Word("refused|denied") + " (" + a.Login.Reason + ")"
 		}
 		fields = append(fields, "login", may, "last login", noun.Text(noun.LastLogin(a)))
 	}

@@ -60,7 +60,8 @@ func ReadSigned(s *command.Session) (string, error) {
 		return "", err
 	}
 	if !signed.IsContract(document) {
-		return "", command.Usagef("Sign the contract first: `licet vendor sign CONTRACT.yaml --key vendor.key --out contract.signed`.",
+		return "", command.Usagef("Ask your vendor for the signed file. If you are the vendor, sign the contract "+
+			"first: `licet vendor sign CONTRACT.yaml --key vendor.key --out contract.signed`.",
 			"%s: %s contains no signed contract; a signed contract starts with %q", s.Name(), s.Args[0],
 			"licet-contract-")
 	}

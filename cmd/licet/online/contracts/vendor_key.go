@@ -49,11 +49,14 @@ func vendorKeyApply(s *command.Session) error {
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, changed apiv1.VendorKeyChange) {
 		if k := changed.Added; k != nil {
-			within := ""
+			name, within := "", ""
+			if k.Name != "" {
+				name = " (" + command.Clean(k.Name) + ")"
+			}
 			if k.Limits != nil {
 				within = ", within its limits"
 			}
-			p.Line("The cluster accepts contracts from key %s (%s)%s.", k.ID, command.Clean(k.Name), within)
+			p.Line("The cluster accepts contracts from key %s%s%s.", k.ID, name, within)
 		}
 		if k := changed.Revoked; k != nil {
 			p.Line("The cluster rejects new contracts signed with key %s.", k.ID)

@@ -47,7 +47,7 @@ func Doctor() *cli.Command {
 			"              small for one seat, or has stale data from a monitored server\n" +
 			"  groups      warns if a pool has rules for groups, and trusts the groups that clients send\n" +
 			"With --config, the command first checks this machine's node, whether or not it is running. Run\n" +
-			"the command as the node's user:\n" +
+			"the command as root or as the node's user:\n" +
 			"  config        fails if the configuration, or a file that it refers to, is invalid\n" +
 			"  certificates  fails if a certificate does not match or has expired; warns 30 days before it expires\n" +
 			"  data          fails if the directory belongs to another node, or to one that left the cluster\n" +

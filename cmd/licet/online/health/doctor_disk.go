@@ -34,7 +34,8 @@ func (d *doctor) examineDisk(dir string) {
 		err = d.measureDisk(where)
 	}
 	if err != nil {
-		d.fail("disk", "The node must be able to write there. Check the owner, mode and file system of the directory, and run the command as the node's user.", "%v", err)
+		d.fail("disk", "The node must be able to write there. Check the owner, mode and file system of the "+
+			"directory, and run the command as root or as the node's user.", "%v", err)
 	}
 }
 

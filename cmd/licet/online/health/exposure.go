@@ -42,8 +42,9 @@ func (f *findings) exposure(x *apiv1.Exposure) {
 		},
 		{
 			x.Unanchored, "the lease has no home node",
-			"If you have just set `ride_out` or restored a backup, wait for the next renewal. " +
-				"Otherwise the program doesn't request a home node; see docs/high-availability.md.",
+			"This is normal for a seat that was checked out by hand, with `licet checkout`. " +
+				"If you have just set `ride_out` or restored a backup, wait for the next renewal. " +
+				"For other programs, see docs/high-availability.md.",
 		},
 	} {
 		if part.seats > 0 {
@@ -64,16 +65,21 @@ func (d *doctor) examineExposure(x *apiv1.Exposure, members []apiv1.Member) {
 	}
 	var f findings
 	f.exposure(x)
-	sites, guessed := noun.Sites(members), ""
+	sites, guessed, unlisted := noun.Sites(members), "", ""
 	for _, site := range lacking(x.Sites, sites) {
 		f.add("Correct the group's name, or install a node at that site.",
 			"group %s%s lists networks, but no node responds at site %[2]s; the sites are %s", fsm.SiteGroup, site,
 			strings.Join(sites, ", "))
 	}
 	if unnamed := lacking(sites, x.Sites); len(unnamed) > 0 {
-		guessed = ", assuming that each program's fastest node is at its own site. " +
-			"To be sure, list the networks of " + strings.Join(unnamed, ", ") +
+		list := "list the networks of " + strings.Join(unnamed, ", ") +
 			": `licet group create " + fsm.SiteGroup + unnamed[0] + " --network NETWORK`"
+		guessed = ", assuming that each program's fastest node is at its own site. To be sure, " + list
+		unlisted = ". To let licet tell which site a program is at, " + list
+	}
+	if x.Safe == 0 {
+		d.took("cuts", f, "no seats are in use%s", unlisted)
+		return
 	}
 	d.took("cuts", f, "of %s in use, none would be lost in a network partition%s", noun.Count(x.Safe, "seat"), guessed)
 }

@@ -39,7 +39,7 @@ func (f *findings) cuts(nodes []Asked) {
 		if r.Revoked > 0 {
 			revoked = fmt.Sprintf("; %s will end when the site reconnects", noun.Count(r.Revoked, "revoked lease"))
 		}
-		f.add(next, "site %s is isolated: %s %s in use through the network partition, until %s%s", site,
+		f.add(next, "site %s is unreachable: %s %s in use for the partition grace period, until %s%s", site,
 			noun.Count(r.Seats, "seat"), stay, noun.When(r.Until), revoked)
 	}
 }

@@ -31,10 +31,10 @@ func TestStatus(t *testing.T) {
 		{"not ready", func(s *apiv1.NodeStatus) { s.Ready, s.NotReady = false, "It restores a snapshot." }, command.ExitOK, []string{"paris is not ready: It restores a snapshot."}},
 		{"cut off", func(s *apiv1.NodeStatus) {
 			s.AloneSeconds, s.Riding = 130, &[]apiv1.RidingSite{{Site: "paris", Seats: 1, Here: true, Until: time.Unix(7200, 0)}}
-		}, command.ExitOK, []string{"paris has been isolated for 2 min", "site paris is isolated: 1 seat stays in use through the network partition, until 1970-01-01T02:00:00Z\n", "keep their programs open"}},
+		}, command.ExitOK, []string{"paris has been isolated for 2 min", "site paris is unreachable: 1 seat stays in use for the partition grace period, until 1970-01-01T02:00:00Z\n", "keep their programs open"}},
 		{"waiting for a site", func(s *apiv1.NodeStatus) {
 			s.Riding = &[]apiv1.RidingSite{{Site: "nice", Seats: 12, Revoked: 1}}
-		}, command.ExitOK, []string{"site nice is isolated: 12 seats stay in use", "1 revoked lease will end when the site reconnects", "`licet cluster mark-down nice`"}},
+		}, command.ExitOK, []string{"site nice is unreachable: 12 seats stay in use", "1 revoked lease will end when the site reconnects", "`licet cluster mark-down nice`"}},
 		{"behind", func(s *apiv1.NodeStatus) { s.State.Index = 100 }, command.ExitOK, []string{"paris is 4900 entries behind lyon"}},
 		{"behind with applying", func(s *apiv1.NodeStatus) { s.Consensus.CommitIndex, s.Consensus.AppliedIndex = 7000, 5000 }, command.ExitOK, []string{"paris has 2000 committed entries still to apply"}},
 		{"late", func(s *apiv1.NodeStatus) { s.Consensus.LastContactMs = new(int64(4200)) }, command.ExitOK, []string{"paris last heard from the leader 4.2 s ago"}},

@@ -107,7 +107,7 @@ func (f *findings) quorum(members []apiv1.Member) {
 		f.add("Start nodes, or repair the network between them.",
 			"%d of %d voters are healthy; writes need a quorum of %d", healthy, voters, needed)
 	case healthy == needed && healthy < voters:
-		f.add("Start the missing nodes before you change anything else.",
+		f.add("Start the missing nodes, or restore the network connection to them, before you change anything else.",
 			"%d of %d voters are healthy: if one more fails, the cluster loses its quorum and can't accept writes",
 			healthy, voters)
 	}

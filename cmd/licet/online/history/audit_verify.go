@@ -38,7 +38,7 @@ func auditVerifyVerb() command.Verb {
 			"checkpoints elsewhere. --server detects entries that were removed from the end.\n" +
 			"To verify a copy from syslog, write only the text of each message into the file, without duplicates.\n" +
 			"Exit codes:\n" +
-			"  0  whole: the chain is intact\n" +
+			"  0  intact (in a pipe and in JSON: whole): the chain has no damage and no gaps\n" +
 			"  3  damaged: an entry is altered, missing, repeated, out of order, or differs between nodes or from a checkpoint\n" +
 			"  4  incomplete: no damage, but a node skipped entries by installing a snapshot, or the last entry is unfinished\n" +
 			"  6  unverified: no damage, but a node in --endpoints did not respond\n" +
@@ -365,7 +365,11 @@ func showTrailVerdict(p *command.Page, v *verdictOfTrail) {
 	for _, g := range v.Gaps {
 		p.Line("gap: %s are in none of the files", g)
 	}
-	p.Line("%s", v.State)
+	state := v.State
+	if state == "whole" {
+		state = p.Word("whole|intact")
+	}
+	p.Line("%s", state)
 }
 
 func showFolded(p *command.Page, r *audit.Report, anchored bool) {

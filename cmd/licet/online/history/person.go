@@ -78,9 +78,18 @@ func personForget(s *command.Session) error {
 		return err
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.PersonForgotten) {
-		p.Fields("forgotten|erased", s.Args[0], "customer", x.Customer, "also erased", strings.Join(x.AlsoErased, ", "),
+		erased, also := "forgotten|erased", "also erased"
+		if p.DryRun {
+			erased, also = "forgotten|would erase", "also erased|would also erase"
+		}
+		p.Fields(erased, s.Args[0], "customer", x.Customer, also, strings.Join(x.AlsoErased, ", "),
 			"records", noun.Number(x.Records)+", besides the audit trail",
 			"disks cleared|erased from nodes", strings.Join(cleared, ", "))
+		p.Line("")
+		p.Done("erase", "the name wherever it appears in the audit trail and the reports")
+		if x.Records == 0 {
+			p.Line("There is nothing else to erase: no named user, list or token has this name.")
+		}
 		if len(x.Customers) > 0 {
 			p.Line("\n%s Use --customer to erase it for only one.", command.Clean(noun.Namesakes(x.Customers)))
 		}
@@ -98,9 +107,6 @@ func personForget(s *command.Session) error {
 		if x.UnsearchedFrom > 0 {
 			p.Line("\nThe search timed out at audit entry %d. Former names and hosts that appear only in later entries "+
 				"remain, so run this command for each of them.", x.UnsearchedFrom)
-		}
-		if x.Records == 0 {
-			p.Line("\nNo named user, list or token had this name. If you expected one, check the spelling.")
 		}
 		printCopies(p, x)
 	})

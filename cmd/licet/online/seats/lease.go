@@ -194,12 +194,14 @@ func printEnded(s *command.Session, a *client.Answer[apiv1.LeaseEnded], err erro
 	if err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.LeaseEnded) {
-		p.Line("%s", endedWords(a))
-		if x.Kept {
-			p.Line("The seat was shared, and other sessions are still using it.")
-		}
-	})
+	return command.PrintAnswer(s, a, func(p *command.Page, _ apiv1.LeaseEnded) { showEnded(p, a) })
+}
+
+func showEnded(p *command.Page, a *client.Answer[apiv1.LeaseEnded]) {
+	p.Line("%s", endedWords(a))
+	if a.Value.Kept {
+		p.Line("The seat was shared, and other sessions are still using it.")
+	}
 }
 
 func endedWords(a *client.Answer[apiv1.LeaseEnded]) string {

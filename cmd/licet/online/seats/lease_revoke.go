@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/internal/noun"
 )
 
 func revokeVerb() *cli.Command {
@@ -51,15 +52,45 @@ func leaseRevoke(s *command.Session) error {
 	if err != nil {
 		return err
 	}
+	whose := describeLease(s, id)
 	a, err := revoke(s, id)
 	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == apiv1.CodeLeaseEnded {
 		e.Next = "There is nothing left to revoke. `licet lease list` shows who has seats now."
 	}
-	if err := printEnded(s, a, err); err != nil {
+	if err != nil {
+		return err
+	}
+	err = command.PrintAnswer(s, a, func(p *command.Page, x apiv1.LeaseEnded) {
+		if whose != "" && !x.Already {
+			p.Done("revoke", "%s", whose)
+		}
+		showEnded(p, a)
+	})
+	if err != nil {
 		return err
 	}
 	noteForce(s, a)
 	return nil
+}
+
+// describeLease says whose lease it is, for a terminal. It returns "" in a pipe, or if the lease can't be read.
+func describeLease(s *command.Session, id uint64) string {
+	if !s.Short() {
+		return ""
+	}
+	c, err := s.Client()
+	if err != nil {
+		return ""
+	}
+	defer c.Close()
+	ctx, cancel := context.WithTimeout(s.Ctx(), askWithin)
+	defer cancel()
+	a, err := c.Lease(ctx, id)
+	if err != nil {
+		return ""
+	}
+	x := a.Value
+	return "the lease of " + noun.Joined(" on ", x.User, x.Client) + " for " + x.Product + " in pool " + x.Pool
 }
 
 // noteForce says what --force did, could not do, or would do.

@@ -53,6 +53,9 @@ func withRealCause(s *command.Session, c *client.Client, ask apiv1.Checkout, err
 		}
 	case e.Code == apiv1.CodeProductNotInPool && runnable(ask.Product):
 		e.Next = "If " + ask.Product + " is the program, write -- before it."
+	case e.Code == apiv1.CodeNoPool && !s.Program.Desktop && poolExists(s, ask.Product):
+		e.Next = "If you mean the pool " + ask.Product + ", name the product after it: " +
+			"`licet run " + ask.Product + " PRODUCT -- PROGRAM`."
 	case e.Code == apiv1.CodeUserBarred && strings.Contains(e.Detail, "is not an e-mail address"):
 		e.Next = "Pass your e-mail address with --user, or ask the operator to set the pool's login_domain."
 	case e.Code == apiv1.CodeForbidden:
