@@ -221,6 +221,7 @@ var badCalls = map[string][]badCall{
 	"vendors remove":             {{2, ""}, {2, "a b"}, {2, "a:b"}},
 	"observe":                    {{2, ""}, {2, "a:b @empty"}, {2, "cae @nowhere"}, {2, "cae @empty @empty"}, {2, "cae @empty --valid-for 0"}, {3, "cae @empty"}, {3, "cae @noise"}, {3, "cae @big"}},
 	"pool own":                   {{2, ""}, {2, "rigs"}, {2, "rigs 0"}, {2, "rigs 10001"}, {2, "a:b 3"}},
+	"slurm sync":                 {{2, ""}, {2, "rigs --interval x"}, {2, "rigs --interval 2h"}, {2, "rigs --colour"}},
 	"vendor-key list":            {{2, "x"}, {2, "--colour"}, {2, "--min-index x"}},
 	"vendor-key apply":           {{2, ""}, {2, "@signed @signed"}, {2, "@nowhere"}, {2, "@dir"}, {2, "@empty"}, {2, "@noise"}, {2, "@big"}, {2, "@signed"}, {2, "@key"}, {2, "@signed --colour"}},
 	"vendor endorse":             {{2, ""}, {2, "x"}, {2, "--key @nowhere --adds @foreignpub --name a"}, {2, "--key @noise --adds @foreignpub --name a"}, {2, "--key @foreignkey"}, {2, "--key @foreignkey --adds @foreignpub"}, {2, "--key @foreignkey --adds @noise --name a"}, {2, "--key @foreignkey --revokes a/b"}, {2, "--key @foreignkey --revokes 0123456789abcdef --days 0"}, {2, "--key @foreignkey --revokes 0123456789abcdef --days 367"}, {2, "--colour"}},
