@@ -137,10 +137,15 @@ func (c *Client) do(parent context.Context, r *request) (*reply, *Error) {
 			return h.finalAnswer(r)
 		}
 		c.turnAway(ctx, t, s, r, h)
-		if c.waiting != nil && !h.said && time.Since(h.begun) >= patience {
-			h.said = true
-			c.waiting(h.reason(c), time.Until(deadline))
-		}
+		c.reportDelay(h, deadline)
+	}
+}
+
+// reportDelay tells the application once that a request is taking long, and why.
+func (c *Client) reportDelay(h *history, deadline time.Time) {
+	if c.waiting != nil && !h.said && time.Since(h.begun) >= patience {
+		h.said = true
+		c.waiting(h.reason(c), time.Until(deadline))
 	}
 }
 

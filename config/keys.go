@@ -26,36 +26,52 @@ type key struct {
 var sections = []struct{ name, doc string }{
 	{"node", "This node's name and data directory, and the TLS port on which other nodes connect to it."},
 	{"http", "The HTTP API, which clients, the command line and the console use."},
-	{"gossip",
+	{
+		"gossip",
 		"Gossip lets nodes discover each other and see which are alive. " +
-			"It uses one port, for both UDP and TCP, and never adds a node to the cluster."},
+			"It uses one port, for both UDP and TCP, and never adds a node to the cluster.",
+	},
 	{"tls", "The certificates with which nodes authenticate each other (mutual TLS 1.3). Every node needs them."},
 	{"cluster", "How nodes find each other, and how they create the cluster when they first start."},
 	{"autopilot", "How the leader manages members automatically. Use the same values on all nodes."},
 	{"auth", "API tokens that the node reads from files."},
-	{"oidc",
+	{
+		"oidc",
 		"Sign-in with company accounts through an OpenID Connect identity provider. " +
-			"Use the same values on all nodes. Sign-in is off unless oidc.issuer is set."},
-	{"raft",
+			"Use the same values on all nodes. Sign-in is off unless oidc.issuer is set.",
+	},
+	{
+		"raft",
 		"Raft, the consensus protocol that replicates writes. The defaults suit sites up to 50 ms apart. " +
-			"For longer distances, raise both timeouts."},
-	{"limits",
+			"For longer distances, raise both timeouts.",
+	},
+	{
+		"limits",
 		"Limits for this node. When a limit is reached, the node rejects requests immediately instead of slowing " +
-			"down."},
-	{"audit",
+			"down.",
+	},
+	{
+		"audit",
 		"This node's audit trail files, which are in node.data_dir. They keep older audit entries that the " +
-			"replicated state no longer holds."},
-	{"backup",
+			"replicated state no longer holds.",
+	},
+	{
+		"backup",
 		"Automatic backups. The node verifies each backup after writing it, and keeps the 3 newest, one for each of " +
-			"the last 7 days, and one for each of the last 5 weeks."},
-	{"mail",
+			"the last 7 days, and one for each of the last 5 weeks.",
+	},
+	{
+		"mail",
 		"The mail server for notifications. The leader sends them, and any node can become the leader, so set this " +
-			"on all nodes. No mail is sent unless mail.server is set."},
+			"on all nodes. No mail is sent unless mail.server is set.",
+	},
 	{"webhooks", "How the node connects to the webhooks that you add with `licet settings webhook create`."},
 	{"log", "The node's log, which goes to standard error."},
-	{"tracing",
+	{
+		"tracing",
 		"Request tracing across nodes, sent to an OpenTelemetry collector. " +
-			"Tracing is off unless tracing.endpoint is set."},
+			"Tracing is off unless tracing.endpoint is set.",
+	},
 }
 
 // keys is the table, in the order of Example.

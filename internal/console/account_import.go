@@ -70,11 +70,7 @@ func importAccounts(v *visit) (*form, error) {
 		} else {
 			words, err = v.importList(ctx, list.Accounts)
 		}
-		words = append(words, "Read from the file: "+list.Columns+".")
-		for _, note := range list.Notes {
-			words = append(words, sentence(note))
-		}
-		return words, refusedRows(err, list.Accounts)
+		return append(words, howListWasRead(list.Columns, list.Notes)...), refusedRows(err, list.Accounts)
 	}
 	f.do = func(ctx context.Context) (string, error) {
 		words, err := f.try(ctx)
@@ -84,6 +80,14 @@ func importAccounts(v *visit) (*form, error) {
 		return "The file was imported. " + words[0], nil // the rest was confirmed, and may not fit a cookie
 	}
 	return f, nil
+}
+
+func howListWasRead(columns string, notes []string) []string {
+	words := []string{"Read from the file: " + columns + "."}
+	for _, note := range notes {
+		words = append(words, sentence(note))
+	}
+	return words
 }
 
 // areaOfList is the choice that leaves the area to the list. No area has spaces in its name.

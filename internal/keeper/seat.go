@@ -233,13 +233,9 @@ func (h *holding) release(ctx context.Context) {
 func (k *keeper) regain(ctx context.Context, old *holding, why error) (*holding, error) {
 	retry := !endedOnPurpose(why) && !k.resourcesGone(why)
 	if old.Lease().Borrow {
-		why = &client.Error{
-			Code: apiv1.CodeLeaseEnded, Detail: "The borrowed seat can't be used any more: " + why.Error() + ".",
-			Next: cmp.Or(desktop.AfterLicense(why), "Connect to the license server."),
-		}
+		why = borrowEnded(why)
 	}
-	// A lease of shared resources stays until the application closes its seat, or has the resources again.
-	if !old.kept && (!k.hasResources() || old.Lease().Borrow) {
+	if k.releasesAtLoss(old) {
 		old.release(ctx)
 	}
 	for pause, said := time.Duration(0), apiv1.Code(""); ; pause = min(2*pause+time.Second, maxPause) {
@@ -247,11 +243,7 @@ func (k *keeper) regain(ctx context.Context, old *holding, why error) (*holding,
 			// The lease lasts for part of a TTL once the cluster is back.
 			pause = min(pause, time.Duration(old.Lease().TTL)*time.Second/6)
 		}
-		var later <-chan time.Time
-		if retry {
-			// Desktops that lost their seats together should not come back together.
-			later = time.After(pause/2 + rand.N(pause/2+1)) //nolint:gosec // G404: it is no secret.
-		}
+		later := retryTimer(retry, pause)
 		if code := client.CodeOf(why); code != said && ctx.Err() == nil {
 			k.sayLost(why, retry)
 			said = code
@@ -280,6 +272,28 @@ func (k *keeper) regain(ctx context.Context, old *holding, why error) (*holding,
 			pause = 0 // the client has paused between its own attempts
 		}
 	}
+}
+
+func borrowEnded(why error) error {
+	return &client.Error{
+		Code: apiv1.CodeLeaseEnded, Detail: "The borrowed seat can't be used any more: " + why.Error() + ".",
+		Next: cmp.Or(desktop.AfterLicense(why), "Connect to the license server."),
+	}
+}
+
+// releasesAtLoss reports whether a lost lease is returned at once. A lease of shared resources stays
+// until the application closes its seat, or has the resources again.
+func (k *keeper) releasesAtLoss(old *holding) bool {
+	return !old.kept && (!k.hasResources() || old.Lease().Borrow)
+}
+
+// retryTimer fires within the pause, or never if there is no retry. The time is random, so that
+// desktops that lost their seats together don't come back together.
+func retryTimer(retry bool, pause time.Duration) <-chan time.Time {
+	if !retry {
+		return nil
+	}
+	return time.After(pause/2 + rand.N(pause/2+1)) //nolint:gosec // G404: it is no secret.
 }
 
 // waited reports whether the application last heard that it waits.

@@ -9,45 +9,83 @@ import (
 )
 
 var requestFamilies = []Family{
-	{"licet_http_request_seconds", histogram, []string{"route", "class"}, "seconds",
-		"Duration of HTTP requests, by route and status class."},
+	{
+		"licet_http_request_seconds", histogram,
+		[]string{"route", "class"},
+		"seconds",
+		"Duration of HTTP requests, by route and status class.",
+	},
 	{"licet_http_requests_underway", gauge, nil, "", "HTTP requests in progress."},
-	{"licet_refused_total", counter, []string{"kind"}, "",
+	{
+		"licet_refused_total", counter,
+		[]string{"kind"},
+		"",
 		"Requests and connections rejected by this node's limits, by kind: " +
-			"rate_principal, rate_address and rate_unknown (status 429), waits, connections or connections_of_address."},
-	{"licet_commands_total", counter, []string{"kind", "outcome"}, "",
+			"rate_principal, rate_address and rate_unknown (status 429), waits, connections or connections_of_address.",
+	},
+	{
+		"licet_commands_total", counter,
+		[]string{"kind", "outcome"},
+		"",
 		"Writes that this node received and the cluster processed. The outcome is ok, queued or an error code. " +
-			"Each item of a bulk request counts; retries of the same request don't."},
-	{"licet_command_faults_total", counter, []string{"code"}, "",
+			"Each item of a bulk request counts; retries of the same request don't.",
+	},
+	{
+		"licet_command_faults_total", counter,
+		[]string{"code"},
+		"",
 		"Writes that this node received and could not complete, by error code. " +
-			"With outcome_unknown, the cluster may still have applied the write."},
-	{"licet_propose_seconds", histogram, nil, "seconds",
+			"With outcome_unknown, the cluster may still have applied the write.",
+	},
+	{
+		"licet_propose_seconds", histogram, nil, "seconds",
 		"Time from a write's arrival at this node to its outcome, including retries. " +
-			"Excludes renewals that are delayed for batching."},
-	{"licet_forward_seconds", histogram, nil, "seconds",
-		"Round-trip time of a batch of writes forwarded from this node to the leader."},
-	{"licet_commit_seconds", histogram, nil, "seconds",
-		"Leader only: time until a log entry is on the disks of a quorum and applied."},
+			"Excludes renewals that are delayed for batching.",
+	},
+	{
+		"licet_forward_seconds", histogram, nil, "seconds",
+		"Round-trip time of a batch of writes forwarded from this node to the leader.",
+	},
+	{
+		"licet_commit_seconds", histogram, nil, "seconds",
+		"Leader only: time until a log entry is on the disks of a quorum and applied.",
+	},
 	{"licet_apply_seconds", histogram, nil, "seconds", "Time to apply a log entry to this node's state."},
-	{"licet_queue_wait_seconds", histogram, nil, "seconds",
-		"Time that a write waited on this node before its batch was sent."},
-	{"licet_batch_commands", histogram, []string{"path"}, "commands",
-		"Writes per batch, by path: commit (a log entry) or forward (a batch sent to the leader)."},
+	{
+		"licet_queue_wait_seconds", histogram, nil, "seconds",
+		"Time that a write waited on this node before its batch was sent.",
+	},
+	{
+		"licet_batch_commands", histogram,
+		[]string{"path"},
+		"commands",
+		"Writes per batch, by path: commit (a log entry) or forward (a batch sent to the leader).",
+	},
 	{"licet_batch_bytes", histogram, nil, "bytes", "Size of the log entries that this node proposed."},
-	{"licet_read_index_seconds", histogram, nil, "seconds",
-		"Time to confirm with the leader that a read is up to date."},
-	{"licet_ticket_wait_seconds", histogram, nil, "seconds",
+	{
+		"licet_read_index_seconds", histogram, nil, "seconds",
+		"Time to confirm with the leader that a read is up to date.",
+	},
+	{
+		"licet_ticket_wait_seconds", histogram, nil, "seconds",
 		"Time that a queued request waited before it was offered a seat. " +
-			"Only the leader that made the offer records it."},
+			"Only the leader that made the offer records it.",
+	},
 	{"licet_snapshot_seconds", histogram, nil, "seconds", "Time to write a snapshot of the state."},
 	{"licet_snapshot_faults_total", counter, nil, "", "Snapshots that could not be written."},
-	{"licet_miscounts_total", counter, nil, "",
-		"Times that this node found that its running counts don't match its data. The cluster then recounts."},
-	{"licet_extensions_total", counter, nil, "",
-		"Leases that this node renewed locally because it was isolated by a network partition."},
-	{"licet_leader_changes_total", counter, nil, "",
+	{
+		"licet_miscounts_total", counter, nil, "",
+		"Times that this node found that its running counts don't match its data. The cluster then recounts.",
+	},
+	{
+		"licet_extensions_total", counter, nil, "",
+		"Leases that this node renewed locally because it was isolated by a network partition.",
+	},
+	{
+		"licet_leader_changes_total", counter, nil, "",
 		"Times that this node learned of a leader: at startup, after a change of leader, or after a period without " +
-			"one."},
+			"one.",
+	},
 }
 
 // Requests are the instruments on the way of writes and reads. They take no lock that is held for long, and allocate nothing.

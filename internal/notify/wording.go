@@ -27,13 +27,8 @@ func Word(n *fsm.Notice) Wording {
 		return poolText(n)
 	case fsm.PoolShrinks:
 		return shrinkText(n)
-	case fsm.ContractExpires:
-		return Wording{
-			fmt.Sprintf("Contract %s expires in %s", n.Contract, inDays(n.Days)),
-			fmt.Sprintf("Contract %s expires on %s, in %s.", n.Contract, date(n.EndMs), inDays(n.Days)),
-			"Ask the vendor to renew the contract. Otherwise its instances and pools stop working on that date, " +
-				"or at the end of its grace period if it has one.",
-		}
+	case fsm.ContractExpires, fsm.GraceBegun, fsm.ContractOver:
+		return contractText(n)
 	case fsm.TokenExpires:
 		return Wording{
 			fmt.Sprintf("Token %s expires in %s", n.TokenName, inDays(n.Days)),
@@ -41,19 +36,6 @@ func Word(n *fsm.Notice) Wording {
 				n.Token, n.TokenName, moment(n.EndMs)),
 			fmt.Sprintf("Create a new token with `licet token create`, deploy it, and then run `licet token revoke %d`.",
 				n.Token),
-		}
-	case fsm.GraceBegun:
-		return Wording{
-			fmt.Sprintf("Contract %s has expired: the grace period ends on %s", n.Contract, date(n.EndMs)),
-			fmt.Sprintf("Contract %s has expired. Everything keeps working until the grace period ends on %s.",
-				n.Contract, moment(n.EndMs)),
-			"Ask the vendor to renew the contract. After the grace period, nobody can log in or get a seat under it.",
-		}
-	case fsm.ContractOver:
-		return Wording{
-			fmt.Sprintf("Contract %s has ended", n.Contract),
-			fmt.Sprintf("Contract %s ended on %s. Nobody can log in or get a seat under it.", n.Contract, moment(n.EndMs)),
-			"Ask the vendor to renew the contract. Its named users and pools are kept, and work again after the renewal.",
 		}
 	case fsm.AccountsDormant:
 		return dormantText(n)
@@ -82,6 +64,31 @@ func Word(n *fsm.Notice) Wording {
 	return Wording{
 		"Notification from licet", fmt.Sprintf("There is a notification of the kind %s.", n.Kind),
 		"Ask your license administrator.",
+	}
+}
+
+func contractText(n *fsm.Notice) Wording {
+	switch n.Kind {
+	case fsm.ContractExpires:
+		return Wording{
+			fmt.Sprintf("Contract %s expires in %s", n.Contract, inDays(n.Days)),
+			fmt.Sprintf("Contract %s expires on %s, in %s.", n.Contract, date(n.EndMs), inDays(n.Days)),
+			"Ask the vendor to renew the contract. Otherwise its instances and pools stop working on that date, " +
+				"or at the end of its grace period if it has one.",
+		}
+	case fsm.GraceBegun:
+		return Wording{
+			fmt.Sprintf("Contract %s has expired: the grace period ends on %s", n.Contract, date(n.EndMs)),
+			fmt.Sprintf("Contract %s has expired. Everything keeps working until the grace period ends on %s.",
+				n.Contract, moment(n.EndMs)),
+			"Ask the vendor to renew the contract. After the grace period, nobody can log in or get a seat under it.",
+		}
+	default:
+		return Wording{
+			fmt.Sprintf("Contract %s has ended", n.Contract),
+			fmt.Sprintf("Contract %s ended on %s. Nobody can log in or get a seat under it.", n.Contract, moment(n.EndMs)),
+			"Ask the vendor to renew the contract. Its named users and pools are kept, and work again after the renewal.",
+		}
 	}
 }
 

@@ -124,6 +124,8 @@ func refuse(next, format string, args ...any) *Error {
 }
 
 // anotherToken is the next step for most invalid tokens.
+//
+//nolint:gosec // G101: it is advice, not a token.
 const anotherToken = "Get a new token from the identity provider, for the audience set in oidc.audience."
 
 // Principal is whom a token stands for. It waits for the issuer if it has to be asked. Errors are *Error.

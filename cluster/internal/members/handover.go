@@ -150,8 +150,10 @@ func (ro *Roster) CheckClock(answers map[string]peers.Probed) bool {
 func (ro *Roster) SettleDifference() {
 	disputed, successor := ro.guard.Dispute()
 	if ro.guard.IsOdd() && successor != "" && ro.core.Raft.State() == raft.Leader {
-		if err := ro.TransferHere(successor, Handover{NodeItself(ro.core.Options.ID),
-			"its state has diverged"}); err != nil {
+		if err := ro.TransferHere(successor, Handover{
+			NodeItself(ro.core.Options.ID),
+			"its state has diverged",
+		}); err != nil {
 			ro.core.Log.Warn("failed to transfer leadership", "reason", err)
 		}
 	}

@@ -96,7 +96,6 @@ func exitCode(e *client.Error) int {
 	return ExitInternal
 }
 
-//nolint:gosec // G101: it is advice, not a token.
 const adviceOnToken = "Run `licet login`, or set --token-file or LICET_TOKEN_FILE to a file with a valid token. " +
 	"Operators create tokens with `licet token create`."
 

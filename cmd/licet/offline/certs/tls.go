@@ -35,31 +35,11 @@ const certificateNeeds = "A node certificate needs exactly one subject alternati
 
 // TLS is `licet cluster tls`.
 func TLS() *cli.Command {
-	dir := func() cli.Flag {
-		return &cli.StringFlag{
-			Name: "dir", Usage: "`DIRECTORY` with the CA and the certificates (default: the current directory)",
-		}
-	}
-	hosts := func() cli.Flag {
-		return &cli.StringFlag{
-			Name: "hosts",
-			Usage: "comma-separated `LIST` of host names and IP addresses to put in the certificates; " +
-				"API clients verify them, other nodes don't",
-		}
-	}
-	days := func() cli.Flag {
-		return &cli.StringFlag{
-			Name: "days", Usage: "`NUMBER` of days the certificates are valid (default 825; the CA is valid for 3650)",
-		}
-	}
-	client := func() cli.Flag {
-		return &cli.BoolFlag{Name: "client", Usage: "the certificate is for a client, not for a node"}
-	}
 	return command.Group("tls", "create and check the certificates of nodes and clients",
 		command.Verb{
 			Name: "init", Usage: "create a certificate authority (CA), certificates and the gossip key", Run: tlsInit,
 			Flags: []cli.Flag{
-				dir(), hosts(), days(),
+				dirFlag(), hostsFlag(), daysFlag(),
 				&cli.StringFlag{Name: "nodes", Usage: "comma-separated `LIST` of node ids; ID@SITE makes a certificate valid only at that site"},
 				&cli.StringFlag{Name: "clients", Usage: "comma-separated `LIST` of client names"},
 			},
@@ -70,14 +50,14 @@ func TLS() *cli.Command {
 		}.Command(),
 		command.Verb{
 			Name: "node", Usage: "create a certificate for another node", Args: []string{"ID[@SITE]"},
-			Flags: []cli.Flag{dir(), hosts(), days()},
+			Flags: []cli.Flag{dirFlag(), hostsFlag(), daysFlag()},
 			Run:   func(s *command.Session) error { return tlsIssue(s, false) },
 			About: "The directory must contain ca.pem and ca-key.pem. To renew a certificate, move the old files\n" +
 				"out of the directory first.",
 		}.Command(),
 		command.Verb{
 			Name: "client", Usage: "create a client certificate", Args: []string{"NAME"},
-			Flags: role.Flags(dir(), days()),
+			Flags: role.Flags(dirFlag(), daysFlag()),
 			Run:   func(s *command.Session) error { return tlsIssue(s, true) },
 			About: "The directory must contain ca.pem and ca-key.pem. A client certificate can't be used for a\n" +
 				"node. With --role, the certificate gives access to the API without a token, provided that the\n" +
@@ -86,7 +66,7 @@ func TLS() *cli.Command {
 		command.Verb{
 			Name: "request", Usage: "create a private key and a certificate signing request (CSR) for your own CA",
 			Args:  []string{"ID[@SITE]"},
-			Flags: []cli.Flag{dir(), hosts(), client()}, Run: tlsRequest,
+			Flags: []cli.Flag{dirFlag(), hostsFlag(), clientFlag()}, Run: tlsRequest,
 			About: "Writes ID.csr and ID-key.pem.\n" + certificateNeeds + "\n" +
 				"The CSR asks for all of these fields. Run `licet cluster tls check` on the signed certificate\n" +
 				"to verify that your CA kept them.",
@@ -94,7 +74,7 @@ func TLS() *cli.Command {
 		command.Verb{
 			Name: "sign", Usage: "sign a CSR with the CA from `licet cluster tls init`",
 			Args:  []string{"ID[@SITE]", "FILE"},
-			Flags: []cli.Flag{dir(), days(), client()}, Run: tlsSign,
+			Flags: []cli.Flag{dirFlag(), daysFlag(), clientFlag()}, Run: tlsSign,
 			About: "ID is the node or client that the certificate is for; licet rejects a CSR for any other. The\n" +
 				"private key never has to leave its machine.\n" +
 				"The directory must contain ca.pem and ca-key.pem.",
@@ -112,6 +92,30 @@ func TLS() *cli.Command {
 			About: certificateNeeds + "\nExits with status 3 if nodes would reject the certificate.",
 		}.Command(),
 	)
+}
+
+func dirFlag() cli.Flag {
+	return &cli.StringFlag{
+		Name: "dir", Usage: "`DIRECTORY` with the CA and the certificates (default: the current directory)",
+	}
+}
+
+func hostsFlag() cli.Flag {
+	return &cli.StringFlag{
+		Name: "hosts",
+		Usage: "comma-separated `LIST` of host names and IP addresses to put in the certificates; " +
+			"API clients verify them, other nodes don't",
+	}
+}
+
+func daysFlag() cli.Flag {
+	return &cli.StringFlag{
+		Name: "days", Usage: "`NUMBER` of days the certificates are valid (default 825; the CA is valid for 3650)",
+	}
+}
+
+func clientFlag() cli.Flag {
+	return &cli.BoolFlag{Name: "client", Usage: "the certificate is for a client, not for a node"}
 }
 
 // identityOf reads ID or ID@SITE of a node, or the name of a client.

@@ -22,47 +22,8 @@ import (
 
 // Token is `licet token`.
 func Token() *cli.Command {
-	out := func() cli.Flag {
-		return &cli.StringFlag{Name: "out", Usage: "write the token to `FILE`, which only you can read"}
-	}
 	return command.Group("token", "manage API tokens and their roles",
-		command.Verb{
-			Name: "create", Usage: "create a token with a role", Args: []string{"NAME"}, Run: tokenCreate,
-			Flags: command.WriteFlags(role.Flags(
-				&cli.StringFlag{Name: "expires", Usage: "`TIME` when the token expires: 2026-12-31T18:00:00Z, or 2026-12-31 for the end of that day (default: never)"},
-				&cli.Uint64Flag{
-					Name: "max-leases", DefaultText: "",
-					Usage: "with the role client: at most `N` leases at a time; 0 means no limit (default 250,000)",
-				},
-				&cli.Uint64Flag{
-					Name: "max-tickets", DefaultText: "",
-					Usage: "with the role client: at most `N` tickets at a time; 0 means no limit (default 25,000)",
-				},
-				&cli.StringFlag{
-					Name: "max-head-start",
-					Usage: "with the role client: let urgent requests claim a priority of up to `DURATION`, as if " +
-						"they had been queued that much earlier",
-				},
-				&cli.StringSliceFlag{
-					Name: "group",
-					Usage: "with the role client: treat the token's requests as members of `GROUP`; " +
-						"you can repeat the flag",
-				},
-				&cli.BoolFlag{
-					Name:  "read-only",
-					Usage: "with the role instance: allow reading named users and checking logins, but no changes",
-				},
-				&cli.StringFlag{
-					Name: "person", Usage: "give the role to the company account `NAME` instead of creating a secret",
-				},
-				&cli.StringFlag{
-					Name: "connection",
-					Usage: "write the addresses, CA certificate and token to the connection " +
-						"`FILE`, which only you can read",
-				},
-				out())...),
-			About: role.Help + "\nlicet shows the token only once. To use it, set LICET_TOKEN, LICET_TOKEN_FILE or --token-file.\n" + connectionHelp,
-		}.Command(),
+		tokenCreateVerb().Command(),
 		command.Verb{
 			Name: "list", Usage: "list the tokens, without their secrets", Run: tokenList,
 			Flags: command.ViewFlags(&cli.BoolFlag{Name: "revoked", Usage: "list revoked tokens instead"}),
@@ -75,28 +36,7 @@ func Token() *cli.Command {
 			Name: "self", Usage: "show your identity and role in the cluster", Flags: command.ReadFlags(),
 			Run: tokenSelf,
 		}.Command(),
-		command.Verb{
-			Name: "update", New: true,
-			Usage: "change the pools or limits of a client token, without changing its secret", Args: []string{"TOKEN"},
-			Run: tokenUpdate,
-			Flags: command.ReplaceFlags(
-				&cli.StringFlag{
-					Name: "pools",
-					Usage: "comma-separated `LIST` that replaces the token's pools; " +
-						"'*' means all pools, and 'VENDOR:*' all pools of a vendor",
-				},
-				&cli.StringFlag{Name: "max-leases", Usage: "at most `N` leases at a time; 0 means no limit"},
-				&cli.StringFlag{Name: "max-tickets", Usage: "at most `N` tickets at a time; 0 means no limit"},
-				&cli.StringFlag{
-					Name:  "max-head-start",
-					Usage: "let urgent requests claim a priority of up to `DURATION`; with 0, each pool decides",
-				}),
-			About: "The token keeps its current leases and tickets. Those that it got while it had no limit at all\n" +
-				"don't count towards a new limit.\n" +
-				"If you remove a pool from the token, programs can't renew their seats in that pool and lose them\n" +
-				"within one TTL. Borrowed seats last until they expire; only an operator can end them sooner,\n" +
-				"with `licet lease revoke`.",
-		}.Command(),
+		tokenUpdateVerb().Command(),
 		command.Verb{
 			Name: "revoke", Usage: "revoke a token", Args: []string{"TOKEN"}, Flags: command.WriteFlags(), Run: tokenRevoke,
 			About: "TOKEN is a name or a number from `licet token list`. Nodes reject the token immediately. You\n" +
@@ -105,12 +45,81 @@ func Token() *cli.Command {
 		}.Command(),
 		command.Verb{
 			Name: "bootstrap", Usage: "create the first operator token", Run: tokenBootstrap,
-			Flags: command.WriteFlags(&cli.StringFlag{Name: "name", Usage: "`NAME` of the token (default bootstrap)"}, out()),
+			Flags: command.WriteFlags(&cli.StringFlag{Name: "name", Usage: "`NAME` of the token (default bootstrap)"}, tokenOutFlag()),
 			About: "You need the token from a node's configuration (auth.operator_token_file), or an operator\n" +
 				"certificate.\n" +
 				"The command works only once. After that, it exits with status 3 (already_bootstrapped).",
 		}.Command(),
 	)
+}
+
+func tokenOutFlag() cli.Flag {
+	return &cli.StringFlag{Name: "out", Usage: "write the token to `FILE`, which only you can read"}
+}
+
+func tokenCreateVerb() command.Verb {
+	return command.Verb{
+		Name: "create", Usage: "create a token with a role", Args: []string{"NAME"}, Run: tokenCreate,
+		Flags: command.WriteFlags(role.Flags(
+			&cli.StringFlag{Name: "expires", Usage: "`TIME` when the token expires: 2026-12-31T18:00:00Z, or 2026-12-31 for the end of that day (default: never)"},
+			&cli.Uint64Flag{
+				Name: "max-leases", DefaultText: "",
+				Usage: "with the role client: at most `N` leases at a time; 0 means no limit (default 250,000)",
+			},
+			&cli.Uint64Flag{
+				Name: "max-tickets", DefaultText: "",
+				Usage: "with the role client: at most `N` tickets at a time; 0 means no limit (default 25,000)",
+			},
+			&cli.StringFlag{
+				Name: "max-head-start",
+				Usage: "with the role client: let urgent requests claim a priority of up to `DURATION`, as if " +
+					"they had been queued that much earlier",
+			},
+			&cli.StringSliceFlag{
+				Name: "group",
+				Usage: "with the role client: treat the token's requests as members of `GROUP`; " +
+					"you can repeat the flag",
+			},
+			&cli.BoolFlag{
+				Name:  "read-only",
+				Usage: "with the role instance: allow reading named users and checking logins, but no changes",
+			},
+			&cli.StringFlag{
+				Name: "person", Usage: "give the role to the company account `NAME` instead of creating a secret",
+			},
+			&cli.StringFlag{
+				Name: "connection",
+				Usage: "write the addresses, CA certificate and token to the connection " +
+					"`FILE`, which only you can read",
+			},
+			tokenOutFlag())...),
+		About: role.Help + "\nlicet shows the token only once. To use it, set LICET_TOKEN, LICET_TOKEN_FILE or --token-file.\n" + connectionHelp,
+	}
+}
+
+func tokenUpdateVerb() command.Verb {
+	return command.Verb{
+		Name: "update", New: true,
+		Usage: "change the pools or limits of a client token, without changing its secret", Args: []string{"TOKEN"},
+		Run: tokenUpdate,
+		Flags: command.ReplaceFlags(
+			&cli.StringFlag{
+				Name: "pools",
+				Usage: "comma-separated `LIST` that replaces the token's pools; " +
+					"'*' means all pools, and 'VENDOR:*' all pools of a vendor",
+			},
+			&cli.StringFlag{Name: "max-leases", Usage: "at most `N` leases at a time; 0 means no limit"},
+			&cli.StringFlag{Name: "max-tickets", Usage: "at most `N` tickets at a time; 0 means no limit"},
+			&cli.StringFlag{
+				Name:  "max-head-start",
+				Usage: "let urgent requests claim a priority of up to `DURATION`; with 0, each pool decides",
+			}),
+		About: "The token keeps its current leases and tickets. Those that it got while it had no limit at all\n" +
+			"don't count towards a new limit.\n" +
+			"If you remove a pool from the token, programs can't renew their seats in that pool and lose them\n" +
+			"within one TTL. Borrowed seats last until they expire; only an operator can end them sooner,\n" +
+			"with `licet lease revoke`.",
+	}
 }
 
 func tokenBootstrap(s *command.Session) error {

@@ -64,30 +64,38 @@ func Account() *cli.Command {
 			Name: "totals", Usage: "count the named users of an instance by area", Args: []string{"INSTANCE"},
 			Flags: command.ViewFlags(), Run: accountTotals,
 		}.Command(),
-		command.Verb{
-			Name: "import", Usage: "import named users from a CSV or Excel file, all or none",
-			Args: []string{"INSTANCE", "FILE"}, Run: accountImport,
-			Flags: command.WriteFlags(append(columnFlags(),
-				&cli.StringFlag{
-					Name:  "area",
-					Usage: "`AREA` for all users (default: the file's area column, or the instance's only area)",
-				})...),
-			About: "FILE is an unmodified user export from Entra ID, Microsoft 365, Google Workspace, Okta or\n" +
-				"Active Directory, or your own file with the columns \"name\", \"area\" and optionally\n" +
-				"\"account state\" (Yes for active, No for blocked). If FILE is -, licet reads standard input.\n" +
-				"licet reports which columns it used. If it can't tell, it says which flag to add. A file can\n" +
-				"list up to 250,000 users.",
-		}.Command(),
-		command.Verb{
-			Name: "export", Usage: "export all named users as CSV", Args: []string{"INSTANCE"}, Run: accountExport,
-			Flags: command.ReadFlags(&cli.StringFlag{Name: "out", Usage: "write to `FILE`, which only you can read"}),
-			About: "The output is always CSV, regardless of --output. With --out, the file is ready to open in\n" +
-				"Excel: it is a workbook if its name ends in .xlsx, and otherwise CSV, with a byte-order mark if\n" +
-				"it contains non-ASCII characters.",
-		}.Command(),
+		accountImportVerb().Command(),
+		accountExportVerb().Command(),
 		accountSyncVerb().Command(),
 		accountDormant(),
 	)
+}
+
+func accountImportVerb() command.Verb {
+	return command.Verb{
+		Name: "import", Usage: "import named users from a CSV or Excel file, all or none",
+		Args: []string{"INSTANCE", "FILE"}, Run: accountImport,
+		Flags: command.WriteFlags(append(columnFlags(),
+			&cli.StringFlag{
+				Name:  "area",
+				Usage: "`AREA` for all users (default: the file's area column, or the instance's only area)",
+			})...),
+		About: "FILE is an unmodified user export from Entra ID, Microsoft 365, Google Workspace, Okta or\n" +
+			"Active Directory, or your own file with the columns \"name\", \"area\" and optionally\n" +
+			"\"account state\" (Yes for active, No for blocked). If FILE is -, licet reads standard input.\n" +
+			"licet reports which columns it used. If it can't tell, it says which flag to add. A file can\n" +
+			"list up to 250,000 users.",
+	}
+}
+
+func accountExportVerb() command.Verb {
+	return command.Verb{
+		Name: "export", Usage: "export all named users as CSV", Args: []string{"INSTANCE"}, Run: accountExport,
+		Flags: command.ReadFlags(&cli.StringFlag{Name: "out", Usage: "write to `FILE`, which only you can read"}),
+		About: "The output is always CSV, regardless of --output. With --out, the file is ready to open in\n" +
+			"Excel: it is a workbook if its name ends in .xlsx, and otherwise CSV, with a byte-order mark if\n" +
+			"it contains non-ASCII characters.",
+	}
 }
 
 // areaFlag reads --area, which must be there.

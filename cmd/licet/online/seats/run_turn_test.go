@@ -24,8 +24,12 @@ func TestRandomJobsAllFinish(t *testing.T) {
 		l.bought(apiv1.PoolDefinition{Name: "suite", Size: 2}, "cad", "fem")
 		l.setBroken("phones", "phone-a", true)
 		choices := [][]string{
-			{"boards/boards"}, {"phones/phones", "phones/phones@phone-b"}, {"a-team/sim", "radio/sim"},
-			{"a-team/mesh", "radio/mesh"}, {"suite/cad"}, {"suite/fem"},
+			{"boards/boards"},
+			{"phones/phones", "phones/phones@phone-b"},
+			{"a-team/sim", "radio/sim"},
+			{"a-team/mesh", "radio/mesh"},
+			{"suite/cad"},
+			{"suite/fem"},
 		}
 		random := seed.Rand(t.Name())
 		var several, singles, repaired sync.WaitGroup
