@@ -174,7 +174,7 @@ func differs(name string, text []byte) bool {
 	if name == "-" || err != nil || !info.Mode().IsRegular() {
 		return false
 	}
-	old, err := os.ReadFile(name) //nolint:gosec // G304: the user named the file
+	old, err := os.ReadFile(name)
 	return err == nil && !bytes.Equal(old, text)
 }
 

@@ -46,6 +46,12 @@ func withRealCause(s *command.Session, c *client.Client, ask apiv1.Checkout, err
 			return err
 		}
 	}
+	improveRefusal(ctx, s, c, ask, e)
+	return withOlderNodes(err)
+}
+
+// improveRefusal adds the cause or a better next step to the denials that users misread.
+func improveRefusal(ctx context.Context, s *command.Session, c *client.Client, ask apiv1.Checkout, e *client.Error) {
 	switch {
 	case e.Code == apiv1.CodeQueueFull, e.Code == apiv1.CodeUserQueueFull:
 		if cause, _ := whyNoSeat(ctx, c, ask); cause != "" {
@@ -61,7 +67,6 @@ func withRealCause(s *command.Session, c *client.Client, ask apiv1.Checkout, err
 	case e.Code == apiv1.CodeForbidden:
 		explainToken(ctx, c, ask, e)
 	}
-	return withOlderNodes(err)
 }
 
 func (x *seatSet) poolGone() string {
