@@ -87,7 +87,7 @@ func clusterRemove(s *command.Session) error {
 		return s.Usagef("ID: %.80q is not a valid node id: use a-z, 0-9 and hyphens, and don't start with a hyphen", id)
 	}
 	done := "Member " + id + " was removed. Its disk still holds the operator token, the signing key and, " +
-		"if the cluster was created with `licet init`, the CA key.\n" +
+		"if the cluster was created with `licet init`, the key of the certificate authority.\n" +
 		"next: Wipe that disk. If you can't, run `licet cluster revoke-node " + id + "` as root on a node."
 	return changeMembers(s, done, func(c *client.Client) (*client.Answer[struct{}], error) {
 		return c.RemoveMember(s.Ctx(), id)
