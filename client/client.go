@@ -75,6 +75,9 @@ type Options struct {
 	// HTTPClient, if set, sends the requests instead of the built-in HTTP client. Leave its Timeout
 	// and Jar unset. Redirects are never followed. CA, Certificate and Key must then be nil.
 	HTTPClient *http.Client
+
+	// tokenFile is set by FollowTokenFile.
+	tokenFile *tokenFile
 }
 
 // Client sends requests to the nodes of a licet cluster. It is safe for concurrent use. Create one
@@ -86,7 +89,7 @@ type Client struct {
 	attempt   time.Duration
 	http      *http.Client
 	waiting   func(string, time.Duration)
-	// currentToken is Options.CurrentToken.
+	// currentToken is Options.CurrentToken, or reads the token file.
 	currentToken func() string
 	// preferred is the index of the endpoint that answered last.
 	preferred *atomic.Int32
@@ -130,10 +133,11 @@ func New(o Options) (*Client, error) {
 		return nil, err
 	}
 	timeout := cmp.Or(o.Timeout, DefaultTimeout)
+	token, currentToken := o.tokens()
 	return &Client{
-		endpoints: endpoints, token: o.Token, timeout: timeout, attempt: min(cmp.Or(o.Attempt, DefaultAttempt), timeout),
+		endpoints: endpoints, token: token, timeout: timeout, attempt: min(cmp.Or(o.Attempt, DefaultAttempt), timeout),
 		http: hc, waiting: o.Waiting, preferred: new(atomic.Int32), clock: newClock(), vendors: vendors, provable: o.ProvableSeats,
-		seen: new(atomic.Uint64), setBack: o.SetBack, older: new(olderTickets), currentToken: o.CurrentToken,
+		seen: new(atomic.Uint64), setBack: o.SetBack, older: new(olderTickets), currentToken: currentToken,
 		answered: new(atomic.Bool),
 	}, nil
 }

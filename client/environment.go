@@ -18,8 +18,8 @@ import (
 // LICET_CONNECTION names the connection file or its directory. If neither it nor LICET_ENDPOINTS is
 // set, the file is default.licet in one of the standard locations (docs/desktops.md). The other
 // variables override the file. The token comes from LICET_TOKEN, or from the file named by
-// LICET_TOKEN_FILE. LICET_CA, LICET_CLIENT_CERT and LICET_CLIENT_KEY name PEM files, and
-// LICET_TIMEOUT is a duration.
+// LICET_TOKEN_FILE, which the client reads again before each request. LICET_CA, LICET_CLIENT_CERT
+// and LICET_CLIENT_KEY name PEM files, and LICET_TIMEOUT is a duration.
 func FromEnvironment() (Options, error) { return ForVendor("") }
 
 // ForVendor is like FromEnvironment, but prefers the connection file NAME.licet to default.licet.
@@ -41,8 +41,10 @@ func ForVendor(name string) (Options, error) {
 		o.Endpoints = file.Endpoints
 	}
 	if o.Token = text.Word([]byte(variable("LICET_TOKEN"))); o.Token == "" {
-		o.Token = cmp.Or(text.Word(e.file("LICET_TOKEN_FILE")), file.Token)
+		o.Token = text.Word(e.file("LICET_TOKEN_FILE"))
+		o.FollowTokenFile(variable("LICET_TOKEN_FILE"))
 	}
+	o.Token = cmp.Or(o.Token, file.Token)
 	if o.CA = e.file("LICET_CA"); o.CA == nil {
 		o.CA = file.Authority()
 	}

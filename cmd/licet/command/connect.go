@@ -85,8 +85,11 @@ func (s *Session) ClientOptions() (o client.Options, err error) {
 	if err := s.readCertificates(&o, saved); err != nil {
 		return o, err
 	}
-	o.Token, err = s.Token()
+	var file string
+	o.Token, file, err = s.tokenAndFile()
 	switch {
+	case file != "" && file != "-":
+		o.FollowTokenFile(file)
 	case err != nil, o.Token != "":
 	case o.Certificate == nil && strings.HasPrefix(s.LicenseKey, signed.LicenseKeyKind):
 		o.Token = s.LicenseKey
@@ -140,23 +143,29 @@ func (s *Session) readCertificates(o *client.Options, saved *Login) (err error) 
 
 // Token is that of the flag or the environment. It never comes from an argument, which other users of the machine can see.
 func (s *Session) Token() (string, error) {
+	token, _, err := s.tokenAndFile()
+	return token, err
+}
+
+// tokenAndFile also returns the name of the file that had the token, if any.
+func (s *Session) tokenAndFile() (token, file string, err error) {
 	if !s.IsSet("token-file") {
 		token := text.Word([]byte(s.Getenv("LICET_TOKEN")))
 		if token != "" {
-			return token, nil
+			return token, "", nil
 		}
 	}
 	name, source := s.Setting("token-file", "LICET_TOKEN_FILE")
 	if name == "" && !s.IsSet("token-file") {
-		return "", nil
+		return "", "", nil
 	}
 	saved, err := s.ReadFile(source, name, 16<<10)
 	if err != nil {
-		return "", err
+		return "", "", err
 	}
-	token := text.Word(saved)
+	token = text.Word(saved)
 	if token == "" {
-		return "", s.Usagef("%s: the file %s is empty", source, name)
+		return "", "", s.Usagef("%s: the file %s is empty", source, name)
 	}
-	return token, nil
+	return token, name, nil
 }
