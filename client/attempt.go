@@ -11,12 +11,10 @@ import (
 	"mime"
 	"net"
 	"net/http"
-	"net/http/httptrace"
 	"net/url"
 	"os"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
@@ -63,18 +61,13 @@ func (c *Client) try(ctx context.Context, endpoint string, r *request) (*reply, 
 	ctx, end := context.WithCancelCause(ctx)
 	defer end(nil)
 	c.watch(ctx, endpoint, r, end)
-	var reached reach
-	hr, err := c.build(reached.trace(ctx), endpoint, r)
+	hr, err := c.build(ctx, endpoint, r)
 	if err != nil {
 		return nil, &fault{Error: refused(err)}
 	}
-	answer, err := c.http.Do(hr)
+	answer, nothingSent, err := c.send(hr)
 	if err != nil {
-		if reached.rested.Load() {
-			// The other idle connections may be as dead, and each would cost an attempt.
-			c.http.CloseIdleConnections()
-		}
-		return nil, broken(endpoint, r, silent(ctx, err), reached.nothingSent())
+		return nil, broken(endpoint, r, silent(ctx, err), nothingSent)
 	}
 	defer func() {
 		// Drain the body, so that the connection can be reused.
@@ -147,27 +140,6 @@ func (c *Client) build(ctx context.Context, endpoint string, r *request) (*http.
 	}
 	return hr, nil
 }
-
-// restTime is how long a connection must have been idle to be suspect: meanwhile a laptop may have
-// changed its network, or a NAT may have forgotten it.
-const restTime = 10 * time.Second
-
-// reach records whether a request got a connection, and whether that had been idle for restTime.
-type reach struct{ wanted, got, rested atomic.Bool }
-
-func (s *reach) trace(ctx context.Context) context.Context {
-	return httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
-		GetConn: func(string) { s.wanted.Store(true) },
-		GotConn: func(conn httptrace.GotConnInfo) {
-			s.got.Store(true)
-			s.rested.Store(conn.IdleTime >= restTime)
-		},
-	})
-}
-
-// nothingSent reports whether the request certainly never left. With a transport that does not
-// support tracing, it returns false.
-func (s *reach) nothingSent() bool { return s.wanted.Load() && !s.got.Load() }
 
 // broken returns the fault for an attempt that got no answer. Its Detail holds only the bare
 // reason.

@@ -66,29 +66,31 @@ type stall struct {
 	bytes int64
 }
 
+// newStall starts the timer, which ends the attempt with a timeout.
+func newStall(first time.Duration, end context.CancelCauseFunc) *stall {
+	return &stall{timer: time.AfterFunc(first, func() { end(context.DeadlineExceeded) })}
+}
+
 // tryStream is like try, but for a streamed body. It times out only if the stream stalls.
 func (c *Client) tryStream(parent context.Context, endpoint string, r *request) (*reply, *fault) {
-	ctx, cancel := context.WithCancel(parent)
-	defer cancel()
-	s := &stall{timer: time.AfterFunc(c.timeout, cancel)}
-	defer s.timer.Stop()
-	ctx, end := context.WithCancelCause(ctx)
+	ctx, end := context.WithCancelCause(parent)
 	defer end(nil)
+	s := newStall(c.timeout, end)
+	defer s.timer.Stop()
 	begun, began := context.WithCancel(ctx)
 	defer began()
 	c.watch(begun, endpoint, r, end)
-	var reached reach
-	hr, err := c.build(reached.trace(ctx), endpoint, r)
+	hr, err := c.build(ctx, endpoint, r)
 	if err != nil {
 		return nil, &fault{Error: refused(err)}
 	}
 	if r.source != nil {
 		hr.Body, hr.ContentLength = io.NopCloser(&moving{s, r.source, maxRestore}), r.length
 	}
-	answer, err := c.http.Do(hr)
+	answer, nothingSent, err := c.send(hr)
 	began()
 	if err != nil {
-		return nil, broken(endpoint, r, silenced(parent, ctx, silent(ctx, err)), reached.nothingSent())
+		return nil, broken(endpoint, r, silenced(parent, ctx, silent(ctx, err)), nothingSent)
 	}
 	defer func() { _ = answer.Body.Close() }() // the rest of the body is not needed
 	if r.sink == nil || answer.StatusCode != http.StatusOK {

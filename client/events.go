@@ -117,15 +117,15 @@ func (e *eventReader) follow(ctx context.Context) error {
 // attempt reads one node's stream until it ends or breaks. It returns a fault if the stream did not
 // start or can't be decoded.
 func (e *eventReader) attempt(parent context.Context, endpoint string) *fault {
-	ctx, cancel := context.WithCancel(parent)
-	defer cancel()
-	silence := &stall{timer: time.AfterFunc(e.c.attempt, cancel)}
+	ctx, end := context.WithCancelCause(parent)
+	defer end(nil)
+	silence := newStall(e.c.attempt, end)
 	defer silence.timer.Stop()
 	hr, err := e.c.build(ctx, endpoint, e.request)
 	if err != nil {
 		return &fault{Error: refused(err)}
 	}
-	answer, err := e.c.http.Do(hr)
+	answer, _, err := e.c.send(hr)
 	if err != nil {
 		return broken(endpoint, e.request, silenced(parent, ctx, err), false)
 	}

@@ -83,7 +83,7 @@ func (c *Client) greet(ctx context.Context, endpoint string) (there, home bool) 
 	if err != nil {
 		return false, false
 	}
-	answer, err := c.http.Do(hr)
+	answer, _, err := c.send(hr)
 	if err != nil {
 		return false, false
 	}

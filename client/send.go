@@ -1,0 +1,55 @@
+package client
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"net/http"
+	"net/http/httptrace"
+	"sync/atomic"
+	"time"
+)
+
+// restTime is how long a connection must have been idle to be suspect: meanwhile a laptop may have
+// changed its network, or a NAT may have forgotten it.
+const restTime = 10 * time.Second
+
+// send sends one HTTP request. If its connection has gone silent, the next request gets a new one.
+// nothingSent is true if the request certainly never left, which only a transport with tracing can tell.
+func (c *Client) send(hr *http.Request) (_ *http.Response, nothingSent bool, _ error) {
+	var wanted atomic.Bool
+	var got atomic.Pointer[httptrace.GotConnInfo]
+	ctx := httptrace.WithClientTrace(hr.Context(), &httptrace.ClientTrace{
+		GetConn: func(string) { wanted.Store(true) },
+		GotConn: func(info httptrace.GotConnInfo) { got.Store(&info) },
+	})
+	begun := time.Now()
+	answer, err := c.http.Do(hr.WithContext(ctx))
+	if err == nil {
+		return answer, false, nil
+	}
+	info := got.Load()
+	if info == nil {
+		return nil, wanted.Load(), err
+	}
+	cause := context.Cause(ctx)
+	timedOut := errors.Is(cause, context.DeadlineExceeded) || errors.As(cause, new(silentError))
+	if timedOut && time.Since(begun) >= silence {
+		closeHTTP2(info)
+	}
+	if info.IdleTime >= restTime && !errors.Is(cause, context.Canceled) {
+		// The other idle connections may be as dead, and each would cost an attempt.
+		c.http.CloseIdleConnections()
+	}
+	return nil, false, err
+}
+
+// closeHTTP2 closes a connection if it speaks HTTP/2, as proxies do. The transport closes an HTTP/1.1 connection
+// when its request is abandoned, but would keep sending requests into a dead HTTP/2 connection.
+func closeHTTP2(info *httptrace.GotConnInfo) {
+	conn, ok := info.Conn.(*tls.Conn)
+	if ok && conn.ConnectionState().NegotiatedProtocol == "h2" {
+		// Closing the TLS layer would wait to send an alert.
+		_ = conn.NetConn().Close()
+	}
+}
