@@ -273,7 +273,8 @@ func (f *fixture) checkAnswer(a *reply, route *routers.Route, params map[string]
 			f.t.Fatalf("%s: header %s is not in its canonical form", a, name)
 		}
 		known := slices.Contains([]string{"Content-Type", "Content-Length", "Cache-Control", "X-Content-Type-Options", "Connection"}, name)
-		described := false
+		// The document's conventions describe these two, because every route has them.
+		described := name == "Licet-Cluster" || name == "Licet-Endpoints"
 		for other := range declared {
 			described = described || strings.EqualFold(other, name)
 		}

@@ -73,6 +73,9 @@ type Node interface {
 	Ready() error
 	// Members lists the members as the leader sees them, sorted by id.
 	Members(ctx context.Context) (apiv1.MemberList, error)
+	// Endpoints returns the URLs of the members' APIs without blocking, and a digest that changes with
+	// them. "" stands for members whose URL is not known. The list is nil if it may be out of date.
+	Endpoints() (urls []string, digest string)
 	// RemoveMember removes a member for good. For this and the other cluster changes, the leader
 	// checks the caller's rights again.
 	RemoveMember(ctx context.Context, id string, who fsm.Principal) error

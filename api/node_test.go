@@ -46,6 +46,7 @@ var epoch = time.Date(2026, 6, 1, 12, 0, 0, 0, time.UTC)
 // fakeNode is a single replica with the real state machine and no Raft.
 type fakeNode struct {
 	anchorsAnswer bool
+	endpoints     []string
 	// rowsRead counts the audit rows read.
 	rowsRead atomic.Int64
 	// patient counts the commands that could have waited.
@@ -388,6 +389,8 @@ func (n *fakeNode) Ready() error {
 func (n *fakeNode) Members(ctx context.Context) (apiv1.MemberList, error) {
 	return n.members, n.fault(ctx, "members")
 }
+
+func (n *fakeNode) Endpoints() ([]string, string) { return n.endpoints, fmt.Sprint(len(n.endpoints)) }
 
 func (n *fakeNode) RemoveMember(ctx context.Context, id string, who fsm.Principal) error {
 	return n.fault(ctx, "remove "+id+" for "+who.Actor())

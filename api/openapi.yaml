@@ -33,6 +33,12 @@ info:
     
     **Timeouts**: a request times out after `Licet-Timeout-Ms` or after the node's own timeout, whichever is shorter.
     
+    **Members**: to follow the cluster's members (rule E5), send `Licet-Cluster: unknown` with an authenticated
+    request. The response lists their addresses in `Licet-Endpoints`, where `unknown` stands for members that the node
+    has not reached. It also has a new value for `Licet-Cluster`. Send that value from then on, and you get the list
+    only when it has changed. A node of another cluster rejects the value with 401 `unauthorized` and the fact
+    `meant_for`, so try another address.
+    
     **Tracing**: if the node sends traces to a collector, it continues the trace in your `traceparent` and `tracestate`
     headers (W3C Trace Context).
 servers:

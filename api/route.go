@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/api/scim"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/connection"
 )
 
 // kind says whether a route is a read or a write, which determines its standard parameters. A route
@@ -173,7 +174,9 @@ type call struct {
 	asked string
 	// seen is the highest log index that the caller has seen, or 0 if it didn't say.
 	seen uint64
-	read Read
+	// known is the cluster and the members that the caller knows, or "" if it doesn't follow them (rule E5).
+	known string
+	read  Read
 	// header holds the response headers. writer gives access to the connection.
 	header *header
 	writer *exchange
@@ -248,13 +251,7 @@ func (s *service) checkAndHandle(c *call, rt *route) (*answer, error) {
 // come first.
 func (s *service) check(c *call, rt *route) (err error) {
 	if !rt.open {
-		if c.principal, err = s.rateUnknown(c); err != nil {
-			return err
-		}
-		c.actor, c.countsFor = c.principal.Actor(), s.Node.View().CountsFor(c.principal.Scope)
-		c.writer.actor = c.actor
-		s.beginSpan(c, rt)
-		if err := s.letIn(c, rt); err != nil {
+		if err := s.checkCaller(c, rt); err != nil {
 			return err
 		}
 	}
@@ -280,6 +277,24 @@ func (s *service) check(c *call, rt *route) (err error) {
 		return err
 	}
 	return s.checkBody(c, rt.body)
+}
+
+// checkCaller finds out who the caller is, and whether they may use the route.
+func (s *service) checkCaller(c *call, rt *route) (err error) {
+	if known := c.Header[connection.ClusterHeader]; len(known) > 0 {
+		c.known = known[0]
+	}
+	if err := s.checkCluster(c); err != nil {
+		return err
+	}
+	if c.principal, err = s.rateUnknown(c); err != nil {
+		return err
+	}
+	c.actor, c.countsFor = c.principal.Actor(), s.Node.View().CountsFor(c.principal.Scope)
+	c.writer.actor = c.actor
+	s.tellEndpoints(c)
+	s.beginSpan(c, rt)
+	return s.letIn(c, rt)
 }
 
 // letIn holds a known caller to its limits and rights.

@@ -64,6 +64,7 @@ type Node struct {
 	archive    *archive.Archive
 	term       *term.Leader
 	watch      *watch.Watcher
+	endpoints  *watch.Endpoints
 
 	// libraries holds the loggers for Raft and gossip.
 	libraries []hclog.Logger
@@ -105,6 +106,7 @@ func newNode(o Options) *Node {
 	n.archive = archive.New(n.core, n.upgrade, n.timekeeper, n.writer, n.keys)
 	n.term = term.New(n.core, n.upgrade, n.timekeeper, n.rideout, n.writer, n.keys, n.members)
 	n.watch = watch.New(n.core, n.guard, n.members, n.joining)
+	n.endpoints = watch.NewEndpoints(n.core)
 	return n
 }
 
@@ -139,7 +141,7 @@ func (n *Node) open() error {
 	r.Readable, r.Members = n.upgrade.SnapshotReadable, n.guard.NoteMembers
 	r.Counts = &recount.Checker{Log: n.core.Log, Pacer: n.core.Pacer(), Found: n.core.Metrics.Miscounts.Inc}
 	n.core.Peers = peers.New(o.Certificates, n.core.Refusals, n.core.Locate, n.core.Clock.Steady)
-	n.core.Peers.Heard, n.core.Peers.Dial, n.core.Peers.Identity = n.guard.Meet, o.Dial, n.core.Identity
+	n.core.Peers.Heard, n.core.Peers.Dial, n.core.Peers.Identity = n.hear, o.Dial, n.core.Identity
 	if err := n.openRaft(); err != nil {
 		return err
 	}
@@ -234,11 +236,21 @@ func (n *Node) run() {
 	n.start(n.keys.WatchSigningKeys)
 	n.start(n.upgrade.WatchRollback)
 	n.start(n.watchCounts)
+	n.start(n.endpoints.Watch)
 	n.start(func() {
 		n.joining.Form(n.core.Ctx)
 		n.watch.WatchMembership()
 	})
 }
+
+// hear passes a probe reply to the parts that learn from it.
+func (n *Node) hear(r *clusterpb.ProbeReply) {
+	n.guard.Meet(r)
+	n.endpoints.Hear(r)
+}
+
+// Endpoints returns the URLs of the members' APIs, and a digest that changes with them.
+func (n *Node) Endpoints() (urls []string, digest string) { return n.endpoints.List() }
 
 func (n *Node) start(f func()) {
 	n.running.Add(1)

@@ -217,6 +217,8 @@ func (m *machine) postNotices(ts *testscript.TestScript) {
 
 // What follows implements api.Node.
 
+func (m *machine) Endpoints() (urls []string, digest string) { return nil, "" }
+
 func (m *machine) ProposeFor(_ context.Context, _ fsm.Principal, c *fsmpb.Command) (*fsmpb.Outcome, error) {
 	return m.propose(c)
 }

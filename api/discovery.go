@@ -1,0 +1,51 @@
+package api
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/connection"
+)
+
+// checkCluster rejects a request that is meant for another cluster, whose node once had this
+// address. It comes before authentication, because two clusters can accept the same token.
+func (s *service) checkCluster(c *call) error {
+	if c.known == "" {
+		return nil
+	}
+	meant, _, named := strings.Cut(c.known, "/")
+	own := s.Node.View().ClusterID()
+	if !named || own == "" || meant == own {
+		return nil
+	}
+	p := unauthorized(challengeInvalid, "The request is for cluster %.40q, but this node belongs to another one.", meant)
+	p.next = "Send the request to a node of that cluster."
+	return p.with(connection.OtherClusterFact, apiv1.Text(meant[:min(len(meant), 40)]))
+}
+
+// tellEndpoints adds the members' addresses to the response, if the caller wants them and its list
+// is out of date (rule E5).
+func (s *service) tellEndpoints(c *call) {
+	if c.known == "" {
+		return
+	}
+	urls, digest := s.Node.Endpoints()
+	cluster := s.Node.View().ClusterID()
+	_, knownDigest, _ := strings.Cut(c.known, "/")
+	if urls == nil || cluster == "" || knownDigest == digest {
+		return
+	}
+	// What is behind the vendor's proxy is no business of a customer (rule M7).
+	direct := func(url string) bool { return strings.HasSuffix(strings.ToLower(url), "://"+strings.ToLower(c.Host)) }
+	if (c.countsFor != "" || c.principal.Scope.Customer != "") && !slices.ContainsFunc(urls, direct) {
+		return
+	}
+	listed := make([]string, len(urls))
+	for i, url := range urls {
+		listed[i] = cmp.Or(url, connection.Unknown)
+	}
+	c.header.Set(connection.ClusterHeader, cluster+"/"+digest)
+	c.header.Set(connection.EndpointsHeader, strings.Join(listed, ", "))
+}

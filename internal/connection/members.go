@@ -1,0 +1,177 @@
+package connection
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/internal/sharedfile"
+	"github.com/licet/licet/internal/text"
+)
+
+// The words with which a client and a node talk about the cluster's members (rule E5).
+const (
+	// ClusterHeader has the cluster's id, a slash, and a digest of its members' addresses. A client
+	// sends the value that it last received, or Unknown.
+	ClusterHeader = "Licet-Cluster"
+	// EndpointsHeader lists the addresses. Unknown stands for members that the node has not reached.
+	EndpointsHeader = "Licet-Endpoints"
+	Unknown         = "unknown"
+	// OtherClusterFact marks the response of a node that doesn't belong to the cluster in ClusterHeader.
+	OtherClusterFact = "meant_for"
+)
+
+// Members is what a client has learned about its cluster, starting from the addresses that it was
+// given. The zero value means that it has learned nothing.
+type Members struct {
+	// Cluster is the cluster's id.
+	Cluster string `json:"cluster"`
+	// Endpoints are the addresses of the current members.
+	Endpoints []string `json:"endpoints"`
+	// Former are the given addresses that once belonged to a member, and no longer do.
+	Former []string `json:"former,omitempty"`
+}
+
+// Update returns what a client knows after the node at the address from has listed the members. It learns
+// nothing unless one of its given addresses is or was a member's own, because all the others may be proxies.
+func (m Members) Update(given []string, from, cluster string, listed []string) Members {
+	if cluster != m.Cluster {
+		m = Members{}
+	}
+	if slices.Contains(listed, Unknown) {
+		listed = slices.Concat(listed, m.Endpoints)
+	}
+	next := Members{Cluster: cluster, Endpoints: usable(given, listed)}
+	direct := false
+	for _, endpoint := range given {
+		switch {
+		case slices.Contains(next.Endpoints, endpoint):
+			direct = true
+		case endpoint == from:
+			// It still leads to the cluster, whichever address its node advertises now.
+		case slices.Contains(m.Endpoints, endpoint), slices.Contains(m.Former, endpoint):
+			direct, next.Former = true, append(next.Former, endpoint)
+		}
+	}
+	switch {
+	case !direct:
+		return Members{}
+	case next.Endpoints == nil:
+		return m
+	}
+	return next
+}
+
+// usable returns the listed addresses that a client may use, sorted, and spelled as they were given.
+// It leaves out those without TLS if the client uses TLS, and those that work only on a node's own machine.
+func usable(given, listed []string) []string {
+	var kept []string
+	for _, endpoint := range listed {
+		i := slices.IndexFunc(given, func(g string) bool { return canonical(g) == canonical(endpoint) })
+		switch {
+		case i >= 0:
+			kept = append(kept, given[i])
+		case !isOrigin(endpoint), downgrades(given, endpoint):
+		case !isLocal(endpoint), slices.ContainsFunc(given, isLocal):
+			kept = append(kept, endpoint)
+		}
+	}
+	slices.Sort(kept)
+	return slices.Compact(kept)
+}
+
+func isOrigin(endpoint string) bool {
+	u, err := url.Parse(endpoint)
+	return err == nil && u.Hostname() != "" && (endpoint == "http://"+u.Host || endpoint == "https://"+u.Host)
+}
+
+func canonical(endpoint string) string {
+	if hasTLS(endpoint) {
+		return strings.TrimSuffix(strings.ToLower(endpoint), ":443")
+	}
+	return strings.TrimSuffix(strings.ToLower(endpoint), ":80")
+}
+
+// InOrder returns the addresses to try: first the given ones, except those of former members, and
+// then the learned ones, which the client may not be able to reach.
+func (m Members) InOrder(given []string) []string {
+	var all []string
+	for _, endpoint := range slices.Concat(given, m.Endpoints) {
+		if !slices.Contains(m.Former, endpoint) && !slices.Contains(all, endpoint) {
+			all = append(all, endpoint)
+		}
+	}
+	return all
+}
+
+// Equal reports whether both have the same content.
+func (m Members) Equal(other Members) bool {
+	return m.Cluster == other.Cluster && slices.Equal(m.Endpoints, other.Endpoints) &&
+		slices.Equal(m.Former, other.Former)
+}
+
+// MembersDirectory is where a user's programs keep Members. It is empty if the environment names no home.
+func MembersDirectory(getenv func(string) string) string {
+	dir := UserDirectory(getenv)
+	if dir == "" {
+		return ""
+	}
+	return filepath.Join(dir, "members")
+}
+
+// MembersFile returns the path of the file for clients that were given these addresses and this CA.
+// So a new connection file starts afresh. The path is empty if dir is.
+func MembersFile(dir string, given []string, ca []byte) string {
+	if dir == "" {
+		return ""
+	}
+	sum := sha256.Sum256([]byte(strings.Join(slices.Sorted(slices.Values(given)), " ") + "\n" + certificates(ca)))
+	return filepath.Join(dir, fmt.Sprintf("%x.json", sum[:12]))
+}
+
+// ReadMembers reads what Save has written. A file that is missing or damaged counts as empty.
+func ReadMembers(path string, given []string) Members {
+	var m Members
+	saved, err := text.ReadFile(path)
+	if err != nil || json.Unmarshal(saved, &m) != nil || !isClusterID(m.Cluster) {
+		return Members{}
+	}
+	listed := m.Endpoints
+	m.Endpoints = nil
+	next := m.Update(given, "", m.Cluster, listed)
+	if next.Endpoints == nil {
+		return Members{}
+	}
+	return next
+}
+
+// isClusterID reports whether a text can stand for a cluster in ClusterHeader.
+func isClusterID(id string) bool {
+	return id != "" && !strings.ContainsFunc(id, func(r rune) bool { return r <= ' ' || r > '~' || r == '/' })
+}
+
+// Save replaces the file in one step, because several programs share it.
+func (m Members) Save(path string) error {
+	err := os.MkdirAll(filepath.Dir(path), 0o700)
+	if err != nil {
+		return err
+	}
+	file, err := os.CreateTemp(filepath.Dir(path), ".new-*")
+	if err != nil {
+		return err
+	}
+	err = errors.Join(json.NewEncoder(file).Encode(m), file.Sync(), file.Close())
+	if err == nil {
+		err = sharedfile.Rename(file.Name(), path)
+	}
+	if err != nil {
+		_ = os.Remove(file.Name())
+	}
+	return err
+}
