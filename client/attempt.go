@@ -127,6 +127,7 @@ func (c *Client) build(ctx context.Context, endpoint string, r *request) (*http.
 			hr.Header.Set(h[0], h[1])
 		}
 	}
+	c.nameCluster(hr.Header, endpoint, r)
 	c.askForProofs(hr.Header, r)
 	c.askForAnchor(hr.Header, r)
 	if r.patient {

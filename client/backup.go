@@ -53,7 +53,7 @@ func (c *Client) Restore(ctx context.Context, o RestoreOf) (*Answer[apiv1.Restor
 	r.query.Set("into", o.Into)
 	r.set("from", o.From)
 	r.kind, r.source, r.length = backupType, o.Backup, o.Bytes
-	return call[apiv1.Restored](ctx, c, r)
+	return call[apiv1.Restored](ctx, c.only(c.endpoints), r)
 }
 
 // streams reports whether the request or its answer has a streamed body.

@@ -72,6 +72,8 @@ type history struct {
 	why error
 	// strangers are the endpoints whose certificate comes from an unknown authority.
 	strangers map[string]bool
+	// otherCluster is true if a node of another cluster has responded.
+	otherCluster bool
 	// said is true once Options.Waiting has been called.
 	said bool
 }
@@ -88,7 +90,8 @@ func (h *history) add(endpoint string, f *fault) {
 		h.lastProblem = f
 		return
 	}
-	if h.why == nil || !errors.Is(f.cause, context.DeadlineExceeded) {
+	h.otherCluster = h.otherCluster || errors.Is(f.cause, errOtherCluster)
+	if h.why == nil || !f.elsewhere && !errors.Is(f.cause, context.DeadlineExceeded) {
 		h.why = f.cause
 	}
 	if h.silent == nil {
@@ -112,7 +115,8 @@ func (c *Client) do(parent context.Context, r *request) (*reply, *Error) {
 	if r.streams() {
 		ctx = parent
 	}
-	t := newRotation(c.endpoints, int(c.preferred.Load()))
+	c = c.current()
+	t := newRotation(c.endpoints, c.first())
 	h := &history{begun: time.Now()}
 	for {
 		now := time.Now()
@@ -123,11 +127,12 @@ func (c *Client) do(parent context.Context, r *request) (*reply, *Error) {
 		}
 		h.attempts++
 		got, f := c.try(ctx, s.endpoint, r)
+		f = c.dismissStranger(s.endpoint, f)
 		if f == nil || f.Raw != nil {
 			c.answered.Store(true)
 		}
 		if f == nil {
-			c.preferred.Store(t.index(s))
+			c.preferred.Store(&s.endpoint)
 			got.meta.Attempts = h.attempts
 			return got, nil
 		}
@@ -137,6 +142,7 @@ func (c *Client) do(parent context.Context, r *request) (*reply, *Error) {
 			return h.finalAnswer(r)
 		}
 		c.turnAway(ctx, t, s, r, h)
+		c, t = c.startOver(t, h)
 		c.reportDelay(h, deadline)
 	}
 }
@@ -157,7 +163,9 @@ func (c *Client) turnAway(ctx context.Context, t *rotation, s *stop, r *request,
 	var deserted silentError
 	switch {
 	case errors.As(f.cause, &deserted):
-		t.turn = slices.Index(c.endpoints, deserted.answers)
+		if i := slices.Index(c.endpoints, deserted.answers); !t.stops[i].out {
+			t.turn = i
+		}
 	case r.hurried && isAlone(f.Error):
 		s.out = true
 		c.leaveAlone(ctx, t, h)

@@ -33,7 +33,18 @@ const keptFor = 110 * time.Second
 type Options struct {
 	// Endpoints lists the addresses of one or more nodes, as "http://host:port" or
 	// "https://host:port". The client tries them in this order until one responds.
+	//
+	// If there are several, they are only the starting point: the client learns the cluster's current
+	// members from its responses, and uses them too, with the same CA and token. It learns nothing
+	// if no endpoint is a node's own address (http.advertise), so a client of a proxy stays with it.
 	Endpoints []string
+	// Discover makes the client learn the members even if it has only one endpoint. It is set for
+	// the endpoints of a connection file.
+	Discover bool
+	// MembersDir is a directory in which the client remembers the members for later runs of the
+	// program. If it is empty or not writable, the client remembers them only in memory.
+	// FromEnvironment and FromFile set it to a directory of the user.
+	MembersDir string
 	// Token is an API token, or a token from the nodes' configuration. The client sends it to every
 	// endpoint. It may be empty.
 	Token string
@@ -91,8 +102,13 @@ type Client struct {
 	waiting   func(string, time.Duration)
 	// currentToken is Options.CurrentToken, or reads the token file.
 	currentToken func() string
-	// preferred is the index of the endpoint that answered last.
-	preferred *atomic.Int32
+	// discovery is nil if the client stays with its endpoints. known and startedOver are set only in
+	// the copy for one call; see current.
+	discovery   *discovery
+	known       *membership
+	startedOver bool
+	// preferred is the endpoint that answered last.
+	preferred *atomic.Pointer[string]
 	clock     clock
 	// seen is the highest log index in any answer to a write.
 	seen    *atomic.Uint64
@@ -136,13 +152,13 @@ func New(o Options) (*Client, error) {
 	token, currentToken := o.tokens()
 	return &Client{
 		endpoints: endpoints, token: token, timeout: timeout, attempt: min(cmp.Or(o.Attempt, DefaultAttempt), timeout),
-		http: hc, waiting: o.Waiting, preferred: new(atomic.Int32), clock: newClock(), vendors: vendors, provable: o.ProvableSeats,
+		http: hc, waiting: o.Waiting, clock: newClock(), vendors: vendors, provable: o.ProvableSeats,
 		seen: new(atomic.Uint64), setBack: o.SetBack, older: new(olderTickets), currentToken: currentToken,
-		answered: new(atomic.Bool),
+		answered: new(atomic.Bool), preferred: new(atomic.Pointer[string]), discovery: newDiscovery(o, endpoints),
 	}, nil
 }
 
-// Endpoints returns the addresses that the client was given.
+// Endpoints returns the addresses that the client was given. Nodes returns those that it uses now.
 func (c *Client) Endpoints() []string { return slices.Clone(c.endpoints) }
 
 // At returns a client that uses only one endpoint and shares everything else with c, including
@@ -152,9 +168,23 @@ func (c *Client) At(endpoint string) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
+	return c.only(endpoints), nil
+}
+
+// only returns a client that uses exactly these endpoints.
+func (c *Client) only(endpoints []string) *Client {
 	one := *c
-	one.endpoints, one.preferred = endpoints, new(atomic.Int32)
-	return &one, nil
+	one.endpoints, one.preferred, one.discovery = endpoints, new(atomic.Pointer[string]), nil
+	return &one
+}
+
+// first returns the index of the endpoint that a call tries first.
+func (c *Client) first() int {
+	preferred := c.preferred.Load()
+	if preferred == nil {
+		return 0
+	}
+	return max(slices.Index(c.endpoints, *preferred), 0)
 }
 
 // Close closes idle connections. The client stays usable. Close does not stop a Seat, which has its

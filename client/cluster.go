@@ -63,7 +63,7 @@ func (c *Client) Leave(ctx context.Context) (*Answer[struct{}], error) {
 	}
 	r := routeLeaveCluster.change(ctx)
 	r.once, r.here = true, true
-	return call[struct{}](ctx, c, r)
+	return call[struct{}](ctx, c.only(c.endpoints), r)
 }
 
 // Status returns the status of the first node that responds. It tries each endpoint once. Use At to

@@ -23,6 +23,7 @@
 //
 // A Client knows the addresses of some or all nodes, and sends each request to the node that
 // responded last. If that node is down, slow or without a leader, the client tries the next one.
+// It learns of nodes that join or leave the cluster; see [Options.Endpoints].
 // Reads are retried freely. Every write gets a request id (the Idempotency-Key header) and keeps it
 // for all attempts, so the cluster applies it at most once (rule E1). If the client can't learn a
 // write's outcome in time, it reports the code outcome_unknown and never a failure (rule E2). Send

@@ -38,7 +38,7 @@ func ForVendor(name string) (Options, error) {
 	}
 	e.errs = append(e.errs, err)
 	if o.Endpoints == nil {
-		o.Endpoints = file.Endpoints
+		o.Endpoints, o.Discover = file.Endpoints, true
 	}
 	if o.Token = text.Word([]byte(variable("LICET_TOKEN"))); o.Token == "" {
 		o.Token = text.Word(e.file("LICET_TOKEN_FILE"))
@@ -56,7 +56,7 @@ func ForVendor(name string) (Options, error) {
 func FromFile(path string) (Options, error) {
 	file, err := connection.Read(path)
 	e := environment{errs: []error{err}}
-	return e.complete(Options{Endpoints: file.Endpoints, Token: file.Token, CA: file.Authority()})
+	return e.complete(Options{Endpoints: file.Endpoints, Discover: true, Token: file.Token, CA: file.Authority()})
 }
 
 // environment reads variables, and collects what is wrong with them.
@@ -78,6 +78,7 @@ func (e *environment) file(name string) []byte {
 }
 
 func (e *environment) complete(o Options) (Options, error) {
+	o.MembersDir = connection.MembersDirectory(os.Getenv)
 	o.Certificate, o.Key = e.file("LICET_CLIENT_CERT"), e.file("LICET_CLIENT_KEY")
 	if given := variable("LICET_TIMEOUT"); given != "" {
 		var err error

@@ -72,7 +72,8 @@ type eventReader struct {
 // follow streams events until it has to give up, and returns the reason. It returns nil if the
 // caller stops.
 func (e *eventReader) follow(ctx context.Context) error {
-	t, h, began := newRotation(e.c.endpoints, int(e.c.preferred.Load())), new(history), time.Now()
+	c := e.c.current()
+	t, h, began := newRotation(c.endpoints, c.first()), new(history), time.Now()
 	// Once a node has answered, wait out any outage. The exception is missing rows: don't wait for
 	// ever for a node that might have them.
 	patient := false
@@ -84,20 +85,21 @@ func (e *eventReader) follow(ctx context.Context) error {
 		case (s == nil || late) && missing != nil:
 			return missing.Error
 		case s == nil || late:
-			return h.verdict(ctx, e.request, e.c)
+			return h.verdict(ctx, e.request, c)
 		case !sleep(ctx, wait):
 			return nil
 		}
 		h.attempts++
-		f := e.attempt(ctx, s.endpoint)
+		f := c.dismissStranger(s.endpoint, e.attempt(ctx, c, s.endpoint))
 		if e.left {
 			return nil
 		}
 		if f == nil {
 			// The stream worked and then ended. Try the other nodes first.
-			at := t.index(s)
-			e.c.preferred.Store(at)
-			t, h, began = newRotation(e.c.endpoints, int(at)+1), new(history), time.Now()
+			c = e.c.current()
+			c.preferred.Store(&s.endpoint)
+			at := c.first()
+			t, h, began = newRotation(c.endpoints, at+1), new(history), time.Now()
 			t.stops[at].failure(began, 0)
 			patient, missing = true, nil
 			continue
@@ -111,21 +113,22 @@ func (e *eventReader) follow(ctx context.Context) error {
 		} else if !f.again {
 			return f.Error
 		}
+		c, t = c.startOver(t, h)
 	}
 }
 
 // attempt reads one node's stream until it ends or breaks. It returns a fault if the stream did not
 // start or can't be decoded.
-func (e *eventReader) attempt(parent context.Context, endpoint string) *fault {
+func (e *eventReader) attempt(parent context.Context, c *Client, endpoint string) *fault {
 	ctx, end := context.WithCancelCause(parent)
 	defer end(nil)
-	silence := newStall(e.c.attempt, end)
+	silence := newStall(c.attempt, end)
 	defer silence.timer.Stop()
-	hr, err := e.c.build(ctx, endpoint, e.request)
+	hr, err := c.build(ctx, endpoint, e.request)
 	if err != nil {
 		return &fault{Error: refused(err)}
 	}
-	answer, _, err := e.c.send(hr)
+	answer, _, err := c.send(hr)
 	if err != nil {
 		return broken(endpoint, e.request, silenced(parent, ctx, err), false)
 	}

@@ -211,7 +211,7 @@ func (c *Client) newSeat(ctx context.Context, ask apiv1.Checkout, lease *apiv1.L
 	own.anchors = true
 	own.attempt = min(c.attempt, seconds(lease.TTL)/answers)
 	// The seat stays with its node, whichever the client's other calls use.
-	own.preferred = new(atomic.Int32)
+	own.preferred = new(atomic.Pointer[string])
 	own.preferred.Store(c.preferred.Load())
 	s := seatFor(ctx, ask, lease)
 	s.c = &own
@@ -468,7 +468,7 @@ func (s *Seat) renew(ctx context.Context, patient bool) renewal {
 	lease := s.Lease()
 	idle := uint32(s.idle.reported / time.Second) //nolint:gosec // G115: at most maxIdle
 	if home := s.cut.home.Load(); home != nil {
-		s.c.preferred.Store(*home)
+		s.c.preferred.Store(home)
 	}
 	ask := apiv1.Renewal{Handle: lease.Handle, Idle: idle}
 	a, err := s.c.renew(ctx, lease.ID, ask, patient)

@@ -29,9 +29,9 @@ type riding struct {
 	// followed is true once the program has asked for the Seat's events.
 	followed atomic.Bool
 
-	// home is the index of the nearest endpoint, or nil if it is not known. moves is true until
+	// home is the nearest endpoint, or nil if it is not known. moves is true until
 	// the seat is renewed there.
-	home  atomic.Pointer[int32]
+	home  atomic.Pointer[string]
 	moves atomic.Bool
 
 	// Only the keep goroutine uses the rest.
@@ -140,9 +140,9 @@ func timeOfDay(now time.Time, left time.Duration) string {
 // preferCluster asks the other nodes once, after an extension. A desktop that still reaches the
 // majority then notices nothing, and hears if its seat was revoked.
 func (s *Seat) preferCluster(ctx context.Context, extended renewal, ask apiv1.Renewal) renewal {
-	others := *s.c
-	others.endpoints = slices.DeleteFunc(s.c.Endpoints(), func(e string) bool { return e == extended.answer.Endpoint })
-	others.preferred, others.waiting, others.oneRound = new(atomic.Int32), nil, true
+	others := *s.c.current()
+	others.endpoints = slices.DeleteFunc(others.Nodes(), func(e string) bool { return e == extended.answer.Endpoint })
+	others.preferred, others.waiting, others.oneRound = new(atomic.Pointer[string]), nil, true
 	if len(others.endpoints) == 0 {
 		return extended
 	}
@@ -151,8 +151,7 @@ func (s *Seat) preferCluster(ctx context.Context, extended renewal, ask apiv1.Re
 	defer cancel()
 	a, err := others.RenewWith(ctx, s.Lease().ID, ask)
 	if ended(err) || err == nil && a.Value.CutOff == "" {
-		i := slices.Index(s.c.endpoints, others.endpoints[others.preferred.Load()])
-		s.c.preferred.Store(int32(i)) //nolint:gosec // G115: an index of a short list
+		s.c.preferred.Store(&others.endpoints[others.first()])
 		return renewal{a, err}
 	}
 	return extended

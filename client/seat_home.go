@@ -19,7 +19,7 @@ const (
 
 // settle starts keepHome, once the seat is known to ride out cuts.
 func (s *Seat) settle(ridesOut bool) {
-	if ridesOut && s.cut.settled == nil && len(s.c.endpoints) > 1 {
+	if ridesOut && s.cut.settled == nil && s.c.discovery != nil {
 		s.cut.settled = make(chan struct{})
 		go s.keepHome()
 	}
@@ -31,31 +31,51 @@ func (s *Seat) settle(ridesOut bool) {
 func (s *Seat) keepHome() {
 	defer close(s.cut.settled)
 	for goesOn := sleep(s.ctx, settleIn); goesOn; {
-		ctx, cancel := context.WithTimeout(s.ctx, s.c.attempt)
-		at := int(s.c.preferred.Load())
-		home, missing := nearest.Find(len(s.c.endpoints), at, func(i int) (bool, bool) { return s.c.greet(ctx, s.c.endpoints[i]) })
-		cancel()
-		if s.cut.home.Store(new(int32(home))); home != at { //nolint:gosec // G115: an index of a short list
-			s.cut.moves.Store(true)
-			s.poke()
-		}
-		goesOn = s.awaitSearch(missing)
+		c := s.c.current()
+		goesOn = s.awaitSearch(c, s.findHome(c))
 	}
 }
 
-// awaitSearch waits until the next search is due, or a missing node is back. It returns false if the seat has ended.
-func (s *Seat) awaitSearch(missing []int) bool {
+// findHome moves the renewals to the nearest of c's endpoints. It returns those that didn't respond.
+func (s *Seat) findHome(c *Client) (missing []int) {
+	if len(c.endpoints) == 1 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(s.ctx, c.attempt)
+	defer cancel()
+	at := c.first()
+	home, missing := nearest.Find(len(c.endpoints), at, func(i int) (bool, bool) { return c.greet(ctx, c.endpoints[i]) })
+	s.cut.home.Store(&c.endpoints[home])
+	if home != at {
+		s.cut.moves.Store(true)
+		s.poke()
+	}
+	return missing
+}
+
+// awaitSearch waits until the next search is due, a missing node is back, or the members have changed. It returns
+// false if the seat has ended.
+func (s *Seat) awaitSearch(c *Client, missing []int) bool {
 	pause := searchEvery
 	if len(missing) > 0 {
 		pause = min(missEvery, max(settleIn, seconds(s.Lease().TTL)/renewals))
 	}
 	back := func(i int) bool {
-		ctx, cancel := context.WithTimeout(s.ctx, s.c.attempt)
+		ctx, cancel := context.WithTimeout(s.ctx, c.attempt)
 		defer cancel()
-		return s.c.isThere(ctx, s.c.endpoints[i])
+		return c.isThere(ctx, c.endpoints[i])
 	}
-	for left := searchEvery; left > 0 && sleep(s.ctx, pause) && !slices.ContainsFunc(missing, back); {
-		left -= pause
+	for left := searchEvery; left > 0; left -= pause {
+		select {
+		case <-s.ctx.Done():
+			return false
+		case <-c.known.changed:
+			return true
+		case <-time.After(pause):
+		}
+		if slices.ContainsFunc(missing, back) {
+			break
+		}
 	}
 	return s.ctx.Err() == nil
 }

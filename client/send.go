@@ -26,6 +26,9 @@ func (c *Client) send(hr *http.Request) (_ *http.Response, nothingSent bool, _ e
 	begun := time.Now()
 	answer, err := c.http.Do(hr.WithContext(ctx))
 	if err == nil {
+		if c.discovery != nil {
+			c.discovery.learn(hr.URL, answer.Header)
+		}
 		return answer, false, nil
 	}
 	info := got.Load()

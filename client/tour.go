@@ -53,15 +53,6 @@ func (t *rotation) next(now time.Time) (s *stop, wait time.Duration) {
 	return s, wait
 }
 
-func (t *rotation) index(s *stop) int32 {
-	for i := range t.stops {
-		if &t.stops[i] == s {
-			return int32(i)
-		}
-	}
-	return 0
-}
-
 // failure pauses a stop for the time that its node asked for, or else for a growing back-off.
 // Jitter keeps clients from all returning to a recovered node at once.
 func (s *stop) failure(now time.Time, after time.Duration) {

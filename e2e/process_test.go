@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"runtime"
 	"strings"
 	"sync"
@@ -44,7 +45,8 @@ func cleanEnvironment() []string {
 			env = append(env, entry)
 		}
 	}
-	return env
+	// Clients would otherwise remember their clusters in the developer's home.
+	return append(env, "XDG_CONFIG_HOME="+filepath.Join(filepath.Dir(program), "config"))
 }
 
 // alive is false once the process is reaped.

@@ -63,14 +63,9 @@ func runCheck(s *command.Session) error {
 		return err
 	}
 	defer c.Close()
-	nodes := askNodes(s.Ctx(), c)
+	checks, verdict := askCluster(s.Ctx(), c)
 	source := cmp.Or(file.Path, "from flags and environment variables")
-	all := append([]finding{found("connection", source, nil)}, nodes...)
-	verdict := nodes[0]
-	if at := slices.IndexFunc(nodes, func(f finding) bool { return f.OK }); at >= 0 {
-		verdict = askToken(s.Ctx(), c, nodes[at].Check)
-		all = append(all, verdict)
-	}
+	all := append([]finding{found("connection", source, nil)}, checks...)
 	err = s.PrintOwn(map[string]any{"checks": all}, func(p *command.Page) {
 		var rows [][]string
 		var advice []string
@@ -96,13 +91,28 @@ func runCheck(s *command.Session) error {
 	return command.Ended{Code: failure.Exit}
 }
 
+// askCluster checks each node and the token. verdict is the finding that decides the exit status.
+func askCluster(ctx context.Context, c *client.Client) (all []finding, verdict finding) {
+	asked := c.Nodes()
+	all = askNodes(ctx, c, asked)
+	if !slices.ContainsFunc(all, func(f finding) bool { return f.OK }) {
+		return all, all[0]
+	}
+	verdict = askToken(ctx, c)
+	// The response to that request may have named other members.
+	nodes := c.Nodes()
+	all = slices.DeleteFunc(all, func(f finding) bool { return !slices.Contains(nodes, f.Check) })
+	learned := slices.DeleteFunc(nodes, func(endpoint string) bool { return slices.Contains(asked, endpoint) })
+	return slices.Concat(all, askNodes(ctx, c, learned), []finding{verdict}), verdict
+}
+
 // askNodes asks all nodes at once whether they are ready.
-func askNodes(ctx context.Context, c *client.Client) []finding {
+func askNodes(ctx context.Context, c *client.Client, endpoints []string) []finding {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	all := make([]finding, len(c.Endpoints()))
+	all := make([]finding, len(endpoints))
 	var asking sync.WaitGroup
-	for i, endpoint := range c.Endpoints() {
+	for i, endpoint := range endpoints {
 		asking.Go(func() {
 			node, err := c.At(endpoint)
 			if err == nil {
@@ -128,12 +138,8 @@ func proxyOf(endpoint string) string {
 	return ""
 }
 
-func askToken(ctx context.Context, c *client.Client, endpoint string) finding {
-	node, err := c.At(endpoint)
-	if err != nil {
-		return found("token", "", err)
-	}
-	a, err := node.Principal(ctx)
+func askToken(ctx context.Context, c *client.Client) finding {
+	a, err := c.Principal(ctx)
 	if err != nil {
 		f := found("token", "", err)
 		if e := (*client.Error)(nil); errors.As(err, &e) && e.Code == apiv1.CodeUnauthorized {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -77,7 +78,9 @@ func (s *Session) ClientOptions() (o client.Options, err error) {
 	o.Endpoints = s.givenEndpoints()
 	if o.Endpoints == nil {
 		o.Endpoints = splitEndpoints(cmp.Or(strings.Join(saved.Endpoints, ","), defaultEndpoints))
+		o.Discover = saved.Endpoints != nil
 	}
+	o.MembersDir = connection.MembersDirectory(s.Getenv)
 	o.Timeout, err = s.Timeout()
 	if err != nil {
 		return o, err
@@ -99,6 +102,20 @@ func (s *Session) ClientOptions() (o client.Options, err error) {
 		o.Token = saved.Token
 	}
 	return o, err
+}
+
+// EachNode returns the addresses for a command that asks nodes one by one. These are exactly those of the flag or
+// the environment. Saved addresses count only while they are current, and the members replace them if none is.
+func (s *Session) EachNode(c *client.Client) []string {
+	if s.givenEndpoints() != nil {
+		return c.Endpoints()
+	}
+	nodes := c.Nodes()
+	current := slices.DeleteFunc(c.Endpoints(), func(endpoint string) bool { return !slices.Contains(nodes, endpoint) })
+	if len(current) == 0 {
+		return nodes
+	}
+	return current
 }
 
 // givenEndpoints are those of the flag or the environment, or nil.

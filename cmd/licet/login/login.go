@@ -204,6 +204,7 @@ func (x *saved) connect(s *command.Session) (*client.Client, error) {
 		return nil, err
 	}
 	o := client.Options{Endpoints: x.Endpoints, Token: x.Token, CA: x.Authority(), Timeout: timeout}
+	o.Discover, o.MembersDir = true, connection.MembersDirectory(s.Getenv)
 	if x.ClientCert != "" {
 		var badCert, badKey error
 		o.Certificate, badCert = s.ReadPEM("--client-cert", x.ClientCert)

@@ -57,11 +57,11 @@ func declareDark(s *command.Session) error {
 // refuseLivingSite looks for a node of the site that the operator reaches although the cluster doesn't.
 func refuseLivingSite(s *command.Session, c *client.Client, site string) error {
 	// A single endpoint checks for itself.
-	if s.Bool("force") || len(c.Endpoints()) == 1 {
+	if s.Bool("force") || len(c.Nodes()) == 1 {
 		return nil
 	}
 	here := func(x apiv1.RidingSite) bool { return x.Here }
-	for _, x := range health.AskAll(s.Ctx(), c, c.Endpoints()) {
+	for _, x := range health.AskAll(s.Ctx(), c, c.Nodes()) {
 		if v := x.Value; v != nil && (v.Site == site || v.ID == site) && !v.LostData && (!v.Ready || v.Riding != nil && slices.ContainsFunc(*v.Riding, here)) {
 			return &command.Failure{
 				Exit: command.ExitRefused, Code: string(apiv1.CodeSiteAnswers),

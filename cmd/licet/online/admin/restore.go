@@ -142,7 +142,7 @@ func restoreThroughLeader(s *command.Session, o client.RestoreOf, file io.Reader
 // leaderOf finds the leader's endpoint by asking the nodes.
 func leaderOf(ctx context.Context, s *command.Session, c *client.Client) (*client.Client, error) {
 	var last error
-	for _, endpoint := range c.Endpoints() {
+	for _, endpoint := range s.EachNode(c) {
 		one, err := c.At(endpoint)
 		if err != nil {
 			return nil, s.Usagef("%v", err)

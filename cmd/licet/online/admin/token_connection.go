@@ -39,7 +39,7 @@ func beginConnection(s *command.Session, name string) (*connectionFile, error) {
 	}
 	a, err := c.Members(s.Ctx())
 	var members []apiv1.Member
-	known := c.Endpoints()
+	known := s.EachNode(c)
 	switch {
 	case err == nil:
 		members = a.Value.Members

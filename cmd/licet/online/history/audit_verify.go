@@ -167,17 +167,15 @@ func trailIn(dir string) (string, error) {
 
 // nodeChains asks each endpoint for itself.
 func nodeChains(s *command.Session) ([]nodeChain, error) {
-	o, err := s.ClientOptions()
+	all, err := s.Connect(nil)
 	if err != nil {
 		return nil, err
 	}
 	var list []nodeChain
 	var last error
 	answered := false
-	for _, endpoint := range o.Endpoints {
-		one := o
-		one.Endpoints = []string{endpoint}
-		c, err := client.New(one)
+	for _, endpoint := range s.EachNode(all) {
+		c, err := all.At(endpoint)
 		if err != nil {
 			return nil, s.Usagef("%v", err)
 		}

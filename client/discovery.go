@@ -1,0 +1,151 @@
+package client
+
+import (
+	"errors"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/connection"
+)
+
+// discovery follows the cluster's members through the headers of its responses (rule E5). It is
+// safe for concurrent use.
+type discovery struct {
+	// given is Options.Endpoints, and file is where the members are remembered, or "".
+	given []string
+	file  string
+
+	learning sync.Mutex
+	latest   atomic.Pointer[membership]
+}
+
+// membership is what a client knows at one moment. It is immutable.
+type membership struct {
+	connection.Members
+	// version is the value for connection.ClusterHeader.
+	version string
+	// endpoints are the addresses to try, and changed is closed when others replace them.
+	endpoints []string
+	changed   chan struct{}
+}
+
+// newDiscovery returns nil for a client that stays with its one endpoint.
+func newDiscovery(o Options, given []string) *discovery {
+	if len(given) == 1 && !o.Discover {
+		return nil
+	}
+	d := &discovery{given: given, file: connection.MembersFile(o.MembersDir, given, o.CA)}
+	m := &membership{version: connection.Unknown, changed: make(chan struct{})}
+	if d.file != "" {
+		m.Members = connection.ReadMembers(d.file, given)
+	}
+	if m.Cluster != "" {
+		m.version = m.Cluster + "/"
+	}
+	m.endpoints = m.InOrder(given)
+	d.latest.Store(m)
+	return d
+}
+
+// learn takes the members from the response to a request for target, if it lists them.
+func (d *discovery) learn(target *url.URL, h http.Header) {
+	version := h.Get(connection.ClusterHeader)
+	if version == "" {
+		return
+	}
+	cluster, _, _ := strings.Cut(version, "/")
+	listed := strings.FieldsFunc(h.Get(connection.EndpointsHeader), func(r rune) bool { return r == ',' || r == ' ' })
+	d.learning.Lock()
+	defer d.learning.Unlock()
+	old := d.latest.Load()
+	members := old.Update(d.given, target.Scheme+"://"+target.Host, cluster, listed)
+	m := &membership{Members: members, version: version, changed: old.changed}
+	m.endpoints = m.InOrder(d.given)
+	if !slices.Equal(m.endpoints, old.endpoints) {
+		m.changed = make(chan struct{})
+		defer close(old.changed)
+	}
+	d.latest.Store(m)
+	if d.file != "" && !m.Equal(old.Members) {
+		// Without a writable directory, only this process knows the members.
+		_ = m.Save(d.file)
+	}
+}
+
+// Nodes returns the addresses that the client tries now: its Endpoints, without those of nodes that
+// have left the cluster, and then those of the other members that it has learned of.
+func (c *Client) Nodes() []string { return slices.Clone(c.current().endpoints) }
+
+// current returns the client for one call, whose endpoints are the nodes that are known now.
+func (c *Client) current() *Client {
+	if c.discovery == nil || c.known != nil {
+		return c
+	}
+	now := *c
+	now.known = c.discovery.latest.Load()
+	now.endpoints = now.known.endpoints
+	return &now
+}
+
+// startOver returns the client and the rotation with which a call continues. If no known node has
+// responded, the learned addresses may be out of reach, or the cluster may have been rebuilt. The
+// call then tries all the given addresses as if the client had learned nothing.
+func (c *Client) startOver(t *rotation, h *history) (*Client, *rotation) {
+	if c.known == nil || c.startedOver || c.oneRound {
+		return c, t
+	}
+	if len(h.silent) < len(c.endpoints) || h.lastProblem != nil || h.doubt != nil {
+		return c, t
+	}
+	if len(c.known.Former) == 0 && !h.otherCluster {
+		return c, t
+	}
+	again := *c
+	again.startedOver, again.endpoints = true, slices.Concat(c.known.Former, c.endpoints)
+	return &again, newRotation(again.endpoints, 0)
+}
+
+// nameCluster tells the node which cluster and members the client knows.
+func (c *Client) nameCluster(header http.Header, endpoint string, r *request) {
+	switch {
+	case c.known == nil, r.here:
+	case c.startedOver && slices.Contains(c.discovery.given, endpoint):
+		header.Set(connection.ClusterHeader, connection.Unknown)
+	default:
+		header.Set(connection.ClusterHeader, c.known.version)
+	}
+}
+
+// The causes of a failed attempt at an address where the client's cluster is no longer.
+var (
+	errOtherCluster = errors.New("belongs to another cluster")
+	errFormerMember = errors.New("no longer a member of the cluster")
+)
+
+// dismissStranger treats a failure at such an address like no response, so that whoever has the
+// address now can't end the call.
+func (c *Client) dismissStranger(endpoint string, f *fault) *fault {
+	if f == nil || c.known == nil || f.unknown {
+		return f
+	}
+	_, otherCluster := f.Facts[connection.OtherClusterFact]
+	rejected := f.Code == apiv1.CodeUnauthorized
+	var cause error
+	switch {
+	case otherCluster, rejected && c.startedOver && c.answered.Load():
+		cause = errOtherCluster
+	case !slices.Contains(c.known.Former, endpoint):
+		return f
+	case rejected, f.Raw == nil && f.Code != CodeUnproven:
+		cause = errFormerMember
+	default:
+		return f
+	}
+	e := &Error{Code: CodeUnreachable, Detail: cause.Error(), Meta: Meta{Endpoint: endpoint}, cause: cause}
+	return &fault{Error: e, again: true, elsewhere: true}
+}
