@@ -86,9 +86,11 @@ func personForget(s *command.Session) error {
 			"records", noun.Number(x.Records)+", besides the audit trail",
 			"disks cleared|erased from nodes", strings.Join(cleared, ", "))
 		p.Line("")
-		p.Done("erase", "the name wherever it appears in the audit trail and the reports")
 		if x.Records == 0 {
-			p.Line("There is nothing else to erase: no named user, list or token has this name.")
+			p.Line("No named user, list or token has this name. If you expected one, check the spelling.")
+			p.Done("erase", "the name from the audit trail and the reports, if it appears there")
+		} else {
+			p.Done("erase", "the name wherever it appears in the audit trail and the reports")
 		}
 		if len(x.Customers) > 0 {
 			p.Line("\n%s Use --customer to erase it for only one.", command.Clean(noun.Namesakes(x.Customers)))
