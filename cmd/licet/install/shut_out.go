@@ -49,14 +49,19 @@ func ShutOut() *cli.Command {
 				Usage: "instead of NODE, a few days later: " +
 					"invalidate the old secrets that were kept so that programs could keep running",
 			},
-			&cli.BoolFlag{Name: "force", Usage: "with --finish: continue even if programs would stop"},
+			&cli.BoolFlag{
+				Name: "force",
+				Usage: "with NODE: revoke a new machine that has the name of a revoked one; " +
+					"with --finish: continue even if programs would stop",
+			},
 		},
 		About: "Run it as root on another node, while all other members are running. No node stops, and programs\n" +
 			"keep their seats.\n" +
 			"The command replaces the CA, the operator token and the cluster's keys, and revokes people's\n" +
 			"tokens. The programs' tokens, the old CA and everything signed with the old key keep working\n" +
 			"until you have distributed replacements and run --finish.\n" +
-			"If the command is interrupted, run it again.\n" +
+			"If the command is interrupted, run it again. Once it has succeeded, running it again for the same\n" +
+			"NODE changes nothing.\n" +
 			"Exit code 3: the request was rejected, and nothing was changed.",
 	}.Command()
 }
@@ -66,8 +71,8 @@ func runShutOut(s *command.Session) error {
 	switch named, other := len(s.Args) > 0, s.Bool("no-member") || s.Bool("finish"); {
 	case named == other, s.Bool("no-member") && s.Bool("finish"):
 		return s.Usagef("specify exactly one of NODE, --no-member and --finish")
-	case s.Bool("force") && !s.Bool("finish"):
-		return s.Usagef("--force requires --finish")
+	case s.Bool("force") && s.Bool("no-member"):
+		return s.Usagef("--force requires NODE or --finish")
 	case named:
 		if x.node = s.Args[0]; !command.IsNodeID(x.node) {
 			return s.Usagef("NODE: %.80q is not a valid node id: "+
@@ -85,19 +90,49 @@ func runShutOut(s *command.Session) error {
 }
 
 func (x *shutOut) begin() error {
-	if x.node != "" && !x.isMember && x.last.Name == health.ShutOutDone(x.node) {
-		// Another run would spoil the files and the key that were handed out since.
-		p := x.plan(only(x.tokens, x.wasKnown), x.keys[1:])
-		p.Changes = sentences{fmt.Sprintf("Node %s was already revoked at %s, so nothing was changed. "+
-			"To replace the secrets again, use --no-member instead of the node's name.",
-			x.node, noun.When(x.last.Created))}
-		return x.PrintOwn(p, p.show)
+	// After an interruption, the secrets have to be replaced anyway.
+	resumes := x.last.Name == health.ShutOutBegun && !x.isMember
+	if earlier := x.revokedAt(); !earlier.IsZero() && !resumes && !x.Bool("force") {
+		return x.sayAlreadyRevoked(earlier)
 	}
 	// Until the authority is replaced, the thief can pose as a member and fetch keys. Until the tokens are, he can
 	// export the signing key. So that key comes last.
 	begun := func() error { return x.mark(health.ShutOutBegun, ofPeople) }
 	done := func() error { return x.mark(health.ShutOutDone(x.node), ofPeople) }
 	return x.carryOut(x.plan(x.tokens, x.keys), begun, x.removeNode, x.replaceAuthority, x.replaceTokenFiles, begun, x.rotateKeys, done)
+}
+
+// revokedAt returns when a node of this name was last revoked, or zero.
+func (x *shutOut) revokedAt() time.Time {
+	for _, mark := range slices.Backward(x.marks) {
+		if x.node != "" && mark.Name == health.ShutOutDone(x.node) {
+			return mark.Created
+		}
+	}
+	return time.Time{}
+}
+
+// sayAlreadyRevoked responds to a repeated command, which would otherwise remove the node's replacement, and
+// invalidate the files and keys that have been distributed since.
+func (x *shutOut) sayAlreadyRevoked(at time.Time) error {
+	const again = "If a new machine with this name was stolen too, add --force."
+	if x.isMember {
+		return command.Failf(command.ExitRefused,
+			"`licet cluster revoke-node --finish --dry-run` shows what is left to do. "+again,
+			"node %s was already revoked at %s. The current member %[1]s joined later. Nothing was changed.",
+			x.node, noun.When(at))
+	}
+	var p plan
+	if x.last.Name != health.ShutOutFinished {
+		p = x.plan(only(x.tokens, x.wasKnown), x.keys[1:])
+	}
+	said := fmt.Sprintf("Node %s was already revoked at %s, so nothing was changed. %s", x.node, noun.When(at), again)
+	p.Changes = sentences{said}
+	return x.PrintOwn(p, func(page *command.Page) {
+		page.Line("%s", said)
+		p.Changes = nil
+		p.show(page)
+	})
 }
 
 func (x *shutOut) carryOut(p plan, steps ...func() error) error {
@@ -275,7 +310,8 @@ func (x *shutOut) finish() error {
 	}
 	p := x.planToFinish(only(x.tokens, x.wasKnown))
 	if len(p.Stops) > 0 && !x.Bool("force") && !x.Bool("dry-run") {
-		return command.Failf(command.ExitRefused, "Resolve this first, or add --force.",
+		return command.Failf(command.ExitRefused,
+			"Distribute the new tokens and load the new contracts first. If you have done that, add --force.",
 			"programs may stop, so nothing was changed. %s", strings.Join(p.Stops, " "))
 	}
 	return x.carryOut(p, func() error { return x.revoke(x.wasKnown) }, x.retireKeys, x.dropFormerAuthorities, func() error { return x.mark(health.ShutOutFinished, health.MarksShutOut) })

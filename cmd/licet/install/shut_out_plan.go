@@ -9,12 +9,12 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/online/health"
-	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/internal/noun"
 )
 
-// lately is how long after its last recorded use a token may still be in use.
-const lately = 2 * fsm.TokenUseStep * time.Millisecond
+// lately is for how long a token must have been unused to count as replaced. Desktops are off at night and over a
+// long weekend.
+const lately = 7 * 24 * time.Hour
 
 // plan is what `licet cluster revoke-node` tells the operator.
 type plan struct {
@@ -108,7 +108,9 @@ func (x *shutOut) plan(tokens []apiv1.Token, keys []string) (p plan) {
 }
 
 func (x *shutOut) planToFinish(stolen []apiv1.Token) (p plan) {
-	used := tokenList(only(stolen, func(t apiv1.Token) bool { return t.Used != nil && time.Since(*t.Used) < lately }))
+	used := listOf(x.stillInUse(stolen), func(t apiv1.Token) string {
+		return fmt.Sprintf("%s (id %d, last used at about %s)", t.Name, t.ID, noun.When(*t.Used))
+	})
 	contracts := x.boundTo(x.keys[1:])
 	p.Changes.add(len(stolen) > 0, "These tokens are revoked: %s.", tokenList(stolen))
 	p.Changes.add(len(x.keys) > 1,
@@ -118,13 +120,27 @@ func (x *shutOut) planToFinish(stolen []apiv1.Token) (p plan) {
 		strings.Join(x.keys[1:], ", "))
 	p.Changes.add(x.replacesAuthority() && x.config.APIUsesOwnCertificate(),
 		"Clients that trust only the old CA can no longer connect.")
-	p.Stops.add(used != "", "These old tokens were used in the last two hours: %s.", used)
+	p.Stops.add(used != "", "These old tokens may still be in use: %s.", used)
 	p.Stops.add(contracts != "",
 		"These contracts are still signed for an old key, so the vendors' programs will reject their seats: %s.",
 		contracts)
 	p.ToDo.add(true, "Write a new recovery file with `licet cluster recovery-file FILE`, and destroy the old one.")
 	p.ToDo.add(true, "If anybody verifies offline with the cluster's public keys, give them a file without the old ones: `licet cluster keys --out FILE`.")
 	return p
+}
+
+// stillInUse returns the old tokens that programs may depend on. As long as no program has used a new token, an old
+// one counts however long ago it was used, because the company may be closed for the holidays.
+func (x *shutOut) stillInUse(stolen []apiv1.Token) []apiv1.Token {
+	replaced := slices.ContainsFunc(x.tokens, func(t apiv1.Token) bool {
+		return t.ID > x.last.ID && ofPrograms(t) && t.Used != nil
+	})
+	return only(stolen, func(t apiv1.Token) bool {
+		if t.Used == nil || t.State != apiv1.TokenStateActive {
+			return false
+		}
+		return !replaced || t.Leases > 0 || time.Since(*t.Used) < lately
+	})
 }
 
 // boundTo lists the contracts whose seats are proven through one of some keys.

@@ -26,7 +26,8 @@ type shutOut struct {
 	members     []apiv1.Member
 	authorities map[string][]byte
 
-	// last says how far an earlier run has come.
+	// marks are the tokens that earlier runs have left, and last is the newest of them.
+	marks     []apiv1.Token
 	last      apiv1.Token
 	tokens    []apiv1.Token
 	contracts []apiv1.Contract
@@ -118,9 +119,10 @@ func (x *shutOut) readCluster() (err error) {
 	if x.tokens, err = health.AllTokens(ctx, x.api.Tokens); err != nil {
 		return err
 	}
-	if x.last, err = health.LastShutOut(ctx, x.api); err != nil {
+	if x.marks, err = health.ShutOutMarks(ctx, x.api); err != nil {
 		return err
 	}
+	x.last = health.LastMark(x.marks)
 	contracts, err := command.Pages(func(after string) (*client.Answer[apiv1.ContractList], error) {
 		return x.api.Contracts(ctx, client.ContractPage{After: after})
 	}, func(l *apiv1.ContractList) string { return l.Next })

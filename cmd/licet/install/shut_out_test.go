@@ -212,7 +212,8 @@ func TestStolenNode(t *testing.T) {
 	first.sign(dir, 2)
 	stop()
 	stop = work(t, dir, "new.licet")
-	// The test doesn't wait until the old token has rested for two hours.
+	shutOut(command.ExitRefused, "may still be in use: desktops", "--finish")
+	// The test doesn't wait until the old token has been unused for a week.
 	forced := strings.NewReplacer("--finish\n", "--finish --force")
 	if said := first.follow("Finish the revocation", dir, forced); strings.Contains(said, "acme") {
 		t.Error(said)
@@ -220,7 +221,17 @@ func TestStolenNode(t *testing.T) {
 	left()
 	stop()
 	shutOut(0, "Nothing is left", "--finish")
-	newSite(t, "paris", first.clock).join(tokenIn(first.want(0, "", "invite", "--config", first.config())))
+	shutOut(0, "was already revoked", "paris")
+
+	t.Log("a new machine takes the name, and is revoked only on purpose")
+	ca, successor := first.read("ca.pem"), newSite(t, "paris", first.clock)
+	successor.join(tokenIn(first.want(0, "", "invite", "--config", first.config())))
+	shutOut(command.ExitRefused, "The current member paris joined later", "paris")
+	if !bytes.Equal(ca, first.read("ca.pem")) {
+		t.Error("a repeated command has replaced the CA")
+	}
+	successor.removed = true
+	shutOut(0, "Member paris is removed", "paris", "--force")
 }
 
 // Wherever the change of the files stops, the nodes start again with them, and another run from the other node works.

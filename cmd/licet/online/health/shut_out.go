@@ -43,20 +43,26 @@ func MarksShutOut(x apiv1.Token) bool {
 	return string(x.Role) == string(fsm.Operator) && (x.Name == ShutOutBegun || x.Name == ShutOutFinished || strings.HasPrefix(x.Name, ShutOutDone("")))
 }
 
-// LastShutOut returns the newest token of `licet cluster revoke-node`. Its name is empty if there is none.
-func LastShutOut(ctx context.Context, c *client.Client) (last apiv1.Token, err error) {
+// ShutOutMarks returns the tokens that `licet cluster revoke-node` has made, oldest first.
+func ShutOutMarks(ctx context.Context, c *client.Client) ([]apiv1.Token, error) {
 	active, err := AllTokens(ctx, c.Tokens)
 	revoked, more := AllTokens(ctx, c.RevokedTokens)
-	for _, x := range slices.Concat(active, revoked) {
-		if MarksShutOut(x) && x.ID > last.ID {
-			last = x
-		}
+	marks := slices.DeleteFunc(slices.Concat(active, revoked), func(x apiv1.Token) bool { return !MarksShutOut(x) })
+	slices.SortFunc(marks, func(a, b apiv1.Token) int { return cmp.Compare(a.ID, b.ID) })
+	return marks, cmp.Or(err, more)
+}
+
+// LastMark returns the newest of the marks. Its name is empty if there is none.
+func LastMark(marks []apiv1.Token) apiv1.Token {
+	if len(marks) == 0 {
+		return apiv1.Token{}
 	}
-	return last, cmp.Or(err, more)
+	return marks[len(marks)-1]
 }
 
 func (d *doctor) examineShutOut(c *client.Client) {
-	switch last, err := LastShutOut(d.Ctx(), c); {
+	marks, err := ShutOutMarks(d.Ctx(), c)
+	switch last := LastMark(marks); {
 	case err != nil, last.Name == "", last.Name == ShutOutFinished:
 	case last.Name == ShutOutBegun:
 		d.warn("keys", "Run the same command again, as root on a node.", "`licet cluster revoke-node` was interrupted at %s, so the lost machine's secrets may still work", noun.When(last.Created))
