@@ -56,6 +56,9 @@ func (c *Certificates) AuthorityKey() []byte {
 	return nil
 }
 
+// HasFormerAuthority reports whether the node still serves clients that trust only a former authority.
+func (c *Certificates) HasFormerAuthority() bool { return len(c.current.Load().former) > 0 }
+
 func readFormer(keyFile []byte) (list []*Authority, _ error) {
 	for block, rest := pem.Decode(keyFile); block != nil; block, rest = pem.Decode(rest) {
 		if block.Type != formerBlock {
