@@ -8393,7 +8393,25 @@ components:
         certificate_ends: {type: string, format: date-time, description: "When the first of the member's certificates expires."}
         safeguards: {$ref: "#/components/schemas/Safeguards"}
         rollback: {$ref: "#/components/schemas/Rollback"}
+        gossip: {$ref: "#/components/schemas/MemberGossip"}
         miscounted: {type: string, description: "The internal counters that the member has found to be wrong, separated by commas. Omitted once the cluster has rebuilt them.", x-go-type-skip-optional-pointer: true}
+    MemberGossip:
+      type: object
+      additionalProperties: false
+      description: Where a member gossips, and which other members it can't reach that way.
+      required: [address]
+      properties:
+        address: {type: string, description: "The address at which other nodes reach the member's gossip port."}
+        no_tcp:
+          type: array
+          items: {type: string}
+          description: The ids of the members that it reaches on the node port, but not with gossip over TCP.
+          x-go-type-skip-optional-pointer: true
+        no_udp:
+          type: array
+          items: {type: string}
+          description: The ids of the members that it reaches on the node port, but not with gossip over UDP.
+          x-go-type-skip-optional-pointer: true
     Safeguards:
       type: object
       additionalProperties: false
@@ -9639,6 +9657,7 @@ components:
         not_ready: {type: string, description: Why the node is not ready., x-go-type-skip-optional-pointer: true}
         brief: {type: boolean, description: "True if the caller belongs to a hosted customer, and may only see whether the node is serving. The other fields are then omitted or zero (rule M7).", x-go-type-skip-optional-pointer: true}
         lost_data: {type: boolean, description: "True if the node has the id of a current or former member, but no data. It is waiting to be replaced.", x-go-type-skip-optional-pointer: true}
+        quorum_lost: {type: boolean, description: "True if so many voters have lost their data that the others can't elect a leader. The cluster then needs `licet cluster recover`.", x-go-type-skip-optional-pointer: true}
         leader: {type: string, description: "The id of the leader, as this node sees it. Omitted if the node knows of no leader.", x-go-type-skip-optional-pointer: true}
         leader_http: {type: string, description: The URL at which the leader serves the API., x-go-type-skip-optional-pointer: true}
         started: {type: string, format: date-time, description: When the process started.}
@@ -10779,6 +10798,7 @@ components:
         revoked: {type: integer, format: uint64, minimum: 0, description: How many of the leases will end as soon as the site is reachable again.}
         until: {type: string, format: date-time, description: When the last of the leases ends if the site stays isolated.}
         here: {type: boolean, description: True if the responding node is itself the isolated one.}
+        gone: {type: boolean, description: "True if the site is not isolated, but the home node of these leases was removed or replaced. Their seats stay taken until the grace period is over, or the site is marked as down.", x-go-type-skip-optional-pointer: true}
     AccessRole:
       description: The role of a token, certificate or user.
       type: string

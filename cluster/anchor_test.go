@@ -107,3 +107,47 @@ func TestAnchorRidesOutTheLossOfTheMajority(t *testing.T) {
 		eventually(t, "the seat of a crashed program comes back", gone(ann.Lease))
 	})
 }
+
+// S2: the seats of a silent node count towards its site's grace period. Once the node is replaced, they stay taken,
+// but no partition is to blame.
+func TestSeatsOfAReplacedNode(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		list := startAll(t, 3)
+		order := followers(t, list)
+		lost, leader := order[0], order[2]
+		leader.putSeats()
+		for name, seconds := range map[string]uint32{"short": 3600, "long": 14400} {
+			pool := &fsmpb.Pool{Name: name, Contract: "seats", Size: 1, TtlMin: 10, TtlDefault: 10, RideOut: seconds}
+			pool.Products = []*fsmpb.PoolProduct{{Name: "cad"}}
+			leader.propose(&fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Create: true, Pool: pool}}})
+			activate := &fsmpb.ActivatePool{Pool: name, Active: true}
+			leader.propose(&fsmpb.Body{Kind: &fsmpb.Body_ActivatePool{ActivatePool: activate}})
+			lost.anchor(seat(name, "ann"))
+		}
+		kept := func(gone bool) func() error {
+			return func() error {
+				if sites, _ := leader.node.Riding(); len(sites) != 1 || sites[0].Seats != 2 || sites[0].Gone != gone {
+					return fmt.Errorf("the leader shows %+v", sites)
+				}
+				return nil
+			}
+		}
+		lost.stop()
+		eventually(t, "the site is unreachable", kept(false))
+		if left := leader.node.Sample().GraceLeft[lost.options.ID]; (left - time.Hour).Abs() > time.Minute {
+			t.Errorf("the shorter grace period has %s left", left)
+		}
+
+		lost.wipe()
+		lost.start()
+		eventually(t, "it says what to do", lost.saysLost)
+		if err := leader.node.Replace(t.Context(), lost.options.ID, byOperator); err != nil {
+			t.Fatal(err)
+		}
+		eventually(t, "it votes again", lost.voter)
+		eventually(t, "the seats belong to the old node", kept(true))
+		if left := leader.node.Sample().GraceLeft; len(left) > 0 {
+			t.Errorf("the metrics show a partition: %v", left)
+		}
+	})
+}

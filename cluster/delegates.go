@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/cluster/internal/keys"
+	"github.com/licet/licet/cluster/internal/rideout"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
@@ -54,7 +55,7 @@ func (n *Node) AnchorAnswers(ctx context.Context, anchor string) bool {
 }
 
 // Riding returns the sites whose seats ride out a cut, as far as this node knows.
-func (n *Node) Riding() (sites []fsm.RidingSite, here bool) { return n.rideout.Riding() }
+func (n *Node) Riding() (sites []rideout.Site, here bool) { return n.rideout.Riding() }
 
 // Propose is like ProposeFor, with the node itself as the principal.
 func (n *Node) Propose(ctx context.Context, c *fsmpb.Command) (*fsmpb.Outcome, error) {

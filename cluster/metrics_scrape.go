@@ -22,6 +22,7 @@ func (n *Node) Sample() metrics.Sample {
 			SpillTime: v.Store.TxStats.GetSpillTime(), RebalanceTime: v.Store.TxStats.GetRebalanceTime(),
 		},
 		Certificates: map[string]time.Time{"node": v.CertificateEnds},
+		GraceLeft:    map[string]time.Duration{},
 	}
 	if v.Reach != nil {
 		sample.TrailReach, sample.TrailWanted = v.Reach.Expected, v.Reach.Wanted
@@ -29,6 +30,9 @@ func (n *Node) Sample() metrics.Sample {
 	sites, _ := n.rideout.Riding()
 	for _, x := range sites {
 		sample.RidingSeats += x.Seats
+		if !x.Gone && x.FirstMs != 0 {
+			sample.GraceLeft[x.Site] = max(0, time.UnixMilli(x.FirstMs).Sub(n.Wall()))
+		}
 	}
 	for _, p := range v.Peers {
 		sample.Peers = append(sample.Peers, metrics.Peer(p))

@@ -71,6 +71,7 @@ func TestMetricsOfACluster(t *testing.T) {
 		measured[i].Watch(func() metrics.Sample {
 			sample := s.node.Sample()
 			sample.Backup, sample.BackupCopy, sample.BackupEvery = time.Now(), time.Now(), time.Hour // the server adds these
+			sample.CopiesBackups = true
 			return sample
 		})
 	}
@@ -214,8 +215,10 @@ func missing(t *testing.T, all []*metrics.Metrics) error {
 	}
 	var errs []error
 	for name := range known {
-		// Audit copies only have metrics if they are configured. Package e2e tests those.
-		if _, there := fed[name]; !there && !strings.HasPrefix(name, "licet_audit_copy_") {
+		// Audit copies only have metrics if they are configured, and grace periods during a partition. Other tests
+		// cover those.
+		conditional := strings.HasPrefix(name, "licet_audit_copy_") || name == "licet_grace_period_left_seconds"
+		if _, there := fed[name]; !there && !conditional {
 			errs = append(errs, fmt.Errorf("%s is not exported", name))
 		}
 	}

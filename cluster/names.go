@@ -123,3 +123,6 @@ type Restore = archive.Restore
 
 // Restored is the result of restoring a backup.
 type Restored = archive.Restored
+
+// RecoverAdvice is the next step when the quorum is lost for good.
+const RecoverAdvice = failure.RecoverAdvice

@@ -35,6 +35,10 @@ func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*c
 	n.guard.DescribeMembership(ctx, request, reply, view)
 	reply.Nonvoter, reply.PreferredSites = n.core.Options.Nonvoter, n.core.Policy.Load().PreferredSites
 	reply.CertificateEndsMs, reply.Miscounted = n.core.CertificateEndsMs(), n.core.Replica.Counts.Wrong(view)
+	reply.QuorumLost = n.watch.QuorumLost()
+	if n.core.Gossip != nil {
+		reply.Gossip = n.core.Gossip.State()
+	}
 	if request.Thorough {
 		reply.Safeguards, reply.Rollback = n.core.Safeguards(), n.upgrade.Rollback()
 	}

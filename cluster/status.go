@@ -1,10 +1,12 @@
 package cluster
 
 import (
+	"errors"
 	"time"
 
 	"github.com/hashicorp/raft"
 
+	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/fsm"
 )
 
@@ -55,6 +57,8 @@ type Status struct {
 	Fault error
 	// Lost is set if the node has a current or former member's id but no data.
 	Lost bool
+	// QuorumLost is set if so many voters have lost their data that the cluster needs a recovery.
+	QuorumLost bool
 }
 
 // Status returns the node's status without contacting other nodes. It is safe for concurrent use.
@@ -68,6 +72,9 @@ func (n *Node) Status() Status {
 		View: view, Fault: n.Ready(), Replica: o.Nonvoter, Clock: n.core.Clock.Compared(), Lost: n.guard.LostData() != nil,
 	}
 	s.TimeAhead, s.Alone = n.timekeeper.TimeAhead(), n.rideout.Alone()
+	if fault, ok := errors.AsType[*failure.Error](s.Fault); ok {
+		s.QuorumLost = fault.QuorumLost
+	}
 	s.LeaderHTTP = n.watch.LeaderURL(s.Leader)
 	for _, m := range n.core.Members() {
 		s.Voter = s.Voter || m.Suffrage == raft.Voter && string(m.ID) == o.ID

@@ -28,6 +28,8 @@ type Surveyed struct {
 	Member bool
 	// Leads is set if the node is the leader of its cluster.
 	Leads bool
+	// QuorumLost is set if the node knows that its cluster needs a recovery.
+	QuorumLost bool
 	// ClockDifference is how far the node's clock is ahead of this machine's.
 	ClockDifference time.Duration
 }
@@ -52,6 +54,7 @@ func Survey(ctx context.Context, certificates *transport.Certificates, addresses
 			list[i] = Surveyed{
 				Address: a.Address, Node: r.Node, Site: r.Site, Version: r.Version, HTTP: r.HttpAddress, Cluster: r.Cluster,
 				Formed: r.Formed, Expect: int(r.Expect), Member: r.Member, Leads: r.Leads, ClockDifference: a.Difference(clock.System{}),
+				QuorumLost: r.QuorumLost != "",
 			}
 		}
 	}

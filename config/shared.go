@@ -89,6 +89,7 @@ func (c Config) Shared() (Shared, error) {
 var usualNames = map[string]string{
 	"http.console_cert": "console.pem", "http.console_key": "console-key.pem",
 	"tls.ca": "ca.pem", "tls.ca_key": "ca-key.pem", "gossip.key_file": "gossip.key", "auth.operator_token_file": "token",
+	"auth.metrics_token_file": "metrics.token",
 }
 
 // Unpack returns the settings for a new node, and the files that they name, by name. It refuses a

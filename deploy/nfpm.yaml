@@ -21,6 +21,9 @@ contents:
   - {dst: /etc/licet, type: dir, file_info: {mode: 0700}}
   - {src: deploy/make-secrets, dst: /usr/share/licet/make-secrets, file_info: {mode: 0755}}
   - {src: deploy/configure-node, dst: /usr/share/licet/configure-node, file_info: {mode: 0755}}
+  - {src: deploy/prometheus/scrape.yaml, dst: /usr/share/licet/prometheus/scrape.yaml, file_info: {mode: 0644}}
+  - {src: deploy/prometheus/alerts.yaml, dst: /usr/share/licet/prometheus/alerts.yaml, file_info: {mode: 0644}}
+  - {src: deploy/grafana/licet.json, dst: /usr/share/licet/grafana/licet.json, file_info: {mode: 0644}}
   - {src: deploy/debian/copyright, dst: /usr/share/doc/licet/copyright, file_info: {mode: 0644}}
   - {src: deploy/debian/lintian-overrides, dst: /usr/share/lintian/overrides/licet, file_info: {mode: 0644}}
   - {src: README.md, dst: /usr/share/doc/licet/README.md, file_info: {mode: 0644}}

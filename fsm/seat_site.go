@@ -18,6 +18,8 @@ type RidingSite struct {
 	Seats, Leases, Revoked uint64
 	// UntilMs is the wall time at which the last of them ends if the site stays cut off.
 	UntilMs int64
+	// FirstMs is the same for the first of them that is not revoked, or 0 if all are.
+	FirstMs int64
 }
 
 // Riding returns the sites that are cut off at a time on the lease clock, sorted by name. cut says
@@ -41,9 +43,12 @@ func (v *View) Riding(leaseMs int64, cut func(node string, overdue bool) bool) (
 			}
 			x.Leases++
 			x.Seats += seen.add(&v.tables, l).number()
-			x.UntilMs = max(x.UntilMs, v.anchorStatus(v.poolNumbered(l.pool), l).UntilMs)
+			until := v.anchorStatus(v.poolNumbered(l.pool), l).UntilMs
+			x.UntilMs = max(x.UntilMs, until)
 			if l.withdrawn() {
 				x.Revoked++
+			} else if x.FirstMs == 0 || until < x.FirstMs {
+				x.FirstMs = until
 			}
 		}
 	}

@@ -2673,6 +2673,9 @@ type Member struct {
 	// ClockOffsetMs How far the member's clock is ahead of the responding node's, in milliseconds. Omitted if the member is unreachable.
 	ClockOffsetMs *int64 `json:"clock_offset_ms,omitempty"`
 
+	// Gossip Where a member gossips, and which other members it can't reach that way.
+	Gossip *MemberGossip `json:"gossip,omitempty"`
+
 	// Healthy True if the member responds and keeps up with the leader.
 	Healthy bool `json:"healthy"`
 
@@ -2705,6 +2708,18 @@ type Member struct {
 
 	// Voter True if the member votes. A new member doesn't vote until it has caught up.
 	Voter bool `json:"voter"`
+}
+
+// MemberGossip Where a member gossips, and which other members it can't reach that way.
+type MemberGossip struct {
+	// Address The address at which other nodes reach the member's gossip port.
+	Address string `json:"address"`
+
+	// NoTCP The ids of the members that it reaches on the node port, but not with gossip over TCP.
+	NoTCP []string `json:"no_tcp,omitempty"`
+
+	// NoUDP The ids of the members that it reaches on the node port, but not with gossip over UDP.
+	NoUDP []string `json:"no_udp,omitempty"`
 }
 
 // MemberGossipKey defines model for MemberGossipKey.
@@ -2860,7 +2875,10 @@ type NodeStatus struct {
 
 	// Queue The writes that are waiting to go into the leader's next log entry.
 	Queue Queue `json:"queue"`
-	Ready bool  `json:"ready"`
+
+	// QuorumLost True if so many voters have lost their data that the others can't elect a leader. The cluster then needs `licet cluster recover`.
+	QuorumLost bool `json:"quorum_lost,omitempty"`
+	Ready      bool `json:"ready"`
 
 	// Riding The isolated sites whose seats are in the partition grace period, as far as this node knows. Omitted if there are none.
 	Riding *[]RidingSite `json:"riding,omitempty"`
@@ -4049,6 +4067,9 @@ type Revision = uint64
 
 // RidingSite A site that is isolated by a network partition, and the seats that are held for it (rule S2).
 type RidingSite struct {
+	// Gone True if the site is not isolated, but the home node of these leases was removed or replaced. Their seats stay taken until the grace period is over, or the site is marked as down.
+	Gone bool `json:"gone,omitempty"`
+
 	// Here True if the responding node is itself the isolated one.
 	Here   bool   `json:"here"`
 	Leases uint64 `json:"leases"`

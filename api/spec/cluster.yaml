@@ -273,11 +273,22 @@ schemas:
         description: "When the first of the member's certificates expires."}
       safeguards: Safeguards
       rollback: Rollback
+      gossip: MemberGossip
       miscounted:
         type: string
         description: >-
           The internal counters that the member has found to be wrong, separated by commas. Omitted once the cluster has
           rebuilt them.
+
+  MemberGossip:
+    description: Where a member gossips, and which other members it can't reach that way.
+    required: [address]
+    properties:
+      address: {type: string, description: The address at which other nodes reach the member's gossip port.}
+      no_tcp: {type: array, items: {type: string},
+        description: "The ids of the members that it reaches on the node port, but not with gossip over TCP."}
+      no_udp: {type: array, items: {type: string},
+        description: "The ids of the members that it reaches on the node port, but not with gossip over UDP."}
 
   Safeguards:
     description: The state of a member's backups and other disaster recovery measures.

@@ -163,6 +163,11 @@ schemas:
         type: boolean
         description: >-
           True if the node has the id of a current or former member, but no data. It is waiting to be replaced.
+      quorum_lost:
+        type: boolean
+        description: >-
+          True if so many voters have lost their data that the others can't elect a leader. The cluster then needs
+          `licet cluster recover`.
       leader: {type: string,
         description: "The id of the leader, as this node sees it. Omitted if the node knows of no leader."}
       leader_http: {type: string, description: The URL at which the leader serves the API.}

@@ -81,3 +81,8 @@ schemas:
       until: {type: string, format: date-time,
         description: When the last of the leases ends if the site stays isolated.}
       here: {type: boolean, description: True if the responding node is itself the isolated one.}
+      gone:
+        type: boolean
+        description: >-
+          True if the site is not isolated, but the home node of these leases was removed or replaced. Their seats stay
+          taken until the grace period is over, or the site is marked as down.

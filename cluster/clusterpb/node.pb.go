@@ -567,7 +567,11 @@ type ProbeReply struct {
 	Rollback          *Rollback   `protobuf:"bytes,104,opt,name=rollback,proto3" json:"rollback,omitempty"`
 	// The names of the counts that the node has found wrong, and that no Recount up to applied_index
 	// has mended.
-	Miscounted    []string `protobuf:"bytes,105,rep,name=miscounted,proto3" json:"miscounted,omitempty"`
+	Miscounted []string `protobuf:"bytes,105,rep,name=miscounted,proto3" json:"miscounted,omitempty"`
+	// If too many voters have lost their data for a leader to be elected, a sentence that says so.
+	QuorumLost string `protobuf:"bytes,106,opt,name=quorum_lost,json=quorumLost,proto3" json:"quorum_lost,omitempty"`
+	// Absent if the node doesn't gossip.
+	Gossip        *GossipState `protobuf:"bytes,107,opt,name=gossip,proto3" json:"gossip,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -903,6 +907,83 @@ func (x *ProbeReply) GetMiscounted() []string {
 	return nil
 }
 
+func (x *ProbeReply) GetQuorumLost() string {
+	if x != nil {
+		return x.QuorumLost
+	}
+	return ""
+}
+
+func (x *ProbeReply) GetGossip() *GossipState {
+	if x != nil {
+		return x.Gossip
+	}
+	return nil
+}
+
+// GossipState says where a node gossips, and which members it can't reach that way.
+type GossipState struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The node's gossip.advertise.
+	Address string `protobuf:"bytes,1,opt,name=address,proto3" json:"address,omitempty"`
+	// The ids of the members that respond on the node port, but not to gossip over TCP or over UDP.
+	NoTcp         []string `protobuf:"bytes,2,rep,name=no_tcp,json=noTcp,proto3" json:"no_tcp,omitempty"`
+	NoUdp         []string `protobuf:"bytes,3,rep,name=no_udp,json=noUdp,proto3" json:"no_udp,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GossipState) Reset() {
+	*x = GossipState{}
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GossipState) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GossipState) ProtoMessage() {}
+
+func (x *GossipState) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GossipState.ProtoReflect.Descriptor instead.
+func (*GossipState) Descriptor() ([]byte, []int) {
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *GossipState) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
+func (x *GossipState) GetNoTcp() []string {
+	if x != nil {
+		return x.NoTcp
+	}
+	return nil
+}
+
+func (x *GossipState) GetNoUdp() []string {
+	if x != nil {
+		return x.NoUdp
+	}
+	return nil
+}
+
 // Safeguards says what a node keeps for a disaster. Times are Unix milliseconds, or 0 for never.
 type Safeguards struct {
 	state                protoimpl.MessageState `protogen:"open.v1"`
@@ -921,7 +1002,7 @@ type Safeguards struct {
 
 func (x *Safeguards) Reset() {
 	*x = Safeguards{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[8]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -933,7 +1014,7 @@ func (x *Safeguards) String() string {
 func (*Safeguards) ProtoMessage() {}
 
 func (x *Safeguards) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[8]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -946,7 +1027,7 @@ func (x *Safeguards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Safeguards.ProtoReflect.Descriptor instead.
 func (*Safeguards) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{8}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Safeguards) GetBackupMs() int64 {
@@ -1025,7 +1106,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[9]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1037,7 +1118,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[9]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1050,7 +1131,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{9}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Rollback) GetVersion() string {
@@ -1089,7 +1170,7 @@ type Recovery struct {
 
 func (x *Recovery) Reset() {
 	*x = Recovery{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[10]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1101,7 +1182,7 @@ func (x *Recovery) String() string {
 func (*Recovery) ProtoMessage() {}
 
 func (x *Recovery) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[10]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1114,7 +1195,7 @@ func (x *Recovery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recovery.ProtoReflect.Descriptor instead.
 func (*Recovery) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{10}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Recovery) GetAtMs() int64 {
@@ -1156,7 +1237,7 @@ type CompareLogsRequest struct {
 
 func (x *CompareLogsRequest) Reset() {
 	*x = CompareLogsRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[11]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1168,7 +1249,7 @@ func (x *CompareLogsRequest) String() string {
 func (*CompareLogsRequest) ProtoMessage() {}
 
 func (x *CompareLogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[11]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1181,7 +1262,7 @@ func (x *CompareLogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompareLogsRequest.ProtoReflect.Descriptor instead.
 func (*CompareLogsRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{11}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *CompareLogsRequest) GetAdmission() uint64 {
@@ -1222,7 +1303,7 @@ type CompareLogsReply struct {
 
 func (x *CompareLogsReply) Reset() {
 	*x = CompareLogsReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[12]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1234,7 +1315,7 @@ func (x *CompareLogsReply) String() string {
 func (*CompareLogsReply) ProtoMessage() {}
 
 func (x *CompareLogsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[12]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1247,7 +1328,7 @@ func (x *CompareLogsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompareLogsReply.ProtoReflect.Descriptor instead.
 func (*CompareLogsReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{12}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *CompareLogsReply) GetNode() string {
@@ -1341,7 +1422,7 @@ type PromiseRequest struct {
 
 func (x *PromiseRequest) Reset() {
 	*x = PromiseRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[13]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1353,7 +1434,7 @@ func (x *PromiseRequest) String() string {
 func (*PromiseRequest) ProtoMessage() {}
 
 func (x *PromiseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[13]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1366,7 +1447,7 @@ func (x *PromiseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PromiseRequest.ProtoReflect.Descriptor instead.
 func (*PromiseRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{13}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *PromiseRequest) GetCluster() string {
@@ -1407,7 +1488,7 @@ type PromiseReply struct {
 
 func (x *PromiseReply) Reset() {
 	*x = PromiseReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[14]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1419,7 +1500,7 @@ func (x *PromiseReply) String() string {
 func (*PromiseReply) ProtoMessage() {}
 
 func (x *PromiseReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[14]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1432,7 +1513,7 @@ func (x *PromiseReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PromiseReply.ProtoReflect.Descriptor instead.
 func (*PromiseReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{14}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *PromiseReply) GetPromised() bool {
@@ -1468,7 +1549,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[15]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1480,7 +1561,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[15]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1493,7 +1574,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{15}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *JoinRequest) GetNode() string {
@@ -1558,7 +1639,7 @@ type JoinReply struct {
 
 func (x *JoinReply) Reset() {
 	*x = JoinReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[16]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1570,7 +1651,7 @@ func (x *JoinReply) String() string {
 func (*JoinReply) ProtoMessage() {}
 
 func (x *JoinReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[16]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1583,7 +1664,7 @@ func (x *JoinReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinReply.ProtoReflect.Descriptor instead.
 func (*JoinReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{16}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *JoinReply) GetFault() *Fault {
@@ -1648,7 +1729,7 @@ type RemoveRequest struct {
 
 func (x *RemoveRequest) Reset() {
 	*x = RemoveRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[17]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1660,7 +1741,7 @@ func (x *RemoveRequest) String() string {
 func (*RemoveRequest) ProtoMessage() {}
 
 func (x *RemoveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[17]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1673,7 +1754,7 @@ func (x *RemoveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveRequest.ProtoReflect.Descriptor instead.
 func (*RemoveRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{17}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RemoveRequest) GetNode() string {
@@ -1706,7 +1787,7 @@ type RemoveReply struct {
 
 func (x *RemoveReply) Reset() {
 	*x = RemoveReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[18]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1718,7 +1799,7 @@ func (x *RemoveReply) String() string {
 func (*RemoveReply) ProtoMessage() {}
 
 func (x *RemoveReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[18]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1731,7 +1812,7 @@ func (x *RemoveReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveReply.ProtoReflect.Descriptor instead.
 func (*RemoveReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{18}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RemoveReply) GetFault() *Fault {
@@ -1755,7 +1836,7 @@ type TransferRequest struct {
 
 func (x *TransferRequest) Reset() {
 	*x = TransferRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[19]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1767,7 +1848,7 @@ func (x *TransferRequest) String() string {
 func (*TransferRequest) ProtoMessage() {}
 
 func (x *TransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[19]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1780,7 +1861,7 @@ func (x *TransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferRequest.ProtoReflect.Descriptor instead.
 func (*TransferRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{19}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *TransferRequest) GetNode() string {
@@ -1813,7 +1894,7 @@ type TransferReply struct {
 
 func (x *TransferReply) Reset() {
 	*x = TransferReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[20]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1825,7 +1906,7 @@ func (x *TransferReply) String() string {
 func (*TransferReply) ProtoMessage() {}
 
 func (x *TransferReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[20]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1838,7 +1919,7 @@ func (x *TransferReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferReply.ProtoReflect.Descriptor instead.
 func (*TransferReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{20}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *TransferReply) GetFault() *Fault {
@@ -1857,7 +1938,7 @@ type ForwardRequest struct {
 
 func (x *ForwardRequest) Reset() {
 	*x = ForwardRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[21]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1869,7 +1950,7 @@ func (x *ForwardRequest) String() string {
 func (*ForwardRequest) ProtoMessage() {}
 
 func (x *ForwardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[21]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1882,7 +1963,7 @@ func (x *ForwardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardRequest.ProtoReflect.Descriptor instead.
 func (*ForwardRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{21}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ForwardRequest) GetCommands() []*Forwarded {
@@ -1910,7 +1991,7 @@ type Forwarded struct {
 
 func (x *Forwarded) Reset() {
 	*x = Forwarded{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[22]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1922,7 +2003,7 @@ func (x *Forwarded) String() string {
 func (*Forwarded) ProtoMessage() {}
 
 func (x *Forwarded) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[22]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1935,7 +2016,7 @@ func (x *Forwarded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forwarded.ProtoReflect.Descriptor instead.
 func (*Forwarded) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{22}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Forwarded) GetCommand() *fsmpb.Command {
@@ -1989,7 +2070,7 @@ type Principal struct {
 
 func (x *Principal) Reset() {
 	*x = Principal{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[23]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2001,7 +2082,7 @@ func (x *Principal) String() string {
 func (*Principal) ProtoMessage() {}
 
 func (x *Principal) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[23]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2014,7 +2095,7 @@ func (x *Principal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Principal.ProtoReflect.Descriptor instead.
 func (*Principal) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{23}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Principal) GetKind() string {
@@ -2055,7 +2136,7 @@ type ForwardReply struct {
 
 func (x *ForwardReply) Reset() {
 	*x = ForwardReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[24]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2067,7 +2148,7 @@ func (x *ForwardReply) String() string {
 func (*ForwardReply) ProtoMessage() {}
 
 func (x *ForwardReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[24]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2080,7 +2161,7 @@ func (x *ForwardReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardReply.ProtoReflect.Descriptor instead.
 func (*ForwardReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{24}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ForwardReply) GetResults() []*ForwardResult {
@@ -2101,7 +2182,7 @@ type ForwardResult struct {
 
 func (x *ForwardResult) Reset() {
 	*x = ForwardResult{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[25]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2113,7 +2194,7 @@ func (x *ForwardResult) String() string {
 func (*ForwardResult) ProtoMessage() {}
 
 func (x *ForwardResult) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[25]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2126,7 +2207,7 @@ func (x *ForwardResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardResult.ProtoReflect.Descriptor instead.
 func (*ForwardResult) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{25}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ForwardResult) GetOutcome() *fsmpb.Outcome {
@@ -2155,7 +2236,7 @@ type ReadIndexRequest struct {
 
 func (x *ReadIndexRequest) Reset() {
 	*x = ReadIndexRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[26]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2167,7 +2248,7 @@ func (x *ReadIndexRequest) String() string {
 func (*ReadIndexRequest) ProtoMessage() {}
 
 func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[26]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2180,7 +2261,7 @@ func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexRequest.ProtoReflect.Descriptor instead.
 func (*ReadIndexRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{26}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ReadIndexRequest) GetTerm() uint64 {
@@ -2207,7 +2288,7 @@ type ReadIndexReply struct {
 
 func (x *ReadIndexReply) Reset() {
 	*x = ReadIndexReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[27]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2219,7 +2300,7 @@ func (x *ReadIndexReply) String() string {
 func (*ReadIndexReply) ProtoMessage() {}
 
 func (x *ReadIndexReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[27]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2232,7 +2313,7 @@ func (x *ReadIndexReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexReply.ProtoReflect.Descriptor instead.
 func (*ReadIndexReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{27}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ReadIndexReply) GetIndex() uint64 {
@@ -2259,7 +2340,7 @@ type VouchRequest struct {
 
 func (x *VouchRequest) Reset() {
 	*x = VouchRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[28]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2271,7 +2352,7 @@ func (x *VouchRequest) String() string {
 func (*VouchRequest) ProtoMessage() {}
 
 func (x *VouchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[28]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2284,7 +2365,7 @@ func (x *VouchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VouchRequest.ProtoReflect.Descriptor instead.
 func (*VouchRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{28}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *VouchRequest) GetAdmission() uint64 {
@@ -2304,7 +2385,7 @@ type VouchReply struct {
 
 func (x *VouchReply) Reset() {
 	*x = VouchReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[29]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2316,7 +2397,7 @@ func (x *VouchReply) String() string {
 func (*VouchReply) ProtoMessage() {}
 
 func (x *VouchReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[29]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2329,7 +2410,7 @@ func (x *VouchReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VouchReply.ProtoReflect.Descriptor instead.
 func (*VouchReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{29}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *VouchReply) GetTerm() uint64 {
@@ -2355,7 +2436,7 @@ type Keyring struct {
 
 func (x *Keyring) Reset() {
 	*x = Keyring{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[30]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2367,7 +2448,7 @@ func (x *Keyring) String() string {
 func (*Keyring) ProtoMessage() {}
 
 func (x *Keyring) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[30]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2380,7 +2461,7 @@ func (x *Keyring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Keyring.ProtoReflect.Descriptor instead.
 func (*Keyring) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{30}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Keyring) GetGeneration() uint64 {
@@ -2425,7 +2506,7 @@ type KeyringState struct {
 
 func (x *KeyringState) Reset() {
 	*x = KeyringState{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[31]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2437,7 +2518,7 @@ func (x *KeyringState) String() string {
 func (*KeyringState) ProtoMessage() {}
 
 func (x *KeyringState) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[31]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2450,7 +2531,7 @@ func (x *KeyringState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyringState.ProtoReflect.Descriptor instead.
 func (*KeyringState) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{31}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *KeyringState) GetGeneration() uint64 {
@@ -2489,7 +2570,7 @@ type GetKeyringRequest struct {
 
 func (x *GetKeyringRequest) Reset() {
 	*x = GetKeyringRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[32]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2501,7 +2582,7 @@ func (x *GetKeyringRequest) String() string {
 func (*GetKeyringRequest) ProtoMessage() {}
 
 func (x *GetKeyringRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[32]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2514,7 +2595,7 @@ func (x *GetKeyringRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetKeyringRequest.ProtoReflect.Descriptor instead.
 func (*GetKeyringRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{32}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{33}
 }
 
 type GetKeyringReply struct {
@@ -2527,7 +2608,7 @@ type GetKeyringReply struct {
 
 func (x *GetKeyringReply) Reset() {
 	*x = GetKeyringReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[33]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2539,7 +2620,7 @@ func (x *GetKeyringReply) String() string {
 func (*GetKeyringReply) ProtoMessage() {}
 
 func (x *GetKeyringReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[33]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2552,7 +2633,7 @@ func (x *GetKeyringReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetKeyringReply.ProtoReflect.Descriptor instead.
 func (*GetKeyringReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{33}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *GetKeyringReply) GetFault() *Fault {
@@ -2578,7 +2659,7 @@ type PutKeyringRequest struct {
 
 func (x *PutKeyringRequest) Reset() {
 	*x = PutKeyringRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[34]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2590,7 +2671,7 @@ func (x *PutKeyringRequest) String() string {
 func (*PutKeyringRequest) ProtoMessage() {}
 
 func (x *PutKeyringRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[34]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2603,7 +2684,7 @@ func (x *PutKeyringRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutKeyringRequest.ProtoReflect.Descriptor instead.
 func (*PutKeyringRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{34}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *PutKeyringRequest) GetKeyring() *Keyring {
@@ -2622,7 +2703,7 @@ type PutKeyringReply struct {
 
 func (x *PutKeyringReply) Reset() {
 	*x = PutKeyringReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[35]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2634,7 +2715,7 @@ func (x *PutKeyringReply) String() string {
 func (*PutKeyringReply) ProtoMessage() {}
 
 func (x *PutKeyringReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[35]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2647,7 +2728,7 @@ func (x *PutKeyringReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutKeyringReply.ProtoReflect.Descriptor instead.
 func (*PutKeyringReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{35}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *PutKeyringReply) GetFault() *Fault {
@@ -2667,7 +2748,7 @@ type RotateKeyringRequest struct {
 
 func (x *RotateKeyringRequest) Reset() {
 	*x = RotateKeyringRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[36]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2679,7 +2760,7 @@ func (x *RotateKeyringRequest) String() string {
 func (*RotateKeyringRequest) ProtoMessage() {}
 
 func (x *RotateKeyringRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[36]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2692,7 +2773,7 @@ func (x *RotateKeyringRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateKeyringRequest.ProtoReflect.Descriptor instead.
 func (*RotateKeyringRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{36}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *RotateKeyringRequest) GetPrincipal() *Principal {
@@ -2716,7 +2797,7 @@ type RotateKeyringReply struct {
 
 func (x *RotateKeyringReply) Reset() {
 	*x = RotateKeyringReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[37]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2728,7 +2809,7 @@ func (x *RotateKeyringReply) String() string {
 func (*RotateKeyringReply) ProtoMessage() {}
 
 func (x *RotateKeyringReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[37]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2741,7 +2822,7 @@ func (x *RotateKeyringReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateKeyringReply.ProtoReflect.Descriptor instead.
 func (*RotateKeyringReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{37}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *RotateKeyringReply) GetFault() *Fault {
@@ -2782,7 +2863,7 @@ type MissedNode struct {
 
 func (x *MissedNode) Reset() {
 	*x = MissedNode{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[38]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2794,7 +2875,7 @@ func (x *MissedNode) String() string {
 func (*MissedNode) ProtoMessage() {}
 
 func (x *MissedNode) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[38]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2807,7 +2888,7 @@ func (x *MissedNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MissedNode.ProtoReflect.Descriptor instead.
 func (*MissedNode) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{38}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *MissedNode) GetNode() string {
@@ -2834,7 +2915,7 @@ type GetSigningKeyRequest struct {
 
 func (x *GetSigningKeyRequest) Reset() {
 	*x = GetSigningKeyRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[39]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2846,7 +2927,7 @@ func (x *GetSigningKeyRequest) String() string {
 func (*GetSigningKeyRequest) ProtoMessage() {}
 
 func (x *GetSigningKeyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[39]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2859,7 +2940,7 @@ func (x *GetSigningKeyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSigningKeyRequest.ProtoReflect.Descriptor instead.
 func (*GetSigningKeyRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{39}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *GetSigningKeyRequest) GetKey() string {
@@ -2880,7 +2961,7 @@ type GetSigningKeyReply struct {
 
 func (x *GetSigningKeyReply) Reset() {
 	*x = GetSigningKeyReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[40]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2892,7 +2973,7 @@ func (x *GetSigningKeyReply) String() string {
 func (*GetSigningKeyReply) ProtoMessage() {}
 
 func (x *GetSigningKeyReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[40]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2905,7 +2986,7 @@ func (x *GetSigningKeyReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSigningKeyReply.ProtoReflect.Descriptor instead.
 func (*GetSigningKeyReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{40}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *GetSigningKeyReply) GetFault() *Fault {
@@ -2932,7 +3013,7 @@ type PutSigningKeyRequest struct {
 
 func (x *PutSigningKeyRequest) Reset() {
 	*x = PutSigningKeyRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[41]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2944,7 +3025,7 @@ func (x *PutSigningKeyRequest) String() string {
 func (*PutSigningKeyRequest) ProtoMessage() {}
 
 func (x *PutSigningKeyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[41]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2957,7 +3038,7 @@ func (x *PutSigningKeyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutSigningKeyRequest.ProtoReflect.Descriptor instead.
 func (*PutSigningKeyRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{41}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *PutSigningKeyRequest) GetSigningKey() []byte {
@@ -2976,7 +3057,7 @@ type PutSigningKeyReply struct {
 
 func (x *PutSigningKeyReply) Reset() {
 	*x = PutSigningKeyReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[42]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2988,7 +3069,7 @@ func (x *PutSigningKeyReply) String() string {
 func (*PutSigningKeyReply) ProtoMessage() {}
 
 func (x *PutSigningKeyReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[42]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3001,7 +3082,7 @@ func (x *PutSigningKeyReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutSigningKeyReply.ProtoReflect.Descriptor instead.
 func (*PutSigningKeyReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{42}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *PutSigningKeyReply) GetFault() *Fault {
@@ -3023,7 +3104,7 @@ type RotateSigningKeyRequest struct {
 
 func (x *RotateSigningKeyRequest) Reset() {
 	*x = RotateSigningKeyRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[43]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3035,7 +3116,7 @@ func (x *RotateSigningKeyRequest) String() string {
 func (*RotateSigningKeyRequest) ProtoMessage() {}
 
 func (x *RotateSigningKeyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[43]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3048,7 +3129,7 @@ func (x *RotateSigningKeyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateSigningKeyRequest.ProtoReflect.Descriptor instead.
 func (*RotateSigningKeyRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{43}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *RotateSigningKeyRequest) GetPrincipal() *Principal {
@@ -3080,7 +3161,7 @@ type RotateSigningKeyReply struct {
 
 func (x *RotateSigningKeyReply) Reset() {
 	*x = RotateSigningKeyReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[44]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3092,7 +3173,7 @@ func (x *RotateSigningKeyReply) String() string {
 func (*RotateSigningKeyReply) ProtoMessage() {}
 
 func (x *RotateSigningKeyReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[44]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3105,7 +3186,7 @@ func (x *RotateSigningKeyReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateSigningKeyReply.ProtoReflect.Descriptor instead.
 func (*RotateSigningKeyReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{44}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *RotateSigningKeyReply) GetFault() *Fault {
@@ -3147,7 +3228,7 @@ type ReplaceRequest struct {
 
 func (x *ReplaceRequest) Reset() {
 	*x = ReplaceRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[45]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3159,7 +3240,7 @@ func (x *ReplaceRequest) String() string {
 func (*ReplaceRequest) ProtoMessage() {}
 
 func (x *ReplaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[45]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3172,7 +3253,7 @@ func (x *ReplaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{45}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ReplaceRequest) GetNode() string {
@@ -3198,7 +3279,7 @@ type ReplaceReply struct {
 
 func (x *ReplaceReply) Reset() {
 	*x = ReplaceReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[46]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3210,7 +3291,7 @@ func (x *ReplaceReply) String() string {
 func (*ReplaceReply) ProtoMessage() {}
 
 func (x *ReplaceReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[46]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3223,7 +3304,7 @@ func (x *ReplaceReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceReply.ProtoReflect.Descriptor instead.
 func (*ReplaceReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{46}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ReplaceReply) GetFault() *Fault {
@@ -3244,7 +3325,7 @@ type Fault struct {
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[47]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3256,7 +3337,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[47]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3269,7 +3350,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{47}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Fault) GetCode() string {
@@ -3321,7 +3402,7 @@ const file_cluster_clusterpb_node_proto_rawDesc = "" +
 	"\acluster\x18F \x01(\tR\acluster\x12\x18\n" +
 	"\aaddress\x18G \x01(\tR\aaddress\x12!\n" +
 	"\frecovered_ms\x18H \x01(\x03R\vrecoveredMs\x12\x1a\n" +
-	"\bthorough\x18I \x01(\bR\bthorough\"\xa3\v\n" +
+	"\bthorough\x18I \x01(\bR\bthorough\"\xfb\v\n" +
 	"\n" +
 	"ProbeReply\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
@@ -3376,8 +3457,15 @@ const file_cluster_clusterpb_node_proto_rawDesc = "" +
 	"\brollback\x18h \x01(\v2\x1a.licet.cluster.v1.RollbackR\brollback\x12\x1e\n" +
 	"\n" +
 	"miscounted\x18i \x03(\tR\n" +
-	"miscountedB\x11\n" +
-	"\x0f_rules_known_ms\"\xc9\x02\n" +
+	"miscounted\x12\x1f\n" +
+	"\vquorum_lost\x18j \x01(\tR\n" +
+	"quorumLost\x125\n" +
+	"\x06gossip\x18k \x01(\v2\x1d.licet.cluster.v1.GossipStateR\x06gossipB\x11\n" +
+	"\x0f_rules_known_ms\"U\n" +
+	"\vGossipState\x12\x18\n" +
+	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x15\n" +
+	"\x06no_tcp\x18\x02 \x03(\tR\x05noTcp\x12\x15\n" +
+	"\x06no_udp\x18\x03 \x03(\tR\x05noUdp\"\xc9\x02\n" +
 	"\n" +
 	"Safeguards\x12\x1b\n" +
 	"\tbackup_ms\x18\x01 \x01(\x03R\bbackupMs\x12&\n" +
@@ -3589,7 +3677,7 @@ func file_cluster_clusterpb_node_proto_rawDescGZIP() []byte {
 }
 
 var file_cluster_clusterpb_node_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_cluster_clusterpb_node_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
+var file_cluster_clusterpb_node_proto_msgTypes = make([]protoimpl.MessageInfo, 50)
 var file_cluster_clusterpb_node_proto_goTypes = []any{
 	(KeyringStep)(0),                // 0: licet.cluster.v1.KeyringStep
 	(*HandOverSeatsRequest)(nil),    // 1: licet.cluster.v1.HandOverSeatsRequest
@@ -3600,135 +3688,137 @@ var file_cluster_clusterpb_node_proto_goTypes = []any{
 	(*ConfirmReply)(nil),            // 6: licet.cluster.v1.ConfirmReply
 	(*ProbeRequest)(nil),            // 7: licet.cluster.v1.ProbeRequest
 	(*ProbeReply)(nil),              // 8: licet.cluster.v1.ProbeReply
-	(*Safeguards)(nil),              // 9: licet.cluster.v1.Safeguards
-	(*Rollback)(nil),                // 10: licet.cluster.v1.Rollback
-	(*Recovery)(nil),                // 11: licet.cluster.v1.Recovery
-	(*CompareLogsRequest)(nil),      // 12: licet.cluster.v1.CompareLogsRequest
-	(*CompareLogsReply)(nil),        // 13: licet.cluster.v1.CompareLogsReply
-	(*PromiseRequest)(nil),          // 14: licet.cluster.v1.PromiseRequest
-	(*PromiseReply)(nil),            // 15: licet.cluster.v1.PromiseReply
-	(*JoinRequest)(nil),             // 16: licet.cluster.v1.JoinRequest
-	(*JoinReply)(nil),               // 17: licet.cluster.v1.JoinReply
-	(*RemoveRequest)(nil),           // 18: licet.cluster.v1.RemoveRequest
-	(*RemoveReply)(nil),             // 19: licet.cluster.v1.RemoveReply
-	(*TransferRequest)(nil),         // 20: licet.cluster.v1.TransferRequest
-	(*TransferReply)(nil),           // 21: licet.cluster.v1.TransferReply
-	(*ForwardRequest)(nil),          // 22: licet.cluster.v1.ForwardRequest
-	(*Forwarded)(nil),               // 23: licet.cluster.v1.Forwarded
-	(*Principal)(nil),               // 24: licet.cluster.v1.Principal
-	(*ForwardReply)(nil),            // 25: licet.cluster.v1.ForwardReply
-	(*ForwardResult)(nil),           // 26: licet.cluster.v1.ForwardResult
-	(*ReadIndexRequest)(nil),        // 27: licet.cluster.v1.ReadIndexRequest
-	(*ReadIndexReply)(nil),          // 28: licet.cluster.v1.ReadIndexReply
-	(*VouchRequest)(nil),            // 29: licet.cluster.v1.VouchRequest
-	(*VouchReply)(nil),              // 30: licet.cluster.v1.VouchReply
-	(*Keyring)(nil),                 // 31: licet.cluster.v1.Keyring
-	(*KeyringState)(nil),            // 32: licet.cluster.v1.KeyringState
-	(*GetKeyringRequest)(nil),       // 33: licet.cluster.v1.GetKeyringRequest
-	(*GetKeyringReply)(nil),         // 34: licet.cluster.v1.GetKeyringReply
-	(*PutKeyringRequest)(nil),       // 35: licet.cluster.v1.PutKeyringRequest
-	(*PutKeyringReply)(nil),         // 36: licet.cluster.v1.PutKeyringReply
-	(*RotateKeyringRequest)(nil),    // 37: licet.cluster.v1.RotateKeyringRequest
-	(*RotateKeyringReply)(nil),      // 38: licet.cluster.v1.RotateKeyringReply
-	(*MissedNode)(nil),              // 39: licet.cluster.v1.MissedNode
-	(*GetSigningKeyRequest)(nil),    // 40: licet.cluster.v1.GetSigningKeyRequest
-	(*GetSigningKeyReply)(nil),      // 41: licet.cluster.v1.GetSigningKeyReply
-	(*PutSigningKeyRequest)(nil),    // 42: licet.cluster.v1.PutSigningKeyRequest
-	(*PutSigningKeyReply)(nil),      // 43: licet.cluster.v1.PutSigningKeyReply
-	(*RotateSigningKeyRequest)(nil), // 44: licet.cluster.v1.RotateSigningKeyRequest
-	(*RotateSigningKeyReply)(nil),   // 45: licet.cluster.v1.RotateSigningKeyReply
-	(*ReplaceRequest)(nil),          // 46: licet.cluster.v1.ReplaceRequest
-	(*ReplaceReply)(nil),            // 47: licet.cluster.v1.ReplaceReply
-	(*Fault)(nil),                   // 48: licet.cluster.v1.Fault
-	nil,                             // 49: licet.cluster.v1.PutSecretsRequest.FilesEntry
-	(*fsmpb.Confirmation)(nil),      // 50: licet.fsm.v1.Confirmation
-	(*fsmpb.Command)(nil),           // 51: licet.fsm.v1.Command
-	(*fsmpb.TokenScope)(nil),        // 52: licet.fsm.v1.TokenScope
-	(*fsmpb.Outcome)(nil),           // 53: licet.fsm.v1.Outcome
+	(*GossipState)(nil),             // 9: licet.cluster.v1.GossipState
+	(*Safeguards)(nil),              // 10: licet.cluster.v1.Safeguards
+	(*Rollback)(nil),                // 11: licet.cluster.v1.Rollback
+	(*Recovery)(nil),                // 12: licet.cluster.v1.Recovery
+	(*CompareLogsRequest)(nil),      // 13: licet.cluster.v1.CompareLogsRequest
+	(*CompareLogsReply)(nil),        // 14: licet.cluster.v1.CompareLogsReply
+	(*PromiseRequest)(nil),          // 15: licet.cluster.v1.PromiseRequest
+	(*PromiseReply)(nil),            // 16: licet.cluster.v1.PromiseReply
+	(*JoinRequest)(nil),             // 17: licet.cluster.v1.JoinRequest
+	(*JoinReply)(nil),               // 18: licet.cluster.v1.JoinReply
+	(*RemoveRequest)(nil),           // 19: licet.cluster.v1.RemoveRequest
+	(*RemoveReply)(nil),             // 20: licet.cluster.v1.RemoveReply
+	(*TransferRequest)(nil),         // 21: licet.cluster.v1.TransferRequest
+	(*TransferReply)(nil),           // 22: licet.cluster.v1.TransferReply
+	(*ForwardRequest)(nil),          // 23: licet.cluster.v1.ForwardRequest
+	(*Forwarded)(nil),               // 24: licet.cluster.v1.Forwarded
+	(*Principal)(nil),               // 25: licet.cluster.v1.Principal
+	(*ForwardReply)(nil),            // 26: licet.cluster.v1.ForwardReply
+	(*ForwardResult)(nil),           // 27: licet.cluster.v1.ForwardResult
+	(*ReadIndexRequest)(nil),        // 28: licet.cluster.v1.ReadIndexRequest
+	(*ReadIndexReply)(nil),          // 29: licet.cluster.v1.ReadIndexReply
+	(*VouchRequest)(nil),            // 30: licet.cluster.v1.VouchRequest
+	(*VouchReply)(nil),              // 31: licet.cluster.v1.VouchReply
+	(*Keyring)(nil),                 // 32: licet.cluster.v1.Keyring
+	(*KeyringState)(nil),            // 33: licet.cluster.v1.KeyringState
+	(*GetKeyringRequest)(nil),       // 34: licet.cluster.v1.GetKeyringRequest
+	(*GetKeyringReply)(nil),         // 35: licet.cluster.v1.GetKeyringReply
+	(*PutKeyringRequest)(nil),       // 36: licet.cluster.v1.PutKeyringRequest
+	(*PutKeyringReply)(nil),         // 37: licet.cluster.v1.PutKeyringReply
+	(*RotateKeyringRequest)(nil),    // 38: licet.cluster.v1.RotateKeyringRequest
+	(*RotateKeyringReply)(nil),      // 39: licet.cluster.v1.RotateKeyringReply
+	(*MissedNode)(nil),              // 40: licet.cluster.v1.MissedNode
+	(*GetSigningKeyRequest)(nil),    // 41: licet.cluster.v1.GetSigningKeyRequest
+	(*GetSigningKeyReply)(nil),      // 42: licet.cluster.v1.GetSigningKeyReply
+	(*PutSigningKeyRequest)(nil),    // 43: licet.cluster.v1.PutSigningKeyRequest
+	(*PutSigningKeyReply)(nil),      // 44: licet.cluster.v1.PutSigningKeyReply
+	(*RotateSigningKeyRequest)(nil), // 45: licet.cluster.v1.RotateSigningKeyRequest
+	(*RotateSigningKeyReply)(nil),   // 46: licet.cluster.v1.RotateSigningKeyReply
+	(*ReplaceRequest)(nil),          // 47: licet.cluster.v1.ReplaceRequest
+	(*ReplaceReply)(nil),            // 48: licet.cluster.v1.ReplaceReply
+	(*Fault)(nil),                   // 49: licet.cluster.v1.Fault
+	nil,                             // 50: licet.cluster.v1.PutSecretsRequest.FilesEntry
+	(*fsmpb.Confirmation)(nil),      // 51: licet.fsm.v1.Confirmation
+	(*fsmpb.Command)(nil),           // 52: licet.fsm.v1.Command
+	(*fsmpb.TokenScope)(nil),        // 53: licet.fsm.v1.TokenScope
+	(*fsmpb.Outcome)(nil),           // 54: licet.fsm.v1.Outcome
 }
 var file_cluster_clusterpb_node_proto_depIdxs = []int32{
-	50, // 0: licet.cluster.v1.HandOverSeatsRequest.confirmed:type_name -> licet.fsm.v1.Confirmation
-	49, // 1: licet.cluster.v1.PutSecretsRequest.files:type_name -> licet.cluster.v1.PutSecretsRequest.FilesEntry
-	50, // 2: licet.cluster.v1.ConfirmRequest.asked:type_name -> licet.fsm.v1.Confirmation
-	50, // 3: licet.cluster.v1.ConfirmReply.confirmed:type_name -> licet.fsm.v1.Confirmation
-	32, // 4: licet.cluster.v1.ProbeReply.keyring:type_name -> licet.cluster.v1.KeyringState
-	11, // 5: licet.cluster.v1.ProbeReply.recovery:type_name -> licet.cluster.v1.Recovery
-	9,  // 6: licet.cluster.v1.ProbeReply.safeguards:type_name -> licet.cluster.v1.Safeguards
-	10, // 7: licet.cluster.v1.ProbeReply.rollback:type_name -> licet.cluster.v1.Rollback
-	48, // 8: licet.cluster.v1.JoinReply.fault:type_name -> licet.cluster.v1.Fault
-	11, // 9: licet.cluster.v1.JoinReply.recovery:type_name -> licet.cluster.v1.Recovery
-	24, // 10: licet.cluster.v1.RemoveRequest.principal:type_name -> licet.cluster.v1.Principal
-	48, // 11: licet.cluster.v1.RemoveReply.fault:type_name -> licet.cluster.v1.Fault
-	24, // 12: licet.cluster.v1.TransferRequest.principal:type_name -> licet.cluster.v1.Principal
-	48, // 13: licet.cluster.v1.TransferReply.fault:type_name -> licet.cluster.v1.Fault
-	23, // 14: licet.cluster.v1.ForwardRequest.commands:type_name -> licet.cluster.v1.Forwarded
-	51, // 15: licet.cluster.v1.Forwarded.command:type_name -> licet.fsm.v1.Command
-	24, // 16: licet.cluster.v1.Forwarded.principal:type_name -> licet.cluster.v1.Principal
-	52, // 17: licet.cluster.v1.Principal.scope:type_name -> licet.fsm.v1.TokenScope
-	26, // 18: licet.cluster.v1.ForwardReply.results:type_name -> licet.cluster.v1.ForwardResult
-	53, // 19: licet.cluster.v1.ForwardResult.outcome:type_name -> licet.fsm.v1.Outcome
-	48, // 20: licet.cluster.v1.ForwardResult.fault:type_name -> licet.cluster.v1.Fault
-	48, // 21: licet.cluster.v1.ReadIndexReply.fault:type_name -> licet.cluster.v1.Fault
-	0,  // 22: licet.cluster.v1.Keyring.step:type_name -> licet.cluster.v1.KeyringStep
-	0,  // 23: licet.cluster.v1.KeyringState.step:type_name -> licet.cluster.v1.KeyringStep
-	48, // 24: licet.cluster.v1.GetKeyringReply.fault:type_name -> licet.cluster.v1.Fault
-	31, // 25: licet.cluster.v1.GetKeyringReply.keyring:type_name -> licet.cluster.v1.Keyring
-	31, // 26: licet.cluster.v1.PutKeyringRequest.keyring:type_name -> licet.cluster.v1.Keyring
-	48, // 27: licet.cluster.v1.PutKeyringReply.fault:type_name -> licet.cluster.v1.Fault
-	24, // 28: licet.cluster.v1.RotateKeyringRequest.principal:type_name -> licet.cluster.v1.Principal
-	48, // 29: licet.cluster.v1.RotateKeyringReply.fault:type_name -> licet.cluster.v1.Fault
-	32, // 30: licet.cluster.v1.RotateKeyringReply.keyring:type_name -> licet.cluster.v1.KeyringState
-	39, // 31: licet.cluster.v1.RotateKeyringReply.missed:type_name -> licet.cluster.v1.MissedNode
-	48, // 32: licet.cluster.v1.GetSigningKeyReply.fault:type_name -> licet.cluster.v1.Fault
-	48, // 33: licet.cluster.v1.PutSigningKeyReply.fault:type_name -> licet.cluster.v1.Fault
-	24, // 34: licet.cluster.v1.RotateSigningKeyRequest.principal:type_name -> licet.cluster.v1.Principal
-	48, // 35: licet.cluster.v1.RotateSigningKeyReply.fault:type_name -> licet.cluster.v1.Fault
-	39, // 36: licet.cluster.v1.RotateSigningKeyReply.missed:type_name -> licet.cluster.v1.MissedNode
-	24, // 37: licet.cluster.v1.ReplaceRequest.principal:type_name -> licet.cluster.v1.Principal
-	48, // 38: licet.cluster.v1.ReplaceReply.fault:type_name -> licet.cluster.v1.Fault
-	7,  // 39: licet.cluster.v1.Node.Probe:input_type -> licet.cluster.v1.ProbeRequest
-	14, // 40: licet.cluster.v1.Node.Promise:input_type -> licet.cluster.v1.PromiseRequest
-	16, // 41: licet.cluster.v1.Node.Join:input_type -> licet.cluster.v1.JoinRequest
-	18, // 42: licet.cluster.v1.Node.Remove:input_type -> licet.cluster.v1.RemoveRequest
-	20, // 43: licet.cluster.v1.Node.Transfer:input_type -> licet.cluster.v1.TransferRequest
-	22, // 44: licet.cluster.v1.Node.Forward:input_type -> licet.cluster.v1.ForwardRequest
-	27, // 45: licet.cluster.v1.Node.ReadIndex:input_type -> licet.cluster.v1.ReadIndexRequest
-	29, // 46: licet.cluster.v1.Node.Vouch:input_type -> licet.cluster.v1.VouchRequest
-	33, // 47: licet.cluster.v1.Node.GetKeyring:input_type -> licet.cluster.v1.GetKeyringRequest
-	35, // 48: licet.cluster.v1.Node.PutKeyring:input_type -> licet.cluster.v1.PutKeyringRequest
-	37, // 49: licet.cluster.v1.Node.RotateKeyring:input_type -> licet.cluster.v1.RotateKeyringRequest
-	40, // 50: licet.cluster.v1.Node.GetSigningKey:input_type -> licet.cluster.v1.GetSigningKeyRequest
-	42, // 51: licet.cluster.v1.Node.PutSigningKey:input_type -> licet.cluster.v1.PutSigningKeyRequest
-	44, // 52: licet.cluster.v1.Node.RotateSigningKey:input_type -> licet.cluster.v1.RotateSigningKeyRequest
-	46, // 53: licet.cluster.v1.Node.Replace:input_type -> licet.cluster.v1.ReplaceRequest
-	12, // 54: licet.cluster.v1.Node.CompareLogs:input_type -> licet.cluster.v1.CompareLogsRequest
-	5,  // 55: licet.cluster.v1.Node.Confirm:input_type -> licet.cluster.v1.ConfirmRequest
-	1,  // 56: licet.cluster.v1.Node.HandOverSeats:input_type -> licet.cluster.v1.HandOverSeatsRequest
-	3,  // 57: licet.cluster.v1.Node.PutSecrets:input_type -> licet.cluster.v1.PutSecretsRequest
-	8,  // 58: licet.cluster.v1.Node.Probe:output_type -> licet.cluster.v1.ProbeReply
-	15, // 59: licet.cluster.v1.Node.Promise:output_type -> licet.cluster.v1.PromiseReply
-	17, // 60: licet.cluster.v1.Node.Join:output_type -> licet.cluster.v1.JoinReply
-	19, // 61: licet.cluster.v1.Node.Remove:output_type -> licet.cluster.v1.RemoveReply
-	21, // 62: licet.cluster.v1.Node.Transfer:output_type -> licet.cluster.v1.TransferReply
-	25, // 63: licet.cluster.v1.Node.Forward:output_type -> licet.cluster.v1.ForwardReply
-	28, // 64: licet.cluster.v1.Node.ReadIndex:output_type -> licet.cluster.v1.ReadIndexReply
-	30, // 65: licet.cluster.v1.Node.Vouch:output_type -> licet.cluster.v1.VouchReply
-	34, // 66: licet.cluster.v1.Node.GetKeyring:output_type -> licet.cluster.v1.GetKeyringReply
-	36, // 67: licet.cluster.v1.Node.PutKeyring:output_type -> licet.cluster.v1.PutKeyringReply
-	38, // 68: licet.cluster.v1.Node.RotateKeyring:output_type -> licet.cluster.v1.RotateKeyringReply
-	41, // 69: licet.cluster.v1.Node.GetSigningKey:output_type -> licet.cluster.v1.GetSigningKeyReply
-	43, // 70: licet.cluster.v1.Node.PutSigningKey:output_type -> licet.cluster.v1.PutSigningKeyReply
-	45, // 71: licet.cluster.v1.Node.RotateSigningKey:output_type -> licet.cluster.v1.RotateSigningKeyReply
-	47, // 72: licet.cluster.v1.Node.Replace:output_type -> licet.cluster.v1.ReplaceReply
-	13, // 73: licet.cluster.v1.Node.CompareLogs:output_type -> licet.cluster.v1.CompareLogsReply
-	6,  // 74: licet.cluster.v1.Node.Confirm:output_type -> licet.cluster.v1.ConfirmReply
-	2,  // 75: licet.cluster.v1.Node.HandOverSeats:output_type -> licet.cluster.v1.HandOverSeatsReply
-	4,  // 76: licet.cluster.v1.Node.PutSecrets:output_type -> licet.cluster.v1.PutSecretsReply
-	58, // [58:77] is the sub-list for method output_type
-	39, // [39:58] is the sub-list for method input_type
-	39, // [39:39] is the sub-list for extension type_name
-	39, // [39:39] is the sub-list for extension extendee
-	0,  // [0:39] is the sub-list for field type_name
+	51, // 0: licet.cluster.v1.HandOverSeatsRequest.confirmed:type_name -> licet.fsm.v1.Confirmation
+	50, // 1: licet.cluster.v1.PutSecretsRequest.files:type_name -> licet.cluster.v1.PutSecretsRequest.FilesEntry
+	51, // 2: licet.cluster.v1.ConfirmRequest.asked:type_name -> licet.fsm.v1.Confirmation
+	51, // 3: licet.cluster.v1.ConfirmReply.confirmed:type_name -> licet.fsm.v1.Confirmation
+	33, // 4: licet.cluster.v1.ProbeReply.keyring:type_name -> licet.cluster.v1.KeyringState
+	12, // 5: licet.cluster.v1.ProbeReply.recovery:type_name -> licet.cluster.v1.Recovery
+	10, // 6: licet.cluster.v1.ProbeReply.safeguards:type_name -> licet.cluster.v1.Safeguards
+	11, // 7: licet.cluster.v1.ProbeReply.rollback:type_name -> licet.cluster.v1.Rollback
+	9,  // 8: licet.cluster.v1.ProbeReply.gossip:type_name -> licet.cluster.v1.GossipState
+	49, // 9: licet.cluster.v1.JoinReply.fault:type_name -> licet.cluster.v1.Fault
+	12, // 10: licet.cluster.v1.JoinReply.recovery:type_name -> licet.cluster.v1.Recovery
+	25, // 11: licet.cluster.v1.RemoveRequest.principal:type_name -> licet.cluster.v1.Principal
+	49, // 12: licet.cluster.v1.RemoveReply.fault:type_name -> licet.cluster.v1.Fault
+	25, // 13: licet.cluster.v1.TransferRequest.principal:type_name -> licet.cluster.v1.Principal
+	49, // 14: licet.cluster.v1.TransferReply.fault:type_name -> licet.cluster.v1.Fault
+	24, // 15: licet.cluster.v1.ForwardRequest.commands:type_name -> licet.cluster.v1.Forwarded
+	52, // 16: licet.cluster.v1.Forwarded.command:type_name -> licet.fsm.v1.Command
+	25, // 17: licet.cluster.v1.Forwarded.principal:type_name -> licet.cluster.v1.Principal
+	53, // 18: licet.cluster.v1.Principal.scope:type_name -> licet.fsm.v1.TokenScope
+	27, // 19: licet.cluster.v1.ForwardReply.results:type_name -> licet.cluster.v1.ForwardResult
+	54, // 20: licet.cluster.v1.ForwardResult.outcome:type_name -> licet.fsm.v1.Outcome
+	49, // 21: licet.cluster.v1.ForwardResult.fault:type_name -> licet.cluster.v1.Fault
+	49, // 22: licet.cluster.v1.ReadIndexReply.fault:type_name -> licet.cluster.v1.Fault
+	0,  // 23: licet.cluster.v1.Keyring.step:type_name -> licet.cluster.v1.KeyringStep
+	0,  // 24: licet.cluster.v1.KeyringState.step:type_name -> licet.cluster.v1.KeyringStep
+	49, // 25: licet.cluster.v1.GetKeyringReply.fault:type_name -> licet.cluster.v1.Fault
+	32, // 26: licet.cluster.v1.GetKeyringReply.keyring:type_name -> licet.cluster.v1.Keyring
+	32, // 27: licet.cluster.v1.PutKeyringRequest.keyring:type_name -> licet.cluster.v1.Keyring
+	49, // 28: licet.cluster.v1.PutKeyringReply.fault:type_name -> licet.cluster.v1.Fault
+	25, // 29: licet.cluster.v1.RotateKeyringRequest.principal:type_name -> licet.cluster.v1.Principal
+	49, // 30: licet.cluster.v1.RotateKeyringReply.fault:type_name -> licet.cluster.v1.Fault
+	33, // 31: licet.cluster.v1.RotateKeyringReply.keyring:type_name -> licet.cluster.v1.KeyringState
+	40, // 32: licet.cluster.v1.RotateKeyringReply.missed:type_name -> licet.cluster.v1.MissedNode
+	49, // 33: licet.cluster.v1.GetSigningKeyReply.fault:type_name -> licet.cluster.v1.Fault
+	49, // 34: licet.cluster.v1.PutSigningKeyReply.fault:type_name -> licet.cluster.v1.Fault
+	25, // 35: licet.cluster.v1.RotateSigningKeyRequest.principal:type_name -> licet.cluster.v1.Principal
+	49, // 36: licet.cluster.v1.RotateSigningKeyReply.fault:type_name -> licet.cluster.v1.Fault
+	40, // 37: licet.cluster.v1.RotateSigningKeyReply.missed:type_name -> licet.cluster.v1.MissedNode
+	25, // 38: licet.cluster.v1.ReplaceRequest.principal:type_name -> licet.cluster.v1.Principal
+	49, // 39: licet.cluster.v1.ReplaceReply.fault:type_name -> licet.cluster.v1.Fault
+	7,  // 40: licet.cluster.v1.Node.Probe:input_type -> licet.cluster.v1.ProbeRequest
+	15, // 41: licet.cluster.v1.Node.Promise:input_type -> licet.cluster.v1.PromiseRequest
+	17, // 42: licet.cluster.v1.Node.Join:input_type -> licet.cluster.v1.JoinRequest
+	19, // 43: licet.cluster.v1.Node.Remove:input_type -> licet.cluster.v1.RemoveRequest
+	21, // 44: licet.cluster.v1.Node.Transfer:input_type -> licet.cluster.v1.TransferRequest
+	23, // 45: licet.cluster.v1.Node.Forward:input_type -> licet.cluster.v1.ForwardRequest
+	28, // 46: licet.cluster.v1.Node.ReadIndex:input_type -> licet.cluster.v1.ReadIndexRequest
+	30, // 47: licet.cluster.v1.Node.Vouch:input_type -> licet.cluster.v1.VouchRequest
+	34, // 48: licet.cluster.v1.Node.GetKeyring:input_type -> licet.cluster.v1.GetKeyringRequest
+	36, // 49: licet.cluster.v1.Node.PutKeyring:input_type -> licet.cluster.v1.PutKeyringRequest
+	38, // 50: licet.cluster.v1.Node.RotateKeyring:input_type -> licet.cluster.v1.RotateKeyringRequest
+	41, // 51: licet.cluster.v1.Node.GetSigningKey:input_type -> licet.cluster.v1.GetSigningKeyRequest
+	43, // 52: licet.cluster.v1.Node.PutSigningKey:input_type -> licet.cluster.v1.PutSigningKeyRequest
+	45, // 53: licet.cluster.v1.Node.RotateSigningKey:input_type -> licet.cluster.v1.RotateSigningKeyRequest
+	47, // 54: licet.cluster.v1.Node.Replace:input_type -> licet.cluster.v1.ReplaceRequest
+	13, // 55: licet.cluster.v1.Node.CompareLogs:input_type -> licet.cluster.v1.CompareLogsRequest
+	5,  // 56: licet.cluster.v1.Node.Confirm:input_type -> licet.cluster.v1.ConfirmRequest
+	1,  // 57: licet.cluster.v1.Node.HandOverSeats:input_type -> licet.cluster.v1.HandOverSeatsRequest
+	3,  // 58: licet.cluster.v1.Node.PutSecrets:input_type -> licet.cluster.v1.PutSecretsRequest
+	8,  // 59: licet.cluster.v1.Node.Probe:output_type -> licet.cluster.v1.ProbeReply
+	16, // 60: licet.cluster.v1.Node.Promise:output_type -> licet.cluster.v1.PromiseReply
+	18, // 61: licet.cluster.v1.Node.Join:output_type -> licet.cluster.v1.JoinReply
+	20, // 62: licet.cluster.v1.Node.Remove:output_type -> licet.cluster.v1.RemoveReply
+	22, // 63: licet.cluster.v1.Node.Transfer:output_type -> licet.cluster.v1.TransferReply
+	26, // 64: licet.cluster.v1.Node.Forward:output_type -> licet.cluster.v1.ForwardReply
+	29, // 65: licet.cluster.v1.Node.ReadIndex:output_type -> licet.cluster.v1.ReadIndexReply
+	31, // 66: licet.cluster.v1.Node.Vouch:output_type -> licet.cluster.v1.VouchReply
+	35, // 67: licet.cluster.v1.Node.GetKeyring:output_type -> licet.cluster.v1.GetKeyringReply
+	37, // 68: licet.cluster.v1.Node.PutKeyring:output_type -> licet.cluster.v1.PutKeyringReply
+	39, // 69: licet.cluster.v1.Node.RotateKeyring:output_type -> licet.cluster.v1.RotateKeyringReply
+	42, // 70: licet.cluster.v1.Node.GetSigningKey:output_type -> licet.cluster.v1.GetSigningKeyReply
+	44, // 71: licet.cluster.v1.Node.PutSigningKey:output_type -> licet.cluster.v1.PutSigningKeyReply
+	46, // 72: licet.cluster.v1.Node.RotateSigningKey:output_type -> licet.cluster.v1.RotateSigningKeyReply
+	48, // 73: licet.cluster.v1.Node.Replace:output_type -> licet.cluster.v1.ReplaceReply
+	14, // 74: licet.cluster.v1.Node.CompareLogs:output_type -> licet.cluster.v1.CompareLogsReply
+	6,  // 75: licet.cluster.v1.Node.Confirm:output_type -> licet.cluster.v1.ConfirmReply
+	2,  // 76: licet.cluster.v1.Node.HandOverSeats:output_type -> licet.cluster.v1.HandOverSeatsReply
+	4,  // 77: licet.cluster.v1.Node.PutSecrets:output_type -> licet.cluster.v1.PutSecretsReply
+	59, // [59:78] is the sub-list for method output_type
+	40, // [40:59] is the sub-list for method input_type
+	40, // [40:40] is the sub-list for extension type_name
+	40, // [40:40] is the sub-list for extension extendee
+	0,  // [0:40] is the sub-list for field type_name
 }
 
 func init() { file_cluster_clusterpb_node_proto_init() }
@@ -3743,7 +3833,7 @@ func file_cluster_clusterpb_node_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_clusterpb_node_proto_rawDesc), len(file_cluster_clusterpb_node_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   49,
+			NumMessages:   50,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -27,7 +27,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }} has no leader: users can't check out or release license seats"
           description: "None of the reachable nodes is the leader, so the cluster accepts no writes. Leases don't expire in the meantime, so users who have a seat don't lose it."
-          next: "Run `licet status --all` and `licet doctor`. A quorum (a majority of the voting nodes) must be able to reach each other, so start any stopped nodes or fix the network between them. If the quorum is permanently lost, see docs/troubleshooting.md."
+          next: "Run `licet status --all` and `licet doctor`. A quorum (a majority of the voting nodes) must be able to reach each other, so start any stopped nodes or fix the network between them. If the quorum is permanently lost, use `licet cluster recover` (docs/backup.md)."
       - alert: LicetQuorumAtRisk
         expr: |
           licet_voters_reachable <= on (job, instance) floor(licet_members{suffrage="voter"} / 2) + 1
@@ -54,6 +54,14 @@ groups:
           summary: "licet node {{ $labels.instance }} is running but can't serve requests"
           description: "The readiness check (/readyz) of {{ $labels.instance }} has been failing for two minutes."
           next: "Run `licet status` to see the reason. A node that is isolated by a network partition recovers by itself when it can reach the leader again."
+      - alert: LicetGracePeriodEnds
+        expr: min by (job, site) (licet_grace_period_left_seconds) < 3600
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "Programs at site {{ $labels.site }} start to lose their seats in {{ $value | humanizeDuration }}"
+          description: "The site is isolated by a network partition, and its partition grace period is running out."
+          next: "Restore the network connection, and tell the site's users to save their work. `licet status` shows how many seats are affected. If the site has lost power and no program is running there, run `licet cluster mark-down {{ $labels.site }}`."
       - alert: LicetLeaderChanges
         expr: max by (job) (increase(licet_leader_changes_total[15m])) > 4
         labels: {severity: ticket}
@@ -217,12 +225,17 @@ groups:
           description: "No node has written a backup for more than twice the backup interval (backup.every)."
           next: "Run `licet doctor` to see why. In the meantime, write a backup by hand with `licet cluster backup FILE`."
       - alert: LicetBackupCopyOld
-        expr: time() - max by (job) (licet_backup_copy_timestamp_seconds > 0) > 2 * max by (job) (licet_backup_every_seconds > 0)
+        # The time is 0 on a node that has never copied a backup. Versions before 0.5.0 lack licet_backup_copy_enabled.
+        expr: |
+          time() - max by (job) (
+            (licet_backup_copy_timestamp_seconds and licet_backup_copy_enabled == 1)
+            or (licet_backup_copy_timestamp_seconds > 0 unless licet_backup_copy_enabled)
+          ) > 2 * max by (job) (licet_backup_every_seconds > 0)
         for: 15m
         labels: {severity: ticket}
         annotations:
-          summary: "Backups of {{ $labels.job }} are no longer being copied off its machines"
-          description: "No node has copied a backup for more than twice the backup interval (backup.every)."
+          summary: "Backups of {{ $labels.job }} are not being copied off its machines"
+          description: "No node has ever copied a backup, or none has for more than twice the backup interval (backup.every)."
           next: "Run `licet doctor` to see why, and check backup.copy_dir or backup.copy_command."
       - alert: LicetFileDescriptors
         expr: process_open_fds{job=~"licet.*"} / process_max_fds > 0.8
@@ -268,9 +281,10 @@ groups:
   - name: licet-service
     rules:
       - alert: LicetErrors
+        # Health checks and scrapes neither count as failures, nor hide the failures of other requests.
         expr: |
-          sum by (job) (rate(licet_http_request_seconds_count{class="5xx"}[5m]))
-            / sum by (job) (rate(licet_http_request_seconds_count[5m])) > 0.05
+          sum by (job) (rate(licet_http_request_seconds_count{class="5xx", route!~"GET /(healthz|readyz|metrics)"}[5m]))
+            / sum by (job) (rate(licet_http_request_seconds_count{route!~"GET /(healthz|readyz|metrics)"}[5m])) > 0.05
         for: 5m
         labels: {severity: page}
         annotations:

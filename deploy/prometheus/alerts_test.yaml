@@ -66,6 +66,17 @@ tests:
       - eval_time: 10m
         expr: 'ALERTS{alertname="LicetNodeNotReady", alertstate="firing"}'
         exp_samples: [{labels: 'ALERTS{alertname="LicetNodeNotReady",alertstate="firing",severity="ticket",job="licet",instance="a:1"}', value: 1}]
+  - name: LicetGracePeriodEnds
+    interval: 1m
+    input_series:
+      - {series: 'licet_grace_period_left_seconds{job="licet",instance="a:1",site="lyon"}', values: '4200-60x30'}
+      - {series: 'licet_grace_period_left_seconds{job="licet",instance="b:1",site="lyon"}', values: '4200-60x30'}
+      - {series: 'licet_grace_period_left_seconds{job="licet",instance="a:1",site="nice"}', values: '14400-60x30'}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="LicetGracePeriodEnds", alertstate="firing"}', exp_samples: []}
+      - eval_time: 15m
+        expr: 'ALERTS{alertname="LicetGracePeriodEnds", alertstate="firing"}'
+        exp_samples: [{labels: 'ALERTS{alertname="LicetGracePeriodEnds",alertstate="firing",severity="page",job="licet",site="lyon"}', value: 1}]
   - name: LicetLeaderChanges
     interval: 1m
     input_series:
@@ -283,11 +294,25 @@ tests:
       - {series: 'licet_backup_copy_timestamp_seconds{job="licet",instance="a:1"}', values: '0x60'}
       - {series: 'licet_backup_copy_timestamp_seconds{job="licet",instance="b:1"}', values: '3600x60'}
       - {series: 'licet_backup_every_seconds{job="licet",instance="b:1"}', values: '3600x60'}
+      # The copy has never worked.
+      - {series: 'licet_backup_copy_timestamp_seconds{job="licet-never",instance="c:1"}', values: '0x60'}
+      - {series: 'licet_backup_copy_enabled{job="licet-never",instance="c:1"}', values: '1x60'}
+      - {series: 'licet_backup_every_seconds{job="licet-never",instance="c:1"}', values: '6000x60'}
+      # The copy was turned off.
+      - {series: 'licet_backup_copy_timestamp_seconds{job="licet-off",instance="d:1"}', values: '1x60'}
+      - {series: 'licet_backup_copy_enabled{job="licet-off",instance="d:1"}', values: '0x60'}
+      - {series: 'licet_backup_every_seconds{job="licet-off",instance="d:1"}', values: '3600x60'}
+      # The copy works.
+      - {series: 'licet_backup_copy_timestamp_seconds{job="licet-fine",instance="e:1"}', values: '0+300x60'}
+      - {series: 'licet_backup_copy_enabled{job="licet-fine",instance="e:1"}', values: '1x60'}
+      - {series: 'licet_backup_every_seconds{job="licet-fine",instance="e:1"}', values: '3600x60'}
     promql_expr_test:
       - {eval_time: 3h, expr: 'ALERTS{alertname="LicetBackupCopyOld", alertstate="firing"}', exp_samples: []}
       - eval_time: 4h
         expr: 'ALERTS{alertname="LicetBackupCopyOld", alertstate="firing"}'
-        exp_samples: [{labels: 'ALERTS{alertname="LicetBackupCopyOld",alertstate="firing",severity="ticket",job="licet"}', value: 1}]
+        exp_samples:
+          - {labels: 'ALERTS{alertname="LicetBackupCopyOld",alertstate="firing",severity="ticket",job="licet"}', value: 1}
+          - {labels: 'ALERTS{alertname="LicetBackupCopyOld",alertstate="firing",severity="ticket",job="licet-never"}', value: 1}
   - name: LicetCertificateExpires
     interval: 1m
     input_series:
@@ -334,6 +359,10 @@ tests:
     input_series:
       - {series: 'licet_http_request_seconds_count{job="licet",instance="a:1",route="GET /v1/status",class="5xx"}', values: '0x5 0+10x30'}
       - {series: 'licet_http_request_seconds_count{job="licet",instance="a:1",route="GET /v1/status",class="2xx"}', values: '0+50x35'}
+      - {series: 'licet_http_request_seconds_count{job="licet",instance="a:1",route="GET /healthz",class="2xx"}', values: '0+900x35'}
+      # A load balancer keeps checking a node that is not ready.
+      - {series: 'licet_http_request_seconds_count{job="licet-idle",instance="b:1",route="GET /readyz",class="5xx"}', values: '0+30x35'}
+      - {series: 'licet_http_request_seconds_count{job="licet-idle",instance="c:1",route="GET /v1/status",class="2xx"}', values: '0+5x35'}
     alert_rule_test:
       - {eval_time: 5m, alertname: LicetErrors, exp_alerts: []}
       - eval_time: 25m

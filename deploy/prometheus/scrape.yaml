@@ -9,11 +9,14 @@ rule_files:
 
 scrape_configs:
   - job_name: licet
-    # If the API uses TLS, set this to https. Also set tls_config.ca_file unless a public CA issued its certificates.
-    scheme: http
+    # For the cluster of the quick start, which has no TLS, use http and remove tls_config.
+    scheme: https
+    tls_config:
+      # A copy of /etc/licet/ca.pem. Remove this if a public CA issued the API's certificates.
+      ca_file: ca.pem
     metrics_path: /metrics
     authorization:
-      # A copy of the token in auth.metrics_token_file. Only Prometheus should be able to read it.
+      # A copy of /etc/licet/metrics.token. Only Prometheus should be able to read it.
       credentials_file: metrics.token
     static_configs:
-      - targets: ["127.0.0.1:7001", "127.0.0.1:7002", "127.0.0.1:7003"]
+      - targets: ["bordeaux.example:7001", "lyon.example:7001", "paris.example:7001"]

@@ -32,6 +32,10 @@ func riding(status apiv1.NodeStatus) []apiv1.RidingSite {
 
 // ride says how many seats of an isolated site stay valid, and until when (rule S2).
 func (v *visit) ride(x apiv1.RidingSite) string {
+	if x.Gone {
+		return fmt.Sprintf("A license server at site %s was removed or replaced. It blocks %s until %s.",
+			x.Site, noun.Count(x.Seats, "seat"), v.moment(x.Until))
+	}
 	words := fmt.Sprintf("Site %s is unreachable. %s valid there until %s.",
 		x.Site, noun.Count(x.Seats, "seat")+either(x.Seats == 1, " stays", " stay"), v.moment(x.Until))
 	if x.Revoked > 0 {

@@ -53,6 +53,12 @@ var nodeFamilies = []Family{
 		"Seats held for isolated sites during the partition grace period, as far as this node knows.",
 	},
 	{
+		"licet_grace_period_left_seconds", gauge,
+		[]string{"site"},
+		"seconds",
+		"Only during a network partition: time until the first program at an isolated site loses its seat.",
+	},
+	{
 		"licet_time_ahead_seconds", gauge, nil, "seconds",
 		"How far the cluster's time is ahead of this node's clock. Normally 0; " +
 			"negative while the cluster is ignoring a forward jump of the clocks.",
@@ -149,6 +155,10 @@ var nodeFamilies = []Family{
 		"Time at which this node last copied a backup off its machine; 0 if it never has.",
 	},
 	{
+		"licet_backup_copy_enabled", gauge, nil, "",
+		"1 if this node is configured to copy its backups (backup.copy_dir or backup.copy_command), otherwise 0.",
+	},
+	{
 		"licet_backup_every_seconds", gauge, nil, "seconds",
 		"Time between backups (backup.every); 0 if automatic backups are off.",
 	},
@@ -180,6 +190,10 @@ type Sample struct {
 	Backup       time.Time
 	BackupEvery  time.Duration
 	BackupCopy   time.Time
+	// CopiesBackups is set if the node is configured to copy its backups off its machine.
+	CopiesBackups bool
+	// GraceLeft is the time until each isolated site loses its first seat.
+	GraceLeft map[string]time.Duration
 	// View is the node's state; all that is told of seats is read from it.
 	View *fsm.View
 }
@@ -296,6 +310,9 @@ func (e emitter) standing(s *Sample) {
 	e.gauge("licet_clock_believed", whether(s.ClockBelieved))
 	e.gauge("licet_clock_limit_seconds", s.ClockLimit.Seconds())
 	e.gauge("licet_riding_seats", float64(s.RidingSeats))
+	for site, left := range s.GraceLeft {
+		e.gauge("licet_grace_period_left_seconds", left.Seconds(), site)
+	}
 	e.gauge("licet_time_ahead_seconds", s.TimeAhead.Seconds())
 	e.gauge("licet_queue_commands", number(s.Proposals), "proposals")
 	e.gauge("licet_queue_commands", number(s.Forwards), "forwards")
@@ -340,6 +357,7 @@ func (e emitter) storage(s *Sample) {
 	e.gauge("licet_trail_wanted_seconds", s.TrailWanted.Seconds())
 	e.gauge("licet_backup_timestamp_seconds", number(max(0, s.Backup.Unix())))
 	e.gauge("licet_backup_copy_timestamp_seconds", number(max(0, s.BackupCopy.Unix())))
+	e.gauge("licet_backup_copy_enabled", whether(s.CopiesBackups))
 	e.gauge("licet_backup_every_seconds", s.BackupEvery.Seconds())
 	for name, ends := range s.Certificates {
 		e.gauge("licet_certificate_expiry_timestamp_seconds", number(ends.Unix()), name)

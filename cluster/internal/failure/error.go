@@ -119,6 +119,8 @@ type Error struct {
 	Advice string
 	// Lost is set if a joining node has a current or former member's id, but not its data.
 	Lost bool
+	// QuorumLost is set if the cluster can't elect a leader until it is recovered.
+	QuorumLost bool
 	// site and alone are set if the node has known no leader for leaderwatch.AloneAfter.
 	site  string
 	alone time.Duration
@@ -139,6 +141,15 @@ func CutOff(site string, alone time.Duration) *Error {
 		"`licet status` shows which nodes can reach each other."
 	return e
 }
+
+// LostQuorum returns the error of a node whose cluster has too few voters with data to elect a leader.
+func LostQuorum(kind Code, detail string) *Error {
+	return &Error{Kind: kind, Detail: detail, Advice: RecoverAdvice, QuorumLost: true}
+}
+
+// RecoverAdvice is the next step when the quorum is lost for good.
+const RecoverAdvice = "Stop a node that still has its data, and run `licet cluster recover --config FILE` on it, " +
+	"as described in docs/backup.md."
 
 // Alone returns the node's site and for how long it has been isolated. That is 0 for other errors.
 func (e *Error) Alone() (site string, since time.Duration) { return e.site, e.alone }

@@ -2,6 +2,7 @@ package gossip
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"net/netip"
@@ -42,8 +43,12 @@ type Gossip struct {
 	log   hclog.Logger
 	// conflicts tracks the node ids that are seen at two addresses.
 	conflicts *gossipConflicts
+	// address is this node's advertised address.
+	address netip.AddrPort
 
 	mu sync.Mutex
+	// routes holds what is known about gossip with each member, by id.
+	routes map[string]*route
 	// asked holds the seeds that are being contacted right now.
 	asked map[string]bool
 }
@@ -75,11 +80,18 @@ func Start(self Self, o Options, keys *Keyring, log hclog.Logger) (*Gossip, erro
 	alive := &gossipNodes{nodes: map[string]gossipNode{}}
 	c.Events = alive
 	c.Logger = newGossipLog(log)
-	list, err := memberlist.Create(c)
-	if err != nil {
+	c.TCPTimeout = streamTimeout
+	if c.Transport, err = listen(c); err != nil {
 		return nil, fmt.Errorf("gossip: %w", err)
 	}
-	return &Gossip{list: list, alive: alive, seeds: o.Seeds, log: log, conflicts: conflicts, asked: map[string]bool{}}, nil
+	list, err := memberlist.Create(c)
+	if err != nil {
+		return nil, fmt.Errorf("gossip: %w", errors.Join(err, c.Transport.Shutdown()))
+	}
+	return &Gossip{
+		list: list, alive: alive, seeds: o.Seeds, log: log, conflicts: conflicts,
+		address: netip.MustParseAddrPort(o.Advertise), routes: map[string]*route{}, asked: map[string]bool{},
+	}, nil
 }
 
 func splitAddress(address string) (string, int, error) {
@@ -89,7 +101,7 @@ func splitAddress(address string) (string, int, error) {
 
 // Join contacts the seeds that gossip doesn't know yet. It contacts all seeds if they may have an
 // old address for this node. It doesn't wait, because a seed that accepts the connection but stays
-// silent takes ten seconds.
+// silent takes several seconds.
 func (g *Gossip) Join() {
 	known := map[string]bool{}
 	if !g.conflicts.ownAddressDisputed() {

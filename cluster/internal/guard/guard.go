@@ -68,6 +68,11 @@ func (g *Guard) NoteLost(fault *failure.Error, next string) *failure.Error {
 	return said
 }
 
+// NoteQuorumLost is like NoteLost, for a cluster that can't add this node again until it is recovered.
+func (g *Guard) NoteQuorumLost(detail string) {
+	g.lost.Store(failure.LostQuorum(failure.NotReady, "Node "+g.core.Options.ID+" has lost its data. "+detail))
+}
+
 // ForgetLost undoes NoteLost, once the cluster has admitted this node.
 func (g *Guard) ForgetLost() { g.lost.Store(nil) }
 
@@ -85,6 +90,9 @@ func (g *Guard) hear(r *clusterpb.ProbeReply) {
 	}
 	if members[r.Node] {
 		g.hearOfMembers(r)
+		if g.core.Gossip != nil {
+			g.core.Gossip.Meet(r.Node, r.Gossip.GetAddress())
+		}
 		g.Progress.note(r.Node, Reached{r.Admission, r.LastTerm, r.AppliedIndex}, list)
 	}
 	if err := g.upgrade.Features.Hear(r.Node, feature.AnnouncementOf(r), counts); err != nil {

@@ -18,6 +18,10 @@ func (j *Joiner) join(ctx context.Context, a peers.Probed) string {
 	if bound := j.boundTo(a); bound != "" {
 		return bound
 	}
+	if a.Reply.Member && a.Reply.QuorumLost != "" {
+		j.guard.NoteQuorumLost(a.Reply.QuorumLost)
+		return a.Reply.QuorumLost + " " + failure.RecoverAdvice
+	}
 	if a.Reply.Member && a.Reply.LeaderAddress == "" {
 		_ = j.guard.NoteLost(failure.Errorf(failure.NotReady,
 			"Node %s is a member of this cluster but has lost its data, and the cluster currently has no leader.",

@@ -41,6 +41,8 @@ type Member struct {
 	CertificateEnds time.Time
 	Safeguards      *core.Safeguards
 	Rollback        *Rollback
+	// Gossip is nil if the member doesn't report it.
+	Gossip *clusterpb.GossipState
 }
 
 // takeUpkeep fills in what a member says about its certificates, backups and last upgrade.
@@ -85,6 +87,7 @@ func (ro *Roster) Members(ctx context.Context) ([]Member, error) {
 			list[i].Contact = time.Duration(a.Reply.ContactMs) * time.Millisecond
 			list[i].ClockDifference = a.Difference(ro.core.Clock)
 			list[i].Miscounted = a.Reply.Miscounted
+			list[i].Gossip = a.Reply.Gossip
 			list[i].takeUpkeep(a.Reply)
 		}
 	}

@@ -5,6 +5,7 @@ package rideout
 import (
 	"context"
 	"fmt"
+	"strconv"
 	"time"
 
 	"github.com/licet/licet/cluster/clusterpb"
@@ -163,20 +164,53 @@ func (r *Rideout) Alone() time.Duration {
 	return 0
 }
 
+// Site counts the seats that are kept for a site during its partition grace period.
+type Site struct {
+	fsm.RidingSite
+	// Gone is set if the seats wait only for nodes that were removed or replaced, so no partition is to blame.
+	Gone bool
+}
+
 // Riding returns the sites whose seats ride out a cut, as far as this node knows. here is true if
 // it is cut off itself; it then knows only its own seats. Riding is safe for concurrent use.
-func (r *Rideout) Riding() (sites []fsm.RidingSite, here bool) {
-	view := r.core.View()
-	if r.Alone() > 0 || r.Anchor.Extending() {
-		return view.Riding(r.Anchor.LeaseMs(), func(name string, _ bool) bool { return r.isAnchor(name) }), true
-	}
-	if r.core.Leader.Address() == "" {
+func (r *Rideout) Riding() (sites []Site, here bool) {
+	var leaseMs int64
+	var cut func(name string, overdue bool) bool
+	here = r.Alone() > 0 || r.Anchor.Extending()
+	switch {
+	case here:
+		leaseMs, cut = r.Anchor.LeaseMs(), func(name string, _ bool) bool { return r.isAnchor(name) }
+	case r.core.Leader.Address() == "":
 		return nil, false
+	default:
+		leaseMs, cut = r.timekeeper.LeaseNowMs(), r.isSilent
 	}
+	awaitsMember := map[string]bool{}
+	list := r.core.View().Riding(leaseMs, func(name string, overdue bool) bool {
+		if !cut(name, overdue) {
+			return false
+		}
+		site, _, _ := fsm.SplitAnchor(name)
+		awaitsMember[site] = awaitsMember[site] || r.isMember(name)
+		return true
+	})
+	for _, x := range list {
+		sites = append(sites, Site{RidingSite: x, Gone: !here && !awaitsMember[x.Site]})
+	}
+	return sites, here
+}
+
+// isSilent reports whether an anchor has failed to confirm the end of a lease, or to respond to the last probe.
+func (r *Rideout) isSilent(name string, overdue bool) bool {
+	_, id, _ := fsm.SplitAnchor(name)
 	answered := r.core.Clock.Compared().Others
-	return view.Riding(r.timekeeper.LeaseNowMs(), func(name string, overdue bool) bool {
-		_, id, _ := fsm.SplitAnchor(name)
-		_, answers := answered[id]
-		return overdue || answered != nil && !answers && id != r.core.Options.ID
-	}), false
+	_, answers := answered[id]
+	return overdue || answered != nil && !answers && id != r.core.Options.ID
+}
+
+// isMember reports whether an anchor's name stands for a current member, and not for its predecessor.
+func (r *Rideout) isMember(name string) bool {
+	_, id, admission := fsm.SplitAnchor(name)
+	_, member := r.core.Server(id)
+	return member && admission == strconv.FormatUint(r.core.AdmissionOf(id), 10)
 }

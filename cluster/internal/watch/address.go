@@ -47,7 +47,8 @@ func (w *Watcher) followAddress() {
 	if w.core.LeadsTerm.Load() != 0 {
 		fault = w.members.Move(w.moveRequest())
 	} else {
-		fault = w.announce(w.probeLeader())
+		replies, _ := w.probeLeader()
+		fault = w.announce(replies)
 	}
 	if fault != nil && fault.Kind != failure.NotLeader {
 		w.core.Log.Warn("the cluster did not accept this node's new address",

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -97,8 +98,8 @@ func (w *Watcher) WatchMembership() {
 // never receives the entry that removes it, so it must ask when it has no leader. It only trusts a
 // leader with a committed configuration and a term at least as new as its own.
 func (w *Watcher) wasRemoved() bool {
-	replies := w.probeLeader()
-	w.noteReach(replies)
+	replies, empty := w.probeLeader()
+	w.noteReach(replies, empty)
 	for _, r := range replies {
 		if r.Leads && !r.Member && r.LastTerm >= w.core.Raft.CurrentTerm() {
 			if err := w.core.Identity.Leave(); err != nil {
@@ -115,9 +116,13 @@ func (w *Watcher) wasRemoved() bool {
 }
 
 // reach counts all voters, and those that a leaderless node can reach, including itself.
-type reach struct{ voters, reached int }
+type reach struct {
+	voters, reached int
+	// lost lists the voters that respond, but have no data.
+	lost []string
+}
 
-func (w *Watcher) noteReach(replies []*clusterpb.ProbeReply) {
+func (w *Watcher) noteReach(replies []*clusterpb.ProbeReply, empty map[string]string) {
 	now := new(reach)
 	for _, m := range w.core.Members() {
 		if m.Suffrage != raft.Voter {
@@ -127,13 +132,29 @@ func (w *Watcher) noteReach(replies []*clusterpb.ProbeReply) {
 		answers := func(r *clusterpb.ProbeReply) bool { return r.Node == string(m.ID) }
 		if string(m.ID) == w.core.Options.ID || slices.ContainsFunc(replies, answers) {
 			now.reached++
+		} else if empty[string(m.Address)] == string(m.ID) {
+			now.lost = append(now.lost, string(m.ID))
 		}
 	}
 	w.reached.Store(now)
 }
 
+// QuorumLost explains why the cluster can never elect a leader again, or returns "". Silent voters don't count as
+// lost, because a network partition looks the same.
+func (w *Watcher) QuorumLost() string {
+	r := w.reached.Load()
+	if r == nil || len(r.lost) == 0 || r.voters-len(r.lost) > r.voters/2 || w.core.Leader.Address() != "" {
+		return ""
+	}
+	return fmt.Sprintf("The cluster has lost its quorum for good. It needs %d of its %d voting nodes to elect a "+
+		"leader, but the data of %s is gone.", r.voters/2+1, r.voters, strings.Join(r.lost, " and "))
+}
+
 // Leaderless returns a NoLeader error that says how many voters are reachable.
 func (w *Watcher) Leaderless() *failure.Error {
+	if lost := w.QuorumLost(); lost != "" {
+		return failure.LostQuorum(failure.NoLeader, lost)
+	}
 	r := w.reached.Load()
 	if r == nil {
 		return failure.Errorf(failure.NoLeader, "Node %s has no leader.", w.core.Options.ID)
@@ -144,14 +165,14 @@ func (w *Watcher) Leaderless() *failure.Error {
 }
 
 // probeLeader probes all known peers and members, and then the leaders that they name. It returns
-// the replies from this cluster.
-func (w *Watcher) probeLeader() []*clusterpb.ProbeReply {
+// the replies from this cluster, and the ids of the nodes without any data, by address.
+func (w *Watcher) probeLeader() (replies []*clusterpb.ProbeReply, empty map[string]string) {
 	cluster, _ := w.core.Identity.Cluster()
 	asked := append(w.guard.Known(), w.guard.TakeCallers()...)
 	for _, m := range w.core.Members() {
 		asked = append(asked, string(m.Address))
 	}
-	var replies []*clusterpb.ProbeReply
+	empty = map[string]string{}
 	var ours []peers.Probed
 	for range 2 {
 		slices.Sort(asked)
@@ -161,6 +182,9 @@ func (w *Watcher) probeLeader() []*clusterpb.ProbeReply {
 		cancel()
 		var further []string
 		for _, a := range answers {
+			if a.Reply.Cluster == "" && !a.Reply.Formed {
+				empty[a.Address] = a.Reply.Node
+			}
 			if a.Reply.Cluster != cluster || !a.Reply.Formed || a.Reply.Node == w.core.Options.ID {
 				continue
 			}
@@ -172,7 +196,7 @@ func (w *Watcher) probeLeader() []*clusterpb.ProbeReply {
 		asked = further
 	}
 	w.core.UpdateOverrides(ours)
-	return replies
+	return replies, empty
 }
 
 // leaderAPI holds a leader's id and the URL of its API.

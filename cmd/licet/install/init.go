@@ -56,6 +56,7 @@ func runInit(s *command.Session) error {
 	if err != nil {
 		return err
 	}
+	m.chooseGossip(shared)
 	if err := m.stop(); err != nil {
 		return err
 	}
@@ -100,6 +101,7 @@ func (m *machine) sayFounded(c config.Config, id string, invited invitation, sta
 		}
 		p.Line("Don't add %s to a browser's or an operating system's trust store: "+
 			"its key is on every node, and can sign a certificate for any website.\n", c.TLS.CA)
+		p.Line("Prometheus can scrape /metrics on each node with the token in %s.", c.Auth.MetricsTokenFile)
 		sayBackups(p, c)
 		p.Line("Run `licet cluster recovery-file FILE` once, and store the file somewhere other than the nodes.")
 	})
@@ -135,6 +137,9 @@ func foundingSecrets(s *command.Session, lost *recovery.Contents) (config.Shared
 	}}
 	if lost != nil {
 		shared = lost.Shared
+	}
+	if shared.Files[server.MetricsTokenFile] == nil {
+		shared.Files[server.MetricsTokenFile] = newToken()
 	}
 	if shared.Files["tls.ca_key"] != nil {
 		return shared, nil

@@ -62,6 +62,7 @@ func runJoin(s *command.Session) error {
 	}
 	m.own["cluster.peers"] = slices.Compact(slices.Sorted(slices.Values(append(w.Peers, invitation.Address))))
 	w.Files["cluster.join_token_file"] = []byte(w.JoinToken + "\n")
+	m.chooseGossip(w.Shared)
 	c, err := m.install(w.Shared, m.forgetAdmission)
 	if err != nil {
 		return err

@@ -18,6 +18,7 @@ import (
 
 	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/server"
 	"github.com/licet/licet/config"
 )
 
@@ -202,13 +203,7 @@ func (m *machine) chooseAddresses() (err error) {
 // ownHost returns the machine's full name if that leads to one of its addresses, because a name
 // outlives an address. Otherwise it returns the first address, IPv4 if there is one.
 func (m *machine) ownHost() (string, error) {
-	var own []string
-	all, _ := net.InterfaceAddrs() // without them, the error below asks for --host
-	for _, a := range all {
-		if network, ok := a.(*net.IPNet); ok && network.IP.IsGlobalUnicast() {
-			own = append(own, network.IP.String())
-		}
-	}
+	own := ownAddresses()
 	if len(own) == 0 {
 		return "", m.Usagef("this machine has no address that other machines could reach; specify one with --host")
 	}
@@ -218,7 +213,26 @@ func (m *machine) ownHost() (string, error) {
 			return strings.ToLower(name), nil
 		}
 	}
-	return own[max(0, slices.IndexFunc(own, func(ip string) bool { return !strings.Contains(ip, ":") }))], nil
+	return preferIPv4(own), nil
+}
+
+// ownAddresses returns the addresses at which other machines could reach this one.
+func ownAddresses() (own []string) {
+	all, _ := net.InterfaceAddrs() // callers handle a machine without any
+	for _, a := range all {
+		if network, ok := a.(*net.IPNet); ok && network.IP.IsGlobalUnicast() {
+			own = append(own, network.IP.String())
+		}
+	}
+	return own
+}
+
+// preferIPv4 returns the first IPv4 address, or else the first address, or "".
+func preferIPv4(addresses []string) string {
+	if len(addresses) == 0 {
+		return ""
+	}
+	return addresses[max(0, slices.IndexFunc(addresses, func(ip string) bool { return !strings.Contains(ip, ":") }))]
 }
 
 // files returns the files of the node: the secrets, and a configuration with the settings of the
@@ -234,6 +248,10 @@ func (m *machine) files(shared config.Shared) (map[string][]byte, error) {
 			shared.Files[key] = content
 			delete(m.own, key)
 		}
+	}
+	if m.own.Get(server.MetricsTokenFile) != "" {
+		// The operator's own file may have the name that the cluster's token would get.
+		delete(shared.Files, server.MetricsTokenFile)
 	}
 	settings, files, err := shared.Unpack()
 	if err != nil {

@@ -160,7 +160,7 @@ func (n Node) Status(context.Context) apiv1.NodeStatus {
 		},
 	}
 	status.Clock, status.TimeAheadMs = clockOf(s.Clock), s.TimeAhead.Milliseconds()
-	status.LostData, status.Erased = s.Lost, n.Erased()
+	status.LostData, status.QuorumLost, status.Erased = s.Lost, s.QuorumLost, n.Erased()
 	if back := s.View.Setback(); back != nil {
 		at := time.UnixMilli(back.WallMs).UTC()
 		status.SetBack = &at
@@ -186,6 +186,7 @@ func (n Node) riding() *[]apiv1.RidingSite {
 	list := make([]apiv1.RidingSite, len(sites))
 	for i, x := range sites {
 		list[i] = apiv1.RidingSite{Site: x.Site, Seats: x.Seats, Leases: x.Leases, Revoked: x.Revoked, Until: time.UnixMilli(x.UntilMs).UTC(), Here: here}
+		list[i].Gone = x.Gone
 	}
 	return &list
 }
@@ -270,7 +271,7 @@ func (n Node) Members(ctx context.Context) (apiv1.MemberList, error) {
 	return list, nil
 }
 
-// addUpkeep fills in what a member says about its certificates, backups and last upgrade.
+// addUpkeep fills in what a member says about its certificates, backups, gossip and last upgrade.
 func addUpkeep(member *apiv1.Member, m cluster.Member) {
 	optional := func(t time.Time) *time.Time {
 		if t.IsZero() {
@@ -286,6 +287,9 @@ func addUpkeep(member *apiv1.Member, m cluster.Member) {
 			RecoveryFile: optional(s.RecoveryFile), RecoveryFileOutdated: s.RecoveryFileOutdated, HasAuthority: s.HasAuthority,
 		}
 	}
+	if g := m.Gossip; g != nil {
+		member.Gossip = &apiv1.MemberGossip{Address: g.Address, NoTCP: g.NoTcp, NoUDP: g.NoUdp}
+	}
 	if r := m.Rollback; r != nil {
 		member.Rollback = &apiv1.Rollback{Version: r.Version, ClosedBy: r.ClosedBy, Closed: optional(r.Closed)}
 	}
@@ -296,7 +300,7 @@ func (n Node) Sample() metrics.Sample {
 	sample := n.Node.Sample()
 	if b := n.backups; b != nil {
 		sample.Backup, sample.BackupEvery = b.last.Load().Created, b.config.Backup.Every
-		sample.BackupCopy = b.copier.last.Load().At
+		sample.BackupCopy, sample.CopiesBackups = b.copier.last.Load().At, b.copier.wanted()
 	}
 	for target, c := range n.Copies {
 		if sample.Copies == nil {

@@ -52,6 +52,13 @@ func (p Process) now() func() time.Time {
 
 // Run runs a node until ctx ends, the node leaves its cluster, or it can't go on.
 func (p Process) Run(ctx context.Context, c config.Config) error {
+	recordEnd(c, nil)
+	err := p.run(ctx, c)
+	recordEnd(c, err)
+	return err
+}
+
+func (p Process) run(ctx context.Context, c config.Config) error {
 	log, loggers := p.newLog(c)
 	ctx, left := context.WithCancel(ctx)
 	defer left()

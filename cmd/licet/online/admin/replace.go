@@ -11,6 +11,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/online/health"
 	"github.com/licet/licet/internal/pace"
@@ -79,6 +80,54 @@ type replacement struct {
 	client        *client.Client
 	before, after string
 	said          string
+	// leaderless is set while the cluster has no leader.
+	leaderless bool
+}
+
+// errNoLeader means that the command has to wait, because only a leader can change the members.
+var errNoLeader = errors.New("waiting for a leader, which takes a quorum of the nodes")
+
+// members returns the members if there is a leader. If there can never be one, the error is final.
+func (r *replacement) members(ctx context.Context) (list apiv1.MemberList, err error) {
+	a, err := r.client.Members(ctx)
+	if err == nil && a.Value.Leader != "" {
+		r.leaderless = false
+		return a.Value, nil
+	}
+	if err != nil && client.CodeOf(err) != apiv1.CodeNotReady {
+		return list, err
+	}
+	// Not ctx: a node that is not ready may have used it up.
+	nodes := health.AskAll(r.Ctx(), r.client, r.client.Endpoints())
+	if lost := health.QuorumLost(nodes); lost != nil {
+		return list, &command.Failure{
+			Exit: command.ExitUnreachable, Code: string(apiv1.CodeNoLeader), Detail: lost.NotReady,
+			Next: cluster.RecoverAdvice + " Then run this command again.",
+		}
+	}
+	r.leaderless = true
+	r.say(errNoLeader.Error() + ". " + health.IfGoneForGood)
+	return list, errNoLeader
+}
+
+// isFinal reports whether waiting can't fix an error.
+func isFinal(err error) bool {
+	switch client.CodeOf(err) {
+	case apiv1.CodeMemberRefused, apiv1.CodeForbidden, apiv1.CodeUnauthorized, apiv1.CodeUnsupported:
+		return true
+	}
+	var failure *command.Failure
+	return errors.As(err, &failure)
+}
+
+// timedOut is the error after --wait. state is what the command was waiting for.
+func (r *replacement) timedOut(result, state string) error {
+	next := "Check the log of " + r.after + ", then run the same command again."
+	if r.leaderless {
+		state = "the cluster has no leader"
+		next = "Start the other nodes, and run the same command again. " + health.IfGoneForGood
+	}
+	return command.Failf(command.ExitUnreachable, next, "%s: %s", result, state)
 }
 
 func (r *replacement) run(wait time.Duration) error {
@@ -105,9 +154,12 @@ func (r *replacement) run(wait time.Duration) error {
 // caughtUp waits until the new node can take the old one's place, and returns the old one; nil if it is gone.
 func (r *replacement) caughtUp(ctx context.Context) (*apiv1.Member, error) {
 	for state := ""; ; {
-		a, err := r.client.Members(ctx)
+		list, err := r.members(ctx)
+		if isFinal(err) {
+			return nil, err
+		}
 		if err == nil {
-			old, fresh := memberIn(a.Value, r.before), memberIn(a.Value, r.after)
+			old, fresh := memberIn(list, r.before), memberIn(list, r.after)
 			if old == nil && fresh == nil {
 				return nil, command.Failf(command.ExitNotFound, "`licet cluster members` shows the members.", "neither %s nor %s is a member", r.before, r.after)
 			}
@@ -120,11 +172,10 @@ func (r *replacement) caughtUp(ctx context.Context) (*apiv1.Member, error) {
 			continue
 		}
 		var problem *client.Error
-		if state == "" && errors.As(err, &problem) {
+		if state == "" && !r.leaderless && errors.As(err, &problem) {
 			return nil, err
 		}
-		return nil, command.Failf(command.ExitUnreachable,
-			"Check the log of "+r.after+", then run the same command again.", "%s was not removed: %s", r.before, state)
+		return nil, r.timedOut(r.before+" was not removed", state)
 	}
 }
 
@@ -169,9 +220,9 @@ func (r *replacement) comeBack(wait time.Duration) error {
 	id, done := r.after, r.after+" still has its data, so there is nothing to replace."
 	state := ""
 	for looks := 1; ; looks++ {
-		a, err := r.client.Members(ctx)
+		list, err := r.members(ctx)
 		if err == nil {
-			m := memberIn(a.Value, id)
+			m := memberIn(list, id)
 			if state = returning(m, id); state == "" {
 				return r.PrintOwn(map[string]string{"old": id, "new": id}, func(p *command.Page) { p.Line("%s", done) })
 			}
@@ -182,17 +233,11 @@ func (r *replacement) comeBack(wait time.Duration) error {
 				_, err = r.client.ReplaceMember(ctx, id)
 			}
 		}
-		switch client.CodeOf(err) {
-		case apiv1.CodeMemberNotFound:
-			if looks >= strangerLooks {
-				return err
-			}
-		case apiv1.CodeMemberRefused, apiv1.CodeForbidden, apiv1.CodeUnauthorized, apiv1.CodeUnsupported:
+		if isFinal(err) || client.CodeOf(err) == apiv1.CodeMemberNotFound && looks >= strangerLooks {
 			return err
 		}
 		if !pace.Sleep(ctx, replaceLook) {
-			return command.Failf(command.ExitUnreachable, "Check the log of "+id+", then run the same command again.",
-				"%s has not rejoined: %s", id, cmp.Or(state, "no node returned the list of members"))
+			return r.timedOut(id+" has not rejoined", cmp.Or(state, "no node returned the list of members"))
 		}
 	}
 }

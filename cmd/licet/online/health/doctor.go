@@ -38,8 +38,9 @@ func Doctor() *cli.Command {
 			"              the newest backup is older than twice backup.every\n" +
 			"  recovery    warns if the recovery file is outdated or missing\n" +
 			"  keys        warns if `licet cluster revoke-node` was interrupted, or is not finished\n" +
-			"  partitions  warns about pools and seats that would not keep working through a network partition;\n" +
-			"              in JSON and in a pipe, the name of this check is cuts\n" +
+			"  partitions  warns about isolated sites, and about pools and seats that would not keep working through\n" +
+			"              a network partition; in JSON and in a pipe, the name of this check is cuts\n" +
+			"  gossip      warns if a node can't reach another node's gossip port over TCP or UDP\n" +
 			"  contracts   warns if a contract's vendor key was revoked, or the vendor's programs reject its seats\n" +
 			"  tokens      warns if an API token expires within 30 days and is past half of its lifetime\n" +
 			"  names       warns if a person exists twice in an instance, or a pool includes and excludes a user\n" +
@@ -53,6 +54,7 @@ func Doctor() *cli.Command {
 			"  data          fails if the directory belongs to another node, or to one that left the cluster\n" +
 			"  space         fails below 100 MiB of free space; warns below 1 GiB or 10 %\n" +
 			"  disk          fails if writing 4 KiB usually takes more than 200 ms; warns above 20 ms\n" +
+			"  process       fails if the node has stopped with an error, and shows it; warns if it is not running\n" +
 			"  ports         fails if another program is using a port, or the running node is unreachable\n" +
 			"  peers         fails if another node does not respond, expects a different number of nodes, or\n" +
 			"                belongs to a different cluster\n" +
@@ -119,11 +121,15 @@ func (d *doctor) fail(check, next, format string, args ...any) {
 
 // took reports what a group of checks found: each of it is a warning, and nothing is fine.
 func (d *doctor) took(check string, f findings, format string, args ...any) {
-	for _, wrong := range f.wrong {
-		d.warn(check, wrong.next, "%s", wrong.what)
-	}
+	d.warnOf(check, f)
 	if len(f.wrong) == 0 {
 		d.ok(check, format, args...)
+	}
+}
+
+func (d *doctor) warnOf(check string, f findings) {
+	for _, wrong := range f.wrong {
+		d.warn(check, wrong.next, "%s", wrong.what)
 	}
 }
 
@@ -211,9 +217,12 @@ func (d *doctor) examineParts(c *client.Client, nodes []Asked, members []apiv1.M
 	for _, wrong := range clock.wrong {
 		d.fail("time", wrong.next, "%s", wrong.what)
 	}
+	var partitions findings
+	partitions.cuts(nodes)
 	if members == nil {
+		d.warnOf("cuts", partitions)
 		d.warn("members", "Fix the problem above first.",
-			"no node knows the members, so licet could not check quorum, versions and clocks")
+			"without a leader, licet could not check the members, their versions and their clocks")
 		return
 	}
 	var absent, quorum, clocks findings
@@ -244,7 +253,8 @@ func (d *doctor) examineParts(c *client.Client, nodes []Asked, members []apiv1.M
 	d.examineTokens(c)
 	d.examineSetback(nodes)
 	d.examineShutOut(c)
-	d.examineExposure(exposureOf(d.Ctx(), c, nodes, members), members)
+	d.examinePartitions(partitions, exposureOf(d.Ctx(), c, nodes, members), members)
+	d.examineGossip(members)
 	d.examineNames(c, members)
 }
 

@@ -155,10 +155,9 @@ func (d *doctor) examineNodes(c config.Config, certificates *transport.Certifica
 // apiOf is where this machine reaches a node's API. A container may advertise the port that its host publishes on the loopback address; the
 // other containers reach it under its name, at the port that they listen on themselves.
 func apiOf(s cluster.Surveyed, listen config.HostPort) string {
-	local := func(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }
 	at, err := url.Parse(s.HTTP)
 	host := config.HostPort(s.Address).Host()
-	if err != nil || !local(at.Hostname()) || local(host) || local(listen.Host()) {
+	if err != nil || !isLocal(at.Hostname()) || isLocal(host) || isLocal(listen.Host()) {
 		return s.HTTP
 	}
 	return at.Scheme + "://" + net.JoinHostPort(host, fmt.Sprint(listen.Port()))
@@ -206,7 +205,7 @@ func (d *doctor) examineIdentities(c config.Config, list []cluster.Surveyed) {
 	}
 	lost := own.Cluster == "" && slices.ContainsFunc(list, func(s cluster.Surveyed) bool { return s.Formed && s.Member })
 	if lost {
-		d.fail("data", "Make sure that the node is running. Then run `licet cluster replace "+c.Node.ID+"`.",
+		d.fail("data", replaceOrRecover(c.Node.ID, list),
 			"node %s is a member of the cluster, but has lost its data: %s contains none", c.Node.ID, c.Node.DataDir)
 	}
 	for _, s := range list {
@@ -225,6 +224,14 @@ func (d *doctor) examineIdentities(c config.Config, list []cluster.Surveyed) {
 			"the nodes belong to %d different clusters, including those of %s", len(named),
 			strings.Join(sortedValues(named), ", "))
 	}
+}
+
+// replaceOrRecover says how to bring back a member that has lost its data.
+func replaceOrRecover(id string, list []cluster.Surveyed) string {
+	if slices.ContainsFunc(list, func(s cluster.Surveyed) bool { return s.QuorumLost }) {
+		return cluster.RecoverAdvice
+	}
+	return "Make sure that the node is running. Then run `licet cluster replace " + id + "`."
 }
 
 func sortedValues(m map[string]string) (list []string) {
@@ -247,8 +254,11 @@ func (d *doctor) examinePorts(c config.Config, self cluster.Surveyed) {
 			d.fail("ports", "Correct node.advertise: another node has this address.",
 				"%s responds as node %s, not as %s", self.Address, self.Node, c.Node.ID)
 		}
-		d.reachable("gossip.advertise", c.Gossip.Advertise)
 		return
+	}
+	// A node that has its port may be running, and only be unreachable at its advertised address.
+	if free(d.Ctx(), c.Node.Listen.String(), false) == nil {
+		d.examineStopped(c)
 	}
 	for _, p := range []struct {
 		key     string
@@ -266,16 +276,22 @@ func (d *doctor) examinePorts(c config.Config, self cluster.Surveyed) {
 	}
 }
 
-func (d *doctor) reachable(key string, address config.HostPort) {
-	ctx, cancel := d.within(surveyTimeout)
-	defer cancel()
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address.String())
-	if err != nil {
-		d.fail("ports", "Open the port in the firewall, for UDP and TCP.", "%s: %v", key, err)
+// examineStopped says why a member is not running, as far as it could record that.
+func (d *doctor) examineStopped(c config.Config) {
+	is, err := cluster.DirectoryOf(c.Node.DataDir)
+	if err != nil || is.Cluster == "" {
 		return
 	}
-	_ = conn.Close() // nothing was sent
-	d.ok("ports", "%s %s accepts connections", key, address)
+	if last := server.ReadLastFailure(c); last != nil {
+		d.fail("process",
+			"Fix that cause, and then start the node. `journalctl -u licet` shows its log, and "+
+				"docs/troubleshooting.md explains the messages.",
+			"node %s stopped at %s: %s", c.Node.ID, noun.When(last.At), strings.ReplaceAll(last.Reason, "\n", "; "))
+		return
+	}
+	d.warn("process",
+		"Start the node. If you didn't stop it, look for the reason in the last lines of its log "+
+			"(`journalctl -u licet`).", "node %s is not running", c.Node.ID)
 }
 
 // free reports why a port can't be listened on; packets asks for UDP, too.

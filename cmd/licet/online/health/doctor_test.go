@@ -180,3 +180,41 @@ func TestSpans(t *testing.T) {
 		}
 	}
 }
+
+// During a partition, no line says that partitions are fine.
+func TestDoctorDuringAPartition(t *testing.T) {
+	members := `{"leader":"lyon","members":[{"id":"lyon","voter":true,"healthy":true},` +
+		`{"id":"paris","voter":true,"healthy":true},{"id":"nice","voter":true}]}`
+	for want, riding := range map[string]*[]apiv1.RidingSite{
+		"site nice is unreachable: 3 seats stay in use":                  {{Site: "nice", Seats: 3}},
+		"these nodes are down, or isolated by a network partition: nice": nil,
+	} {
+		status := statusOf("lyon", "leader", "lyon", 5000, "a")
+		status.Riding = riding
+		f := commandtest.NewFake(t, 200, "")
+		f.Config.Handler = commandtest.PagesOf(map[string]string{
+			"/v1/status": encoded(t, status), "/v1/cluster/members": members,
+			"/v1/cluster/exposure?consistency=stale": encoded(t, apiv1.Exposure{Safe: 3}),
+		})
+		got := run(t, commandtest.At(f.Server), "doctor").Out
+		if !strings.Contains(got, "warn  cuts          "+want) || strings.Contains(got, "ok    cuts") {
+			t.Errorf("want %q in\n%s", want, got)
+		}
+	}
+}
+
+// A node that gets no UDP packets can't hear the others' replies either. Only its own port is to blame.
+func TestDoctorOfABlockedGossipPort(t *testing.T) {
+	member := func(id, address string, noUDP ...string) apiv1.Member {
+		return apiv1.Member{ID: id, Address: id + ":7101", Gossip: &apiv1.MemberGossip{Address: address, NoUDP: noUDP}}
+	}
+	d := new(doctor)
+	d.examineGossip([]apiv1.Member{
+		member("bordeaux", "10.0.0.1:7201", "lyon"), member("lyon", "10.0.0.2:7201", "bordeaux", "paris"),
+		member("paris", "10.0.0.3:7201", "lyon"), member("nice", "127.0.0.1:7201"),
+	})
+	const want = "the gossip port of lyon, 10.0.0.2:7201, is unreachable from bordeaux (UDP), paris (UDP)"
+	if len(d.Checks) != 2 || d.Checks[0].Result != fine || d.Checks[1].Result != warned || d.Checks[1].Detail != want {
+		t.Errorf("%+v", d.Checks)
+	}
+}

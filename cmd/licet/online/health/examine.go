@@ -3,17 +3,26 @@ package health
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/internal/noun"
 )
 
 // lag is how many entries a node may be behind before it is worth a word.
 const lag = 1000
+
+// IfGoneForGood completes the next step for a cluster without a leader. Nodes that are silent may only be isolated.
+const IfGoneForGood = "If the missing nodes are gone for good, stop a node that still has its data, and run " +
+	"`licet cluster recover --config FILE` on it, as described in docs/backup.md."
+
+// whyStopped completes the advice to start a node.
+const whyStopped = "If a node stops again, `licet doctor --config FILE` on its machine shows why."
 
 // findings are what is wrong with a cluster, as far as its nodes tell.
 type findings struct {
@@ -74,16 +83,20 @@ func (f *findings) conclude(nodes []Asked, answered int, leader string, contradi
 		f.code, f.word, f.summary, f.next = refusal.Exit, refusal.Code, "All nodes rejected the request.", refusal.Next
 	case answered == 0:
 		f.code, f.word, f.summary, f.next = command.ExitUnreachable, "unreachable", "No node responded.",
-			"Start the nodes, or specify their addresses with --endpoints."
+			"Start the nodes, or specify their addresses with --endpoints. "+whyStopped
 	case contradictions:
 		f.code, f.word, f.summary, f.next = command.ExitInternal, "internal",
 			"The nodes are inconsistent with each other.",
 			"Stop making changes, preserve the data directories, and find out which node is wrong."
+	case leader == "" && QuorumLost(nodes) != nil:
+		f.code, f.word, f.next = command.ExitUnreachable, "no_leader", cluster.RecoverAdvice
+		f.summary = fmt.Sprintf("%d of %d nodes responded; the cluster has lost its quorum for good.",
+			answered, len(nodes))
 	case leader == "":
 		f.code, f.word, f.summary, f.next = command.ExitUnreachable, "no_leader",
 			fmt.Sprintf("%d of %d nodes responded; no leader is known.", answered, len(nodes)),
 			"Start more nodes, or repair the network between them: "+
-				"the cluster needs a quorum (more than half of the voters)."
+				"the cluster needs a quorum (more than half of the voters). "+IfGoneForGood
 	default:
 		f.summary = fmt.Sprintf("%d of %d nodes responded; %s is the leader.", answered, len(nodes), leader)
 	}
@@ -92,15 +105,27 @@ func (f *findings) conclude(nodes []Asked, answered int, leader string, contradi
 // readiness reports why a node does not serve, if so.
 func (f *findings) readiness(v *apiv1.NodeStatus) {
 	switch {
+	case v.QuorumLost:
+		f.add(cluster.RecoverAdvice, "%s is not ready: %s", v.ID, v.NotReady)
 	case v.LostData:
 		f.add(replaceIt(v.ID), "%s is not ready: %s", v.ID, v.NotReady)
 	case v.AloneSeconds > 0:
-		f.add("Repair the network between the nodes, or start the others.",
+		f.add("Repair the network between the nodes, or start the others. "+
+			"If they are gone for good, use `licet cluster recover`.",
 			"%s has been isolated for %s, and grants no new seats: %s",
 			v.ID, noun.Lasting(time.Duration(v.AloneSeconds)*time.Second), v.NotReady) //nolint:gosec // G115: seconds since a start
 	case !v.Ready:
 		f.add("Wait a moment, then check its log.", "%s is not ready: %s", v.ID, cmp.Or(v.NotReady, "no reason given"))
 	}
+}
+
+// QuorumLost returns a node which knows that the cluster needs a recovery, or nil.
+func QuorumLost(nodes []Asked) *apiv1.NodeStatus {
+	i := slices.IndexFunc(nodes, func(x Asked) bool { return x.Value != nil && x.Value.QuorumLost })
+	if i < 0 {
+		return nil
+	}
+	return nodes[i].Value
 }
 
 func replaceIt(id string) string { return "Run `licet cluster replace " + id + "`." }
@@ -198,7 +223,8 @@ func (f *findings) absent(nodes []Asked, members []apiv1.Member) {
 			f.add(replaceIt(m.ID), "member %s has lost its data", m.ID)
 		case LostData(m): // it says so itself
 		case !asked && !m.Healthy:
-			f.add("Start the node, or remove it with `licet cluster remove "+m.ID+"` if it is permanently gone.",
+			f.add("Start the node, or remove it with `licet cluster remove "+m.ID+"` if it is permanently gone. "+
+				whyStopped,
 				"member %s is not responding to the leader", m.ID)
 		case asked && !m.Healthy:
 			f.add("Check the network between the nodes, and the member's log.",

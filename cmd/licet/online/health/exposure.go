@@ -54,10 +54,28 @@ func (f *findings) exposure(x *apiv1.Exposure) {
 	}
 }
 
-func (d *doctor) examineExposure(x *apiv1.Exposure, members []apiv1.Member) {
-	if x == nil {
+// examinePartitions reports the partitions that are going on, and what another one would do.
+func (d *doctor) examinePartitions(ongoing findings, x *apiv1.Exposure, members []apiv1.Member) {
+	var missing []string
+	for _, m := range members {
+		if !m.Healthy && m.Index == nil {
+			missing = append(missing, m.ID)
+		}
+	}
+	if x != nil && len(missing) > 0 && len(ongoing.wrong) == 0 {
+		ongoing.add("Start the missing nodes, or restore the network connection to them.",
+			"these nodes are down, or isolated by a network partition: %s", strings.Join(missing, ", "))
+	}
+	if len(missing) > 0 || len(ongoing.wrong) > 0 || x == nil {
+		// The sites of missing members are unknown, so the groups of networks can't be checked.
+		ongoing.exposure(x)
+		d.warnOf("cuts", ongoing)
 		return
 	}
+	d.examineExposure(x, members)
+}
+
+func (d *doctor) examineExposure(x *apiv1.Exposure, members []apiv1.Member) {
 	lacking := func(list, others []string) []string {
 		return slices.DeleteFunc(slices.Clone(list), func(a string) bool {
 			return slices.ContainsFunc(others, func(b string) bool { return strings.EqualFold(a, b) })

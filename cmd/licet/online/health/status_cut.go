@@ -26,11 +26,25 @@ func (f *findings) cuts(nodes []Asked) {
 	}
 	for _, site := range slices.Sorted(maps.Keys(sites)) {
 		r := sites[site]
-		next := "Restore the network connection, or start the other nodes. " +
-			"Tell users at the site to keep their programs open."
-		if !alive[site] {
+		markDown := "`licet cluster mark-down " + site + "` frees the seats."
+		var next string
+		switch {
+		case r.Gone:
+			f.add("If the programs that used the old node have stopped, "+markDown,
+				"a node at site %s was removed or replaced: its leases block %s until %s",
+				site, noun.Count(r.Seats, "seat"), noun.When(r.Until))
+			continue
+		case QuorumLost(nodes) != nil:
+			f.add("Recover the cluster before then. Tell users to keep their programs open.",
+				"programs at site %s keep %s without a quorum, until %s",
+				site, noun.Count(r.Seats, "seat"), noun.When(r.Until))
+			continue
+		case alive[site]:
+			next = "Restore the network connection, or start the other nodes. " +
+				"Tell users at the site to keep their programs open."
+		default:
 			next = "Restore the network connection. If the site has lost power and no program is running there, " +
-				"`licet cluster mark-down " + site + "` frees the seats."
+				markDown
 		}
 		stay, revoked := "stay", ""
 		if r.Seats == 1 {

@@ -35,6 +35,9 @@ func TestStatus(t *testing.T) {
 		{"waiting for a site", func(s *apiv1.NodeStatus) {
 			s.Riding = &[]apiv1.RidingSite{{Site: "nice", Seats: 12, Revoked: 1}}
 		}, command.ExitOK, []string{"site nice is unreachable: 12 seats stay in use", "1 revoked lease will end when the site reconnects", "`licet cluster mark-down nice`"}},
+		{"a replaced node has left seats", func(s *apiv1.NodeStatus) {
+			s.Riding = &[]apiv1.RidingSite{{Site: "nice", Seats: 2, Gone: true}}
+		}, command.ExitOK, []string{"site nice was removed or replaced: its leases block 2 seats", "mark-down nice"}},
 		{"behind", func(s *apiv1.NodeStatus) { s.State.Index = 100 }, command.ExitOK, []string{"paris is 4900 entries behind lyon"}},
 		{"behind with applying", func(s *apiv1.NodeStatus) { s.Consensus.CommitIndex, s.Consensus.AppliedIndex = 7000, 5000 }, command.ExitOK, []string{"paris has 2000 committed entries still to apply"}},
 		{"late", func(s *apiv1.NodeStatus) { s.Consensus.LastContactMs = new(int64(4200)) }, command.ExitOK, []string{"paris last heard from the leader 4.2 s ago"}},

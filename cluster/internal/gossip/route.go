@@ -1,0 +1,107 @@
+package gossip
+
+import (
+	"net"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/licet/licet/cluster/clusterpb"
+)
+
+const (
+	// checkEvery is how often a route that works is checked.
+	checkEvery = 5 * time.Second
+	// blockedAfter is how many checks in a row must fail. A single one can coincide with a restart or a partition.
+	blockedAfter = 2
+	// forgetAfter is how long a route is kept after its member last responded on the node port.
+	forgetAfter = time.Minute
+	// pings is how many UDP packets a check sends before it gives up.
+	pings = 3
+)
+
+// route is the way from this node to another member's gossip port. Memberlist's own list can't tell whether it is
+// open, because nodes also hear of each other through third nodes.
+type route struct {
+	to netip.AddrPort
+	// checked is when the last check began.
+	checked  time.Time
+	checking bool
+	// tcpFailures and udpFailures count the failed checks since the last one that succeeded.
+	tcpFailures, udpFailures int
+}
+
+// Meet is called whenever a member has responded on the node port. It starts gossiping with that member, and
+// checks now and then that this still works. It doesn't wait.
+func (g *Gossip) Meet(id, address string) {
+	to, err := netip.ParseAddrPort(address)
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	// Older versions send no address, and a loopback address is only of use among nodes on one machine.
+	if err != nil || to == g.address || to.Addr().IsLoopback() != g.address.Addr().IsLoopback() {
+		delete(g.routes, id)
+		return
+	}
+	r := g.routes[id]
+	if r == nil || r.to != to {
+		r = &route{to: to}
+		g.routes[id] = r
+	}
+	unsure := r.tcpFailures == 1 || r.udpFailures == 1
+	if r.checking || !unsure && time.Since(r.checked) < checkEvery {
+		return
+	}
+	r.checked, r.checking = time.Now(), true
+	go g.check(id, r)
+}
+
+func (g *Gossip) check(id string, r *route) {
+	udpWorks := g.ping(id, r.to)
+	_, err := g.list.Join([]string{r.to.String()})
+	if err != nil {
+		g.log.Debug("a member's gossip port is unreachable", "member", id, "reason", err)
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	r.tcpFailures = countFailure(r.tcpFailures, err == nil)
+	r.udpFailures = countFailure(r.udpFailures, udpWorks)
+	r.checking = false
+}
+
+func (g *Gossip) ping(id string, to netip.AddrPort) bool {
+	for range pings {
+		if _, err := g.list.Ping(id, net.UDPAddrFromAddrPort(to)); err == nil {
+			return true
+		}
+	}
+	return false
+}
+
+func countFailure(failures int, works bool) int {
+	if works {
+		return 0
+	}
+	return min(failures+1, blockedAfter)
+}
+
+// State returns this node's gossip address, and the members that it can't reach.
+func (g *Gossip) State() *clusterpb.GossipState {
+	state := &clusterpb.GossipState{Address: g.address.String()}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for id, r := range g.routes {
+		if time.Since(r.checked) > forgetAfter {
+			delete(g.routes, id)
+			continue
+		}
+		if r.tcpFailures == blockedAfter {
+			state.NoTcp = append(state.NoTcp, id)
+		}
+		if r.udpFailures == blockedAfter {
+			state.NoUdp = append(state.NoUdp, id)
+		}
+	}
+	slices.Sort(state.NoTcp)
+	slices.Sort(state.NoUdp)
+	return state
+}
