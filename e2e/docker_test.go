@@ -252,6 +252,7 @@ func TestDockerShortWay(t *testing.T) {
 		commands := strings.NewReplacer(
 			"-v licet-etc:", "--mount volume-label="+p.name+",src="+name+"-etc,dst=", "-v licet-data:", "--mount volume-label="+p.name+",src="+name+"-data,dst=",
 			"docker run ", "docker run --label "+p.name+" --network "+p.name+" ", "-p 7001:7001 -p 7101:7101", "--network-alias "+site+".example",
+			" -p 7201:7201 -p 7201:7201/udp", "",
 			"--name licet ", "--name "+name+" ", "docker exec licet /licet status --all", "", " licet\n", " "+name+"\n", "-from licet ", "-from "+name+" ",
 			" init ", " "+setUp+" ", "bordeaux", site,
 		).Replace(fenceWith(t, "../docs/containers.md", part))
