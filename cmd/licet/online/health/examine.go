@@ -223,8 +223,7 @@ func (f *findings) absent(nodes []Asked, members []apiv1.Member) {
 			f.add(replaceIt(m.ID), "member %s has lost its data", m.ID)
 		case LostData(m): // it says so itself
 		case !asked && !m.Healthy:
-			f.add("Start the node, or remove it with `licet cluster remove "+m.ID+"` if it is permanently gone. "+
-				whyStopped,
+			f.add("Start the node, or remove it with `licet cluster remove "+m.ID+"` if it is permanently gone.",
 				"member %s is not responding to the leader", m.ID)
 		case asked && !m.Healthy:
 			f.add("Check the network between the nodes, and the member's log.",
