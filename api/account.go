@@ -176,6 +176,7 @@ func (s *service) withLogin(v *fsm.View) func(*fsm.Account) apiv1.Account {
 	return func(a *fsm.Account) apiv1.Account {
 		out := s.accountOf(a)
 		out.Login, out.LastLogin = s.loginOf(v, a.Serial, a), momentOf(a.LoginMs)
+		out.ExternalID = a.Profile.GetExternalId()
 		return out
 	}
 }

@@ -20,7 +20,8 @@ func (f *form) ask() *fsmpb.Checkout {
 	return &fsmpb.Checkout{
 		Pool: f.optional("pool", signed.CheckName), Product: f.checked("product", signed.CheckName),
 		User: f.checked("user", typed(fsm.CheckLine)), Client: f.checked("client", fsm.CheckLine), Count: f.number("count", 1, signed.MaxQuantity),
-		Ttl: f.small("ttl", fsm.MaxTTL), Project: f.optional("project", fsm.CheckLine), Groups: f.texts("groups", maxGroups, signed.CheckName),
+		Ttl: f.small("ttl", fsm.MaxTTL), Project: f.optional("project", fsm.CheckLine),
+		Groups:     f.texts("groups", maxGroups, checkGroup),
 		BorrowDays: f.small("borrow_days", fsm.MaxCheckoutDays), Queue: f.flag("queue"), ReleasedMs: f.millis("released"),
 		CostCentre: f.optional("cost_centre", fsm.CheckCostCentre), Choice: f.choice(),
 		Seat: f.optional("seat", signed.CheckName), Job: f.optional("job", fsm.CheckLine), HeadStart: f.small("head_start", fsm.MaxTTL),

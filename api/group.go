@@ -6,12 +6,12 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/names"
 	"github.com/licet/licet/internal/noun"
 )
 
 func (s *service) listGroups(c *call) (*answer, error) {
-	after, limit := c.query.name("after", signed.CheckName), c.query.limit()
+	after, limit := c.query.name("after", fsm.CheckGroup), c.query.limit()
 	v, err := s.view(c)
 	if err != nil {
 		return nil, err
@@ -74,9 +74,12 @@ func (s *service) changeGroup(c *call, command *fsmpb.ChangeGroup) (_ *answer, e
 	}), nil
 }
 
+// checkGroup validates the name of a group as it was typed.
+func checkGroup(field, name string) error { return fsm.CheckGroup(field, names.Person(name)) }
+
 func groupName(c *call) (string, error) {
-	name := c.PathValue("group")
-	if err := signed.CheckName("group", name); err != nil {
+	name := names.Person(c.PathValue("group"))
+	if err := fsm.CheckGroup("group", name); err != nil {
 		return "", malformed([]fault{{"group", err.Error()}})
 	}
 	return name, nil

@@ -7130,7 +7130,7 @@ components:
       in: path
       required: true
       description: The group's name.
-      schema: {$ref: "#/components/schemas/Name"}
+      schema: {$ref: "#/components/schemas/NameOfGroup"}
       example: managers
     OfCustomer:
       name: customer
@@ -7141,7 +7141,7 @@ components:
       name: after
       in: query
       description: Starts the page after the group with this name. Use `next` from the previous page.
-      schema: {$ref: "#/components/schemas/Name"}
+      schema: {$ref: "#/components/schemas/NameOfGroup"}
     AfterInstance:
       name: after
       in: query
@@ -7730,6 +7730,7 @@ components:
         changed: {type: string, format: date-time, description: "When the user was last blocked, unblocked or moved."}
         login: {$ref: "#/components/schemas/Login"}
         last_login: {type: string, format: date-time, description: "The start of the day (UTC) on which the user last logged in, if they ever have. Like `login`, it is omitted in responses to writes."}
+        external_id: {type: string, description: "The user's permanent id in the directory, if licet knows it. Omitted in responses to writes.", x-go-type-skip-optional-pointer: true}
         revision: {$ref: "#/components/schemas/Revision"}
       example: {serial: 1, name: ann@acme.example, area: primary, state: active, created: "2026-09-01T08:01:00Z", changed: "2026-09-01T08:01:00Z"}
     Dormancy:
@@ -8218,7 +8219,7 @@ components:
           type: array
           maxItems: 64
           description: The groups that the user belongs to. They are ignored unless the pool has `trust_caller_groups` (rule W2).
-          items: {$ref: "#/components/schemas/Name"}
+          items: {$ref: "#/components/schemas/NameOfGroup"}
           x-go-type: "[]string"
           x-go-type-skip-optional-pointer: true
         cost_centre: {type: string, minLength: 1, maxLength: 64, description: "The cost centre that pays for the seats, for reports. During an upgrade, this field fails with `unsupported` until the upgrade is finalised.", x-go-type-skip-optional-pointer: true}
@@ -9086,6 +9087,7 @@ components:
           x-go-type-skip-optional-pointer: true
         detail: {type: string, description: "What happened, and what to do next."}
         urn:licet:problem: {$ref: "#/components/schemas/Problem", x-go-name: Problem}
+    NameOfGroup: {description: "The name of a group, up to 64 bytes. It may have spaces and accents, but no comma, semicolon or equals sign, and must not start with a slash. Names that differ only in case mean the same group (rule W2).", type: string, minLength: 1, maxLength: 64, x-go-type: string}
     GroupEntries:
       description: A list of users or machines.
       type: array
@@ -9117,7 +9119,7 @@ components:
       additionalProperties: false
       required: [name, size, pools]
       properties:
-        name: {$ref: "#/components/schemas/Name"}
+        name: {$ref: "#/components/schemas/NameOfGroup"}
         size: {type: integer, format: uint64, minimum: 0, description: The number of members.}
         pools:
           type: array
@@ -9151,7 +9153,7 @@ components:
       description: The result of changing a group. Each list has at most 1,000 entries, and its `_total` field has the full count.
       required: [name, size, added_total, removed_total, tickets, tickets_total]
       properties:
-        name: {$ref: "#/components/schemas/Name"}
+        name: {$ref: "#/components/schemas/NameOfGroup"}
         size: {type: integer, format: uint64, minimum: 0, description: The number of members after the change.}
         added: {$ref: "#/components/schemas/GroupMembers"}
         added_total: {type: integer, format: uint64, minimum: 0}
@@ -10851,7 +10853,7 @@ components:
           type: array
           minItems: 1
           maxItems: 64
-          items: {$ref: "#/components/schemas/Name"}
+          items: {$ref: "#/components/schemas/NameOfGroup"}
           description: For the `client` role, the groups that all of the token's requests belong to (rule W2).
           x-go-type-skip-optional-pointer: true
         user: {type: string, minLength: 1, maxLength: 254, description: "For the `client` role, the only user that the token can act for. If omitted, it can act for any user.", x-go-type-skip-optional-pointer: true}
@@ -10897,7 +10899,7 @@ components:
           type: array
           minItems: 1
           maxItems: 64
-          items: {$ref: "#/components/schemas/Name"}
+          items: {$ref: "#/components/schemas/NameOfGroup"}
           description: For the `client` role, the groups that all of the token's requests belong to (rule W2).
           x-go-type-skip-optional-pointer: true
         user: {type: string, minLength: 1, maxLength: 254, description: "For the `client` role, the only user that the token can act for. If omitted, it can act for any user.", x-go-type-skip-optional-pointer: true}

@@ -171,7 +171,7 @@ func TestNestedFaults(t *testing.T) {
 	for body, detail := range map[string]string{
 		`{"name":"a","contract":"acme","size":4,"products":{"cad":{"cap":"3"}}}`:                                                "products.cad: cap: it is a string instead of a number",
 		`{"name":"a","contract":"acme","size":4,"products":{"cad":{"colour":1}}}`:                                               `products.cad: field "colour" is unknown`,
-		`{"name":"a","contract":"acme","size":4,"products":{"cad":{"reservations":[{"name":"x","seats":1,"groups":["a b"]}]}}}`: "products.cad: reservations[0]: groups[0]",
+		`{"name":"a","contract":"acme","size":4,"products":{"cad":{"reservations":[{"name":"x","seats":1,"groups":["a,b"]}]}}}`: "products.cad: reservations[0]: groups[0]",
 		`{"name":"a","contract":"acme","size":4,"products":{"cad":{"reservations":[{"name":"x"}]}}}`:                            "products.cad: reservations[0]: seats: the value is missing",
 		`{"name":"a","contract":"acme","size":4,"products":{"cad":{}},"restriction":{"include_domains":["a",7]}}`:               "restriction: include_domains[1]: it is a number instead of a string",
 		`{"name":"a","contract":"acme","size":4,"products":{"cad":{}},"valid_until":"tomorrow"}`:                                `valid_until: "tomorrow" is not a time`,

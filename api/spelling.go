@@ -102,6 +102,11 @@ func spellAsk(v *fsm.View, ask *fsmpb.Checkout) {
 		one = listed(v, ask, append([]string{one}, spellings...))
 	}
 	ask.User = one
+	if len(ask.Groups) > 0 {
+		spellGroups(ask.Groups)
+		// An older version would refuse the other names, and no pool can have them yet.
+		ask.Groups = slices.DeleteFunc(ask.Groups, func(name string) bool { return !v.AcceptsGroup(name) })
+	}
 	if machine := names.Machine(ask.Client); v.Follows(fsm.MachinesHaveOneSpelling) && machine != names.LowerASCII(ask.Client) && fsm.CheckLine("client", machine) == nil {
 		ask.Machine = machine
 	}
@@ -131,6 +136,7 @@ func (x speller) write(body *fsmpb.Body) {
 		x.members(k.ChangeGroup.Add)
 		x.members(k.ChangeGroup.Remove)
 	case *fsmpb.Body_CreateToken:
+		spellGroups(k.CreateToken.Scope.GetGroups())
 		if scope := k.CreateToken.Scope; scope.GetUser() != "" {
 			scope.User = x.person(scope.User)
 		}
@@ -202,19 +208,25 @@ func (x speller) pool(p *fsmpb.Pool) {
 		x.restriction(product.BorrowRestriction)
 		for _, r := range product.Reservations {
 			x.each(r.Users, r.Domains)
+			spellGroups(r.Groups)
 			spellMachines(r.Machines)
 		}
 	}
 	for _, limit := range p.GetLimits() {
 		x.each(limit.Users, limit.Domains)
+		spellGroups(limit.Groups)
 		spellMachines(limit.Machines)
 	}
 }
 
 func (x speller) restriction(r *fsmpb.Restriction) {
 	x.each(r.GetIncludeEmails(), r.GetExcludeEmails(), r.GetIncludeDomains(), r.GetExcludeDomains(), r.GetIncludeUsers(), r.GetExcludeUsers())
+	spellGroups(r.GetIncludeGroups(), r.GetExcludeGroups())
 	spellMachines(r.GetIncludeMachines(), r.GetExcludeMachines())
 }
+
+// spellGroups folds the capitals and accents that the state machine can't, as in the names of people.
+func spellGroups(lists ...[]string) { speller{person: names.Person}.each(lists...) }
 
 // spellMachines gives machines their one spelling. The domain of a pattern stays, even a local one.
 func spellMachines(lists ...[]string) {

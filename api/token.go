@@ -88,7 +88,7 @@ func (s *service) createToken(c *call) (*answer, error) {
 		Scope: &fsmpb.TokenScope{
 			Site: c.form.optional("site", signed.CheckName), Instance: c.form.number("instance", 1, maxSerial),
 			Pools: c.form.texts("pools", fsm.MaxTokenPools, fsm.CheckPoolEntry), User: c.form.optional("user", typed(fsm.CheckLine)),
-			ReadOnly: c.form.flag("read_only"), Groups: c.form.texts("groups", fsm.MaxGroupsAsked, signed.CheckName),
+			ReadOnly: c.form.flag("read_only"), Groups: c.form.texts("groups", fsm.MaxGroupsAsked, checkGroup),
 			Customer: c.form.optional("customer", fsm.CheckLine), Only: c.form.optional("only", signed.CheckName), Names: c.form.flag("names"),
 			Vendor: c.form.optional("vendor", signed.CheckName),
 		},

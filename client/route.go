@@ -7,7 +7,9 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/names"
 )
 
 // route is a method and a path, as api/spec has them. Its methods begin a request; their ids fill the
@@ -41,7 +43,9 @@ func checkID(before, name, id string) error {
 		return checkNodeID(id)
 	case "key":
 		return signed.CheckKeyID(name, id)
-	case "group", "pool", "site", "staging", "vendor", "webhook":
+	case "group":
+		return plain.CheckGroup(name, names.Person(id))
+	case "pool", "site", "staging", "vendor", "webhook":
 		return signed.CheckName(name, id)
 	case "account":
 		if id == "" || strings.Contains(id, "/") || id[0] == '.' {

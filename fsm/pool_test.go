@@ -101,7 +101,7 @@ func TestRefusedPools(t *testing.T) {
 		},
 		"products.a.reservations..name: the value is missing": func(p *fsmpb.Pool) { reserve(p, &fsmpb.Reservation{Seats: 1, Users: []string{"u"}}) },
 		"products.a.reservations.lab.domains:":                func(p *fsmpb.Pool) { reserve(p, &fsmpb.Reservation{Name: "lab", Seats: 1, Domains: []string{"@"}}) },
-		"products.a.reservations.lab.groups:":                 func(p *fsmpb.Pool) { reserve(p, &fsmpb.Reservation{Name: "lab", Seats: 1, Groups: []string{"a b"}}) },
+		"products.a.reservations.lab.groups:":                 func(p *fsmpb.Pool) { reserve(p, &fsmpb.Reservation{Name: "lab", Seats: 1, Groups: []string{"a,b"}}) },
 		"products.a.reservations: lab appears twice": func(p *fsmpb.Pool) {
 			reserve(p, &fsmpb.Reservation{Name: "lab", Seats: 1, Users: []string{"u"}}, &fsmpb.Reservation{Name: "lab", Seats: 1, Users: []string{"v"}})
 		},

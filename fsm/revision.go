@@ -161,7 +161,7 @@ func replacedVendor(t *tables, cmd *fsmpb.RenameVendor) (what string, revision u
 }
 
 func replacedGroup(t *tables, cmd *fsmpb.ChangeGroup) (what string, revision uint64) {
-	g, _ := t.groups.get(groupKey(cmd.GetCustomer(), cmd.GetGroup()))
+	g := t.findGroup(cmd.GetCustomer(), cmd.GetGroup())
 	return fmt.Sprintf("group %.64s", cmd.GetGroup()), g.Revision()
 }
 

@@ -96,7 +96,8 @@ func (x Scope) checkTexts() error {
 	for i, name := range x.Pools {
 		errs = append(errs, CheckPoolEntry("pools", name), faultIf(i > 0 && x.Pools[i-1] == name, "pools: %.80q appears twice", name))
 	}
-	errs = append(errs, between("number of groups", uint64(len(x.Groups)), 0, MaxGroupsAsked), checkList("groups", x.Groups, signed.CheckName))
+	errs = append(errs, between("number of groups", uint64(len(x.Groups)), 0, MaxGroupsAsked),
+		checkList("groups", x.Groups, CheckGroup))
 	return errors.Join(append(errs, ifGiven(CheckLine, "user", x.User))...)
 }
 

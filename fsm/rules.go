@@ -199,6 +199,9 @@ const (
 // nodes (S4, V8).
 const forceOverridesAnchors RuleChange = RulesOfActivation
 
+// GroupsHaveDirectoryNames allows spaces and accents in the names of groups, and ignores their case (W2).
+const GroupsHaveDirectoryNames RuleChange = RulesOfActivation
+
 // In reports whether a revision of the rules has a change.
 func (c RuleChange) In(rules uint32) bool { return rules >= uint32(c) }
 
@@ -231,14 +234,21 @@ func rulesForSettings(cmd *fsmpb.PutSettings) uint32 {
 }
 
 func rulesForPutPool(cmd *fsmpb.PutPool) uint32 {
-	return max(cmd.GetRules(), rulesForPool(cmd.GetPool()))
+	rules := max(cmd.GetRules(), rulesForPool(cmd.GetPool()))
+	if p := cmd.GetPool(); p != nil {
+		for _, w := range whosOf(p) {
+			rules = max(rules, rulesForGroupNames(w.groups...))
+		}
+	}
+	return rules
 }
 
 func rulesForGroup(cmd *fsmpb.ChangeGroup) uint32 {
+	rules := uint32(RulesOfYears)
 	if cmd.GetCustomer() != "" {
-		return RulesOfCounts
+		rules = RulesOfCounts
 	}
-	return RulesOfYears
+	return max(rules, rulesForGroupNames(cmd.GetGroup()))
 }
 
 func rulesForLimits(cmd *fsmpb.LimitToken) uint32 {
@@ -249,6 +259,9 @@ func rulesForLimits(cmd *fsmpb.LimitToken) uint32 {
 }
 
 func rulesForToken(cmd *fsmpb.CreateToken) uint32 {
+	if rules := rulesForGroupNames(cmd.GetScope().GetGroups()...); rules != 0 {
+		return rules
+	}
 	if cmd.GetMaxHeadStart() != 0 || HasWildcard(cmd.GetScope().GetPools()) || cmd.GetScope().GetOnly() == OnlyObserve {
 		return RulesOfCounts
 	}

@@ -30,7 +30,7 @@ func normalAsk(ask *fsmpb.Checkout) (*fsmpb.Checkout, error) {
 		ifGiven(CheckLine, "project", x.Project), ifGiven(CheckLine, "machine", x.Machine), ifGiven(signed.CheckName, "seat", x.Seat),
 		faultIf(x.Seat != "" && x.Count > 1, "count: it must be 1 if the request names a seat, not %d", x.Count),
 		ifGiven(CheckLine, "job", x.Job), ifGiven(CheckCostCentre, "cost_centre", x.CostCentre),
-		checkEach("groups", x.Groups, signed.CheckName), checkLocking(x),
+		checkEach("groups", x.Groups, CheckGroup), checkLocking(x),
 		faultIf(x.ReleasedMs < 0 || x.ReleasedMs > maxDateMs, "released: it is not between 1970 and 9900"))
 	if err != nil {
 		return nil, err

@@ -294,7 +294,11 @@ func edit[T any](row *T) *T {
 func (s *State) setMeta(m *meta) {
 	s.digest.remove(s.meta)
 	s.digest.add(m)
+	before := s.follows(GroupsHaveDirectoryNames)
 	s.meta = m
+	if s.follows(GroupsHaveDirectoryNames) != before {
+		s.reindexGroups()
+	}
 }
 
 // clone returns a deep copy of a message, so that later changes can't reach a stored one.

@@ -75,8 +75,10 @@ type tables struct {
 	uses ordered[uint64, *poolUse]
 	// draws is keyed by the nameKey of a contract and a product.
 	draws ordered[string, *draw]
-	// groupPools lists the ids of the pools that name a group.
+	// groupPools lists the ids of the pools that name a group, by that name in lower case.
 	groupPools index[owned]
+	// groupSpellings lists the names of the stored groups by their groupKey in lower case.
+	groupSpellings index[ownedName]
 	// tallies holds the seats that count for each quota, and the leases by which a holding is in
 	// it.
 	tallies ordered[string, uint64]
@@ -171,6 +173,7 @@ func (t *tables) eachDerived(visit func(named)) {
 		keys("noticesOf", &t.noticesOf, owned.less),
 		keys("outbox", &t.outbox, owned.less),
 		keys("groupPools", &t.groupPools, owned.less),
+		keys("groupSpellings", &t.groupSpellings, ownedName.less),
 		values("tallies", &t.tallies),
 		values("keyOwners", &t.keyOwners),
 		values("personTokens", &t.personTokens),

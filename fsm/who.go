@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/signed"
 )
 
 // who says whom a restriction, reservation, limit or group is about (rule W1). A request matches if
@@ -39,7 +38,7 @@ func (w who) normal(prefix string) (who, error) {
 	return next, cmp.Or(
 		checkList(prefix+"users", next.users, CheckLine),
 		checkList(prefix+"domains", next.domains, checkDomain),
-		checkList(prefix+"groups", next.groups, signed.CheckName),
+		checkList(prefix+"groups", next.groups, CheckGroup),
 		checkList(prefix+"machines", next.machines, CheckMachine),
 		checkList(prefix+"networks", next.networks, CheckNetwork))
 }
@@ -165,7 +164,7 @@ func hasPrefix(sorted []string, prefix string) bool {
 // inGroup reports whether the cluster, the node or, if the pool believes it, the caller says that
 // the asker is in a group (rule W2).
 func (a *asker) inGroup(name string) bool {
-	if slices.Contains(a.vouched, name) || a.p.TrustsCaller() && slices.Contains(a.said, name) {
+	if a.claims(a.vouched, name) || a.p.TrustsCaller() && a.claims(a.said, name) {
 		return true
 	}
 	g := a.t.GroupIn(a.p, name)
@@ -318,7 +317,7 @@ func (s *State) witness(ask *fsmpb.Checkout) {
 		ask.Ip = strings.Clone(ask.Ip)
 	}
 	for _, name := range c.GetGroups() {
-		if len(ask.VouchedGroups) < MaxVouched && signed.CheckName("group", name) == nil {
+		if len(ask.VouchedGroups) < MaxVouched && s.AcceptsGroup(name) {
 			ask.VouchedGroups = append(ask.VouchedGroups, strings.Clone(name))
 		}
 	}

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/signed"
 )
 
 // The bounds of the groups that a cluster keeps.
@@ -26,21 +25,22 @@ type Group struct {
 
 func (g *Group) message(*encoder) (recordKind, message) { return 160, g.GroupRecord }
 
-// groupKey puts the cluster's groups first, and then those of each customer (rule M3).
+// groupKey puts the cluster's groups first, and then those of each customer (rule M3). No name
+// starts with the byte 0xff, because it isn't UTF-8.
 func groupKey(customer, name string) string {
 	if customer == "" {
 		return name
 	}
-	return "~" + nameKey(customer, name)
+	return "\xff" + nameKey(customer, name)
 }
 
 // GroupIn returns the group that a pool means by a name, or nil: its customer's, or else the cluster's (rule M3).
 func (t *tables) GroupIn(p *Pool, name string) (g *Group) {
 	if t.customerGroups.groups > 0 {
-		g, _ = t.groups.get(groupKey(t.CustomerOf(p.Contract), name))
+		g = t.findGroup(t.CustomerOf(p.Contract), name)
 	}
 	if g == nil && !contains(p.privateGroups, name) {
-		g, _ = t.groups.get(name)
+		g = t.findGroup("", name)
 	}
 	return g
 }
@@ -102,38 +102,52 @@ func normalMembers(m *fsmpb.Members, with who) (who, error) {
 // changeGroup creates, changes or deletes a group. Holders keep their seats, which from then on
 // count for the limits of their new groups.
 func (s *State) changeGroup(cmd *fsmpb.ChangeGroup) (fsmpb.Result, *fsmpb.Refusal) {
-	key := groupKey(cmd.Customer, cmd.Group)
-	old, _ := s.groups.get(key)
+	name, old := cmd.Group, s.findGroup(cmd.Customer, cmd.Group)
+	if old != nil {
+		name = old.Name
+	}
 	kept := old.who()
 	if cmd.Replace || cmd.Delete {
 		kept = who{}
 	}
 	gone, badRemove := normalMembers(cmd.Remove, who{})
 	next, badAdd := normalMembers(cmd.Add, kept.without(gone))
-	if err := cmp.Or(signed.CheckName("group", cmd.Group), badRemove, badAdd); err != nil {
+	if err := cmp.Or(CheckGroup("group", cmd.Group), badRemove, badAdd); err != nil {
 		return nil, invalid(err)
 	}
 	if refusal := s.groupRefusal(cmd, old, next); refusal != nil {
 		return nil, refusal
 	}
+	changed := new(fsmpb.PoolChanged)
 	if cmd.Delete {
 		next = who{}
-		s.groups.delete(&s.digest, key)
-		count, _ := s.groupCount(cmd.Customer)
-		count.add(goes, old)
-		s.countHosted(goes, Scope{Customer: cmd.Customer})
+		s.deleteGroup(old, changed)
 	} else {
-		s.setGroup(&fsmpb.GroupRecord{Name: cmd.Group, Customer: cmd.Customer, Members: next.members(MaxMembers)})
+		s.setGroup(&fsmpb.GroupRecord{Name: name, Customer: cmd.Customer, Members: next.members(MaxMembers)})
 	}
-	added, removed, changed := next.without(old.who()), old.who().without(next), new(fsmpb.PoolChanged)
+	added, removed := next.without(old.who()), old.who().without(next)
 	// Even an empty group of a customer takes the place of the cluster's.
-	if g, ok := s.groups.get(key); ok && (added.len()+removed.len() > 0 || old == nil && cmd.Customer != "") {
+	g, stored := s.groups.get(groupKey(cmd.Customer, name))
+	if stored && (added.len()+removed.len() > 0 || old == nil && cmd.Customer != "") {
 		s.rematch(s.poolsNaming(g), changed)
 	}
 	return &fsmpb.Outcome_Group{Group: &fsmpb.GroupChanged{
-		Customer: cmd.Customer, Group: cmd.Group, Size: sizeOf(next), Added: added.members(namedAtOnce), AddedTotal: sizeOf(added),
+		Customer: cmd.Customer, Group: name, Size: sizeOf(next),
+		Added: added.members(namedAtOnce), AddedTotal: sizeOf(added),
 		Removed: removed.members(namedAtOnce), RemovedTotal: sizeOf(removed), Tickets: changed.Tickets, TicketsTotal: changed.TicketsTotal,
 	}}, nil
+}
+
+func (s *State) deleteGroup(g *Group, changed *fsmpb.PoolChanged) {
+	s.groups.delete(&s.digest, groupKey(g.Customer, g.Name))
+	updateIndex(&s.groupSpellings, goes, g.spelling())
+	count, _ := s.groupCount(g.Customer)
+	count.add(goes, g)
+	s.countHosted(goes, Scope{Customer: g.Customer})
+	// The name now stands for the group's twin.
+	if s.findGroup(g.Customer, g.Name) != nil {
+		s.rematch(s.poolsSpelling(g.Name), changed)
+	}
 }
 
 func sizeOf(w who) uint64 { return uint64(w.len()) } //nolint:gosec // G115: a length is not negative
@@ -186,6 +200,7 @@ func (s *State) setGroup(r *fsmpb.GroupRecord) {
 		s.countHosted(comes, Scope{Customer: r.Customer})
 	}
 	count.add(comes, g)
+	updateIndex(&s.groupSpellings, comes, g.spelling())
 }
 
 // rematch applies to some pools that the members of groups have changed.
@@ -226,20 +241,20 @@ func (t *tables) settleTrust(spec *fsmpb.Pool, old *Pool) {
 func (t *tables) indexRules(d direction, p *Pool) {
 	t.limits += int(d) * len(p.Limits)
 	for _, name := range p.names.groups {
-		updateIndex(&t.groupPools, d, owned{name, p.ID})
+		updateIndex(&t.groupPools, d, owned{lower(name), p.ID})
 	}
 }
 
-func (t *tables) poolsNaming(g *Group) (pools []*Pool) {
+func (t *tables) poolsNaming(g *Group) []*Pool {
+	other := func(p *Pool) bool {
+		return !slices.ContainsFunc(p.names.groups, func(name string) bool {
+			return equalFold(name, g.Name) && t.GroupIn(p, name) == g
+		})
+	}
 	if g.Customer != "" {
-		return slices.DeleteFunc(t.customerPools(g.Customer), func(p *Pool) bool { return !contains(p.names.groups, g.Name) })
+		return slices.DeleteFunc(t.customerPools(g.Customer), other)
 	}
-	for k := range keysWhile(t.groupPools, owned{owner: g.Name}, func(k owned) bool { return k.owner == g.Name }) {
-		if p := t.poolNumbered(k.id); t.GroupIn(p, g.Name) == g {
-			pools = append(pools, p)
-		}
-	}
-	return pools
+	return slices.DeleteFunc(t.poolsSpelling(g.Name), other)
 }
 
 // inGroups takes forgotten people out of all groups (rule R4).
@@ -264,7 +279,7 @@ func (f *forgetting) inGroups() {
 // Group looks up a group of the view's customer, or of the cluster if it has none. It returns a refusal if there is
 // no such group.
 func (v *View) Group(name string) (*Group, *fsmpb.Refusal) {
-	if g, ok := v.groups.get(groupKey(v.customer, name)); ok {
+	if g := v.findGroup(v.customer, name); g != nil {
 		return g, nil
 	}
 	return nil, refuse(GroupNotFound, "group", fmt.Sprintf("%.64s", name))
@@ -283,8 +298,9 @@ func (v *View) PoolsNaming(g *Group) []string {
 	return sortedSet(namesOfPools(v.poolsNaming(g)))
 }
 
-// IsNamed reports whether the rules of any pool have a group of this name.
+// IsNamed reports whether the rules of any pool have a group of this name, in any case.
 func (v *View) IsNamed(group string) bool {
+	group = lower(group)
 	first, _ := v.groupPools.from(owned{owner: group})
 	return first.owner == group
 }

@@ -1069,6 +1069,9 @@ type Account struct {
 	// ExemptUntil When the exemption expires. Omitted if it never does.
 	ExemptUntil *time.Time `json:"exempt_until,omitempty"`
 
+	// ExternalID The user's permanent id in the directory, if licet knows it. Omitted in responses to writes.
+	ExternalID string `json:"external_id,omitempty"`
+
 	// LastLogin The start of the day (UTC) on which the user last logged in, if they ever have. Like `login`, it is omitted in responses to writes.
 	LastLogin *time.Time `json:"last_login,omitempty"`
 
@@ -2049,8 +2052,8 @@ type Group struct {
 	// Example: {"users":["ann@acme.example","bob"]}
 	Members *GroupMembers `json:"members,omitempty"`
 
-	// Name The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
-	Name Name `json:"name"`
+	// Name The name of a group, up to 64 bytes. It may have spaces and accents, but no comma, semicolon or equals sign, and must not start with a slash. Names that differ only in case mean the same group (rule W2).
+	Name NameOfGroup `json:"name"`
 
 	// Pools The pools that refer to the group.
 	Pools []Name `json:"pools"`
@@ -2072,8 +2075,8 @@ type GroupChange struct {
 	Added      *GroupMembers `json:"added,omitempty"`
 	AddedTotal uint64        `json:"added_total"`
 
-	// Name The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
-	Name Name `json:"name"`
+	// Name The name of a group, up to 64 bytes. It may have spaces and accents, but no comma, semicolon or equals sign, and must not start with a slash. Names that differ only in case mean the same group (rule W2).
+	Name NameOfGroup `json:"name"`
 
 	// Removed The users, machines and networks in a group, up to 10,000 in total (rule W1).
 	//
@@ -2802,6 +2805,9 @@ type MySeats struct {
 
 // Name The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 type Name = string
+
+// NameOfGroup The name of a group, up to 64 bytes. It may have spaces and accents, but no comma, semicolon or equals sign, and must not start with a slash. Names that differ only in case mean the same group (rule W2).
+type NameOfGroup = string
 
 // NextRevision A pending contract revision, which becomes active on its start date (rule C3).
 type NextRevision struct {
@@ -4723,7 +4729,7 @@ type Token struct {
 	Expires *time.Time `json:"expires,omitempty"`
 
 	// Groups For the `client` role, the groups that all of the token's requests belong to (rule W2).
-	Groups []Name `json:"groups,omitempty"`
+	Groups []NameOfGroup `json:"groups,omitempty"`
 
 	// ID The token's id, which is never reused.
 	ID uint64 `json:"id"`
@@ -4816,7 +4822,7 @@ type TokenCreation struct {
 	Expires *time.Time `json:"expires,omitempty"`
 
 	// Groups For the `client` role, the groups that all of the token's requests belong to (rule W2).
-	Groups []Name `json:"groups,omitempty"`
+	Groups []NameOfGroup `json:"groups,omitempty"`
 
 	// Instance For the `instance` role, the serial number of the instance.
 	Instance uint64 `json:"instance,omitempty"`
@@ -5114,8 +5120,8 @@ type AfterContract = ContractName
 // AfterEvent defines model for AfterEvent.
 type AfterEvent = uint64
 
-// AfterGroup The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
-type AfterGroup = Name
+// AfterGroup The name of a group, up to 64 bytes. It may have spaces and accents, but no comma, semicolon or equals sign, and must not start with a slash. Names that differ only in case mean the same group (rule W2).
+type AfterGroup = NameOfGroup
 
 // AfterInstance defines model for AfterInstance.
 type AfterInstance = uint64
@@ -5180,8 +5186,8 @@ type Force = bool
 // From A timestamp in RFC 3339 format.
 type From = Time
 
-// GroupName The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
-type GroupName = Name
+// GroupName The name of a group, up to 64 bytes. It may have spaces and accents, but no comma, semicolon or equals sign, and must not start with a slash. Names that differ only in case mean the same group (rule W2).
+type GroupName = NameOfGroup
 
 // IDColumn defines model for IDColumn.
 type IDColumn = string

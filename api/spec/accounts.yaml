@@ -445,6 +445,8 @@ schemas:
         description: >-
           The start of the day (UTC) on which the user last logged in, if they ever have. Like `login`, it is omitted in
           responses to writes.
+      external_id: {type: string,
+        description: "The user's permanent id in the directory, if licet knows it. Omitted in responses to writes."}
       revision: Revision
     example: {serial: 1, name: ann@acme.example, area: primary, state: active, created: "2026-09-01T08:01:00Z", changed: "2026-09-01T08:01:00Z"}
 

@@ -136,7 +136,7 @@ schemas:
         maxItems: 64
         description: >-
           The groups that the user belongs to. They are ignored unless the pool has `trust_caller_groups` (rule W2).
-        items: Name
+        items: NameOfGroup
         x-go-type: "[]string"
       cost_centre:
         type: string

@@ -56,7 +56,7 @@ parameters:
     in: path
     required: true
     description: The group's name.
-    schema: Name
+    schema: NameOfGroup
     example: managers
   OfCustomer:
     name: customer
@@ -69,9 +69,18 @@ parameters:
     name: after
     in: query
     description: Starts the page after the group with this name. Use `next` from the previous page.
-    schema: Name
+    schema: NameOfGroup
 
 schemas:
+  NameOfGroup:
+    description: >-
+      The name of a group, up to 64 bytes. It may have spaces and accents, but no comma, semicolon or equals sign, and
+      must not start with a slash. Names that differ only in case mean the same group (rule W2).
+    type: string
+    minLength: 1
+    maxLength: 64
+    x-go-type: string
+
   GroupEntries:
     description: A list of users or machines.
     type: array
@@ -99,7 +108,7 @@ schemas:
   Group:
     required: [name, size, pools]
     properties:
-      name: Name
+      name: NameOfGroup
       size: {type: integer, format: uint64, minimum: 0, description: The number of members.}
       pools: {type: array, items: Name, description: The pools that refer to the group.}
       members: GroupMembers
@@ -118,7 +127,7 @@ schemas:
       The result of changing a group. Each list has at most 1,000 entries, and its `_total` field has the full count.
     required: [name, size, added_total, removed_total, tickets, tickets_total]
     properties:
-      name: Name
+      name: NameOfGroup
       size: {type: integer, format: uint64, minimum: 0, description: The number of members after the change.}
       added: GroupMembers
       added_total: {type: integer, format: uint64, minimum: 0}

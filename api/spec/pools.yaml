@@ -207,10 +207,10 @@ schemas:
         is: Entries
         description: Denies the users with these login names. See also the pool's `login_domain`.
         label: Excluded logins
-      include_groups: {is: Entries, kind: Name, description: Allows the members of these groups., label: Allowed groups}
+      include_groups: {is: Entries, kind: Group, description: Allows the members of these groups., label: Allowed groups}
       exclude_groups:
         is: Entries
-        kind: Name
+        kind: Group
         description: Denies the members of these groups.
         label: Excluded groups
       include_machines:
@@ -276,7 +276,7 @@ schemas:
         label: For these domains
       groups:
         is: Entries
-        kind: Name
+        kind: Group
         description: The groups whose members can use the reserved seats.
         label: For these groups
       machines:
@@ -328,7 +328,7 @@ schemas:
         label: For these domains
       groups:
         is: Entries
-        kind: Name
+        kind: Group
         description: The groups whose members the limit applies to.
         label: For these groups
       machines:

@@ -173,7 +173,7 @@ schemas:
         description: "For the `instance` role, the serial number of the instance."}
       pools: {type: array, minItems: 1, maxItems: 64, items: PoolEntry,
         description: "For the `client` role, the pools that the token may use, sorted by name."}
-      groups: {type: array, minItems: 1, maxItems: 64, items: Name,
+      groups: {type: array, minItems: 1, maxItems: 64, items: NameOfGroup,
         description: "For the `client` role, the groups that all of the token's requests belong to (rule W2)."}
       user:
         type: string
@@ -247,7 +247,7 @@ schemas:
         description: "For the `instance` role, the serial number of the instance."}
       pools: {type: array, minItems: 1, maxItems: 64, items: PoolEntry,
         description: "For the `client` role, the pools that the token may use, sorted by name."}
-      groups: {type: array, minItems: 1, maxItems: 64, items: Name,
+      groups: {type: array, minItems: 1, maxItems: 64, items: NameOfGroup,
         description: "For the `client` role, the groups that all of the token's requests belong to (rule W2)."}
       user:
         type: string

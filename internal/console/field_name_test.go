@@ -20,7 +20,7 @@ func TestFittingName(t *testing.T) {
 func TestFormsProposeNames(t *testing.T) {
 	send := scripted(t, nil)
 	for path, name := range map[string]string{
-		"/new/own-pool": "name", "/new/token": "name", "/new/group": "group", "/new/webhook": "webhook", "/new/vendor": "name", "/new/role": "site",
+		"/new/own-pool": "name", "/new/token": "name", "/new/webhook": "webhook", "/new/vendor": "name", "/new/role": "site",
 		"/pools/a/limit": "name", "/pools/a/reserve": "name",
 	} {
 		wantPage(t, send("POST", path, url.Values{name: {"Prüfstand 2"}}.Encode()),

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net/http"
+	"strings"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
@@ -64,7 +65,7 @@ func groupPage(v *visit) (*page, error) {
 
 func createGroup(v *visit) (*form, error) {
 	name, f := "", &form{Title: "Create a group", Verb: "Create the group", Back: "/groups", revision: client.AbsentRevision}
-	f.name("group", "Name", &name)
+	f.line("group", "Name", &name).required()
 	return v.groupForm(f, &name, new(apiv1.GroupMembers)), nil
 }
 
@@ -122,4 +123,14 @@ func deleteGroup(v *visit) (*form, error) {
 			return "Group " + name + " was deleted.", err
 		},
 	}, nil
+}
+
+// groupsIn reads the groups in one line, with commas between them.
+func groupsIn(line string) (groups []string) {
+	for name := range strings.SplitSeq(line, ",") {
+		if name = strings.TrimSpace(name); name != "" {
+			groups = append(groups, name)
+		}
+	}
+	return groups
 }

@@ -3,7 +3,6 @@ package console
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
@@ -72,7 +71,7 @@ func (v *visit) tryCheckout(p *page, d apiv1.PoolDefinition) {
 	if p.Filter = f; !f.choose(v.query) || ask.User == "" {
 		return
 	}
-	ask.Groups, ask.Client = strings.Fields(group), cmp.Or(ask.Client, "any-machine")
+	ask.Groups, ask.Client = groupsIn(group), cmp.Or(ask.Client, "any-machine")
 	options := []client.ReadOption{local}
 	if ip != "" {
 		options = append(options, client.FromAddress(ip))

@@ -2,7 +2,6 @@ package console
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
@@ -26,7 +25,7 @@ func choicePage(v *visit) (*page, error) {
 	if p.Filter = f; !f.choose(v.query) || ask.Product == "" {
 		return p, nil
 	}
-	ask.User, ask.Groups = either(ask.User == "", "anybody", ask.User), strings.Fields(groups)
+	ask.User, ask.Groups = either(ask.User == "", "anybody", ask.User), groupsIn(groups)
 	a, err := v.api.Explain(v.ctx, ask, local)
 	if err != nil {
 		f.blame(err)

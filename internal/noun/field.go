@@ -21,6 +21,7 @@ type Kind uint8
 const (
 	KindName Kind = iota
 	KindContract
+	KindGroup
 	KindLine
 	KindNote
 	KindAddress
@@ -71,6 +72,8 @@ func (f *Field) Check(what, text string) error {
 		return signed.CheckName(what, text)
 	case KindContract:
 		return signed.CheckContractName(what, text)
+	case KindGroup:
+		return plain.CheckGroup(what, names.Person(text))
 	case KindLine:
 		return plain.CheckLine(what, names.Person(text))
 	case KindAddress:

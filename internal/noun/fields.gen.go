@@ -41,8 +41,8 @@ var RestrictionFields = Fields{
 	{Name: "exclude_emails", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "Excluded e-mail addresses"},
 	{Name: "include_users", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "Allowed logins"},
 	{Name: "exclude_users", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "Excluded logins"},
-	{Name: "include_groups", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindName, Min: 1, Max: 254}, Label: "Allowed groups"},
-	{Name: "exclude_groups", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindName, Min: 1, Max: 254}, Label: "Excluded groups"},
+	{Name: "include_groups", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindGroup, Min: 1, Max: 254}, Label: "Allowed groups"},
+	{Name: "exclude_groups", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindGroup, Min: 1, Max: 254}, Label: "Excluded groups"},
 	{Name: "include_machines", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "Allowed machines", Hint: "For example ws-17, lab-* or *.lab.example."},
 	{Name: "exclude_machines", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "Excluded machines"},
 	{Name: "include_networks", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "Allowed networks", Hint: "For example 192.0.2.0/24."},
@@ -55,7 +55,7 @@ var ReservationFields = Fields{
 	{Name: "seats", Kind: KindNumber, Min: 1, Max: 1000000000, Required: true},
 	{Name: "users", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "For these users", Hint: "One per line."},
 	{Name: "domains", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "For these domains"},
-	{Name: "groups", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindName, Min: 1, Max: 254}, Label: "For these groups"},
+	{Name: "groups", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindGroup, Min: 1, Max: 254}, Label: "For these groups"},
 	{Name: "machines", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "For these machines"},
 	{Name: "networks", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "For these networks"},
 }
@@ -68,7 +68,7 @@ var SeatLimitFields = Fields{
 	{Name: "each", Kind: KindName, Min: 1, Max: 7},
 	{Name: "users", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "For these users", Hint: "One per line."},
 	{Name: "domains", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "For these domains"},
-	{Name: "groups", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindName, Min: 1, Max: 254}, Label: "For these groups"},
+	{Name: "groups", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindGroup, Min: 1, Max: 254}, Label: "For these groups"},
 	{Name: "machines", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "For these machines"},
 	{Name: "networks", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "For these networks"},
 }

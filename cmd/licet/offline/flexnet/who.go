@@ -167,10 +167,10 @@ func (f *flexnet) group(line int, key groupKey) []entry {
 		return nil
 	}
 	if g.kept == "" {
-		if g.kept = g.name; signed.CheckName("group", g.name) != nil || f.kept[g.name] != nil {
+		if g.kept = g.name; signed.CheckName("group", g.name) != nil || f.kept[names.Key(g.name)] != nil {
 			g.kept = fmt.Sprint(f.poolName[:min(len(f.poolName), 40)], "-line-", g.members[0].line)
 		}
-		f.kept[g.kept] = g
+		f.kept[names.Key(g.kept)] = g
 		for _, m := range g.members {
 			g.add(f.who(m.line, map[string]string{"GROUP": "USER", "HOST_GROUP": "HOST"}[g.keyword], m.name))
 		}
@@ -212,7 +212,7 @@ func (f *flexnet) groupOf(w *flexnetWho) *flexnetGroup {
 	if w.entries[0].kind != aGroup {
 		return nil
 	}
-	return f.kept[w.entries[0].name]
+	return f.kept[names.Key(w.entries[0].name)]
 }
 
 // splitWindows parts a login from the Windows domain that may stand before it.

@@ -149,7 +149,8 @@ func (f *flexnet) writeGroups() []byte {
 	for _, name := range slices.Sorted(maps.Keys(f.kept)) {
 		g := f.kept[name]
 		w.from("  ", g.members[0].line)
-		fmt.Fprintf(w, "  %s: {%s}\n", plain(name), strings.TrimPrefix(lists(g.list(aUser), nil, g.list(aMachine), g.list(aNetwork)), ", "))
+		members := lists(g.list(aUser), nil, g.list(aMachine), g.list(aNetwork))
+		fmt.Fprintf(w, "  %s: {%s}\n", plain(g.kept), strings.TrimPrefix(members, ", "))
 	}
 	return []byte(w.String())
 }

@@ -7,7 +7,8 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/internal/names"
 	"github.com/licet/licet/internal/noun"
 )
 
@@ -23,7 +24,7 @@ var GroupFormat = command.Format[Groups]{
 	Validate: func(file *Groups) error {
 		var errs []error
 		for _, name := range slices.Sorted(maps.Keys(file.Groups)) {
-			errs = append(errs, signed.CheckName("groups", name))
+			errs = append(errs, plain.CheckGroup("groups", names.Person(name)))
 		}
 		return errors.Join(errs...)
 	},

@@ -164,12 +164,12 @@ func (p party) isAloneIn(r apiv1.Reservation) bool {
 	return len(slices.Concat(r.Users, r.Groups, r.Domains, r.Machines, r.Networks)) == 1 && slices.ContainsFunc(own, p.is)
 }
 
-// reservationName is a group's name, or else a numbered one. A user's name would stay behind when
-// `licet person forget` erases it elsewhere.
+// reservationName is a group's name if that is valid for a reservation, or else a numbered one. A
+// user's name would stay behind when `licet person forget` erases it elsewhere.
 func reservationName(who party, taken []apiv1.Reservation) string {
-	name := who.name
+	name := strings.ReplaceAll(who.name, " ", "-")
 	for n := 1; ; n++ {
-		if !who.isGroup || n > 1 {
+		if !who.isGroup || n > 1 || signed.CheckName("", name) != nil {
 			name = "reservation-" + strconv.Itoa(n)
 		}
 		if !slices.ContainsFunc(taken, func(r apiv1.Reservation) bool { return r.Name == name }) {
