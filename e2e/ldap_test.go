@@ -260,9 +260,9 @@ func TestLDAP(t *testing.T) {
 		if code, out := paste("ldap://ldap.acme.example", "ldap://ldap.acme.example", d.plain()); code != 0 || !strings.Contains(out, "nothing was changed") || strings.Contains(out, "moved") {
 			t.Errorf("%d\n%.1000s", code, out)
 		}
-		// OpenLDAP takes the filters of Active Directory, and has nobody who fits them.
+		// OpenLDAP takes the filters of Active Directory, and has no such group.
 		code, out := paste("ldaps://dc1.acme.example", "ldaps://dc1.acme.example", d.secure(), "DC=acme,DC=example' ", "dc=acme,dc=example' ", "licet@acme.example", "cn=licet,dc=acme,dc=example")
-		if code != 3 || !strings.Contains(out, "returned no users") {
+		if code != 3 || !strings.Contains(out, "neither that group nor any member") {
 			t.Errorf("%d\n%.1000s", code, out)
 		}
 	})

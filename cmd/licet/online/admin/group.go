@@ -14,14 +14,16 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/offline/poolfile"
+	"github.com/licet/licet/cmd/licet/online/directory"
 	"github.com/licet/licet/internal/accountlist"
+	"github.com/licet/licet/internal/names"
 	"github.com/licet/licet/internal/noun"
 )
 
 // Group is `licet group`.
 func Group() *cli.Command {
 	members := func() []cli.Flag {
-		return command.ReplaceFlags(
+		return command.ReplaceFlags(append([]cli.Flag{
 			&cli.StringSliceFlag{
 				Name: "user",
 				Usage: "`USER`, as a login, an email address or a pasted list of email recipients; " +
@@ -37,7 +39,8 @@ func Group() *cli.Command {
 			},
 			&cli.StringFlag{Name: "sheet", Usage: "`SHEET` of the workbook that contains the users"},
 			&cli.StringSliceFlag{Name: "machine", Usage: "`MACHINE`, such as ws-17, lab-* or *.lab.example; you can repeat the flag"},
-			&cli.StringSliceFlag{Name: "network", Usage: "`NETWORK`, such as 192.0.2.0/24; you can repeat the flag"})
+			&cli.StringSliceFlag{Name: "network", Usage: "`NETWORK`, such as 192.0.2.0/24; you can repeat the flag"},
+		}, directory.Flags()...)...)
 	}
 	name, withUsers := []string{"GROUP"}, []string{"GROUP", "[USER...]"}
 	return command.Group("group", "manage groups of users and machines, for the access rules of pools",
@@ -45,7 +48,8 @@ func Group() *cli.Command {
 			Name: "create", Usage: "create a group", Args: withUsers, Run: groupCreate, New: true,
 			Flags: append(members(), &cli.BoolFlag{Name: "replace", Usage: "if the group exists, replace its members"}),
 			About: "With --replace, removed members keep their current seats. " +
-				"--dry-run shows who would be added and removed.",
+				"--dry-run shows who would be added and removed.\n" +
+				"With --ldap, the members are the people whom --filter selects in a directory.",
 		}.OfCustomer().Command(),
 		command.Verb{Name: "list", Usage: "list the groups", Flags: command.ViewFlags(), Run: groupList}.OfCustomer().Command(),
 		command.Verb{Name: "show", Usage: "show a group and its members", Args: name, Flags: command.ViewFlags(), Run: groupShow}.OfCustomer().Command(),
@@ -99,7 +103,7 @@ func groupShow(s *command.Session) error {
 // membersOf reads the members that the flags name. An empty file is no mistake, but no flag is.
 func membersOf(s *command.Session) (*apiv1.GroupMembers, error) {
 	if !namesMembers(s) {
-		return nil, s.Usagef("--user, --users-from, --machine or --network is missing")
+		return nil, s.Usagef("--user, --users-from, --ldap, --machine or --network is missing")
 	}
 	items := func(flag string) []string { return command.Items(s.StringSlice(flag)) }
 	m := &apiv1.GroupMembers{Machines: items("machine"), Networks: items("network")}
@@ -114,11 +118,55 @@ func membersOf(s *command.Session) (*apiv1.GroupMembers, error) {
 		}
 		m.Users = append(m.Users, people...)
 	}
+	for _, read := range []func(*command.Session) ([]string, error){usersInFile, usersInDirectory} {
+		people, err := read(s)
+		if err != nil {
+			return nil, err
+		}
+		m.Users = append(m.Users, people...)
+	}
+	return m, nil
+}
+
+// usersInDirectory includes disabled people, as a file does, because the group may be one to exclude.
+func usersInDirectory(s *command.Session) (users []string, err error) {
+	if !s.IsSet("ldap") {
+		return nil, directory.CheckUnused(s)
+	}
+	d, err := directory.New(s)
+	if err != nil {
+		return nil, err
+	}
+	var people []directory.Person
+	err = d.Read(func() error {
+		people, err = d.People("group "+s.Args[0], d.Filter)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	var faults []string
+	for _, p := range people {
+		if p.Fault != nil {
+			faults = append(faults, p.DN+": "+p.Fault.Error())
+			continue
+		}
+		users = append(users, p.Name)
+	}
+	directory.NoteAll(s, "entries were skipped", faults)
+	// Emptying a group that pools exclude would let its members in.
+	if len(users) == 0 {
+		return nil, d.Nobody()
+	}
+	return users, nil
+}
+
+func usersInFile(s *command.Session) ([]string, error) {
 	if !s.IsSet("users-from") {
 		if s.IsSet("name-column") || s.IsSet("sheet") {
 			return nil, s.Usagef("--name-column and --sheet require --users-from")
 		}
-		return m, nil
+		return nil, nil
 	}
 	name := s.String("users-from")
 	file, err := s.ReadFile("--users-from", name, accountlist.MaxFile)
@@ -136,8 +184,7 @@ func membersOf(s *command.Session) (*apiv1.GroupMembers, error) {
 	for _, note := range notes {
 		s.Note("--users-from %s: %s", name, note)
 	}
-	m.Users = append(m.Users, people...)
-	return m, nil
+	return people, nil
 }
 
 type groupAnswer = client.Answer[apiv1.GroupChange]
@@ -189,7 +236,8 @@ func existsAlready(err error, what, next string) error {
 }
 
 func namesMembers(s *command.Session) bool {
-	return len(s.Args) > 1 || slices.ContainsFunc([]string{"user", "users-from", "machine", "network"}, s.IsSet)
+	return len(s.Args) > 1 || slices.ContainsFunc([]string{"user", "users-from", "machine", "network"}, s.IsSet) ||
+		slices.ContainsFunc(directory.Flags(), func(f cli.Flag) bool { return s.IsSet(f.Names()[0]) })
 }
 
 func groupEdit(adds bool) func(*command.Session) error {
@@ -229,6 +277,9 @@ func groupImport(s *command.Session) error {
 			}
 		}
 	}
+	if err := checkTwins(s, slices.Sorted(maps.Keys(file.Groups))); err != nil {
+		return err
+	}
 	all := &client.Answer[[]apiv1.GroupChange]{Value: []apiv1.GroupChange{}}
 	for _, name := range slices.Sorted(maps.Keys(file.Groups)) {
 		a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*groupAnswer, error) {
@@ -245,6 +296,32 @@ func groupImport(s *command.Session) error {
 			showGroupChange(p, x)
 		}
 	})
+}
+
+// checkTwins refuses names that differ only in case, because one group would replace the other. They
+// pass if an earlier release has stored both groups.
+func checkTwins(s *command.Session, groups []string) error {
+	spellings := map[string][]string{}
+	for _, name := range groups {
+		spellings[names.Key(name)] = append(spellings[names.Key(name)], name)
+	}
+	for _, name := range groups {
+		twins := spellings[names.Key(name)]
+		if len(twins) == 1 {
+			continue
+		}
+		a, err := command.Read(s, func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.Group], error) {
+			return c.Group(s.Ctx(), name)
+		})
+		if err != nil && client.CodeOf(err) != apiv1.CodeGroupNotFound {
+			return err
+		}
+		if err != nil || a.Value.Name != name {
+			return s.Usagef("%s: the names %s differ only in case, so they mean the same group; "+
+				"merge the groups, or rename one", s.Args[0], strings.Join(twins, " and "))
+		}
+	}
+	return nil
 }
 
 func groupDelete(s *command.Session) error {

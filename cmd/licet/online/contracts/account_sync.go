@@ -15,6 +15,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/online/directory"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/accountlist"
 	"github.com/licet/licet/internal/noun"
@@ -24,7 +25,7 @@ func accountSyncVerb() command.Verb {
 	return command.Verb{
 		Name: "sync", Usage: "synchronise the named users of an instance with a directory or a file",
 		Args: []string{"INSTANCE", "[FILE]"}, Run: accountSync,
-		Flags: command.ReplaceFlags(append(slices.Concat(directoryFlags(), columnFlags()),
+		Flags: command.ReplaceFlags(append(slices.Concat(directory.Flags(), []cli.Flag{syncAreaFlag()}, columnFlags()),
 			&cli.StringFlag{
 				Name: "block-missing",
 				Usage: "block active users who are missing from the list, in the areas that it covers; " +
@@ -58,7 +59,7 @@ func accountSync(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	list, emptied, err := listedPeople(s, file)
+	list, emptied, err := listedPeople(s, serial, file)
 	if err != nil {
 		return err
 	}
@@ -123,10 +124,8 @@ func syncedFile(s *command.Session, serial uint64) (*accountlist.List, error) {
 		}
 		return nil, nil
 	}
-	for _, f := range directoryFlags() {
-		if name := f.Names()[0]; s.IsSet(name) && name != "area" {
-			return nil, s.Usagef("--%s requires --ldap", name)
-		}
+	if err := directory.CheckUnused(s); err != nil {
+		return nil, err
 	}
 	area := strings.Join(s.StringSlice("area"), ",")
 	if strings.ContainsAny(area, ",=") {
@@ -136,11 +135,13 @@ func syncedFile(s *command.Session, serial uint64) (*accountlist.List, error) {
 }
 
 // listedPeople is what a file or a directory lists, and the areas in which it has only people who left.
-func listedPeople(s *command.Session, file *accountlist.List) (list []apiv1.StagedAccount, emptied []string, err error) {
+func listedPeople(
+	s *command.Session, serial uint64, file *accountlist.List,
+) (list []apiv1.StagedAccount, emptied []string, err error) {
 	if file != nil {
 		return presentInFile(s, file.Accounts)
 	}
-	return askDirectory(s)
+	return askDirectory(s, serial)
 }
 
 // presentInFile returns the people that a file lists as active. The others have left, and count as
@@ -240,25 +241,10 @@ func showSync(p *command.Page, list []apiv1.StagedAccount, x apiv1.Synced, dryRu
 	}
 }
 
-func directoryFlags() []cli.Flag {
-	return []cli.Flag{
-		&cli.StringFlag{Name: "ldap", Usage: "`URL` of an LDAP directory: ldaps://HOST[:PORT], or ldap:// with StartTLS"},
-		&cli.StringFlag{Name: "base", Usage: "base `DN` of the search"},
-		&cli.StringFlag{Name: "filter", Usage: "LDAP `FILTER` that selects people (default (objectClass=person))"},
-		&cli.StringSliceFlag{
-			Name: "area",
-			Usage: "`AREA[=FILTER]`: assign the users who match FILTER, or all users in FILE, to the area; " +
-				"if you repeat the flag, the first match wins",
-		},
-		&cli.StringFlag{Name: "name-attribute", Usage: "`ATTRIBUTE` with the user's name (default mail)"},
-		&cli.StringFlag{Name: "bind-dn", Usage: "`DN` to bind as (default: anonymous)"},
-		&cli.StringFlag{Name: "bind-password-file", Usage: "`FILE` with the password for --bind-dn"},
-		&cli.StringFlag{
-			Name: "ldap-ca", Usage: "`FILE` with the CA certificates for the directory (default: the system's)",
-		},
-		&cli.BoolFlag{
-			Name:  "ldap-insecure",
-			Usage: "use ldap:// without TLS; others on the network can then read and change the names and the password",
-		},
+func syncAreaFlag() cli.Flag {
+	return &cli.StringSliceFlag{
+		Name: "area",
+		Usage: "`AREA[=FILTER]`: assign the users who match FILTER, or all users in FILE, to the area; " +
+			"if you repeat the flag, the first match wins",
 	}
 }

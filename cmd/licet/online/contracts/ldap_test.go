@@ -9,99 +9,65 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/go-ldap/ldap/v3"
-
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/command/commandtest"
+	"github.com/licet/licet/cmd/licet/online/directory"
 	"github.com/licet/licet/internal/manual"
 )
 
-// entries makes one of each DN=VALUE,VALUE.
-func entries(attribute string, list ...string) (all []*ldap.Entry) {
+// people makes one of each "DN NAME", whose id is its DN. A DN that starts with a minus is disabled.
+func people(list ...string) (all []directory.Person) {
 	for _, text := range list {
-		dn, values, _ := strings.Cut(text, "=")
-		attributes := map[string][]string{}
-		if values != "" {
-			attributes[attribute] = strings.Split(values, ",")
-		}
-		all = append(all, ldap.NewEntry(dn, attributes))
+		dn, name, _ := strings.Cut(text, " ")
+		all = append(all, directory.Person{DN: dn, ID: strings.TrimPrefix(dn, "-"), Name: name, Enabled: dn[0] != '-'})
 	}
 	return all
 }
 
-// Entries become accounts, each in the first area that has it; what can't be one is named with its DN.
+// A3: each enabled entry is listed in the first area that has it, and leavers leave their name to a successor.
 func TestListing(t *testing.T) {
-	l := listing{dns: map[string]string{}, seen: map[string]bool{}}
-	// Attributes' names are the directory's to spell.
-	l.add(found{area: "extranet", entries: entries("Mail", "ann=ann@acme.example", "bob=", "cid=cid@a,cid@b", "dan==dan", "eve=Eve@acme.example")}, "mail")
-	l.add(found{area: "primary", entries: entries("mail", "ann=ann@acme.example", "bob=", "eve2=eve@ACME.example", "fay=fay@acme.example")}, "mail")
-	want := []apiv1.StagedAccount{{Name: "ann@acme.example", Area: "extranet"}, {Name: "Eve@acme.example", Area: "extranet"}, {Name: "fay@acme.example", Area: "primary"}}
-	if !slices.Equal(l.accounts, want) {
-		t.Errorf("%+v, want %+v", l.accounts, want)
+	l := newListing()
+	l.add("gone", people("-1 ann"))
+	l.add("nobody", nil)
+	l.add("extranet", people("2 ann", "3 Eve"))
+	l.add("primary", append(people("2 ann", "4 eve", "-5 bob", "6 fay"),
+		directory.Person{DN: "7", Enabled: true, Fault: errors.New("no mail")}))
+	err := l.settle(nil)
+	want := []apiv1.StagedAccount{
+		{Name: "ann", Area: "extranet", ExternalID: "2"},
+		{Name: "Eve", Area: "extranet", ExternalID: "3"},
+		{Name: "fay", Area: "primary", ExternalID: "6"},
 	}
-	faults := []string{
-		"bob: the entry has no mail",
-		"cid: mail has 2 values, but licet needs exactly one; choose another attribute with --name-attribute",
-		`dan: mail: "=dan" must start with a letter, digit or _, and must not end with a space`,
-		"eve2: eve has the same mail: eve@ACME.example",
-	}
-	if !slices.Equal(l.faults, faults) {
-		t.Errorf("%s", strings.Join(l.faults, "\n"))
-	}
-}
-
-// A3: disabled accounts of Active Directory are not listed, and leave their name to a successor.
-func TestDisabledEntries(t *testing.T) {
-	entry := func(dn, mail, flags string) *ldap.Entry {
-		return ldap.NewEntry(dn, map[string][]string{"mail": {mail}, "userAccountControl": {flags}})
-	}
-	l := listing{dns: map[string]string{}, seen: map[string]bool{}}
-	l.add(found{area: "extranet", entries: []*ldap.Entry{entry("former ann", "ann", "514")}}, "mail")
-	l.add(found{area: "support"}, "mail")
-	l.add(found{area: "primary", entries: []*ldap.Entry{
-		entry("ann", "ann", "512"), entry("bob", "bob", "66050"), entry("locked out", "cid", "528"),
-		ldap.NewEntry("no mail", map[string][]string{"userAccountControl": {"512"}}),
-	}}, "mail")
-	want := []apiv1.StagedAccount{{Name: "ann", Area: "primary"}, {Name: "cid", Area: "primary"}}
-	if !slices.Equal(l.accounts, want) || l.disabled != 2 || !slices.Equal(l.emptied, []string{"extranet"}) || len(l.faults) != 1 {
-		t.Errorf("%+v", l)
+	if err != nil || !slices.Equal(l.accounts, want) || l.disabled != 2 || !slices.Equal(l.emptied, []string{"gone"}) ||
+		!slices.Equal(l.faults, []string{"7: no mail", "4: 3 has the same name: eve"}) {
+		t.Errorf("%+v, %v", l, err)
 	}
 }
 
-// A3: other directories mark leavers in their own ways, and a mistyped password is no such mark.
-func TestMarkedEntries(t *testing.T) {
-	for mark, enabled := range map[string]bool{
-		"nsaccountlock=TRUE": false, "shadowExpire=19000": false, "accountExpires=133563168000000000": false, "pwdAccountLockedTime=000001010000Z": false,
-		"accountExpires=9223372036854775807": true, "pwdAccountLockedTime=20240331120000Z": true, "krbPrincipalExpiration=20990101000000Z": true,
+// A3: a second entry with the same name neither lifts a block nor takes an account over.
+func TestTwinEntries(t *testing.T) {
+	for what, x := range map[string]struct {
+		selected, others []directory.Person
+		id               string
+	}{
+		"the twin comes first":           {people("new emil", "E emil"), nil, "E"},
+		"the twin has an account":        {people("a emil", "e emil"), nil, "e"},
+		"the blocked entry is disabled":  {people("new emil", "-e emil"), nil, ""},
+		"it no longer fits the filter":   {people("new emil"), people("e emil"), ""},
+		"both have a new name":           {people("a e.roux", "e e.roux"), nil, "e"},
+		"it takes somebody else's name":  {people("e ann", "a ann"), nil, "a"},
+		"the block was set without id":   {people("1 bob", "2 bob"), nil, ""},
+		"a successor after it's deleted": {people("new emil"), nil, "new"},
 	} {
-		attribute, value, _ := strings.Cut(mark, "=")
-		entry := ldap.NewEntry("ann", map[string][]string{"cn": {"ann"}, attribute: {value}})
-		if name, err := nameOf(entry, "commonName"); isEnabled(entry) != enabled || name != "ann" {
-			t.Errorf("%s: enabled: %t, %q, %v", mark, !enabled, name, err)
-		}
-	}
-}
-
-// Directories answer with a name of their own for an attribute.
-func TestAttributesByAnyName(t *testing.T) {
-	for asked, named := range map[string]string{"commonName": "cn", "2.5.4.3": "cn", "rfc822Mailbox": "mail", "USERID": "uid", "UID": "uid", "mail": "MAIL"} {
-		if name, err := nameOf(entries(named, "x=ann")[0], asked); name != "ann" || err != nil {
-			t.Errorf("%s: %q, %v", asked, name, err)
-		}
-	}
-}
-
-// A limit of the directory is told as one, with what to do.
-func TestDirectoryLimits(t *testing.T) {
-	d := &ldapDirectory{host: "dc.acme.example:636"}
-	for code, want := range map[uint16]string{
-		ldap.LDAPResultTimeLimitExceeded: "in time", ldap.LDAPResultSizeLimitExceeded: "Size Limit", ldap.LDAPResultAdminLimitExceeded: "Admin Limit",
-	} {
-		err := d.explain(t.Context(), "search for area primary", ldap.NewError(code, errors.New("")))
-		var told *command.Failure
-		if !errors.As(err, &told) || told.Exit != command.ExitRefused || !strings.Contains(err.Error(), want) || !strings.Contains(told.Next, "OpenLDAP: limits") {
-			t.Errorf("%d: %v", code, err)
+		l := newListing()
+		l.add("primary", x.selected)
+		l.know([]apiv1.Account{
+			{Name: "Emil", ExternalID: "e", Reason: "admin"}, {Name: "ann", ExternalID: "a"}, {Name: "bob", Reason: "admin"},
+		})
+		err := l.settle(func(string) ([]directory.Person, error) { return slices.Concat(x.selected, x.others), nil })
+		if err != nil || len(l.accounts) != 1 || l.accounts[0].ExternalID != x.id || len(l.faults)+len(l.notes) == 0 {
+			t.Errorf("%s: %+v, %q, %q, %v", what, l.accounts, l.faults, l.notes, err)
 		}
 	}
 }
@@ -141,30 +107,22 @@ func TestDirectoryFlags(t *testing.T) {
 	}
 }
 
-// Filters of areas narrow the common one; Active Directory's user names are taken for the login.
+// Filters of areas narrow the common one.
 func TestDirectoryAreas(t *testing.T) {
-	var d *ldapDirectory
+	var areas []ldapArea
 	v := accountSyncVerb()
 	v.Run = func(s *command.Session) (err error) {
-		d, err = directoryOf(s)
+		areas, err = directoryAreas(s, "(objectClass=user)")
 		return err
 	}
 	app := command.Program{}.App(command.Streams{})
 	app.Commands = append(app.Commands[:0], v.Command())
-	password := filepath.Join(t.TempDir(), "password")
-	if err := os.WriteFile(password, []byte(" secret \r\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
 	err := app.RunContext(t.Context(), []string{
-		"licet", "sync", "--ldap=ldaps://dc.acme.example", "--base=DC=acme,DC=example", "--filter=(objectClass=user)", "--area=extranet=(memberOf=CN=a,DC=acme,DC=example)", "--area=primary",
-		"--bind-dn=licet@acme.example", "--bind-password-file=" + password, "--", "1",
+		"licet", "sync", "--area=extranet=(memberOf=CN=a,DC=acme,DC=example)", "--area=primary", "--", "1",
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
 	want := []ldapArea{{"extranet", "(&(objectClass=user)(memberOf=CN=a,DC=acme,DC=example))"}, {"primary", "(objectClass=user)"}}
-	if !slices.Equal(d.areas, want) || d.host != "dc.acme.example:636" || !d.encrypted || d.attribute != "mail" || d.password != " secret " {
-		t.Errorf("%+v", d)
+	if err != nil || !slices.Equal(areas, want) {
+		t.Errorf("%+v, %v", areas, err)
 	}
 }
 

@@ -1,0 +1,209 @@
+// Package directory reads people from an LDAP directory, for named users and for groups.
+package directory
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+	"time"
+
+	"github.com/go-ldap/ldap/v3"
+
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/fsm"
+)
+
+const (
+	// directoryPage is how many entries are asked for at a time: as many as Active Directory gives.
+	directoryPage = 1000
+	// dialTime, pageTime and directoryTime bound a connection to a directory, one answer of it, and all of them.
+	dialTime, pageTime, directoryTime = 10 * time.Second, 30 * time.Second, 10 * time.Minute
+)
+
+// Directory is an LDAP directory. It is not safe for concurrent use.
+type Directory struct {
+	// Filter selects people, as --filter says.
+	Filter string
+
+	s *command.Session
+	// host is with its port.
+	host string
+	// encrypted from the first byte; otherwise by StartTLS, unless insecure.
+	encrypted, insecure bool
+	tls                 *tls.Config
+	bindDN, password    string
+	base, attribute     string
+
+	// The remaining fields are set during Read.
+	ctx  context.Context
+	conn *ldap.Conn
+	// shown and total count the entries that came.
+	shown *command.Progress
+	total int
+	// others has the DNs of the entries that are not people.
+	others    map[string]bool
+	referrals []string
+}
+
+// Read connects to the directory, and calls read, which may search it. Errors say what to do.
+func (d *Directory) Read(read func() error) error {
+	ctx, cancel := context.WithTimeout(d.s.Ctx(), directoryTime)
+	defer cancel()
+	conn, err := d.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = conn.Close() }() // it was only read
+	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
+	defer stop()
+	if d.bindDN != "" {
+		if err := conn.Bind(d.bindDN, d.password); err != nil {
+			return d.explain(ctx, "log in as "+d.bindDN, err)
+		}
+	}
+	d.ctx, d.conn, d.shown = ctx, conn, d.s.ProgressOf("entries read", 0, func(n int64) string { return fmt.Sprint(n) })
+	err = read()
+	d.shown.Done()
+	d.noteLeftOut()
+	return err
+}
+
+// People returns the people whom a filter selects. Errors mention purpose, such as "area primary".
+func (d *Directory) People(purpose, filter string) ([]Person, error) {
+	if err := d.checkGroups(purpose, filter); err != nil {
+		return nil, err
+	}
+	entries, err := d.search(filter, fsm.MaxListed-d.total, d.shown.Add)
+	if err != nil {
+		return nil, d.explain(d.ctx, "search for "+purpose, err)
+	}
+	d.total += len(entries)
+	return d.peopleOf(entries), nil
+}
+
+// Named returns everybody below the base who has a name, whether or not the filter selects them.
+func (d *Directory) Named(name string) ([]Person, error) {
+	entries, err := d.search("("+d.attribute+"="+ldap.EscapeFilter(name)+")", fsm.MaxListed, func(int64) {})
+	if err != nil {
+		return nil, d.explain(d.ctx, "search for "+name, err)
+	}
+	return d.peopleOf(entries), nil
+}
+
+// Nobody returns the error for a search that has found no users.
+func (d *Directory) Nobody() error {
+	return command.Failf(command.ExitRefused,
+		"Nothing was changed. Check --base, the filters and --name-attribute, and that the bind DN is "+
+			"allowed to read the entries. Directories hide unreadable entries without reporting an error.",
+		"the directory %s returned no users", d.host)
+}
+
+// connect returns an encrypted connection, unless it may be none.
+func (d *Directory) connect(ctx context.Context) (*ldap.Conn, error) {
+	dialer := &net.Dialer{Timeout: dialTime}
+	raw, err := dialer.DialContext(ctx, "tcp", d.host)
+	if err != nil {
+		return nil, d.explain(ctx, "connect", err)
+	}
+	// StartTLS has no deadline of its own.
+	_ = raw.SetDeadline(time.Now().Add(dialTime)) // a connection that is closed says so when it is used
+	if d.encrypted {
+		secured := tls.Client(raw, d.tls)
+		if err := secured.HandshakeContext(ctx); err != nil {
+			_ = raw.Close()
+			return nil, d.explain(ctx, "encrypt the connection", err)
+		}
+		raw = secured
+	}
+	conn := ldap.NewConn(raw, d.encrypted)
+	conn.SetTimeout(pageTime)
+	conn.Start()
+	if !d.encrypted && !d.insecure {
+		if err := conn.StartTLS(d.tls); err != nil {
+			_ = conn.Close()
+			return nil, d.explain(ctx, "encrypt the connection by StartTLS", err)
+		}
+	}
+	_ = raw.SetDeadline(time.Time{})
+	return conn, nil
+}
+
+// errTooMany says that a directory has more entries than a sync takes.
+var errTooMany = errors.New("too many entries")
+
+// search asks for entries, page by page (RFC 2696), and for no more than most.
+func (d *Directory) search(filter string, most int, count func(int64)) (entries []*ldap.Entry, err error) {
+	paging := ldap.NewControlPaging(directoryPage)
+	for {
+		answer, err := d.conn.Search(&ldap.SearchRequest{
+			BaseDN: d.base, Scope: ldap.ScopeWholeSubtree, TimeLimit: int(pageTime.Seconds()), Filter: filter,
+			Attributes: append([]string{d.attribute}, furtherAttributes...), Controls: []ldap.Control{paging},
+		})
+		if err != nil {
+			return nil, err
+		}
+		count(int64(len(answer.Entries)))
+		entries, d.referrals = append(entries, answer.Entries...), append(d.referrals, answer.Referrals...)
+		if len(entries) > most {
+			return nil, errTooMany
+		}
+		next, ok := ldap.FindControl(answer.Controls, ldap.ControlTypePaging).(*ldap.ControlPaging)
+		if !ok || len(next.Cookie) == 0 {
+			return entries, nil
+		}
+		paging.SetCookie(next.Cookie)
+	}
+}
+
+// explain says what the directory's error means, and what to do about it.
+func (d *Directory) explain(ctx context.Context, what string, err error) error {
+	code, next := command.ExitUnreachable,
+		"Nothing was changed. Check that the directory server is running, and that the address and port are correct."
+	var untrusted *tls.CertificateVerificationError
+	switch {
+	case ctx.Err() != nil:
+		err = fmt.Errorf("the command was stopped, or took more than %s", directoryTime)
+	case errors.Is(err, errTooMany):
+		return command.Failf(command.ExitRefused, "Narrow --base or the filters.",
+			"the directory %s returned more than %d entries, the maximum for one sync", d.host, fsm.MaxListed)
+	case errors.As(err, &untrusted), strings.Contains(err.Error(), "x509: "):
+		code, next = command.ExitUsage,
+			"Pass the directory's CA certificate with --ldap-ca, "+
+				"and make sure that --ldap uses a host name from the server's certificate."
+	case ldap.IsErrorAnyOf(err, ldap.LDAPResultTimeLimitExceeded), ldap.IsErrorWithCode(err, ldap.ErrorNetwork) && strings.Contains(err.Error(), "timed out"):
+		return command.Failf(command.ExitRefused,
+			"Nothing was changed. Narrow --base or the filters, or index the attributes that they "+
+				"use. You can also raise the directory's time limit for the bind DN; in OpenLDAP: "+
+				"limits dn.exact=\"DN\" time.soft=unlimited time.hard=unlimited",
+			"directory %s: licet could not %s in time; licet waits up to %s, "+
+				"and the directory's own limit may be shorter", d.host, what, pageTime)
+	case ldap.IsErrorAnyOf(err, ldap.LDAPResultSizeLimitExceeded, ldap.LDAPResultAdminLimitExceeded):
+		code, next = command.ExitRefused,
+			"Nothing was changed. Raise the directory's size limit for the bind DN; in OpenLDAP: "+
+				"limits dn.exact=\"DN\" size.soft=unlimited size.hard=unlimited size.prtotal=unlimited"
+	case ldap.IsErrorAnyOf(err, ldap.LDAPResultInvalidCredentials):
+		code, next = command.ExitUsage, "Check --bind-dn and the password in --bind-password-file."
+	case ldap.IsErrorAnyOf(err, ldap.LDAPResultNoSuchObject, ldap.LDAPResultReferral, ldap.LDAPResultInvalidDNSyntax):
+		code, next = command.ExitUsage, "Check --base, and that the bind DN is allowed to read it."
+	case ldap.IsErrorAnyOf(err, ldap.LDAPResultStrongAuthRequired, ldap.LDAPResultConfidentialityRequired, ldap.LDAPResultInsufficientAccessRights,
+		ldap.LDAPResultOperationsError, ldap.LDAPResultInappropriateAuthentication):
+		code, next = command.ExitUsage, "The directory requires a login (--bind-dn, --bind-password-file), more rights for that login, or an encrypted connection."
+	}
+	return command.Failf(code, next, "directory %s: licet could not %s: %s", d.host, what, plainly(err))
+}
+
+// plainly is an error without what only programs need of it.
+func plainly(err error) string {
+	var answer *ldap.Error
+	if !errors.As(err, &answer) || answer.ResultCode >= ldap.ErrorNetwork {
+		return err.Error()
+	}
+	text := ldap.LDAPResultCodeMap[answer.ResultCode]
+	if detail := answer.Err.Error(); detail != "" {
+		text += " (" + detail + ")"
+	}
+	return text
+}

@@ -1,0 +1,87 @@
+package directory
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-ldap/ldap/v3"
+
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/internal/accountlist"
+	"github.com/licet/licet/internal/names"
+)
+
+// Person is the entry of somebody who can have a login.
+type Person struct {
+	// ID is the permanent id, or empty if the directory has none.
+	DN, Name, ID string
+	// Enabled is false if the entry is disabled or has expired.
+	Enabled bool
+	// Fault says why the entry has no usable name. It is nil if it has one.
+	Fault error
+}
+
+func (d *Directory) peopleOf(entries []*ldap.Entry) (people []Person) {
+	for _, entry := range entries {
+		if slices.ContainsFunc(entry.GetEqualFoldAttributeValues("objectClass"), isOtherClass) {
+			d.others[entry.DN] = true
+			continue
+		}
+		p := Person{DN: entry.DN, ID: permanentID(entry), Enabled: isEnabled(entry)}
+		p.Name, p.Fault = nameOf(entry, d.attribute)
+		people = append(people, p)
+	}
+	return people
+}
+
+// isOtherClass reports whether entries of a class are not people who log in. In Active Directory,
+// contacts and computers have the class person too, and groups can have an e-mail address.
+func isOtherClass(class string) bool {
+	return slices.Contains([]string{"contact", "computer", "group"}, strings.ToLower(class))
+}
+
+// nameOf is an entry's only value of an attribute, if it is a name of an account.
+func nameOf(entry *ldap.Entry, attribute string) (string, error) {
+	values := entry.GetEqualFoldAttributeValues(attribute)
+	others := slices.DeleteFunc(slices.Clone(entry.Attributes), isFurther)
+	if len(values) == 0 && len(others) == 1 {
+		// This is the only other attribute that was asked for. A directory may answer under another
+		// name, such as cn for commonName or 2.5.4.3.
+		values = others[0].Values
+	}
+	switch len(values) {
+	case 0:
+		return "", fmt.Errorf("the entry has no %s", attribute)
+	case 1:
+		name := names.Person(values[0])
+		return name, fsm.CheckAccountName(attribute, name)
+	}
+	return "", fmt.Errorf("%s has %d values, but licet needs exactly one; choose another attribute with --name-attribute", attribute, len(values))
+}
+
+// furtherAttributes are asked for besides the name: the kind of entry, the permanent ids of RFC 4530
+// and of Active Directory, and the marks of leavers. Directories ignore those that they don't know.
+var furtherAttributes = append([]string{"objectClass", "entryUUID", "objectGUID"}, accountlist.Marks...)
+
+func isFurther(a *ldap.EntryAttribute) bool {
+	return slices.ContainsFunc(furtherAttributes, func(name string) bool { return strings.EqualFold(name, a.Name) })
+}
+
+// isEnabled reports that an entry has no mark of a leaver. A filter for that can't be the default: it
+// matches nothing in directories that don't know the attributes.
+func isEnabled(entry *ldap.Entry) bool {
+	return !slices.ContainsFunc(accountlist.Marks, func(mark string) bool {
+		value := entry.GetEqualFoldAttributeValue(mark)
+		return value != "" && accountlist.HasLeft(mark, value, time.Now())
+	})
+}
+
+// permanentID is an entry's id as the directory's own exports write it; empty if it has none.
+func permanentID(entry *ldap.Entry) string {
+	if g := entry.GetEqualFoldRawAttributeValue("objectGUID"); len(g) == 16 {
+		return accountlist.GUID([16]byte(g))
+	}
+	return entry.GetEqualFoldAttributeValue("entryUUID")
+}

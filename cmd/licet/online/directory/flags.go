@@ -1,0 +1,144 @@
+package directory
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"net"
+	"net/url"
+	"strings"
+
+	"github.com/go-ldap/ldap/v3"
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/internal/lazy"
+	"github.com/licet/licet/internal/text"
+)
+
+// Flags returns the flags that say where a directory is, and whom to find there.
+func Flags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringFlag{Name: "ldap", Usage: "`URL` of an LDAP directory: ldaps://HOST[:PORT], or ldap:// with StartTLS"},
+		&cli.StringFlag{Name: "base", Usage: "base `DN` of the search"},
+		&cli.StringFlag{Name: "filter", Usage: "LDAP `FILTER` that selects people (default (objectClass=person))"},
+		&cli.StringFlag{Name: "name-attribute", Usage: "`ATTRIBUTE` with the user's name (default mail)"},
+		&cli.StringFlag{Name: "bind-dn", Usage: "`DN` to bind as (default: anonymous)"},
+		&cli.StringFlag{Name: "bind-password-file", Usage: "`FILE` with the password for --bind-dn"},
+		&cli.StringFlag{
+			Name: "ldap-ca", Usage: "`FILE` with the CA certificates for the directory (default: the system's)",
+		},
+		&cli.BoolFlag{
+			Name:  "ldap-insecure",
+			Usage: "use ldap:// without TLS; others on the network can then read and change the names and the password",
+		},
+	}
+}
+
+// CheckUnused refuses the flags that have no effect without --ldap.
+func CheckUnused(s *command.Session) error {
+	for _, f := range Flags() {
+		if name := f.Names()[0]; s.IsSet(name) {
+			return s.Usagef("--%s requires --ldap", name)
+		}
+	}
+	return nil
+}
+
+// attributeName is RFC 4512's, without options.
+var attributeName = lazy.Regexp(`^([A-Za-z][A-Za-z0-9-]*|\d+(\.\d+)+)$`)
+
+// New reads the flags. It doesn't connect yet.
+func New(s *command.Session) (*Directory, error) {
+	d := &Directory{
+		s: s, bindDN: s.String("bind-dn"), base: s.String("base"), attribute: s.String("name-attribute"),
+		insecure: s.Bool("ldap-insecure"), Filter: "(objectClass=person)", others: map[string]bool{},
+	}
+	if !s.IsSet("name-attribute") {
+		d.attribute = "mail"
+	}
+	if !attributeName().MatchString(d.attribute) {
+		return nil, s.Usagef("--name-attribute: %.80q is not the name of an attribute, such as mail or uid", d.attribute)
+	}
+	if err := directoryAddress(s, d); err != nil {
+		return nil, err
+	}
+	for flag, dn := range map[string]string{"base": d.base, "bind-dn": d.bindDN} {
+		// Active Directory takes user names as well to log in with.
+		if _, err := ldap.ParseDN(dn); err != nil && (flag == "base" || !strings.ContainsAny(dn, `@\`)) {
+			return nil, s.Usagef("--%s: %.200q is not a DN, such as ou=people,dc=acme,dc=example: %v", flag, dn, err)
+		}
+	}
+	if d.base == "" {
+		return nil, s.Usagef("--base is missing; it names the entry where the search begins")
+	}
+	if s.IsSet("filter") {
+		d.Filter = s.String("filter")
+	}
+	if _, err := ldap.CompileFilter(d.Filter); err != nil {
+		return nil, s.Usagef("--filter: %.200q is not a filter, such as (objectClass=person): %v",
+			d.Filter, errors.Unwrap(err))
+	}
+	return d, directoryPassword(s, d)
+}
+
+// directoryAddress reads where the directory is, and how to know it.
+func directoryAddress(s *command.Session, d *Directory) error {
+	text := s.String("ldap")
+	u, err := url.Parse(text)
+	if err != nil || u.Hostname() == "" || u.Scheme != "ldap" && u.Scheme != "ldaps" {
+		return s.Usagef("--ldap: %.200q is not an address such as ldaps://HOST[:PORT] or ldap://HOST[:PORT]", text)
+	}
+	if strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.User != nil || u.Fragment != "" {
+		return s.Usagef("--ldap: %.200q contains more than an address; use --base, --filter and --bind-dn for the rest", u.Redacted())
+	}
+	d.encrypted = u.Scheme == "ldaps"
+	port := u.Port()
+	switch {
+	case d.encrypted && d.insecure:
+		return s.Usagef("ldaps:// is always encrypted; omit --ldap-insecure, or use ldap://")
+	case port == "" && d.encrypted:
+		port = "636"
+	case port == "":
+		port = "389"
+	}
+	d.host = net.JoinHostPort(u.Hostname(), port)
+	d.tls = &tls.Config{ServerName: u.Hostname(), MinVersion: tls.VersionTLS12}
+	return directoryAuthority(s, d)
+}
+
+// directoryAuthority reads whom to believe the directory's certificate.
+func directoryAuthority(s *command.Session, d *Directory) error {
+	if !s.IsSet("ldap-ca") {
+		return nil
+	}
+	pem, err := s.ReadPEM("--ldap-ca", s.String("ldap-ca"))
+	if err != nil {
+		return err
+	}
+	d.tls.RootCAs = x509.NewCertPool()
+	if !d.tls.RootCAs.AppendCertsFromPEM(pem) {
+		return s.Usagef("--ldap-ca: %s contains no PEM certificate", s.String("ldap-ca"))
+	}
+	return nil
+}
+
+// directoryPassword reads the password, which never comes from an argument: other users of the machine see those.
+func directoryPassword(s *command.Session, d *Directory) error {
+	if s.IsSet("bind-dn") != s.IsSet("bind-password-file") {
+		return s.Usagef("use --bind-dn and --bind-password-file together; one of them is missing")
+	}
+	if !s.IsSet("bind-dn") {
+		return nil
+	}
+	saved, err := s.ReadFile("--bind-password-file", s.String("bind-password-file"), 4<<10)
+	if err != nil {
+		return err
+	}
+	d.password = text.Password(saved)
+	if d.password == "" || d.bindDN == "" {
+		// Directories take this for an anonymous login, and answer with what anybody may see.
+		return s.Usagef("--bind-dn or the --bind-password-file file is empty")
+	}
+	return nil
+}
