@@ -33,6 +33,8 @@ type Options struct {
 	OnlyBrowsers func(host string) bool
 	// Issuer signs people in; nil leaves only tokens.
 	Issuer *oidc.Issuer
+	// IsNamed reports whether the rules of any pool name a group. It is required with an Issuer.
+	IsNamed func(group string) bool
 	// Examine runs the checks of `licet doctor` through a client.
 	Examine func(context.Context, *client.Client) []Check
 	// Basis changes with settings, prices, and the pools and contracts of a customer or of all. It is never 0.
@@ -56,6 +58,8 @@ type console struct {
 	ended *lru.Cache[string, struct{}]
 	// endedOf has those of each customer instead.
 	endedOf *lru.Cache[string, *lru.Cache[string, struct{}]]
+	// renewed has the sessions that this node has renewed, by their ids.
+	renewed *lru.Cache[string, *renewal]
 	// shown are the forms whose secret this node has shown.
 	shown    *lru.Cache[string, struct{}]
 	advised  *lru.Cache[string, *advice]
@@ -78,6 +82,7 @@ func New(o Options) http.Handler {
 	c := &console{Options: o, mux: http.NewServeMux(), rights: map[string]fsm.Right{}, heavy: make(chan struct{}, 1)}
 	c.ended, _ = lru.New[string, struct{}](maxEnded) // it fails only for sizes below one
 	c.endedOf, _ = lru.New[string, *lru.Cache[string, struct{}]](fsm.MaxCustomers)
+	c.renewed, _ = lru.New[string, *renewal](maxRenewed)
 	c.shown, _ = lru.New[string, struct{}](maxShown)
 	c.advised, _ = lru.New[string, *advice](maxAdvised)
 	for _, x := range routes {

@@ -24,7 +24,8 @@ type draft struct {
 
 // signInAgain leads to the sign-in and back. The browser keeps what was typed meanwhile, so any
 // node can show it again, and none stores anything for somebody who has not signed in.
-func (v *visit) signInAgain(why string) (*page, error) {
+// With renew, the browser goes on to the issuer by itself.
+func (v *visit) signInAgain(why string, renew bool) (*page, error) {
 	d := draft{v.r.URL.RequestURI(), v.typed()}
 	if len(d.Typed) > 0 {
 		if whole, err := json.Marshal(d); err != nil || len(whole) > maxDraft || v.keep(draftCookie, d, draftTime) != nil {
@@ -35,7 +36,7 @@ func (v *visit) signInAgain(why string) (*page, error) {
 	if why != "" {
 		v.tell(why)
 	}
-	return v.redirect("/sign-in" + asking("next", d.Address))
+	return v.redirect("/sign-in" + asking("next", d.Address) + either(renew, "&renew", ""))
 }
 
 // typed is what a form has sent, without its file.

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/internal/lazy"
 	"github.com/licet/licet/internal/oidc"
 	"github.com/licet/licet/internal/text"
@@ -44,6 +46,10 @@ type session struct {
 	// Identity is set if the token is the issuer's, and counts in its place. The token is then
 	// needed only for signing out, and by nodes of earlier releases.
 	Identity *oidc.Identity `json:",omitempty"`
+	// Until is when a session that began at the issuer ends in any case, and Due when its Refresh token is
+	// next used. Both are in seconds since 1970.
+	Until, Due int64  `json:",omitempty"`
+	Refresh    string `json:",omitempty"`
 }
 
 // attempt is a sign-in that is under way at the issuer.
@@ -77,10 +83,28 @@ func (v *visit) begin(s session) error {
 		s.Identity, _ = v.Issuer.Identify(v.ctx, s.Token)
 	}
 	s.ID, s.Customer = rand.Text(), v.who.Customer
-	if whole, err := json.Marshal(s); err == nil && s.Identity != nil && len(whole) > maxSession {
+	return v.save(s)
+}
+
+// save puts a session into its cookie. If it is too long, it loses what is needed least.
+func (v *visit) save(s session) error {
+	tooLong := func() bool {
+		whole, err := json.Marshal(s)
+		return err == nil && s.Identity != nil && len(whole) > maxSession
+	}
+	if tooLong() {
+		who := *s.Identity
+		who.Groups = slices.DeleteFunc(slices.Clone(who.Groups), func(name string) bool { return !v.IsNamed(name) })
+		who.Groups = who.Groups[:min(len(who.Groups), fsm.MaxGroupsAsked)]
+		s.Identity = &who
+	}
+	if tooLong() {
 		s.Token = leftOut
 	}
-	return v.keep(sessionCookie, s, sessionTime)
+	if tooLong() {
+		s.Refresh = ""
+	}
+	return v.keep(sessionCookie, s, either(s.Until == 0, sessionTime, time.Until(time.Unix(s.Until, 0))))
 }
 
 // ownPage is an address that no browser takes for another site's.
@@ -113,6 +137,11 @@ func signIn(v *visit) (*page, error) {
 	if p != nil && v.Issuer != nil {
 		p.Lead = "Use your company account, or a token from your license administrator."
 		p.Actions = []link{{Text: "Sign in with your company account", To: "/sign-in/issuer" + asking("next", v.next()), Main: true}}
+		// The issuer's own session usually signs the person in again unasked. Browsers would block a
+		// redirect after a form, because forms may go only to this site.
+		if v.query.Has("renew") && v.r.Method == http.MethodGet {
+			v.w.Header().Set("Refresh", "0; url="+p.Actions[0].To)
+		}
 	}
 	return p, err
 }
@@ -186,9 +215,9 @@ func fromIssuer(v *visit) (*page, error) {
 			"Your company's identity provider rejected the sign-in: %s.",
 			oidc.Explanation(v.query.Get("error"), v.query.Get("error_description"))))
 	}
-	who, token, err := v.Issuer.Redeem(v.ctx, a.Attempt, v.query.Get("code"))
+	in, err := v.Issuer.Redeem(v.ctx, a.Attempt, v.query.Get("code"))
 	if err == nil {
-		err = v.begin(session{Token: token, Identity: who})
+		err = v.begin(v.signedIn(session{Until: v.now.Add(sessionTime).Unix()}, in))
 	}
 	if err != nil {
 		return v.signInFailed(err)
@@ -217,8 +246,9 @@ func signOut(v *visit) (*page, error) {
 		v.markSignedOut(true)
 	}
 	if v.Issuer != nil && s.Identity != nil {
-		if to := v.Issuer.SignOutURL(v.ctx, either(s.Token == leftOut, "", s.Token)); to != "" {
-			return v.signOutAt(to, s.Token != leftOut), nil
+		token := v.idToken(s)
+		if to := v.Issuer.SignOutURL(v.ctx, token); to != "" {
+			return v.signOutAt(to, token != ""), nil
 		}
 	}
 	v.tell("You have signed out.")

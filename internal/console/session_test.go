@@ -41,6 +41,10 @@ type provider struct {
 	// refusals are the token endpoint's first answers.
 	refusals  []string
 	noSignOut bool
+	// refresh begins its refresh tokens, each of which works once. Without it, it gives none.
+	refresh string
+	// bare leaves the ID token out of the answer to a refresh token. down makes the token endpoint fail.
+	bare, down bool
 }
 
 // company is a mock issuer, a console that trusts it, and a browser.
@@ -56,6 +60,10 @@ type company struct {
 	log   bytes.Buffer
 	asked url.Values
 	keyID string
+	// refreshes counts the refresh tokens that were used.
+	refreshes int
+	// groups are those of the API's last caller.
+	groups []string
 	// longest is the most bytes of headers that an answer of the console had.
 	longest int
 }
@@ -87,8 +95,14 @@ func startCompany(t *testing.T, p provider) *company {
 			return
 		}
 		answers(200, fmt.Sprintf(`{"role":%q,"person":%q,"subject":"somebody"}`, p.Role, p.Person))(w, r)
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.groups = p.Groups
 	}
-	pages := New(Options{Basis: func(string) uint64 { return 1 }, Key: func() ([]byte, error) { return make([]byte, 32), nil }, Log: log, Issuer: issuer, API: http.HandlerFunc(api)})
+	pages := New(Options{
+		Basis: func(string) uint64 { return 1 }, Key: func() ([]byte, error) { return make([]byte, 32), nil },
+		Log: log, Issuer: issuer, API: http.HandlerFunc(api), IsNamed: func(group string) bool { return group == "CAD Users" },
+	})
 	c.console = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		pages.ServeHTTP(w, r)
 		var headers bytes.Buffer
@@ -104,7 +118,8 @@ func startCompany(t *testing.T, p provider) *company {
 }
 
 func (c *company) token(nonce string) string {
-	all := claims{"iss": c.issuer.URL, "aud": "licet", "sub": "one", "exp": time.Now().Add(time.Hour).Unix(), "nonce": nonce}
+	ends := time.Now().Add(time.Duration(c.ahead.Load()) + time.Hour)
+	all := claims{"iss": c.issuer.URL, "aud": "licet", "sub": "one", "exp": ends.Unix(), "nonce": nonce}
 	maps.Copy(all, c.id)
 	text, _ := json.Marshal(all)
 	return oidctest.SignIDToken(c.key, "one", "ES256", string(text))
@@ -132,13 +147,7 @@ func (c *company) serveIssuer(w http.ResponseWriter, r *http.Request) {
 		}
 		http.Redirect(w, r, r.FormValue("redirect_uri")+"?state="+r.FormValue("state")+back, http.StatusFound)
 	case "/token":
-		if len(c.refusals) > 0 {
-			w.WriteHeader(http.StatusBadRequest)
-			fmt.Fprint(w, c.refusals[0])
-			c.refusals = c.refusals[1:]
-			return
-		}
-		_ = out.Encode(claims{"access_token": "opaque", "token_type": "Bearer", "id_token": c.token(r.FormValue("code"))})
+		c.serveToken(w, r)
 	case "/userinfo":
 		if c.userInfo == nil || r.Header.Get("Authorization") != "Bearer opaque" {
 			http.Error(w, "out of order", http.StatusInternalServerError)
@@ -148,6 +157,34 @@ func (c *company) serveIssuer(w http.ResponseWriter, r *http.Request) {
 		maps.Copy(all, c.userInfo)
 		_ = out.Encode(all)
 	}
+}
+
+func (c *company) serveToken(w http.ResponseWriter, r *http.Request) {
+	answer := claims{"access_token": "opaque", "token_type": "Bearer", "id_token": c.token(r.FormValue("code"))}
+	switch given := r.FormValue("refresh_token"); {
+	case c.down:
+		w.WriteHeader(http.StatusBadGateway)
+		return
+	case len(c.refusals) > 0:
+		w.WriteHeader(http.StatusBadRequest)
+		fmt.Fprint(w, c.refusals[0])
+		c.refusals = c.refusals[1:]
+		return
+	case given == "":
+	case given != fmt.Sprint(c.refresh, c.refreshes):
+		w.WriteHeader(http.StatusBadRequest)
+		fmt.Fprint(w, `{"error":"invalid_grant"}`)
+		return
+	default:
+		c.refreshes++
+		if c.bare {
+			delete(answer, "id_token")
+		}
+	}
+	if c.refresh != "" {
+		answer["refresh_token"] = fmt.Sprint(c.refresh, c.refreshes)
+	}
+	_ = json.NewEncoder(w).Encode(answer)
 }
 
 // browse opens a page, or sends a form, and fails unless the last page has the words.
@@ -227,7 +264,10 @@ func TestSessionPassesADefaultProxy(t *testing.T) {
 	next := "/time-zone?x=" + strings.Repeat("x", 980)
 	startCompany(t, provider{id: claims{"groups": manyGroups(1000)}}).browse(signInPath, nil, "operator")
 	for _, groups := range []int{0, 15, 20, 22, 24, 26, 30, 200} {
-		c := startCompany(t, provider{id: claims{"groups": manyGroups(groups), "email": "ann@example.com", "email_verified": true}})
+		c := startCompany(t, provider{
+			id:      claims{"groups": manyGroups(groups), "email": "ann@example.com", "email_verified": true},
+			refresh: strings.Repeat("r", 60*groups),
+		})
 		c.browse("/sign-in/issuer"+asking("next", next), nil, "ann@example.com · operator")
 		c.browse("/sign-out", url.Values{}, "signed out")
 		c.browse("/sign-in?next=/time-zone", url.Values{"token": {c.token("")}}, "ann@example.com · operator")
@@ -263,6 +303,7 @@ func TestSignOutReachesTheIssuer(t *testing.T) {
 	}{
 		{provider{id: claims{"groups": manyGroups(1)}}, "/logout?client_id=licet&id_token_hint=ey", true},
 		{provider{id: claims{"groups": manyGroups(100)}}, `/logout?client_id=licet"`, false},
+		{provider{id: claims{"groups": manyGroups(100)}, refresh: "r"}, "/logout?client_id=licet&id_token_hint=ey", true},
 		{provider{id: claims{"groups": manyGroups(1)}, noSignOut: true}, "You have signed out.", false},
 	} {
 		c := startCompany(t, x.provider)

@@ -48,12 +48,15 @@ type visit struct {
 func (v *visit) serve(x route) (*page, error) {
 	s, ok := v.session()
 	if !ok {
-		return v.signInAgain("")
+		return v.signInAgain("", false)
 	}
-	switch err := v.identify(s); {
+	switch err := v.identify(v.current(s)); {
+	case client.CodeOf(err) == apiv1.CodeUnauthorized && v.renewable(s):
+		// The cookie stays, because a page's script may get here first, and then loads the page again.
+		return v.signInAgain("Your session has ended. Sign in again.", true)
 	case client.CodeOf(err) == apiv1.CodeUnauthorized:
 		v.forget(sessionCookie)
-		return v.signInAgain("Your token has expired or was revoked. Sign in again.")
+		return v.signInAgain("Your token has expired or was revoked. Sign in again.", false)
 	case err != nil:
 		return nil, err
 	case x.right != "" && !v.may(x.right):

@@ -9,8 +9,7 @@ import (
 )
 
 // Identity is what a session remembers of a verified token: only the claims that decide about the
-// role and the person. It stays small however many groups the person has. Whoever keeps one must
-// protect it against changes.
+// role and the person, and the person's groups. Whoever keeps one must protect it against changes.
 type Identity struct {
 	Subject string
 	// Ends is the token's expiry, in seconds since 1970.
@@ -18,6 +17,9 @@ type Identity struct {
 	// Key is the id of the key that signed the token, if the token names one.
 	Key    string
 	Claims map[string]any
+	// Groups are those that a pool could name, also without a role. A keeper who is short of space may
+	// drop those that no pool names.
+	Groups []string `json:",omitempty"`
 }
 
 type identityKey struct{}
@@ -80,7 +82,7 @@ func (i *Issuer) caller(ctx context.Context, token string) (*Identity, *Error) {
 	return who, fault
 }
 
-// reduced drops the claims and groups that decide nothing.
+// reduced drops the claims that decide nothing.
 func (i *Issuer) reduced(who *Identity) *Identity {
 	var groups []any
 	names := []string{i.options.UserClaim, verifiedClaim}
@@ -88,6 +90,7 @@ func (i *Issuer) reduced(who *Identity) *Identity {
 		groups, names = append(groups, r.Group), append(names, r.UserClaim)
 	}
 	small := *who
+	small.Groups = i.groupsOf(who)
 	small.Claims = map[string]any{i.options.Claim: groups}
 	for _, name := range names {
 		if value := find(who.Claims, name); value != nil {

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/licet/licet/fsm"
-	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/names"
 )
 
 // Role is what members of a group may do.
@@ -54,7 +54,7 @@ func (i *Issuer) principal(who *Identity) (fsm.Principal, *Error) {
 	}
 	name, err := fsm.IssuedID(i.options.Name, who.Subject)
 	if person := personOf(who.Claims, i.options.UserClaim); err == nil && person != "" {
-		return fsm.Principal{Kind: fsm.ByIssuer, ID: name, Person: person, Groups: i.groupsOf(who.Claims)}, fault
+		return fsm.Principal{Kind: fsm.ByIssuer, ID: name, Person: person, Groups: i.groupsOf(who)}, fault
 	}
 	return fsm.Principal{}, fault
 }
@@ -97,7 +97,7 @@ func (i *Issuer) withRole(who *Identity) (fsm.Principal, *Error) {
 	}
 	name, err := fsm.IssuedID(i.options.Name, who.Subject)
 	p := fsm.Principal{Kind: fsm.ByIssuer, ID: name, Role: r.Role, Scope: scope, Person: personOf(claims, cmp.Or(r.UserClaim, i.options.UserClaim))}
-	p.Groups = i.groupsOf(claims)
+	p.Groups = i.groupsOf(who)
 	if err = errors.Join(err, p.Check()); err != nil {
 		return fsm.Principal{}, roleless("%v", err)
 	}
@@ -105,9 +105,13 @@ func (i *Issuer) withRole(who *Identity) (fsm.Principal, *Error) {
 }
 
 // groupsOf returns the groups of a token that a pool could name (rule W2).
-func (i *Issuer) groupsOf(claims map[string]any) (list []string) {
-	for _, name := range texts(find(claims, i.options.Claim)) {
-		if name = strings.TrimPrefix(name, "/"); signed.CheckName("group", name) == nil {
+func (i *Issuer) groupsOf(who *Identity) (list []string) {
+	if who.Groups != nil {
+		return who.Groups
+	}
+	for _, name := range texts(find(who.Claims, i.options.Claim)) {
+		name = names.Person(strings.TrimPrefix(name, "/"))
+		if fsm.CheckGroup("group", name) == nil {
 			list = append(list, name)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -48,28 +49,54 @@ func (a Attempt) Retry(code string) (Attempt, bool) {
 	return a, code == "invalid_scope" && a.Dropped < len(scopes)
 }
 
-// Redeem exchanges the code that a browser brought back for the person's identity and ID token.
+// SignIn is what the issuer gives for a person who has signed in.
+type SignIn struct {
+	Identity *Identity
+	// Token is the ID token. Refresh is the refresh token, and is empty if the issuer gives none.
+	Token, Refresh string
+}
+
+// Redeem exchanges the code that a browser brought back for the person's identity and tokens.
 // It refuses somebody who has neither a role nor seats of their own. Errors are *Error.
-func (i *Issuer) Redeem(ctx context.Context, a Attempt, code string) (*Identity, string, error) {
+func (i *Issuer) Redeem(ctx context.Context, a Attempt, code string) (SignIn, error) {
 	known, fault := i.forBrowsers(ctx)
 	if fault != nil {
-		return nil, "", fault
+		return SignIn{}, fault
 	}
-	answer, fault := i.exchange(ctx, i.oauth(known, a), code, a.Verifier)
+	redeem := func(ctx context.Context, c *oauth2.Config) (*oauth2.Token, error) {
+		return c.Exchange(ctx, code, oauth2.VerifierOption(a.Verifier))
+	}
+	answer, fault := i.exchange(ctx, i.oauth(known, a), redeem)
 	if fault != nil {
-		return nil, "", fault
+		return SignIn{}, fault
 	}
+	in, fault := i.accept(ctx, known, answer, func(who *Identity) bool { return who.Claims["nonce"] == a.Nonce })
+	if fault != nil {
+		return SignIn{}, fault
+	}
+	return in, nil
+}
+
+func idTokenOf(answer *oauth2.Token) string {
 	token, _ := answer.Extra("id_token").(string)
+	return token
+}
+
+// accept verifies an answer of the token endpoint. belongs checks that it is for this sign-in.
+func (i *Issuer) accept(
+	ctx context.Context, known *trust, answer *oauth2.Token, belongs func(*Identity) bool,
+) (SignIn, *Error) {
+	token := idTokenOf(answer)
 	if token == "" {
-		return nil, "", refuse("Ask an operator to allow the openid scope for this client at the identity provider.",
+		return SignIn{}, refuse("Ask an operator to allow the openid scope for this client at the identity provider.",
 			"The identity provider's response has no ID token.")
 	}
 	who, fault := i.identify(ctx, token)
 	if fault != nil {
-		return nil, "", fault.explained()
+		return SignIn{}, fault.explained()
 	}
-	if who.Claims["nonce"] != a.Nonce {
-		return nil, "", refuse("Try again.", "The identity provider's token belongs to another sign-in.")
+	if !belongs(who) {
+		return SignIn{}, refuse("Try again.", "The identity provider's token belongs to another sign-in.")
 	}
 	// The token alone may be enough, so this failure does not end the sign-in.
 	missed := i.addUserInfo(ctx, known, answer, who)
@@ -80,15 +107,17 @@ func (i *Issuer) Redeem(ctx context.Context, a Attempt, code string) (*Identity,
 		if missed != nil {
 			fault.text += " The identity provider's UserInfo endpoint can't be used: " + clip(missed) + "."
 		}
-		return nil, "", fault
+		return SignIn{}, fault
 	}
-	return i.reduced(who), token, nil
+	return SignIn{Identity: i.reduced(who), Token: token, Refresh: answer.RefreshToken}, nil
 }
 
 // exchange sends the client's secret in the header, and then in the form: issuers differ in which
 // they take. The library would do that too, but it reports only the second error, and a code that
 // was used up by the first request hides the real cause.
-func (i *Issuer) exchange(ctx context.Context, c *oauth2.Config, code, verifier string) (*oauth2.Token, *Error) {
+func (i *Issuer) exchange(
+	ctx context.Context, c *oauth2.Config, ask func(context.Context, *oauth2.Config) (*oauth2.Token, error),
+) (*oauth2.Token, *Error) {
 	ctx, cancel := context.WithTimeout(gooidc.ClientContext(ctx, i.client), exchangeTime)
 	defer cancel()
 	styles := []oauth2.AuthStyle{oauth2.AuthStyleInHeader, oauth2.AuthStyleInParams}
@@ -96,22 +125,31 @@ func (i *Issuer) exchange(ctx context.Context, c *oauth2.Config, code, verifier 
 		styles = styles[1:]
 	}
 	var reasons []string
+	busy := false
 	for _, style := range styles {
 		c.Endpoint.AuthStyle = style
-		answer, err := c.Exchange(ctx, code, oauth2.VerifierOption(verifier))
+		answer, err := ask(ctx, c)
 		if err == nil {
 			return answer, nil
 		}
 		refused, ok := errors.AsType[*oauth2.RetrieveError](err)
 		if !ok {
-			return nil, refuse("Try again.", "The identity provider's token endpoint gave no usable response: %s.",
+			fault := refuse("Try again.", "The identity provider's token endpoint gave no usable response: %s.",
 				clip(err))
+			fault.retry = firstPause
+			return nil, fault
 		}
+		status := refused.Response.StatusCode
+		busy = busy || status >= http.StatusInternalServerError || status == http.StatusTooManyRequests
 		reasons = append(reasons, Explanation(cmp.Or(refused.ErrorCode, refused.Response.Status), refused.ErrorDescription))
 	}
-	return nil, refuse("Try again. If the problem persists, "+
+	fault := refuse("Try again. If the problem persists, "+
 		"ask an operator to check oidc.audience and oidc.client_secret_file.",
 		"The identity provider rejected the sign-in: %s.", strings.Join(slices.Compact(reasons), "; then "))
+	if busy {
+		fault.retry = firstPause
+	}
+	return nil, fault
 }
 
 // Explanation puts an issuer's error code and description on one line of bounded length.

@@ -25,6 +25,7 @@ func withConsole(ctx context.Context, c config.Config, handler http.Handler, run
 	return console.New(console.Options{
 		Basis: func(customer string) uint64 { return running.View().Of(customer).Basis() },
 		API:   handler, Key: running.SessionKey, Issuer: signsIn, Examine: examine, Stopping: ctx.Done(), Log: log,
+		IsNamed:   func(group string) bool { return running.View().IsNamed(group) },
 		Authority: func() []byte { return apiAuthority(c) },
 		OnlyBrowsers: func(host string) bool {
 			shown, _ := consoleCertificate(c.HTTP) // the log says what is wrong with it
