@@ -49,11 +49,11 @@ TEST     = go test -parallel $(PARALLEL) -timeout $(TIMEOUT)
 BIN := $(CURDIR)/.bin
 
 # The end-to-end tests that need more than Go have build tags. They share one test program, and all test ./licet.
-SUITE_TAGS := faults,runbook,ldap,slurm,haproxy,upgrade,browser,docker,languages,size
+SUITE_TAGS := faults,runbook,ldap,oidc,slurm,haproxy,upgrade,browser,docker,languages,size
 SUITE       = '$(BIN)/e2e.test' -program '$(CURDIR)/licet' -test.v -test.parallel $(PARALLEL) -test.timeout $(TIMEOUT)
 
 .DEFAULT_GOAL := build
-.PHONY: help run demo build test e2e faults faults-all sim sim-soak bounds sim-mutations race lint lint-languages fmt generate fuzz fuzz-long bench bench-quick microbench instructions hostile million size cover vuln formats promises manual site runbook openssl prometheus ldap slurm haproxy browser languages console-picture upgrade \
+.PHONY: help run demo build test e2e faults faults-all sim sim-soak bounds sim-mutations race lint lint-languages fmt generate fuzz fuzz-long bench bench-quick microbench instructions hostile million size cover vuln formats promises manual site runbook openssl prometheus ldap oidc slurm haproxy browser languages console-picture upgrade \
          image docker-up docker-down docker-test manifests generated-client dist release package package-test reproducible vagrant-up ci ahead-test suites clean
 
 help: ## list the targets
@@ -200,8 +200,11 @@ openssl: ## verify documents by docs/internals/formats.md alone; needs openssl 3
 prometheus: ## check alert rules, dashboard and metrics; needs promtool (Debian: package prometheus)
 	go test -tags=$(TAGS),promtool -count=1 -run Promtool -v ./internal/metrics
 
-ldap: suites ## sync accounts from a real OpenLDAP; needs /usr/sbin/slapd (Debian: package slapd)
-	cd e2e && $(SUITE) -test.run '^TestLDAP$$' $(TESTFLAGS)
+ldap: suites ## sync from a real OpenLDAP and Samba; needs root (.ci/install lists Debian's packages)
+	cd e2e && $(SUITE) -test.run '^Test(LDAP|Samba)$$' $(TESTFLAGS)
+
+oidc: suites ## sign in to the console at a real LemonLDAP::NG (.ci/install lists Debian's packages)
+	cd e2e && $(SUITE) -test.run '^TestLemonLDAP$$' $(TESTFLAGS)
 
 slurm: suites ## keep jobs pending in a real Slurm; needs root (Debian: packages slurmctld, slurmd, slurm-client and munge)
 	cd e2e && $(SUITE) -test.run '^TestSlurm$$' $(TESTFLAGS)
