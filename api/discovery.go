@@ -9,13 +9,23 @@ import (
 	"github.com/licet/licet/internal/connection"
 )
 
+// knownCluster returns the cluster and the members that the caller knows, or "" if it doesn't follow them.
+func knownCluster(c *call) string {
+	// Header.Get would check the name's spelling for each request.
+	values := c.Header[connection.ClusterHeader]
+	if len(values) == 0 {
+		return ""
+	}
+	return values[0]
+}
+
 // checkCluster rejects a request that is meant for another cluster, whose node once had this
 // address. It comes before authentication, because two clusters can accept the same token.
-func (s *service) checkCluster(c *call) error {
-	if c.known == "" {
+func (s *service) checkCluster(known string) error {
+	if known == "" {
 		return nil
 	}
-	meant, _, named := strings.Cut(c.known, "/")
+	meant, _, named := strings.Cut(known, "/")
 	own := s.Node.View().ClusterID()
 	if !named || own == "" || meant == own {
 		return nil
@@ -27,13 +37,13 @@ func (s *service) checkCluster(c *call) error {
 
 // tellEndpoints adds the members' addresses to the response, if the caller wants them and its list
 // is out of date (rule E5).
-func (s *service) tellEndpoints(c *call) {
-	if c.known == "" {
+func (s *service) tellEndpoints(c *call, known string) {
+	if known == "" {
 		return
 	}
 	urls, digest := s.Node.Endpoints()
 	cluster := s.Node.View().ClusterID()
-	_, knownDigest, _ := strings.Cut(c.known, "/")
+	_, knownDigest, _ := strings.Cut(known, "/")
 	if urls == nil || cluster == "" || knownDigest == digest {
 		return
 	}

@@ -13,7 +13,6 @@ import (
 	"github.com/licet/licet/api/scim"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/connection"
 )
 
 // kind says whether a route is a read or a write, which determines its standard parameters. A route
@@ -174,9 +173,7 @@ type call struct {
 	asked string
 	// seen is the highest log index that the caller has seen, or 0 if it didn't say.
 	seen uint64
-	// known is the cluster and the members that the caller knows, or "" if it doesn't follow them (rule E5).
-	known string
-	read  Read
+	read Read
 	// header holds the response headers. writer gives access to the connection.
 	header *header
 	writer *exchange
@@ -281,10 +278,8 @@ func (s *service) check(c *call, rt *route) (err error) {
 
 // checkCaller finds out who the caller is, and whether they may use the route.
 func (s *service) checkCaller(c *call, rt *route) (err error) {
-	if known := c.Header[connection.ClusterHeader]; len(known) > 0 {
-		c.known = known[0]
-	}
-	if err := s.checkCluster(c); err != nil {
+	known := knownCluster(c)
+	if err := s.checkCluster(known); err != nil {
 		return err
 	}
 	if c.principal, err = s.rateUnknown(c); err != nil {
@@ -292,7 +287,7 @@ func (s *service) checkCaller(c *call, rt *route) (err error) {
 	}
 	c.actor, c.countsFor = c.principal.Actor(), s.Node.View().CountsFor(c.principal.Scope)
 	c.writer.actor = c.actor
-	s.tellEndpoints(c)
+	s.tellEndpoints(c, known)
 	s.beginSpan(c, rt)
 	return s.letIn(c, rt)
 }
