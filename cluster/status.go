@@ -75,7 +75,7 @@ func (n *Node) Status() Status {
 	if fault, ok := errors.AsType[*failure.Error](s.Fault); ok {
 		s.QuorumLost = fault.QuorumLost
 	}
-	s.LeaderHTTP = n.watch.LeaderURL(s.Leader)
+	s.LeaderHTTP = n.endpoints.URL(s.Leader)
 	for _, m := range n.core.Members() {
 		s.Voter = s.Voter || m.Suffrage == raft.Voter && string(m.ID) == o.ID
 	}

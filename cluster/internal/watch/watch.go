@@ -32,8 +32,6 @@ type Watcher struct {
 
 	// reached counts the reachable voters while there is no leader. Otherwise it is nil.
 	reached atomic.Pointer[reach]
-	// leaderHTTP is the leader's API address. It is looked up after each change of leader.
-	leaderHTTP atomic.Pointer[leaderAPI]
 }
 
 // New returns a Watcher. WatchMembership runs it.
@@ -64,7 +62,6 @@ func (w *Watcher) WatchMembership() {
 		if err := w.core.Peers.Keep(wanted); err != nil {
 			w.core.Log.Debug("closing connections", "reason", err)
 		}
-		w.findLeaderAPI()
 		if w.core.Removed.Load() {
 			continue
 		}
@@ -197,29 +194,4 @@ func (w *Watcher) probeLeader() (replies []*clusterpb.ProbeReply, empty map[stri
 	}
 	w.core.UpdateOverrides(ours)
 	return replies, empty
-}
-
-// leaderAPI holds a leader's id and the URL of its API.
-type leaderAPI struct{ id, http string }
-
-// findLeaderAPI asks a new leader for the URL of its API.
-func (w *Watcher) findLeaderAPI() {
-	id, address := w.core.Leader.ID(), w.core.Leader.Address()
-	if known := w.leaderHTTP.Load(); id == "" || known != nil && known.id == id {
-		return
-	}
-	ctx, cancel := context.WithTimeout(w.core.Ctx, peers.ProbeTimeout)
-	defer cancel()
-	answers := w.core.Peers.Probe(ctx, []string{address}, w.core.ProbeRequest())
-	for _, a := range answers {
-		w.leaderHTTP.Store(&leaderAPI{id: a.Reply.Node, http: a.Reply.HttpAddress})
-	}
-}
-
-// LeaderURL returns the URL of this leader's API, or "" if it is not known yet.
-func (w *Watcher) LeaderURL(id string) string {
-	if api := w.leaderHTTP.Load(); api != nil && api.id == id {
-		return api.http
-	}
-	return ""
 }
