@@ -217,6 +217,9 @@ func TestAllMachinesAreReplaced(t *testing.T) {
 	}
 	wants(seat, "ann", 0, "drawing", "run desk desk -- echo drawing")
 	wants(program, "ann", 0, "drawing", "run desk desk -- echo drawing")
+	for _, line := range []string{"cluster ready", "status"} {
+		wants(program, "ann", 0, x.root.url(), line)
+	}
 	if out := wants(seat, "ann", 0, x.root.url(), "check"); strings.Contains(out, x.nodes[sites[0]].url()) {
 		t.Errorf("the desktop still uses a removed node:\n%s", out)
 	}

@@ -85,6 +85,7 @@ func runJoin(s *command.Session) error {
 		if len(members) == 2 {
 			p.Line("Add a third node: with two, the cluster stops if either one fails.")
 		}
+		p.Line("%s", command.ClientsFollow)
 	})
 }
 

@@ -71,6 +71,9 @@ func clusterReplace(s *command.Session) error {
 	}
 	return s.PrintOwn(map[string]string{"old": before, "new": after}, func(p *command.Page) {
 		p.Line("%s has replaced %s.", after, before)
+		if p.Short {
+			p.Line("%s", command.ClientsFollow)
+		}
 	})
 }
 
@@ -98,7 +101,7 @@ func (r *replacement) members(ctx context.Context) (list apiv1.MemberList, err e
 		return list, err
 	}
 	// Not ctx: a node that is not ready may have used it up.
-	nodes := health.AskAll(r.Ctx(), r.client, r.client.Endpoints())
+	nodes := health.AskAll(r.Ctx(), r.client, r.EachNode(r.client))
 	if lost := health.QuorumLost(nodes); lost != nil {
 		return list, &command.Failure{
 			Exit: command.ExitUnreachable, Code: string(apiv1.CodeNoLeader), Detail: lost.NotReady,

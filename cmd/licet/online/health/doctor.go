@@ -195,7 +195,7 @@ func (d *doctor) examineCluster(o client.Options) {
 		return
 	}
 	defer c.Close()
-	nodes := AskAll(d.Ctx(), c, c.Endpoints())
+	nodes := AskAll(d.Ctx(), c, d.EachNode(c))
 	members := membersOf(d.Ctx(), c, nodes)
 	nodes = append(nodes, AskAll(d.Ctx(), c, unasked(nodes, members))...)
 	whole := examine(nodes, members)

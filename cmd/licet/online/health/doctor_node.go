@@ -52,7 +52,7 @@ func (d *doctor) examineNode(o *client.Options) {
 		known = []string{c.HTTP.Advertise}
 	}
 	if given, _ := d.Setting("endpoints", "LICET_ENDPOINTS"); given == "" {
-		o.Endpoints = known
+		o.Endpoints, o.Discover = known, false
 	}
 	if o.CA == nil && c.HTTP.Cert == c.TLS.Cert {
 		o.CA, _ = os.ReadFile(c.TLS.CA) // it was read with the certificates

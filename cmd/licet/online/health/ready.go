@@ -42,7 +42,8 @@ func askEach(
 			return err
 		}
 		defer c.Close()
-		for _, endpoint := range c.Endpoints() {
+		endpoints := s.EachNode(c)
+		for _, endpoint := range endpoints {
 			one, err := c.At(endpoint)
 			if err != nil {
 				return err
@@ -51,12 +52,12 @@ func askEach(
 				return err
 			}
 		}
-		return s.PrintOwn(map[string][]string{s.Command.Name: c.Endpoints()}, func(p *command.Page) {
+		return s.PrintOwn(map[string][]string{s.Command.Name: endpoints}, func(p *command.Page) {
 			shown := state
 			if p.Short {
 				shown = words
 			}
-			for _, endpoint := range c.Endpoints() {
+			for _, endpoint := range endpoints {
 				p.Line("%s %s", command.Clean(endpoint), shown)
 			}
 		})

@@ -53,7 +53,7 @@ func showStatus(s *command.Session) error {
 		return err
 	}
 	defer c.Close()
-	nodes := AskAll(s.Ctx(), c, c.Endpoints())
+	nodes := AskAll(s.Ctx(), c, s.EachNode(c))
 	members := membersOf(s.Ctx(), c, nodes)
 	if s.Bool("all") {
 		nodes = append(nodes, AskAll(s.Ctx(), c, unasked(nodes, members))...)

@@ -141,7 +141,7 @@ func awaitErasure(ctx context.Context, c *client.Client, index uint64) (cleared 
 	defer cancel()
 	for {
 		waits := false
-		for _, x := range health.AskAll(ctx, c, c.Endpoints()) {
+		for _, x := range health.AskAll(ctx, c, c.Nodes()) {
 			switch {
 			case x.Value == nil || slices.Contains(cleared, x.Value.ID):
 			case x.Value.Erased >= index:
