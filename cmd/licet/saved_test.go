@@ -29,7 +29,8 @@ type input struct {
 var notRead = map[string]bool{
 	"--out": true, "--picture": true, "--mark": true, "cluster backup FILE": true, "cluster gossip-key create FILE": true, "cluster restore FILE": true, "cluster debug backup FILE": true,
 	// These are read as others are, by the same function, and need a backup or a directory.
-	"cluster restore --public-key": true, "cluster debug backup --public-key": true, "account sync --ldap-ca": true, "account sync --bind-password-file": true,
+	"cluster restore --public-key": true, "cluster debug backup --public-key": true,
+	"--ldap-ca": true, "--bind-password-file": true,
 	"cluster recovery-file FILE": true, "report renewal FILE": true, "--recovery-file": true, "token create --connection": true, "pool from-flexnet --groups": true,
 	// The contract is read by the function of contract apply.
 	"customer add FILE": true, "customer add --connection": true,
