@@ -30,8 +30,8 @@ func (n *Node) Sample() metrics.Sample {
 	sites, _ := n.rideout.Riding()
 	for _, x := range sites {
 		sample.RidingSeats += x.Seats
-		if !x.Gone && x.FirstMs != 0 {
-			sample.GraceLeft[x.Site] = max(0, time.UnixMilli(x.FirstMs).Sub(n.Wall()))
+		if x.FirstLossMs != 0 {
+			sample.GraceLeft[x.Site] = max(0, time.UnixMilli(x.FirstLossMs).Sub(n.Wall()))
 		}
 	}
 	for _, p := range v.Peers {

@@ -18,8 +18,6 @@ type RidingSite struct {
 	Seats, Leases, Revoked uint64
 	// UntilMs is the wall time at which the last of them ends if the site stays cut off.
 	UntilMs int64
-	// FirstMs is the same for the first of them that is not revoked, or 0 if all are.
-	FirstMs int64
 }
 
 // Riding returns the sites that are cut off at a time on the lease clock, sorted by name. cut says
@@ -43,16 +41,28 @@ func (v *View) Riding(leaseMs int64, cut func(node string, overdue bool) bool) (
 			}
 			x.Leases++
 			x.Seats += seen.add(&v.tables, l).number()
-			until := v.anchorStatus(v.poolNumbered(l.pool), l).UntilMs
-			x.UntilMs = max(x.UntilMs, until)
+			x.UntilMs = max(x.UntilMs, v.anchorStatus(v.poolNumbered(l.pool), l).UntilMs)
 			if l.withdrawn() {
 				x.Revoked++
-			} else if x.FirstMs == 0 || until < x.FirstMs {
-				x.FirstMs = until
 			}
 		}
 	}
 	return slices.DeleteFunc(list, func(x RidingSite) bool { return x.Leases == 0 })
+}
+
+// FirstLossMs returns the wall time at which the first program that renews at an anchor loses its seat if the
+// anchor stays isolated, or 0 if there is no such program.
+func (v *View) FirstLossMs(node string, leaseMs int64) (first int64) {
+	for _, l := range v.anchoredAt(node) {
+		if l.anchorage.Anchors[0].Node != node || l.boundMs() <= leaseMs || l.withdrawn() {
+			continue
+		}
+		until := v.anchorStatus(v.poolNumbered(l.pool), l).UntilMs
+		if first == 0 || until < first {
+			first = until
+		}
+	}
+	return first
 }
 
 func (t *tables) overdue(node string, leaseMs int64) bool {

@@ -169,6 +169,8 @@ type Site struct {
 	fsm.RidingSite
 	// Gone is set if the seats wait only for nodes that were removed or replaced, so no partition is to blame.
 	Gone bool
+	// FirstLossMs is the wall time at which the first program at the site loses its seat, or 0 if none will.
+	FirstLossMs int64
 }
 
 // Riding returns the sites whose seats ride out a cut, as far as this node knows. here is true if
@@ -185,19 +187,32 @@ func (r *Rideout) Riding() (sites []Site, here bool) {
 	default:
 		leaseMs, cut = r.timekeeper.LeaseNowMs(), r.isSilent
 	}
-	awaitsMember := map[string]bool{}
-	list := r.core.View().Riding(leaseMs, func(name string, overdue bool) bool {
+	view, isolated := r.core.View(), map[string][]string{}
+	list := view.Riding(leaseMs, func(name string, overdue bool) bool {
 		if !cut(name, overdue) {
 			return false
 		}
-		site, _, _ := fsm.SplitAnchor(name)
-		awaitsMember[site] = awaitsMember[site] || r.isMember(name)
+		if here || r.isMember(name) {
+			site, _, _ := fsm.SplitAnchor(name)
+			isolated[site] = append(isolated[site], name)
+		}
 		return true
 	})
 	for _, x := range list {
-		sites = append(sites, Site{RidingSite: x, Gone: !here && !awaitsMember[x.Site]})
+		anchors := isolated[x.Site]
+		sites = append(sites, Site{x, len(anchors) == 0, firstLossMs(view, anchors, leaseMs)})
 	}
 	return sites, here
+}
+
+func firstLossMs(view *fsm.View, anchors []string, leaseMs int64) (first int64) {
+	for _, name := range anchors {
+		ms := view.FirstLossMs(name, leaseMs)
+		if first == 0 || ms != 0 && ms < first {
+			first = ms
+		}
+	}
+	return first
 }
 
 // isSilent reports whether an anchor has failed to confirm the end of a lease, or to respond to the last probe.
