@@ -86,8 +86,8 @@ func (v *vpn) carry(near net.Conn, to string) {
 	}
 	defer far.Close()
 	born := v.reconnections.Load()
-	go io.Copy(tunnel{near, v, born}, far)
-	io.Copy(tunnel{far, v, born}, near)
+	go func() { _, _ = io.Copy(tunnel{near, v, born}, far) }()
+	_, _ = io.Copy(tunnel{far, v, born}, near) // it ends when either side closes
 }
 
 // tunnel is one direction of a connection through the VPN.
