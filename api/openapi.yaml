@@ -9087,7 +9087,7 @@ components:
           x-go-type-skip-optional-pointer: true
         detail: {type: string, description: "What happened, and what to do next."}
         urn:licet:problem: {$ref: "#/components/schemas/Problem", x-go-name: Problem}
-    NameOfGroup: {description: "The name of a group, up to 64 bytes. It may have spaces and accents, but no comma, semicolon or equals sign, and must not start with a slash. Names that differ only in case mean the same group (rule W2).", type: string, minLength: 1, maxLength: 64, x-go-type: string}
+    NameOfGroup: {description: "The name of a group, up to 64 bytes. It may have spaces and accents, but no comma, semicolon or equals sign, and must not start with a slash. Names that differ only in case mean the same group (rule W2).", type: string, minLength: 1, maxLength: 64, pattern: "^[^,;=/ ][^,;=]*$", x-go-type: string}
     GroupEntries:
       description: A list of users or machines.
       type: array

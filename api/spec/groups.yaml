@@ -79,6 +79,7 @@ schemas:
     type: string
     minLength: 1
     maxLength: 64
+    pattern: "^[^,;=/ ][^,;=]*$"
     x-go-type: string
 
   GroupEntries:
