@@ -18,18 +18,8 @@ func (j *Joiner) join(ctx context.Context, a peers.Probed) string {
 	if bound := j.boundTo(a); bound != "" {
 		return bound
 	}
-	if a.Reply.Member && a.Reply.QuorumLost != "" {
-		j.guard.NoteQuorumLost(a.Reply.QuorumLost)
-		return a.Reply.QuorumLost + " " + failure.RecoverAdvice
-	}
-	if a.Reply.Member && a.Reply.LeaderAddress == "" {
-		_ = j.guard.NoteLost(failure.Errorf(failure.NotReady,
-			"Node %s is a member of this cluster but has lost its data, and the cluster currently has no leader.",
-			j.core.Options.ID),
-			"Start the other nodes, then add this node again")
-	}
 	if a.Reply.LeaderAddress == "" {
-		return fmt.Sprintf("cluster %s currently has no leader", a.Reply.Cluster)
+		return j.noteLeaderless(a.Reply)
 	}
 	ctx, cancel := context.WithTimeout(ctx, core.MemberTimeout)
 	defer cancel()
@@ -65,6 +55,21 @@ func (j *Joiner) join(ctx context.Context, a peers.Probed) string {
 		return ""
 	}
 	return "joined cluster " + reply.Cluster
+}
+
+// noteLeaderless records why a cluster without a leader can't admit this node, and returns a status for the log.
+func (j *Joiner) noteLeaderless(r *clusterpb.ProbeReply) string {
+	if r.Member && r.QuorumLost != "" {
+		j.guard.NoteQuorumLost(r.QuorumLost)
+		return r.QuorumLost + " " + failure.RecoverAdvice
+	}
+	if r.Member {
+		_ = j.guard.NoteLost(failure.Errorf(failure.NotReady,
+			"Node %s is a member of this cluster but has lost its data, and the cluster currently has no leader.",
+			j.core.Options.ID),
+			"Start the other nodes, then add this node again")
+	}
+	return fmt.Sprintf("cluster %s currently has no leader", r.Cluster)
 }
 
 // boundTo explains why a node that already belongs or is promised to a cluster must not ask to
