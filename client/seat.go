@@ -79,6 +79,8 @@ type Seat struct {
 	// failed counts the failed renewals since the last success, and last is the latest error.
 	failed int
 	last   error
+	// leaseGone is true if the seat is a monitored server's, and has outlasted its lease.
+	leaseGone bool
 }
 
 // Hold checks out seats and renews their lease until the Seat is closed (rules K1, K2). The seats
@@ -297,6 +299,9 @@ func (s *Seat) Context() context.Context { return s.ctx }
 // the cluster. The seat is lost only if none is free (see WaitAfterSleep), or if the cluster is
 // still unreachable a minute after the machine woke. A suspended process counts as asleep. A Seat
 // for a shared resource is also lost if it can't get the same resource again.
+//
+// A seat in a monitored pool comes from the other license server. It is lost only if an operator
+// revokes its lease.
 func (s *Seat) Lost() <-chan struct{} { return s.ctx.Done() }
 
 // Left returns how long the seat may still be used if no further renewal succeeds. It is 0 once the
@@ -322,7 +327,8 @@ func (s *Seat) Confirm(ctx context.Context) error {
 	}
 	idle := uint32(min(s.idleTime(), maxIdle) / time.Second) //nolint:gosec // G115: at most maxIdle
 	// A lease that has run out meanwhile is taken again.
-	if _, err := s.c.RenewWith(ctx, lease.ID, apiv1.Renewal{Handle: lease.Handle, Idle: idle}); ended(err) && s.Left() > 0 && s.Lease().ID == lease.ID {
+	_, err := s.c.RenewWith(ctx, lease.ID, apiv1.Renewal{Handle: lease.Handle, Idle: idle})
+	if ended(err) && !s.outlasts(err) && s.Left() > 0 && s.Lease().ID == lease.ID {
 		return fmt.Errorf("%w: %w", ErrLost, err)
 	}
 	return nil
@@ -371,7 +377,7 @@ func (s *Seat) keep() {
 		<-s.cut.settled
 	}
 	switch lease := s.Lease(); {
-	case errors.Is(s.Err(), ErrLost) || lease.Borrow:
+	case errors.Is(s.Err(), ErrLost) || lease.Borrow || s.leaseGone:
 	case s.idle.released.Load():
 		s.returnAtClose()
 	default:
@@ -387,6 +393,7 @@ func (s *Seat) keepLease() {
 	defer timer.Stop()
 	for s.leased.Err() == nil {
 		now, slept := s.justWoke()
+		s.outlastIfMonitored(now)
 		if now >= s.ends && (slept || s.idle.warned) {
 			again := s.takeAgain
 			if s.idle.warned {
@@ -430,12 +437,12 @@ func (s *Seat) keepLease() {
 }
 
 func (s *Seat) renewalDue(now time.Duration) bool {
-	return s.cut.moves.Swap(false) || now >= s.due || s.cameBack()
+	return !s.leaseGone && (s.cut.moves.Swap(false) || now >= s.due || s.cameBack())
 }
 
 // nextLook returns how long keep may sleep.
 func (s *Seat) nextLook(now time.Duration, asking bool) time.Duration {
-	if asking {
+	if asking || s.leaseGone {
 		return min(watchEvery, s.ends-now)
 	}
 	return min(watchEvery, s.ends-now, s.due-now)
@@ -486,6 +493,10 @@ func (s *Seat) hear(r renewal) {
 	}
 	if causeOf(r.err) == "idle" {
 		s.idle.warned, s.ends = true, 0
+		return
+	}
+	if ended(r.err) && s.outlasts(r.err) {
+		s.leaseGone = true
 		return
 	}
 	if now, slept := s.justWoke(); ended(r.err) && (now < s.ends || !slept) {

@@ -316,7 +316,7 @@ func (f farm) suspendWith(lapses, stays string) {
 	j.touch("end").ends(0)
 }
 
-// O4: a suspended job keeps the only seat of a watched server, and must not wait for that when it goes on.
+// O4: a suspended job keeps the only seat of a watched server, and goes on although its lease has expired.
 func (f farm) testSuspendedAndWatched() {
 	see := func(holders ...apiv1.ObservedHolder) {
 		feature := apiv1.ObservedFeature{Name: "mesh", Issued: 1, InUse: uint64(len(holders)), Holders: holders}
@@ -336,11 +336,11 @@ func (f farm) testSuspendedAndWatched() {
 		return nil
 	})
 	f.must(nil, j.signal(syscall.SIGCONT))
-	j.says("has a seat again")
 	see(line)
 	f.wantLeases("cae.mesh", 1)
+	// The other server granted the seat, so the job also outlasts the pool.
+	f.must(f.c.http.DeletePool(f.t.Context(), "cae.mesh", true))
 	j.touch("end").ends(0)
-	f.wantLeases("cae.mesh", 0)
 }
 
 // The loss of one seat ends the job, and all go back.
