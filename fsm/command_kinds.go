@@ -50,7 +50,7 @@ func init() {
 	on((*body).GetPutPool, (*State).putAnyPool).by(MayManagePools, reachDefinition).needs(rulesForPutPool).tells(definitionVersion)
 	gives((*body).GetActivatePool, (*State).activatePool).by(MayManagePools, reachPool).tells(activationVersion)
 	gives((*body).GetDeletePool, (*State).deletePool).by(MayManagePools, reachPool)
-	gives((*body).GetObserve, (*State).observe).by(MayObserve, nil).since(RulesOfCounts)
+	gives((*body).GetObserve, (*State).observe).by(MayObserve, nil).needs(rulesForObserve)
 	// Judge asks about each pool of a MoveSeats.
 	gives((*body).GetMoveSeats, (*State).moveSeats).since(RulesOfYears)
 	gives((*body).GetChangeGroup, (*State).changeGroup).by(MayKeepGroups, reachGroup).needs(rulesForGroup).replaces(replacedGroup)

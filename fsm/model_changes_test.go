@@ -57,6 +57,8 @@ func (b seatBook) follow(c *fsmpb.SeatChange) bool {
 	case leaseLingers, offerMade:
 		b.holders[key] = as(true)
 		return was == as(false)
+	case fsmpb.SeatEvent_SEAT_EVENT_DENIAL_SEEN, fsmpb.SeatEvent_SEAT_EVENT_QUEUEING_SEEN:
+		return c.Seats == 0
 	case ticketMoved:
 		b.holders[key] = as(false)
 		return was != as(false) && strings.HasSuffix(was, "false")

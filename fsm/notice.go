@@ -47,13 +47,21 @@ const (
 	// AccountsDormant means that accounts of an instance lose their seats after Days without a
 	// login. Blocked holds their number (rule A9).
 	AccountsDormant NoticeKind = "accounts_dormant"
+	// ServerDown means that all pools of a monitored server are stale. LicensesExpire warns some days before
+	// licenses of such a server expire. Pool is one of the pools, and Size is their number (rule O9).
+	ServerDown     NoticeKind = "server_down"
+	LicensesExpire NoticeKind = "licenses_expire"
 	// NoticeTest has no content. It checks that notices arrive.
 	NoticeTest NoticeKind = "test"
 )
 
 // NoticeKinds returns the kinds that a webhook can subscribe to.
 func NoticeKinds() []NoticeKind {
-	return []NoticeKind{AreaLimit, AreaOver, AreaFilling, PoolFilling, ContractExpires, PoolExpires, PoolShrinks, RequestDone, NodeLost, SeatsOffered, GraceBegun, ContractOver, TokenExpires, AccountsDormant, CertificateExpires}
+	return []NoticeKind{
+		AreaLimit, AreaOver, AreaFilling, PoolFilling, ContractExpires, PoolExpires, PoolShrinks, RequestDone, NodeLost,
+		SeatsOffered, GraceBegun, ContractOver, TokenExpires, AccountsDormant, CertificateExpires, ServerDown,
+		LicensesExpire,
+	}
 }
 
 // Notice is a notification for people (rule A6). Its Kind determines which fields are set. It is
@@ -90,6 +98,8 @@ type Notice struct {
 	Webhook string
 	// Customer is the hosted customer whose share the notice counts for, or "" (rule M6).
 	Customer string
+	// Server is the name of a monitored server.
+	Server string
 	hashed
 }
 
@@ -101,6 +111,7 @@ func (n *Notice) proto() *fsmpb.NoticeRecord {
 		Area: n.Area, Allocation: n.Allocation, Active: n.Active, Blocked: n.Blocked,
 		Pool: n.Pool, Product: n.Product, Used: n.Used, Size: n.Size, Percent: n.Percent, EndMs: n.EndMs, Days: n.Days,
 		Request: n.Request, State: n.State, Answer: n.Answer, Node: n.Node, SinceMs: n.SinceMs, Ticket: n.Ticket, Webhook: n.Webhook, Token: n.Token, TokenName: n.TokenName, Customer: n.Customer,
+		Server: n.Server,
 	}
 }
 
@@ -111,6 +122,7 @@ func NoticeFromProto(r *fsmpb.NoticeRecord) *Notice {
 		Area: r.GetArea(), Allocation: r.GetAllocation(), Active: r.GetActive(), Blocked: r.GetBlocked(),
 		Pool: r.GetPool(), Product: r.GetProduct(), Used: r.GetUsed(), Size: r.GetSize(), Percent: r.GetPercent(), EndMs: r.GetEndMs(), Days: r.GetDays(),
 		Request: r.GetRequest(), State: r.GetState(), Answer: r.GetAnswer(), Node: r.GetNode(), SinceMs: r.GetSinceMs(), Ticket: r.GetTicket(), Webhook: r.GetWebhook(), Token: r.GetToken(), TokenName: r.GetTokenName(), Customer: r.GetCustomer(),
+		Server: r.GetServer(),
 	}
 }
 

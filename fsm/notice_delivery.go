@@ -144,7 +144,9 @@ func checkReceiver(address, webhook string) error {
 // postNotices rechecks the subjects that the leader found and creates their notices. It then
 // creates the deliveries for new notices, in order.
 func (s *State) postNotices(o *fsmpb.Outcome, cmd *fsmpb.PostNotices) {
-	if n := len(cmd.Contracts) + len(cmd.Pools) + len(cmd.Areas) + len(cmd.Requests) + len(cmd.Nodes) + len(cmd.Tickets) + len(cmd.Tokens) + len(cmd.Certificates); n > MaxSubjects {
+	n := len(cmd.Contracts) + len(cmd.Pools) + len(cmd.Areas) + len(cmd.Requests) + len(cmd.Nodes) +
+		len(cmd.Tickets) + len(cmd.Tokens) + len(cmd.Certificates) + len(cmd.Servers)
+	if n > MaxSubjects {
 		o.Refusal = invalid(fmt.Errorf("%d subjects exceed the limit of %d", n, MaxSubjects))
 		return
 	}

@@ -108,6 +108,11 @@ func (s *State) notifyAll(cmd *fsmpb.PostNotices) {
 	for _, id := range cmd.Tokens {
 		s.notify(s.tokenEnd(id))
 	}
+	for _, server := range cmd.Servers {
+		for _, f := range s.serverFindings(server) {
+			s.notify(f)
+		}
+	}
 }
 
 func (s *State) notify(f finding) {

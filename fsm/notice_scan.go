@@ -29,7 +29,11 @@ func (x *NoticeScan) Next(v *View, nowMs int64) *fsmpb.PostNotices {
 			found.Contracts = append(found.Contracts, id)
 		}
 	})
+	var servers []string
 	x.pool = walk(t.pools, x.pool, func(name string, p *Pool) {
+		if p.Watch != nil {
+			servers = append(servers, p.Watch.Server)
+		}
 		if t.poolEnd(name).news() || t.poolFilling(name).news() || t.poolShrinks(name).news() {
 			found.Pools = append(found.Pools, name)
 		}
@@ -37,6 +41,9 @@ func (x *NoticeScan) Next(v *View, nowMs int64) *fsmpb.PostNotices {
 			t.findOffers(found, p)
 		}
 	})
+	for _, server := range sortedSet(servers) {
+		t.findServer(found, server)
+	}
 	x.serial = walk(t.instances, x.serial, func(serial uint64, i *Instance) {
 		for _, area := range i.Allocation {
 			if t.areaFilling(serial, area.Name).news() || t.areaOver(serial, area.Name).news() {
@@ -75,6 +82,10 @@ func (t *tables) findGone(found *fsmpb.PostNotices, told *SentNotice) {
 		if _, ok := t.pools.get(told.Name); !ok {
 			found.Pools = append(found.Pools, told.Name)
 		}
+	case ServerDown, LicensesExpire:
+		if firstOf(t.serverPools(told.Name)) == nil {
+			t.findServer(found, told.Name)
+		}
 	case TokenExpires:
 		if _, ok := t.tokens.get(told.Serial); !ok {
 			found.Tokens = append(found.Tokens, told.Serial)
@@ -100,6 +111,7 @@ func bounded(found *fsmpb.PostNotices) *fsmpb.PostNotices {
 	found.Tokens = cut(found.Tokens, &left)
 	found.Pools = cut(found.Pools, &left)
 	found.Areas = cut(found.Areas, &left)
+	found.Servers = cut(found.Servers, &left)
 	if left == MaxSubjects {
 		return nil
 	}

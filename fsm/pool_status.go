@@ -50,6 +50,9 @@ func Full(used, seats uint64) bool { return seats > 0 && used >= seats }
 // Strained reports whether the pool is full, somebody waits in it, or it should give out a product and has no free
 // seat of it (rule P9).
 func (x PoolStatus) Strained() bool {
+	if x.Watch.GetQueued() > 0 {
+		return true
+	}
 	refuses := func(free Free) bool { return free.Why != "" && free.Why != noneNotStarted && free.Why != noneStale }
 	return x.Use.GetUsed() >= x.Size || x.Use.GetWaiting() > 0 || x.Active && !x.Over && slices.ContainsFunc(x.Free, refuses)
 }

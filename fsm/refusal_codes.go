@@ -542,7 +542,10 @@ var (
 			"The lease ends the next time that the server is observed.")
 	TooManyWatched = newCode("too_many_watched", 409,
 		"This would result in {pools} monitored pools, but the limit is {max}.",
-		"Delete monitored pools that you no longer need, or monitor fewer features.")
+		"Delete monitored pools that you no longer need, or choose fewer with `licet observe --features`.")
+	LogCursorMoved = newCode("log_cursor_moved", 409,
+		"Another observer has read the log of server {server} in the meantime.",
+		"Get the current cursor, and send the events after it.")
 )
 
 // watchedAdvice replaces the next step of an error that names a monitored server.

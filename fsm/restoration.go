@@ -144,6 +144,7 @@ func (s *State) Succeed(present *View, r Restoration) error {
 	}
 	s.dropAllAnchors()
 	s.expireSightings(math.MaxInt64)
+	s.forgetCursors()
 	s.takeMeters(present, before.WallMs)
 	s.giveUpLate()
 	s.dropRestoration()

@@ -202,6 +202,10 @@ const forceOverridesAnchors RuleChange = RulesOfActivation
 // GroupsHaveDirectoryNames allows spaces and accents in the names of groups, and ignores their case (W2).
 const GroupsHaveDirectoryNames RuleChange = RulesOfActivation
 
+// ObservationsSayMore lets an observation have the server's log, queue and expiry dates, and ignore features. It also
+// sends notices about monitored servers, and keeps their pools out of licet's choice (rules K8, O3, O8 to O10).
+const ObservationsSayMore RuleChange = RulesOfActivation
+
 // In reports whether a revision of the rules has a change.
 func (c RuleChange) In(rules uint32) bool { return rules >= uint32(c) }
 

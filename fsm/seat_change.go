@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
@@ -50,6 +51,8 @@ type story struct {
 	bodyLost bool
 	// lacks is why the request that is about to get a ticket found no seat.
 	lacks string
+	// checkedInMs is when a monitored server's log says that the lease which is about to end was checked in.
+	checkedInMs int64
 }
 
 func (x *story) turnTo(item *fsmpb.Outcome) {
@@ -143,7 +146,7 @@ func (s *State) tellLease(event fsmpb.SeatEvent, cause fsmpb.SeatCause, l *Lease
 	*c = fsmpb.SeatChange{
 		Event: event, Cause: cause, Seats: taken,
 		Lease: l.ID, Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client, Project: l.Project,
-		SinceMs: l.SinceMs, HeardMs: s.clock.WallMs,
+		SinceMs: l.SinceMs, HeardMs: cmp.Or(s.story.checkedInMs, s.clock.WallMs),
 	}
 	if cause != causeReturned && cause != causeReplaced {
 		c.HeardMs = s.lastHeard(l)

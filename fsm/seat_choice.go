@@ -96,6 +96,10 @@ func (t *tables) candidates(c *fsmpb.Choice, ask *fsmpb.Checkout) (list []*Pool)
 		// The program would give back the seats of the other pools, and fail.
 		list = slices.DeleteFunc(list, func(p *Pool) bool { return !t.proves(p) })
 	}
+	if t.follows(ObservationsSayMore) && slices.ContainsFunc(list, func(p *Pool) bool { return p.Watch == nil }) {
+		// Starting to monitor a server must not redirect anybody. An operator who sets an order means to.
+		list = slices.DeleteFunc(list, func(p *Pool) bool { return p.Watch != nil && p.Order == 0 })
+	}
 	slices.SortFunc(list, inOrder)
 	return list[:min(len(list), MaxChoices)]
 }

@@ -28,8 +28,9 @@ type outsider struct {
 	user, client string
 }
 
-// setOutside makes a pool's outside leases those of the lines, up to a total (rule O2).
-func (s *State) setOutside(p *Pool, old []*Lease, lines []*line, total uint64) {
+// changeOutside returns the leases that must end and begin, so that a pool's outside leases are those of the lines,
+// up to a total (rule O2).
+func changeOutside(old []*Lease, lines []*line, total uint64) (ending []*Lease, beginning []outsider) {
 	var wanted []outsider
 	lacking := map[outsider]int{}
 	for _, x := range lines {
@@ -38,27 +39,42 @@ func (s *State) setOutside(p *Pool, old []*Lease, lines []*line, total uint64) {
 			lacking[w]++
 		}
 	}
-	// Leases end first, so that a seat which changes hands makes no peak.
 	for _, l := range old {
 		if w := (outsider{l.lines()[0].Key, l.held.count, l.User, l.Client}); lacking[w] > 0 {
 			lacking[w]--
 		} else {
-			s.removeLease(p, l, causeReturned)
+			ending = append(ending, l)
 		}
 	}
 	for _, w := range wanted {
-		if lacking[w]--; lacking[w] >= 0 {
-			l := &Lease{User: strings.Clone(w.user), Client: strings.Clone(w.client)}
-			s.addOutside(p, l, &fsmpb.LineSeats{Key: w.key, Seats: w.seats})
+		lacking[w]--
+		if lacking[w] >= 0 {
+			beginning = append(beginning, w)
 		}
 	}
+	return ending, beginning
 }
 
-// addOutside counts seats that the other server has granted, whether they fit or not. l has only names so far.
+// beginOutside adds an outside lease that began at a time.
+func (s *State) beginOutside(p *Pool, w outsider, sinceMs int64) *Lease {
+	l := &Lease{User: strings.Clone(w.user), Client: strings.Clone(w.client), SinceMs: sinceMs}
+	s.addOutside(p, l, &fsmpb.LineSeats{Key: w.key, Seats: w.seats})
+	return l
+}
+
+// endOutside removes an outside lease that was checked in at a time.
+func (s *State) endOutside(p *Pool, l *Lease, atMs int64) {
+	s.story.checkedInMs = max(atMs, l.SinceMs)
+	s.removeLease(p, l, causeReturned)
+	s.story.checkedInMs = 0
+}
+
+// addOutside counts seats that the other server has granted, whether they fit or not. l has only names so far,
+// and the time at which it began if the log has that.
 func (s *State) addOutside(p *Pool, l *Lease, lines ...*fsmpb.LineSeats) {
 	s.counters.lastLease++
 	l.ID, l.Pool, l.pool, l.Product = s.counters.lastLease, p.Name, p.ID, p.Products[0].Name
-	l.SinceMs, l.EndsMs, l.payer = s.clock.WallMs, maxDateMs, &payer{outside: true, lines: lines}
+	l.SinceMs, l.EndsMs, l.payer = cmp.Or(l.SinceMs, s.clock.WallMs), maxDateMs, &payer{outside: true, lines: lines}
 	who := claimant{product: l.Product, count: seatsOfLines(lines), lane: s.holderOf(p, l).lane(p.Products[0])}
 	// This only finds the seats that come from the holder's reservation.
 	l.held, _ = s.fitPool(p, who)
@@ -69,6 +85,7 @@ func (s *State) addOutside(p *Pool, l *Lease, lines ...*fsmpb.LineSeats) {
 // leaveLines keeps the lines of a lease that was not returned, since its program may still run (rule O4). If it only
 // ran out, the handle stays with them: a suspended job would otherwise wait for the seats that it has itself.
 func (s *State) leaveLines(p *Pool, l *Lease, cause fsmpb.SeatCause) {
+	s.rememberJob(p, l)
 	switch {
 	case len(l.lines()) == 0 || l.outside() || s.over(p), cause == causeReturned, cause == causeReplaced:
 	case cause == causeRanOut:

@@ -38,7 +38,7 @@ func (j *job) fill(x *line, most uint64) uint64 {
 }
 
 // matchLines brings a pool's leases up to date with a feature, and returns the keys of its lines.
-func (s *State) matchLines(p *Pool, f *fsmpb.ObservedFeature) (keys []uint64) {
+func (s *State) matchLines(p *Pool, f *fsmpb.ObservedFeature, log []*fsmpb.LogEvent) (keys []uint64) {
 	var all, fresh []*line
 	before, known := s.sightingOf(p).GetLines(), map[uint64][]*line{}
 	for _, observed := range f.Lines {
@@ -55,7 +55,7 @@ func (s *State) matchLines(p *Pool, f *fsmpb.ObservedFeature) (keys []uint64) {
 	jobs, lapsed, outside := s.leasesByKind(p)
 	fillAgain(slices.Concat(jobs, lapsed), known)
 	fillAnew(jobs, fresh)
-	fillSwapped(jobs, all, outside)
+	s.fillSwapped(jobs, all, outside)
 	rest := f.InUse
 	for _, j := range jobs {
 		rest = beyond(rest, j.held.count-j.unfilled)
@@ -65,7 +65,8 @@ func (s *State) matchLines(p *Pool, f *fsmpb.ObservedFeature) (keys []uint64) {
 		rest -= s.shrinkLapsed(p, j, rest)
 	}
 	unnamed := &line{&fsmpb.ObservedLine{User: Unnamed, Client: p.Watch.Server}, rest}
-	s.setOutside(p, outside, append(all, unnamed), rest)
+	ending, beginning := changeOutside(outside, append(all, unnamed), rest)
+	s.playLog(p, log, ending, beginning)
 	slices.Sort(keys)
 	return keys
 }
@@ -109,10 +110,13 @@ func fillAgain(jobs []*job, known map[uint64][]*line) {
 	}
 }
 
-// fillSwapped mends a wrong guess. Two jobs of one user that start together may get each other's lines. When one
-// ends, the other loses its line, and a line that was not outside is left over: those two belong together.
-func fillSwapped(jobs []*job, all []*line, outside []*Lease) {
-	jobs = slices.DeleteFunc(slices.Clone(jobs), func(j *job) bool { return seatsOfLines(j.lines()) <= j.held.count-j.unfilled })
+// fillSwapped corrects a wrong guess. Two jobs of one user that start together may get each other's lines, or the
+// first may get the only line so far. When one ends, a line that was not outside is left over for the other.
+func (t *tables) fillSwapped(jobs []*job, all []*line, outside []*Lease) {
+	if !t.follows(ObservationsSayMore) {
+		keptItsLines := func(j *job) bool { return seatsOfLines(j.lines()) <= j.held.count-j.unfilled }
+		jobs = slices.DeleteFunc(slices.Clone(jobs), keptItsLines)
+	}
 	wasOutside := map[uint64]bool{}
 	for _, l := range outside {
 		wasOutside[l.lines()[0].Key] = true

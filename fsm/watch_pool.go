@@ -4,15 +4,17 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
-	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
 )
 
-// A watched pool mirrors a feature of another license server (rules O1 to O7). It has an unsigned contract like a
+// A watched pool mirrors a feature of another license server (rules O1 to O10). It has an unsigned contract like a
 // pool of own seats, and the other server's holders are leases, so counts, queues and reports work as in any pool.
 
 // Limits and defaults for observations.
@@ -22,6 +24,8 @@ const (
 	MaxWatchedName = signed.MaxName - len(OwnVendor+":")
 	// MaxObservedFeatures and MaxObservedLines are for one command.
 	MaxObservedFeatures, MaxObservedLines = 1000, 10_000
+	// MaxExpiries is how many expiry dates a feature can have.
+	MaxExpiries = 16
 	// DefaultValidFor and MaxValidFor are in seconds.
 	DefaultValidFor, MaxValidFor = 300, 7 * 24 * 3600
 )
@@ -29,119 +33,65 @@ const (
 // WatchedPool returns the name of the pool for a server's feature.
 func WatchedPool(server, feature string) string { return server + "." + feature }
 
-// sighting is the last observation of a watched pool. It is immutable.
-type sighting struct {
-	*fsmpb.SightingRecord
-	hashed
-}
-
-func (x *sighting) message(*encoder) (recordKind, message) { return 48, x.SightingRecord }
-
-// sightingOf returns nil for a pool that is not watched.
-func (t *tables) sightingOf(p *Pool) *fsmpb.SightingRecord {
-	if x, ok := t.sightings.get(p.ID); ok {
-		return x.SightingRecord
-	}
-	return nil
-}
-
-// setSighting replaces a pool's sighting, or removes it if next is nil.
-func (s *State) setSighting(p *Pool, next *fsmpb.SightingRecord) {
-	s.staleDue.keys.Delete(leaseDeadline{s.sightingOf(p).GetUntilMs(), p.ID})
-	if next == nil {
-		s.sightings.delete(&s.digest, p.ID)
-		return
-	}
-	s.sightings.set(&s.digest, p.ID, &sighting{SightingRecord: next})
-	if next.UntilMs != 0 {
-		s.staleDue.keys.Set(leaseDeadline{next.UntilMs, p.ID})
-	}
-}
-
-func (s *State) loadSighting(r *fsmpb.SightingRecord) error {
-	u, ok := s.uses.Get(r.Pool)
-	if !ok || u.pool.Watch == nil {
-		return damaged(fmt.Errorf("an observation of pool %d, which is not monitored", r.Pool))
-	}
-	s.setSighting(u.pool, r)
-	return nil
-}
-
-// Watched yields the watched pools, and when each was last observed.
-func (v *View) Watched(yield func(*Pool, time.Time) bool) {
-	v.sightings.rows.Scan(func(id uint64, x *sighting) bool { return yield(v.poolNumbered(id), time.UnixMilli(x.SeenMs).UTC()) })
-}
-
-// stale reports whether nobody knows what is free in a pool (rule O5). It does not wait for an Expire command.
-func (t *tables) stale(p *Pool) bool {
-	return p.Watch != nil && t.clock.LeaseMs() >= t.sightingOf(p).GetUntilMs()
-}
-
-func checkObserve(cmd *fsmpb.Observe) error {
-	lines := uint64(0)
-	for i, f := range cmd.Features {
-		if err := checkFeature(cmd.Server, f); err != nil {
-			return err
-		}
-		if i > 0 && f.Name <= cmd.Features[i-1].Name || !inPart(cmd, f.Name) {
-			return fmt.Errorf("features: %s appears twice, is out of order, or is not between from and before", f.Name)
-		}
-		lines += uint64(len(f.Lines))
-	}
-	return cmp.Or(signed.CheckName("server", cmd.Server), between("valid_for", uint64(cmd.ValidFor), 1, MaxValidFor),
-		between("number of features", uint64(len(cmd.Features)), 0, MaxObservedFeatures),
-		between("number of holders", lines, 0, MaxObservedLines))
-}
-
-func inPart(cmd *fsmpb.Observe, feature string) bool {
-	return feature >= cmd.From && (cmd.Before == "" || feature < cmd.Before)
-}
-
-func checkFeature(server string, f *fsmpb.ObservedFeature) error {
-	err := cmp.Or(signed.CheckName("features", f.Name),
-		between("length of the pool's name", uint64(len(WatchedPool(server, f.Name))), 1, uint64(MaxWatchedName)),
-		between("issued", f.Issued, 1, signed.MaxQuantity), between("in_use", f.InUse, 0, signed.MaxQuantity),
-		between("reserved", f.Reserved, 0, signed.MaxQuantity))
-	for _, x := range f.Lines {
-		err = cmp.Or(err, CheckLine("user", x.User), CheckLine("client", x.Client),
-			between("seats", x.Seats, 0, signed.MaxQuantity), between("length of words", uint64(len(x.Words)), 0, MaxLine))
-	}
-	return err
-}
-
 // observe brings a server's pools up to date.
 func (s *State) observe(cmd *fsmpb.Observe) (fsmpb.Result, *fsmpb.Refusal) {
 	if err := checkObserve(cmd); err != nil {
 		return nil, invalid(err)
 	}
-	total := uint64(s.sightings.len()) //nolint:gosec // G115: a count is not negative
-	for _, f := range cmd.Features {
-		if _, exists := s.pools.get(WatchedPool(cmd.Server, f.Name)); !exists {
-			total++
-		}
-	}
-	if total > MaxWatchedPools {
-		return nil, refuse(TooManyWatched, "pools", total, "max", uint64(MaxWatchedPools))
+	if refusal := cmp.Or(s.watchedLimitRefusal(cmd), s.cursorRefusal(cmd)); refusal != nil {
+		return nil, refusal
 	}
 	done := &fsmpb.Observed{Server: cmd.Server}
+	logs := s.readLog(cmd)
 	for _, p := range s.unobserved(cmd) {
 		s.makeStale(p)
 		done.Stale++
 	}
 	for _, f := range cmd.Features {
-		p, exists := s.pools.get(WatchedPool(cmd.Server, f.Name))
-		switch {
-		case !exists:
-			s.mirror(s.newWatchedPool(cmd.Server, f), f, cmd.ValidFor)
-		case p.Watch.GetServer() != cmd.Server:
-			done.Foreign = append(done.Foreign, p.Name)
-		case s.over(p):
-			done.Ended = append(done.Ended, p.Name)
-		default:
-			s.mirror(p, f, cmd.ValidFor)
+		s.observeFeature(cmd, f, logs, done)
+	}
+	s.finishLog(cmd, logs)
+	return &fsmpb.Outcome_Observed{Observed: done}, nil
+}
+
+func (t *tables) watchedLimitRefusal(cmd *fsmpb.Observe) *fsmpb.Refusal {
+	total := uint64(t.sightings.len()) //nolint:gosec // G115: a count is not negative
+	for _, f := range cmd.Features {
+		if _, exists := t.pools.get(WatchedPool(cmd.Server, f.Name)); !exists && !f.Ignored {
+			total++
 		}
 	}
-	return &fsmpb.Outcome_Observed{Observed: done}, nil
+	if total > MaxWatchedPools {
+		return refuse(TooManyWatched, "pools", total, "max", uint64(MaxWatchedPools))
+	}
+	return nil
+}
+
+func (s *State) observeFeature(cmd *fsmpb.Observe, f *fsmpb.ObservedFeature, logs featureLogs, done *fsmpb.Observed) {
+	p, exists := s.pools.get(WatchedPool(cmd.Server, f.Name))
+	switch {
+	case f.Ignored:
+		if exists && p.Watch.GetServer() == cmd.Server && !s.over(p) {
+			s.ignore(p)
+		}
+	case !exists:
+		s.mirror(s.newWatchedPool(cmd.Server, f), f, cmd.ValidFor, logs.take(f.Name))
+	case p.Watch.GetServer() != cmd.Server:
+		done.Foreign = append(done.Foreign, p.Name)
+	case s.over(p):
+		done.Ended = append(done.Ended, p.Name)
+	case cmd.Partial && f.Issued < p.Size:
+		// The missing seats are probably those of the server that is down (rule O6).
+		s.makeStale(p)
+		done.Stale++
+	default:
+		s.mirror(p, f, cmd.ValidFor, logs.take(f.Name))
+	}
+}
+
+// serverPools yields the monitored pools of a server, by name.
+func (t *tables) serverPools(server string) iter.Seq[*Pool] {
+	return where(rowsUnder(t.pools, WatchedPool(server, "")), func(p *Pool) bool { return p.Watch.GetServer() == server })
 }
 
 // unobserved returns the server's pools that an observation should have, and lacks.
@@ -153,7 +103,8 @@ func (t *tables) unobserved(cmd *fsmpb.Observe) (list []*Pool) {
 		if !ok || !inPart(cmd, feature) {
 			return false
 		}
-		if _, has := slices.BinarySearchFunc(cmd.Features, feature, byName); !has && p.Watch.GetServer() == cmd.Server {
+		_, has := slices.BinarySearchFunc(cmd.Features, feature, byName)
+		if !has && p.Watch.GetServer() == cmd.Server && !p.Watch.Ignored {
 			list = append(list, p)
 		}
 		return true
@@ -171,7 +122,7 @@ func (s *State) newWatchedPool(server string, f *fsmpb.ObservedFeature) *Pool {
 	s.counters.lastPool++
 	p := &Pool{
 		Pool: spec, ID: s.counters.lastPool, Active: true, CreatedMs: s.clock.WallMs, Revision: s.counters.lastWrite + 1,
-		Watch: &fsmpb.Watch{Server: strings.Clone(server), Reserved: f.Reserved},
+		Watch: s.nextWatch(&fsmpb.Watch{Server: strings.Clone(server)}, f),
 	}
 	s.swapContract(nil, ownContractOf(spec))
 	s.replacePool(nil, p)
@@ -179,16 +130,45 @@ func (s *State) newWatchedPool(server string, f *fsmpb.ObservedFeature) *Pool {
 	return p
 }
 
+// nextWatch returns what an observation says about a feature, apart from its size and its holders.
+func (t *tables) nextWatch(old *fsmpb.Watch, f *fsmpb.ObservedFeature) *fsmpb.Watch {
+	next := &fsmpb.Watch{Server: old.Server, Reserved: f.Reserved, Queued: f.Queued, Logged: f.Logged}
+	next.NoRoom = t.follows(ObservationsSayMore) && hasNoRoom(f)
+	if f.Dated {
+		next.Expiries = f.Expiries
+		return next
+	}
+	// Without -i, lmstat shows a date only while the feature is in use (rule O9).
+	for _, x := range old.Expiries {
+		if x.EndsMs > t.clock.WallMs {
+			next.Expiries = append(next.Expiries, x)
+		}
+	}
+	return next
+}
+
+// hasNoRoom reports whether a feature has free seats, but too few for its requests, which take several tokens each.
+func hasNoRoom(f *fsmpb.ObservedFeature) bool {
+	free := beyond(f.Issued, f.InUse+f.Reserved)
+	fits := func(x *fsmpb.ObservedLine) bool { return x.Seats <= free }
+	return free > 0 && (f.Queued > 0 || len(f.Lines) > 0 && !slices.ContainsFunc(f.Lines, fits))
+}
+
 // mirror gives a pool the size and the holders of its feature.
-func (s *State) mirror(p *Pool, f *fsmpb.ObservedFeature, validFor uint32) {
-	if p.Size != f.Issued || p.Watch.Reserved != f.Reserved || p.Watch.Stale {
-		p = s.reviseWatched(p, f.Issued, &fsmpb.Watch{Server: p.Watch.Server, Reserved: f.Reserved})
+func (s *State) mirror(p *Pool, f *fsmpb.ObservedFeature, validFor uint32, log []*fsmpb.LogEvent) {
+	old, watch := p, s.nextWatch(p.Watch, f)
+	if p.Size != f.Issued || !proto.Equal(p.Watch, watch) {
+		p = s.reviseWatched(p, f.Issued, watch)
+	}
+	if old.Size != p.Size || old.Watch.Reserved != f.Reserved || old.Watch.Stale {
 		defer s.dropImpossible(p, new(fsmpb.PoolChanged))
 	} else if s.stale(p) {
 		s.changed(p)
 	}
+	lines := s.matchLines(p, f, log)
 	s.setSighting(p, &fsmpb.SightingRecord{
-		Pool: p.ID, SeenMs: s.clock.WallMs, UntilMs: s.clock.LeaseMs() + int64(validFor)*1000, Lines: s.matchLines(p, f),
+		Pool: p.ID, SeenMs: s.clock.WallMs, UntilMs: s.clock.LeaseMs() + int64(validFor)*1000, Lines: lines,
+		Cursor: s.sightingOf(p).GetCursor(),
 	})
 	if s.use(p).offered > 0 {
 		s.withdrawUnseated(p)
@@ -204,7 +184,12 @@ func (s *State) reviseWatched(old *Pool, size uint64, watch *fsmpb.Watch) *Pool 
 		s.swapContract(s.lastContract(old), ownContractOf(p.Pool))
 	}
 	s.replacePool(old, p)
-	s.tellWatched(&fsmpb.PoolRecord{Pool: &fsmpb.Pool{Name: p.Name, Size: size}, Watch: watch})
+	if old.Watch.Ignored {
+		// Reports have forgotten the pool.
+		s.tellWatched(p.proto())
+	} else {
+		s.tellWatched(&fsmpb.PoolRecord{Pool: &fsmpb.Pool{Name: p.Name, Size: size}, Watch: watch})
+	}
 	return p
 }
 
@@ -220,9 +205,24 @@ func (s *State) makeStale(p *Pool) {
 	if last.GetUntilMs() == 0 {
 		return
 	}
-	s.setSighting(p, &fsmpb.SightingRecord{Pool: p.ID, SeenMs: last.SeenMs, Lines: last.Lines})
-	p = s.reviseWatched(p, p.Size, &fsmpb.Watch{Server: p.Watch.Server, Reserved: p.Watch.Reserved, Stale: true})
+	s.setSighting(p, &fsmpb.SightingRecord{
+		Pool: p.ID, SeenMs: last.SeenMs, Lines: last.Lines, Jobs: last.Jobs, Cursor: last.Cursor,
+	})
+	p = s.reviseWatched(p, p.Size, &fsmpb.Watch{
+		Server: p.Watch.Server, Reserved: p.Watch.Reserved, Stale: true, Expiries: p.Watch.Expiries, Logged: p.Watch.Logged,
+	})
 	s.withdrawOffers(p, new(fsmpb.PoolChanged))
+}
+
+// ignore stops monitoring a pool, and keeps its settings in case the feature is chosen again (rule O10).
+func (s *State) ignore(p *Pool) {
+	if p.Watch.Ignored {
+		return
+	}
+	s.matchLines(p, new(fsmpb.ObservedFeature), nil)
+	s.makeStale(p)
+	p = s.poolNumbered(p.ID)
+	s.reviseWatched(p, p.Size, &fsmpb.Watch{Server: p.Watch.Server, Stale: true, Ignored: true})
 }
 
 // expireSightings makes the pools stale whose observation holds no longer than a time on the lease clock.

@@ -2736,7 +2736,9 @@ type NoticeRecord struct {
 	Token     uint64 `protobuf:"varint,26,opt,name=token,proto3" json:"token,omitempty"`
 	TokenName string `protobuf:"bytes,27,opt,name=token_name,json=tokenName,proto3" json:"token_name,omitempty"`
 	// The hosted customer whose share it counts for, if any.
-	Customer      string `protobuf:"bytes,28,opt,name=customer,proto3" json:"customer,omitempty"`
+	Customer string `protobuf:"bytes,28,opt,name=customer,proto3" json:"customer,omitempty"`
+	// The monitored server that the notice is about.
+	Server        string `protobuf:"bytes,29,opt,name=server,proto3" json:"server,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2967,6 +2969,13 @@ func (x *NoticeRecord) GetCustomer() string {
 	return ""
 }
 
+func (x *NoticeRecord) GetServer() string {
+	if x != nil {
+		return x.Server
+	}
+	return ""
+}
+
 var File_fsm_fsmpb_account_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_account_proto_rawDesc = "" +
@@ -3171,7 +3180,7 @@ const file_fsm_fsmpb_account_proto_rawDesc = "" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x12\n" +
 	"\x04area\x18\x02 \x01(\tR\x04area\x12\x19\n" +
 	"\bsince_ms\x18\x03 \x01(\x03R\asinceMs\x12\x16\n" +
-	"\x06notice\x18\x04 \x01(\x04R\x06notice\"\xcc\x05\n" +
+	"\x06notice\x18\x04 \x01(\x04R\x06notice\"\xe4\x05\n" +
 	"\fNoticeRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x17\n" +
 	"\awall_ms\x18\x02 \x01(\x03R\x06wallMs\x12\x1a\n" +
@@ -3204,7 +3213,8 @@ const file_fsm_fsmpb_account_proto_rawDesc = "" +
 	"\x05token\x18\x1a \x01(\x04R\x05token\x12\x1d\n" +
 	"\n" +
 	"token_name\x18\x1b \x01(\tR\ttokenName\x12\x1a\n" +
-	"\bcustomer\x18\x1c \x01(\tR\bcustomer*\x91\x01\n" +
+	"\bcustomer\x18\x1c \x01(\tR\bcustomer\x12\x16\n" +
+	"\x06server\x18\x1d \x01(\tR\x06server*\x91\x01\n" +
 	"\vBlockReason\x12\x1c\n" +
 	"\x18BLOCK_REASON_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12BLOCK_REASON_ADMIN\x10\x01\x12\x16\n" +

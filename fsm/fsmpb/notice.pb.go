@@ -86,9 +86,11 @@ type PostNotices struct {
 	Requests []uint64       `protobuf:"varint,4,rep,packed,name=requests,proto3" json:"requests,omitempty"`
 	Nodes    []*NodeSubject `protobuf:"bytes,5,rep,name=nodes,proto3" json:"nodes,omitempty"`
 	// Tickets that have an offer, or that had a notice about one.
-	Tickets       []uint64              `protobuf:"varint,6,rep,packed,name=tickets,proto3" json:"tickets,omitempty"`
-	Tokens        []uint64              `protobuf:"varint,7,rep,packed,name=tokens,proto3" json:"tokens,omitempty"`
-	Certificates  []*CertificateSubject `protobuf:"bytes,20,rep,name=certificates,proto3" json:"certificates,omitempty"`
+	Tickets      []uint64              `protobuf:"varint,6,rep,packed,name=tickets,proto3" json:"tickets,omitempty"`
+	Tokens       []uint64              `protobuf:"varint,7,rep,packed,name=tokens,proto3" json:"tokens,omitempty"`
+	Certificates []*CertificateSubject `protobuf:"bytes,20,rep,name=certificates,proto3" json:"certificates,omitempty"`
+	// The names of monitored servers.
+	Servers       []string `protobuf:"bytes,21,rep,name=servers,proto3" json:"servers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -175,6 +177,13 @@ func (x *PostNotices) GetTokens() []uint64 {
 func (x *PostNotices) GetCertificates() []*CertificateSubject {
 	if x != nil {
 		return x.Certificates
+	}
+	return nil
+}
+
+func (x *PostNotices) GetServers() []string {
+	if x != nil {
+		return x.Servers
 	}
 	return nil
 }
@@ -938,7 +947,7 @@ var File_fsm_fsmpb_notice_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_notice_proto_rawDesc = "" +
 	"\n" +
-	"\x16fsm/fsmpb/notice.proto\x12\flicet.fsm.v1\"\xb7\x02\n" +
+	"\x16fsm/fsmpb/notice.proto\x12\flicet.fsm.v1\"\xd1\x02\n" +
 	"\vPostNotices\x12\x1c\n" +
 	"\tcontracts\x18\x01 \x03(\tR\tcontracts\x12\x14\n" +
 	"\x05pools\x18\x02 \x03(\tR\x05pools\x12/\n" +
@@ -947,7 +956,8 @@ const file_fsm_fsmpb_notice_proto_rawDesc = "" +
 	"\x05nodes\x18\x05 \x03(\v2\x19.licet.fsm.v1.NodeSubjectR\x05nodes\x12\x18\n" +
 	"\atickets\x18\x06 \x03(\x04R\atickets\x12\x16\n" +
 	"\x06tokens\x18\a \x03(\x04R\x06tokens\x12D\n" +
-	"\fcertificates\x18\x14 \x03(\v2 .licet.fsm.v1.CertificateSubjectR\fcertificates\"?\n" +
+	"\fcertificates\x18\x14 \x03(\v2 .licet.fsm.v1.CertificateSubjectR\fcertificates\x12\x18\n" +
+	"\aservers\x18\x15 \x03(\tR\aservers\"?\n" +
 	"\x12CertificateSubject\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x15\n" +
 	"\x06end_ms\x18\x02 \x01(\x03R\x05endMs\"9\n" +

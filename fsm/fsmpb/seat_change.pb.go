@@ -47,6 +47,10 @@ const (
 	SeatEvent_SEAT_EVENT_COST_CHANGED SeatEvent = 22
 	// An outside lease began (rule O2).
 	SeatEvent_SEAT_EVENT_LEASE_SEEN SeatEvent = 23
+	// A monitored server has denied a request, queued it, or taken it out of its queue, at since_ms (rule O8).
+	SeatEvent_SEAT_EVENT_DENIAL_SEEN     SeatEvent = 24
+	SeatEvent_SEAT_EVENT_QUEUEING_SEEN   SeatEvent = 25
+	SeatEvent_SEAT_EVENT_DEQUEUEING_SEEN SeatEvent = 26
 )
 
 // Enum value maps for SeatEvent.
@@ -65,6 +69,9 @@ var (
 		21: "SEAT_EVENT_LEASE_WITHDRAWN",
 		22: "SEAT_EVENT_COST_CHANGED",
 		23: "SEAT_EVENT_LEASE_SEEN",
+		24: "SEAT_EVENT_DENIAL_SEEN",
+		25: "SEAT_EVENT_QUEUEING_SEEN",
+		26: "SEAT_EVENT_DEQUEUEING_SEEN",
 	}
 	SeatEvent_value = map[string]int32{
 		"SEAT_EVENT_UNSPECIFIED":       0,
@@ -80,6 +87,9 @@ var (
 		"SEAT_EVENT_LEASE_WITHDRAWN":   21,
 		"SEAT_EVENT_COST_CHANGED":      22,
 		"SEAT_EVENT_LEASE_SEEN":        23,
+		"SEAT_EVENT_DENIAL_SEEN":       24,
+		"SEAT_EVENT_QUEUEING_SEEN":     25,
+		"SEAT_EVENT_DEQUEUEING_SEEN":   26,
 	}
 )
 
@@ -197,7 +207,7 @@ type SeatChange struct {
 	// The change in the product's seats in use, which include offers and lingering seats. A project's
 	// token counts with its first connection and with its last.
 	Seats int64 `protobuf:"varint,3,opt,name=seats,proto3" json:"seats,omitempty"`
-	// One of the two is set, except for a conversion. A lease that began with a claim has both.
+	// One of the two is set, except for a conversion and a request in a log. A lease that began with a claim has both.
 	Lease      uint64 `protobuf:"varint,4,opt,name=lease,proto3" json:"lease,omitempty"`
 	Ticket     uint64 `protobuf:"varint,5,opt,name=ticket,proto3" json:"ticket,omitempty"`
 	Pool       string `protobuf:"bytes,6,opt,name=pool,proto3" json:"pool,omitempty"`
@@ -210,8 +220,11 @@ type SeatChange struct {
 	SinceMs int64 `protobuf:"varint,12,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
 	// When the holder was last heard. Only a lease that ends or begins to linger has it.
 	HeardMs int64 `protobuf:"varint,13,opt,name=heard_ms,json=heardMs,proto3" json:"heard_ms,omitempty"`
-	// For a new ticket: the code with which its request would have been refused.
-	Lacks         string `protobuf:"bytes,14,opt,name=lacks,proto3" json:"lacks,omitempty"`
+	// For a new ticket: the code with which its request would have been refused. For a denial in a monitored
+	// server's log: its reason.
+	Lacks string `protobuf:"bytes,14,opt,name=lacks,proto3" json:"lacks,omitempty"`
+	// For a request in a monitored server's log: the seats that it asked for, if the log says so.
+	Asked         uint64 `protobuf:"varint,15,opt,name=asked,proto3" json:"asked,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -344,11 +357,18 @@ func (x *SeatChange) GetLacks() string {
 	return ""
 }
 
+func (x *SeatChange) GetAsked() uint64 {
+	if x != nil {
+		return x.Asked
+	}
+	return 0
+}
+
 var File_fsm_fsmpb_seat_change_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_seat_change_proto_rawDesc = "" +
 	"\n" +
-	"\x1bfsm/fsmpb/seat_change.proto\x12\flicet.fsm.v1\"\x8f\x03\n" +
+	"\x1bfsm/fsmpb/seat_change.proto\x12\flicet.fsm.v1\"\xa5\x03\n" +
 	"\n" +
 	"SeatChange\x12-\n" +
 	"\x05event\x18\x01 \x01(\x0e2\x17.licet.fsm.v1.SeatEventR\x05event\x12-\n" +
@@ -366,7 +386,8 @@ const file_fsm_fsmpb_seat_change_proto_rawDesc = "" +
 	"costCentre\x12\x19\n" +
 	"\bsince_ms\x18\f \x01(\x03R\asinceMs\x12\x19\n" +
 	"\bheard_ms\x18\r \x01(\x03R\aheardMs\x12\x14\n" +
-	"\x05lacks\x18\x0e \x01(\tR\x05lacks*\x89\x03\n" +
+	"\x05lacks\x18\x0e \x01(\tR\x05lacks\x12\x14\n" +
+	"\x05asked\x18\x0f \x01(\x04R\x05asked*\xe3\x03\n" +
 	"\tSeatEvent\x12\x1a\n" +
 	"\x16SEAT_EVENT_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16SEAT_EVENT_LEASE_BEGAN\x10\x01\x12\x1c\n" +
@@ -380,7 +401,10 @@ const file_fsm_fsmpb_seat_change_proto_rawDesc = "" +
 	"\x17SEAT_EVENT_TICKET_MOVED\x10\x14\x12\x1e\n" +
 	"\x1aSEAT_EVENT_LEASE_WITHDRAWN\x10\x15\x12\x1b\n" +
 	"\x17SEAT_EVENT_COST_CHANGED\x10\x16\x12\x19\n" +
-	"\x15SEAT_EVENT_LEASE_SEEN\x10\x17*\x85\x02\n" +
+	"\x15SEAT_EVENT_LEASE_SEEN\x10\x17\x12\x1a\n" +
+	"\x16SEAT_EVENT_DENIAL_SEEN\x10\x18\x12\x1c\n" +
+	"\x18SEAT_EVENT_QUEUEING_SEEN\x10\x19\x12\x1e\n" +
+	"\x1aSEAT_EVENT_DEQUEUEING_SEEN\x10\x1a*\x85\x02\n" +
 	"\tSeatCause\x12\x1a\n" +
 	"\x16SEAT_CAUSE_UNSPECIFIED\x10\x00\x12\x17\n" +
 	"\x13SEAT_CAUSE_RETURNED\x10\x01\x12\x16\n" +

@@ -21,7 +21,7 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// Observe says what another license server has at this moment (rules O1 to O7).
+// Observe says what another license server has at this moment (rules O1 to O10).
 type Observe struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Server string                 `protobuf:"bytes,1,opt,name=server,proto3" json:"server,omitempty"`
@@ -31,8 +31,11 @@ type Observe struct {
 	Features []*ObservedFeature `protobuf:"bytes,3,rep,name=features,proto3" json:"features,omitempty"`
 	// A long observation comes in parts. This one is about the features from `from` up to but not including
 	// `before`. Either can be empty.
-	From          string `protobuf:"bytes,4,opt,name=from,proto3" json:"from,omitempty"`
-	Before        string `protobuf:"bytes,5,opt,name=before,proto3" json:"before,omitempty"`
+	From   string `protobuf:"bytes,4,opt,name=from,proto3" json:"from,omitempty"`
+	Before string `protobuf:"bytes,5,opt,name=before,proto3" json:"before,omitempty"`
+	// True if one of several servers is down, so that a feature may lack that server's seats.
+	Partial       bool         `protobuf:"varint,6,opt,name=partial,proto3" json:"partial,omitempty"`
+	Log           *ObservedLog `protobuf:"bytes,7,opt,name=log,proto3" json:"log,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -102,21 +105,249 @@ func (x *Observe) GetBefore() string {
 	return ""
 }
 
+func (x *Observe) GetPartial() bool {
+	if x != nil {
+		return x.Partial
+	}
+	return false
+}
+
+func (x *Observe) GetLog() *ObservedLog {
+	if x != nil {
+		return x.Log
+	}
+	return nil
+}
+
+// ObservedLog is what the server's log has gained since it was last read (rule O8).
+type ObservedLog struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The observer's cursors before and after these events. The first observation has no `from`.
+	From string `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`
+	To   string `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
+	// In the order of the log.
+	Events        []*LogEvent `protobuf:"bytes,3,rep,name=events,proto3" json:"events,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ObservedLog) Reset() {
+	*x = ObservedLog{}
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ObservedLog) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ObservedLog) ProtoMessage() {}
+
+func (x *ObservedLog) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ObservedLog.ProtoReflect.Descriptor instead.
+func (*ObservedLog) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *ObservedLog) GetFrom() string {
+	if x != nil {
+		return x.From
+	}
+	return ""
+}
+
+func (x *ObservedLog) GetTo() string {
+	if x != nil {
+		return x.To
+	}
+	return ""
+}
+
+func (x *ObservedLog) GetEvents() []*LogEvent {
+	if x != nil {
+		return x.Events
+	}
+	return nil
+}
+
+type LogEvent struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Feature string                 `protobuf:"bytes,1,opt,name=feature,proto3" json:"feature,omitempty"`
+	// One of fsm.LogKinds.
+	Kind   string `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
+	AtMs   int64  `protobuf:"varint,3,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
+	User   string `protobuf:"bytes,4,opt,name=user,proto3" json:"user,omitempty"`
+	Client string `protobuf:"bytes,5,opt,name=client,proto3" json:"client,omitempty"`
+	// 0 if the log doesn't say how many seats a denied request asked for.
+	Seats         uint64 `protobuf:"varint,6,opt,name=seats,proto3" json:"seats,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LogEvent) Reset() {
+	*x = LogEvent{}
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LogEvent) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LogEvent) ProtoMessage() {}
+
+func (x *LogEvent) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LogEvent.ProtoReflect.Descriptor instead.
+func (*LogEvent) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *LogEvent) GetFeature() string {
+	if x != nil {
+		return x.Feature
+	}
+	return ""
+}
+
+func (x *LogEvent) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *LogEvent) GetAtMs() int64 {
+	if x != nil {
+		return x.AtMs
+	}
+	return 0
+}
+
+func (x *LogEvent) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *LogEvent) GetClient() string {
+	if x != nil {
+		return x.Client
+	}
+	return ""
+}
+
+func (x *LogEvent) GetSeats() uint64 {
+	if x != nil {
+		return x.Seats
+	}
+	return 0
+}
+
+// Expiry says that some of a feature's licenses expire.
+type Expiry struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The first moment at which they are no longer valid.
+	EndsMs int64 `protobuf:"varint,1,opt,name=ends_ms,json=endsMs,proto3" json:"ends_ms,omitempty"`
+	// 0 if the server doesn't say how many.
+	Seats         uint64 `protobuf:"varint,2,opt,name=seats,proto3" json:"seats,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Expiry) Reset() {
+	*x = Expiry{}
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Expiry) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Expiry) ProtoMessage() {}
+
+func (x *Expiry) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Expiry.ProtoReflect.Descriptor instead.
+func (*Expiry) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *Expiry) GetEndsMs() int64 {
+	if x != nil {
+		return x.EndsMs
+	}
+	return 0
+}
+
+func (x *Expiry) GetSeats() uint64 {
+	if x != nil {
+		return x.Seats
+	}
+	return 0
+}
+
 type ObservedFeature struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Name   string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	Issued uint64                 `protobuf:"varint,2,opt,name=issued,proto3" json:"issued,omitempty"`
 	// It does not include the reserved seats.
-	InUse         uint64          `protobuf:"varint,3,opt,name=in_use,json=inUse,proto3" json:"in_use,omitempty"`
-	Reserved      uint64          `protobuf:"varint,4,opt,name=reserved,proto3" json:"reserved,omitempty"`
-	Lines         []*ObservedLine `protobuf:"bytes,5,rep,name=lines,proto3" json:"lines,omitempty"`
+	InUse    uint64          `protobuf:"varint,3,opt,name=in_use,json=inUse,proto3" json:"in_use,omitempty"`
+	Reserved uint64          `protobuf:"varint,4,opt,name=reserved,proto3" json:"reserved,omitempty"`
+	Lines    []*ObservedLine `protobuf:"bytes,5,rep,name=lines,proto3" json:"lines,omitempty"`
+	// The number of requests in the server's own queue.
+	Queued uint64 `protobuf:"varint,6,opt,name=queued,proto3" json:"queued,omitempty"`
+	// True if the server has said when the licenses expire. Permanent ones have no expiry.
+	Dated bool `protobuf:"varint,7,opt,name=dated,proto3" json:"dated,omitempty"`
+	// Sorted by date.
+	Expiries []*Expiry `protobuf:"bytes,8,rep,name=expiries,proto3" json:"expiries,omitempty"`
+	// True if the observer reads the log of this feature's vendor daemon.
+	Logged bool `protobuf:"varint,9,opt,name=logged,proto3" json:"logged,omitempty"`
+	// True if the administrator doesn't want the feature monitored. Only its name counts then.
+	Ignored       bool `protobuf:"varint,10,opt,name=ignored,proto3" json:"ignored,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ObservedFeature) Reset() {
 	*x = ObservedFeature{}
-	mi := &file_fsm_fsmpb_watch_proto_msgTypes[1]
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -128,7 +359,7 @@ func (x *ObservedFeature) String() string {
 func (*ObservedFeature) ProtoMessage() {}
 
 func (x *ObservedFeature) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_watch_proto_msgTypes[1]
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -141,7 +372,7 @@ func (x *ObservedFeature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObservedFeature.ProtoReflect.Descriptor instead.
 func (*ObservedFeature) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{1}
+	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ObservedFeature) GetName() string {
@@ -179,6 +410,41 @@ func (x *ObservedFeature) GetLines() []*ObservedLine {
 	return nil
 }
 
+func (x *ObservedFeature) GetQueued() uint64 {
+	if x != nil {
+		return x.Queued
+	}
+	return 0
+}
+
+func (x *ObservedFeature) GetDated() bool {
+	if x != nil {
+		return x.Dated
+	}
+	return false
+}
+
+func (x *ObservedFeature) GetExpiries() []*Expiry {
+	if x != nil {
+		return x.Expiries
+	}
+	return nil
+}
+
+func (x *ObservedFeature) GetLogged() bool {
+	if x != nil {
+		return x.Logged
+	}
+	return false
+}
+
+func (x *ObservedFeature) GetIgnored() bool {
+	if x != nil {
+		return x.Ignored
+	}
+	return false
+}
+
 // ObservedLine is one holder of a feature.
 type ObservedLine struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -196,7 +462,7 @@ type ObservedLine struct {
 
 func (x *ObservedLine) Reset() {
 	*x = ObservedLine{}
-	mi := &file_fsm_fsmpb_watch_proto_msgTypes[2]
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -208,7 +474,7 @@ func (x *ObservedLine) String() string {
 func (*ObservedLine) ProtoMessage() {}
 
 func (x *ObservedLine) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_watch_proto_msgTypes[2]
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -221,7 +487,7 @@ func (x *ObservedLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObservedLine.ProtoReflect.Descriptor instead.
 func (*ObservedLine) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{2}
+	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ObservedLine) GetKey() uint64 {
@@ -275,7 +541,7 @@ type Observed struct {
 
 func (x *Observed) Reset() {
 	*x = Observed{}
-	mi := &file_fsm_fsmpb_watch_proto_msgTypes[3]
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -287,7 +553,7 @@ func (x *Observed) String() string {
 func (*Observed) ProtoMessage() {}
 
 func (x *Observed) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_watch_proto_msgTypes[3]
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -300,7 +566,7 @@ func (x *Observed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Observed.ProtoReflect.Descriptor instead.
 func (*Observed) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{3}
+	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Observed) GetServer() string {
@@ -336,15 +602,22 @@ type Watch struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Server string                 `protobuf:"bytes,1,opt,name=server,proto3" json:"server,omitempty"`
 	// The seats that the server keeps for somebody, and that nobody uses.
-	Reserved      uint64 `protobuf:"varint,2,opt,name=reserved,proto3" json:"reserved,omitempty"`
-	Stale         bool   `protobuf:"varint,3,opt,name=stale,proto3" json:"stale,omitempty"`
+	Reserved uint64 `protobuf:"varint,2,opt,name=reserved,proto3" json:"reserved,omitempty"`
+	Stale    bool   `protobuf:"varint,3,opt,name=stale,proto3" json:"stale,omitempty"`
+	// These are as in ObservedFeature.
+	Queued   uint64    `protobuf:"varint,4,opt,name=queued,proto3" json:"queued,omitempty"`
+	Expiries []*Expiry `protobuf:"bytes,5,rep,name=expiries,proto3" json:"expiries,omitempty"`
+	Logged   bool      `protobuf:"varint,6,opt,name=logged,proto3" json:"logged,omitempty"`
+	Ignored  bool      `protobuf:"varint,7,opt,name=ignored,proto3" json:"ignored,omitempty"`
+	// True if the pool is full although seats are free, because no request fits into them.
+	NoRoom        bool `protobuf:"varint,8,opt,name=no_room,json=noRoom,proto3" json:"no_room,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Watch) Reset() {
 	*x = Watch{}
-	mi := &file_fsm_fsmpb_watch_proto_msgTypes[4]
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -356,7 +629,7 @@ func (x *Watch) String() string {
 func (*Watch) ProtoMessage() {}
 
 func (x *Watch) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_watch_proto_msgTypes[4]
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -369,7 +642,7 @@ func (x *Watch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Watch.ProtoReflect.Descriptor instead.
 func (*Watch) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{4}
+	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Watch) GetServer() string {
@@ -393,6 +666,41 @@ func (x *Watch) GetStale() bool {
 	return false
 }
 
+func (x *Watch) GetQueued() uint64 {
+	if x != nil {
+		return x.Queued
+	}
+	return 0
+}
+
+func (x *Watch) GetExpiries() []*Expiry {
+	if x != nil {
+		return x.Expiries
+	}
+	return nil
+}
+
+func (x *Watch) GetLogged() bool {
+	if x != nil {
+		return x.Logged
+	}
+	return false
+}
+
+func (x *Watch) GetIgnored() bool {
+	if x != nil {
+		return x.Ignored
+	}
+	return false
+}
+
+func (x *Watch) GetNoRoom() bool {
+	if x != nil {
+		return x.NoRoom
+	}
+	return false
+}
+
 // SightingRecord is the last observation of a watched pool. It changes each time, so it is no part of the pool.
 type SightingRecord struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -401,14 +709,18 @@ type SightingRecord struct {
 	// When the pool becomes stale, on the lease clock. It is 0 once that has happened.
 	UntilMs int64 `protobuf:"varint,3,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"`
 	// The keys of the lines, sorted.
-	Lines         []uint64 `protobuf:"varint,4,rep,packed,name=lines,proto3" json:"lines,omitempty"`
+	Lines []uint64 `protobuf:"varint,4,rep,packed,name=lines,proto3" json:"lines,omitempty"`
+	// The hashed logins of the jobs whose leases have ended since the observation, if the log is read.
+	Jobs []uint64 `protobuf:"varint,5,rep,packed,name=jobs,proto3" json:"jobs,omitempty"`
+	// Only one pool of each server has it.
+	Cursor        *LogCursor `protobuf:"bytes,6,opt,name=cursor,proto3" json:"cursor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SightingRecord) Reset() {
 	*x = SightingRecord{}
-	mi := &file_fsm_fsmpb_watch_proto_msgTypes[5]
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -420,7 +732,7 @@ func (x *SightingRecord) String() string {
 func (*SightingRecord) ProtoMessage() {}
 
 func (x *SightingRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_watch_proto_msgTypes[5]
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -433,7 +745,7 @@ func (x *SightingRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SightingRecord.ProtoReflect.Descriptor instead.
 func (*SightingRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{5}
+	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SightingRecord) GetPool() uint64 {
@@ -464,6 +776,75 @@ func (x *SightingRecord) GetLines() []uint64 {
 	return nil
 }
 
+func (x *SightingRecord) GetJobs() []uint64 {
+	if x != nil {
+		return x.Jobs
+	}
+	return nil
+}
+
+func (x *SightingRecord) GetCursor() *LogCursor {
+	if x != nil {
+		return x.Cursor
+	}
+	return nil
+}
+
+// LogCursor says how far a server's log has been read.
+type LogCursor struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Only the observer knows what it means.
+	Text string `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
+	// The lines after the cursor were not written before this time.
+	SinceMs       int64 `protobuf:"varint,2,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LogCursor) Reset() {
+	*x = LogCursor{}
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LogCursor) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LogCursor) ProtoMessage() {}
+
+func (x *LogCursor) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LogCursor.ProtoReflect.Descriptor instead.
+func (*LogCursor) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *LogCursor) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *LogCursor) GetSinceMs() int64 {
+	if x != nil {
+		return x.SinceMs
+	}
+	return 0
+}
+
 // LineSeats says how many of a lease's seats stand for a line.
 type LineSeats struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -475,7 +856,7 @@ type LineSeats struct {
 
 func (x *LineSeats) Reset() {
 	*x = LineSeats{}
-	mi := &file_fsm_fsmpb_watch_proto_msgTypes[6]
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -487,7 +868,7 @@ func (x *LineSeats) String() string {
 func (*LineSeats) ProtoMessage() {}
 
 func (x *LineSeats) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_watch_proto_msgTypes[6]
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -500,7 +881,7 @@ func (x *LineSeats) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LineSeats.ProtoReflect.Descriptor instead.
 func (*LineSeats) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{6}
+	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *LineSeats) GetKey() uint64 {
@@ -521,19 +902,41 @@ var File_fsm_fsmpb_watch_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_watch_proto_rawDesc = "" +
 	"\n" +
-	"\x15fsm/fsmpb/watch.proto\x12\flicet.fsm.v1\"\xa5\x01\n" +
+	"\x15fsm/fsmpb/watch.proto\x12\flicet.fsm.v1\"\xec\x01\n" +
 	"\aObserve\x12\x16\n" +
 	"\x06server\x18\x01 \x01(\tR\x06server\x12\x1b\n" +
 	"\tvalid_for\x18\x02 \x01(\rR\bvalidFor\x129\n" +
 	"\bfeatures\x18\x03 \x03(\v2\x1d.licet.fsm.v1.ObservedFeatureR\bfeatures\x12\x12\n" +
 	"\x04from\x18\x04 \x01(\tR\x04from\x12\x16\n" +
-	"\x06before\x18\x05 \x01(\tR\x06before\"\xa2\x01\n" +
+	"\x06before\x18\x05 \x01(\tR\x06before\x12\x18\n" +
+	"\apartial\x18\x06 \x01(\bR\apartial\x12+\n" +
+	"\x03log\x18\a \x01(\v2\x19.licet.fsm.v1.ObservedLogR\x03log\"a\n" +
+	"\vObservedLog\x12\x12\n" +
+	"\x04from\x18\x01 \x01(\tR\x04from\x12\x0e\n" +
+	"\x02to\x18\x02 \x01(\tR\x02to\x12.\n" +
+	"\x06events\x18\x03 \x03(\v2\x16.licet.fsm.v1.LogEventR\x06events\"\x8f\x01\n" +
+	"\bLogEvent\x12\x18\n" +
+	"\afeature\x18\x01 \x01(\tR\afeature\x12\x12\n" +
+	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x13\n" +
+	"\x05at_ms\x18\x03 \x01(\x03R\x04atMs\x12\x12\n" +
+	"\x04user\x18\x04 \x01(\tR\x04user\x12\x16\n" +
+	"\x06client\x18\x05 \x01(\tR\x06client\x12\x14\n" +
+	"\x05seats\x18\x06 \x01(\x04R\x05seats\"7\n" +
+	"\x06Expiry\x12\x17\n" +
+	"\aends_ms\x18\x01 \x01(\x03R\x06endsMs\x12\x14\n" +
+	"\x05seats\x18\x02 \x01(\x04R\x05seats\"\xb4\x02\n" +
 	"\x0fObservedFeature\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06issued\x18\x02 \x01(\x04R\x06issued\x12\x15\n" +
 	"\x06in_use\x18\x03 \x01(\x04R\x05inUse\x12\x1a\n" +
 	"\breserved\x18\x04 \x01(\x04R\breserved\x120\n" +
-	"\x05lines\x18\x05 \x03(\v2\x1a.licet.fsm.v1.ObservedLineR\x05lines\"x\n" +
+	"\x05lines\x18\x05 \x03(\v2\x1a.licet.fsm.v1.ObservedLineR\x05lines\x12\x16\n" +
+	"\x06queued\x18\x06 \x01(\x04R\x06queued\x12\x14\n" +
+	"\x05dated\x18\a \x01(\bR\x05dated\x120\n" +
+	"\bexpiries\x18\b \x03(\v2\x14.licet.fsm.v1.ExpiryR\bexpiries\x12\x16\n" +
+	"\x06logged\x18\t \x01(\bR\x06logged\x12\x18\n" +
+	"\aignored\x18\n" +
+	" \x01(\bR\aignored\"x\n" +
 	"\fObservedLine\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x04R\x03key\x12\x14\n" +
 	"\x05seats\x18\x02 \x01(\x04R\x05seats\x12\x12\n" +
@@ -544,16 +947,26 @@ const file_fsm_fsmpb_watch_proto_rawDesc = "" +
 	"\x06server\x18\x01 \x01(\tR\x06server\x12\x18\n" +
 	"\aforeign\x18\x02 \x03(\tR\aforeign\x12\x14\n" +
 	"\x05stale\x18\x03 \x01(\x04R\x05stale\x12\x14\n" +
-	"\x05ended\x18\x04 \x03(\tR\x05ended\"Q\n" +
+	"\x05ended\x18\x04 \x03(\tR\x05ended\"\xe6\x01\n" +
 	"\x05Watch\x12\x16\n" +
 	"\x06server\x18\x01 \x01(\tR\x06server\x12\x1a\n" +
 	"\breserved\x18\x02 \x01(\x04R\breserved\x12\x14\n" +
-	"\x05stale\x18\x03 \x01(\bR\x05stale\"n\n" +
+	"\x05stale\x18\x03 \x01(\bR\x05stale\x12\x16\n" +
+	"\x06queued\x18\x04 \x01(\x04R\x06queued\x120\n" +
+	"\bexpiries\x18\x05 \x03(\v2\x14.licet.fsm.v1.ExpiryR\bexpiries\x12\x16\n" +
+	"\x06logged\x18\x06 \x01(\bR\x06logged\x12\x18\n" +
+	"\aignored\x18\a \x01(\bR\aignored\x12\x17\n" +
+	"\ano_room\x18\b \x01(\bR\x06noRoom\"\xb3\x01\n" +
 	"\x0eSightingRecord\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\x04R\x04pool\x12\x17\n" +
 	"\aseen_ms\x18\x02 \x01(\x03R\x06seenMs\x12\x19\n" +
 	"\buntil_ms\x18\x03 \x01(\x03R\auntilMs\x12\x14\n" +
-	"\x05lines\x18\x04 \x03(\x04R\x05lines\"3\n" +
+	"\x05lines\x18\x04 \x03(\x04R\x05lines\x12\x12\n" +
+	"\x04jobs\x18\x05 \x03(\x04R\x04jobs\x12/\n" +
+	"\x06cursor\x18\x06 \x01(\v2\x17.licet.fsm.v1.LogCursorR\x06cursor\":\n" +
+	"\tLogCursor\x12\x12\n" +
+	"\x04text\x18\x01 \x01(\tR\x04text\x12\x19\n" +
+	"\bsince_ms\x18\x02 \x01(\x03R\asinceMs\"3\n" +
 	"\tLineSeats\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x04R\x03key\x12\x14\n" +
 	"\x05seats\x18\x02 \x01(\x04R\x05seatsB\"Z github.com/licet/licet/fsm/fsmpbb\x06proto3"
@@ -570,24 +983,33 @@ func file_fsm_fsmpb_watch_proto_rawDescGZIP() []byte {
 	return file_fsm_fsmpb_watch_proto_rawDescData
 }
 
-var file_fsm_fsmpb_watch_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
+var file_fsm_fsmpb_watch_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_fsm_fsmpb_watch_proto_goTypes = []any{
 	(*Observe)(nil),         // 0: licet.fsm.v1.Observe
-	(*ObservedFeature)(nil), // 1: licet.fsm.v1.ObservedFeature
-	(*ObservedLine)(nil),    // 2: licet.fsm.v1.ObservedLine
-	(*Observed)(nil),        // 3: licet.fsm.v1.Observed
-	(*Watch)(nil),           // 4: licet.fsm.v1.Watch
-	(*SightingRecord)(nil),  // 5: licet.fsm.v1.SightingRecord
-	(*LineSeats)(nil),       // 6: licet.fsm.v1.LineSeats
+	(*ObservedLog)(nil),     // 1: licet.fsm.v1.ObservedLog
+	(*LogEvent)(nil),        // 2: licet.fsm.v1.LogEvent
+	(*Expiry)(nil),          // 3: licet.fsm.v1.Expiry
+	(*ObservedFeature)(nil), // 4: licet.fsm.v1.ObservedFeature
+	(*ObservedLine)(nil),    // 5: licet.fsm.v1.ObservedLine
+	(*Observed)(nil),        // 6: licet.fsm.v1.Observed
+	(*Watch)(nil),           // 7: licet.fsm.v1.Watch
+	(*SightingRecord)(nil),  // 8: licet.fsm.v1.SightingRecord
+	(*LogCursor)(nil),       // 9: licet.fsm.v1.LogCursor
+	(*LineSeats)(nil),       // 10: licet.fsm.v1.LineSeats
 }
 var file_fsm_fsmpb_watch_proto_depIdxs = []int32{
-	1, // 0: licet.fsm.v1.Observe.features:type_name -> licet.fsm.v1.ObservedFeature
-	2, // 1: licet.fsm.v1.ObservedFeature.lines:type_name -> licet.fsm.v1.ObservedLine
-	2, // [2:2] is the sub-list for method output_type
-	2, // [2:2] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	4, // 0: licet.fsm.v1.Observe.features:type_name -> licet.fsm.v1.ObservedFeature
+	1, // 1: licet.fsm.v1.Observe.log:type_name -> licet.fsm.v1.ObservedLog
+	2, // 2: licet.fsm.v1.ObservedLog.events:type_name -> licet.fsm.v1.LogEvent
+	5, // 3: licet.fsm.v1.ObservedFeature.lines:type_name -> licet.fsm.v1.ObservedLine
+	3, // 4: licet.fsm.v1.ObservedFeature.expiries:type_name -> licet.fsm.v1.Expiry
+	3, // 5: licet.fsm.v1.Watch.expiries:type_name -> licet.fsm.v1.Expiry
+	9, // 6: licet.fsm.v1.SightingRecord.cursor:type_name -> licet.fsm.v1.LogCursor
+	7, // [7:7] is the sub-list for method output_type
+	7, // [7:7] is the sub-list for method input_type
+	7, // [7:7] is the sub-list for extension type_name
+	7, // [7:7] is the sub-list for extension extendee
+	0, // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_watch_proto_init() }
@@ -601,7 +1023,7 @@ func file_fsm_fsmpb_watch_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_watch_proto_rawDesc), len(file_fsm_fsmpb_watch_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   7,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
