@@ -54,6 +54,9 @@ func auditSeatOf(c *fsmpb.SeatChange) apiv1.AuditSeat {
 		Pool: c.Pool, Product: c.Product, User: c.User, Client: c.Client, Project: c.Project, CostCentre: c.CostCentre,
 		Since: momentOf(c.SinceMs), LastHeard: momentOf(c.HeardMs),
 	}
+	if c.Event == fsmpb.SeatEvent_SEAT_EVENT_DENIAL_SEEN {
+		x.Cause = c.Lacks
+	}
 	if c.Cause != fsmpb.SeatCause_SEAT_CAUSE_UNSPECIFIED {
 		x.Cause = strings.ToLower(strings.TrimPrefix(c.Cause.String(), "SEAT_CAUSE_"))
 	}

@@ -33,12 +33,16 @@ func (f *form) millis(name string) int64 {
 	if !f.has(name) {
 		return 0
 	}
-	var at time.Time
+	return f.moment(name).UnixMilli()
+}
+
+// moment reads a required RFC 3339 time.
+func (f *form) moment(name string) (at time.Time) {
 	f.checked(name, func(field, text string) (err error) {
 		at, err = parseTime(field, text)
 		return err
 	})
-	return at.UnixMilli()
+	return at
 }
 
 // never is the expiry of a contract without an end. The command line sends it for 9999-12-31.

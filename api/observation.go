@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
@@ -20,6 +21,8 @@ func (s *service) observeServer(c *call) (*answer, error) {
 	f.items("features", fsm.MaxObservedFeatures, func(path string, value any) {
 		f.nested("features", path, value, func(f *form) { x.Features = append(x.Features, observedFeature(f)) })
 	})
+	x.Partial = f.flag("partial")
+	f.inner("log", func(f *form) { x.Log = observedLog(f) })
 	if x.Before != "" && x.Before <= x.From {
 		f.fault("before", "before: it must sort after from, or the part has no features")
 	}
@@ -27,6 +30,10 @@ func (s *service) observeServer(c *call) (*answer, error) {
 		return nil, err
 	}
 	slices.SortFunc(x.Features, func(a, b apiv1.ObservedFeature) int { return cmp.Compare(a.Name, b.Name) })
+	if x.Log == nil && !s.Node.View().Follows(fsm.ObservationsSayMore) {
+		// The observer sends these details unasked, so they must not finalise an upgrade.
+		x = serverstatus.Basic(x)
+	}
 	o, err := s.decide(c, serverstatus.Command(x))
 	if err != nil {
 		return nil, err
@@ -48,12 +55,55 @@ func observedFeature(f *form) apiv1.ObservedFeature {
 			})
 		})
 	})
+	x.Queued = f.number("queued", 0, signed.MaxQuantity)
+	x.Dated, x.Logged, x.Ignored = f.flag("dated"), f.flag("logged"), f.flag("ignored")
+	f.items("expiries", fsm.MaxExpiries, func(path string, value any) {
+		f.nested("expiries", path, value, func(f *form) {
+			expiry := apiv1.Expiry{Ends: f.moment("ends"), Seats: f.number("seats", 0, signed.MaxQuantity)}
+			x.Expiries = append(x.Expiries, expiry)
+		})
+	})
 	return x
+}
+
+func observedLog(f *form) *apiv1.ObservedLog {
+	x := &apiv1.ObservedLog{To: f.text("to", fsm.MaxLogCursor)}
+	if f.has("from") {
+		x.From = f.text("from", fsm.MaxLogCursor)
+	}
+	f.items("events", fsm.MaxLogEvents, func(path string, value any) {
+		f.nested("events", path, value, func(f *form) {
+			x.Events = append(x.Events, apiv1.LogEvent{
+				Feature: f.checked("feature", signed.CheckName), Kind: f.word("kind", fsm.LogKinds()...), At: f.moment("at"),
+				User: f.checked("user", typed(fsm.CheckLine)), Client: f.checked("client", fsm.CheckLine),
+				Seats: f.number("seats", 0, signed.MaxQuantity),
+			})
+		})
+	})
+	return x
+}
+
+func (s *service) getLogCursor(c *call) (*answer, error) {
+	server := c.PathValue("server")
+	if err := signed.CheckName("server", server); err != nil {
+		c.query.fault("server", err.Error())
+	}
+	v, err := s.view(c)
+	if err != nil {
+		return nil, err
+	}
+	return ok(apiv1.LogCursor{Cursor: v.LogCursor(server)}), nil
 }
 
 func watchOf(x *fsmpb.Watch) *apiv1.Watch {
 	if x == nil {
 		return nil
 	}
-	return &apiv1.Watch{Server: x.Server, Stale: x.Stale}
+	out := &apiv1.Watch{
+		Server: x.Server, Stale: x.Stale, Queued: x.Queued, NoRoom: x.NoRoom, Logged: x.Logged, Ignored: x.Ignored,
+	}
+	for _, expiry := range x.Expiries {
+		out.Expiries = append(out.Expiries, apiv1.Expiry{Ends: time.UnixMilli(expiry.EndsMs).UTC(), Seats: expiry.Seats})
+	}
+	return out
 }

@@ -36,6 +36,25 @@ func TestObservationInParts(t *testing.T) {
 	f.send("POST", "/v1/"+at+"/return", apiv1.Held{Handle: other.Lease.Handle}).refused(apiv1.CodeLeaseOutside)
 }
 
+// O8: events that are sent a second time are refused, because the cursor has moved on.
+func TestLogEventsCountOnce(t *testing.T) {
+	f, _ := newSampleFixture(t)
+	cursor := func() string {
+		return into[apiv1.LogCursor](f.do(request{method: "GET", path: "/v1/observations/cae/cursor"}).want(200)).Cursor
+	}
+	if got := cursor(); got != "" {
+		t.Errorf("an unknown server has the cursor %q", got)
+	}
+	const features = `,"features":[{"name":"m","issued":1,"logged":true}]`
+	const denial = `{"kind":"no_seat","feature":"m","user":"ann","client":"ws","at":"2026-03-01T10:00:00Z"}`
+	f.observe(features + `,"log":{"to":"a"}`).want(200)
+	f.observe(features + `,"log":{"from":"a","to":"b","events":[` + denial + `]}`).want(200)
+	f.observe(features + `,"log":{"from":"a","to":"b","events":[` + denial + `]}`).refused(apiv1.CodeLogCursorMoved)
+	if got := cursor(); got != "b" {
+		t.Errorf("the cursor is %q", got)
+	}
+}
+
 func TestLimitOfWatchedPools(t *testing.T) {
 	f, _ := newSampleFixture(t)
 	features := func(from, n int) string {

@@ -1455,6 +1455,10 @@ paths:
           in: query
           description: Limits the report to this vendor's pools.
           schema: {$ref: "#/components/schemas/Name"}
+        - name: server
+          in: query
+          description: Limits the report to the pools of this monitored server.
+          schema: {$ref: "#/components/schemas/Name"}
         - name: from
           in: query
           description: The start of the period, inclusive.
@@ -4931,12 +4935,12 @@ paths:
       operationId: observeServer
       tags: [observations]
       summary: Reports the current state of another license server that licet monitors.
-      description: licet keeps a monitored pool named `SERVER.FEATURE` for each feature, and creates it if necessary. Pools whose feature is missing from the observation become stale, so send no features if the server is down (rules O1 to O7). `licet observe` builds this request from the output of lmstat or rlmstat.
+      description: licet keeps a monitored pool named `SERVER.FEATURE` for each feature, and creates it if necessary. Pools whose feature is missing from the observation become stale, so send no features if the server is down (rules O1 to O10). `licet observe` builds this request from the output of lmstat or rlmstat, and from the server's debug log.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
         "403": [forbidden]
-        "409": [too_many_watched]
+        "409": [log_cursor_moved, too_many_watched]
         "413": [body_too_large]
         "415": [unsupported_media_type]
         "422": [idempotency_mismatch, invalid]
@@ -4973,6 +4977,41 @@ paths:
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/MediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/observations/{server}/cursor:
+    get:
+      operationId: getLogCursor
+      tags: [observations]
+      summary: Returns how far the log of a monitored server has been read (rule O8).
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "500": [internal]
+        "503": [no_leader, not_initialised, not_ready, overloaded, shutting_down]
+        "504": [index_timeout, timeout]
+      parameters:
+        - {$ref: "#/components/parameters/ServerName"}
+        - {$ref: "#/components/parameters/Consistency"}
+        - {$ref: "#/components/parameters/MinIndex"}
+        - {$ref: "#/components/parameters/Timeout"}
+      responses:
+        "200":
+          description: The cursor.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Age-Ms: {$ref: "#/components/headers/Licet-Age-Ms"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/LogCursor"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
         "500": {$ref: "#/components/responses/Internal"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/TimedOut"}
@@ -7259,6 +7298,13 @@ components:
         enum: [waiting, delivered, dead]
         x-go-type: string
       example: dead
+    ServerName:
+      name: server
+      in: path
+      required: true
+      description: The name under which the server is monitored.
+      schema: {$ref: "#/components/schemas/Name"}
+      example: cae
     PoolName:
       name: pool
       in: path
@@ -8066,7 +8112,7 @@ components:
       description: An event that affected a lease, a ticket or a request for seats.
       required: [event, pool, product, user, client]
       properties:
-        event: {type: string, description: "What happened: `lease_began`, `lease_seen`, `lease_lingers`, `lease_withdrawn`, `lease_ended`, `ticket_began`, `offer_made`, `offer_withdrawn`, `ticket_ended`, `cost_changed`, `project_converted` or `refused` (a denial). Later versions may add other values."}
+        event: {type: string, description: "What happened: `lease_began`, `lease_seen`, `lease_lingers`, `lease_withdrawn`, `lease_ended`, `ticket_began`, `offer_made`, `offer_withdrawn`, `ticket_ended`, `cost_changed`, `project_converted` or `refused` (a denial). A monitored server's log adds `denial_seen`, `queueing_seen` and `dequeueing_seen`. Later versions may add other values."}
         cause: {type: string, description: "Why the lease or ticket ended: `returned`, `revoked`, `idle`, `ran_out`, `lingered`, `replaced`, `pool_ended`, `impossible` or `claimed`. For a denial, the error code.", x-go-type-skip-optional-pointer: true}
         seats: {type: integer, format: int64, description: "The change in the number of the product's seats in use, including offered seats.", x-go-type-skip-optional-pointer: true}
         lease: {type: integer, format: uint64, minimum: 1, x-go-type-skip-optional-pointer: true}
@@ -9779,7 +9825,8 @@ components:
         state: {type: string, description: "The result of the license request: `answered` or `rejected`.", x-go-type-skip-optional-pointer: true}
         answer: {type: string, description: The note that was given when the license request was rejected., x-go-type-skip-optional-pointer: true}
         node: {type: string, description: The node concerned., x-go-type-skip-optional-pointer: true}
-        since: {type: string, format: date-time, description: When the node stopped responding.}
+        server: {type: string, description: The monitored server concerned., x-go-type-skip-optional-pointer: true}
+        since: {type: string, format: date-time, description: When the node or the monitored server stopped responding.}
         ticket: {type: integer, format: uint64, minimum: 0, description: The ticket that received an offer., x-go-type-skip-optional-pointer: true}
         token: {type: integer, format: uint64, minimum: 0, description: The id of the API token that is about to expire., x-go-type-skip-optional-pointer: true}
       example: {id: 1, time: "2026-09-01T08:01:00Z", kind: seat_limit_reached, subject: Instance bordeaux has no free license (primary), detail: A user could not be activated., next: Block users who no longer need a license., contract: acme-2026, address: licenses@acme.example, serial: 1, instance: bordeaux, area: primary, allocation: 15, active: 15}
@@ -9833,7 +9880,7 @@ components:
         kinds:
           description: The kinds of notification that the webhook receives. By default, it receives all kinds.
           type: array
-          maxItems: 15
+          maxItems: 64
           items: {type: string, minLength: 1, maxLength: 64, pattern: "^[a-z_]+$"}
           x-go-type-skip-optional-pointer: true
       example:
@@ -9892,6 +9939,8 @@ components:
           x-go-type-skip-optional-pointer: true
         from: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "For a large observation that is sent in parts, the first feature name that this part covers. Features whose names sort before it, byte by byte, are left unchanged.", x-go-type-skip-optional-pointer: true}
         before: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "For an observation that is sent in parts, the `from` value of the next part.", x-go-type-skip-optional-pointer: true}
+        partial: {type: boolean, description: True if the observation adds up several servers and one of them is down. A pool whose feature has fewer licenses than before then becomes stale (rule O6)., x-go-type-skip-optional-pointer: true}
+        log: {$ref: "#/components/schemas/ObservedLog"}
       example:
         server: cae
         features:
@@ -9916,6 +9965,60 @@ components:
           items: {$ref: "#/components/schemas/ObservedHolder"}
           description: The checkouts that the server lists.
           x-go-type-skip-optional-pointer: true
+        queued: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: "The number of requests in the server's own queue.", x-go-type-skip-optional-pointer: true}
+        dated: {type: boolean, description: "True if `expiries` is known, even if it is empty because the licenses are permanent. Otherwise the pool keeps the dates that it has (rule O9).", x-go-type-skip-optional-pointer: true}
+        expiries:
+          type: array
+          maxItems: 16
+          items: {$ref: "#/components/schemas/Expiry"}
+          description: When the licenses expire, the earliest first.
+          x-go-type-skip-optional-pointer: true
+        logged: {type: boolean, description: "True if the observations' `log` has all events of this feature (rule O8).", x-go-type-skip-optional-pointer: true}
+        ignored: {type: boolean, description: "True if you don't want to monitor this feature. It gets no pool, and a pool that it already has is left out of alerts and recommendations (rule O10).", x-go-type-skip-optional-pointer: true}
+    Expiry:
+      type: object
+      additionalProperties: false
+      description: The end of some of a monitored feature's licenses.
+      required: [ends]
+      properties:
+        ends: {type: string, format: date-time, minLength: 20, maxLength: 35, description: The first moment at which the licenses are no longer valid.}
+        seats: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: "How many licenses expire. Omitted if the server doesn't say.", x-go-type-skip-optional-pointer: true}
+    ObservedLog:
+      type: object
+      additionalProperties: false
+      description: What the server's log has gained since it was last read. licet stores the events and the new cursor together, so each event is recorded exactly once (rule O8).
+      required: [to]
+      properties:
+        from: {type: string, minLength: 1, maxLength: 2048, description: "The current cursor, from `GET /v1/observations/{server}/cursor`. Omit it if there is none yet.", x-go-type-skip-optional-pointer: true}
+        to: {type: string, minLength: 1, maxLength: 2048, description: The cursor after these events. licet stores it without interpreting it.}
+        events:
+          type: array
+          maxItems: 4000
+          items: {$ref: "#/components/schemas/LogEvent"}
+          description: The events, in the order of the log.
+          x-go-type-skip-optional-pointer: true
+    LogEvent:
+      type: object
+      additionalProperties: false
+      description: One line in the log of a monitored server.
+      required: [feature, kind, at, user, client]
+      properties:
+        feature: {$ref: "#/components/schemas/Name"}
+        kind:
+          type: string
+          enum: [out, in, queued, dequeued, no_seat, substituted, denied]
+          x-go-type: string
+          description: "`out` or `in` for a checkout or a check-in, and `queued` or `dequeued` for the server's queue. A denial is `no_seat` if seats were lacking, `substituted` if the program got another feature instead, and otherwise `denied`."
+        at: {type: string, format: date-time, minLength: 20, maxLength: 35, description: When it happened. licet moves the time to between the previous observation and now.}
+        user: {$ref: "#/components/schemas/Line"}
+        client: {$ref: "#/components/schemas/Line"}
+        seats: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: "The number of seats. Omit it for a denial whose line doesn't have it.", x-go-type-skip-optional-pointer: true}
+    LogCursor:
+      type: object
+      additionalProperties: false
+      description: How far the log of a monitored server has been read.
+      properties:
+        cursor: {type: string, description: The `to` of the last observation with a log. Omitted if there was none., x-go-type-skip-optional-pointer: true}
     ObservedHolder:
       type: object
       additionalProperties: false
@@ -9953,6 +10056,15 @@ components:
         server: {$ref: "#/components/schemas/Name"}
         stale: {type: boolean, description: "True if there is no current observation. licet then doesn't know what is free, so the pool grants no seats (rule O5)."}
         seen: {type: string, format: date-time, description: The time of the last observation. Omitted in responses to writes.}
+        queued: {type: integer, format: uint64, minimum: 0, description: "The number of requests in the server's own queue. They are included in the pool's `waiting`.", x-go-type-skip-optional-pointer: true}
+        no_room: {type: boolean, description: "True if the pool is full although seats are free, because no request fits into them.", x-go-type-skip-optional-pointer: true}
+        expiries:
+          type: array
+          items: {$ref: "#/components/schemas/Expiry"}
+          description: When the licenses expire, as far as the server has said.
+          x-go-type-skip-optional-pointer: true
+        logged: {type: boolean, description: "True if licet reads the server's log for this feature (rule O8).", x-go-type-skip-optional-pointer: true}
+        ignored: {type: boolean, description: True if the feature is no longer chosen for monitoring (rule O10)., x-go-type-skip-optional-pointer: true}
     Found:
       type: object
       additionalProperties: false
@@ -10511,7 +10623,7 @@ components:
       properties:
         line: {type: integer, format: uint32, minimum: 1, description: The line number in the file.}
         code: {type: string, pattern: "^[a-z][a-z_]*$", description: The error code that says why the row was rejected.}
-    Code: {description: "The error codes that this version knows. Codes are stable, but newer versions may add more.", type: string, enum: [account_exists, account_not_found, account_twice, already_bootstrapped, already_initialised, area_not_found, area_over_allocation, audit_row_not_found, backup_invalid, bad_request, body_too_large, borrow_barred, borrow_beyond_terms, borrow_forbidden, borrow_low_water, borrow_needs_lock, borrow_not_allowed, borrow_not_movable, borrow_not_renewable, borrow_not_returnable, borrow_token_invalid, borrow_token_needed, borrow_too_long, cap_reached, changed_meanwhile, client_limit_reached, clock_skew, contract_ambiguous, contract_elsewhere, contract_ended, contract_exhausted, contract_in_use, contract_not_found, contract_not_started, contract_unbound, count_above_limit, customer_differs, customer_exists, customer_limit_reached, delivery_not_found, document_invalid, forbidden, gossip_plain, group_in_use, group_limit_reached, group_not_found, head_start_too_long, idempotency_mismatch, import_refused, index_timeout, instance_exists, instance_keeps_accounts, instance_not_found, instance_removed, instance_reports, internal, invalid, key_invalid, key_stale, last_operator_token, last_vendor_key, leader_only, lease_ended, lease_not_found, lease_not_replaced, lease_outside, limit_reached, limit_too_small, member_not_found, member_refused, method_not_allowed, no_leader, no_pool, not_holder, not_initialised, not_offered, not_ready, not_ticket_holder, nothing_anchored, outcome_unknown, overloaded, person_has_role, person_has_seats, pool_changed, pool_ended, pool_exists, pool_fixed, pool_full, pool_in_use, pool_inactive, pool_name_taken, pool_not_found, pool_stale, product_ambiguous, product_not_granted, product_not_in_pool, profiling_off, project_busy, project_not_allowed, project_open_as_mono, project_open_as_team, project_required, project_shared, quantity_reached, queue_ahead, queue_full, rate_limited, release_not_covered, report_missing, request_closed, request_limit_reached, request_not_found, request_too_large, request_too_small, revision_conflict, revision_stale, rotation_incomplete, route_not_found, seat_in_use, seat_limit_reached, seat_name_in_use, seat_not_found, seat_out_of_service, seats_reserved, share_exceeded, shutting_down, signing_key_in_use, signing_key_limit_reached, signing_key_not_found, site_answers, staging_incomplete, staging_limit_reached, staging_mismatch, staging_not_found, storage_failed, superseded, terms_exceeded, ticket_gone, ticket_not_found, timeout, token_expired, token_is_one, token_limit_reached, token_not_found, too_many_missing, too_many_watched, ttl_out_of_bounds, unauthorized, unsupported, unsupported_media_type, user_barred, user_queue_full, vendor_differs, vendor_exists, vendor_in_use, vendor_key_limit_reached, vendor_key_limited, vendor_key_not_found, vendor_key_outranked, vendor_key_revoked, vendor_key_taken, vendor_limit_reached, vendor_name_fixed, vendor_needed, vendor_not_found, vendor_removed, webhook_limit_reached, webhook_not_found, wrong_cluster]}
+    Code: {description: "The error codes that this version knows. Codes are stable, but newer versions may add more.", type: string, enum: [account_exists, account_not_found, account_twice, already_bootstrapped, already_initialised, area_not_found, area_over_allocation, audit_row_not_found, backup_invalid, bad_request, body_too_large, borrow_barred, borrow_beyond_terms, borrow_forbidden, borrow_low_water, borrow_needs_lock, borrow_not_allowed, borrow_not_movable, borrow_not_renewable, borrow_not_returnable, borrow_token_invalid, borrow_token_needed, borrow_too_long, cap_reached, changed_meanwhile, client_limit_reached, clock_skew, contract_ambiguous, contract_elsewhere, contract_ended, contract_exhausted, contract_in_use, contract_not_found, contract_not_started, contract_unbound, count_above_limit, customer_differs, customer_exists, customer_limit_reached, delivery_not_found, document_invalid, forbidden, gossip_plain, group_in_use, group_limit_reached, group_not_found, head_start_too_long, idempotency_mismatch, import_refused, index_timeout, instance_exists, instance_keeps_accounts, instance_not_found, instance_removed, instance_reports, internal, invalid, key_invalid, key_stale, last_operator_token, last_vendor_key, leader_only, lease_ended, lease_not_found, lease_not_replaced, lease_outside, limit_reached, limit_too_small, log_cursor_moved, member_not_found, member_refused, method_not_allowed, no_leader, no_pool, not_holder, not_initialised, not_offered, not_ready, not_ticket_holder, nothing_anchored, outcome_unknown, overloaded, person_has_role, person_has_seats, pool_changed, pool_ended, pool_exists, pool_fixed, pool_full, pool_in_use, pool_inactive, pool_name_taken, pool_not_found, pool_stale, product_ambiguous, product_not_granted, product_not_in_pool, profiling_off, project_busy, project_not_allowed, project_open_as_mono, project_open_as_team, project_required, project_shared, quantity_reached, queue_ahead, queue_full, rate_limited, release_not_covered, report_missing, request_closed, request_limit_reached, request_not_found, request_too_large, request_too_small, revision_conflict, revision_stale, rotation_incomplete, route_not_found, seat_in_use, seat_limit_reached, seat_name_in_use, seat_not_found, seat_out_of_service, seats_reserved, share_exceeded, shutting_down, signing_key_in_use, signing_key_limit_reached, signing_key_not_found, site_answers, staging_incomplete, staging_limit_reached, staging_mismatch, staging_not_found, storage_failed, superseded, terms_exceeded, ticket_gone, ticket_not_found, timeout, token_expired, token_is_one, token_limit_reached, token_not_found, too_many_missing, too_many_watched, ttl_out_of_bounds, unauthorized, unsupported, unsupported_media_type, user_barred, user_queue_full, vendor_differs, vendor_exists, vendor_in_use, vendor_key_limit_reached, vendor_key_limited, vendor_key_not_found, vendor_key_outranked, vendor_key_revoked, vendor_key_taken, vendor_limit_reached, vendor_name_fixed, vendor_needed, vendor_not_found, vendor_removed, webhook_limit_reached, webhook_not_found, wrong_cluster]}
     Problem:
       type: object
       additionalProperties: false

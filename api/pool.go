@@ -211,16 +211,22 @@ var showDefinition = objectShower(noun.PoolDefinitionFields, reflect.TypeFor[fsm
 
 // poolOf converts a pool and its current use for the API.
 func poolOf(x *fsmpb.PoolRecord, use *fsmpb.PoolUse) apiv1.Pool {
+	queued := x.GetWatch().GetQueued()
 	out := apiv1.Pool{
 		Revision: x.GetRevision(), State: apiv1.PoolStateInactive, Created: time.UnixMilli(x.GetCreatedMs()).UTC(),
-		Use: apiv1.PoolUse{Used: use.GetUsed(), Offered: use.GetOffered(), Waiting: use.GetWaiting(), Products: make(map[string]apiv1.ProductUse)},
+		Use: apiv1.PoolUse{
+			Used: use.GetUsed(), Offered: use.GetOffered(), Waiting: use.GetWaiting() + queued,
+			Products: make(map[string]apiv1.ProductUse),
+		},
 	}
 	showDefinition(reflect.ValueOf(x.GetPool()).Elem(), reflect.ValueOf(&out.Definition).Elem())
 	out.Definition.TrustCallerGroups = new((&fsm.Pool{Pool: x.GetPool()}).TrustsCaller())
 	out.Units, out.Watch = x.GetStock().GetUnits(), watchOf(x.GetWatch())
 	costs := fsm.QuantitiesFromProto(x.GetStock().GetCosts())
 	for _, p := range use.GetProducts() {
-		out.Use.Products[p.Name] = apiv1.ProductUse{Used: p.Used, Offered: p.Offered, Borrowed: p.Borrowed, Cost: costs.Get(p.Name), Waiting: p.Waiting}
+		out.Use.Products[p.Name] = apiv1.ProductUse{
+			Used: p.Used, Offered: p.Offered, Borrowed: p.Borrowed, Cost: costs.Get(p.Name), Waiting: p.Waiting + queued,
+		}
 	}
 	switch {
 	case x.GetDeleting():

@@ -81,6 +81,7 @@ func (c *call) question() report.Question {
 		Kind: kind, By: p.name("by", oneOf(by)), Per: p.name("per", oneOf(per)), Within: seconds("within"), Idle: seconds("idle"),
 		Span:  report.Span{Pool: p.name("pool", signed.CheckName), Product: p.name("product", signed.CheckName), From: p.moment("from", time.Time{}), To: p.moment("to", time.Time{})},
 		Names: p.choice("names", "false", "true") == "true", Vendor: p.name("vendor", signed.CheckName),
+		Server: p.name("server", signed.CheckName),
 	}
 	p.name("seats", func(field, text string) (err error) {
 		if q.More, err = report.Scenarios(text); err != nil {

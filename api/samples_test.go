@@ -69,6 +69,7 @@ var samples = map[string]request{
 	"activatePool":       {method: "POST", path: "/v1/pools/design/activate"},
 	"deactivatePool":     {method: "POST", path: "/v1/pools/design/deactivate"},
 	"observeServer":      {method: "POST", path: "/v1/observations", body: `{"server":"cae","features":[{"name":"fem","issued":2,"in_use":1,"holders":[{"user":"ann","client":"ws","seats":1}]}]}`},
+	"getLogCursor":       {method: "GET", path: "/v1/observations/cae/cursor"},
 	"moveSeats":          {method: "POST", path: "/v1/seat-moves", body: `{"product":"cad","moves":[{"from":"tokens","to":"design","seats":1}]}`},
 	"getUsage":           {method: "GET", path: "/v1/pools/design/usage?product=cad&from=2026-06-01T10:00:00Z&to=2026-06-01T12:30:00Z"},
 	"listProjects":       {method: "GET", path: "/v1/pools/tokens/projects?after=a&limit=10"},

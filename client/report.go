@@ -26,6 +26,8 @@ type ReportQuestion struct {
 	Zone string
 	// Vendor limits the report to that vendor's pools.
 	Vendor string
+	// Server limits the report to the pools of that monitored server.
+	Server string
 }
 
 // Report runs a report on a node and streams it to w as JSON lines. The node stops working on the
@@ -39,6 +41,7 @@ func (c *Client) Report(ctx context.Context, q ReportQuestion, w io.Writer, opti
 	for name, value := range map[string]string{"pool": q.Pool, "product": q.Product, "by": q.By, "per": q.Per, "seats": seats, "zone": q.Zone, "vendor": q.Vendor} {
 		r.set(name, value)
 	}
+	r.set("server", q.Server)
 	for name, d := range map[string]time.Duration{"within": q.Within, "idle": q.Idle} {
 		if d != 0 {
 			r.query.Set(name, strconv.Itoa(int(math.Ceil(d.Seconds()))))

@@ -105,6 +105,7 @@ const (
 	routePutWebhook         route = "PUT /v1/webhooks/{webhook}"
 	routeDeleteWebhook      route = "DELETE /v1/webhooks/{webhook}"
 	routeObserveServer      route = "POST /v1/observations"
+	routeGetLogCursor       route = "GET /v1/observations/{server}/cursor"
 	routeFind               route = "GET /v1/search"
 	routeGetPerson          route = "GET /v1/person"
 	routeListPools          route = "GET /v1/pools"
@@ -425,6 +426,11 @@ func (c *Client) DeleteWebhook(ctx context.Context, name string) (*Answer[apiv1.
 // Observe reports the state of another license server, which updates its monitored pools (rule O1).
 func (c *Client) Observe(ctx context.Context, x apiv1.Observation) (*Answer[apiv1.Observed], error) {
 	return call[apiv1.Observed](ctx, c, routeObserveServer.write(ctx).with(x))
+}
+
+// LogCursor returns how far the log of a monitored server has been read (rule O8).
+func (c *Client) LogCursor(ctx context.Context, server string, options ...ReadOption) (*Answer[apiv1.LogCursor], error) {
+	return call[apiv1.LogCursor](ctx, c, routeGetLogCursor.read(options, server))
 }
 
 // CreatePool creates a pool, which is inactive until it is activated (rules P1 to P7).

@@ -155,7 +155,7 @@ func TestEveryRoute(t *testing.T) {
 		second(c.Instances(ctx, client.InstancePage{Contract: "acme", After: 3, Limit: 7}, read...)), second(c.ResizeInstance(ctx, 7, apiv1.Quantities{"primary": 1})),
 		second(c.RemoveInstance(ctx, 7)), second(c.InstanceKey(ctx, 7, client.Consistency(apiv1.ConsistencyLinearizable))),
 		second(c.AddCustomer(dry, apiv1.CustomerOrder{Document: "doc"})), second(c.Customers(ctx, "a", 7, read...)),
-		second(c.Observe(ctx, apiv1.Observation{Server: "cae"})),
+		second(c.Observe(ctx, apiv1.Observation{Server: "cae"})), second(c.LogCursor(ctx, "cae", read...)),
 		second(c.CreatePool(dry, design)), second(c.ReplacePool(ctx, design)), second(c.ReplacePool(ctx, design, client.IfRevision(1742))), second(c.ActivatePool(ctx, "design")), second(c.MoveSeats(ctx, "cad", apiv1.SeatMove{From: "lab", To: "design", Seats: 1})), second(c.DeactivatePool(ctx, "design")),
 		second(c.DeletePool(ctx, "design", true)), second(c.DeletePool(dry, "design", false)), second(c.Pool(ctx, "design", read...)),
 		second(c.Pools(ctx, client.PoolPage{Contract: "acme", After: "a", Limit: 7}, read...)),

@@ -144,6 +144,7 @@ const (
 	CodeLeaseOutside           Code = "lease_outside"
 	CodeLimitReached           Code = "limit_reached"
 	CodeLimitTooSmall          Code = "limit_too_small"
+	CodeLogCursorMoved         Code = "log_cursor_moved"
 	CodeMemberNotFound         Code = "member_not_found"
 	CodeMemberRefused          Code = "member_refused"
 	CodeMethodNotAllowed       Code = "method_not_allowed"
@@ -385,6 +386,8 @@ func (e Code) Valid() bool {
 	case CodeLimitReached:
 		return true
 	case CodeLimitTooSmall:
+		return true
+	case CodeLogCursorMoved:
 		return true
 	case CodeMemberNotFound:
 		return true
@@ -1322,7 +1325,7 @@ type AuditSeat struct {
 	Client     string `json:"client"`
 	CostCentre string `json:"cost_centre,omitempty"`
 
-	// Event What happened: `lease_began`, `lease_seen`, `lease_lingers`, `lease_withdrawn`, `lease_ended`, `ticket_began`, `offer_made`, `offer_withdrawn`, `ticket_ended`, `cost_changed`, `project_converted` or `refused` (a denial). Later versions may add other values.
+	// Event What happened: `lease_began`, `lease_seen`, `lease_lingers`, `lease_withdrawn`, `lease_ended`, `ticket_began`, `offer_made`, `offer_withdrawn`, `ticket_ended`, `cost_changed`, `project_converted` or `refused` (a denial). A monitored server's log adds `denial_seen`, `queueing_seen` and `dequeueing_seen`. Later versions may add other values.
 	Event string `json:"event"`
 
 	// LastHeard For a lease that ended, when its holder last contacted the cluster.
@@ -1937,6 +1940,15 @@ type EndpointList struct {
 
 // Entries A list of up to 1,000 domains, e-mail addresses, users, groups, machines or networks (rule W1).
 type Entries = []string
+
+// Expiry The end of some of a monitored feature's licenses.
+type Expiry struct {
+	// Ends The first moment at which the licenses are no longer valid.
+	Ends time.Time `json:"ends"`
+
+	// Seats How many licenses expire. Omitted if the server doesn't say.
+	Seats uint64 `json:"seats,omitempty"`
+}
 
 // Explanation Whether a checkout would be granted, and the result of each condition.
 //
@@ -2621,6 +2633,33 @@ type ListedAccount struct {
 	Name AccountName `json:"name"`
 }
 
+// LogCursor How far the log of a monitored server has been read.
+type LogCursor struct {
+	// Cursor The `to` of the last observation with a log. Omitted if there was none.
+	Cursor string `json:"cursor,omitempty"`
+}
+
+// LogEvent One line in the log of a monitored server.
+type LogEvent struct {
+	// At When it happened. licet moves the time to between the previous observation and now.
+	At time.Time `json:"at"`
+
+	// Client One line of text without control characters, up to 254 bytes of UTF-8.
+	Client Line `json:"client"`
+
+	// Feature The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
+	Feature Name `json:"feature"`
+
+	// Kind `out` or `in` for a checkout or a check-in, and `queued` or `dequeued` for the server's queue. A denial is `no_seat` if seats were lacking, `substituted` if the program got another feature instead, and otherwise `denied`.
+	Kind string `json:"kind"`
+
+	// Seats The number of seats. Omit it for a denial whose line doesn't have it.
+	Seats uint64 `json:"seats,omitempty"`
+
+	// User One line of text without control characters, up to 254 bytes of UTF-8.
+	User Line `json:"user"`
+}
+
 // Login Whether a named user may log in (rule A8). `account` and `permit` are set only when `logIn` allows the login.
 //
 // Example: {"allowed":false,"message":"Your account is waiting for a free seat. Please ask your administrator.","reason":"waiting_for_seat"}
@@ -2974,7 +3013,10 @@ type Notice struct {
 	// Serial The serial number of the instance concerned.
 	Serial uint64 `json:"serial,omitempty"`
 
-	// Since When the node stopped responding.
+	// Server The monitored server concerned.
+	Server string `json:"server,omitempty"`
+
+	// Since When the node or the monitored server stopped responding.
 	Since *time.Time `json:"since,omitempty"`
 
 	// Size The maximum number of seats that can be in use.
@@ -3031,6 +3073,12 @@ type Observation struct {
 	// From For a large observation that is sent in parts, the first feature name that this part covers. Features whose names sort before it, byte by byte, are left unchanged.
 	From string `json:"from,omitempty"`
 
+	// Log What the server's log has gained since it was last read. licet stores the events and the new cursor together, so each event is recorded exactly once (rule O8).
+	Log *ObservedLog `json:"log,omitempty"`
+
+	// Partial True if the observation adds up several servers and one of them is down. A pool whose feature has fewer licenses than before then becomes stale (rule O6).
+	Partial bool `json:"partial,omitempty"`
+
 	// Server The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Server Name `json:"server"`
 
@@ -3052,8 +3100,17 @@ type Observed struct {
 
 // ObservedFeature One feature of a monitored server.
 type ObservedFeature struct {
+	// Dated True if `expiries` is known, even if it is empty because the licenses are permanent. Otherwise the pool keeps the dates that it has (rule O9).
+	Dated bool `json:"dated,omitempty"`
+
+	// Expiries When the licenses expire, the earliest first.
+	Expiries []Expiry `json:"expiries,omitempty"`
+
 	// Holders The checkouts that the server lists.
 	Holders []ObservedHolder `json:"holders,omitempty"`
+
+	// Ignored True if you don't want to monitor this feature. It gets no pool, and a pool that it already has is left out of alerts and recommendations (rule O10).
+	Ignored bool `json:"ignored,omitempty"`
 
 	// InUse The number of seats that the server reports as in use, not counting `reserved`. If `holders` adds up to a different number, this total is used.
 	InUse uint64 `json:"in_use,omitempty"`
@@ -3061,8 +3118,14 @@ type ObservedFeature struct {
 	// Issued The total number of licenses that the server has for this feature.
 	Issued uint64 `json:"issued"`
 
+	// Logged True if the observations' `log` has all events of this feature (rule O8).
+	Logged bool `json:"logged,omitempty"`
+
 	// Name The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Name Name `json:"name"`
+
+	// Queued The number of requests in the server's own queue.
+	Queued uint64 `json:"queued,omitempty"`
 
 	// Reserved The reserved seats that are not in use.
 	Reserved uint64 `json:"reserved,omitempty"`
@@ -3082,6 +3145,18 @@ type ObservedHolder struct {
 
 	// User One line of text without control characters, up to 254 bytes of UTF-8.
 	User Line `json:"user"`
+}
+
+// ObservedLog What the server's log has gained since it was last read. licet stores the events and the new cursor together, so each event is recorded exactly once (rule O8).
+type ObservedLog struct {
+	// Events The events, in the order of the log.
+	Events []LogEvent `json:"events,omitempty"`
+
+	// From The current cursor, from `GET /v1/observations/{server}/cursor`. Omit it if there is none yet.
+	From string `json:"from,omitempty"`
+
+	// To The cursor after these events. licet stores it without interpreting it.
+	To string `json:"to"`
 }
 
 // OwnSeat One shared resource in a resource pool, such as a test rig. It needs a name or a number (rules V6, V7).
@@ -5066,6 +5141,21 @@ type VendorStatement struct {
 
 // Watch Set for a monitored pool, which mirrors a feature of another license server (rule O1).
 type Watch struct {
+	// Expiries When the licenses expire, as far as the server has said.
+	Expiries []Expiry `json:"expiries,omitempty"`
+
+	// Ignored True if the feature is no longer chosen for monitoring (rule O10).
+	Ignored bool `json:"ignored,omitempty"`
+
+	// Logged True if licet reads the server's log for this feature (rule O8).
+	Logged bool `json:"logged,omitempty"`
+
+	// NoRoom True if the pool is full although seats are free, because no request fits into them.
+	NoRoom bool `json:"no_room,omitempty"`
+
+	// Queued The number of requests in the server's own queue. They are included in the pool's `waiting`.
+	Queued uint64 `json:"queued,omitempty"`
+
 	// Seen The time of the last observation. Omitted in responses to writes.
 	Seen *time.Time `json:"seen,omitempty"`
 
@@ -5320,6 +5410,9 @@ type Seen = uint64
 
 // Serial defines model for Serial.
 type Serial = uint64
+
+// ServerName The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
+type ServerName = Name
 
 // SigningKeyID The id of a public key, which is the first 16 hex digits of its hash.
 type SigningKeyID = KeyID
@@ -6853,6 +6946,18 @@ type ObserveServerParams struct {
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
+// GetLogCursorParams defines parameters for GetLogCursor.
+type GetLogCursorParams struct {
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
+	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
+
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
+	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
+
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
 // ForgetPersonParams defines parameters for ForgetPerson.
 type ForgetPersonParams struct {
 	// Customer The hosted customer that the request is about, spelled as in its contracts. Operators use this parameter. A customer's own token doesn't need it (rule M1).
@@ -7121,6 +7226,9 @@ type GetReportParams struct {
 
 	// Vendor Limits the report to this vendor's pools.
 	Vendor *Name `form:"vendor,omitempty" json:"vendor,omitempty"`
+
+	// Server Limits the report to the pools of this monitored server.
+	Server *Name `form:"server,omitempty" json:"server,omitempty"`
 
 	// From The start of the period, inclusive.
 	From *Time `form:"from,omitempty" json:"from,omitempty"`

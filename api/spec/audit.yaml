@@ -117,6 +117,7 @@ routes:
         schema: Name
       - {name: product, in: query, description: Limits the report to this product., schema: Name}
       - {name: vendor, in: query, description: "Limits the report to this vendor's pools.", schema: Name}
+      - {name: server, in: query, description: Limits the report to the pools of this monitored server., schema: Name}
       - {name: from, in: query, description: "The start of the period, inclusive.", schema: Time}
       - {name: to, in: query, description: "The end of the period, exclusive.", schema: Time}
       - name: by
@@ -358,7 +359,7 @@ schemas:
         description: >-
           What happened: `lease_began`, `lease_seen`, `lease_lingers`, `lease_withdrawn`, `lease_ended`, `ticket_began`,
           `offer_made`, `offer_withdrawn`, `ticket_ended`, `cost_changed`, `project_converted` or `refused` (a denial).
-          Later versions may add other values.
+          A monitored server's log adds `denial_seen`, `queueing_seen` and `dequeueing_seen`. Later versions may add other values.
       cause:
         type: string
         description: >-

@@ -200,7 +200,8 @@ schemas:
       state: {type: string, description: "The result of the license request: `answered` or `rejected`."}
       answer: {type: string, description: The note that was given when the license request was rejected.}
       node: {type: string, description: The node concerned.}
-      since: {type: string, format: date-time, description: When the node stopped responding.}
+      server: {type: string, description: The monitored server concerned.}
+      since: {type: string, format: date-time, description: When the node or the monitored server stopped responding.}
       ticket: {type: integer, format: uint64, minimum: 0, description: The ticket that received an offer.}
       token: {type: integer, format: uint64, minimum: 0, description: The id of the API token that is about to expire.}
     example: {id: 1, time: "2026-09-01T08:01:00Z", kind: seat_limit_reached, subject: Instance bordeaux has no free license (primary), detail: "A user could not be activated.", next: "Block users who no longer need a license.", contract: acme-2026, address: licenses@acme.example, serial: 1, instance: bordeaux, area: primary, allocation: 15, active: 15}
@@ -252,7 +253,7 @@ schemas:
       kinds:
         description: The kinds of notification that the webhook receives. By default, it receives all kinds.
         type: array
-        maxItems: 15
+        maxItems: 64
         items: {type: string, minLength: 1, maxLength: 64, pattern: "^[a-z_]+$"}
     example: {url: "https://hooks.acme.example/licet", kinds: [node_lost]}
 

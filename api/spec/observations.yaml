@@ -5,15 +5,33 @@ routes:
     summary: Reports the current state of another license server that licet monitors.
     description: >-
       licet keeps a monitored pool named `SERVER.FEATURE` for each feature, and creates it if necessary. Pools whose
-      feature is missing from the observation become stale, so send no features if the server is down (rules O1 to O7).
-      `licet observe` builds this request from the output of lmstat or rlmstat.
+      feature is missing from the observation become stale, so send no features if the server is down (rules O1 to O10).
+      `licet observe` builds this request from the output of lmstat or rlmstat, and from the server's debug log.
     body: {schema: Observation}
     responses:
       200: {description: The observation was recorded., schema: Observed}
-    problems: [too_many_watched]
+    problems: [too_many_watched, log_cursor_moved]
     client: |
       // Observe reports the state of another license server, which updates its monitored pools (rule O1).
       Observe(x apiv1.Observation)
+
+  - route: GET /v1/observations/{server}/cursor
+    operationId: getLogCursor
+    kinds: [read, MayObserve]
+    summary: Returns how far the log of a monitored server has been read (rule O8).
+    parameters: [ServerName]
+    responses:
+      200: {description: The cursor., schema: LogCursor}
+    client: LogCursor(server string)
+
+parameters:
+  ServerName:
+    name: server
+    in: path
+    required: true
+    description: The name under which the server is monitored.
+    schema: Name
+    example: cae
 
 schemas:
   Observation:
@@ -35,6 +53,12 @@ schemas:
           names sort before it, byte by byte, are left unchanged.
       before: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$",
         description: "For an observation that is sent in parts, the `from` value of the next part."}
+      partial:
+        type: boolean
+        description: >-
+          True if the observation adds up several servers and one of them is down. A pool whose feature has fewer
+          licenses than before then becomes stale (rule O6).
+      log: ObservedLog
     example: {server: cae, features: [{name: solver, issued: 10, in_use: 2, holders: [{user: ann, client: ws-1, seats: 2, mark: "101"}]}]}
 
   ObservedFeature:
@@ -55,6 +79,66 @@ schemas:
       reserved: {type: integer, format: uint64, minimum: 0, maximum: 1000000000,
         description: The reserved seats that are not in use.}
       holders: {type: array, maxItems: 10000, items: ObservedHolder, description: The checkouts that the server lists.}
+      queued: {type: integer, format: uint64, minimum: 0, maximum: 1000000000,
+        description: "The number of requests in the server's own queue."}
+      dated:
+        type: boolean
+        description: >-
+          True if `expiries` is known, even if it is empty because the licenses are permanent. Otherwise the pool keeps
+          the dates that it has (rule O9).
+      expiries: {type: array, maxItems: 16, items: Expiry, description: "When the licenses expire, the earliest first."}
+      logged: {type: boolean, description: "True if the observations' `log` has all events of this feature (rule O8)."}
+      ignored:
+        type: boolean
+        description: >-
+          True if you don't want to monitor this feature. It gets no pool, and a pool that it already has is left out
+          of alerts and recommendations (rule O10).
+
+  Expiry:
+    description: The end of some of a monitored feature's licenses.
+    required: [ends]
+    properties:
+      ends: {type: string, format: date-time, minLength: 20, maxLength: 35,
+        description: The first moment at which the licenses are no longer valid.}
+      seats: {type: integer, format: uint64, minimum: 0, maximum: 1000000000,
+        description: "How many licenses expire. Omitted if the server doesn't say."}
+
+  ObservedLog:
+    description: >-
+      What the server's log has gained since it was last read. licet stores the events and the new cursor together, so
+      each event is recorded exactly once (rule O8).
+    required: [to]
+    properties:
+      from: {type: string, minLength: 1, maxLength: 2048,
+        description: "The current cursor, from `GET /v1/observations/{server}/cursor`. Omit it if there is none yet."}
+      to: {type: string, minLength: 1, maxLength: 2048,
+        description: "The cursor after these events. licet stores it without interpreting it."}
+      events: {type: array, maxItems: 4000, items: LogEvent, description: "The events, in the order of the log."}
+
+  LogEvent:
+    description: One line in the log of a monitored server.
+    required: [feature, kind, at, user, client]
+    properties:
+      feature: Name
+      kind:
+        type: string
+        enum: [out, in, queued, dequeued, no_seat, substituted, denied]
+        x-go-type: string
+        description: >-
+          `out` or `in` for a checkout or a check-in, and `queued` or `dequeued` for the server's queue. A denial is
+          `no_seat` if seats were lacking, `substituted` if the program got another feature instead, and otherwise
+          `denied`.
+      at: {type: string, format: date-time, minLength: 20, maxLength: 35,
+        description: "When it happened. licet moves the time to between the previous observation and now."}
+      user: Line
+      client: Line
+      seats: {type: integer, format: uint64, minimum: 0, maximum: 1000000000,
+        description: "The number of seats. Omit it for a denial whose line doesn't have it."}
+
+  LogCursor:
+    description: How far the log of a monitored server has been read.
+    properties:
+      cursor: {type: string, description: "The `to` of the last observation with a log. Omitted if there was none."}
 
   ObservedHolder:
     description: >-
@@ -98,3 +182,10 @@ schemas:
           (rule O5).
       seen: {type: string, format: date-time,
         description: The time of the last observation. Omitted in responses to writes.}
+      queued: {type: integer, format: uint64, minimum: 0,
+        description: "The number of requests in the server's own queue. They are included in the pool's `waiting`."}
+      no_room: {type: boolean,
+        description: "True if the pool is full although seats are free, because no request fits into them."}
+      expiries: {type: array, items: Expiry, description: "When the licenses expire, as far as the server has said."}
+      logged: {type: boolean, description: "True if licet reads the server's log for this feature (rule O8)."}
+      ignored: {type: boolean, description: "True if the feature is no longer chosen for monitoring (rule O10)."}
