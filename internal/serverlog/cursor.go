@@ -1,0 +1,75 @@
+package serverlog
+
+import (
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/json"
+	"slices"
+)
+
+const (
+	// MaxFollowed is how many files a cursor knows. Those that grew last stay.
+	MaxFollowed = 24
+	// maxDaemons and maxDaemonName bound the rest of a cursor.
+	maxDaemons, maxDaemonName = 16, 32
+	// headBytes is how much of a file's beginning identifies it, whatever it is called after rotation. A restarted
+	// server writes a new date within that.
+	headBytes = 4096
+)
+
+// cursor says how far each file of a live log has been read. The cluster stores it as JSON.
+type cursor struct {
+	// Written is when the files had last been written, in Unix nanoseconds. Older files have nothing new.
+	Written int64      `json:"written"`
+	Files   []position `json:"files"`
+	// Daemons are the vendor daemons whose checkouts have appeared in the log.
+	Daemons []string `json:"daemons"`
+}
+
+type position struct {
+	// Head is a hash of the file's first bytes, up to Offset at most.
+	Head   string `json:"head"`
+	Offset int64  `json:"offset"`
+}
+
+func positionIn(head []byte, offset int64) position {
+	sum := sha256.Sum256(head[:min(offset, int64(len(head)))])
+	return position{base64.RawURLEncoding.EncodeToString(sum[:9]), offset}
+}
+
+// isIn reports whether the position belongs to the file that begins with head.
+func (p position) isIn(head []byte) bool {
+	return p.Offset > 0 && int64(len(head)) >= min(p.Offset, headBytes) && positionIn(head, p.Offset) == p
+}
+
+// offsetIn returns how far a file has been read, or 0 if the cursor doesn't know it.
+func (c cursor) offsetIn(head []byte) (offset int64) {
+	for _, p := range c.Files {
+		if p.isIn(head) {
+			offset = max(offset, p.Offset)
+		}
+	}
+	return offset
+}
+
+// advanced returns the cursor after a file has been read up to an offset.
+func (c cursor) advanced(head []byte, offset int64) cursor {
+	if offset <= c.offsetIn(head) {
+		return c
+	}
+	others := slices.DeleteFunc(slices.Clone(c.Files), func(p position) bool { return p.isIn(head) })
+	c.Files = append([]position{positionIn(head, offset)}, others[:min(len(others), MaxFollowed-1)]...)
+	return c
+}
+
+func (c *cursor) addDaemon(name string) {
+	quoted, _ := json.Marshal(name) // a string can always be encoded
+	if len(c.Daemons) < maxDaemons && len(quoted) <= maxDaemonName && !slices.Contains(c.Daemons, name) {
+		c.Daemons = append(c.Daemons, name)
+	}
+}
+
+func (c cursor) String() string {
+	text, _ := json.Marshal(c) // strings and numbers can always be encoded
+	return string(text)
+}

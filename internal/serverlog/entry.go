@@ -1,0 +1,116 @@
+// Package serverlog reads the debug logs of FlexNet and RLM license servers. Read takes whole files, for a report on
+// the past. Follow takes the lines that a live log has gained.
+//
+// Neither format was made for this. FlexNet's lines have no date and RLM's have no year, so the package works the
+// dates out (clock.go). Rotated files can come in any order and can overlap, so it merges them by time (merge.go).
+package serverlog
+
+import (
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding/charmap"
+
+	"github.com/licet/licet/fsm"
+)
+
+// Kind says what a line of a log reports.
+type Kind uint8
+
+// The kinds of entries.
+const (
+	// tick is any other line. It only shows that the server was running.
+	tick Kind = iota
+	// Started means that a vendor daemon has started, and so has no seats checked out.
+	Started
+	Out
+	In
+	// Added means that a checkout has grown by some seats.
+	Added
+	Queued
+	Dequeued
+	// NoSeat is a denial for lack of seats, and Denied one for any other reason. Substituted is a denial after which
+	// the program got another feature instead.
+	NoSeat
+	Denied
+	Substituted
+)
+
+// Name returns the kind's name in an observation, or "" if observations leave the kind out.
+func (k Kind) Name() string {
+	return [...]string{
+		Out: fsm.LogOut, In: fsm.LogIn, Queued: fsm.LogQueued, Dequeued: fsm.LogDequeued,
+		NoSeat: fsm.LogNoSeat, Denied: fsm.LogDenied, Substituted: fsm.LogSubstituted,
+	}[k]
+}
+
+// IsDenial reports whether the line was a DENIED line.
+func (k Kind) IsDenial() bool { return k >= NoSeat }
+
+// Entry is one line of a log. It has no pointers, because there can be millions.
+type Entry struct {
+	// At is in seconds since 1970.
+	At int64
+	// Feature and Holder are indexes into Names. For Started, only the feature's daemon is set.
+	Feature, Holder uint32
+	// Seats is 0 for a denial whose line doesn't say how many seats it was for.
+	Seats uint32
+	Kind  Kind
+	// source tells the entries of overlapping files apart while they are merged.
+	source uint16
+}
+
+// Feature is a feature of FlexNet or a product of RLM.
+type Feature struct{ Daemon, Name string }
+
+// Holder is a user on a host.
+type Holder struct{ User, Host string }
+
+// Names has the names that entries refer to. They are valid UTF-8 without control characters.
+type Names struct {
+	Features []Feature
+	Holders  []Holder
+
+	features map[Feature]uint32
+	holders  map[Holder]uint32
+}
+
+func (n *Names) feature(daemon, name string) uint32 {
+	i, known := n.features[Feature{daemon, name}]
+	if !known {
+		if n.features == nil {
+			n.features = map[Feature]uint32{}
+		}
+		i = uint32(len(n.Features)) //nolint:gosec // G115: memory runs out first
+		n.features[Feature{strings.Clone(daemon), strings.Clone(name)}] = i
+		n.Features = append(n.Features, Feature{printable(daemon), printable(name)})
+	}
+	return i
+}
+
+func (n *Names) holder(user, host string) uint32 {
+	i, known := n.holders[Holder{user, host}]
+	if !known {
+		if n.holders == nil {
+			n.holders = map[Holder]uint32{}
+		}
+		i = uint32(len(n.Holders)) //nolint:gosec // G115: memory runs out first
+		n.holders[Holder{strings.Clone(user), strings.Clone(host)}] = i
+		n.Holders = append(n.Holders, Holder{printable(user), printable(host)})
+	}
+	return i
+}
+
+// printable decodes a text by itself, because clients send names in their own encodings.
+func printable(text string) string {
+	if !utf8.ValidString(text) {
+		text, _ = charmap.Windows1252.NewDecoder().String(text) // every byte has a character
+	}
+	return strings.Clone(strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) {
+			return ' '
+		}
+		return r
+	}, text))
+}

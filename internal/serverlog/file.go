@@ -1,0 +1,169 @@
+package serverlog
+
+import (
+	"bufio"
+	"bytes"
+	"compress/gzip"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+)
+
+// maxLine is how many bytes of a line are read. Servers write a few hundred.
+const maxLine = 64 << 10
+
+// MaxExamples is how many unreadable lines a Damage quotes.
+const MaxExamples = 5
+
+// Damage describes the lines that could not be read.
+type Damage struct {
+	Lines int
+	// Examples are the first of them, each with its place.
+	Examples []string
+}
+
+func (d *Damage) add(place, raw string) {
+	d.Lines++
+	if len(d.Examples) < MaxExamples {
+		d.Examples = append(d.Examples, fmt.Sprintf("%s: %.100q", place, printable(raw)))
+	}
+}
+
+// unpacked returns a file's content, and whether it was compressed with gzip.
+func unpacked(file io.Reader) (io.Reader, bool, error) {
+	buffered := bufio.NewReader(file)
+	if start, _ := buffered.Peek(2); !bytes.Equal(start, []byte{0x1f, 0x8b}) { // an error comes again with the text
+		return buffered, false, nil
+	}
+	content, err := gzip.NewReader(buffered)
+	return content, true, err
+}
+
+// eachLine visits the lines of a text, with the offset after each. A last line without a line end may still be
+// growing, so it is only visited if the text is complete.
+func eachLine(r io.Reader, complete bool, visit func(raw string, end int64)) error {
+	buffered, end := bufio.NewReaderSize(r, maxLine), int64(0)
+	for {
+		raw, err := buffered.ReadSlice('\n')
+		end += int64(len(raw))
+		switch {
+		case errors.Is(err, bufio.ErrBufferFull):
+			// A file that was truncated under the server begins with NULs, and its first line follows them.
+			continue
+		case err != nil && !errors.Is(err, io.EOF):
+			return err
+		case err == nil || complete && len(raw) > 0:
+			visit(strings.Trim(string(raw), "\x00 \t\r\n"), end)
+		}
+		if err != nil {
+			return nil
+		}
+	}
+}
+
+// parser turns the lines of one file into entries.
+type parser struct {
+	clock
+	names *Names
+	// recognised counts the lines that begin like those of a log. rlm says of which format they are.
+	recognised int
+	rlm        bool
+	// denial is the index after that of an RLM denial whose reason comes in the next line, or 0.
+	denial int
+}
+
+// take adds at most one entry for a line. It reports false if the line can't be read.
+func (p *parser) take(raw string) bool {
+	l, ok := splitLine(raw)
+	if !ok || p.recognised > 0 && (l.rlm != p.rlm || l.rlm && (l.date.year == 0) != p.yearless) {
+		return raw == ""
+	}
+	p.recognised, p.rlm = p.recognised+1, l.rlm
+	if p.denial > 0 && strings.Contains(raw, "All licenses in use") {
+		p.entries[p.denial-1].Kind = NoSeat
+	}
+	p.denial = 0
+	kind, rest := l.kind()
+	if kind == tick {
+		p.takeOther(l)
+		return true
+	}
+	r, ok := l.readRequest(rest)
+	if !ok {
+		return false
+	}
+	p.takeRequest(l, kind, r)
+	return true
+}
+
+func (p *parser) takeOther(l line) {
+	if l.date.month == 0 {
+		l.date = l.dateInText()
+	}
+	e := Entry{At: p.advance(l.date, l.second)}
+	if l.startsDaemon() {
+		e.Kind = Started
+	} else if n := len(p.entries); n > 0 && p.entries[n-1].At == e.At {
+		return
+	}
+	e.Feature = p.names.feature(l.daemon, "")
+	p.entries = append(p.entries, e)
+}
+
+func (p *parser) takeRequest(l line, kind Kind, r request) {
+	if !kind.IsDenial() && kind != Added {
+		r.seats = max(r.seats, 1)
+	}
+	at := p.advance(l.date, l.second)
+	p.entries = append(p.entries, Entry{
+		At: at, Kind: kind, Feature: p.names.feature(l.daemon, r.feature), Holder: p.names.holder(r.user, r.host),
+		Seats: uint32(r.seats), //nolint:gosec // G115: at most maxSeats
+	})
+	if l.rlm && kind == Denied {
+		p.denial = len(p.entries)
+	}
+}
+
+// notALog returns the error for a file in which no line is one of a debug log.
+func notALog(name, firstLine string) error {
+	what := "is not a debug log of FlexNet or RLM"
+	switch {
+	case strings.Contains(firstLine, "Report Log"), strings.Contains(firstLine, "REPORT_LOG"):
+		what = "is a report log, and licet reads only debug logs"
+	case strings.HasPrefix(firstLine, "lmutil"), strings.HasPrefix(firstLine, "rlmutil"):
+		what = "is a server's status, and not its debug log"
+	}
+	return fmt.Errorf("%s %s: line 1 is %.60q, and no line looks like "+
+		`'9:05:01 (daemon) OUT: "solver" ann@ws-1'`, name, what, printable(firstLine))
+}
+
+const (
+	// substituteWithin is how soon a program checks out another feature if it can use that instead.
+	substituteWithin = 2
+	// retryWithin is how soon a user asks again if the other feature was no substitute after all.
+	retryWithin = 10 * minute
+)
+
+// markSubstitutes finds the denials that kept nobody from working: the program tries several features, such as a
+// product and then a suite that contains it, and stops at the first that it gets.
+func markSubstitutes(entries []Entry) {
+	type asker struct{ holder, feature uint32 }
+	nextOut, nextDenial := map[uint32]Entry{}, map[asker]int64{}
+	for i := len(entries) - 1; i >= 0; i-- {
+		e := &entries[i]
+		if e.Kind == Out {
+			nextOut[e.Holder] = *e
+		}
+		if !e.Kind.IsDenial() {
+			continue
+		}
+		out, served := nextOut[e.Holder]
+		again, retried := nextDenial[asker{e.Holder, e.Feature}]
+		if served && out.Feature != e.Feature && out.At-e.At <= substituteWithin && (!retried || again-e.At > retryWithin) {
+			e.Kind = Substituted
+		} else {
+			nextDenial[asker{e.Holder, e.Feature}] = e.At
+		}
+	}
+}

@@ -1,0 +1,138 @@
+package serverlog
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"time"
+)
+
+// maxSilence is the longest time between two files, or before a restart, that counts as a time without use. A longer
+// one is a gap in the log. A long weekend is shorter.
+const maxSilence = 4 * day
+
+// split cuts a file's entries into pieces without a gap, in which time doesn't go back by much. A file has several
+// if the server was down for long, or if somebody joined files that overlap or are out of order.
+func split(entries []Entry) (pieces [][]Entry) {
+	from, silence := 0, 0
+	cut := func(at int) {
+		pieces = append(pieces, entries[from:at])
+		from, silence = at, 0
+	}
+	for i := 1; i < len(entries); i++ {
+		step := entries[i].At - entries[i-1].At
+		switch {
+		case step < -maxStepBack, step < -minute && repeats(entries[from:i], entries[i:]):
+			cut(i)
+		case step > maxSilence:
+			silence = i
+		}
+		if entries[i].Kind == Started && silence > 0 {
+			cut(silence)
+		} else if entries[i].Kind != tick {
+			silence = 0
+		}
+	}
+	if from < len(entries) {
+		cut(len(entries))
+	}
+	return pieces
+}
+
+// repeats tells two files that overlap from a clock that was set back: their next event has been seen before.
+func repeats(before, after []Entry) bool {
+	const lookedAt = 100_000
+	i := slices.IndexFunc(after[:min(len(after), lookedAt)], func(e Entry) bool { return e.Kind != tick })
+	return i >= 0 && slices.Contains(before[max(0, len(before)-lookedAt):], after[i])
+}
+
+// settle converts a piece's local times, and keeps them from going back. The order of the lines is what counts.
+func settle(piece []Entry, zone *time.Location) {
+	latest := int64(math.MinInt64)
+	for i := range piece {
+		at := piece[i].At
+		if zone != nil {
+			local := time.Unix(at, 0).UTC()
+			at = time.Date(local.Year(), local.Month(), local.Day(), local.Hour(), local.Minute(), local.Second(), 0, zone).Unix()
+		}
+		latest = max(latest, at)
+		piece[i].At = latest
+	}
+}
+
+func byStart(a, b []Entry) int {
+	return cmp.Or(cmp.Compare(a[0].At, b[0].At), cmp.Compare(a[len(a)-1].At, b[len(b)-1].At))
+}
+
+// periods returns the times that the pieces cover, for each daemon that has a line in them.
+func (r *Reader) periods() map[string][]Period {
+	slices.SortStableFunc(r.pieces, byStart)
+	periods := map[string][]Period{}
+	for _, piece := range r.pieces {
+		next, seen := Period{piece[0].At, piece[len(piece)-1].At}, map[uint32]bool{}
+		for _, e := range piece {
+			seen[e.Feature] = true
+		}
+		for feature := range seen {
+			daemon := r.log.Features[feature].Daemon
+			list := periods[daemon]
+			if n := len(list); n > 0 && next.From-list[n-1].Until <= maxSilence {
+				list[n-1].Until = max(list[n-1].Until, next.Until)
+			} else {
+				periods[daemon] = append(list, next)
+			}
+		}
+	}
+	return periods
+}
+
+// merge puts the entries of sorted pieces in order of time. It leaves out ticks, and what another piece has too.
+func merge(pieces [][]Entry) (entries []Entry, repeated int) {
+	total := 0
+	for _, piece := range pieces {
+		total += len(piece)
+	}
+	entries = make([]Entry, 0, total)
+	overlaps, end := 0, int64(math.MinInt64)
+	for i, piece := range pieces {
+		// A file that merely continues another may have equal lines in the same second, and they both count.
+		source := uint16(0)
+		if piece[0].At < end || i > 0 && byStart(piece, pieces[i-1]) == 0 {
+			source = uint16(overlaps%math.MaxUint16 + 1) //nolint:gosec // G115: the remainder fits
+			overlaps++
+		}
+		end = max(end, piece[len(piece)-1].At)
+		for _, e := range piece {
+			if e.Kind != tick {
+				e.source = source
+				entries = append(entries, e)
+			}
+		}
+	}
+	if overlaps == 0 {
+		return entries, 0
+	}
+	slices.SortStableFunc(entries, func(a, b Entry) int { return cmp.Compare(a.At, b.At) })
+	kept := withoutRepeats(entries)
+	return kept, len(entries) - len(kept)
+}
+
+// withoutRepeats keeps an entry as often as any one source has it.
+func withoutRepeats(entries []Entry) []Entry {
+	kept, inSource := map[Entry]int{}, map[Entry]int{}
+	list := entries[:0]
+	for _, e := range entries {
+		if len(list) > 0 && e.At != list[len(list)-1].At {
+			clear(kept)
+			clear(inSource)
+		}
+		inSource[e]++
+		times := inSource[e]
+		e.source = 0
+		if times > kept[e] {
+			kept[e]++
+			list = append(list, e)
+		}
+	}
+	return list
+}

@@ -1,0 +1,213 @@
+package serverlog
+
+import (
+	"bytes"
+	"compress/gzip"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	utf "golang.org/x/text/encoding/unicode"
+)
+
+var written = time.Date(2026, 3, 20, 12, 0, 0, 0, time.UTC)
+
+func readAll(files ...string) (*Log, error) {
+	var r Reader
+	for i, text := range files {
+		if err := r.Read(fmt.Sprint("log.", i), strings.NewReader(text), written); err != nil {
+			return nil, err
+		}
+	}
+	return r.Log()
+}
+
+func mustRead(t *testing.T, files ...string) *Log {
+	t.Helper()
+	log, err := readAll(files...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return log
+}
+
+func packed(text string) string {
+	var out bytes.Buffer
+	w := gzip.NewWriter(&out)
+	_, _ = w.Write([]byte(text))
+	_ = w.Close()
+	return out.String()
+}
+
+// flex writes a log from items such as "9:00:00 ann", which is a checkout, and "9:00:00 3/2/2026", a timestamp.
+func flex(items ...string) (text string) {
+	for _, item := range items {
+		clock, rest, _ := strings.Cut(item, " ")
+		switch {
+		case strings.Contains(rest, "/"):
+			rest = "TIMESTAMP " + rest
+		case rest == "start":
+			rest = "FlexNet Licensing version v11"
+		default:
+			rest = `OUT: "a" ` + rest + "@ws"
+		}
+		text += clock + " (loom) " + rest + "\n"
+	}
+	return text
+}
+
+func times(log *Log) string {
+	var words []string
+	for _, e := range log.Entries {
+		if e.Kind == Out {
+			words = append(words, log.Holders[e.Holder].User+time.Unix(e.At, 0).UTC().Format(" 06-01-02 15:04"))
+		}
+	}
+	return strings.Join(words, ", ")
+}
+
+func TestLines(t *testing.T) {
+	for line, want := range map[string]string{
+		` 9:05:01 (loom) OUT: "a" ann@ws-1  `:                                                        "out a ann ws-1 1",
+		`9:05:01 (loom) OUT: "a" Ann de Wit@corp@ws-1 [2 licenses (x)] (12 licenses)`:                "out a Ann de Wit@corp ws-1 12",
+		`9:05:01 (loom) IN: "a" ann@ws-1  (3 licenses) (SHUTDOWN)`:                                   "in a ann ws-1 3",
+		`9:05:01 (loom) OUT: "a" ann@ws-1 ^^^ 1.0 ann 127.0.0.1`:                                     "out a ann ws-1 1",
+		"9:05:01 (loom) OUT: \"a\" Zo\xeb\x1b@ws-1":                                                  "out a Zoë  ws-1 1",
+		`9:05:01 (loom) UPGRADE: "a" ann@ws-1  (5->7 licenses)`:                                      " a ann ws-1 2",
+		`9:05:01 (loom) QUEUED: "a" ann@ws-1  (2 licenses)`:                                          "queued a ann ws-1 2",
+		`9:05:01 (loom) DEQUEUED: "a" ann@ws-1`:                                                      "dequeued a ann ws-1 1",
+		`9:05:01 (loom) DENIED: "a" ann@ws-1  (All in use. (-4,342:104 "Reset"))`:                    "no_seat a ann ws-1 0",
+		`9:05:01 (loom) DENIED: "a" ann@ws-1  (Excluded. (-38,349))`:                                 "denied a ann ws-1 0",
+		`9:05:01 (loom) DENIED: 4 a to ann@ws-1`:                                                     "denied a ann ws-1 4",
+		`2026-03-02 09:05:01 (loom) IN: "a" ann@ws-1`:                                                "in a ann ws-1 1",
+		`03/02 09:05 (loom) OUT: a v1.0 by ann@ws-1 any text (14 licenses)`:                          "out a ann ws-1 14",
+		`03/02 09:05 (loom) IN: (client exit) a v1.0 by ann@ws-1`:                                    "in a ann ws-1 1",
+		"03/02 09:05 (loom) DENIED: (2) a v1 to ann@ws-1\n03/02 09:05 (loom)    All licenses in use": "no_seat a ann ws-1 2",
+		"03/02 09:05 (loom) DENIED: (2) a v1 to ann@ws-1\n03/02 09:05 (loom)    User is excluded":    "denied a ann ws-1 2",
+		`9:05:01 (loom) UNSUPPORTED: "b" (PORT_AT_HOST_PLUS) ann@ws-1  (No. (-18,327))`:              "",
+	} {
+		wide, _ := utf.UTF16(utf.LittleEndian, utf.UseBOM).NewEncoder().String(strings.ReplaceAll(line, "\xeb", "ë") + "\r\n")
+		for _, form := range []string{line, packed(line), wide, strings.Repeat("\x00", 3*maxLine/2) + line} {
+			log, got := mustRead(t, form), ""
+			for _, e := range log.Entries {
+				who := log.Holders[e.Holder]
+				got += fmt.Sprint(e.Kind.Name(), " ", log.Features[e.Feature].Name, " ", who.User, " ", who.Host, " ", e.Seats)
+			}
+			if got != want || log.Unreadable.Lines > 0 {
+				t.Errorf("%q: got %q, want %q; %v", line, got, want, log.Unreadable)
+			}
+		}
+	}
+}
+
+func TestDates(t *testing.T) {
+	rlm := func(stamp, user string) string { return stamp + " (loom) OUT: a v1 by " + user + "@ws\n" }
+	for name, c := range map[string][2]string{
+		"before the first date": {flex("23:00:00 a", "1:00:00 b", "2:00:00 3/2/2026"), "a 26-03-01 23:00, b 26-03-02 01:00"},
+		"midnight":              {flex("22:00:00 3/2/2026", "0:10:00 a"), "a 26-03-03 00:10"},
+		"summer time ends":      {flex("2:00:00 3/2/2026", "2:50:00 a", "2:10:00 b", "3:05:00 c"), "a 26-03-02 02:50, b 26-03-02 02:50, c 26-03-02 03:05"},
+		"a line is late":        {flex("23:00:00 3/2/2026", "0:00:00 a", "23:59:59 b", "0:01:00 c"), "a 26-03-03 00:00, b 26-03-03 00:00, c 26-03-03 00:01"},
+		"down for days":         {flex("22:00:00 3/2/2026", "0:30:00 a", "9:00:00 b", "10:00:00 3/5/2026"), "a 26-03-03 00:30, b 26-03-05 09:00"},
+		"no date":               {flex("23:00:00 a", "9:00:00 b"), "a 26-03-19 23:00, b 26-03-20 09:00"},
+		"banner":                {"9:00:00 (lmgrd) FLEXnet (v11) started on elm (linux) (2/3/2026)\n" + flex("9:01:00 a"), "a 26-02-03 09:01"},
+		"statistics":            {"9:00:00 (loom) (@loom-SLOG@) Time: Tue Feb 03 2026 09:00:00 MEZ\n" + flex("9:01:00 a"), "a 26-02-03 09:01"},
+		"new year":              {rlm("12/31 23:00", "a") + rlm("01/02 08:00", "b"), "a 25-12-31 23:00, b 26-01-02 08:00"},
+		"last year":             {rlm("11/05 08:00", "a"), "a 25-11-05 08:00"},
+	} {
+		if got := times(mustRead(t, c[0])); got != c[1] {
+			t.Errorf("%s: got %q, want %q", name, got, c[1])
+		}
+	}
+}
+
+func TestFilesAreMerged(t *testing.T) {
+	lines := []string{
+		"8:00:00 3/2/2026", "9:00:00 a", "9:00:00 a", "14:00:00 3/2/2026", "15:00:00 b", "15:00:00 b", "15:30:00 c",
+		"20:00:00 3/2/2026", "21:00:00 d", "2:00:00 3/3/2026", "3:00:00 e",
+	}
+	whole := times(mustRead(t, flex(lines...)))
+	for cut := 1; cut < len(lines)-1; cut++ {
+		// A second file that begins with a line of the same second can't be told from one that continues the first.
+		for _, from := range []int{cut, max(cut-3, 0)} {
+			first, second := flex(lines[:cut]...), flex(lines[from:]...)
+			for _, files := range [][]string{{first, second}, {packed(second), first}, {first + second}, {first, second, second}} {
+				if got := times(mustRead(t, files...)); got != whole {
+					t.Errorf("lines up to %d and from %d, in %d files: %s", cut, from, len(files), got)
+				}
+			}
+		}
+	}
+}
+
+func TestGaps(t *testing.T) {
+	first, late := flex("8:00:00 3/2/2026", "9:00:00 a"), flex("8:00:00 3/12/2026", "9:00:00 b")
+	for name, c := range map[string]struct {
+		files   []string
+		periods int
+	}{
+		"a file is missing":  {[]string{first, late}, 2},
+		"the server is down": {[]string{first + flex("8:00:00 3/12/2026", "8:00:00 start")}, 2},
+		"nobody works":       {[]string{first + late}, 1},
+		"a weekend":          {[]string{first, flex("8:00:00 3/5/2026")}, 1},
+	} {
+		if got := mustRead(t, c.files...).Periods["loom"]; len(got) != c.periods {
+			t.Errorf("%s: %v", name, got)
+		}
+	}
+}
+
+func TestSubstitutes(t *testing.T) {
+	denied := func(clock string) string { return clock + ` (loom) DENIED: "b" ann@ws (No. (-4,342))` + "\n" }
+	for text, want := range map[string]Kind{
+		denied("9:00:00") + flex("9:00:01 ann"):                     Substituted,
+		denied("9:00:00") + flex("9:00:05 ann"):                     NoSeat,
+		denied("9:00:00") + flex("9:00:01 bob"):                     NoSeat,
+		denied("9:00:00") + flex("9:00:01 ann") + denied("9:01:30"): NoSeat,
+	} {
+		if got := mustRead(t, text).Entries[0].Kind; got != want {
+			t.Errorf("%s: got %s", text, got.Name())
+		}
+	}
+}
+
+func TestDamage(t *testing.T) {
+	good := flex("8:00:00 3/2/2026", "9:00:00 a")
+	log := mustRead(t, good+"\nnoise\n9:00:01 (loom) OUT: \"a\n")
+	if log.Unreadable.Lines != 2 || !strings.HasPrefix(log.Unreadable.Examples[1], "log.0, line 5: ") || len(log.Entries) != 1 {
+		t.Errorf("%+v", log)
+	}
+	if cut := packed(good); mustRead(t, cut[:len(cut)-4]).Truncated == nil {
+		t.Error("a truncated file passes for whole")
+	}
+	for text, want := range map[string]string{
+		"": "empty", "dear sir\n": `log.0 is not a debug log of FlexNet or RLM: line 1 is "dear sir"`,
+		"RLM Report Log Format 0\n": "is a report log", "\x1f\x8b no gzip header": "log.0 can't be read",
+		flex("8:00:00 3/2/1991", "9:00:00 3/2/2091"): "must be wrong",
+	} {
+		if _, err := readAll(text); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got %v, want %q", text, err, want)
+		}
+	}
+}
+
+func FuzzRead(f *testing.F) {
+	f.Add(flex("23:00:00 a", "1:00:00 3/2/2026", "2:00:00 start"), "03/02 09:05 (loom) DENIED: (2) a v1 to ann@ws-1\n")
+	f.Add(`2026-03-02 09:05:01 (loom) UPGRADE: "a" ann@ws  (5->7 licenses)`, packed(flex("9:00:00 a")))
+	f.Fuzz(func(t *testing.T, first, second string) {
+		log, err := readAll(first, second)
+		if err != nil {
+			return
+		}
+		if !slices.IsSortedFunc(log.Entries, func(a, b Entry) int { return int(a.At - b.At) }) {
+			t.Fatalf("out of order: %v", log.Entries)
+		}
+		for _, e := range log.Entries {
+			covers := func(p Period) bool { return p.From <= e.At && e.At <= p.Until }
+			if e.Seats > maxSeats || !slices.ContainsFunc(log.Periods[log.Features[e.Feature].Daemon], covers) {
+				t.Fatalf("%+v is outside %v", e, log.Periods)
+			}
+		}
+	})
+}
