@@ -13,6 +13,7 @@ var (
 		`Total of (\d+) (floating non-reserved )?licenses? in use.*\)`)
 	// A display can look like anything, so the first group takes all that it can.
 	flexHolder   = lazy.Regexp(`^(.+) \([^() ]+ ?([^()]*)\), start ([^,(:]*:\d\d)(.*)`)
+	display      = lazy.Regexp(`^/dev/|^\S*:\d+(\.\d+)?$`)
 	flexSeats    = lazy.Regexp(`, (\d+) licenses?\b`)
 	flexReserved = lazy.Regexp(`^(?:(\d+) RESERVATIONs? for |\(Total of .* (\d+) licenses? reserved)`)
 )
@@ -45,13 +46,17 @@ func (p *parser) flexNetLine(line string, torn bool) bool {
 		p.owing = torn && p.feature.unexplained != 0
 		return true
 	}
+	if strings.HasPrefix(line, `"`) && !torn {
+		p.feature.expireAfter("expiry: ", line, 0)
+	}
 	p.owing = p.owing || strings.HasPrefix(line, `"`) || torn && line != ""
 	return strings.HasPrefix(line, "vendor_string:") // the vendor's own words, even if they look like an error
 }
 
 func (p *parser) beginFeature(name, rest string, torn bool) {
 	p.endFeature(false)
-	e := &entry{Feature: Feature{Name: name}}
+	e := &entry{Feature: Feature{Name: name, Daemons: p.daemons}, host: p.host}
+	p.complete = true
 	p.entries = append(p.entries, e)
 	switch m := flexTotals().FindStringSubmatch(rest); {
 	case p.isDown():
@@ -76,8 +81,7 @@ func (f *flexNet) claim(line string) (seats int64, ok bool) {
 		if i := strings.LastIndex(who, " (v"); i >= 0 && strings.HasSuffix(who, ")") {
 			who, version = who[:i], who[i+2:len(who)-1]
 		}
-		user, rest, _ := strings.Cut(who, " ")
-		machine, _, _ := strings.Cut(rest, " ")
+		user, machine := userAndMachine(who)
 		seats = 1
 		if count := flexSeats().FindStringSubmatch(m[4]); count != nil {
 			seats = number(count[1])
@@ -90,7 +94,32 @@ func (f *flexNet) claim(line string) (seats int64, ok bool) {
 		f.feature.Reserved += seats
 		return seats, true
 	}
-	return 0, strings.Contains(line, " queued for ")
+	if strings.Contains(line, " queued for ") {
+		f.feature.Queued++
+		return 0, true
+	}
+	return 0, false
+}
+
+// maxNameWords is how many words a user's name can have.
+const maxNameWords = 5
+
+// userAndMachine splits the beginning of a holder's line. Any of user, machine and display can have spaces, but the
+// display usually looks like one, or repeats the machine.
+func userAndMachine(who string) (user, machine string) {
+	words := strings.SplitN(who, " ", maxNameWords+3)
+	for i := 1; i <= maxNameWords && i+1 < len(words); i++ {
+		machine, next := strings.ToLower(host(words[i])), strings.ToLower(words[i+1])
+		if host(next) == machine || next == machine+"0.0" || display().MatchString(next) {
+			return strings.Join(words[:i], " "), words[i]
+		}
+	}
+	return words[0], append(words, "")[1]
+}
+
+func host(machine string) string {
+	short, _, _ := strings.Cut(machine, ".")
+	return short
 }
 
 // seemsCut judges a feature that no other follows. Lines need not explain the total, but then the empty line that

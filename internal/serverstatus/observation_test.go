@@ -17,7 +17,7 @@ func TestNamesOfFeatures(t *testing.T) {
 		status.Features = append(status.Features, serverstatus.Feature{Name: name, Issued: 1})
 	}
 	status.Features = append(status.Features, serverstatus.Feature{Name: "none"})
-	parts, skipped := status.Parts("cae", 0)
+	parts, skipped := status.Parts(serverstatus.Options{Server: "cae"})
 	var kept, left []string
 	for _, f := range parts[0].Features {
 		kept = append(kept, f.Name)
@@ -25,7 +25,7 @@ func TestNamesOfFeatures(t *testing.T) {
 	for _, x := range skipped {
 		left = append(left, x.Name)
 	}
-	if got, want := fmt.Sprint(kept, left), "[a_b map_edit "+longest+"] [a/b c/d c+d _e "+longest+"y none]"; got != want {
+	if got, want := fmt.Sprint(kept, left), "[a_b map_edit "+longest[7:]+"-295f53 "+longest+"] [a/b c/d c+d _e none]"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
@@ -44,7 +44,7 @@ func TestPartsFit(t *testing.T) {
 			}
 			status.Features = append(status.Features, f)
 		}
-		parts, skipped := status.Parts("cae", 0)
+		parts, skipped := status.Parts(serverstatus.Options{Server: "cae"})
 		from, features := "", 0
 		for _, part := range parts {
 			text, _ := json.Marshal(part)

@@ -22,16 +22,22 @@ var (
 type rlm struct {
 	vendors map[string]*vendor
 	vendor  *vendor
+	// previous is the last line outside any section.
+	previous string
 }
+
+// unnamed is the key of an ISV server whose first heading is missing.
+const unnamed = " "
 
 // vendor is an ISV server. It lists its pools, and later, unless it is idle, its holders.
 type vendor struct {
-	products map[string]*product
-	named    *product // has a pool whose figures are still to come
-	usage    bool     // the holders have begun, so all pools are known
-	holders  bool     // one has come
-	closed   bool     // an empty line has followed the last
-	torn     bool     // the text ends inside one of its lines
+	name, host string
+	products   map[string]*product
+	named      *product // has a pool whose figures are still to come
+	usage      bool     // the holders have begun, so all pools are known
+	holders    bool     // one has come
+	closed     bool     // an empty line has followed the last
+	torn       bool     // the text ends inside one of its lines
 }
 
 // product is the sum of the pools of one name.
@@ -45,11 +51,12 @@ type product struct {
 // rlmLine tells whether it has used up the line.
 func (p *parser) rlmLine(line string, torn bool) bool {
 	if m := rlmHeading().FindStringSubmatch(line); m != nil {
-		p.beginSection(m[1]+" "+m[3], m[2] == "usage")
+		p.beginSection(m[1], strings.ToLower(m[3]), m[2] == "usage")
 		return true
 	}
 	switch v := p.vendor; {
 	case v == nil:
+		return p.beginWithoutHeading(line, torn)
 	case line == "" && !torn:
 		v.closed = v.holders
 	case strings.HasPrefix(line, "---"), strings.HasPrefix(line, "rlmutil v"), strings.HasPrefix(line, "rlmstat v"):
@@ -64,9 +71,25 @@ func (p *parser) rlmLine(line string, torn bool) bool {
 	return false
 }
 
-func (p *parser) beginSection(key string, usage bool) {
+// beginWithoutHeading opens a section if a text begins with a pool.
+func (p *parser) beginWithoutHeading(line string, torn bool) bool {
+	previous := p.previous
+	p.previous = line
+	if len(p.vendors) > 0 || !rlmFigures().MatchString(line) || !rlmProduct().MatchString(previous) {
+		return false
+	}
+	p.beginSection("", "", false)
+	p.poolLine(p.vendor, previous)
+	return p.rlmLine(line, torn)
+}
+
+func (p *parser) beginSection(name, host string, usage bool) {
+	key := name + " " + host
 	p.breakOff()
 	p.isStatus = true
+	if first := p.vendors[unnamed]; usage && p.vendors[key] == nil && first != nil && !first.usage {
+		key = unnamed
+	}
 	if earlier := p.vendors[key]; earlier != nil {
 		if usage && !earlier.usage {
 			p.vendor, earlier.usage = earlier, true
@@ -74,21 +97,21 @@ func (p *parser) beginSection(key string, usage bool) {
 		}
 		earlier.finish() // a server that the license path names twice has no more seats for that
 	}
-	p.vendor = &vendor{products: map[string]*product{}, usage: usage}
+	p.vendor = &vendor{name: name, host: host, products: map[string]*product{}, usage: usage}
 	p.vendors[key] = p.vendor
 }
 
 func (p *parser) poolLine(v *vendor, line string) bool {
 	if m := rlmProduct().FindStringSubmatch(line); m != nil {
 		if v.named = v.products[m[1]]; v.named == nil {
-			v.named = &product{entry: entry{Feature: Feature{Name: m[1]}}}
+			v.named = &product{entry: entry{Feature: Feature{Name: m[1], Daemons: strings.Fields(v.name)}, host: v.host}}
 			v.products[m[1]] = v.named
 			p.entries = append(p.entries, &v.named.entry)
 		}
 		v.named.owed++
 		return true
 	}
-	if v.named == nil || !v.named.add(line) {
+	if v.named == nil || !v.named.addPool(line) {
 		return false
 	}
 	v.named.owed--
@@ -96,8 +119,8 @@ func (p *parser) poolLine(v *vendor, line string) bool {
 	return true
 }
 
-// add takes the figures of a pool, if the line has them.
-func (e *product) add(line string) bool {
+// addPool takes the figures of a pool, if the line has them.
+func (e *product) addPool(line string) bool {
 	m := rlmFigures().FindStringSubmatch(line)
 	if m == nil {
 		return rlmNoCount().MatchString(line)
@@ -113,6 +136,7 @@ func (e *product) add(line string) bool {
 	e.unexplained += used
 	e.Reserved += reserved
 	e.free += left - reserved
+	e.expireAfter("exp: ", line, count)
 	return true
 }
 
@@ -124,7 +148,11 @@ func (v *vendor) holder(line string, torn bool) bool {
 	}
 	handle := m[5] + rlmHandle().FindString(m[9])
 	v.holders, v.closed, v.torn = true, false, torn && handle == ""
-	if e := v.products[m[1]]; e != nil && !strings.Contains(strings.ToLower(m[9]), "queued") {
+	switch e := v.products[m[1]]; {
+	case e == nil:
+	case strings.Contains(strings.ToLower(m[9]), "queued"):
+		e.Queued++
+	default:
 		seats := min(number(m[6])+number(m[7]), maxSeats) // unreserved and reserved ones
 		e.Lines = append(e.Lines, Line{m[3], m[4], m[3] + " " + m[4], m[2] + " " + handle + " " + m[8], seats})
 		e.unexplained -= seats

@@ -10,6 +10,7 @@ import (
 	"io"
 	"strconv"
 	"strings"
+	"time"
 	"unicode"
 	"unicode/utf8"
 
@@ -35,8 +36,9 @@ const (
 
 // Status is what a server said. All its strings are valid UTF-8 without control characters.
 type Status struct {
-	Features []Feature // the counted features that were read completely, in the order of the text, each name once
+	Features []Feature // the counted features that were read completely, in the order of the text
 	Skipped  []Skipped // all the others, and repeats of a feature
+	Partial  bool      // the text covers several servers, and one of them is down
 }
 
 // Skipped is a feature that has no figures. Why is a clause such as "it is uncounted".
@@ -51,11 +53,19 @@ type Feature struct {
 	Name                    string
 	Issued, InUse, Reserved int64
 	Lines                   []Line // holders, in the order of the text; they need not add up to InUse
+	Queued                  int64  // requests in the server's own queue
+	// Daemons has the vendor daemon that serves it, or all that the text lists if it doesn't say which one does.
+	Daemons []string
+	// Qualified is true if another daemon has a feature of the same name.
+	Qualified bool
+	// Expiries has the seats that expire, by their last day. The zero time stands for never, and 0 seats for an
+	// unknown number. It is nil if the text has no date.
+	Expiries map[time.Time]int64
 }
 
 // Line is a holder's line. Equal lines each count.
 type Line struct {
-	User, Machine string // FlexNet's first two words, or RLM's user and host
+	User, Machine string // in FlexNet's lines, a guess if the user's name has spaces
 	Who           string // begins with the whole name of the user, which may have spaces
 	Mark          string // version, handle and start, which stay the same while the line lasts
 	Seats         int64  // from 0 to 1e9
@@ -74,18 +84,22 @@ type entry struct {
 	Feature
 	why         string // it is skipped
 	unexplained int64  // seats in use for which no line has come yet
+	host        string // of its server, if the text says
 }
 
 // parser knows both formats, since banners may be missing.
 type parser struct {
 	flexNet
 	rlm
+	daemonList
+	expiryTable
 	entries  []*entry
 	first    string // line of the text
 	isStatus bool
 	up       bool   // something runs under the latest banner: one server of three may be down
 	down     string // the first error under the latest banner
 	fault    string // the first error of a feature
+	partial  bool   // a server under an earlier banner is down
 }
 
 // Read reads a status in UTF-8, UTF-16 or Windows-1252, and refuses more than MaxBytes without reading further. Its
@@ -123,10 +137,12 @@ func Read(r io.Reader) (Status, error) {
 // line takes the next line. One that is torn has no line end, and may have lost more than that.
 func (p *parser) line(line string, torn bool) {
 	p.first = cmp.Or(p.first, line)
+	p.daemonLine(line)
 	switch {
-	case p.flexNetLine(line, torn), p.rlmLine(line, torn):
+	case p.tableLine(line, torn), p.flexNetLine(line, torn), p.rlmLine(line, torn):
 	case banner().MatchString(line):
 		p.breakOff()
+		p.partial = p.partial || p.isDown()
 		p.isStatus, p.up, p.down = true, false, ""
 	case running().MatchString(line):
 		p.up = true
@@ -143,24 +159,6 @@ func (p *parser) breakOff() {
 }
 
 func (p *parser) isDown() bool { return p.down != "" && !p.up }
-
-// status lets the first of a name count even if it is unreadable: another server's figures must not stand in for it.
-func (p *parser) status() (status Status) {
-	seen := map[string]bool{}
-	for _, e := range p.entries {
-		if seen[e.Name] {
-			e.why = repeated
-		}
-		seen[e.Name] = e.why != uncounted
-		if e.why != "" {
-			status.Skipped = append(status.Skipped, Skipped{e.Name, e.why, e.why != uncounted && e.why != repeated})
-			continue
-		}
-		e.Issued, e.InUse, e.Reserved = min(e.Issued, maxSeats), min(e.InUse, maxSeats), min(e.Reserved, maxSeats)
-		status.Features = append(status.Features, e.Feature)
-	}
-	return status
-}
 
 // refusal says what is wrong with a text that gave no figures, unless its skipped features do.
 func (p *parser) refusal() error {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 	"testing/iotest"
+	"time"
 	"unicode"
 	"unicode/utf8"
 
@@ -78,7 +79,7 @@ const rlmText = `rlm status on elm (port 4100), up 01:00:00
 
 	grind v2.0
 		count: 3, # reservations: 0, inuse: 0, exp: permanent
-	weave v1.0
+	twist v1.0
 		count: 500, # reservations: 0, inuse: 0, exp: permanent
 
 	-----
@@ -111,30 +112,35 @@ func forms(in string) map[string]string {
 
 func TestRead(t *testing.T) {
 	kim := Line{"kim", "rack", "kim rack", "v8.0 14 Sat 8/8 7:03", 1}
+	loom, mill := []string{"loom"}, []string{"mill"}
+	never := func(seats int64) map[time.Time]int64 { return map[time.Time]int64{{}: seats} }
 	for in, want := range map[string]Status{
-		flexText: {[]Feature{
-			{"weave", 30, 16, 3, []Line{
-				{"Zoë", "van", "Zoë van Dam desk-1 :0", "v7.2 11 Sat 8/8 7:01", 12},
+		flexText: {Features: []Feature{
+			{Name: "weave", Issued: 30, InUse: 16, Reserved: 3, Daemons: loom, Queued: 1, Lines: []Line{
+				{"Zoë van Dam", "desk-1", "Zoë van Dam desk-1 :0", "v7.2 11 Sat 8/8 7:01", 12},
 				{"ida", "desk-2", "ida desk-2 (v9) (x/1 2), start 1:11, 8 licenses", "v7.1 12 Sat 8/8/2026 7:02", 1},
 				kim,
 				kim,
 				{"lev", "rack", "lev rack", " 15 Sat 8/8 7:04", 1},
 			}},
-			{"dye", 9, 0, 4, nil},
-			{"spin", 1, 2, 0, []Line{{"ida", "desk-2", "ida desk-2 :0", "v1 17 Sat 8/8 7:06", 2}}},
-		}, []Skipped{
+			{Name: "dye", Issued: 9, Reserved: 4, Daemons: loom},
+			{Name: "spin", Issued: 1, InUse: 2, Daemons: loom, Lines: []Line{
+				{"ida", "desk-2", "ida desk-2 :0", "v1 17 Sat 8/8 7:06", 2},
+			}},
+		}, Skipped: []Skipped{
 			{"fire", `the license server reports "Cannot get users of fire: No such feature exists. (-5,222)"`, true},
 			{"glaze", `the license server reports "(Error: 4 licenses, unsupported by licensed server)"`, true},
 			{"look", uncounted, false},
 			{"weave", repeated, false},
 		}},
-		rlmText: {[]Feature{
-			{"weave", 86, 74, 3, []Line{
+		rlmText: {Features: []Feature{
+			{Name: "weave", Issued: 86, InUse: 74, Reserved: 3, Daemons: loom, Expiries: never(86), Lines: []Line{
 				{"ida@corp", "desk-2", "ida@corp desk-2", "v8.0 (v8.0) (7e) 08/08 07:02", 1},
 				{"Zoë van Dam", "desk-1", "Zoë van Dam desk-1", "v7.2 (handle: 7f) 08/08 07:01", 73},
 			}},
-			{"grind", 3, 0, 0, nil},
-		}, []Skipped{{"look", uncounted, false}, {"tokens", uncounted, false}, {"weave", repeated, false}}},
+			{Name: "grind", Issued: 3, Daemons: mill, Expiries: never(3)},
+			{Name: "twist", Issued: 500, Daemons: mill, Expiries: never(500)},
+		}, Skipped: []Skipped{{"look", uncounted, false}, {"tokens", uncounted, false}}},
 	} {
 		for name, form := range forms(in) {
 			if got, err := read(form); err != nil || !reflect.DeepEqual(got, want) {

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -57,6 +58,36 @@ func (s *Session) TimeOf(flag string, end bool) (time.Time, error) {
 		return at, s.Usagef("--%s: %v", flag, err)
 	}
 	return at, nil
+}
+
+// Period reads --from and --to. Each is zero without its flag.
+func (s *Session) Period() (from, to time.Time, err error) {
+	if s.IsSet("from") {
+		from, err = s.TimeOf("from", false)
+	}
+	if s.IsSet("to") && err == nil {
+		to, err = s.TimeOf("to", true)
+	}
+	if s.IsSet("to") && err == nil && !from.Before(to) {
+		err = s.Usagef("--from must be before --to")
+	}
+	return from, to, err
+}
+
+// FeaturesFlag chooses features of a FlexNet or RLM server.
+func FeaturesFlag() cli.Flag {
+	return &cli.StringFlag{Name: "features", Usage: "only the features that match `PATTERNS`, such as 'solver,mesh_*'"}
+}
+
+// Features reads FeaturesFlag.
+func (s *Session) Features() ([]string, error) {
+	patterns, err := s.List("features")
+	for _, pattern := range patterns {
+		if _, err := path.Match(pattern, ""); err != nil {
+			return nil, s.Usagef("--features: %.80q is not a name or a pattern such as mesh_*", pattern)
+		}
+	}
+	return patterns, err
 }
 
 // LongestDuration bounds the durations that have no limit of their own.

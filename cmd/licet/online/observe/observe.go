@@ -3,17 +3,13 @@ package observe
 
 import (
 	"cmp"
-	"context"
-	"crypto/sha256"
 	"fmt"
 	"os"
-	"slices"
 
 	"github.com/urfave/cli/v2"
 	"golang.org/x/term"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/signed"
@@ -26,15 +22,23 @@ func Command() *cli.Command {
 	return command.Verb{
 		Name: "observe", Usage: "monitor a FlexNet or RLM server",
 		Args: []string{"NAME", "[FILE]"}, Run: observe,
-		Flags: command.WriteFlags(&cli.StringFlag{
-			Name: "valid-for", Usage: "mark the pools as stale after `DURATION` without a new observation (default 5m)",
-		}),
-		About: "Reads the output of `lmutil lmstat -a` or `rlmutil rlmstat -a` from FILE or from a pipe, and\n" +
+		Flags: command.WriteFlags(
+			&cli.StringSliceFlag{
+				Name: "log", Usage: "also send the new lines of the server's debug log, whose files match `PATTERN`; you can repeat the flag",
+			},
+			command.FeaturesFlag(),
+			&cli.StringFlag{
+				Name: "valid-for", Usage: "mark the pools as stale after `DURATION` without a new observation (default 5m)",
+			}),
+		About: "Reads the output of `lmutil lmstat -a -i` or `rlmutil rlmstat -a` from FILE or from a pipe, and\n" +
 			"sends it to the cluster. Run it once a minute:\n\n" +
-			"  lmutil lmstat -a | licet observe ansys\n\n" +
+			"  lmutil lmstat -a -i | licet observe ansys --log /var/log/lmgrd.log\n\n" +
 			"Each counted feature becomes a monitored pool named NAME.FEATURE. If the server is down, the\n" +
 			"command fails and the pools become stale: they grant no seats until the next successful\n" +
-			"observation. See docs/flexnet-rlm.md for details.",
+			"observation.\n\n" +
+			"Only the debug log shows denials and short checkouts, so licet recommends no number of seats\n" +
+			"without --log. The cluster remembers how far the log has been read, also when it is rotated.\n" +
+			"See docs/flexnet-rlm.md for details.",
 	}.Command()
 }
 
@@ -45,11 +49,13 @@ type summary struct {
 	Issued uint64 `json:"issued"`
 	InUse  uint64 `json:"in_use"`
 	apiv1.Observed
-	Skipped []string `json:"skipped,omitempty"`
+	Ignored int         `json:"ignored,omitempty"`
+	Skipped []string    `json:"skipped,omitempty"`
+	Log     *logSummary `json:"log,omitempty"`
 }
 
 func observe(s *command.Session) error {
-	validFor, err := checkCall(s)
+	o, err := optionsOf(s)
 	if err != nil {
 		return err
 	}
@@ -66,54 +72,33 @@ func observe(s *command.Session) error {
 	}
 	// A status that can't be read has no features, and so makes the pools stale (rule O6).
 	status, unread := serverstatus.Read(source)
-	parts, skipped := status.Parts(s.Args[0], validFor)
-	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[summary], error) {
-		return send(ctx, c, parts, s.String("request-id"))
-	})
+	x := &sender{status: status, options: o, requestID: s.String("request-id"), dryRun: s.Bool("dry-run")}
+	if len(status.Features) > 0 {
+		x.logs = s.StringSlice("log")
+	}
+	a, err := command.Change(s, x.send)
 	switch {
 	case err != nil:
 		return err
 	case unread != nil:
 		return command.Failf(command.ExitRefused, a.Value.effect(s), "%v", unread)
 	}
-	return report(s, a.Value, skipped)
+	return cmp.Or(report(s, a.Value), x.logError)
 }
 
-func checkCall(s *command.Session) (validFor uint32, err error) {
+func optionsOf(s *command.Session) (o serverstatus.Options, err error) {
 	if len(s.Args) > 2 {
-		return 0, s.Usagef("expected one FILE, but got %d", len(s.Args)-1)
+		return o, s.Usagef("expected one FILE, but got %d; put a pattern for --log in quotes", len(s.Args)-1)
 	}
-	if err := signed.CheckName("NAME", s.Args[0]); err != nil {
-		return 0, s.Usagef("%v", err)
+	o.Server = s.Args[0]
+	if err := signed.CheckName("NAME", o.Server); err != nil {
+		return o, s.Usagef("%v", err)
 	}
-	return s.Whole("valid-for", noun.InSeconds, 1, fsm.MaxValidFor)
-}
-
-func send(ctx context.Context, c *client.Client, parts []apiv1.Observation, requestID string) (*client.Answer[summary], error) {
-	sum := summary{Server: parts[0].Server}
-	for i, part := range parts {
-		own := ctx
-		if i > 0 && requestID != "" {
-			own = client.WithRequestID(ctx, fmt.Sprintf("%x", sha256.Sum256([]byte(requestID+" "+part.From))))
-		}
-		a, err := c.Observe(own, part)
-		if client.CodeOf(err) == apiv1.CodeRouteNotFound {
-			return nil, command.Failf(command.ExitRefused, "Upgrade all nodes first.",
-				"this version of the cluster can't monitor license servers")
-		} else if err != nil {
-			return nil, err
-		}
-		sum.Stale, sum.Foreign = sum.Stale+a.Value.Stale, append(sum.Foreign, a.Value.Foreign...)
-		for _, f := range part.Features {
-			switch pool := fsm.WatchedPool(part.Server, f.Name); {
-			case slices.Contains(a.Value.Ended, pool):
-				sum.Skipped = append(sum.Skipped, f.Name+": its pool has expired")
-			case !slices.Contains(a.Value.Foreign, pool):
-				sum.Pools, sum.Issued, sum.InUse = sum.Pools+1, sum.Issued+f.Issued, sum.InUse+f.InUse
-			}
-		}
+	if o.Features, err = s.Features(); err != nil {
+		return o, err
 	}
-	return &client.Answer[summary]{Value: sum}, nil
+	o.ValidFor, err = s.Whole("valid-for", noun.InSeconds, 1, fsm.MaxValidFor)
+	return o, err
 }
 
 // effect says what a failed observation has done.
@@ -126,10 +111,7 @@ func (x summary) effect(s *command.Session) string {
 }
 
 // report prints what was skipped with the result and not as a warning, so that cron need not mail it each minute.
-func report(s *command.Session, x summary, skipped []serverstatus.Skipped) error {
-	for _, f := range skipped {
-		x.Skipped = append(x.Skipped, fmt.Sprintf("%.100s: %s", f.Name, f.Why))
-	}
+func report(s *command.Session, x summary) error {
 	if x.Pools+len(x.Foreign) == 0 {
 		return command.Failf(command.ExitRefused, x.effect(s),
 			"the status output has no feature that licet can monitor (%s)", noun.Some(x.Skipped))
@@ -139,6 +121,10 @@ func report(s *command.Session, x summary, skipped []serverstatus.Skipped) error
 		if x.Stale > 0 {
 			fields = append(fields, "stale", noun.Count(x.Stale, "pool")+" whose feature is missing or skipped")
 		}
+		if x.Ignored > 0 {
+			fields = append(fields, "ignored", noun.Count(x.Ignored, "feature")+" not chosen by --features")
+		}
+		fields = append(fields, x.Log.fields()...)
 		for _, line := range x.Skipped {
 			fields = append(fields, "skipped", line)
 		}

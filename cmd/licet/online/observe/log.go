@@ -1,0 +1,115 @@
+package observe
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/serverlog"
+	"github.com/licet/licet/internal/serverstatus"
+)
+
+// logSummary says what the command has found in the log.
+type logSummary struct {
+	// First is true if the log has never been read before. licet then starts at its end.
+	First      bool      `json:"first,omitempty"`
+	Checkouts  int       `json:"checkouts"`
+	Denials    int       `json:"denials"`
+	Unreadable int       `json:"unreadable,omitempty"`
+	Written    time.Time `json:"written"`
+	// Lacking has the features whose vendor daemon has no checkout in the log so far.
+	Lacking []string `json:"lacking,omitempty"`
+
+	examples []string
+}
+
+// sendWithLog sends the status with the log's new lines. If only the log is at fault, it sets logError.
+func (x *sender) sendWithLog(ctx context.Context, c *client.Client) (sum summary, err error) {
+	const attempts = 3
+	for range attempts {
+		sum, err = x.sendNews(ctx, c)
+		if client.CodeOf(err) != apiv1.CodeLogCursorMoved {
+			break
+		}
+	}
+	switch client.CodeOf(err) {
+	case apiv1.CodeLogCursorMoved:
+		x.logError = command.Failf(command.ExitRefused, "Use --log for this server on only one machine.",
+			"the status was sent without the log, because another observer keeps reading it")
+	case apiv1.CodeRouteNotFound, apiv1.CodeUnsupported, apiv1.CodeBadRequest:
+		x.logError = command.Failf(command.ExitRefused, "Upgrade all nodes, or leave out --log.",
+			"the status was sent without the log, which the cluster can't take: %v", err)
+	}
+	return sum, err
+}
+
+func (x *sender) sendNews(ctx context.Context, c *client.Client) (sum summary, err error) {
+	cursor, err := c.LogCursor(ctx, x.options.Server)
+	if err != nil {
+		return sum, err
+	}
+	news, err := serverlog.Follow(x.logs, cursor.Value.Cursor, time.Now())
+	if err != nil {
+		x.logError = command.Failf(command.ExitRefused, "Give --log the server's debug log, and let this user read it.",
+			"the status was sent without the log: %v", command.PathError(err))
+		return sum, nil
+	}
+	o := x.options
+	o.Logged = news.Daemons()
+	for _, o.Log = range x.status.Logs(o.Server, news) {
+		// A dry run doesn't move the cursor, so the cluster would reject what follows.
+		if sum, err = x.sendParts(ctx, c, o); err != nil || x.dryRun {
+			break
+		}
+	}
+	sum.Log = x.summaryOf(news)
+	return sum, err
+}
+
+func (x *sender) summaryOf(news *serverlog.News) *logSummary {
+	sum := &logSummary{
+		First: news.First, Written: news.Written.UTC(), Unreadable: news.Unreadable.Lines, examples: news.Unreadable.Examples,
+	}
+	for _, e := range news.Entries {
+		if e.Kind == serverlog.Out {
+			sum.Checkouts++
+		} else if e.Kind.IsDenial() {
+			sum.Denials++
+		}
+	}
+	for _, f := range x.status.Features {
+		if serverstatus.Matches(x.options.Features, f.Name) && !f.IsLogged(news.Daemons()) {
+			sum.Lacking = append(sum.Lacking, f.FullName())
+		}
+	}
+	slices.Sort(sum.Lacking)
+	return sum
+}
+
+// fields returns the names and values that the command prints. sum may be nil.
+func (sum *logSummary) fields() []string {
+	if sum == nil {
+		return nil
+	}
+	fields := []string{"log", fmt.Sprintf("%s, %s", noun.Count(sum.Checkouts, "new checkout"), noun.Count(sum.Denials, "new denial"))}
+	if sum.First {
+		fields[1] = "followed from now on"
+	}
+	switch {
+	case time.Since(sum.Written) > serverlog.SilentAfter:
+		fields = append(fields, "not logged", "the log was last written on "+sum.Written.Format(time.DateOnly)+
+			"; check that the server still writes to it")
+	case len(sum.Lacking) > 0:
+		fields = append(fields, "not logged", noun.Some(sum.Lacking)+": the log has no checkout of that vendor daemon yet")
+	}
+	if sum.Unreadable > 0 {
+		fields = append(fields, "unreadable", noun.Count(sum.Unreadable, "line")+": "+strings.Join(sum.examples, "; "))
+	}
+	return fields
+}

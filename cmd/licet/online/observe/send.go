@@ -1,0 +1,118 @@
+package observe
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/internal/serverstatus"
+)
+
+// sender sends one status, and the lines that the server's log has gained.
+type sender struct {
+	status  serverstatus.Status
+	options serverstatus.Options
+	// logs has the patterns of --log.
+	logs      []string
+	requestID string
+	dryRun    bool
+	// logError says why the status went without the log.
+	logError error
+}
+
+func (x *sender) send(ctx context.Context, c *client.Client) (*client.Answer[summary], error) {
+	if err := x.checkFeatures(); err != nil {
+		return nil, err
+	}
+	if len(x.logs) > 0 {
+		// Jobs wait for the status, so it is sent whatever is wrong with the log.
+		sum, err := x.sendWithLog(ctx, c)
+		if x.logError == nil {
+			return &client.Answer[summary]{Value: sum}, err
+		}
+	}
+	sum, err := x.sendParts(ctx, c, x.options)
+	return &client.Answer[summary]{Value: sum}, err
+}
+
+// checkFeatures keeps a misspelt --features from stopping the monitoring of all features.
+func (x *sender) checkFeatures() error {
+	parts, _ := x.status.Parts(x.options)
+	ignored := 0
+	for _, part := range parts {
+		if slices.ContainsFunc(part.Features, func(f apiv1.ObservedFeature) bool { return !f.Ignored }) {
+			return nil
+		}
+		ignored += len(part.Features)
+	}
+	unreadable := func(f serverstatus.Skipped) bool {
+		return f.Unreadable && serverstatus.Matches(x.options.Features, f.Name)
+	}
+	if ignored == 0 || slices.ContainsFunc(x.status.Skipped, unreadable) {
+		return nil
+	}
+	return command.Failf(command.ExitRefused, "Check the spelling. Nothing has changed.",
+		"--features %s matches none of the server's %d counted features", strings.Join(x.options.Features, ","), ignored)
+}
+
+// sendParts sends the status once.
+func (x *sender) sendParts(ctx context.Context, c *client.Client, o serverstatus.Options) (summary, error) {
+	parts, skipped := x.status.Parts(o)
+	sum := summary{Server: o.Server}
+	for _, part := range parts {
+		done, err := x.sendPart(ctx, c, part, o.Log)
+		if err != nil {
+			return sum, err
+		}
+		sum.add(part, done)
+	}
+	for _, f := range skipped {
+		sum.Skipped = append(sum.Skipped, fmt.Sprintf("%.100s: %s", f.Name, f.Why))
+	}
+	return sum, nil
+}
+
+func (x *sender) sendPart(
+	ctx context.Context, c *client.Client, part apiv1.Observation, log *apiv1.ObservedLog,
+) (apiv1.Observed, error) {
+	// Each request needs an id of its own.
+	if which := part.From; x.requestID != "" && (which != "" || log != nil) {
+		if log != nil {
+			which += " " + log.From
+		}
+		ctx = client.WithRequestID(ctx, fmt.Sprintf("%x", sha256.Sum256([]byte(x.requestID+" "+which))))
+	}
+	a, err := c.Observe(ctx, part)
+	if client.CodeOf(err) == apiv1.CodeBadRequest && log == nil {
+		// A node of an earlier release rejects the fields that it doesn't know.
+		a, err = c.Observe(ctx, serverstatus.Basic(part))
+	}
+	switch {
+	case client.CodeOf(err) == apiv1.CodeRouteNotFound:
+		return apiv1.Observed{}, command.Failf(command.ExitRefused, "Upgrade all nodes first.",
+			"this version of the cluster can't monitor license servers")
+	case err != nil:
+		return apiv1.Observed{}, err
+	}
+	return a.Value, nil
+}
+
+func (sum *summary) add(part apiv1.Observation, done apiv1.Observed) {
+	sum.Stale, sum.Foreign = sum.Stale+done.Stale, append(sum.Foreign, done.Foreign...)
+	for _, f := range part.Features {
+		switch pool := fsm.WatchedPool(part.Server, f.Name); {
+		case f.Ignored:
+			sum.Ignored++
+		case slices.Contains(done.Ended, pool):
+			sum.Skipped = append(sum.Skipped, f.Name+": its pool has expired")
+		case !slices.Contains(done.Foreign, pool):
+			sum.Pools, sum.Issued, sum.InUse = sum.Pools+1, sum.Issued+f.Issued, sum.InUse+f.InUse
+		}
+	}
+}
