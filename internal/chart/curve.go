@@ -18,6 +18,12 @@ func Curve(pool report.PoolVerdict, target report.Target, measure string) *Figur
 		Height: bottom + 24,
 		Legend: []Key{{"today", "current"}, {"mean", "recommended"}, {"limit", "target"}},
 	}
+	classes := map[int64]string{0: "today"}
+	if pool.Size == 0 {
+		// The current number of seats is unknown.
+		f.Legend, classes[0] = f.Legend[1:], ""
+	}
+	classes[pool.Change()] = "mean"
 	unit := " unserved"
 	height := func(x report.Scenario) float64 { return float64(x.Unmet) }
 	allowed := float64(target.MissedPerThousand*(points[0].Needs-points[0].Jobs-points[0].Held)) / 1000
@@ -47,7 +53,7 @@ func Curve(pool report.PoolVerdict, target report.Target, measure string) *Figur
 	}
 	for _, x := range points {
 		column := Box{Class: "peak", X: left(x.Size) + width/10, Width: width * 0.8, Y: y(height(x))}
-		if class := map[int64]string{0: "today", pool.Change(): "mean"}[x.More]; class != "" {
+		if class := classes[x.More]; class != "" {
 			column.Class, column.Y = class, min(column.Y, bottom-3)
 		}
 		column.Height = rounded(bottom-column.Y, 1)

@@ -20,11 +20,15 @@ func Week(week []report.WeekHour, measure string) *Figure {
 	for _, x := range week {
 		busiest, refusals = max(busiest, x.Average), max(refusals, x.Denials)
 	}
+	digits := 1
+	if busiest < 0.1 {
+		digits = 3
+	}
 	f := &Figure{
 		Kind:   "week",
 		Label:  "Average usage in " + measure + "s",
 		Height: 7*row + 20,
-		Legend: []Key{{"idle", "0"}, {"mean", decimal(busiest, 1)}},
+		Legend: []Key{{"idle", "0"}, {"mean", decimal(busiest, digits)}},
 	}
 	if refusals > 0 {
 		f.Legend = append(f.Legend, Key{"dot", "denials"})

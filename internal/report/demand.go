@@ -39,6 +39,8 @@ type Demand struct {
 	requests        int
 	open            map[needOf]*need
 	leases, tickets map[uint64]*need
+	// waitingThere has each user's requests in a monitored server's queue, the oldest first.
+	waitingThere map[needOf][]*need
 	// returned has the leases that ended at the last moment, which another may have replaced.
 	returned []endedLease
 	queuers  map[string]*queuer
@@ -94,7 +96,11 @@ func (d *Demand) Take(e *Event) {
 			n.left, n.moved = e.At.UnixMilli(), e.Code == movedOn
 		}
 	case Denied:
-		d.ask(e)
+		d.deny(e)
+	case queuedThere:
+		d.queueThere(e)
+	case dequeuedThere:
+		d.dequeueThere(e)
 	default:
 	}
 }
@@ -133,6 +139,9 @@ func (d *Demand) grant(e *Event) {
 		}
 	}
 	n := d.tickets[e.Ticket]
+	if len(d.waitingThere) > 0 && n == nil {
+		n = d.servedThere(e)
+	}
 	if n == nil {
 		if n = d.ask(e); n == nil {
 			return
@@ -140,8 +149,8 @@ func (d *Demand) grant(e *Event) {
 	}
 	n.began, n.numbers, d.leases[e.Lease] = max(e.At.UnixMilli(), d.start), e.lease.GetSeatNumbers(), n
 	if first := cmp.Or(n.first, n); first.met == 0 {
-		if first.met = n.began; first.code != "" && d.open[of(e)] == first {
-			delete(d.open, of(e))
+		if first.met = n.began; first.code != "" && d.open[d.of(e)] == first {
+			delete(d.open, d.of(e))
 		}
 	}
 }
@@ -158,20 +167,28 @@ func (d *Demand) end(e *Event) {
 	delete(d.leases, e.Lease)
 }
 
-func of(e *Event) needOf {
-	return needOf{e.Product, e.User, e.ask.Project, e.ask.Seat, e.ask.Job}
+func (d *Demand) of(e *Event) needOf {
+	of := needOf{e.Product, e.User, e.ask.Project, e.ask.Seat, e.ask.Job}
+	if of.job == "" && !d.onlyDenied && d.pool.GetWatch() != nil {
+		// A monitored server names no jobs. A replay that took a farm's jobs for one user's retries would lose demand.
+		of.job = e.Client
+	}
+	return of
 }
 
 // ask adds a request to the need that somebody still has, or to a new one. It returns nil for one that is left out.
 func (d *Demand) ask(e *Event) *need {
-	a := attempt{ask: e.ask, at: e.At.UnixMilli(), repeats: int64(min(e.Repeats, maxRepeats)), code: e.Code, ticket: e.Kind == Queued}
+	a := attempt{
+		ask: e.ask, at: e.At.UnixMilli(), repeats: int64(min(e.Repeats, maxRepeats)), code: e.Code,
+		ticket: e.Kind == Queued || e.Kind == queuedThere,
+	}
 	if d.line(e); a.at < d.start {
 		return d.add(&need{attempt: attempt{ask: asSaved(e), at: d.start, ticket: a.ticket}, older: true})
 	}
 	d.noteQueuer(e)
-	n := d.open[of(e)]
+	n := d.open[d.of(e)]
 	if n != nil && (n.moved || !n.goesOn(e, d.Within)) {
-		delete(d.open, of(e))
+		delete(d.open, d.of(e))
 		n = nil
 	}
 	if n != nil && n.queued == 0 {
@@ -183,7 +200,7 @@ func (d *Demand) ask(e *Event) *need {
 		return nil
 	}
 	if n = (&need{attempt: a, first: n, site: e.Site}); n.first == nil && a.code != "" {
-		d.open[of(e)] = n
+		d.open[d.of(e)] = n
 	}
 	return d.add(n)
 }
@@ -198,7 +215,7 @@ func (d *Demand) add(n *need) *need {
 // asSaved keeps of a request what a save of seats tells too, so that a replay is the same wherever the reading began.
 func asSaved(e *Event) *fsmpb.Checkout {
 	x := e.ask
-	if e.Kind == Queued {
+	if e.Kind == Queued || e.Kind == queuedThere {
 		return x
 	}
 	return &fsmpb.Checkout{Product: x.Product, User: e.User, Client: x.Client, Machine: x.Machine, Project: x.Project, Count: max(x.Count, 1)}

@@ -7,6 +7,8 @@
 // A timekeeper sorts the events into a sheet for each day. From those a Demand collects a pool's
 // needs, which denials count, and what-if and verdicts replay. need.go defines the words.
 //
+// AnalyseLog puts the debug log of a FlexNet or RLM server through the same steps.
+//
 // The package asks no cluster and reads no clock: time is that of the rows. Its memory grows with
 // the seats that are out, the needs of one pool, the days without a stored sheet and the length of
 // the answer. Only Figures is safe for concurrent use.

@@ -63,6 +63,9 @@ const (
 	Moved
 	// used: somebody had seats for as many milliseconds as Seats says. Only sheets have it.
 	used
+	// queuedThere and dequeuedThere: a request entered or left a monitored server's own queue. It has no ticket.
+	queuedThere
+	dequeuedThere
 )
 
 // movedOn is the code of a ticket that leaves for another pool's queue, and takes its need along.

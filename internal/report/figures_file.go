@@ -13,8 +13,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/google/renameio/v2"
 )
 
 // The figures of a day are a zip file. Its member "day.json" is a dayHeader, and each level has a
@@ -72,7 +70,7 @@ func storedDays(trail string) (list []time.Time) {
 // fields are the numbers of an Hour. Numbers 8 to 10 are the hours skipped before it, and the
 // milliseconds that it begins late and ends early. The later ones are 0 without watched pools, so
 // a version that doesn't know those never meets them.
-type fields [14]uint64
+type fields [15]uint64
 
 // run is the hours of one Label in one day.
 type run struct {
@@ -114,7 +112,7 @@ func (d *dayWriter) add(h *Hour) {
 	now := fields{
 		h.Peak, h.SeatMs, h.Denials, h.Scarce, h.Queued, h.WaitMs, h.Size, 0,
 		uint64(max(hour-r.next, 0)), uint64(max(h.From.Sub(start).Milliseconds(), 0)), uint64(max(hourMs-h.To.Sub(start).Milliseconds(), 0)),
-		h.unknownMs, h.fullMs, uint64(h.sight),
+		h.unknownMs, h.fullMs, uint64(h.sight), h.loggedMs,
 	}
 	if h.Gone {
 		now[7] = 1
@@ -164,7 +162,7 @@ func (d *dayWriter) write(trail string) error {
 	if err := errors.Join(err, archive.Close(), os.MkdirAll(dir, 0o700)); err != nil {
 		return err
 	}
-	return renameio.WriteFile(dayPath(trail, d.From), packed.Bytes(), 0o600, renameio.WithTempDir(dir))
+	return replaceFile(dayPath(trail, d.From), packed.Bytes())
 }
 
 // storedDay is a day's file with some of its levels unpacked.
@@ -285,7 +283,7 @@ func (d *storedDay) visit(from, to time.Time, visit func(*Hour)) {
 			if begins := start + int64(f[9]&smallMask); first <= begins && begins < end {
 				h.Label, h.From, h.To = r.Label, timeOf(begins), timeOf(start+hourMs-int64(f[10]&smallMask))
 				h.Peak, h.SeatMs, h.Denials, h.Scarce, h.Queued, h.WaitMs, h.Size, h.Gone = f[0], f[1], f[2], f[3], f[4], f[5], f[6], f[7] != 0
-				h.unknownMs, h.fullMs, h.sight = f[11], f[12], sight(f[13])
+				h.unknownMs, h.fullMs, h.sight, h.loggedMs = f[11], f[12], sight(f[13]), f[14]
 				visit(&h)
 			}
 		}

@@ -60,9 +60,9 @@ type Hour struct {
 	// Gone means that the pool or product no longer existed at the end.
 	Gone bool
 	// unknownMs is the time in which all its pools were stale. fullMs is the time in which a watched pool had no
-	// free seat, and is 0 in sums.
-	unknownMs, fullMs uint64
-	sight             sight
+	// room, and is 0 in sums. loggedMs is the time in which licet read the logs of all its watched pools.
+	unknownMs, fullMs, loggedMs uint64
+	sight                       sight
 }
 
 func (h *Hour) unknown() time.Duration {

@@ -289,7 +289,7 @@ func (h *hourReader) pass(x *Hour) {
 	if h.unknown.touch(x.From, x.To) {
 		return
 	}
-	h.sights.meet(x.sight, x.From, x.To)
+	h.sights.meet(x)
 	for l := range h.wanted.each {
 		switch {
 		case h.basis[l] != x.Level:

@@ -239,7 +239,10 @@ func (l *Ledger) change(c *fsmpb.SeatChange, ask *fsmpb.Checkout, o *fsmpb.Outco
 			l.linger(lease, l.lingersUntil(lease))
 		}
 	case fsmpb.SeatEvent_SEAT_EVENT_LEASE_ENDED:
-		l.end(c.Lease)
+		l.endAt(c.Lease, l.endOf(lease, c))
+	case fsmpb.SeatEvent_SEAT_EVENT_DENIAL_SEEN, fsmpb.SeatEvent_SEAT_EVENT_QUEUEING_SEEN,
+		fsmpb.SeatEvent_SEAT_EVENT_DEQUEUEING_SEEN:
+		l.requestSeen(c)
 	case fsmpb.SeatEvent_SEAT_EVENT_TICKET_BEGAN:
 		l.enqueue(o.GetTicket(), fsm.Code(c.Lacks))
 	case fsmpb.SeatEvent_SEAT_EVENT_PROJECT_CONVERTED:
@@ -399,15 +402,21 @@ func (l *Ledger) lingersUntil(x *Lease) time.Time {
 func (l *Ledger) linger(x *Lease, until time.Time) {
 	x.Lingering, x.Ends = true, until
 	l.noteLingering(x)
-	l.tellReturn(x)
+	l.tellReturn(x, l.End)
 }
 
-func (l *Ledger) tellReturn(x *Lease) {
-	l.tell(&Event{Kind: Returned, At: l.End, Pool: x.Pool, Product: x.Product, Site: l.pool(x.Pool).Pool.Site, User: x.User, Client: x.Client, Lease: x.ID})
+func (l *Ledger) tellReturn(x *Lease, at time.Time) {
+	l.tell(&Event{
+		Kind: Returned, At: at, Pool: x.Pool, Product: x.Product, Site: l.pool(x.Pool).Pool.Site,
+		User: x.User, Client: x.Client, Lease: x.ID,
+	})
 }
 
 // end removes a lease, and frees the seats that it still has.
-func (l *Ledger) end(id uint64) {
+func (l *Ledger) end(id uint64) { l.endAt(id, l.End) }
+
+// endAt is like end, for a lease whose holder was done at an earlier time.
+func (l *Ledger) endAt(id uint64, at time.Time) {
 	x := l.leases[id]
 	if x == nil {
 		return
@@ -424,7 +433,7 @@ func (l *Ledger) end(id uint64) {
 	if x.Lingering {
 		l.forgetLingering(x)
 	} else {
-		l.tellReturn(x)
+		l.tellReturn(x, at)
 	}
 }
 
@@ -458,7 +467,7 @@ func (l *Ledger) define(x *fsmpb.PoolRecord, deleted bool) {
 	for h := range moved {
 		l.hold(h, 0)
 	}
-	p.PoolRecord, p.deleted = x, deleted || x.Deleting
+	p.PoolRecord, p.deleted = x, deleted || x.Deleting || x.Watch.GetIgnored()
 	l.touch(p)
 	l.tell(&Event{Kind: Defined, At: l.End, Pool: x.Pool.Name, Site: x.Pool.Site, definition: x, deleted: p.deleted})
 	for h, seats := range moved {

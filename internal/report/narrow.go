@@ -3,6 +3,7 @@ package report
 import (
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/licet/licet/fsm"
@@ -20,6 +21,10 @@ func (r *reading) narrow() {
 				r.note("there is no vendor %s", r.q.Vendor)
 			}
 		}
+	}
+	if r.q.Server != "" {
+		prefix := fsm.WatchedPool(r.q.Server, "")
+		r.only(func(p *fsmpb.Pool) bool { return strings.HasPrefix(p.Name, prefix) })
 	}
 	units, pools := r.q.Product, map[string]bool{}
 	for name, stock := range r.unitPools {

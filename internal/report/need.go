@@ -9,8 +9,11 @@ import (
 
 // This file defines "full", "need" and "missed" for all reports.
 
-// full reports whether all seats were in use at some moment of the hour.
-func (h *Hour) full() bool { return h.fullMs > 0 || fsm.Full(h.Peak, h.Size) }
+// full reports whether all seats were in use at some moment of the hour. A monitored pool is also full if a request
+// didn't fit, because its requests may take several tokens each.
+func (h *Hour) full() bool {
+	return h.fullMs > 0 || fsm.Full(h.Peak, h.Size) || h.sight != granted && h.Scarce+h.Queued > 0
+}
 
 // need is one wish for seats. Somebody who is refused and asks again in time has the same need. Times are in
 // milliseconds since 1970, and 0 for what has not happened.

@@ -27,6 +27,8 @@ type Question struct {
 	Span
 	// Vendor chooses the pools of one vendor, whose products may have the names of another's.
 	Vendor string
+	// Server chooses the pools of one monitored server.
+	Server string
 	// By and Per are one of Choices; empty means the first.
 	By, Per      string
 	Within, Idle time.Duration

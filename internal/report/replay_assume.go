@@ -29,6 +29,9 @@ func (d *Demand) assume() {
 			n.holds = cmp.Or(int64(n.ask.BorrowDays)*24*hourMs, pick(others[n.at/hourMs%24], n), pick(others[24], n), hourMs)
 		}
 	}
+	if d.pool.GetWatch() != nil {
+		d.assumeCounts()
+	}
 }
 
 // experience returns the needs that have returned their seats, by the hour in which they asked and then for
@@ -101,10 +104,14 @@ func (d *Demand) fromContracts() uint64 {
 	if d.bare == 0 {
 		return 0
 	}
-	since := d.bare
 	if d.pool.GetPool().GetShared() {
-		since = 0
+		return d.peakSince(0)
 	}
+	return d.peakSince(d.bare)
+}
+
+// peakSince returns the most that the leases which had not ended by a time took at once.
+func (d *Demand) peakSince(since int64) uint64 {
 	var changes agenda
 	for _, n := range d.needs {
 		if n.began != 0 && cmp.Or(n.ended, latest) > since && d.isFor(n.ask.Product) {

@@ -7,12 +7,10 @@ import (
 	"hash/crc32"
 	"math"
 	"os"
-	"path/filepath"
 	"slices"
 	"sync"
 	"time"
 
-	"github.com/google/renameio/v2"
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/licet/licet/fsm"
@@ -108,8 +106,7 @@ func (x *sheet) write(path string) error {
 		index = appendText(index, g)
 	}
 	head := binary.BigEndian.AppendUint64(nil, uint64(len(index))<<32|uint64(crc32.ChecksumIEEE(index)))
-	// The unfinished file has names too, so it lies where KeepSheets finds it after a crash.
-	return renameio.WriteFile(path, slices.Concat(head, index, pages), 0o600, renameio.WithTempDir(filepath.Dir(path)))
+	return replaceFile(path, slices.Concat(head, index, pages))
 }
 
 // openSheet reads the index of a file into a buffer, and keeps the pages of some groups that pass a filter. The
@@ -191,7 +188,7 @@ func appendEvent(b []byte, date time.Time, e *Event) []byte {
 		// A machine without a name shares no seat, like a borrow.
 		second, _ = (&fsmpb.LeaseRecord{Seat: r.Seat, Sessions: r.Sessions, SeatNumbers: r.SeatNumbers, Borrow: r.Borrow || r.Seat == "" && names.Machine(e.Client) == "localhost"}).MarshalVTStrict()
 		fallthrough
-	case Denied, Queued:
+	case Denied, Queued, queuedThere, dequeuedThere:
 		first, _ = essentials(e.ask).MarshalVTStrict()
 	default:
 	}

@@ -30,6 +30,8 @@ func changeOf(e *Event) (c change, counts bool) {
 		c.seats = e.Seats
 	case Queued:
 		c.tickets, c.queued = 1, scarce(e.Code)
+	case queuedThere:
+		c.queued = true
 	case Moved:
 		c.tickets = 1
 	case Dequeued:
@@ -69,9 +71,11 @@ type meter struct {
 	// shares is how many shares feed it, and listed how many of them still exist.
 	shares, listed int
 	moved          bool
-	// sights counts the listed shares by their sight. reserved is what the server of a watched pool keeps.
-	sights   [lost + 1]int
-	reserved uint64
+	// sights counts the listed shares by their sight, and logged those whose server's log is read.
+	sights [lost + 1]int
+	logged int
+	// watch is that of the meter's pool. It means nothing in sums.
+	watch *fsmpb.Watch
 }
 
 type talliedPool struct {
@@ -86,7 +90,7 @@ type talliedPool struct {
 type share struct {
 	seats, tickets int64
 	size           uint64
-	listed         bool
+	listed, logged bool
 	sight          sight
 	meters         []*meter
 }
@@ -102,7 +106,7 @@ func (t *tally) take(c *change) {
 		return
 	}
 	// A ticket from a save began earlier.
-	queued := c.queued && c.ms >= t.now
+	queued := c.queued && (c.ms >= t.now || c.tickets == 0)
 	t.advance(c.ms)
 	if c.definition != nil {
 		t.define(c.pool, c.definition, c.deleted, c.ms)
@@ -157,7 +161,13 @@ func (m *meter) countWatched(ms uint64) {
 	}
 	if m.sights[lost] == m.listed {
 		m.unknownMs += ms
-	} else if m.Level&sums == 0 && m.seats > 0 && uint64(m.seats)+m.reserved >= m.Size {
+		return
+	}
+	if m.logged == m.listed-m.sights[granted] {
+		m.loggedMs += ms
+	}
+	taken := m.seats > 0 && uint64(m.seats)+m.watch.GetReserved() >= m.Size
+	if m.Level&sums == 0 && (taken || m.watch.GetNoRoom()) {
 		m.fullMs += ms
 	}
 }
@@ -209,11 +219,20 @@ func (t *tally) attach(p *talliedPool, product string) {
 			m.Size += s.size
 		}
 		if s.listed {
-			s.sight, m.reserved = sightOf(p.definition), p.definition.Watch.GetReserved()
-			m.listed++
-			m.sights[s.sight]++
+			m.watch = p.definition.Watch
+			s.sight, s.logged = sightOf(p.definition), m.watch.GetLogged()
+			m.list(s, 1)
 		}
 		s.meters = append(s.meters, m)
+	}
+}
+
+// list adds a share to the meter's counts, or takes it out if by is -1.
+func (m *meter) list(s *share, by int) {
+	m.listed += by
+	m.sights[s.sight] += by
+	if s.logged {
+		m.logged += by
 	}
 }
 
@@ -221,8 +240,7 @@ func (t *tally) detach(s *share) {
 	for _, m := range s.meters {
 		m.move(t.now, -s.seats, -s.tickets)
 		if m.shares--; s.listed {
-			m.listed--
-			m.sights[s.sight]--
+			m.list(s, -1)
 		}
 		if s.listed && m.Level&sums != 0 {
 			m.Size -= s.size

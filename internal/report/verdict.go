@@ -151,6 +151,18 @@ type poolUse struct {
 	// denials counts refusals of all kinds. inherited is the peak of the product's pools that are gone, whose
 	// people may come here.
 	denials, inherited uint64
+	log                logCoverage
+	// isFeature is true in a report on a server's log, whose reader knows of no pools. assumedSize is true if that
+	// report doesn't know the number of seats.
+	isFeature, assumedSize bool
+}
+
+// title is what sentences call the pool.
+func (x *poolUse) title() string {
+	if x.isFeature {
+		return "this feature"
+	}
+	return "pool " + x.Pool
 }
 
 func newPoolUse(product string) *poolUse {
@@ -162,6 +174,16 @@ func newPoolUse(product string) *poolUse {
 
 // Change is how many more seats the verdict advises for the pool, or fewer.
 func (x PoolVerdict) Change() int64 { return difference(x.More, x.Spare) }
+
+// NeedsDecision reports whether somebody should act on the verdict.
+func (x *Verdict) NeedsDecision() bool { return x.Advice != Keep && x.Advice != TooEarly }
+
+// ByUrgency orders verdicts for people: shortages first, then savings, each with the largest first, then the rest.
+func ByUrgency(a, b *Verdict) int {
+	order := []Advice{Buy, Move, Check, Drop, HardlyUsed, Keep, TooEarly}
+	return cmp.Or(cmp.Compare(slices.Index(order, a.Advice), slices.Index(order, b.Advice)),
+		cmp.Compare(b.Cost+b.Saving, a.Cost+a.Saving), cmp.Compare(b.Buy+b.Drop, a.Buy+a.Drop))
+}
 
 func (r *reading) verdict() error {
 	products, err := r.productUses()
@@ -268,8 +290,12 @@ func (r *reading) poolUses() (pools map[place]*poolUse, totals map[string]*daily
 		levels = PerPoolProduct
 		r.note("the recommendations cover only your pools, and a product's peak is the sum of those pools' peaks")
 	}
+	if r.q.Server != "" {
+		// Other servers may have features of the same names.
+		levels = PerPoolProduct
+	}
 	err = r.part(Span{Product: r.q.Product, From: r.q.From, To: r.q.To}, 20, func(part *reading) error {
-		if !r.scoped && r.q.Vendor != "" {
+		if !r.scoped && r.q.Vendor != "" && r.q.Server == "" {
 			// The vendor's products are picked afterwards, so that their peaks stay exact.
 			part.source.Covers, part.sights = nil, nil
 		}
@@ -322,6 +348,9 @@ func (x *poolUse) take(h *Hour) {
 	x.Pool, x.Site, x.contract, x.Size, x.gone = h.Pool, h.Site, h.Contract, h.Size, h.Gone
 	x.Peak, x.Refusals, x.denials = max(x.Peak, h.Peak), x.Refusals+h.Scarce+h.Queued, x.denials+h.Denials
 	x.Watched, x.FullHours = h.sight != granted, x.FullHours+float64(h.fullMs)/float64(hourMs)
+	if x.Watched {
+		x.log.take(h)
+	}
 	if h.Scarce+h.Queued > 0 {
 		x.shortHours = append(x.shortHours, h.From)
 	}

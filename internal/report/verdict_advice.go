@@ -145,20 +145,17 @@ func (j *judgement) where(is func(*poolUse) bool) []*poolUse {
 // unsolved reports whether people often lacked seats, and no replay showed what would help, or nobody who asked
 // ever got one.
 func (x *poolUse) unsolved() bool {
-	return x.Trial == nil && !x.Watched && x.shortDays() >= leastShortDays || x.Peak == 0 && x.denials > 0 && x.More == 0
+	return x.Trial == nil && !x.polled() && x.shortDays() >= leastShortDays || x.Peak == 0 && x.denials > 0 && x.More == 0
 }
 
-// mayShrink is false for a shared pool, which has no seats of its own, and for a young one, which hasn't shown its peak.
+// mayShrink is false for a shared pool, which has no seats of its own, and for a young or a polled one, which hasn't
+// shown its peak.
 func (x *poolUse) mayShrink() bool {
-	return x.covered >= leastDays*day && !x.shared() && !x.definition.GetEnded()
+	return x.covered >= leastDays*day && !x.shared() && !x.polled() && !x.definition.GetEnded()
 }
 
 // neverNeeded returns the seats beyond the pool's peak, of which it keeps one.
 func (x *poolUse) neverNeeded() uint64 {
-	// Observations miss short peaks, and the other server may keep seats for somebody.
-	if x.Watched && (x.FullDays > 0 || fewSeats*x.Peak > x.Size) {
-		return 0
-	}
 	return less(x.Size, max(x.Peak+x.inherited, 1))
 }
 
@@ -171,8 +168,11 @@ func (j *judgement) suffice() {
 		}
 	}
 	peak := fmt.Sprintf("usage peaked at %d of %s", j.Peak, counted(j.Owned, j.measure))
-	switch short := j.where(func(x *poolUse) bool { return x.Refusals > 0 && !x.Watched }); {
-	case used == 0:
+	polled := j.where((*poolUse).polled)
+	switch short := j.where(func(x *poolUse) bool { return x.Refusals > 0 }); {
+	case len(polled) > 0 && j.Drop == 0:
+		j.sayPolled(polled, peak)
+	case used == 0 && len(polled) == 0:
 		j.say(HardlyUsed, "Nobody has used this product in %d days. %s", j.Days, j.deeds())
 	case j.Drop > 0 && (fewSeats*j.Peak <= j.Seats || fewDays*used <= j.Days):
 		j.say(HardlyUsed, "This product is hardly used: it was in use on %s, and %s. %s",
@@ -181,10 +181,10 @@ func (j *judgement) suffice() {
 		j.say(Drop, "This product's %s, and fewer %ss would still meet the target. %s", peak, j.measure, j.deeds())
 	case slices.ContainsFunc(short, func(x *poolUse) bool { return x.best > 0 || x.Trial == nil }):
 		j.say(Keep, "%s short of seats on only a few days. %s", named(short, "was", "were"), buyNone)
-	case len(short) > 0 || slices.ContainsFunc(j.pools, func(x *poolUse) bool { return x.denials > 0 && !x.Watched }):
+	case len(short) > 0 || slices.ContainsFunc(j.pools, func(x *poolUse) bool { return x.denials > 0 }):
 		j.say(Keep, "Your current %ss meet the target. %s", j.measure, buyNone)
 	default:
-		j.say(Keep, "%s, and %s. %s", j.nobodyLacked(), peak, buyNone)
+		j.say(Keep, "Nobody had to wait for a seat, and %s. %s", peak, buyNone)
 	}
 }
 

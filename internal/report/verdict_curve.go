@@ -89,14 +89,15 @@ func (b *book) tryPools(products []*productUse) error {
 	for i, p := range products {
 		b.percent = max(b.percent, 100*i/len(products))
 		for _, x := range p.pools {
-			// A replay of a watched pool would lack everybody whom its server refused.
-			if x.Watched || p.covered < leastDays*day {
+			// A replay of a polled pool would lack everybody whom its server denied.
+			if x.polled() || p.covered < leastDays*day {
 				continue
 			}
 			d, err := b.demand(x.Pool, x.product, false)
 			if err != nil {
 				return cmp.Or(err, replays.Wait())
 			}
+			x.asAtServer(d)
 			d.Yield = func() error { return shared(0) }
 			replays.Go(func() (fault error) {
 				defer func() {

@@ -114,7 +114,7 @@ func (j *judgement) balance() {
 		j.elsewhere, j.Buy, j.Drop = less(j.Buy, buy), buy, less(j.bought, needed)
 	}
 	switch {
-	case j.Peak == 0 && denials == 0:
+	case j.Peak == 0 && denials == 0 && !slices.ContainsFunc(j.pools, (*poolUse).polled):
 		j.Drop, j.Unused = j.Owned, j.Owned
 	case j.Drop > 0 && slices.ContainsFunc(j.pools, func(x *poolUse) bool { return x.hindered || x.unsolved() }):
 		j.because(medium, "At the recorded usage you could drop %s, but the users who were denied may need more.",

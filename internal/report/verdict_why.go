@@ -32,7 +32,7 @@ func (j *judgement) explain() {
 			j.weighCurve(x)
 		case x.unsolved():
 			j.because(low, "Pool %s could not be simulated, because %s.", x.Pool, x.untried)
-		case !x.Watched:
+		case !x.polled():
 			j.because(medium, "Pool %s could not be simulated, because %s.", x.Pool, x.untried)
 		}
 		for _, setting := range slices.Sorted(maps.Keys(x.Held)) {
@@ -87,8 +87,8 @@ func (j *judgement) weighGrowth() {
 func (j *judgement) weighCurve(x *poolUse) {
 	t, pool := x.Trial, x.definition.Pool
 	if t.Until.Sub(t.From) < x.covered-2*day {
-		j.because(medium, "The simulation of pool %s only starts on %s, so the pool keeps enough seats for its peak.",
-			x.Pool, t.From.Format(time.DateOnly))
+		j.because(medium, "The simulation of %s only starts on %s, so it keeps enough seats for its peak.",
+			x.title(), t.From.Format(time.DateOnly))
 	}
 	switch {
 	case x.room > 0:
@@ -103,7 +103,7 @@ func (j *judgement) weighCurve(x *poolUse) {
 		j.because(medium, "Pool %s shares its seats with other pools or products, "+
 			"so more seats for them may also help.", x.Pool)
 	case t.Missed < 10 && t.At(0).Jobs == 0:
-		j.because(medium, "Pool %s left so few requests unserved that this may be chance.", x.Pool)
+		j.because(medium, "So few requests for %s went unserved that this may be chance.", x.title())
 	}
 }
 
@@ -113,14 +113,18 @@ func (j *judgement) curveWords(x *poolUse) string {
 	if today.Needs == 0 {
 		return "Nobody requested a seat."
 	}
-	words := fmt.Sprintf("With today's %s, %s.", counted(today.Size, j.measure), j.waiting(x, today))
-	if x.Change() != 0 {
-		words += fmt.Sprintf(" With %s, %s.", counted(advised.Size, j.measure), j.waiting(x, advised))
+	var sentences []string
+	if !x.assumedSize {
+		sentences = []string{fmt.Sprintf("With today's %s, %s.", counted(today.Size, j.measure), j.waiting(x, today))}
 	}
+	if x.Change() != 0 || x.assumedSize {
+		sentences = append(sentences, fmt.Sprintf("With %s, %s.", counted(advised.Size, j.measure), j.waiting(x, advised)))
+	}
+	words := strings.Join(sentences, " ")
 	oneFewer := fmt.Sprintf(" One %s fewer than that would %s", j.measure, j.priced("save %s a year, but ", j.Price))
 	switch served := difference(fewer.Unmet+fewer.reserved+fewer.JobsLost, advised.Unmet+advised.reserved+advised.JobsLost); {
 	case fewer.Size == 0 && advised.Size > 1:
-		words += " The pool needs that many for its largest request, or for seats that are reserved or requested by name."
+		words += " That many are needed for the largest request, or for seats that are reserved or requested by name."
 	case fewer.Size == 0:
 	case served > 0:
 		words += oneFewer + fmt.Sprintf("leave %s unserved.", counted(int(served), "more request"))

@@ -2,17 +2,17 @@ package report
 
 import (
 	"maps"
-	"math"
 	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
 // Reports count a watched pool like any other. This file has what they can't know of one: its use while it is stale,
-// and whom its server refused (rule O7).
+// and, without its server's log, the denials and short checkouts (rules O7, O8).
 
 // sight says how licet knows of the seats in an Hour.
 type sight uint64
@@ -60,26 +60,57 @@ func (l *Ledger) beginOutside(c *fsmpb.SeatChange) {
 	l.begin(x, c.Seats, &fsmpb.Checkout{Pool: c.Pool, Product: c.Product, User: c.User, Client: c.Client, Count: x.Lease.Count}, 0)
 }
 
+// endOf returns when a lease ended. For one of a monitored server, its log may have an earlier time than the row.
+func (l *Ledger) endOf(x *Lease, c *fsmpb.SeatChange) time.Time {
+	if x != nil && x.outside && c.Cause == fsmpb.SeatCause_SEAT_CAUSE_RETURNED {
+		return l.past(c.HeardMs)
+	}
+	return l.End
+}
+
+// loggedKinds has the kind of event for each request in a monitored server's log.
+var loggedKinds = map[fsmpb.SeatEvent]Kind{
+	fsmpb.SeatEvent_SEAT_EVENT_DENIAL_SEEN:     Denied,
+	fsmpb.SeatEvent_SEAT_EVENT_QUEUEING_SEEN:   queuedThere,
+	fsmpb.SeatEvent_SEAT_EVENT_DEQUEUEING_SEEN: dequeuedThere,
+}
+
+func (l *Ledger) requestSeen(c *fsmpb.SeatChange) {
+	kind := loggedKinds[c.Event]
+	ask := &fsmpb.Checkout{
+		Pool: c.Pool, Product: c.Product, User: c.User, Client: c.Client, Count: c.Asked, Queue: kind != Denied,
+	}
+	l.say(kind, ask, &Event{At: l.past(c.SinceMs), Code: fsm.Code(c.Lacks)})
+}
+
 // sights is what a report has met of watched pools. All its parts share one, which may be nil.
 type sights struct {
 	worst sight
 	// inRows is true if the rows have told of one.
 	inRows bool
+	// polled is true if licet had only the status of one for some time, and not its server's log.
+	polled bool
 	// from and to are the first and the last hour in which one was stale.
 	from, to time.Time
 }
 
-func (s *sights) meet(x sight, from, to time.Time) {
+func (s *sights) meet(h *Hour) {
 	if s == nil {
 		return
 	}
-	if s.worst = max(s.worst, x); x == lost {
-		if s.from.IsZero() || from.Before(s.from) {
-			s.from = from
+	s.worst = max(s.worst, h.sight)
+	s.polled = s.polled || h.polled()
+	if h.sight == lost {
+		if s.from.IsZero() || h.From.Before(s.from) {
+			s.from = h.From
 		}
-		s.to = later(s.to, to)
+		s.to = later(s.to, h.To)
 	}
 }
+
+// polled reports whether the hour has a monitored pool whose log was not read. Its events arrive later if the log is
+// missed for a moment, so a part of an hour doesn't count.
+func (h *Hour) polled() bool { return h.sight != granted && h.loggedMs == 0 && h.known() > 0 }
 
 // noteWatched says which of a report's pools are watched, and what it therefore doesn't know.
 func (r *reading) noteWatched() {
@@ -94,8 +125,8 @@ func (r *reading) noteWatched() {
 	for _, server := range slices.Sorted(maps.Keys(seen)) {
 		r.note("the pools of server %s are monitored, and were last updated at %s", server, moment(seen[server]))
 	}
-	if r.sights.worst != granted {
-		r.note("licet can't see a monitored server's denials, " +
+	if r.sights.polled {
+		r.note("without its log (`licet observe --log`), licet can't see a monitored server's denials, " +
 			"or seats that are checked out and in again between two observations")
 	}
 	if r.sights.worst == lost {
@@ -112,50 +143,9 @@ func (r *reading) watchedServers() map[string]time.Time {
 	}
 	for p, at := range r.source.State.Watched {
 		e := &Event{Pool: p.Name, Product: p.Products[0].Name}
-		if r.q.has(e) && (r.source.Covers == nil || r.source.Covers(p.Pool, at)) {
+		if r.q.has(e) && !p.Watch.Ignored && (r.source.Covers == nil || r.source.Covers(p.Pool, at)) {
 			seen[p.Watch.Server] = later(seen[p.Watch.Server], at)
 		}
 	}
 	return seen
-}
-
-// often reports whether a watched pool was full on enough recent days that somebody was probably refused.
-func (x *poolUse) often(until time.Time) bool {
-	return x.Watched && x.FullDays >= leastShortDays && until.Sub(x.fullDays[x.FullDays-leastShortDays]) <= 8*week*day
-}
-
-// weighWatched says what the recommendation for monitored pools is based on.
-func (j *judgement) weighWatched() {
-	for _, x := range j.where(func(x *poolUse) bool { return x.Watched }) {
-		j.because(medium, "Pool %s is monitored, and licet can't see the monitored server's denials. "+
-			"The recommendation is therefore based on how long the pool was full: %s.",
-			x.Pool, counted(x.fullHours(), "hour"))
-		if x.unknown >= time.Hour {
-			j.because(medium, "The pool's usage is unknown for %s.", counted(int(x.unknown/time.Hour), "hour"))
-		}
-	}
-}
-
-func (x *poolUse) fullHours() int { return int(math.Round(x.FullHours)) }
-
-// sayFull gives the verdict on a product whose watched pools were often full.
-func (j *judgement) sayFull(pools []*poolUse) {
-	hours := 0
-	for _, x := range pools {
-		hours += x.fullHours()
-	}
-	j.say(Check, "%s, for about %s in total. Before you buy more, check the monitored server's log for denials.",
-		wasFull(pools), counted(max(hours, 1), "hour"))
-}
-
-// nobodyLacked begins the verdict on a product for which licet refused nobody.
-func (j *judgement) nobodyLacked() string {
-	watched := j.where(func(x *poolUse) bool { return x.Watched })
-	switch {
-	case len(watched) == 0:
-		return "Nobody had to wait for a seat"
-	case slices.ContainsFunc(watched, func(x *poolUse) bool { return x.FullDays > 0 }):
-		return "This product was rarely seen at capacity in recent weeks"
-	}
-	return "This product was never seen at capacity"
 }

@@ -63,10 +63,13 @@ func TestStaleTimeIsUnknown(t *testing.T) {
 	}
 }
 
-// O7: the verdict on a watched pool rests on its full hours, and never claims that nobody was refused.
+// O7: the verdict on a watched pool rests on its full hours, and neither claims that nobody was denied nor
+// drops seats.
 func TestVerdictOnAWatchedPool(t *testing.T) {
 	t.Parallel()
-	for busy, want := range map[uint64]string{4: "full on 30 days, for about 60 hours in total", 3: "was never seen at capacity"} {
+	for busy, want := range map[uint64]string{
+		4: "full on 30 days, for about 60 hours in total", 3: "was never seen at capacity", 0: "can't tell how many seats",
+	} {
 		n := newNode(t)
 		// A cap binds only jobs, and doesn't make the server full.
 		n.see(0, 0)
@@ -77,10 +80,10 @@ func TestVerdictOnAWatchedPool(t *testing.T) {
 		for range 30 {
 			n.see(0, 1)
 			n.see(busy, 2)
-			n.see(2, 21)
+			n.see(min(busy, 2), 21)
 		}
 		v := mustAnswer(t, n.source(), report.Question{Kind: "verdict", Span: report.Span{Product: "fem", From: epoch}}).Verdicts[0]
-		if !strings.Contains(v.Sentence, want) || !strings.Contains(v.Why, "can't see the monitored server's denials") {
+		if !strings.Contains(v.Sentence, want) || !strings.Contains(v.Why, "is only polled") || v.Drop != 0 {
 			t.Errorf("%+v", v)
 		}
 	}

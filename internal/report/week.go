@@ -37,7 +37,11 @@ func (r *reading) week() error {
 		return err
 	}
 	zone := cmp.Or(r.q.Zone, time.UTC)
-	r.Week = weekOf(sums, zone)
+	var hours weekSums
+	for _, h := range sums {
+		hours.add(h, zone)
+	}
+	r.Week = hours.list()
 	if minute := r.Until.Truncate(time.Hour).In(zone).Minute(); minute != 0 {
 		r.note("licet counts in whole UTC hours, so in %s each hour begins %d minutes later than shown", zone, minute)
 	}
@@ -47,24 +51,29 @@ func (r *reading) week() error {
 	return nil
 }
 
-// weekOf sorts hours into the 168 of a week, from Monday 0:00 on.
-func weekOf(sums []*Hour, zone *time.Location) []WeekHour {
-	const hours = week * 24
-	var seatMs [hours]uint64
-	var covered [hours]time.Duration
-	list := make([]WeekHour, hours)
-	for _, x := range sums {
-		at := x.From.Truncate(time.Hour).In(zone)
-		i := (int(at.Weekday())+week-1)%week*24 + at.Hour()
-		seatMs[i], covered[i] = seatMs[i]+x.SeatMs, covered[i]+x.known()
-		list[i].Peak, list[i].Denials = max(list[i].Peak, x.Peak), list[i].Denials+x.Denials
-	}
-	for i := range list {
-		x := &list[i]
-		x.Weekday, x.Hour, x.Hours = time.Weekday((i/24 + 1) % week).String()[:3], i%24, covered[i].Hours()
-		if ms := covered[i].Milliseconds(); ms > 0 {
-			x.Average = float64(seatMs[i]) / float64(ms)
+// weekSums sorts hours into the 168 of a week, from Monday 0:00 on.
+type weekSums [week * 24]struct {
+	WeekHour
+	seatMs  uint64
+	covered time.Duration
+}
+
+func (w *weekSums) add(h *Hour, zone *time.Location) {
+	at := h.From.Truncate(time.Hour).In(zone)
+	x := &w[(int(at.Weekday())+week-1)%week*24+at.Hour()]
+	x.seatMs, x.covered = x.seatMs+h.SeatMs, x.covered+h.known()
+	x.Peak, x.Denials = max(x.Peak, h.Peak), x.Denials+h.Denials
+}
+
+func (w *weekSums) list() []WeekHour {
+	list := make([]WeekHour, len(w))
+	for i := range w {
+		x := w[i].WeekHour
+		x.Weekday, x.Hour, x.Hours = time.Weekday((i/24 + 1) % week).String()[:3], i%24, w[i].covered.Hours()
+		if ms := w[i].covered.Milliseconds(); ms > 0 {
+			x.Average = float64(w[i].seatMs) / float64(ms)
 		}
+		list[i] = x
 	}
 	return list
 }

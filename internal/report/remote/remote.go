@@ -18,7 +18,7 @@ func Ask(ctx context.Context, c *client.Client, q report.Question, progress func
 	}
 	_, err := c.Report(ctx, client.ReportQuestion{
 		Kind: q.Kind, Pool: q.Pool, Product: q.Product, From: q.From, To: q.To, By: q.By, Per: q.Per, Within: q.Within, Idle: q.Idle, Seats: q.More, Names: q.Names,
-		Zone: zone, Vendor: q.Vendor,
+		Zone: zone, Vendor: q.Vendor, Server: q.Server,
 	}, in, options...)
 	switch {
 	case err != nil:

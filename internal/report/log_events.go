@@ -1,0 +1,155 @@
+package report
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/internal/serverlog"
+)
+
+// logPlayer keeps track of who has a feature's seats, and passes its entries on as events.
+type logPlayer struct {
+	*loggedFeature
+	size  uint64
+	visit func(*Event)
+	// visitEntry, if set, is called before an entry's events, with the seats in use.
+	visitEntry func(e serverlog.Entry, used uint64)
+
+	held      map[uint32][]heldSeats
+	used      uint64
+	lastLease uint64
+	unmatched int
+	asks      map[askKey]*fsmpb.Checkout
+	// event is reused, because there can be millions.
+	event Event
+}
+
+type heldSeats struct{ lease, seats uint64 }
+
+type askKey struct {
+	holder uint32
+	seats  uint64
+	queue  bool
+}
+
+var noLeaseDetails = new(fsmpb.LeaseRecord)
+
+// play visits the events up to a time. The feature is stale during the gaps in its daemon's log.
+func (p *logPlayer) play(until time.Time) {
+	p.held, p.asks = map[uint32][]heldSeats{}, map[askKey]*fsmpb.Checkout{}
+	indexes := p.entries
+	if len(indexes) > 0 && len(p.daemon.starts) > 0 {
+		indexes = slices.Concat(indexes, p.daemon.starts)
+		slices.Sort(indexes)
+	}
+	for i, period := range p.daemon.periods {
+		if period.From > until.Unix() {
+			return
+		}
+		p.define(period.From, false)
+		for len(indexes) > 0 && p.log.Entries[indexes[0]].At <= min(period.Until, until.Unix()) {
+			p.take(p.log.Entries[indexes[0]])
+			indexes = indexes[1:]
+		}
+		if i+1 < len(p.daemon.periods) && period.Until < until.Unix() {
+			p.freeAll(period.Until)
+			p.define(period.Until, true)
+		}
+	}
+}
+
+func (p *logPlayer) tell(at int64, e Event) {
+	p.event = e
+	p.event.At, p.event.Pool, p.event.Product = time.Unix(at, 0).UTC(), p.Feature, p.Feature
+	if e.ask != nil {
+		p.event.User, p.event.Client = e.ask.User, e.ask.Client
+	}
+	p.visit(&p.event)
+}
+
+func (p *logPlayer) define(at int64, stale bool) {
+	watch := &fsmpb.Watch{Reserved: p.reserved, Logged: true, Stale: stale}
+	p.tell(at, Event{Kind: Defined, definition: serverPool(p.Feature, p.Feature, p.size, watch)})
+}
+
+func (p *logPlayer) askOf(holder uint32, seats uint64, queue bool) *fsmpb.Checkout {
+	key := askKey{holder, seats, queue}
+	if p.asks[key] == nil {
+		who := p.log.Holders[holder]
+		p.asks[key] = &fsmpb.Checkout{Product: p.Feature, User: lower(who.User), Client: who.Host, Count: seats, Queue: queue}
+	}
+	return p.asks[key]
+}
+
+func (p *logPlayer) take(e serverlog.Entry) {
+	if e.Kind == serverlog.Started {
+		p.freeAll(e.At)
+		return
+	}
+	if p.visitEntry != nil {
+		p.visitEntry(e, p.used)
+	}
+	switch seats := uint64(e.Seats); e.Kind {
+	case serverlog.Out, serverlog.Added:
+		p.checkOut(e.At, e.Holder, seats)
+	case serverlog.In:
+		p.checkIn(e.At, e.Holder, seats)
+	default:
+		seen, code := fsm.LoggedRequest(e.Kind.Name())
+		kind := loggedKinds[seen]
+		p.tell(e.At, Event{Kind: kind, Code: code, ask: p.askOf(e.Holder, seats, kind != Denied)})
+	}
+}
+
+func (p *logPlayer) checkOut(at int64, holder uint32, seats uint64) {
+	if seats == 0 {
+		return
+	}
+	p.lastLease++
+	p.used += seats
+	p.held[holder] = append(p.held[holder], heldSeats{p.lastLease, seats})
+	p.tell(at, Event{Kind: Taken, Seats: int64(seats & math.MaxUint32)})
+	p.tell(at, Event{Kind: Granted, Lease: p.lastLease, ask: p.askOf(holder, seats, false), lease: noLeaseDetails})
+}
+
+// checkIn frees at most as many seats as the holder has. It prefers a checkout of that size, and else the oldest.
+func (p *logPlayer) checkIn(at int64, holder uint32, seats uint64) {
+	const lookedAt = 64
+	held := p.held[holder]
+	if i := slices.IndexFunc(held[:min(len(held), lookedAt)], func(x heldSeats) bool { return x.seats == seats }); i > 0 {
+		found := held[i]
+		copy(held[1:], held[:i])
+		held[0] = found
+	}
+	var kept uint64
+	for ; seats > 0 && len(held) > 0; held = held[1:] {
+		p.free(at, held[0])
+		seats, kept = less(seats, held[0].seats), less(held[0].seats, seats)
+	}
+	p.held[holder] = held
+	if len(held) == 0 {
+		delete(p.held, holder)
+	}
+	if seats > 0 {
+		p.unmatched++
+	}
+	p.checkOut(at, holder, kept)
+}
+
+func (p *logPlayer) free(at int64, x heldSeats) {
+	p.used -= x.seats
+	p.tell(at, Event{Kind: Taken, Seats: -int64(x.seats & math.MaxUint32)})
+	p.tell(at, Event{Kind: Returned, Lease: x.lease})
+}
+
+func (p *logPlayer) freeAll(at int64) {
+	for _, held := range p.held {
+		for _, x := range held {
+			p.free(at, x)
+		}
+	}
+	clear(p.held)
+}

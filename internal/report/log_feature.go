@@ -1,0 +1,269 @@
+package report
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/internal/serverlog"
+)
+
+// loggedFeature is a feature of a log while it is analysed.
+type loggedFeature struct {
+	FeatureUsage
+	log    *serverlog.Log
+	name   string
+	daemon *loggedDaemon
+	// entries has the indexes of its entries in the log.
+	entries  []uint32
+	reserved uint64
+	// inUse is true if the server's status shows a checkout.
+	inUse bool
+	// unmatched counts the check-ins for which the log has no checkout.
+	unmatched int
+	// largest is the most seats that one checkout has taken.
+	largest uint64
+
+	// The rest is for the 12 months on which the recommendation is based.
+	year Span
+	use  *poolUse
+	// lacked counts the denials for lack of seats, and withRoom those for which the log shows enough free seats.
+	lacked, withRoom int
+}
+
+// analyse plays the feature's entries twice: for its figures, and then for the recommendation.
+func (f *loggedFeature) analyse(ctx context.Context, a *LogReport, zone *time.Location) error {
+	periods := f.daemon.periods
+	until := time.Unix(min(periods[len(periods)-1].Until, a.Until.Unix()), 0).UTC()
+	from := later(a.From, time.Unix(periods[0].From, 0).UTC())
+	if until.Before(from) {
+		f.Seats = 0
+		return nil
+	}
+	// The last line is part of the report.
+	until = until.Add(time.Second)
+	f.year, f.use = Span{Pool: f.Feature, From: later(from, YearBefore(until))}, newPoolUse(f.Feature)
+	if err := cmp.Or(ctx.Err(), f.measure(from, until, cmp.Or(zone, time.UTC))); err != nil {
+		return err
+	}
+	f.Advice, f.Sentence = f.whyNoRecommendation()
+	if f.Sentence == "" {
+		f.recommend(ctx, a.Target, until)
+	}
+	return ctx.Err()
+}
+
+// measure counts the feature's lines, its use of seats and its true denials.
+func (f *loggedFeature) measure(from, until time.Time, zone *time.Location) error {
+	usage := &Usage{Step: day}
+	if until.Sub(from) <= 3*day {
+		usage.Step = time.Hour
+	}
+	var hours weekSums
+	t := &tally{Span: Span{From: from}, levels: PerPoolProduct, visit: func(h *Hour) {
+		f.Peak = max(f.Peak, h.Peak)
+		usage.Take(h)
+		hours.add(h, zone)
+		if h.To.After(f.year.From) {
+			f.use.take(h)
+		}
+	}}
+	denials, users := &denialCounter{Span: Span{Pool: f.Feature, From: from}, until: until}, map[uint32]bool{}
+	player := &logPlayer{loggedFeature: f, size: f.Seats}
+	player.visit = func(e *Event) {
+		t.event(e)
+		denials.take(e)
+	}
+	player.visitEntry = func(e serverlog.Entry, used uint64) {
+		if e.At >= from.Unix() {
+			users[e.Holder] = true
+			f.count(e, used)
+		}
+	}
+	player.play(until.Add(-time.Second))
+	f.unmatched = player.unmatched
+	err := cmp.Or(t.finish(until), denials.flush())
+	for _, x := range denials.Counts() {
+		f.True += x.True
+		f.Scarce += x.True * one(x.Scarce)
+	}
+	f.Users, f.Week = f.countUsers(users), hours.list()
+	if err == nil {
+		f.Points, err = usage.Points(until)
+	}
+	return err
+}
+
+func (f *loggedFeature) count(e serverlog.Entry, used uint64) {
+	f.Last = time.Unix(e.At, 0).UTC()
+	f.First = cmp.Or(f.First, f.Last)
+	f.Checkouts += one(e.Kind == serverlog.Out)
+	f.Denials += one(e.Kind.IsDenial())
+	f.Queued += one(e.Kind == serverlog.Queued)
+	f.Substituted += one(e.Kind == serverlog.Substituted)
+	if e.Kind == serverlog.Out {
+		f.largest = max(f.largest, uint64(e.Seats))
+	}
+	if e.Kind == serverlog.NoSeat && f.year.covers(f.Last) {
+		f.lacked++
+		if used+f.reserved+max(uint64(e.Seats), f.largest, 1) <= f.Seats {
+			f.withRoom++
+		}
+	}
+}
+
+func (f *loggedFeature) countUsers(holders map[uint32]bool) int {
+	users := map[string]bool{}
+	for holder := range holders {
+		users[lower(f.log.Holders[holder].User)] = true
+	}
+	return len(users)
+}
+
+// denialCounter counts denials in batches, because a log can have more than a Demand keeps.
+type denialCounter struct {
+	Denials
+	Span
+	until  time.Time
+	demand *Demand
+	err    error
+}
+
+func (c *denialCounter) take(e *Event) {
+	if c.demand == nil {
+		c.demand = &Demand{Span: c.Span, Within: UsualWithin, onlyDenied: true}
+	}
+	c.demand.Take(e)
+	if c.demand.requests >= MaxNeeds/2 {
+		c.err = c.flush()
+	}
+}
+
+func (c *denialCounter) flush() error {
+	d := c.demand
+	if d == nil || c.err != nil {
+		return c.err
+	}
+	c.demand = nil
+	return c.Add(d, c.until)
+}
+
+// whyNoRecommendation says why the log doesn't show how many seats are needed, or returns no sentence. The advice is
+// Check if the administrator can do something about that.
+func (f *loggedFeature) whyNoRecommendation() (Advice, string) {
+	const fewCheckouts = 10
+	switch d := f.daemon; {
+	case d.outs == 0:
+		return Check, "The log has no checkouts at all. If the options file has NOLOG OUT, remove that."
+	case d.ins == 0 && d.outs >= fewCheckouts:
+		return Check, "The log has no check-ins at all, so the peak is too high. If the options file has NOLOG IN, remove that."
+	case f.Seats > 0 && f.use.Peak > f.Seats:
+		return Check, fmt.Sprintf("The log shows %d seats in use, but the server has only %d. If it had more before, "+
+			"use --from. Otherwise checkouts share seats or check-ins are missing, and the log can't tell how many you need.",
+			f.use.Peak, f.Seats)
+	case f.use.Peak > 0:
+	case f.use.denials+f.use.Refusals > 0:
+		return "", "All requests were denied, so the log can't tell how many seats you need."
+	case f.unmatched > 0 || f.inUse:
+		return "", "Its seats were checked out before the log begins. Add the older log files."
+	}
+	return "", ""
+}
+
+// recommend replays the feature's demand. If its seats are unknown, it starts from the peak.
+func (f *loggedFeature) recommend(ctx context.Context, target Target, until time.Time) {
+	x := f.use
+	x.Size, x.isFeature, x.assumedSize = cmp.Or(f.Seats, x.Peak, 1), true, f.Seats == 0
+	if x.covered >= leastDays*day {
+		d := f.demand(x.Size, until)
+		d.Yield = ctx.Err
+		if err := x.try(d, target, until); err != nil {
+			x.untried, x.Trial, x.More, x.Spare = err.Error(), nil, 0, 0
+		}
+	}
+	product := &productUse{
+		productKey: productKey{name: f.Feature}, measure: "seat", pools: []*poolUse{x}, dailyUse: x.dailyUse,
+		unpooled: map[string]uint64{},
+	}
+	v := product.judge(Verdict{Target: target}, until)
+	f.Advice, f.Sentence = v.Advice, v.Sentence
+	if v.Advice == TooEarly || x.Trial == nil {
+		return
+	}
+	f.Pool, f.Needed = v.Pools[0], new(less(v.Seats+v.Buy, v.Drop))
+	f.Sentence, f.Sure, f.Why = f.sentence(v), v.Sure, strings.TrimSpace(f.Pool.Why+" "+v.Why)
+	if f.Seats == 0 {
+		f.Advice, f.Pool.Size = "", 0
+	}
+	if 2*f.withRoom > f.lacked {
+		f.Sure = "low"
+		f.Why += fmt.Sprintf(" %d of %s happened while the log shows free seats. The server had fewer seats then, or "+
+			"some are reserved or of another version. Check that before you decide.", f.withRoom, counted(f.lacked, "denial"))
+	}
+}
+
+// demand collects the year's requests, or the latest of them if there are more than a replay takes.
+func (f *loggedFeature) demand(size uint64, until time.Time) *Demand {
+	d := &Demand{Span: f.year, Within: UsualWithin}
+	requests := 0
+	for _, i := range slices.Backward(f.entries) {
+		e := f.log.Entries[i]
+		if e.At < until.Unix() && e.Kind != serverlog.In {
+			requests++
+		}
+		if requests > MaxNeeds*3/4 {
+			d.From = later(d.From, time.Unix(e.At+1, 0).UTC())
+			break
+		}
+	}
+	// What was checked out before then still takes seats.
+	earlier := map[uint64]Event{}
+	player := &logPlayer{loggedFeature: f, size: size, visit: func(e *Event) {
+		switch early := e.At.Before(d.From); {
+		case early && e.Kind == Granted:
+			earlier[e.Lease] = *e
+		case early && e.Kind == Returned:
+			delete(earlier, e.Lease)
+		case early && e.Kind != Defined:
+		default:
+			if !early {
+				takeAll(d, earlier)
+			}
+			d.Take(e)
+		}
+	}}
+	player.play(until.Add(-time.Second))
+	takeAll(d, earlier)
+	return d
+}
+
+// takeAll moves events into a Demand, in the order of their leases.
+func takeAll(d *Demand, events map[uint64]Event) {
+	if len(events) == 0 {
+		return
+	}
+	for _, lease := range slices.Sorted(maps.Keys(events)) {
+		d.Take(new(events[lease]))
+	}
+	clear(events)
+}
+
+// sentence gives the recommendation in the words of a renewal.
+func (f *loggedFeature) sentence(v Verdict) string {
+	needed, peak := counted(*f.Needed, "seat"), fmt.Sprintf("Usage peaked at %d.", v.Peak)
+	switch {
+	case v.Peak == 0:
+		return fmt.Sprintf("Nobody has used this feature in %d days, so you needn't renew it.", v.Days)
+	case f.Seats == 0:
+		return fmt.Sprintf("You need %s. %s", needed, peak)
+	case v.Buy > 0:
+		return fmt.Sprintf("You need %s, so buy %d more.", needed, v.Buy)
+	case v.Drop > 0:
+		return fmt.Sprintf("Renew %d of your %d seats, and drop %d. %s", *f.Needed, f.Seats, v.Drop, peak)
+	}
+	return fmt.Sprintf("Renew your %s. %s", needed, peak)
+}
