@@ -355,6 +355,13 @@ groups:
           summary: "licet has no recent data for {{ $value }} pools of the monitored license server {{ $labels.server }}"
           description: "licet doesn't know how many seats are free there, so jobs are waiting and reports leave this period out."
           next: "Check that license server, and the job that runs `licet observe`. `licet doctor` lists the pools. Delete any pool whose feature no longer exists on the server."
+      - alert: LicetLicensesEnd
+        expr: min by (job, server) (licet_pool_license_end_timestamp_seconds - time() > 0) < 30 * 86400
+        labels: {severity: info}
+        annotations:
+          summary: "Licenses of the monitored license server {{ $labels.server }} expire in {{ $value | humanizeDuration }}"
+          description: "That server will then deny checkouts of those licenses."
+          next: "`licet doctor` lists the pools. Get a new license file from the vendor, and install it on that server."
       - alert: LicetSeriesOmitted
         expr: max by (job) (licet_pool_series_omitted) > 0
         labels: {severity: info}

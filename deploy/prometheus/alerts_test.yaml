@@ -449,6 +449,16 @@ tests:
       - eval_time: 10m
         expr: 'ALERTS{alertname="LicetSeriesOmitted", alertstate="firing"}'
         exp_samples: [{labels: 'ALERTS{alertname="LicetSeriesOmitted",alertstate="firing",severity="info",job="licet"}', value: 1}]
+  - name: LicetLicensesEnd
+    interval: 1m
+    input_series:
+      - {series: 'licet_pool_license_end_timestamp_seconds{job="licet",instance="a:1",server="cae",pool="cae.solver"}', values: '9000000x5 86400x5'}
+      - {series: 'licet_pool_license_end_timestamp_seconds{job="licet",instance="a:1",server="cae",pool="cae.old"}', values: '0x11'}
+    promql_expr_test:
+      - {eval_time: 3m, expr: 'ALERTS{alertname="LicetLicensesEnd", alertstate="firing"}', exp_samples: []}
+      - eval_time: 9m
+        expr: 'ALERTS{alertname="LicetLicensesEnd", alertstate="firing"}'
+        exp_samples: [{labels: 'ALERTS{alertname="LicetLicensesEnd",alertstate="firing",severity="info",job="licet",server="cae"}', value: 1}]
   - name: LicetPoolsStale
     interval: 1m
     input_series:

@@ -255,6 +255,17 @@ func (v *visit) layOut(p *page) {
 	}
 }
 
+// asFile returns a page as one file of HTML, which needs no node. Its tables must not be sortable.
+func (v *visit) asFile(p *page) ([]byte, error) {
+	v.layOut(p)
+	style, err := files.ReadFile("console.css")
+	charts, failed := files.ReadFile("chart.css")
+	saved := frame{page: p, Style: template.CSS(append(style, charts...))} //nolint:gosec // G203: they are our own files
+	var out bytes.Buffer
+	err = cmp.Or(err, failed, layout().ExecuteTemplate(&out, "page.html", saved))
+	return out.Bytes(), err
+}
+
 func (v *visit) draw(p *page) {
 	frame := frame{page: p, Who: v.name(), Zone: v.zone.String(), At: v.now.In(v.zone).Format(time.TimeOnly), Node: v.seen.Node, Index: v.seen.Index}
 	frame.Menu, frame.Tabs = v.menu()

@@ -69,7 +69,7 @@ func productLinks(x apiv1.Pool) (c cell) {
 // trouble is "fail" for an active pool in which people wait, or that refuses them although its own
 // seats are not all taken. It is "warn" for one that is just full.
 func trouble(x apiv1.Pool) (level string) {
-	if x.State != apiv1.PoolStateActive {
+	if x.State != apiv1.PoolStateActive || x.Watch != nil && x.Watch.Ignored {
 		return ""
 	}
 	for _, p := range noun.ProductsOf(x) {
@@ -114,6 +114,12 @@ func (v *visit) noteLimits(p *page, x *apiv1.Pool) {
 	for _, w := range noun.StaleServers([]apiv1.Pool{*x}) {
 		p.note("fail",
 			nil, "This pool's data is stale: the page shows the last known state, and jobs can't get seats. %s", w.Next)
+	}
+	for _, w := range noun.ExpiringLicenses([]apiv1.Pool{*x}, v.now) {
+		p.note("warn", nil, "%s %s", sentence(w.What), w.Next)
+	}
+	if x.Watch != nil && x.Watch.Ignored {
+		p.note("warn", nil, "licet no longer monitors this feature, because --features of licet observe leaves it out.")
 	}
 	if x.Watch != nil && x.Watch.Stale {
 		return
@@ -196,7 +202,8 @@ func poolPage(v *visit) (*page, error) {
 
 // watched says which server a monitored pool belongs to, and how old its data is.
 func (v *visit) watched(x *apiv1.Watch) string {
-	return "monitored on server " + x.Server + " and last seen " + v.momentOr(x.Seen, "just now")
+	words := "monitored on server " + x.Server + " and last seen " + v.momentOr(x.Seen, "just now")
+	return noun.Joined(". Its licenses are valid: ", words, strings.Join(noun.LicenseTerms(x), "; "))
 }
 
 // switchPool is a form that does something to a whole pool.

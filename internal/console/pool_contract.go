@@ -101,6 +101,9 @@ func (v *visit) noteSupplies(p *page) error {
 	}
 	// These stop jobs, so they come first.
 	p.Notes, found.Notes = append(found.Notes, p.Notes...), nil
+	for _, w := range noun.ExpiringLicenses(pools, v.now) {
+		found.note("warn", []link{{Text: "View pools", To: "/pools"}}, "%s %s", sentence(w.What), w.Next)
+	}
 	for _, x := range pools {
 		if d := x.Definition; v.who.Customer != "" && noun.Fixed(d) && d.ValidUntil != nil && d.ValidUntil.Sub(v.now).Abs() < endedLately {
 			found.note("warn", nil, "The last day of pool %s is %s. Ask the vendor to extend it.",

@@ -115,7 +115,28 @@ func (c *catalogue) addContract(contract apiv1.Contract) {
 	}
 }
 
+// polled reports whether the product has a monitored pool whose server's log licet doesn't read.
+func (x *product) polled() bool {
+	return slices.ContainsFunc(x.pools, func(p apiv1.Pool) bool { return p.Watch != nil && !p.Watch.Logged })
+}
+
+func (x *product) needsDecision() bool { return x.verdict != nil && x.verdict.NeedsDecision() }
+
+// decisionsFirst sorts products by urgency if they are too many to take in at once, as a monitored server's are.
+func decisionsFirst(all []*product) {
+	if len(all) <= fewPools {
+		return
+	}
+	undecided := &report.Verdict{Advice: report.TooEarly}
+	slices.SortStableFunc(all, func(a, b *product) int {
+		return report.ByUrgency(cmp.Or(a.verdict, undecided), cmp.Or(b.verdict, undecided))
+	})
+}
+
 func (c *catalogue) addPool(pool apiv1.Pool) {
+	if pool.Watch != nil && pool.Watch.Ignored {
+		return
+	}
 	contract, names := pool.Definition.Contract, sorted(pool.Definition.Products)
 	if pool.Units != "" && !slices.Contains(names, pool.Units) {
 		names = append(names, pool.Units)
@@ -204,6 +225,7 @@ func productsPage(v *visit) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
+	decisionsFirst(all)
 	v.productTable(p, all).Actions = either(len(all) == 0, v.loadLink(), nil)
 	p.Actions = either(len(all) > 0, []link{renewalLink}, nil)
 	v.cut(p.Sections[0])
@@ -277,7 +299,7 @@ func (v *visit) showProduct(p *page, x *product) (*page, error) {
 			return nil, err
 		}
 		p.figure(fmt.Sprintf("%d of %d", use.Used, use.Size), x.measure()+"s in use now")
-		p.figure(fmt.Sprint(waiting), "waiting now")
+		p.figure(fmt.Sprint(uint64(max(waiting, 0))+queuedAtServer(x.pools...)), "waiting now")
 	}
 	if !v.may(fsm.MayReport) || len(x.pools) == 0 && x.verdict == nil {
 		return p, nil

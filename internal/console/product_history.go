@@ -216,6 +216,9 @@ func (h *history) refusals() (*section, error) {
 	s := h.page.table("Denials "+when, "Nobody was denied, and nobody had to wait.",
 		"User", "True denials", "Requests", "Main reason")
 	s.Half = true
+	if h.polled() {
+		s.Empty = "licet doesn't read the monitored server's log, so it can't see who was denied or had to wait there."
+	}
 	a, err := h.denials()
 	if err != nil {
 		return s, err
@@ -240,6 +243,9 @@ func (h *history) refusals() (*section, error) {
 	if len(people) > 0 {
 		s.Lead = noun.Joined(" ", "True denials are requests that got no seat within ten minutes. "+
 			"Jobs are expected to wait, so they don't count.", noted(a.Notes))
+	}
+	if missed == 0 && h.polled() {
+		return s, nil
 	}
 	h.page.figure(fmt.Sprint(missed), either(missed == 1, "request", "requests")+" unserved for lack of "+
 		h.measure()+"s "+when)

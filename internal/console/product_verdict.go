@@ -34,16 +34,22 @@ func (x *product) advice() (level, words string) {
 		return "fail", "Buy " + noun.Count(verdict.Buy, "more "+x.measure())
 	case verdict.Advice == report.HardlyUsed, verdict.Advice == report.Drop:
 		return "", "You could drop " + noun.Count(verdict.Drop, x.measure())
+	case verdict.Advice == report.Keep && x.judgedByPolling():
+		return "", "No shortage was seen"
 	case verdict.Advice == report.Keep:
 		return "ok", "You have enough " + x.measure() + "s"
 	case verdict.Advice == report.TooEarly:
 		return "", "It is too early for a recommendation"
 	case x.neediest() != "":
 		return "warn", "Allocate more of your " + x.measure() + "s to " + x.neediest()
-	case slices.ContainsFunc(verdict.Pools, func(p report.PoolVerdict) bool { return p.Watched }):
+	case x.judgedByPolling():
 		return "warn", "All seats were often in use"
 	}
 	return "warn", "Some requests went unserved: check the denials"
+}
+
+func (x *product) judgedByPolling() bool {
+	return slices.ContainsFunc(x.verdict.Pools, report.PoolVerdict.Polled)
 }
 
 // amount says what the advice costs or saves in a year. Of products that share units, the one that grants them has it.

@@ -1,12 +1,10 @@
 package console
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"html/template"
 	"math"
 	"slices"
 	"strings"
@@ -25,22 +23,23 @@ var ErrNoProducts = errors.New("your selection has no products to renew, or you 
 
 var renewalLink = link{Text: "Prepare the renewal", To: "/reports/renewal"}
 
-// Renewal returns the page for a renewal as one file of HTML. Vendor and contract may be empty.
-func Renewal(ctx context.Context, c *client.Client, vendor, contract string) ([]byte, error) {
+// mostDetailed is how many features of monitored servers get charts on one page. The table has all of them.
+const mostDetailed = 12
+
+// RenewalOf chooses the products of a renewal. Any field may be empty.
+type RenewalOf struct{ Vendor, Contract, Server string }
+
+// Renewal returns the page for a renewal as one file of HTML.
+func Renewal(ctx context.Context, c *client.Client, of RenewalOf) ([]byte, error) {
 	who, err := c.Principal(ctx)
 	if err != nil {
 		return nil, err
 	}
 	v, p := &visit{ctx: ctx, api: c, who: who.Value, zone: time.UTC, now: time.Now().UTC()}, new(page)
-	if err := v.renewal(p, vendor, contract); err != nil {
+	if err := v.renewal(p, of); err != nil {
 		return nil, err
 	}
-	v.layOut(p)
-	style, err := files.ReadFile("console.css")
-	charts, failed := files.ReadFile("chart.css")
-	var out bytes.Buffer
-	err = cmp.Or(err, failed, layout().ExecuteTemplate(&out, "page.html", frame{page: p, Style: template.CSS(append(style, charts...))})) //nolint:gosec // G203: they are our own files
-	return out.Bytes(), err
+	return v.asFile(p)
 }
 
 func renewalPage(v *visit) (*page, error) {
@@ -49,35 +48,49 @@ func renewalPage(v *visit) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	vendors, contracts := map[string]bool{"": true}, map[string]bool{"": true}
+	vendors, contracts, servers := map[string]bool{"": true}, map[string]bool{"": true}, map[string]bool{"": true}
 	for _, x := range all {
 		vendors[x.vendor] = true
 		for _, c := range x.contracts {
 			contracts[c.ID] = true
 		}
+		for _, pool := range x.pools {
+			servers[serverOf(pool)] = true
+		}
 	}
 	vendor, contract := v.query.Get("vendor"), v.query.Get("contract")
 	p.Filter.choice("vendor", "Vendor", &vendor, sorted(vendors)...).Words = map[string]string{"": "All vendors", fsm.FirstVendor: "Your first vendor", fsm.OwnVendor: "Your company"}
 	p.Filter.choice("contract", "Contract", &contract, sorted(contracts)...).Words = map[string]string{"": "All contracts"}
-	if err = v.renewal(p, vendor, contract); errors.Is(err, ErrNoProducts) {
+	server := v.query.Get("server")
+	if len(servers) > 1 {
+		choice := p.Filter.choice("server", "Monitored server", &server, sorted(servers)...)
+		choice.Words = map[string]string{"": "All products"}
+	}
+	if err = v.renewal(p, RenewalOf{vendor, contract, server}); errors.Is(err, ErrNoProducts) {
 		p.Lead, err = sentence(err.Error()), nil
 	}
 	return p, err
 }
 
 // renewal fills the page. It has no links, because it goes on paper.
-func (v *visit) renewal(p *page, vendor, contract string) error {
-	r := &reading{visit: v, ofVendor: cmp.Or(vendor, fsm.VendorOf(contract), either(contract == "", "", fsm.FirstVendor))}
+func (v *visit) renewal(p *page, of RenewalOf) error {
+	vendor, contract := of.Vendor, of.Contract
+	r := &reading{
+		visit: v, ofServer: of.Server,
+		ofVendor: cmp.Or(vendor, fsm.VendorOf(contract), either(contract == "", "", fsm.FirstVendor)),
+	}
 	a, err := r.ask(report.Question{Kind: "verdict"})
 	if err != nil {
 		return err
 	}
 	all, err := v.catalogue("", func() []report.Verdict { return a.Verdicts })
-	all = slices.DeleteFunc(all, func(x *product) bool { return !x.isRenewedWith(vendor, contract) })
+	all = slices.DeleteFunc(all, func(x *product) bool { return !x.isRenewedWith(of) })
 	if err != nil || len(all) == 0 {
 		return cmp.Or(err, ErrNoProducts)
 	}
-	p.Title = noun.Joined(" with ", noun.Joined(" of contract ", "Renewal", contract), either(vendor == "", "", all[0].maker()))
+	decisionsFirst(all)
+	p.Title = noun.Joined(" of server ", noun.Joined(" of contract ", "Renewal", contract), of.Server)
+	p.Title = noun.Joined(" with ", p.Title, either(vendor == "", "", all[0].maker()))
 	if slices.ContainsFunc(a.Verdicts, lacksCurves) {
 		p.Lead = "This report came from a node with an earlier version, which doesn't recommend seats to drop. " +
 			"Generate it again after the upgrade."
@@ -87,11 +100,26 @@ func (v *visit) renewal(p *page, vendor, contract string) error {
 			noun.FirstDay(a.Until.Truncate(day)), reportnoun.Aim(a.Verdicts[0].Target))
 	}
 	v.renewalTable(p, all, a.Currency).Lead = noted(r.notes)
+	v.renewalDetails(p, all, a.From, of.Server)
+	return nil
+}
+
+// renewalDetails adds each product's reasons and charts. Of many monitored features, only the most urgent get them.
+func (v *visit) renewalDetails(p *page, all []*product, from time.Time, server string) {
+	monitored := 0
 	for _, x := range all {
 		if x.verdict == nil {
 			continue
 		}
-		h := &history{reading: reading{visit: v, Span: report.Span{Product: x.name, From: a.From}, ofVendor: either(x.shared, x.vendor, "")}, product: x, page: new(page)}
+		if len(all) > fewPools && !slices.ContainsFunc(x.pools, func(p apiv1.Pool) bool { return p.Watch == nil }) {
+			monitored++
+			if monitored > mostDetailed || !x.needsDecision() {
+				continue
+			}
+		}
+		h := &history{product: x, page: new(page), reading: reading{
+			visit: v, Span: report.Span{Product: x.name, From: from}, ofVendor: either(x.shared, x.vendor, ""), ofServer: server,
+		}}
 		_, advice := x.advice()
 		s := p.table(x.name+": "+strings.ToLower(advice[:1])+advice[1:], "No usage was recorded in this period.")
 		s.Lead, s.Figure = x.reasons(), h.timeline().Figure
@@ -100,8 +128,10 @@ func (v *visit) renewal(p *page, vendor, contract string) error {
 		}
 		x.curves(p, "")
 	}
-	return nil
 }
+
+// serverOf returns the name of a monitored pool's server, or "".
+func serverOf(x apiv1.Pool) string { return cmp.Or(x.Watch, new(apiv1.Watch)).Server }
 
 // lacksCurves reports whether a verdict comes from a version that knew neither targets nor curves.
 func lacksCurves(x report.Verdict) bool {
@@ -110,14 +140,19 @@ func lacksCurves(x report.Verdict) bool {
 
 // isRenewedWith leaves out the products that take another's units. Without contracts and pools, only the verdict's
 // question has chosen the vendor.
-func (x *product) isRenewedWith(vendor, contract string) bool {
+func (x *product) isRenewedWith(of RenewalOf) bool {
+	vendor, contract := of.Vendor, of.Contract
+	onServer := func(pool apiv1.Pool) bool { return serverOf(pool) == of.Server }
+	if of.Server != "" && x.verdict == nil && !slices.ContainsFunc(x.pools, onServer) {
+		return false
+	}
 	return x.line() == x.name && (vendor == "" || vendor == x.vendor || len(x.pools)+len(x.contracts) == 0) &&
 		(contract == "" || slices.ContainsFunc(x.contracts, func(c apiv1.Contract) bool { return c.ID == contract }))
 }
 
 func (v *visit) renewalTable(p *page, all []*product, currency string) *section {
 	s := p.table("What to order", "", "Product",
-		"Contract expires", "You have", "Peak", "You need", "Price", "Per year")
+		"Expiry", "You have", "Peak", "You need", "Price", "Per year")
 	s.Ordered = true
 	var today, change float64
 	var unpriced []string
@@ -125,6 +160,9 @@ func (v *visit) renewalTable(p *page, all []*product, currency string) *section 
 		var ends []string
 		for _, c := range x.contracts {
 			ends = append(ends, c.ID+": "+noun.LastDay(c.Expiry))
+		}
+		for _, pool := range x.pools {
+			ends = append(ends, noun.LicenseTerms(cmp.Or(pool.Watch, new(apiv1.Watch)))...)
 		}
 		name, j := noun.Joined(" from ", x.name, either(x.shared, x.maker(), "")), x.verdict
 		if j == nil {
@@ -136,7 +174,11 @@ func (v *visit) renewalTable(p *page, all []*product, currency string) *section 
 			continue
 		}
 		has, open := cmp.Or(j.Owned, j.Seats), j.Advice == report.TooEarly || j.Advice == report.Check && j.Drop == 0
-		s.add(name, ends, has, j.Peak, cell{Text: either(open, "see below", fmt.Sprint(has+j.Buy-min(has, j.Drop))), Number: true},
+		needed := either(open, either(len(all) > fewPools, "undecided", "see below"), fmt.Sprint(has+j.Buy-min(has, j.Drop)))
+		if j.Advice == report.Keep && x.judgedByPolling() {
+			needed = "unknown"
+		}
+		s.add(name, ends, has, j.Peak, cell{Text: needed, Number: true},
 			cell{Text: either(j.Price > 0, report.Money(j.Price, currency), ""), Number: true}, cell{Text: x.amount(), Number: true})
 		if today, change = today+j.Price*float64(has), change+j.Cost-j.Saving; j.Price == 0 {
 			unpriced = append(unpriced, name)

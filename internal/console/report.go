@@ -67,6 +67,8 @@ type reading struct {
 	names bool
 	// ofVendor chooses among products of one name.
 	ofVendor string
+	// ofServer chooses the pools of a monitored server.
+	ofServer string
 	// inUnits has the pools that count units.
 	inUnits map[string]bool
 	notes   []string
@@ -235,7 +237,7 @@ func (r *reading) ask(q report.Question) (*report.Answer, error) {
 	r.allow(2 * reportTime)
 	ctx, cancel := context.WithTimeout(r.ctx, either(r.w == nil, day, reportTime)) // the command line has time
 	defer cancel()
-	q.Span, q.Names, q.Vendor = r.Span, r.names, r.ofVendor
+	q.Span, q.Names, q.Vendor, q.Server = r.Span, r.names, r.ofVendor, r.ofServer
 	a, err := remote.Ask(ctx, r.api, q, func(int) {}, local)
 	switch fault, known := errors.AsType[*report.Fault](err); {
 	case err == nil:

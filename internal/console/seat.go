@@ -67,9 +67,14 @@ func (v *visit) queueTable(p *page, pool apiv1.Pool) {
 	d := pool.Definition
 	s := p.table("Queue", either(d.QueueLimit == 0, "This pool has no queue.", "Nobody is waiting."),
 		noun.Tickets.Titles()...)
+	there := queuedAtServer(pool)
 	if n, err := v.peopleWaiting("", pool); err == nil && n > 0 {
 		s.Lead = fmt.Sprint(n, either(n == 1, " person is waiting", " people are waiting"),
-			", with ", noun.Count(pool.Use.Waiting, "request"), ".")
+			", with ", noun.Count(pool.Use.Waiting-there, "request"), ".")
+	}
+	if there > 0 {
+		s.Lead = noun.Joined(" ", s.Lead, "The monitored server has "+noun.Count(there, "request")+" in its own queue.")
+		s.Empty = "No job is waiting in licet's queue."
 	}
 	list(v, s, "queue", pageRows, func(after uint64, limit int) (uint64, error) {
 		a, err := v.api.Tickets(v.ctx, d.Name, after, limit, local)
@@ -82,6 +87,16 @@ func (v *visit) queueTable(p *page, pool apiv1.Pool) {
 		}
 		return a.Value.Next, nil
 	})
+}
+
+// queuedAtServer counts the requests in the queues of the monitored servers of some pools.
+func queuedAtServer(pools ...apiv1.Pool) (n uint64) {
+	for _, x := range pools {
+		if x.Watch != nil {
+			n += x.Watch.Queued
+		}
+	}
+	return n
 }
 
 // peopleWaiting counts those who wait in some pools for a product, or for any if it is empty. One person may have

@@ -33,6 +33,8 @@ var noticeWords = map[fsm.NoticeKind]string{
 	fsm.TokenExpires:       "A token expires soon",
 	fsm.AccountsDormant:    "Dormant users are blocked",
 	fsm.CertificateExpires: "A certificate expires soon",
+	fsm.ServerDown:         "A monitored server is down",
+	fsm.LicensesExpire:     "Licenses of a monitored server expire soon",
 }
 
 func noticeOf(kind string) string {

@@ -52,6 +52,12 @@ var seatFamilies = []Family{
 		"For a monitored pool: 1 while licet has no recent data on the free seats of its license server.",
 	},
 	{
+		"licet_pool_license_end_timestamp_seconds", gauge,
+		[]string{"pool", "server"},
+		"seconds since 1970",
+		"Time at which the first of a monitored pool's licenses expire, if the server has said so.",
+	},
+	{
 		"licet_pool_observed_timestamp_seconds", gauge,
 		[]string{"pool", "server"},
 		"seconds since 1970",
@@ -225,8 +231,12 @@ func (e emitter) product(x productSeats) {
 // pool tells what a pool has as a whole.
 func (e emitter) pool(v *fsm.View, p fsm.PoolStatus) {
 	e.gauge("licet_pool_active", whether(p.Active && !p.Over), p.Name)
-	e.gauge("licet_pool_full", whether(fsm.Full(p.Use.GetUsed()+p.Watch.GetReserved(), fsm.SeatsOf(p.Pool.Pool, ""))), p.Name)
-	if w := p.Watch; w != nil {
+	full := fsm.Full(p.Use.GetUsed()+p.Watch.GetReserved(), fsm.SeatsOf(p.Pool.Pool, ""))
+	e.gauge("licet_pool_full", whether(full || p.Watch.GetNoRoom()), p.Name)
+	if w := p.Watch; w != nil && !w.Ignored {
+		if len(w.Expiries) > 0 {
+			e.gauge("licet_pool_license_end_timestamp_seconds", number(w.Expiries[0].EndsMs)/1000, p.Name, w.Server)
+		}
 		e.gauge("licet_pool_stale", whether(w.Stale), p.Name, w.Server)
 		e.gauge("licet_pool_observed_timestamp_seconds", number(p.Seen.Unix()), p.Name, w.Server)
 	}

@@ -56,6 +56,8 @@ func Word(n *fsm.Notice) Wording {
 			"Run `licet doctor --config /etc/licet/licet.yaml` on that machine to see which file is affected, " +
 				"and replace the certificate.",
 		}
+	case fsm.ServerDown, fsm.LicensesExpire:
+		return serverText(n)
 	case fsm.NoticeTest:
 		return Wording{
 			"Test notification", "This is a test notification from licet. Delivery is working.", "No action is needed.",
@@ -89,6 +91,26 @@ func contractText(n *fsm.Notice) Wording {
 			fmt.Sprintf("Contract %s ended on %s. Nobody can log in or get a seat under it.", n.Contract, moment(n.EndMs)),
 			"Ask the vendor to renew the contract. Its named users and pools are kept, and work again after the renewal.",
 		}
+	}
+}
+
+func serverText(n *fsm.Notice) Wording {
+	if n.Kind == fsm.ServerDown {
+		return Wording{
+			fmt.Sprintf("Monitored server %s is down", n.Server),
+			fmt.Sprintf("licet has had no status from license server %s since %s. Jobs that need its %s wait until it is back.",
+				n.Server, moment(n.SinceMs), noun.Count(n.Size, "pool")),
+			"Check that the license server is running, and that the job with `licet observe` works.",
+		}
+	}
+	pools := "pool " + n.Pool
+	if n.Size > 1 {
+		pools += " and " + noun.Count(n.Size-1, "other pool")
+	}
+	return Wording{
+		fmt.Sprintf("Licenses of server %s expire in %s", n.Server, inDays(n.Days)),
+		fmt.Sprintf("Monitored server %s has licenses that are valid only until %s, in %s.", n.Server, date(n.EndMs-1), pools),
+		"Ask the vendor for a new license file, and install it on that server.",
 	}
 }
 

@@ -13,8 +13,11 @@ func TestWording(t *testing.T) {
 	for _, kind := range fsm.NoticeKinds() {
 		for _, n := range []fsm.Notice{{}, {Active: 2, Blocked: 1, State: fsm.RequestAnswered}, {Answer: "Too many"}} {
 			n.Kind, n.Contract, n.Instance, n.Area, n.Pool, n.Product, n.Node, n.TokenName = kind, "c", "i", "a", "p", "x", "n", "t"
+			n.Server = "s"
 			words := Word(&n)
-			if strings.Contains(fmt.Sprint(words), "licet") != (kind == fsm.NodeLost || kind == fsm.TokenExpires || kind == fsm.CertificateExpires) {
+			forOperators := kind == fsm.NodeLost || kind == fsm.TokenExpires || kind == fsm.CertificateExpires ||
+				kind == fsm.ServerDown
+			if strings.Contains(fmt.Sprint(words), "licet") != forOperators {
 				t.Errorf("%s: %s", kind, words)
 			}
 			for _, x := range []string{words.Detail, words.Next} {

@@ -22,6 +22,9 @@ func ActorToken(x apiv1.AuditRow) string { return either(signedIn(x), "", x.Acto
 var seatEvents = map[string]string{
 	"lease_began":             "checked out",
 	"lease_seen":              "seen on the monitored server",
+	"denial_seen":             "denied by the monitored server",
+	"queueing_seen":           "queued at the monitored server",
+	"dequeueing_seen":         "left the monitored server's queue",
 	"lease_withdrawn":         "revoked, but held until its program has stopped",
 	"lease_lingers":           "checked in, and kept for its user",
 	"lease_ended returned":    "checked in",

@@ -21,7 +21,10 @@ var Pools = Table[pool]{
 	{"revision", inDetails, "", func(x pool) any { return x.Revision }},
 	{"state|", inBoth, "State", func(x pool) any { return poolLabel(x) }},
 	{"|state", inBoth, "", func(x pool) any {
-		return either(x.State == apiv1.PoolStateActive && x.Watch != nil && x.Watch.Stale, "stale", string(x.State))
+		if x.Watch != nil && x.Watch.Ignored {
+			return "ignored"
+		}
+		return either(Monitored(x) && x.Watch.Stale, "stale", string(x.State))
 	}},
 	{"size", inBoth, "", func(x pool) any { return x.Definition.Size }},
 	{"counts", inDetails, "", func(x pool) any { return only(x.Units != "", "units of product "+x.Units) }},
@@ -36,13 +39,18 @@ var Pools = Table[pool]{
 	{"shared", inDetails, "", func(x pool) any { return only(x.Definition.Shared, true) }},
 	{"created", inDetails, "", func(x pool) any { return x.Created }},
 	{"valid until", inDetails, "", func(x pool) any { return or(x.Definition.ValidUntil, nil) }},
-	{"ends", inBoth | wide, "", func(x pool) any { return or(x.Ends, nil) }},
+	{"ends", inBoth | wide, "", poolEnds},
 	{"note", inBoth | wide, "", func(x pool) any { return x.Definition.Note }},
 	{"free", inList, "", func(x pool) any { return FreeOf(x) }},
 	{"why none|why none free", inList | wide, "", func(x pool) any { return WhyPoolGivesNone(x) }},
 	{"order", inBoth | wide, "Order", func(x pool) any { return only(x.Definition.Order != 0, x.Definition.Order) }},
 	{"watches|monitors", inDetails, "", watchedServer},
-	{"last seen", inBoth | ifUsed, "", lastSeen},
+	{"last seen", inBoth | ifUsed, "", ofWatch(func(x *apiv1.Watch) any { return or(x.Seen, nil) })},
+	{"licenses valid", inDetails, "", ofWatch(func(x *apiv1.Watch) any { return strings.Join(LicenseTerms(x), "; ") })},
+	{"server log", inDetails, "", ofWatch(func(x *apiv1.Watch) any { return either(x.Logged, "read", "not read") })},
+	{"server queue", inDetails, "", ofWatch(func(x *apiv1.Watch) any {
+		return only(x.Queued > 0, Count(x.Queued, "request")+" waiting")
+	})},
 	{"fixed", inDetails, "", func(x pool) any {
 		return only(Fixed(x.Definition), "only operators can change the size and the end date")
 	}},

@@ -64,6 +64,10 @@ func poolLabel(x apiv1.Pool) Code {
 func conditions(x apiv1.Pool) []string {
 	const few = 3
 	switch refusals := Refusals(x); {
+	case x.Watch != nil && x.Watch.Ignored:
+		return []string{"is left out by --features"}
+	case len(refusals) == 0 && Monitored(x) && x.Watch.NoRoom:
+		return []string{"is full: its free seats are too few for a request"}
 	case len(refusals) > few:
 		return append(refusals[:few], "and so on")
 	case len(refusals) > 0:

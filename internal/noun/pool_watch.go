@@ -2,16 +2,27 @@ package noun
 
 import (
 	"fmt"
+	"slices"
+	"time"
 
 	"github.com/licet/licet/api/apiv1"
 )
 
-// StaleServers has one warning for each monitored server that has stale pools, since it can have hundreds (rule O5). An
-// operator who has stopped a pool knows of it.
+// A monitored server can have hundreds of pools, so its warnings cover all of them at once.
+
+// expiredLately is for how long licenses that have expired get a warning.
+const expiredLately = 30 * 24 * time.Hour
+
+// Monitored reports whether a pool mirrors a feature that the operator wants to hear about.
+func Monitored(x apiv1.Pool) bool {
+	return x.Watch != nil && !x.Watch.Ignored && x.State == apiv1.PoolStateActive
+}
+
+// StaleServers has one warning for each monitored server that has stale pools (rule O5).
 func StaleServers(pools []apiv1.Pool) (list []Warning) {
 	stale := map[string][]string{}
 	for _, x := range pools {
-		if x.Watch != nil && x.Watch.Stale && x.State == apiv1.PoolStateActive {
+		if Monitored(x) && x.Watch.Stale {
 			stale[x.Watch.Server] = append(stale[x.Watch.Server], x.Definition.Name)
 		}
 	}
@@ -26,6 +37,46 @@ func StaleServers(pools []apiv1.Pool) (list []Warning) {
 	return list
 }
 
+// ExpiringLicenses has one warning for each date on which licenses of a monitored server expire soon, or have just
+// expired (rule O9).
+func ExpiringLicenses(pools []apiv1.Pool, now time.Time) (list []Warning) {
+	type expiry struct {
+		server string
+		ends   time.Time
+	}
+	var order []expiry
+	expiring := map[expiry][]string{}
+	for _, x := range slices.DeleteFunc(slices.Clone(pools), func(x apiv1.Pool) bool { return !Monitored(x) }) {
+		for _, date := range x.Watch.Expiries {
+			key := expiry{x.Watch.Server, date.Ends.UTC()}
+			if left := date.Ends.Sub(now); left > WarnAhead || left < -expiredLately {
+				continue
+			}
+			if expiring[key] == nil {
+				order = append(order, key)
+			}
+			expiring[key] = append(expiring[key], x.Definition.Name)
+		}
+	}
+	slices.SortStableFunc(order, func(a, b expiry) int { return a.ends.Compare(b.ends) })
+	for _, x := range order {
+		list = append(list, Warning{
+			fmt.Sprintf("licenses of monitored server %s %s valid only until %s: %s",
+				x.server, either(x.ends.After(now), "are", "were"), LastDay(x.ends), Some(expiring[x])),
+			"Ask the vendor for a new license file, and install it on that server.",
+		})
+	}
+	return list
+}
+
+// LicenseTerms says until when a monitored pool's licenses are valid, such as "4 seats until 31 Dec 2026".
+func LicenseTerms(x *apiv1.Watch) (list []string) {
+	for _, date := range x.Expiries {
+		list = append(list, either(date.Seats > 0, Count(date.Seats, "seat")+" ", "")+"until "+LastDay(date.Ends))
+	}
+	return list
+}
+
 func watchedServer(x pool) any {
 	if x.Watch == nil {
 		return nil
@@ -33,9 +84,20 @@ func watchedServer(x pool) any {
 	return "server " + x.Watch.Server + either(x.Watch.Stale, " (stale)", "")
 }
 
-func lastSeen(x pool) any {
-	if x.Watch == nil {
-		return nil
+// ofWatch is a column's value that only monitored pools have.
+func ofWatch(value func(*apiv1.Watch) any) func(pool) any {
+	return func(x pool) any {
+		if x.Watch == nil {
+			return nil
+		}
+		return value(x.Watch)
 	}
-	return or(x.Watch.Seen, nil)
+}
+
+// poolEnds is when a pool ends. For a monitored pool without an end of its own, that is its first expiry.
+func poolEnds(x pool) any {
+	if x.Watch != nil && len(x.Watch.Expiries) > 0 && x.Definition.ValidUntil == nil {
+		return x.Watch.Expiries[0].Ends
+	}
+	return or(x.Ends, nil)
 }

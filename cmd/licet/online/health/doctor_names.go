@@ -38,7 +38,8 @@ func (d *doctor) examineNames(c *client.Client, members []apiv1.Member) {
 			d.warn("pools", w.Next, "%s", w.What)
 		}
 	}
-	for _, w := range noun.StaleServers(pools.Value.Pools) {
+	expiring := noun.ExpiringLicenses(pools.Value.Pools, time.Now())
+	for _, w := range append(noun.StaleServers(pools.Value.Pools), expiring...) {
 		d.warn("pools", w.Next, "%s", w.What)
 	}
 	d.examineTrust(pools.Value.Pools)

@@ -87,6 +87,7 @@ func ReportFlags(pictured bool, more ...cli.Flag) []cli.Flag {
 		&cli.StringFlag{Name: "pool", Usage: "only `POOL`"},
 		&cli.StringFlag{Name: "product", Usage: "only `PRODUCT`"},
 		&cli.StringFlag{Name: "vendor", Usage: "only the pools of `VENDOR`"},
+		&cli.StringFlag{Name: "server", Usage: "only the pools of the monitored server `NAME`"},
 		&cli.StringFlag{Name: "from", Usage: "begin at `TIME`: 2026-12-31T18:00:00Z, or 2026-12-31 (default: the oldest data; for recommend, what-if and forecast, a year before the end)"},
 		&cli.StringFlag{Name: "to", Usage: "end at `TIME`, or at the end of a date (default: the newest data)"},
 		&cli.StringFlag{

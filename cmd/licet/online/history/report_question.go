@@ -23,7 +23,7 @@ const longestSpan = 366 * 24 * time.Hour
 
 // questionOf reads the flags of a report.
 func questionOf(s *command.Session) (q reports.Question, err error) {
-	q = reports.Question{Kind: s.Command.Name, Names: s.Bool("names"), Vendor: s.String("vendor")}
+	q = reports.Question{Kind: s.Command.Name, Names: s.Bool("names"), Vendor: s.String("vendor"), Server: s.String("server")}
 	if q.Kind == "recommend" {
 		q.Kind = "verdict" // the API's name
 	}
@@ -75,22 +75,13 @@ func zoneOf(s *command.Session) (zone *time.Location, err error) {
 
 func spanOf(s *command.Session) (x reports.Span, err error) {
 	x = reports.Span{Pool: s.String("pool"), Product: s.String("product")}
-	for _, flag := range []string{"pool", "product", "vendor"} {
+	for _, flag := range []string{"pool", "product", "vendor", "server"} {
 		if err := signed.CheckName("--"+flag, s.String(flag)); err != nil && s.IsSet(flag) {
 			return x, s.Usagef("%v", err)
 		}
 	}
-	for flag, at := range map[string]*time.Time{"from": &x.From, "to": &x.To} {
-		if s.IsSet(flag) {
-			if *at, err = s.TimeOf(flag, flag == "to"); err != nil {
-				return x, err
-			}
-		}
-	}
-	if s.IsSet("to") && !x.From.Before(x.To) {
-		return x, s.Usagef("--from must be before --to")
-	}
-	return x, nil
+	x.From, x.To, err = s.Period()
+	return x, err
 }
 
 // reportFaults say what to do about a question without an answer.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/internal/console"
+	"github.com/licet/licet/internal/noun"
 	"github.com/licet/licet/internal/noun/reportnoun"
 	reports "github.com/licet/licet/internal/report"
 )
@@ -36,6 +37,7 @@ func renewalCommand() *cli.Command {
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "vendor", Usage: "only the products of `VENDOR`"},
 			&cli.StringFlag{Name: "contract", Usage: "only the products of `CONTRACT`"},
+			&cli.StringFlag{Name: "server", Usage: "only the features of the monitored server `NAME`"},
 		},
 		About: "FILE is a self-contained HTML page. Open it in a browser to print it on A4, or to save it as PDF.",
 	}.Command()
@@ -51,9 +53,14 @@ func reportRenewal(s *command.Session) error {
 		return err
 	}
 	defer c.Close()
-	page, err := console.Renewal(s.Ctx(), c, s.String("vendor"), s.String("contract"))
+	of := console.RenewalOf{Vendor: s.String("vendor"), Contract: s.String("contract"), Server: s.String("server")}
+	page, err := console.Renewal(s.Ctx(), c, of)
 	if errors.Is(err, console.ErrNoProducts) {
-		return command.Failf(command.ExitNotFound, "`licet contract list` shows the contracts and their vendors.", "%v", err)
+		next := "`licet contract list` shows the contracts and their vendors."
+		if of.Server != "" {
+			next = "`licet pool list` shows the monitored pools, whose names begin with their server's."
+		}
+		return command.Failf(command.ExitNotFound, next, "%v", err)
 	}
 	if err == nil {
 		err = s.Save(file, page, command.PublicMode)
@@ -97,7 +104,8 @@ func reportVerdict(s *command.Session, _ reports.Question, a *reports.Answer) er
 			p.Table(reportnoun.Verdicts.List(a.Verdicts))
 			return
 		}
-		for i, x := range a.Verdicts {
+		shown, quiet := decisionsFirst(a.Verdicts)
+		for i, x := range shown {
 			if i > 0 {
 				p.Line("")
 			}
@@ -110,10 +118,31 @@ func reportVerdict(s *command.Session, _ reports.Question, a *reports.Answer) er
 			}
 			p.Line("  Certainty: %s. %s", command.Clean(x.Sure), strings.ReplaceAll(command.Clean(x.Why), ". ", ".\n  "))
 		}
+		if len(quiet) > 0 {
+			p.Line("\nNo decision is due for %s: %s. Use --product to see one, or -o csv for all.",
+				noun.Count(len(quiet), "monitored feature"), command.Clean(noun.Some(quiet)))
+		}
 		if i := slices.IndexFunc(a.Verdicts, func(x reports.Verdict) bool { return len(reportnoun.PoolWords(x)) > 0 }); i >= 0 {
 			p.Line("\n%s", reportnoun.Aim(a.Verdicts[i].Target))
 		}
 	})
+}
+
+// decisionsFirst shortens the long list of a monitored server. quiet names its features that need no decision.
+func decisionsFirst(all []reports.Verdict) (shown []reports.Verdict, quiet []string) {
+	const few = 15
+	notMonitored := func(pool reports.PoolVerdict) bool { return !pool.Watched }
+	for _, x := range all {
+		if len(all) <= few || x.NeedsDecision() || slices.ContainsFunc(x.Pools, notMonitored) {
+			shown = append(shown, x)
+		} else {
+			quiet = append(quiet, x.Product)
+		}
+	}
+	if len(all) > few {
+		slices.SortStableFunc(shown, func(a, b reports.Verdict) int { return reports.ByUrgency(&a, &b) })
+	}
+	return shown, quiet
 }
 
 func reportWeek(s *command.Session, q reports.Question, a *reports.Answer) error {

@@ -1,0 +1,81 @@
+package console
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/licet/licet/internal/chart"
+	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/noun/reportnoun"
+	"github.com/licet/licet/internal/report"
+)
+
+// LogReport returns the report on a license server's debug log as one file of HTML. It names no users or hosts, apart
+// from those in the lines that could not be read.
+func LogReport(a *report.LogReport) ([]byte, error) {
+	p := &page{
+		Title: "License usage from " + reportnoun.LogPeriod(a),
+		Lead:  fmt.Sprintf("From %s lines of the license server's debug log.", withCommas(fmt.Sprint(a.Lines))),
+	}
+	if slices.ContainsFunc(a.Features, func(x *report.FeatureUsage) bool { return x.Needed != nil }) {
+		p.Lead += " " + reportnoun.LogAim(a.Target)
+	}
+	logFigures(p, a.Features)
+	for _, note := range a.Notes {
+		p.note("warn", nil, "%s", spokenDates(sentence(note)))
+	}
+	logTable(p, a.Features)
+	used := slices.DeleteFunc(slices.Clone(a.Features), func(x *report.FeatureUsage) bool { return x.Peak+x.Denials == 0 })
+	if len(used) > mostDetailed {
+		p.Sections[0].Lead += fmt.Sprintf(" The first %d features that were used have charts below; "+
+			"choose others with --features.", mostDetailed)
+	}
+	for _, x := range used[:min(len(used), mostDetailed)] {
+		logCharts(p, x, a.Target)
+	}
+	return new(visit).asFile(p)
+}
+
+func logFigures(p *page, features []*report.FeatureUsage) {
+	var checkouts, denials, missed, short, spare uint64
+	for _, x := range features {
+		checkouts, denials, missed = checkouts+x.Checkouts, denials+x.Denials, missed+x.True
+		if x.Needed != nil && x.Seats > 0 {
+			short += either[uint64](*x.Needed > x.Seats, 1, 0)
+			spare += either[uint64](*x.Needed < x.Seats, 1, 0)
+		}
+	}
+	figure := func(n uint64, one, many string) { p.figure(withCommas(fmt.Sprint(n)), either(n == 1, one, many)) }
+	figure(checkouts, "checkout", "checkouts")
+	figure(denials, "denial in the log", "denials in the log")
+	figure(missed, "true denial", "true denials")
+	if short+spare > 0 {
+		figure(short, "feature needs more seats", "features need more seats")
+		figure(spare, "feature has seats to spare", "features have seats to spare")
+	}
+}
+
+func logTable(p *page, features []*report.FeatureUsage) {
+	s := p.table("What to renew", "The log has no checkouts or denials.", reportnoun.LoggedFeatures.Titles()...)
+	s.Ordered = true
+	s.Lead = "A true denial is a request that got no seat within ten minutes, however often it was repeated. " +
+		"The estimates further down come from a simulation, so they differ somewhat from these counts."
+	for _, x := range features {
+		s.add(reportnoun.LoggedFeatures.Values(x)...)
+		row := s.Rows[len(s.Rows)-1]
+		row[len(row)-1].Level = map[report.Advice]string{report.Buy: "fail", report.Check: "warn"}[x.Advice]
+	}
+}
+
+func logCharts(p *page, x *report.FeatureUsage, target report.Target) {
+	s := p.table(x.Feature+": "+reportnoun.LogAdvice(x), "")
+	s.Lead = noun.Joined(" ", x.Sentence, spokenDates(x.Why), either(x.Sure == "", "", "Certainty: "+x.Sure+"."))
+	s.Figure = chart.Timeline(x.Points, time.UTC, "seat")
+	week := p.table("Weekly pattern of "+x.Feature, "")
+	week.Half, week.Figure = true, chart.Week(x.Week, "seat")
+	if x.Pool.Trial != nil {
+		curve := p.table("How many seats "+x.Feature+" needs", "")
+		curve.Half, curve.Figure = true, chart.Curve(x.Pool, target, "seat")
+	}
+}
