@@ -99,6 +99,7 @@ var noTable = map[string]string{
 	"init": "TestThreeYears of install", "join": "TestThreeYears of install", "invite": "TestJoin of install", "recovery-file": "TestAllMachinesAreLost of install",
 	"login": "TestLogin of e2e", "logout": "TestLogin of e2e", "pool edit": "everyday.txtar of e2e", "pool apply": "pool-files.txtar of e2e",
 	"settings webhook update": "everyday.txtar of e2e",
+	"report logs":             "TestFigures of logs",
 	"debug backup":            "TestDisaster of e2e", "debug data": "TestDisaster of e2e",
 }
 

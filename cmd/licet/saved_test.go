@@ -80,6 +80,11 @@ func inputs(t *testing.T) map[string]input {
 	if got := run(t, commandtest.At(exportFake(t, true).Server), "audit", "export", "--after", "4", "--out", "trail"); got.Code != command.ExitOK {
 		t.Fatalf("%+v", got)
 	}
+	const serverStatus = "Users of fem:  (Total of 4 licenses issued;  Total of 1 license in use)\n\n" +
+		"    chloé ws (v1) (flex/27000 1), start Mon 3/2 9:05\n"
+	const serverLog = "9:00:00 (lmgrd) TIMESTAMP 3/2/2026\n9:05:00 (acmelm) OUT: \"fem\" chloé@ws\n" +
+		"9:35:00 (acmelm) IN: \"fem\" chloé@ws\n"
+	commandtest.Write(t, "lmgrd.log", serverLog)
 	has := func(name string) string {
 		text, err := os.ReadFile(name)
 		if err != nil {
@@ -119,7 +124,9 @@ func inputs(t *testing.T) map[string]input {
 		"pool apply FILE...":            {args: "pool apply {}", clean: run(t, nil, "pool", "example").Out},
 		"pool change FILE":              {args: "pool change {}", clean: run(t, nil, "pool", "example").Out},
 		"pool from-flexnet FILE":        {args: "import flexnet-options {} --name desk --contract themis --size 5", clean: "INCLUDE cad USER ann\nMAX 3 cad USER bob\n"},
-		"observe FILE":                  {args: "observe cae {}", clean: "Users of fem:  (Total of 4 licenses issued;  Total of 1 license in use)\n\n    chloé ws (v1) (flex/27000 1), start Mon 3/2 9:05\n"},
+		"observe FILE":                  {args: "observe cae {}", clean: serverStatus},
+		"report logs FILE...":           {args: "report logs {}", clean: serverLog},
+		"report logs --status":          {args: "report logs lmgrd.log --status {}", clean: serverStatus},
 		"group --users-from":            {args: "group set staff --users-from {}", clean: "ann\nchloé\n"},
 		"group import FILE":             {args: "group import {}", clean: "groups:\n  staff: {users: [chloé]}\n"},
 		"vendors add FILE...":           {args: "vendors admit north {}", clean: public, mailed: true},

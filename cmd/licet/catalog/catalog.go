@@ -15,6 +15,7 @@ import (
 	"github.com/licet/licet/cmd/licet/offline/certs"
 	"github.com/licet/licet/cmd/licet/offline/datadir"
 	"github.com/licet/licet/cmd/licet/offline/flexnet"
+	"github.com/licet/licet/cmd/licet/offline/logs"
 	"github.com/licet/licet/cmd/licet/offline/signing"
 	"github.com/licet/licet/cmd/licet/online/admin"
 	"github.com/licet/licet/cmd/licet/online/contracts"
@@ -53,7 +54,8 @@ func commands() []func() *cli.Command {
 			slurm.Command),
 		command.Section("Manage licenses",
 			contracts.Vendors, contracts.Contract, command.With(seats.Pool, flexnet.Import), admin.Group, contracts.Instance,
-			contracts.Account, history.Report, command.With(history.Audit, history.Events), observe.Command),
+			contracts.Account, command.With(history.Report, logs.Command),
+			command.With(history.Audit, history.Events), observe.Command),
 		command.Section("Sell licenses", signing.Vendor, admin.Customer, signing.Verify),
 		command.Section("Operate the cluster",
 			install.Init, install.Join, node, health.Doctor, cluster, admin.Token, settings, history.Person),

@@ -1,0 +1,202 @@
+// Package logs is `licet report logs`, which reports on the debug logs of a FlexNet or RLM server without a cluster.
+package logs
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/internal/console"
+	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/serverlog"
+	"github.com/licet/licet/internal/serverstatus"
+)
+
+// Command is the verb.
+func Command() *cli.Command {
+	return command.Verb{
+		Name: "logs", Usage: "show usage, denials and the seats to renew from a FlexNet or RLM debug log",
+		Args: []string{"FILE..."}, Run: run, New: true,
+		Flags: []cli.Flag{
+			&cli.StringFlag{Name: "html", Usage: "also save the report with its charts as `PAGE`, one HTML file"},
+			&cli.StringFlag{Name: "status", Usage: "take the numbers of seats from `FILE`, the output of lmstat -a or rlmstat -a"},
+			&cli.StringSliceFlag{Name: "seats", Usage: "the seats that you have, as `FEATURE=N`; you can repeat the flag"},
+			command.FeaturesFlag(),
+			&cli.StringFlag{Name: "from", Usage: "begin on `DATE`, such as 2026-01-01 (default: the first line)"},
+			&cli.StringFlag{Name: "to", Usage: "end with `DATE` (default: the last line)"},
+			&cli.StringFlag{Name: "zone", Usage: "the server's time `ZONE`, such as Europe/Paris, to allow for summer time"},
+		},
+		About: "This command needs no cluster. Give it all of a server's debug logs, in any order; they can be\n" +
+			"rotated, overlapping or compressed with gzip. Use - for standard input.\n\n" +
+			"DENIALS counts the DENIED lines. TRUE DENIALS (TRUE in CSV) counts the requests that got no seat\n" +
+			"within 10 minutes, however often they were repeated. NEEDED is the number of seats that the last\n" +
+			"12 months called for, and needs three weeks of log. A log doesn't say how many seats you have, so\n" +
+			"add --status or --seats to see how many to buy or drop. See docs/server-logs.md for details.",
+	}.Command()
+}
+
+func run(s *command.Session) error {
+	q, err := questionOf(s)
+	if err != nil {
+		return err
+	}
+	log, err := readFiles(s, q.Zone)
+	if err != nil {
+		return err
+	}
+	a, err := analyse(s, log, q)
+	if err != nil {
+		return err
+	}
+	if len(a.Features) == 0 && s.IsSet("features") {
+		return command.Failf(command.ExitNotFound, "Run the command without --features to see the features' names.",
+			"no feature in the log matches --features")
+	}
+	if s.IsSet("html") {
+		page, err := console.LogReport(a)
+		if err != nil {
+			return err
+		}
+		if err := s.Save(s.String("html"), page, command.PublicMode); err != nil {
+			return err
+		}
+	}
+	return show(s, a)
+}
+
+func questionOf(s *command.Session) (q report.LogQuestion, err error) {
+	page := s.String("html")
+	if s.IsSet("html") && !slices.Contains([]string{".html", ".htm"}, strings.ToLower(filepath.Ext(page))) {
+		return q, s.Usagef("--html: %.60q must end in .html; a browser can save that as PDF", page)
+	}
+	patterns, err := s.Features()
+	if err != nil {
+		return q, err
+	}
+	q.Wanted = func(name string) bool { return serverstatus.Matches(patterns, name) }
+	if s.IsSet("zone") {
+		if q.Zone, err = report.Zone(s.String("zone")); err != nil {
+			return q, s.Usagef("--zone: %v", err)
+		}
+	}
+	if q.From, q.To, err = s.Period(); err != nil {
+		return q, err
+	}
+	q.Owned, err = ownedOf(s)
+	return q, err
+}
+
+// fileNames expands the patterns among the arguments, which the shells of Windows leave to the program.
+func fileNames(args []string) (names []string) {
+	for _, arg := range args {
+		matching, _ := filepath.Glob(arg) // a name that is no pattern stays as it is
+		if _, err := os.Stat(arg); err == nil || len(matching) == 0 {
+			matching = []string{arg}
+		}
+		names = append(names, matching...)
+	}
+	return names
+}
+
+func readFiles(s *command.Session, zone *time.Location) (*serverlog.Log, error) {
+	names, total := fileNames(s.Args), int64(0)
+	for _, name := range names {
+		info, err := os.Stat(name)
+		switch {
+		case name == "-":
+		case err != nil:
+			return nil, s.Usagef("FILE: %v", command.PathError(err))
+		case info.IsDir():
+			return nil, s.Usagef("FILE: %s is a directory; name its logs, as in %s", name, filepath.Join(name, "*.log*"))
+		default:
+			total += info.Size()
+		}
+	}
+	reader, progress := &serverlog.Reader{Zone: zone}, s.ProgressOn("reading", total)
+	var err error
+	for i := 0; i < len(names) && err == nil; i++ {
+		err = readFile(s, reader, names[i], progress)
+	}
+	progress.Done()
+	var log *serverlog.Log
+	if err == nil {
+		log, err = reader.Log()
+	}
+	if err != nil {
+		return nil, failure(s, err)
+	}
+	return log, nil
+}
+
+func readFile(s *command.Session, reader *serverlog.Reader, name string, progress *command.Progress) error {
+	if name == "-" {
+		return reader.Read("standard input", io.TeeReader(interruptible{s.Ctx(), s.In}, progress), time.Now())
+	}
+	file, err := os.Open(name)
+	if err != nil {
+		return command.PathError(err)
+	}
+	defer func() { _ = file.Close() }() // it was only read
+	info, err := file.Stat()
+	if err != nil {
+		return command.PathError(err)
+	}
+	return reader.Read(name, io.TeeReader(interruptible{s.Ctx(), file}, progress), info.ModTime())
+}
+
+// interruptible stops reading when its context ends.
+type interruptible struct {
+	ctx context.Context
+	io.Reader
+}
+
+func (r interruptible) Read(b []byte) (int, error) {
+	if err := r.ctx.Err(); err != nil {
+		return 0, err
+	}
+	return r.Reader.Read(b)
+}
+
+func analyse(s *command.Session, log *serverlog.Log, q report.LogQuestion) (*report.LogReport, error) {
+	total := max(int64(len(log.Entries)), 1)
+	progress := s.ProgressOf("analysing", 0, func(n int64) string { return fmt.Sprint(100*n/total, " %") })
+	var turn sync.Mutex
+	done := int64(0)
+	q.Progress = func(entries int) {
+		turn.Lock()
+		defer turn.Unlock()
+		done += int64(entries)
+		progress.Add(int64(entries))
+	}
+	q.Progress(0)
+	a, err := report.AnalyseLog(s.Ctx(), log, q)
+	if err == nil {
+		progress.Add(total - done)
+	}
+	progress.Done()
+	if err != nil {
+		return nil, failure(s, err)
+	}
+	return a, nil
+}
+
+func failure(s *command.Session, err error) error {
+	if s.Ctx().Err() != nil {
+		return command.Failf(command.ExitInternal, "", "the report was interrupted")
+	}
+	if fault, ok := errors.AsType[*report.Fault](err); ok {
+		return command.Failf(command.ExitNotFound, "Choose another period with --from and --to.", "%v", fault)
+	}
+	return command.Failf(command.ExitRefused,
+		"FlexNet's debug log is the file after `lmgrd -l`, and RLM's is the one after `rlm -dlog` or DEBUGLOG.", "%v", err)
+}

@@ -1,0 +1,49 @@
+package logs
+
+import (
+	"os"
+	"strings"
+
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/serverstatus"
+)
+
+// ownedOf reads --status and --seats. Those of --seats come last, and so win.
+func ownedOf(s *command.Session) (list []report.Owned, err error) {
+	if s.IsSet("status") {
+		if list, err = ownedInStatus(s); err != nil {
+			return nil, err
+		}
+	}
+	for _, item := range command.Items(s.StringSlice("seats")) {
+		name, count, _ := strings.Cut(item, "=")
+		seats, err := noun.Whole(count, 1, signed.MaxQuantity)
+		if err != nil || name == "" {
+			return nil, s.Usagef("--seats: %.80q is not a feature with its number of seats, such as solver=20", item)
+		}
+		list = append(list, report.Owned{Name: name, Seats: seats})
+	}
+	return list, nil
+}
+
+func ownedInStatus(s *command.Session) (list []report.Owned, err error) {
+	file, err := os.Open(s.String("status"))
+	if err != nil {
+		return nil, s.Usagef("--status: %v", command.PathError(err))
+	}
+	defer func() { _ = file.Close() }() // it was only read
+	status, err := serverstatus.Read(file)
+	if err != nil {
+		return nil, command.Failf(command.ExitRefused, "", "--status: %v", err)
+	}
+	for _, f := range status.Features {
+		list = append(list, report.Owned{
+			Daemons: f.Daemons, Name: f.Name, Seats: uint64(max(f.Issued, 0)), Reserved: uint64(max(f.Reserved, 0)),
+			InUse: f.InUse > 0,
+		})
+	}
+	return list, nil
+}

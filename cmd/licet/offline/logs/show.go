@@ -1,0 +1,62 @@
+package logs
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/noun/reportnoun"
+	"github.com/licet/licet/internal/report"
+)
+
+// mostExplained is how many features have their reasons below the table.
+const mostExplained = 5
+
+func show(s *command.Session, a *report.LogReport) error {
+	err := s.PrintOwn(a, func(p *command.Page) {
+		if p.Sheet {
+			p.Table(slices.Concat(reportnoun.LoggedFeatures, reportnoun.LoggedDetails).List(a.Features))
+			return
+		}
+		p.Line("License usage from %s, in %s of log.\n", reportnoun.LogPeriod(a), noun.Count(a.Lines, "line"))
+		if len(a.Features) == 0 {
+			p.Line("The log has no checkouts or denials in this period.")
+		} else {
+			command.List(p, reportnoun.LoggedFeatures, a.Features)
+			explain(p, a)
+		}
+		if s.IsSet("html") {
+			p.Line("\nSaved the report with its charts to %s.", command.Clean(s.String("html")))
+		}
+	})
+	for _, note := range a.Notes {
+		s.Note("%s", note)
+	}
+	return err
+}
+
+// explain gives the reasons for the most urgent features, and says what would improve the report.
+func explain(p *command.Page, a *report.LogReport) {
+	explained := 0
+	for _, x := range a.Features {
+		if x.Advice == report.TooEarly || explained == mostExplained || !x.NeedsDecision() && len(a.Features) > mostExplained {
+			continue
+		}
+		explained++
+		p.Line("\n%s: %s", command.Clean(x.Feature), x.Sentence)
+		if x.Why != "" {
+			p.Line("  %s\n  Certainty: %s.", strings.ReplaceAll(x.Why, ". ", ".\n  "), x.Sure)
+		}
+	}
+	if i := slices.IndexFunc(a.Features, func(x *report.FeatureUsage) bool { return x.Advice == report.TooEarly }); i >= 0 {
+		p.Line("\n%s Add the older log files.", a.Features[i].Sentence)
+	}
+	if !slices.ContainsFunc(a.Features, func(x *report.FeatureUsage) bool { return x.Needed != nil }) {
+		return
+	}
+	p.Line("\n%s", reportnoun.LogAim(a.Target))
+	if !slices.ContainsFunc(a.Features, func(x *report.FeatureUsage) bool { return x.Seats > 0 }) {
+		p.Line("To compare that with the seats that you have, add --status with the output of lmstat -a, or --seats.")
+	}
+}
