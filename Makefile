@@ -218,8 +218,9 @@ browser: suites ## use the console in a real browser; needs chromium
 languages: suites ## test the libraries for C, C++, Python, Java and C#, and the Windows builds under Wine; .ci/install brings what it needs
 	cd e2e && $(SUITE) -test.run '^Test(Languages|WindowsJob)$$' $(TESTFLAGS)
 
-console-picture: suites ## take docs/console.png for README again: a product of the demo's company; needs chromium
+console-picture: suites ## retake the README's screenshots, docs/console.png and docs/server-logs.png; needs chromium
 	cd e2e && $(SUITE) -test.run '^TestBrowserWeek$$/^products$$' -readme ../docs/console.png
+	cd e2e && $(SUITE) -test.run '^TestBrowserLogReport$$' -readme ../docs/server-logs.png
 
 upgrade: suites ## upgrade nodes of each release to this build and back, under load; RELEASES=latest takes only the last; needs the git history
 	.ci/upgrade $(SUITE) $(TESTFLAGS)

@@ -21,7 +21,7 @@ import (
 	"github.com/chromedp/chromedp/kb"
 )
 
-var readmePicture = flag.String("readme", "", "give the week's company a year of history, as make demo does, and save a picture of a product in this `FILE`")
+var readmePicture = flag.String("readme", "", "simulate a whole year, and save a screenshot for the README in this `FILE`")
 
 // historyBegins is when the week's company began to work.
 func historyBegins(now time.Time) time.Time {
@@ -93,7 +93,11 @@ func productsAndTheirVerdicts(t *testing.T, w *week) {
 func (b *browser) productPicture(file string) {
 	height := inBrowser(b, chromedp.Evaluate[int64](`Math.ceil(document.querySelector(".week").getBoundingClientRect().bottom) + 16`))
 	inBrowser(b.hover("h1"), chromedp.EmulateViewport(laptop, height))
-	shot, err := png.Decode(bytes.NewReader(inBrowser(b.hover(".timeline .spot:nth-of-type(43)"), chromedp.CaptureScreenshot())))
+	b.hover(".timeline .spot:nth-of-type(43)").saveScreen(file)
+}
+
+func (b *browser) saveScreen(file string) {
+	shot, err := png.Decode(bytes.NewReader(inBrowser(b, chromedp.CaptureScreenshot())))
 	b.must(nil, err)
 	// With its most frequent colours alone, the file is less than half as long.
 	counts := map[color.Color]int{}

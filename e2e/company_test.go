@@ -15,7 +15,6 @@ import (
 	"github.com/licet/licet/e2e/company"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/report"
-	"github.com/licet/licet/internal/report/remote"
 )
 
 // fill stops the nodes of a new cluster, and gives them the history of a company.
@@ -172,11 +171,7 @@ type audited struct {
 func (a audited) ask(q report.Question) *report.Answer {
 	a.t.Helper()
 	q.Span = a.Span
-	answer, err := remote.Ask(a.t.Context(), a.c.http, q, func(int) {})
-	if err != nil {
-		a.t.Fatalf("%+v: %v", q, err)
-	}
-	return answer
+	return a.c.ask(q)
 }
 
 func (a audited) usage(by, per string) {

@@ -44,6 +44,11 @@ func TestWindowsJob(t *testing.T) {
 			"the observer", `printf 'Users of fem:  (Total of 4 licenses issued;  Total of 0 licenses in use)\r\n' | $WINE licet.exe observe cae`,
 			"server cae pools 1 in use 0 of 4 seats 0",
 		},
+		{
+			"a server's log", `printf '9:00:00 (d) OUT: "fem" ann@ws\r\n' > d.log; $WINE licet.exe report logs 'd*.log' --html d.html -o csv 2>/dev/null | ` +
+				`grep -c '^fem,1,0,0,1,'; grep -c '<svg height' d.html`,
+			"1 2 0",
+		},
 		{"programs side by side", `$WINE desktop.test.exe -test.v -test.run TestProgramsShareTheStore | sed '/^=== RUN/d; s/ (.*s)//'`, "--- PASS: TestProgramsShareTheStore PASS 0"},
 		{"the fingerprint", `$WINE desktop.test.exe -test.v -test.run FirmwareID | grep -c '^--- PASS'`, "1 0"},
 		{"a window", `$WINE job.exe console 'licet-seat.exe run rigs -- .\job.exe window'`, "0"},

@@ -32,8 +32,13 @@ var (
 	Large = Size{People: 5000, Vendors: 12, Products: 60, Pools: 220}
 )
 
+// LoggedPolls is the time between two observations of a server with a log. The log makes up for it, and a year takes
+// less time to play.
+const LoggedPolls = time.Hour
+
 // Options say which history is played.
 type Options struct {
+	// Without people, the company has only the FlexNet server.
 	Size
 	// Customers, if set, plays a vendor who hosts so many in place of a company. Of Size, only People counts then:
 	// each customer has so many.
@@ -49,6 +54,9 @@ type Options struct {
 	// that server's jobs don't ask licet first.
 	Watched time.Duration
 	Direct  bool
+	// Log, if set, is the file to which that server writes its debug log, which is rotated each month. The server then
+	// also has a compiler, whose checkouts last for seconds, and licet observes it only once in LoggedPolls.
+	Log string
 	// Seed chooses the people and what they want. Sizes replaces those of some pools, and changes nobody's wishes.
 	Seed  uint64
 	Sizes map[string]uint64

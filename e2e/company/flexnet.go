@@ -1,8 +1,10 @@
 package company
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -23,6 +25,9 @@ type Feature struct {
 	// Jobs counts those that asked the server. It refused RefusedJobs of them, and RefusedPeople requests of people.
 	Jobs, RefusedPeople int
 	RefusedJobs         []Denial
+	// Denials has all of its denials, and Peak the most seats that were in use.
+	Denials []Denial
+	Peak    uint64
 
 	used  uint64
 	lines []string
@@ -35,13 +40,25 @@ type flexNet struct {
 	demand *rand.Rand
 	// waiting has what each job with a ticket does with its offer.
 	waiting map[uint64]func()
+	log     flexLog
 }
 
 func (c *company) startFlexNet() {
 	s := &flexNet{company: c, demand: rand.New(rand.NewPCG(3, 4)), waiting: map[uint64]func(){}}
 	stress, flow := &Feature{Name: "stress", Issued: 16, Reserved: 1}, &Feature{Name: "flow", Issued: 20}
 	c.history.Features = []*Feature{stress, flow}
-	s.observe()
+	if c.Log != "" {
+		compile := &Feature{Name: "compile", Issued: 32}
+		c.history.Features = append(c.history.Features, compile)
+		s.every(2*time.Hour, func() { s.build(compile) })
+		s.startLog()
+	}
+	for _, f := range c.history.Features {
+		f.Issued = cmp.Or(c.Sizes[fsm.WatchedPool(Server, f.Name)], f.Issued)
+	}
+	if c.Log != os.DevNull {
+		s.observe()
+	}
 	s.every(12*time.Minute, func() { s.open(stress) })
 	s.every(30*time.Minute, func() { s.open(flow) })
 	s.every(20*time.Minute, func() { s.submit(stress) })
@@ -58,13 +75,18 @@ func (s *flexNet) lasting(most time.Duration) time.Duration {
 // grant gives seats for a time if they are free, and calls then after their return.
 func (s *flexNet) grant(f *Feature, user, machine string, count uint64, lasts time.Duration, then func()) bool {
 	if f.used+f.Reserved+count > f.Issued {
+		f.Denials = append(f.Denials, Denial{Request: Request{User: user, Count: count}, At: s.now})
+		s.logf(`DENIED: %q %s@%s  (Licensed number of users already reached. (-4,342))`, f.Name, user, machine)
 		return false
 	}
+	s.logf(`OUT: %q %s@%s  (%d licenses)`, f.Name, user, machine, count)
 	seat := &Seat{Request: Request{User: user, Count: count}, From: s.now}
 	line := fmt.Sprintf("    %s %s.acme.example /dev/tty (v9.1) (flex/27000 %d), start %s, %d licenses\n",
 		user, machine, 100+len(f.Seats), s.now.Format("Mon 1/2 15:04"), count)
 	f.Seats, f.lines, f.used = append(f.Seats, seat), append(f.lines, line), f.used+count
+	f.Peak = max(f.Peak, f.used)
 	s.after(lasts, func() {
+		s.logf(`IN: %q %s@%s  (%d licenses)`, f.Name, user, machine, count)
 		seat.Until, f.used = s.now, f.used-count
 		f.lines = slices.DeleteFunc(f.lines, func(x string) bool { return x == line })
 		then()
@@ -78,6 +100,15 @@ func (s *flexNet) open(f *Feature) {
 	works := s.now.Weekday()%time.Saturday != 0 && s.now.Hour() >= 7 && s.now.Hour() < 17 || s.Busy && s.Until.Sub(s.now) < 4*time.Hour
 	if works && !s.grant(f, fmt.Sprint("engineer", who), fmt.Sprint("cae-", who), 1, lasts, func() {}) {
 		f.RefusedPeople++
+	}
+}
+
+// build has somebody compile some files side by side, each of which takes seconds.
+func (s *flexNet) build(f *Feature) {
+	who := s.demand.IntN(40)
+	for range 1 + s.demand.IntN(12) {
+		starts, lasts := s.lasting(10*time.Second), time.Second+s.lasting(20*time.Second)
+		s.after(starts, func() { s.grant(f, fmt.Sprint("engineer", who), fmt.Sprint("cae-", who), 1, lasts, func() {}) })
 	}
 }
 
@@ -142,11 +173,17 @@ func (s *flexNet) observe() {
 	}
 	status, err := serverstatus.Read(strings.NewReader(text.String()))
 	s.fail(err)
-	validFor := uint32(fsm.DefaultValidFor)
-	if s.Until.Sub(s.now) <= 2*time.Minute {
-		validFor = fsm.MaxValidFor
+	every := time.Minute
+	if s.Log != "" {
+		every = LoggedPolls
 	}
-	parts, _ := status.Parts(Server, validFor)
-	s.tell(serverstatus.Command(parts[0]))
-	s.after(time.Minute, s.observe)
+	o := serverstatus.Options{Server: Server, ValidFor: uint32(5 * every / time.Second)}
+	if s.Until.Sub(s.now) <= 2*every {
+		o.ValidFor = fsm.MaxValidFor
+	}
+	for _, o.Log = range s.newLines(status, &o) {
+		parts, _ := status.Parts(o)
+		s.tell(serverstatus.Command(parts[0]))
+	}
+	s.after(every, s.observe)
 }

@@ -6,6 +6,7 @@ import (
 	"container/heap"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"time"
 
 	"github.com/oklog/ulid/v2"
@@ -56,9 +57,12 @@ func play(o Options, like *fsm.View, publish func(*fsm.View) error) (*History, e
 		}
 	}
 	c.must(c.send("", "", &fsmpb.Body{Kind: &fsmpb.Body_Initialise{Initialise: founding}}))
-	if c.Customers > 0 {
+	switch {
+	case c.Customers > 0:
 		c.host()
-	} else {
+	case c.People == 0:
+		c.startFlexNet()
+	default:
 		c.found()
 	}
 	for published := c.now; c.err == nil && len(c.agenda) > 0; {
@@ -71,7 +75,7 @@ func play(o Options, like *fsm.View, publish func(*fsm.View) error) (*History, e
 	}
 	if c.err == nil {
 		c.now = c.Until
-		if c.Customers == 0 {
+		if c.Customers == 0 && c.People > 0 {
 			c.notePrices()
 			c.askForMore()
 		}
@@ -98,6 +102,10 @@ func (c *company) found() {
 func (h *History) Again(sizes map[string]uint64) (*History, error) {
 	o := h.options
 	o.Sizes = sizes
+	if o.Log != "" {
+		// Nobody reads the log, or observes the server.
+		o.Log = os.DevNull
+	}
 	return play(o, h.like, func(*fsm.View) error { return nil })
 }
 

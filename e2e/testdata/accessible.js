@@ -16,7 +16,8 @@
   }
   want(innerWidth < 1280 || document.querySelector("header").offsetHeight < 60, "the menu takes more than a line");
   want(new Set(all("[id]").map(e => e.id)).size === all("[id]").length, "an id is there twice");
-  want(all("[style], style, script:not([src])").length === 0, "the policy blocks a style or a script");
+  const blocked = location.protocol === "file:" ? "script" : "[style], style, script:not([src])";
+  want(all(blocked).length === 0, "the policy blocks a style or a script");
   want(location.pathname.startsWith("/cluster") || !/\b(raft|leader|quorum|follower|voter)/i.test(document.body.innerText), "a word of Raft");
   for (const e of all("input:not([type=hidden]), select, textarea")) {
     want(e.labels[0]?.textContent.trim(), "no label", e);

@@ -9,10 +9,28 @@ script() {
 
 test_script() { script test.sh true; }
 
-# fake_lmutil puts an lmutil into the PATH that prints the sample of the FlexNet guide.
+# flexnet_log writes a month of FlexNet's debug log. Each day, a third user is denied the solver.
+flexnet_log() {
+	local day
+	for day in $(seq 30); do
+		cat <<-END
+			 6:00:00 (lmgrd) TIMESTAMP 3/$day/2026
+			 9:00:00 (ansyslmd) OUT: "solver" ann@ws-17
+			 9:05:00 (ansyslmd) OUT: "solver" bob@ws-18
+			 9:10:00 (ansyslmd) OUT: "mesh" bob@ws-18
+			10:00:00 (ansyslmd) DENIED: "solver" cho@ws-19  (Licensed number of users already reached. (-4,342))
+			10:01:00 (ansyslmd) DENIED: "solver" cho@ws-19  (Licensed number of users already reached. (-4,342))
+			16:00:00 (ansyslmd) IN: "solver" ann@ws-17
+			16:05:00 (ansyslmd) IN: "solver" bob@ws-18
+			16:10:00 (ansyslmd) IN: "mesh" bob@ws-18
+		END
+	done >lmgrd.log
+}
+
+# fake_lmutil [SEATS] puts an lmutil into the PATH that prints the sample of the FlexNet guide.
 fake_lmutil() {
 	mkdir bin
-	script bin/lmutil 'echo "Users of solver:  (Total of 4 licenses issued;  Total of 1 license in use)
+	script bin/lmutil 'echo "Users of solver:  (Total of '"${1:-4}"' licenses issued;  Total of 1 license in use)
 
     ann ws-17 /dev/tty (v2.0) (flex/27000 101), start Mon 3/2 9:05"'
 	PATH=$PWD/bin:$PATH

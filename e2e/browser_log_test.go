@@ -1,0 +1,37 @@
+//go:build browser
+
+package e2e
+
+import (
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
+
+	"github.com/licet/licet/e2e/company"
+)
+
+// The report on a server's log is one file, which works on any screen.
+func TestBrowserLogReport(t *testing.T) {
+	c := startCluster(t, setup{nodes: sites[:1]})
+	log, html := c.path("lmgrd.log"), c.path("report.html")
+	until := time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)
+	history := c.fill(company.Options{From: historyBegins(until), Until: until, Direct: true, Log: log})
+	mustRun(t, "report", "logs", log+"*", "--status", c.statusOf(history.Features), "--html", html)
+
+	b := newBrowser(t).open("file://" + html)
+	for _, f := range history.Features {
+		b.sees(f.Name)
+	}
+	if loaded := b.eval(`performance.getEntriesByType("resource").map(x => x.name).join(" ")`); loaded != "" {
+		t.Errorf("the page loads %s", loaded)
+	}
+	if b.eval(`String(document.querySelectorAll(".timeline").length)`) == "0" {
+		t.Error("the page has no chart")
+	}
+	if *readmePicture != "" {
+		const chartEnd = `Math.ceil(document.querySelector(".timeline").getBoundingClientRect().bottom) + 16`
+		inBrowser(b, chromedp.EmulateViewport(laptop, inBrowser(b, chromedp.Evaluate[int64](chartEnd))))
+		b.saveScreen(*readmePicture)
+	}
+}

@@ -1,0 +1,71 @@
+package company
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/serverlog"
+	"github.com/licet/licet/internal/serverstatus"
+)
+
+// flexLog holds the lines of the debug log that are not in its file yet.
+type flexLog struct {
+	lines bytes.Buffer
+	// last is the time of the last line. month is that of the current file.
+	last  time.Time
+	month time.Month
+}
+
+func (s *flexNet) startLog() {
+	s.log.month = s.now.Month()
+	s.logf("FlexNet Licensing version v11.19.0.0")
+	s.stamp()
+}
+
+func (s *flexNet) stamp() {
+	s.logf("TIMESTAMP %s", s.now.Format("1/2/2006"))
+	s.after(6*time.Hour, s.stamp)
+}
+
+func (s *flexNet) logf(format string, args ...any) {
+	if s.Log == "" || s.Log == os.DevNull {
+		return
+	}
+	s.log.last = s.now
+	fmt.Fprintf(&s.log.lines, "%2d%s (acmelm) %s\n", s.now.Hour(), s.now.Format(":04:05"), fmt.Sprintf(format, args...))
+}
+
+// writeLog appends the pending lines to the file. At the turn of a month, it rotates the file before the observer has
+// read them.
+func (s *flexNet) writeLog() error {
+	file, err := os.OpenFile(s.Log, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = s.log.lines.WriteTo(file)
+	err = errors.Join(err, file.Close(), os.Chtimes(s.Log, s.log.last, s.log.last))
+	if err != nil || s.now.Month() == s.log.month {
+		return err
+	}
+	s.log.month = s.now.Month()
+	return errors.Join(os.Rename(s.Log, s.Log+s.now.Format(".2006-01")), s.writeLog())
+}
+
+// newLines does what `licet observe --log` does. Without a log, it returns one nil.
+func (s *flexNet) newLines(status serverstatus.Status, o *serverstatus.Options) []*apiv1.ObservedLog {
+	if s.Log == "" {
+		return []*apiv1.ObservedLog{nil}
+	}
+	s.fail(s.writeLog())
+	news, err := serverlog.Follow([]string{s.Log}, s.state.View().LogCursor(Server), s.now)
+	if err != nil {
+		s.fail(err)
+		return nil
+	}
+	o.Logged = news.Daemons()
+	return status.Logs(Server, news)
+}

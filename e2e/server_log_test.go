@@ -1,0 +1,209 @@
+package e2e
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/e2e/company"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/remote"
+)
+
+// unserved returns how many requests the simulated server saw, and how many of them got no seat in time. A user's
+// denials in quick succession are one request.
+func unserved(f *company.Feature) (requests, missed int) {
+	grants, lastDenial := map[string][]time.Time{}, map[string]time.Time{}
+	for _, x := range f.Seats {
+		grants[x.User] = append(grants[x.User], x.From)
+	}
+	for _, x := range f.Denials {
+		own, before := grants[x.User], lastDenial[x.User]
+		next, _ := slices.BinarySearchFunc(own, x.At, time.Time.Compare)
+		isRetry := x.At.Sub(before) <= report.UsualWithin && (next == 0 || own[next-1].Before(before))
+		if !isRetry && (next == len(own) || own[next].Sub(x.At) > report.UsualWithin) {
+			missed++
+		}
+		lastDenial[x.User] = x.At
+	}
+	return len(f.Seats) + missed, missed
+}
+
+// loggedFigures are what a report says about a feature.
+type loggedFigures struct{ peak, denials, missed, needed uint64 }
+
+// statusOf writes a file with the server's status, and returns its path.
+func (c *Cluster) statusOf(features []*company.Feature) string {
+	status := ""
+	for _, f := range features {
+		status += fmt.Sprintf("Users of %s:  (Total of %d licenses issued;  Total of %d licenses in use)\n\n"+
+			"%[3]d RESERVATIONs for GROUP support\n\n", f.Name, f.Issued, f.Reserved)
+	}
+	return c.write("status", status)
+}
+
+func (c *Cluster) reportedFromFiles(log string, features []*company.Feature) map[string]loggedFigures {
+	t := c.t
+	t.Helper()
+	args := []string{"report", "logs", log + "*", "--status", c.statusOf(features), "-o", "json"}
+	var a report.LogReport
+	if err := json.Unmarshal([]byte(mustRun(t, args...)), &a); err != nil || len(a.Notes) > 0 {
+		t.Fatal(err, a.Notes)
+	}
+	all := map[string]loggedFigures{}
+	for _, x := range a.Features {
+		if x.Needed == nil {
+			t.Fatalf("%s: %s", x.Feature, x.Sentence)
+		}
+		all[x.Feature] = loggedFigures{x.Peak, x.Denials, x.True, *x.Needed}
+	}
+	return all
+}
+
+func (c *Cluster) ask(q report.Question) *report.Answer {
+	c.t.Helper()
+	a, err := remote.Ask(c.t.Context(), c.http, q, func(int) {})
+	if err != nil {
+		c.t.Fatalf("%+v: %v", q, err)
+	}
+	return a
+}
+
+func (c *Cluster) reportedFromHistory(span report.Span) map[string]loggedFigures {
+	c.t.Helper()
+	all := map[string]loggedFigures{}
+	for _, v := range c.ask(report.Question{Kind: "verdict", Span: span, Server: company.Server}).Verdicts {
+		all[v.Product] = loggedFigures{peak: v.Peak, needed: v.Seats + v.Buy - v.Drop}
+	}
+	for _, x := range c.ask(report.Question{Kind: "denials", By: "product", Span: span}).Denials {
+		sum := all[x.Of]
+		sum.denials, sum.missed = sum.denials+x.Requests, sum.missed+x.True
+		all[x.Of] = sum
+	}
+	return all
+}
+
+// O8: a year's log gives the server's own peaks and denials, whether it is read afterwards or followed, and the
+// year would have gone well with the recommended seats.
+func TestYearOfLog(t *testing.T) {
+	t.Parallel()
+	from := time.Date(2025, 3, 10, 0, 0, 0, 0, time.UTC)
+	span, c := report.Span{From: from, To: from.AddDate(1, 0, 0)}, startCluster(t, setup{nodes: sites[:1]})
+	log := c.path("lmgrd.log")
+	// The play ends right after its last observation.
+	year := c.fill(company.Options{From: from, Until: span.To.Add(time.Millisecond), Direct: true, Log: log})
+	c.startAll()
+	span.To = span.To.Add(time.Hour)
+	reports := map[string]map[string]loggedFigures{
+		"report logs": c.reportedFromFiles(log, year.Features), "observe --log": c.reportedFromHistory(span),
+	}
+	for command, reported := range reports {
+		for _, f := range year.Features {
+			got := reported[f.Name]
+			_, missed := unserved(f)
+			t.Logf("%s, %s: %+v; the server had %d true denials", command, f.Name, got, missed)
+			// The log has whole seconds, so a retry after about ten minutes can fall on either side.
+			if got.peak != f.Peak || got.denials != uint64(len(f.Denials)) || abs(int(got.missed)-missed) > missed/200 {
+				t.Errorf("%s: %s had a peak of %d and %d denials", command, f.Name, f.Peak, len(f.Denials))
+			}
+		}
+		checkRecommendedSeats(t, command, year, reported)
+	}
+}
+
+func abs(n int) int { return max(n, -n) }
+
+// checkRecommendedSeats plays the year again. The recommended seats must meet the target, and an eighth fewer must not.
+func checkRecommendedSeats(t *testing.T, command string, year *company.History, reported map[string]loggedFigures) {
+	t.Helper()
+	for _, fewer := range []bool{false, true} {
+		sizes := map[string]uint64{}
+		for name, x := range reported {
+			if fewer {
+				x.needed = x.needed * 7 / 8
+			}
+			sizes[fsm.WatchedPool(company.Server, name)] = x.needed
+		}
+		again, err := year.Again(sizes)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, f := range again.Features {
+			requests, missed := unserved(f)
+			t.Logf("%s, %s with %d seats: %d of %d requests unserved", command, f.Name, f.Issued, missed, requests)
+			if met := 1000*missed <= int(fsm.DefaultSettings.MissedPerThousand)*requests; met == fewer {
+				t.Errorf("%s: %s needs %d seats, but with %d the target is met: %t",
+					command, f.Name, reported[f.Name].needed, f.Issued, met)
+			}
+		}
+	}
+}
+
+// O8: the command sends each line of a live log once, and the status in any case.
+func TestObserveFollowsTheLog(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, setup{nodes: sites[:1]})
+	env := []string{"LICET_ENDPOINTS=" + c.nodes[0].URL(), "LICET_TOKEN_FILE=" + c.path("observer")}
+	c.on(c.nodes[0], "token", "create", "observer", "--only", "observe", "--out", c.path("observer"))
+	status := c.write("status", "Users of solver:  (Total of 4 licenses issued;  Total of 0 licenses in use)\n\n"+
+		"Users of viewer:  (Total of 9 licenses issued;  Total of 0 licenses in use)\n\n")
+	observe := func(want int, says string, more ...string) {
+		t.Helper()
+		code, out, errs := runHere(env, append([]string{"observe", "cae", status, "--log", c.path("lmgrd.log")}, more...)...)
+		if code != want || !strings.Contains(out+errs, says) {
+			t.Fatalf("exit status %d\n%s%s", code, out, errs)
+		}
+	}
+	denials := func(from, n int) (lines string) {
+		for i := range n {
+			lines += fmt.Sprintf("9:05:00 (acmelm) DENIED: \"SOLVER\" user%d@ws  (No seat. (-4,342))\n", from+i)
+		}
+		return lines
+	}
+	const short = "9:05:00 (acmelm) OUT: \"solver\" ann@ws  (3 licenses)\n9:05:00 (acmelm) IN: \"solver\" ann@ws  (3 licenses)\n"
+
+	observe(3, "no file matches")
+	if _, err := c.http.Pool(t.Context(), "cae.solver"); err != nil {
+		t.Fatal("the status did not arrive without the log:", err)
+	}
+	old := denials(0, 5)
+	c.write("lmgrd.log", old)
+	observe(0, "followed from now on")
+	c.write("lmgrd.log", old+short+denials(5, 2))
+	observe(0, "1 new checkout, 2 new denials", "--dry-run")
+	observe(0, "1 new checkout, 2 new denials")
+	observe(0, "0 new checkouts, 0 new denials")
+
+	// More than one request holds, on both sides of a rotation.
+	c.write("lmgrd.log", old+short+denials(5, 2500))
+	if err := os.Rename(c.path("lmgrd.log"), c.path("lmgrd.log.1")); err != nil {
+		t.Fatal(err)
+	}
+	c.write("lmgrd.log", denials(2505, 500))
+	c.nodes[0].Stop()
+	c.startAll()
+	observe(0, "2998 new denials", "--features", "solv*")
+	observe(3, "matches none", "--features", "slover")
+
+	counts := c.ask(report.Question{Kind: "denials"}).Denials
+	if len(counts) != 1 || counts[0].Requests != 3000 || counts[0].Users != 3000 || !counts[0].Scarce {
+		t.Errorf("denials: %+v", counts[0])
+	}
+	usage := c.ask(report.Question{Kind: "usage", By: "all", Span: report.Span{Pool: "cae.solver"}})
+	if usage.Points[0].Peak != 3 {
+		t.Errorf("usage: %+v", usage.Points)
+	}
+	pools, err := c.http.Pools(t.Context(), client.PoolPage{})
+	if err != nil || !pools.Value.Pools[0].Watch.Logged || !pools.Value.Pools[1].Watch.Ignored {
+		t.Errorf("pools: %+v, %v", pools, err)
+	}
+	if verdicts := c.ask(report.Question{Kind: "verdict"}).Verdicts; len(verdicts) != 1 {
+		t.Errorf("the ignored feature has a recommendation: %+v", verdicts)
+	}
+}
