@@ -30,7 +30,7 @@ var (
 var foreignNames = []string{
 	"MonotonicLogStore",                                  // hashicorp/raft
 	"SendAsApp", "ServicePrincipal", "MailboxPermission", // Exchange Online
-	"AppData", "MaxRetentionSec", "madvise", "perf", // Windows and Linux
+	"AppData", "MaxRetentionSec", "SupplementaryGroups", "madvise", "perf", // Windows and Linux
 	"lastconsumed",       // Slurm
 	"licet_applications", // Compose puts the project's name before the network's
 	"FarSites",           // a pattern that finds BenchmarkFarSites

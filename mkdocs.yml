@@ -22,6 +22,7 @@ nav:
       - docs/console.md
       - docs/glossary.md
   - Use it today:
+      - docs/server-logs.md
       - docs/flexnet-rlm.md
       - docs/jobs.md
       - docs/slurm.md
