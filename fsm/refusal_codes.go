@@ -299,7 +299,7 @@ var (
 		"`licet group list` shows the groups, and `licet group create` creates one.")
 	GroupInUse = newCode("group_in_use", 409,
 		"Group {group} is still used by [pools>1?{pools} pools, including|pool] {pool}.",
-		"Remove the group from the rules of each pool first. `licet group show {group}` lists the pools.")
+		"Remove the group from the rules of each pool first. `licet group list` shows the pools that use each group.")
 	GroupLimitReached = newCode("group_limit_reached", 409,
 		"This change to group {group} would result in {asked} {what}, but the limit is {max}.",
 		"Remove unused groups or members, split the group, or use a domain or network in the pool's "+
