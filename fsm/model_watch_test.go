@@ -35,7 +35,10 @@ func (m *mixedRun) observe(t *rapid.T, server string) {
 		f.InUse += x.Seats
 	}
 	m.lines[server], f.InUse = f.Lines, pick(t, "total", f.InUse, f.InUse, f.InUse, f.InUse+1, f.InUse/2)
-	f.Queued, f.Logged, f.Ignored = pick[uint64](t, "queued", 0, 0, 2), !oneIn(t, 4, "no log"), oneIn(t, 20, "ignored")
+	f.Queued, f.Logged = pick[uint64](t, "queued", 0, 0, 2), !oneIn(t, 4, "no log")
+	// drawPool relies on the first observation to create the pool.
+	_, exists := m.s.pools.get(WatchedPool(server, "rig"))
+	f.Ignored = exists && oneIn(t, 20, "ignored")
 	body := observeBody(server, f)
 	if f.Logged {
 		body.GetObserve().Log = m.drawLog(t, server)
@@ -48,8 +51,9 @@ func (m *mixedRun) drawLog(t *rapid.T, server string) *fsmpb.ObservedLog {
 	log := &fsmpb.ObservedLog{From: m.s.View().LogCursor(server), To: fmt.Sprint(m.now.Unix())}
 	for range pick(t, "events", 0, 2, 8) {
 		log.Events = append(log.Events, &fsmpb.LogEvent{
-			Feature: "rig", Kind: pick(t, "kind", LogOut, LogOut, LogIn, LogIn, LogNoSeat, LogQueued), Client: "h1",
-			User: pick(t, "user", "ann", "bob"), AtMs: m.now.UnixMilli() - pick[int64](t, "age", 0, 5000, dayMs), Seats: pick[uint64](t, "seats", 1, 1, 2),
+			Feature: "rig", Kind: pick(t, "kind", LogOut, LogOut, LogIn, LogIn, LogNoSeat, LogQueued),
+			User: pick(t, "user", "ann", "bob"), Client: "h1", Seats: pick[uint64](t, "seats", 1, 1, 2),
+			AtMs: m.now.UnixMilli() - pick[int64](t, "age", 0, 5000, dayMs),
 		})
 	}
 	return log
@@ -90,7 +94,8 @@ func (x *mixedStep) mirrors() string {
 			}
 		}
 		cmd := x.body.GetObserve()
-		if cmd.GetServer() == p.Watch.Server && len(cmd.Features) > 0 && !p.Watch.Ignored && !x.now.over(p) && outside != beyond(cmd.Features[0].InUse, filled) {
+		observed := cmd.GetServer() == p.Watch.Server && len(cmd.Features) > 0 && !p.Watch.Ignored
+		if observed && !x.now.over(p) && outside != beyond(cmd.Features[0].InUse, filled) {
 			return fmt.Sprintf("%d seats are outside, and %d fill leases", outside, filled)
 		}
 		x.reached("filled a lease", filled > 0)
