@@ -109,8 +109,8 @@ func (v *visit) poolTerm(x *apiv1.Pool) string {
 	return v.moment(*own)
 }
 
-// noteLimits says why a pool denies checkouts, or has less than its definition says (rule P9).
-func (v *visit) noteLimits(p *page, x *apiv1.Pool) {
+// noteMonitoring adds the warnings about a monitored pool.
+func (v *visit) noteMonitoring(p *page, x *apiv1.Pool) {
 	for _, w := range noun.StaleServers([]apiv1.Pool{*x}) {
 		p.note("fail",
 			nil, "This pool's data is stale: the page shows the last known state, and jobs can't get seats. %s", w.Next)
@@ -121,6 +121,11 @@ func (v *visit) noteLimits(p *page, x *apiv1.Pool) {
 	if x.Watch != nil && x.Watch.Ignored {
 		p.note("warn", nil, "licet no longer monitors this feature, because --features of licet observe leaves it out.")
 	}
+}
+
+// noteLimits says why a pool denies checkouts, or has less than its definition says (rule P9).
+func (v *visit) noteLimits(p *page, x *apiv1.Pool) {
+	v.noteMonitoring(p, x)
 	if x.Watch != nil && x.Watch.Stale {
 		return
 	}

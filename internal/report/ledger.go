@@ -220,11 +220,7 @@ func (l *Ledger) askOf(body *fsmpb.Body, o *fsmpb.Outcome) *fsmpb.Checkout {
 func (l *Ledger) change(c *fsmpb.SeatChange, ask *fsmpb.Checkout, o *fsmpb.Outcome) {
 	lease := l.leases[c.Lease]
 	if lease != nil {
-		h := l.holdingOf(lease)
-		l.hold(h, max(h.seats+c.Seats, 0))
-		if x := l.projects[lease.shares]; x != nil && c.Event == fsmpb.SeatEvent_SEAT_EVENT_COST_CHANGED {
-			x.weight += c.Seats
-		}
+		l.changeSeats(lease, c)
 	}
 	switch c.Event {
 	case fsmpb.SeatEvent_SEAT_EVENT_LEASE_BEGAN:
@@ -251,6 +247,14 @@ func (l *Ledger) change(c *fsmpb.SeatChange, ask *fsmpb.Checkout, o *fsmpb.Outco
 		}
 	default:
 		l.changeTicket(c)
+	}
+}
+
+func (l *Ledger) changeSeats(lease *Lease, c *fsmpb.SeatChange) {
+	h := l.holdingOf(lease)
+	l.hold(h, max(h.seats+c.Seats, 0))
+	if x := l.projects[lease.shares]; x != nil && c.Event == fsmpb.SeatEvent_SEAT_EVENT_COST_CHANGED {
+		x.weight += c.Seats
 	}
 }
 

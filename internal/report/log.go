@@ -164,7 +164,7 @@ func featuresOf(log *serverlog.Log) (list []*loggedFeature, daemons []*loggedDae
 		all[i] = &loggedFeature{log: log, name: x.Name, daemon: byName[x.Daemon]}
 	}
 	for i, e := range log.Entries {
-		f, index := all[e.Feature], uint32(i) //nolint:gosec // G115: memory runs out first
+		f, index := all[e.Feature], uint32(i)
 		switch {
 		case e.Kind == serverlog.Started:
 			f.daemon.starts = append(f.daemon.starts, index)

@@ -101,8 +101,13 @@ func (t *tally) event(e *Event) {
 	}
 }
 
+// ignores reports whether a change is in another pool, or after the end of the period.
+func (t *tally) ignores(c *change) bool {
+	return t.Pool != "" && t.Pool != c.pool || !t.To.IsZero() && c.ms >= t.To.UnixMilli()
+}
+
 func (t *tally) take(c *change) {
-	if t.Pool != "" && t.Pool != c.pool || !t.To.IsZero() && c.ms >= t.To.UnixMilli() {
+	if t.ignores(c) {
 		return
 	}
 	// A ticket from a save began earlier.

@@ -159,14 +159,19 @@ func (x *poolUse) neverNeeded() uint64 {
 	return less(x.Size, max(x.Peak+x.inherited, 1))
 }
 
-// suffice gives the verdict on a product that needs no more seats.
-func (j *judgement) suffice() {
+func (j *judgement) daysInUse() int {
 	used := 0
 	for _, x := range j.days {
 		if x.Peak > 0 {
 			used++
 		}
 	}
+	return used
+}
+
+// suffice gives the verdict on a product that needs no more seats.
+func (j *judgement) suffice() {
+	used := j.daysInUse()
 	peak := fmt.Sprintf("usage peaked at %d of %s", j.Peak, counted(j.Owned, j.measure))
 	polled := j.where((*poolUse).polled)
 	switch short := j.where(func(x *poolUse) bool { return x.Refusals > 0 }); {

@@ -56,7 +56,7 @@ func eachLine(r io.Reader, complete bool, visit func(raw string, end int64)) err
 		case err == nil || complete && len(raw) > 0:
 			visit(strings.Trim(string(raw), "\x00 \t\r\n"), end)
 		}
-		if err != nil {
+		if errors.Is(err, io.EOF) {
 			return nil
 		}
 	}

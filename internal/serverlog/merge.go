@@ -98,7 +98,7 @@ func merge(pieces [][]Entry) (entries []Entry, repeated int) {
 		// A file that merely continues another may have equal lines in the same second, and they both count.
 		source := uint16(0)
 		if piece[0].At < end || i > 0 && byStart(piece, pieces[i-1]) == 0 {
-			source = uint16(overlaps%math.MaxUint16 + 1) //nolint:gosec // G115: the remainder fits
+			source = uint16(overlaps%math.MaxUint16 + 1)
 			overlaps++
 		}
 		end = max(end, piece[len(piece)-1].At)

@@ -63,9 +63,15 @@ func TestWhatIsSent(t *testing.T) {
 		{name: "two servers", in: elm + oak, want: "a=1/7 ann@ws-1"},
 		{name: "one server twice", in: elm + elm, want: "a=1/4 ann@ws-1 -a"},
 		{name: "one of two is down", in: down + oak, want: "a=0/3 partial"},
-		{name: "an error at one of two", in: oak + server("elm", "loom") + "Users of a: Cannot get users\n" + users("b", 1, 0), want: "b=0/1 -a"},
+		{
+			name: "an error at one of two", in: oak + server("elm", "loom") + "Users of a: Cannot get users\n" + users("b", 1, 0),
+			want: "b=0/1 -a",
+		},
 		{name: "two daemons", in: elm + "kiln: UP v11\n" + users("a", 2, 0), want: "kiln.a=0/2 loom.a=1/4 ann@ws-1"},
-		{name: "spaces", in: users("a", 4, 2) + holder("Ann Lee PC-1 PC-1") + holder("Jo de Wit n1 /dev/tty"), want: "a=2/4 ann lee@PC-1 jo de wit@n1"},
+		{
+			name: "spaces", in: users("a", 4, 2) + holder("Ann Lee PC-1 PC-1") + holder("Jo de Wit n1 /dev/tty"),
+			want: "a=2/4 ann lee@PC-1 jo de wit@n1",
+		},
 		{name: "queue", in: users("a", 1, 0) + "bob ws :0 (v1) (elm/2100 2) queued for 2 licenses\n\n\n", want: "a=0/1 queue"},
 		{name: "shared seats", in: section("pool") + shared, want: "a=2/4 ann@w bob@x ann@w"},
 		{name: "no first heading", in: shared, want: "a=2/4 ann@w bob@x ann@w"},
@@ -75,8 +81,14 @@ func TestWhatIsSent(t *testing.T) {
 			in:   inUse + table + "Expires Vendor\nA 1.0 4 1-jan-0 loom\nA 1.0 3 31-dec-2027 loom\nA 2.0 2 31-dec-2027 loom\n",
 			want: "a=1/9 ann@ws-1 5<2028-01-01",
 		},
-		{name: "permanent", in: inUse + table + "Vendor Expires\na 1.0 9 loom permanent(no expiration date)\n", want: "a=1/9 ann@ws-1"},
-		{name: "RLM's dates", in: section("pool") + strings.Replace(pool("a", 4, 0), "permanent", "1-jul-2027", 1), want: "a=0/4 4<2027-07-02"},
+		{
+			name: "permanent", in: inUse + table + "Vendor Expires\na 1.0 9 loom permanent(no expiration date)\n",
+			want: "a=1/9 ann@ws-1",
+		},
+		{
+			name: "RLM's dates", in: section("pool") + strings.Replace(pool("a", 4, 0), "permanent", "1-jul-2027", 1),
+			want: "a=0/4 4<2027-07-02",
+		},
 		{name: "chosen", in: oak + users("B1", 1, 0), options: Options{Features: []string{"b*"}}, want: "B1=0/1 a=0/3 ignored"},
 		{
 			name: "one daemon's log", in: oak + "kiln: UP v11\n" + users("b", 2, 0), options: Options{Logged: []string{"KILN"}},

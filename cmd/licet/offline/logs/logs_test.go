@@ -75,9 +75,13 @@ func TestFigures(t *testing.T) {
 			[]string{ann + " (12 licenses)", `9:10 DENIED: "a" bob@ws` + noSeat, annIn + " (12 licenses)"},
 			"--seats a=20", "30,30,30,12,20,24,buy 4 more",
 		},
-		"a restart loses check-ins": {[]string{ann, "10:00 FlexNet Licensing version v11", `11:00 IN: "b" x@y`}, "--features a", "30,0,0,1,,1,renew 1"},
-		"no check-ins":              {[]string{ann}, "", "30,0,0,30,,,can't tell"},
-		"shared seats":              {[]string{ann, ann, annIn, annIn}, "--seats a=1", "60,0,0,2,1,,can't tell"},
+		"a restart loses check-ins": {
+			[]string{ann, "10:00 FlexNet Licensing version v11", `11:00 IN: "b" x@y`},
+			"--features a",
+			"30,0,0,1,,1,renew 1",
+		},
+		"no check-ins": {[]string{ann}, "", "30,0,0,30,,,can't tell"},
+		"shared seats": {[]string{ann, ann, annIn, annIn}, "--seats a=1", "60,0,0,2,1,,can't tell"},
 	} {
 		got := licet(t, nil, append([]string{"report", "logs", month(t, c.lines...), "-o", "csv"}, strings.Fields(c.flags)...)...)
 		rows, err := csv.NewReader(strings.NewReader(got.Out)).ReadAll()

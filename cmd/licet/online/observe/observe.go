@@ -24,7 +24,8 @@ func Command() *cli.Command {
 		Args: []string{"NAME", "[FILE]"}, Run: observe,
 		Flags: command.WriteFlags(
 			&cli.StringSliceFlag{
-				Name: "log", Usage: "also send the new lines of the server's debug log, whose files match `PATTERN`; you can repeat the flag",
+				Name:  "log",
+				Usage: "also send the new lines of the server's debug log, whose files match `PATTERN`; you can repeat the flag",
 			},
 			command.FeaturesFlag(),
 			&cli.StringFlag{
@@ -102,12 +103,12 @@ func optionsOf(s *command.Session) (o serverstatus.Options, err error) {
 }
 
 // effect says what a failed observation has done.
-func (x summary) effect(s *command.Session) string {
-	if x.Stale == 0 || s.Bool("dry-run") {
+func (sum *summary) effect(s *command.Session) string {
+	if sum.Stale == 0 || s.Bool("dry-run") {
 		return "Nothing has changed."
 	}
-	return fmt.Sprintf("Server %s now has %s. Jobs that need those seats wait until an observation succeeds.", x.Server,
-		noun.Count(x.Stale, "stale pool"))
+	return fmt.Sprintf("Server %s now has %s. Jobs that need those seats wait until an observation succeeds.",
+		sum.Server, noun.Count(sum.Stale, "stale pool"))
 }
 
 // report prints what was skipped with the result and not as a warning, so that cron need not mail it each minute.
