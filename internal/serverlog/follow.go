@@ -10,7 +10,10 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
+
+	"github.com/licet/licet/internal/lazy"
 )
 
 const (
@@ -49,9 +52,15 @@ type stretch struct {
 type logFile struct {
 	name    string
 	written time.Time
-	// rotated is true if only the beginning of its name matches. It counts only if the cursor knows it.
-	rotated bool
+	// suffix is what follows a matching name, as in a rotated file. It is empty if the whole name matches.
+	suffix string
 }
+
+// rotationSuffix matches what logrotate and its like append to a name. A file with any other suffix may be another
+// server's log, so it counts only if the cursor knows its content.
+var rotationSuffix = lazy.Regexp(`^[._-](\d{1,3}|20\d\d-?\d\d-?\d\d[\d_T-]*|old)(\.gz)?$`)
+
+func (f logFile) rotated() bool { return f.suffix != "" }
 
 // Follow reads the complete lines that some files have gained since a cursor. Patterns are as for filepath.Glob. The
 // cursor knows files by their content, so they can be renamed, copied, compressed, truncated and replaced. Without
@@ -67,7 +76,7 @@ func Follow(patterns []string, from string, now time.Time) (*News, error) {
 		return nil, err
 	}
 	for _, f := range files {
-		if !f.rotated {
+		if !f.rotated() {
 			n.Written = f.written
 		}
 		if f.written.UnixNano() < n.before.Written {
@@ -121,8 +130,8 @@ func matchingFiles(patterns []string) (files []logFile, err error) {
 				continue
 			}
 			found = found || i < len(matching)
-			if !slices.ContainsFunc(files, func(f logFile) bool { return f.name == name && !f.rotated }) {
-				files = append(files, logFile{name, info.ModTime(), i >= len(matching)})
+			if !slices.ContainsFunc(files, func(f logFile) bool { return f.name == name && !f.rotated() }) {
+				files = append(files, logFile{name, info.ModTime(), suffixOf(name, matching)})
 			}
 		}
 		if !found {
@@ -135,10 +144,21 @@ func matchingFiles(patterns []string) (files []logFile, err error) {
 	return files, nil
 }
 
+// suffixOf returns what a name has after the longest of the matching names that it begins with.
+func suffixOf(name string, matching []string) string {
+	suffix := name
+	for _, start := range matching {
+		if rest, ok := strings.CutPrefix(name, start); ok && len(rest) < len(suffix) {
+			suffix = rest
+		}
+	}
+	return suffix
+}
+
 // read takes the new lines of one file.
 func (n *News) read(f logFile) error {
 	file, err := os.Open(f.name)
-	if errors.Is(err, os.ErrNotExist) || err != nil && f.rotated {
+	if errors.Is(err, os.ErrNotExist) || err != nil && f.rotated() {
 		return nil // it is being rotated, or belongs to somebody else
 	} else if err != nil {
 		return err
@@ -172,7 +192,8 @@ func (n *News) startIn(f logFile, head []byte, packed bool) (int64, bool) {
 		return offset, true
 	}
 	olderCopy := n.before.offsetIn(head) > 0
-	return 0, !f.rotated && !olderCopy && (!packed || !n.First && f.written.UnixNano() > n.before.Written)
+	ours := !f.rotated() || rotationSuffix().MatchString(f.suffix)
+	return 0, ours && !olderCopy && (!packed || !n.First && f.written.UnixNano() > n.before.Written)
 }
 
 func (n *News) readFrom(f logFile, file *os.File, head []byte, start int64) error {

@@ -82,6 +82,12 @@ var rotations = map[string]func(l *liveLog){
 		l.write("log.1.gz", packed(l.text("log"))[:60])
 		l.write("log", "")
 	},
+	"three times": func(l *liveLog) {
+		l.must(os.Rename(l.path("log"), l.path("log.3")))
+		l.grow("log-20260301", 2)
+		l.grow("log.1", 2)
+		l.write("log", "")
+	},
 	"a copy stays": func(l *liveLog) { l.write("log.bak", l.text("log")) },
 }
 
@@ -111,6 +117,17 @@ func TestEachLineIsFollowedOnce(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+func TestAnotherServersLogIsNotFollowed(t *testing.T) {
+	l := &liveLog{T: t, dir: t.TempDir(), pattern: "log", now: written}
+	l.grow("log", 1)
+	l.follow(9)
+	l.grow("log.27001", 1)
+	l.grow("log", 1)
+	if got := l.follow(9); fmt.Sprint(got) != "[3]" {
+		t.Errorf("got %v", got)
 	}
 }
 

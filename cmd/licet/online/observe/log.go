@@ -77,9 +77,11 @@ func (x *sender) summaryOf(news *serverlog.News) *logSummary {
 		First: news.First, Written: news.Written.UTC(), Unreadable: news.Unreadable.Lines, examples: news.Unreadable.Examples,
 	}
 	for _, e := range news.Entries {
-		if e.Kind == serverlog.Out {
+		switch {
+		case !serverstatus.Matches(x.options.Features, news.Features[e.Feature].Name):
+		case e.Kind == serverlog.Out:
 			sum.Checkouts++
-		} else if e.Kind.IsDenial() {
+		case e.Kind.IsDenial():
 			sum.Denials++
 		}
 	}
