@@ -88,6 +88,12 @@ func (v *visit) renewal(p *page, of RenewalOf) error {
 	if err != nil || len(all) == 0 {
 		return cmp.Or(err, ErrNoProducts)
 	}
+	if of.Server != "" {
+		for _, x := range all {
+			x.pools = slices.DeleteFunc(x.pools, func(pool apiv1.Pool) bool { return serverOf(pool) != of.Server })
+			x.contracts = nil
+		}
+	}
 	decisionsFirst(all)
 	p.Title = noun.Joined(" of server ", noun.Joined(" of contract ", "Renewal", contract), of.Server)
 	p.Title = noun.Joined(" with ", p.Title, either(vendor == "", "", all[0].maker()))

@@ -25,6 +25,9 @@ func (r *reading) narrow() {
 	if r.q.Server != "" {
 		prefix := fsm.WatchedPool(r.q.Server, "")
 		r.only(func(p *fsmpb.Pool) bool { return strings.HasPrefix(p.Name, prefix) })
+		if v := r.source.State; v != nil && !r.scoped && !monitors(v, r.q.Server) {
+			r.note("no server is monitored under the name %s", r.q.Server)
+		}
 	}
 	units, pools := r.q.Product, map[string]bool{}
 	for name, stock := range r.unitPools {
@@ -38,6 +41,15 @@ func (r *reading) narrow() {
 		r.only(func(p *fsmpb.Pool) bool { return pools[p.Name] })
 		r.note("the numbers are units of %s, not seats", units)
 	}
+}
+
+func monitors(v *fsm.View, server string) bool {
+	for p := range v.Watched {
+		if p.Watch.Server == server {
+			return true
+		}
+	}
+	return false
 }
 
 // ofVendor reports whether a pool of the node's state is of the vendor in question, if there is one.
