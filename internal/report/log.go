@@ -100,6 +100,8 @@ func AnalyseLog(ctx context.Context, log *serverlog.Log, q LogQuestion) (*LogRep
 		return nil, faultf(NoRows, "the log has no lines in this period; it covers %s to %s",
 			from.Format(time.DateOnly), until.Format(time.DateOnly))
 	}
+	zone := cmp.Or(q.Zone, time.UTC)
+	a.From, a.Until = a.From.In(zone), a.Until.In(zone)
 	features, daemons := featuresOf(log)
 	features, absent := withOwned(features, daemons, q.Owned)
 	features = slices.DeleteFunc(features, func(f *loggedFeature) bool { return !q.Wanted(f.name) })
@@ -108,7 +110,7 @@ func AnalyseLog(ctx context.Context, log *serverlog.Log, q LogQuestion) (*LogRep
 	for _, f := range features {
 		work.Go(func() error {
 			defer q.Progress(len(f.entries))
-			return f.analyse(ctx, a, q.Zone)
+			return f.analyse(ctx, a, zone)
 		})
 	}
 	if err := work.Wait(); err != nil {
@@ -137,6 +139,9 @@ func byUrgency(a, b *FeatureUsage) int {
 			v.Advice = Check
 		case v.NeedsDecision() && x.Needed != nil:
 			v.Buy, v.Drop = less(*x.Needed, x.Seats), less(x.Seats, *x.Needed)
+		}
+		if v.Drop > 0 {
+			v.Advice = Drop
 		}
 		return v
 	}
@@ -248,8 +253,8 @@ func logNotes(log *serverlog.Log, features []*loggedFeature, absent []string) (n
 	}
 	notef(len(unmatched) > 0, "the log has check-ins without a checkout, as a rotated log does at its beginning, so the "+
 		"real peaks of %s may be higher", someOf(unmatched))
-	notef(len(absent) > 0, "the log has no lines about %s; check the spelling, and whether that vendor daemon writes "+
-		"its own log", someOf(absent))
+	notef(len(absent) > 0, "the log has no lines about %s; check that they are this server's features, and whether "+
+		"their vendor daemon writes its own log", someOf(absent))
 	return notes
 }
 

@@ -18,13 +18,26 @@ type logPlayer struct {
 	// visitEntry, if set, is called before an entry's events, with the seats in use.
 	visitEntry func(e serverlog.Entry, used uint64)
 
-	held      map[uint32][]heldSeats
+	held      map[uint32]loggedHolding
 	used      uint64
 	lastLease uint64
 	unmatched int
-	asks      map[askKey]*fsmpb.Checkout
+	// stuck is the most checkouts that had lasted for stuckAfter when the daemon restarted or the log ended.
+	stuck uint64
+	asks  map[askKey]*fsmpb.Checkout
 	// event is reused, because there can be millions.
 	event Event
+}
+
+// stuckAfter is how long a checkout that never ends must have lasted to suggest that its check-in is missing.
+const stuckAfter = 14 * day
+
+// loggedHolding is what one user has on one host.
+type loggedHolding struct {
+	// checkouts has the oldest first.
+	checkouts []heldSeats
+	// since[i] is since when there have always been more than i checkouts.
+	since []int64
 }
 
 type heldSeats struct{ lease, seats uint64 }
@@ -39,7 +52,7 @@ var noLeaseDetails = new(fsmpb.LeaseRecord)
 
 // play visits the events up to a time. The feature is stale during the gaps in its daemon's log.
 func (p *logPlayer) play(until time.Time) {
-	p.held, p.asks = map[uint32][]heldSeats{}, map[askKey]*fsmpb.Checkout{}
+	p.held, p.asks = map[uint32]loggedHolding{}, map[askKey]*fsmpb.Checkout{}
 	indexes := p.entries
 	if len(indexes) > 0 && len(p.daemon.starts) > 0 {
 		indexes = slices.Concat(indexes, p.daemon.starts)
@@ -54,6 +67,7 @@ func (p *logPlayer) play(until time.Time) {
 			p.take(p.log.Entries[indexes[0]])
 			indexes = indexes[1:]
 		}
+		p.countStuck(min(period.Until, until.Unix()))
 		if i+1 < len(p.daemon.periods) && period.Until < until.Unix() {
 			p.freeAll(period.Until)
 			p.define(period.Until, true)
@@ -86,6 +100,7 @@ func (p *logPlayer) askOf(holder uint32, seats uint64, queue bool) *fsmpb.Checko
 
 func (p *logPlayer) take(e serverlog.Entry) {
 	if e.Kind == serverlog.Started {
+		p.countStuck(e.At)
 		p.freeAll(e.At)
 		return
 	}
@@ -110,7 +125,8 @@ func (p *logPlayer) checkOut(at int64, holder uint32, seats uint64) {
 	}
 	p.lastLease++
 	p.used += seats
-	p.held[holder] = append(p.held[holder], heldSeats{p.lastLease, seats})
+	h := p.held[holder]
+	p.held[holder] = loggedHolding{append(h.checkouts, heldSeats{p.lastLease, seats}), append(h.since, at)}
 	p.tell(at, Event{Kind: Taken, Seats: int64(seats & math.MaxUint32)})
 	p.tell(at, Event{Kind: Granted, Lease: p.lastLease, ask: p.askOf(holder, seats, false), lease: noLeaseDetails})
 }
@@ -118,7 +134,7 @@ func (p *logPlayer) checkOut(at int64, holder uint32, seats uint64) {
 // checkIn frees at most as many seats as the holder has. It prefers a checkout of that size, and else the oldest.
 func (p *logPlayer) checkIn(at int64, holder uint32, seats uint64) {
 	const lookedAt = 64
-	held := p.held[holder]
+	held, since := p.held[holder].checkouts, p.held[holder].since
 	if i := slices.IndexFunc(held[:min(len(held), lookedAt)], func(x heldSeats) bool { return x.seats == seats }); i > 0 {
 		found := held[i]
 		copy(held[1:], held[:i])
@@ -129,7 +145,7 @@ func (p *logPlayer) checkIn(at int64, holder uint32, seats uint64) {
 		p.free(at, held[0])
 		seats, kept = less(seats, held[0].seats), less(held[0].seats, seats)
 	}
-	p.held[holder] = held
+	p.held[holder] = loggedHolding{held, since[:len(held)]}
 	if len(held) == 0 {
 		delete(p.held, holder)
 	}
@@ -147,9 +163,22 @@ func (p *logPlayer) free(at int64, x heldSeats) {
 
 func (p *logPlayer) freeAll(at int64) {
 	for _, held := range p.held {
-		for _, x := range held {
+		for _, x := range held.checkouts {
 			p.free(at, x)
 		}
 	}
 	clear(p.held)
+}
+
+func (p *logPlayer) countStuck(at int64) {
+	if at < p.year.From.Unix() {
+		return
+	}
+	var stuck uint64
+	for _, held := range p.held {
+		for _, since := range held.since {
+			stuck += one(at-since > int64(stuckAfter/time.Second))
+		}
+	}
+	p.stuck = max(p.stuck, stuck)
 }

@@ -25,6 +25,8 @@ type loggedFeature struct {
 	inUse bool
 	// unmatched counts the check-ins for which the log has no checkout.
 	unmatched int
+	// stuck counts the checkouts that lasted for weeks and never ended.
+	stuck uint64
 	// largest is the most seats that one checkout has taken.
 	largest uint64
 
@@ -39,7 +41,7 @@ type loggedFeature struct {
 func (f *loggedFeature) analyse(ctx context.Context, a *LogReport, zone *time.Location) error {
 	periods := f.daemon.periods
 	until := time.Unix(min(periods[len(periods)-1].Until, a.Until.Unix()), 0).UTC()
-	from := later(a.From, time.Unix(periods[0].From, 0).UTC())
+	from := later(a.From, time.Unix(periods[0].From, 0)).UTC()
 	if until.Before(from) {
 		f.Seats = 0
 		return nil
@@ -47,7 +49,7 @@ func (f *loggedFeature) analyse(ctx context.Context, a *LogReport, zone *time.Lo
 	// The last line is part of the report.
 	until = until.Add(time.Second)
 	f.year, f.use = Span{Pool: f.Feature, From: later(from, YearBefore(until))}, newPoolUse(f.Feature)
-	if err := cmp.Or(ctx.Err(), f.measure(from, until, cmp.Or(zone, time.UTC))); err != nil {
+	if err := cmp.Or(ctx.Err(), f.measure(from, until, zone)); err != nil {
 		return err
 	}
 	f.Advice, f.Sentence = f.whyNoRecommendation()
@@ -85,7 +87,7 @@ func (f *loggedFeature) measure(from, until time.Time, zone *time.Location) erro
 		}
 	}
 	player.play(until.Add(-time.Second))
-	f.unmatched = player.unmatched
+	f.unmatched, f.stuck = player.unmatched, player.stuck
 	err := cmp.Or(t.finish(until), denials.flush())
 	for _, x := range denials.Counts() {
 		f.True += x.True
@@ -161,6 +163,9 @@ func (f *loggedFeature) whyNoRecommendation() (Advice, string) {
 		return Check, "The log has no checkouts at all. If the options file has NOLOG OUT, remove that."
 	case d.ins == 0 && d.outs >= fewCheckouts:
 		return Check, "The log has no check-ins at all, so the peak is too high. If the options file has NOLOG IN, remove that."
+	case f.stuck >= fewCheckouts && 20*f.stuck > f.Checkouts:
+		return Check, fmt.Sprintf("%d checkouts have no check-in after weeks, so the peak is probably too high. "+
+			"Add any missing files, and check the options file for NOLOG IN.", f.stuck)
 	case f.Seats > 0 && f.use.Peak > f.Seats:
 		return Check, fmt.Sprintf("The log shows %d seats in use, but the server has only %d. If it had more before, "+
 			"use --from. Otherwise checkouts share seats or check-ins are missing, and the log can't tell how many you need.",
@@ -198,6 +203,18 @@ func (f *loggedFeature) recommend(ctx context.Context, target Target, until time
 	f.Sentence, f.Sure, f.Why = f.sentence(v), v.Sure, strings.TrimSpace(f.Pool.Why+" "+v.Why)
 	if f.Seats == 0 {
 		f.Advice, f.Pool.Size = "", 0
+	}
+	f.addDoubts()
+}
+
+// addDoubts lowers the certainty if the log seems to contradict itself.
+func (f *loggedFeature) addDoubts() {
+	if f.stuck > 0 {
+		f.Why += fmt.Sprintf(" The log has no check-in for %s after more than two weeks. "+
+			"If lines are missing, you need fewer seats.", counted(f.stuck, "checkout"))
+	}
+	if 4*f.stuck > f.use.Peak {
+		f.Sure = "low"
 	}
 	if 2*f.withRoom > f.lacked {
 		f.Sure = "low"

@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"io"
 	"strings"
+
+	"github.com/licet/licet/internal/lazy"
 )
 
 // maxLine is how many bytes of a line are read. Servers write a few hundred.
@@ -69,6 +71,8 @@ type parser struct {
 	// recognised counts the lines that begin like those of a log. rlm says of which format they are.
 	recognised int
 	rlm        bool
+	// stamped is true if the file has one of FlexNet's six-hourly TIMESTAMP lines.
+	stamped bool
 	// denial is the index after that of an RLM denial whose reason comes in the next line, or 0.
 	denial int
 }
@@ -101,6 +105,7 @@ func (p *parser) takeOther(l line) {
 	if l.date.month == 0 {
 		l.date = l.dateInText()
 	}
+	p.stamped = p.stamped || strings.HasPrefix(l.text, "TIMESTAMP ")
 	e := Entry{At: p.advance(l.date, l.second)}
 	if l.startsDaemon() {
 		e.Kind = Started
@@ -125,10 +130,18 @@ func (p *parser) takeRequest(l line, kind Kind, r request) {
 	}
 }
 
+// otherArchive matches the beginning of a file in zip, bzip2, 7z or xz format.
+var otherArchive = lazy.Regexp(`^(PK\x03|BZh\d|7z|.7zXZ)`)
+
 // notALog returns the error for a file in which no line is one of a debug log.
 func notALog(name, firstLine string) error {
 	what := "is not a debug log of FlexNet or RLM"
 	switch {
+	case otherArchive().MatchString(firstLine):
+		return fmt.Errorf("%s is compressed, and licet can only unpack gzip; unpack it first", name)
+	case strings.HasPrefix(firstLine, "\xff\xfe"):
+		return fmt.Errorf("%s is in UTF-16, which only `licet report logs` can read; let the server write the log itself, "+
+			"instead of redirecting its output", name)
 	case strings.Contains(firstLine, "Report Log"), strings.Contains(firstLine, "REPORT_LOG"):
 		what = "is a report log, and licet reads only debug logs"
 	case strings.HasPrefix(firstLine, "lmutil"), strings.HasPrefix(firstLine, "rlmutil"):

@@ -11,6 +11,9 @@ import (
 // one is a gap in the log. A long weekend is shorter.
 const maxSilence = 4 * day
 
+// maxUnstamped replaces maxSilence between the files of a server that writes a TIMESTAMP line every six hours.
+const maxUnstamped = day / 2
+
 // split cuts a file's entries into pieces without a gap, in which time doesn't go back by much. A file has several
 // if the server was down for long, or if somebody joined files that overlap or are out of order.
 func split(entries []Entry) (pieces [][]Entry) {
@@ -68,15 +71,21 @@ func byStart(a, b []Entry) int {
 func (r *Reader) periods() map[string][]Period {
 	slices.SortStableFunc(r.pieces, byStart)
 	periods := map[string][]Period{}
+	// end is that of all pieces so far, and resumed is the beginning of the piece after the latest missing file.
+	end, resumed := r.pieces[0][0].At, int64(math.MinInt64)
 	for _, piece := range r.pieces {
 		next, seen := Period{piece[0].At, piece[len(piece)-1].At}, map[uint32]bool{}
+		if r.stamped && !r.rlm && next.From-end > maxUnstamped {
+			resumed = next.From
+		}
+		end = max(end, next.Until)
 		for _, e := range piece {
 			seen[e.Feature] = true
 		}
 		for feature := range seen {
 			daemon := r.log.Features[feature].Daemon
 			list := periods[daemon]
-			if n := len(list); n > 0 && next.From-list[n-1].Until <= maxSilence {
+			if n := len(list); n > 0 && next.From-list[n-1].Until <= maxSilence && list[n-1].Until >= resumed {
 				list[n-1].Until = max(list[n-1].Until, next.Until)
 			} else {
 				periods[daemon] = append(list, next)

@@ -37,6 +37,8 @@ type Reader struct {
 
 	log    Log
 	pieces [][]Entry
+	// stamped and rlm are true if they are for any file's parser.
+	stamped, rlm bool
 }
 
 // Read adds a file, which may be compressed with gzip. written is when it was last written. An empty file adds nothing.
@@ -66,6 +68,7 @@ func (r *Reader) Read(name string, file io.Reader, written time.Time) error {
 	}
 	p.finish(written)
 	r.log.Lines += lines
+	r.stamped, r.rlm = r.stamped || p.stamped, r.rlm || p.rlm
 	r.pieces = append(r.pieces, split(p.entries)...)
 	return nil
 }

@@ -62,6 +62,7 @@ func run(s *command.Session) error {
 		return command.Failf(command.ExitNotFound, "Run the command without --features to see the features' names.",
 			"no feature in the log matches --features")
 	}
+	noteUnusedPatterns(s, a)
 	if s.IsSet("html") {
 		page, err := console.LogReport(a)
 		if err != nil {
@@ -72,6 +73,26 @@ func run(s *command.Session) error {
 		}
 	}
 	return show(s, a)
+}
+
+func noteUnusedPatterns(s *command.Session, a *report.LogReport) {
+	patterns, _ := s.Features() // questionOf has checked them
+	for _, pattern := range patterns {
+		matches := func(x *report.FeatureUsage) bool {
+			return serverstatus.Matches([]string{pattern}, strings.TrimPrefix(x.Feature, x.Daemon+"."))
+		}
+		if !slices.ContainsFunc(a.Features, matches) {
+			a.Notes = append(a.Notes, fmt.Sprintf("no feature in the report matches %q of --features", pattern))
+		}
+	}
+}
+
+// inZone moves the beginning of a date in UTC to that of the same date in the server's zone.
+func inZone(at time.Time, zone *time.Location) time.Time {
+	if zone == nil || at.IsZero() || !at.Equal(at.Truncate(24*time.Hour)) {
+		return at
+	}
+	return time.Date(at.Year(), at.Month(), at.Day(), 0, 0, 0, 0, zone)
 }
 
 func questionOf(s *command.Session) (q report.LogQuestion, err error) {
@@ -92,6 +113,7 @@ func questionOf(s *command.Session) (q report.LogQuestion, err error) {
 	if q.From, q.To, err = s.Period(); err != nil {
 		return q, err
 	}
+	q.From, q.To = inZone(q.From, q.Zone), inZone(q.To, q.Zone)
 	q.Owned, err = ownedOf(s)
 	return q, err
 }

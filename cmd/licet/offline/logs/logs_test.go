@@ -52,6 +52,11 @@ func TestFigures(t *testing.T) {
 		"unknown seats": {[]string{ann, annIn}, "", "30,0,0,1,,1,renew 1"},
 		"too many":      {[]string{ann, annIn}, "--seats A=5", "30,0,0,1,5,1,drop 4"},
 		"a part":        {[]string{ann, annIn}, "--from 2026-03-11 --to 2026-03-20", "10,0,0,1,,,too little history"},
+		"dates in the server's zone": {
+			[]string{`20:00 OUT: "a" ann@ws`, `21:00 IN: "a" ann@ws`},
+			"--from 2026-03-01 --to 2026-03-10 --zone America/Los_Angeles", "10,0,0,1,,,too little history",
+		},
+		"check-ins are missing": {[]string{ann, ann, annIn}, "", "60,0,0,31,,,can't tell"},
 		"retries": {
 			[]string{ann, `9:10 DENIED: "a" bob@ws` + noSeat, `9:15 DENIED: "a" bob@ws` + noSeat, annIn},
 			"--seats a=1", "30,60,30,1,1,2,buy 1 more",
@@ -87,6 +92,21 @@ func TestFigures(t *testing.T) {
 		rows, err := csv.NewReader(strings.NewReader(got.Out)).ReadAll()
 		if err != nil || len(rows) != 2 || strings.Join(rows[1][1:8], ",") != c.want {
 			t.Errorf("%s: got %+v, want %s", name, got, c.want)
+		}
+	}
+}
+
+// A missing day's file is a gap, and the seats that were checked in during that day don't stay in use.
+func TestMissingFile(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for day, request := range map[int]string{1: `OUT: "a" ann@ws`, 3: `OUT: "a" bob@ws`} {
+		commandtest.Write(t, fmt.Sprint("log.", day), fmt.Sprintf("0:00:01 (lmgrd) TIMESTAMP 3/%d/2026\n"+
+			"9:00:00 (loom) %s\n18:00:01 (lmgrd) TIMESTAMP 3/%[1]d/2026\n", day, request))
+	}
+	got := licet(t, nil, "report", "logs", "log.*", "--features", "a,typo", "-o", "json")
+	for _, want := range []string{`"peak":1,`, "gap from 2026-03-01 to 2026-03-03", `matches \"typo\"`} {
+		if !strings.Contains(got.Out, want) {
+			t.Errorf("no %s in %+v", want, got)
 		}
 	}
 }
