@@ -173,7 +173,8 @@ func (d *Directory) explain(ctx context.Context, what string, err error) error {
 		code, next = command.ExitUsage,
 			"Pass the directory's CA certificate with --ldap-ca, "+
 				"and make sure that --ldap uses a host name from the server's certificate."
-	case ldap.IsErrorAnyOf(err, ldap.LDAPResultTimeLimitExceeded), ldap.IsErrorWithCode(err, ldap.ErrorNetwork) && strings.Contains(err.Error(), "timed out"):
+	case ldap.IsErrorAnyOf(err, ldap.LDAPResultTimeLimitExceeded),
+		ldap.IsErrorWithCode(err, ldap.ErrorNetwork) && strings.Contains(err.Error(), "timed out"):
 		return command.Failf(command.ExitRefused,
 			"Nothing was changed. Narrow --base or the filters, or index the attributes that they "+
 				"use. You can also raise the directory's time limit for the bind DN; in OpenLDAP: "+
@@ -188,9 +189,11 @@ func (d *Directory) explain(ctx context.Context, what string, err error) error {
 		code, next = command.ExitUsage, "Check --bind-dn and the password in --bind-password-file."
 	case ldap.IsErrorAnyOf(err, ldap.LDAPResultNoSuchObject, ldap.LDAPResultReferral, ldap.LDAPResultInvalidDNSyntax):
 		code, next = command.ExitUsage, "Check --base, and that the bind DN is allowed to read it."
-	case ldap.IsErrorAnyOf(err, ldap.LDAPResultStrongAuthRequired, ldap.LDAPResultConfidentialityRequired, ldap.LDAPResultInsufficientAccessRights,
+	case ldap.IsErrorAnyOf(err, ldap.LDAPResultStrongAuthRequired, ldap.LDAPResultConfidentialityRequired,
+		ldap.LDAPResultInsufficientAccessRights,
 		ldap.LDAPResultOperationsError, ldap.LDAPResultInappropriateAuthentication):
-		code, next = command.ExitUsage, "The directory requires a login (--bind-dn, --bind-password-file), more rights for that login, or an encrypted connection."
+		code, next = command.ExitUsage, "The directory requires a login (--bind-dn, --bind-password-file), "+
+			"more rights for that login, or an encrypted connection."
 	}
 	return command.Failf(code, next, "directory %s: licet could not %s: %s", d.host, what, plainly(err))
 }

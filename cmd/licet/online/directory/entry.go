@@ -58,7 +58,8 @@ func nameOf(entry *ldap.Entry, attribute string) (string, error) {
 		name := names.Person(values[0])
 		return name, fsm.CheckAccountName(attribute, name)
 	}
-	return "", fmt.Errorf("%s has %d values, but licet needs exactly one; choose another attribute with --name-attribute", attribute, len(values))
+	return "", fmt.Errorf("%s has %d values, but licet needs exactly one; choose another attribute with --name-attribute",
+		attribute, len(values))
 }
 
 // furtherAttributes are asked for besides the name: the kind of entry, the permanent ids of RFC 4530
