@@ -220,7 +220,7 @@ func TestReplace(t *testing.T) {
 	if m, err := c.member(fresh.id); err != nil || !m.Voter {
 		t.Errorf("the new member is %+v (%v)", m, err)
 	}
-	if out := c.on(asked, "cluster", "replace", old.id, fresh.id); !contains(out, "has replaced") {
+	if out := c.on(asked, "cluster", "replace", old.id, fresh.id); !contains(out, "nothing was removed") {
 		t.Errorf("a repeat said %q", out)
 	}
 

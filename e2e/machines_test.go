@@ -205,6 +205,9 @@ func TestAllMachinesAreReplaced(t *testing.T) {
 		x.awaitRenewals(2)
 	}
 	finish()
+	if out := x.licet("doctor", "--config", x.path("nantes/licet.yaml")); !strings.Contains(out, "not the address of any member") {
+		t.Errorf("the node's first peer was removed, and doctor says:\n%s", out)
+	}
 
 	seat := seatProgram(t)
 	wants := func(by, user string, code int, part, line string) string {

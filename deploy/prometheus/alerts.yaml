@@ -11,7 +11,7 @@ groups:
         annotations:
           summary: "licet node {{ $labels.instance }} is unreachable"
           description: "Prometheus has not been able to scrape {{ $labels.instance }} for a minute. The cluster keeps working as long as a quorum (a majority of the voting nodes) is up."
-          next: "Run `licet status --all`. If the node is running, check the network and Prometheus' metrics token. If it has stopped, find the reason in the last lines of its log (`journalctl -u licet`), and start it. If it is permanently lost, replace it (docs/troubleshooting.md)."
+          next: "Run `licet status --all`. If the node is running, check the network and Prometheus' metrics token. If it has stopped, find the reason in the last lines of its log (`journalctl -u licet`), and start it. If it is permanently lost, replace it (docs/deploy.md)."
       - alert: LicetNoTargets
         expr: absent(up{job=~"licet.*"}) or (count by (job) (max_over_time(up{job=~"licet.*"}[1h])) unless count by (job) (up))
         for: 2m

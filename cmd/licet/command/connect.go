@@ -15,10 +15,6 @@ import (
 	"github.com/licet/licet/internal/text"
 )
 
-// ClientsFollow tells an operator what a new member means for the clients.
-const ClientsFollow = "Clients learn of the new node when they next contact the cluster. " +
-	"For desktops that rarely do, create a new connection file."
-
 // Client makes the client that the flags and the environment describe.
 func (s *Session) Client() (*client.Client, error) {
 	if s.Kept != nil {

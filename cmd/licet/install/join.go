@@ -85,7 +85,8 @@ func runJoin(s *command.Session) error {
 		if len(members) == 2 {
 			p.Line("Add a third node: with two, the cluster stops if either one fails.")
 		}
-		p.Line("%s", command.ClientsFollow)
+		p.Line("Clients learn of the new node when they next contact the cluster. Give running programs five minutes\n" +
+			"for that before you stop or replace the nodes that they know.")
 	})
 }
 

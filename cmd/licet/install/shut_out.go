@@ -311,7 +311,8 @@ func (x *shutOut) finish() error {
 	p := x.planToFinish(only(x.tokens, x.wasKnown))
 	if len(p.Stops) > 0 && !x.Bool("force") && !x.Bool("dry-run") {
 		return command.Failf(command.ExitRefused,
-			"Distribute the new tokens and load the new contracts first. If you have done that, add --force.",
+			"Distribute the new tokens, restart the programs that use old ones, and load the new contracts. "+
+				"Then add --force, which ends any program that still has an old token.",
 			"programs may stop, so nothing was changed. %s", strings.Join(p.Stops, " "))
 	}
 	return x.carryOut(p, func() error { return x.revoke(x.wasKnown) }, x.retireKeys, x.dropFormerAuthorities, func() error { return x.mark(health.ShutOutFinished, health.MarksShutOut) })

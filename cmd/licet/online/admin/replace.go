@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -34,9 +35,10 @@ func replaceVerb() command.Verb {
 		About: "Use ID alone if the node has lost its data, has left or was removed. Start the node with its\n" +
 			"configuration, its certificate and an empty data directory. It rejoins under the same name.\n" +
 			"With NEW, start the new node. When it has caught up, licet removes ID, which stops if it is\n" +
-			"still running. The number of voters never drops during the replacement.\n" +
-			"You can start the node before you run this command, or while the command waits. It is safe to\n" +
-			"run the command again at any time.",
+			"still running. If ID is the last node that the clients know, first wait for one lease time (five\n" +
+			"minutes by default) after NEW has joined, so that running programs learn of NEW.\n" +
+			"You can start the node before you run this command, or while the command waits. If the command\n" +
+			"is interrupted, run it again.",
 	}
 }
 
@@ -70,9 +72,14 @@ func clusterReplace(s *command.Session) error {
 		return err
 	}
 	return s.PrintOwn(map[string]string{"old": before, "new": after}, func(p *command.Page) {
+		if !r.found {
+			p.Line("%s is a member and %s is not, so nothing was removed. The members are %s.",
+				after, before, strings.Join(r.remaining, ", "))
+			return
+		}
 		p.Line("%s has replaced %s.", after, before)
 		if p.Short {
-			p.Line("%s", command.ClientsFollow)
+			p.Line("The members are now %s.", strings.Join(r.remaining, ", "))
 		}
 	})
 }
@@ -85,6 +92,9 @@ type replacement struct {
 	said          string
 	// leaderless is set while the cluster has no leader.
 	leaderless bool
+	// found is true if the old node was a member when the command began. remaining has the other members.
+	found     bool
+	remaining []string
 }
 
 // errNoLeader means that the command has to wait, because only a leader can change the members.
@@ -164,8 +174,10 @@ func (r *replacement) caughtUp(ctx context.Context) (*apiv1.Member, error) {
 		if err == nil {
 			old, fresh := memberIn(list, r.before), memberIn(list, r.after)
 			if old == nil && fresh == nil {
-				return nil, command.Failf(command.ExitNotFound, "`licet cluster members` shows the members.", "neither %s nor %s is a member", r.before, r.after)
+				return nil, command.Failf(command.ExitNotFound, "`licet cluster members` shows the members.",
+					"neither %s nor %s is a member", r.before, r.after)
 			}
+			r.see(list)
 			if state, err = standing(old, fresh, r.after); err != nil || state == "" {
 				return old, err
 			}
@@ -179,6 +191,17 @@ func (r *replacement) caughtUp(ctx context.Context) (*apiv1.Member, error) {
 			return nil, err
 		}
 		return nil, r.timedOut(r.before+" was not removed", state)
+	}
+}
+
+func (r *replacement) see(list apiv1.MemberList) {
+	r.remaining = nil
+	for _, m := range list.Members {
+		if m.ID == r.before {
+			r.found = true
+		} else {
+			r.remaining = append(r.remaining, m.ID)
+		}
 	}
 }
 
@@ -220,7 +243,7 @@ func (r *replacement) say(state string) {
 func (r *replacement) comeBack(wait time.Duration) error {
 	ctx, cancel := context.WithTimeout(r.Ctx(), wait)
 	defer cancel()
-	id, done := r.after, r.after+" still has its data, so there is nothing to replace."
+	id, done := r.after, r.after+" is a member and has the cluster's data, so there is nothing to replace."
 	state := ""
 	for looks := 1; ; looks++ {
 		list, err := r.members(ctx)

@@ -105,6 +105,8 @@ type doctor struct {
 	Checks []checked `json:"checks"`
 	// unborn is true if neither this machine's node nor any that it names belongs to a cluster yet.
 	unborn bool
+	// silentPeers has the index in Checks for each address in cluster.peers that didn't respond.
+	silentPeers map[string]int
 }
 
 func (d *doctor) ok(check, format string, args ...any) {
@@ -140,7 +142,7 @@ func runDoctor(s *command.Session) error {
 	if s.String("config") != "" {
 		s.IgnoreLogin()
 	}
-	d := &doctor{Session: s}
+	d := &doctor{Session: s, silentPeers: map[string]int{}}
 	o, err := s.ClientOptions()
 	if err != nil {
 		return err
@@ -198,7 +200,8 @@ func (d *doctor) examineCluster(o client.Options) {
 	nodes := AskAll(d.Ctx(), c, d.EachNode(c))
 	members := membersOf(d.Ctx(), c, nodes)
 	nodes = append(nodes, AskAll(d.Ctx(), c, unasked(nodes, members))...)
-	whole := examine(nodes, members)
+	d.excuseFormerPeers(members)
+	whole := examine(nodes, members, max(len(nodes), len(members)))
 	if whole.code != command.ExitOK {
 		d.fail("cluster", whole.next, "%s", whole.summary)
 	} else {

@@ -12,6 +12,7 @@ import (
 
 	"google.golang.org/grpc/status"
 
+	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/cmd/licet/server"
@@ -176,9 +177,11 @@ func (d *doctor) examinePeer(c config.Config, s cluster.Surveyed) {
 		d.warn("peers", "Start that node, too.",
 			"%s is not responding yet: %s", s.Address, status.Convert(s.Err).Message())
 	case s.Err != nil:
+		d.silentPeers[s.Address] = len(d.Checks)
 		d.fail("peers",
 			"Start the node. If it is running, open its node port in the firewall, and check that both nodes have "+
-				"certificates from the same CA.", "%s: %s", s.Address, status.Convert(s.Err).Message())
+				"certificates from the same CA. If it was removed, delete it from cluster.peers.",
+			"%s: %s", s.Address, status.Convert(s.Err).Message())
 	case apart > limit:
 		d.fail("clocks", "Correct the wrong clock, and check its time service (`chronyc tracking`).",
 			"%s's clock differs by %s from this machine's; the limit is %s", s.Node,
@@ -190,6 +193,19 @@ func (d *doctor) examinePeer(c config.Config, s cluster.Surveyed) {
 	default:
 		d.ok("peers", "%s responds at %s (version %s, clock offset %s)", s.Node, s.Address, s.Version,
 			noun.Offset(s.ClockDifference.Milliseconds()))
+	}
+}
+
+// excuseFormerPeers corrects the checks of peers that are silent because they are no longer members.
+func (d *doctor) excuseFormerPeers(members []apiv1.Member) {
+	for address, i := range d.silentPeers {
+		isAt := func(m apiv1.Member) bool { return m.Address == address }
+		if len(members) > 0 && !slices.ContainsFunc(members, isAt) {
+			d.Checks[i] = checked{
+				warned, "peers", address + " doesn't respond, and is not the address of any member",
+				"Replace it in cluster.peers with a current address, which `licet cluster members` shows.",
+			}
+		}
 	}
 }
 

@@ -28,7 +28,7 @@ func TestDoctorOfACluster(t *testing.T) {
 		want    []string
 	}{
 		{"all is well", func(*apiv1.NodeStatus) {}, well, command.ExitOK, []string{
-			"ok    cluster       1 of 1 nodes responded; lyon is the leader.\n", "ok    node          lyon is ready, leader\n", "ok    members       all 3 members are present\n",
+			"ok    cluster       1 of 3 nodes responded; lyon is the leader.\n", "ok    node          lyon is ready, leader\n", "ok    members       all 3 members are present\n",
 			"ok    quorum        3 voters are healthy; the cluster can tolerate the failure of 1\n", "ok    clocks        3 members within 7 ms of each other\n", "ok    versions      all members run 1\n",
 			"6 checks: 6 ok, 0 warnings, 0 failed\n",
 		}},

@@ -38,7 +38,8 @@ func (f *findings) add(next, format string, args ...any) {
 }
 
 // examine compares what nodes say of themselves and of each other.
-func examine(nodes []Asked, members []apiv1.Member) findings {
+// expected is how many nodes should respond. That can include members whose address nobody knows.
+func examine(nodes []Asked, members []apiv1.Member, expected int) findings {
 	f := findings{code: command.ExitOK}
 	answered, leader, newest := 0, "", uint64(0)
 	for _, x := range nodes {
@@ -68,7 +69,7 @@ func examine(nodes []Asked, members []apiv1.Member) findings {
 	f.quorum(members)
 	f.clocks(allowedSkew(nodes), members)
 	f.clusterTime(nodes)
-	f.conclude(nodes, answered, leader, contradictions)
+	f.conclude(nodes, answered, expected, leader, contradictions)
 	if words := brief(nodes); words != "" {
 		f.summary, f.next = words, "Try again in a minute. If the problem persists, contact the vendor."
 	}
@@ -76,7 +77,7 @@ func examine(nodes []Asked, members []apiv1.Member) findings {
 }
 
 // conclude sets the summary and the exit code.
-func (f *findings) conclude(nodes []Asked, answered int, leader string, contradictions bool) {
+func (f *findings) conclude(nodes []Asked, answered, expected int, leader string, contradictions bool) {
 	refusal := turnedAway(nodes)
 	switch {
 	case refusal != nil:
@@ -91,14 +92,14 @@ func (f *findings) conclude(nodes []Asked, answered int, leader string, contradi
 	case leader == "" && QuorumLost(nodes) != nil:
 		f.code, f.word, f.next = command.ExitUnreachable, "no_leader", cluster.RecoverAdvice
 		f.summary = fmt.Sprintf("%d of %d nodes responded; the cluster has lost its quorum for good.",
-			answered, len(nodes))
+			answered, expected)
 	case leader == "":
 		f.code, f.word, f.summary, f.next = command.ExitUnreachable, "no_leader",
-			fmt.Sprintf("%d of %d nodes responded; no leader is known.", answered, len(nodes)),
+			fmt.Sprintf("%d of %d nodes responded; no leader is known.", answered, expected),
 			"Start more nodes, or repair the network between them: "+
 				"the cluster needs a quorum (more than half of the voters). "+IfGoneForGood
 	default:
-		f.summary = fmt.Sprintf("%d of %d nodes responded; %s is the leader.", answered, len(nodes), leader)
+		f.summary = fmt.Sprintf("%d of %d nodes responded; %s is the leader.", answered, expected, leader)
 	}
 }
 

@@ -55,10 +55,12 @@ func showStatus(s *command.Session) error {
 	defer c.Close()
 	nodes := AskAll(s.Ctx(), c, s.EachNode(c))
 	members := membersOf(s.Ctx(), c, nodes)
+	expected := len(nodes)
 	if s.Bool("all") {
 		nodes = append(nodes, AskAll(s.Ctx(), c, unasked(nodes, members))...)
+		expected = max(len(nodes), len(members))
 	}
-	found := examine(nodes, members)
+	found := examine(nodes, members, expected)
 	shown, rollback := map[string]any{"nodes": nodes}, noun.Rollback(members, time.Now())
 	if x := exposureOf(s.Ctx(), c, nodes, members); x != nil {
 		shown["exposure"] = x
