@@ -102,8 +102,12 @@ func watchOf(x *fsmpb.Watch) *apiv1.Watch {
 	out := &apiv1.Watch{
 		Server: x.Server, Stale: x.Stale, Queued: x.Queued, NoRoom: x.NoRoom, Logged: x.Logged, Ignored: x.Ignored,
 	}
+	var dates []apiv1.Expiry
 	for _, expiry := range x.Expiries {
-		out.Expiries = append(out.Expiries, apiv1.Expiry{Ends: time.UnixMilli(expiry.EndsMs).UTC(), Seats: expiry.Seats})
+		dates = append(dates, apiv1.Expiry{Ends: time.UnixMilli(expiry.EndsMs).UTC(), Seats: expiry.Seats})
+	}
+	if dates != nil {
+		out.Expiries = &dates
 	}
 	return out
 }

@@ -10062,7 +10062,6 @@ components:
           type: array
           items: {$ref: "#/components/schemas/Expiry"}
           description: When the licenses expire, as far as the server has said.
-          x-go-type-skip-optional-pointer: true
         logged: {type: boolean, description: "True if licet reads the server's log for this feature (rule O8).", x-go-type-skip-optional-pointer: true}
         ignored: {type: boolean, description: True if the feature is no longer chosen for monitoring (rule O10)., x-go-type-skip-optional-pointer: true}
     Found:

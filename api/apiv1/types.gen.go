@@ -5142,7 +5142,7 @@ type VendorStatement struct {
 // Watch Set for a monitored pool, which mirrors a feature of another license server (rule O1).
 type Watch struct {
 	// Expiries When the licenses expire, as far as the server has said.
-	Expiries []Expiry `json:"expiries,omitempty"`
+	Expiries *[]Expiry `json:"expiries,omitempty"`
 
 	// Ignored True if the feature is no longer chosen for monitoring (rule O10).
 	Ignored bool `json:"ignored,omitempty"`

@@ -186,6 +186,8 @@ schemas:
         description: "The number of requests in the server's own queue. They are included in the pool's `waiting`."}
       no_room: {type: boolean,
         description: "True if the pool is full although seats are free, because no request fits into them."}
-      expiries: {type: array, items: Expiry, description: "When the licenses expire, as far as the server has said."}
+      # A pointer keeps the Go type comparable, as it was released.
+      expiries: {type: array, items: Expiry, pointer: true,
+        description: "When the licenses expire, as far as the server has said."}
       logged: {type: boolean, description: "True if licet reads the server's log for this feature (rule O8)."}
       ignored: {type: boolean, description: "True if the feature is no longer chosen for monitoring (rule O10)."}

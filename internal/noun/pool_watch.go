@@ -47,7 +47,7 @@ func ExpiringLicenses(pools []apiv1.Pool, now time.Time) (list []Warning) {
 	var order []expiry
 	expiring := map[expiry][]string{}
 	for _, x := range slices.DeleteFunc(slices.Clone(pools), func(x apiv1.Pool) bool { return !Monitored(x) }) {
-		for _, date := range x.Watch.Expiries {
+		for _, date := range expiriesOf(x.Watch) {
 			key := expiry{x.Watch.Server, date.Ends.UTC()}
 			if left := date.Ends.Sub(now); left > WarnAhead || left < -expiredLately {
 				continue
@@ -71,10 +71,17 @@ func ExpiringLicenses(pools []apiv1.Pool, now time.Time) (list []Warning) {
 
 // LicenseTerms says until when a monitored pool's licenses are valid, such as "4 seats until 31 Dec 2026".
 func LicenseTerms(x *apiv1.Watch) (list []string) {
-	for _, date := range x.Expiries {
+	for _, date := range expiriesOf(x) {
 		list = append(list, either(date.Seats > 0, Count(date.Seats, "seat")+" ", "")+"until "+LastDay(date.Ends))
 	}
 	return list
+}
+
+func expiriesOf(x *apiv1.Watch) []apiv1.Expiry {
+	if x == nil || x.Expiries == nil {
+		return nil
+	}
+	return *x.Expiries
 }
 
 func watchedServer(x pool) any {
@@ -96,8 +103,8 @@ func ofWatch(value func(*apiv1.Watch) any) func(pool) any {
 
 // poolEnds is when a pool ends. For a monitored pool without an end of its own, that is its first expiry.
 func poolEnds(x pool) any {
-	if x.Watch != nil && len(x.Watch.Expiries) > 0 && x.Definition.ValidUntil == nil {
-		return x.Watch.Expiries[0].Ends
+	if dates := expiriesOf(x.Watch); len(dates) > 0 && x.Definition.ValidUntil == nil {
+		return dates[0].Ends
 	}
 	return or(x.Ends, nil)
 }
