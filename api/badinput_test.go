@@ -185,6 +185,11 @@ func badNames(s *openapi3.Schema) []string {
 		// Account names are normalised first, so some of these strings are valid.
 		texts = slices.DeleteFunc(texts, func(name string) bool { return fsm.CheckAccountName("name", names.Person(name)) == nil })
 	}
+	if strings.HasPrefix(s.Pattern, "^[^,;=") {
+		// So are the names of groups, which come from directories.
+		valid := func(name string) bool { return fsm.CheckGroup("group", names.Person(name)) == nil }
+		texts = slices.DeleteFunc(texts, valid)
+	}
 	return texts
 }
 

@@ -92,7 +92,9 @@ func TestMetricsOfACluster(t *testing.T) {
 	leader.propose(seat("lab", "bob"))
 	leader.propose(checkIn(first))
 	leader.propose(seat("lab", "cid"))
-	for _, features := range [][]*fsmpb.ObservedFeature{{{Name: "fem", Issued: 2, InUse: 1}}, nil} {
+	nextYear := []*fsmpb.Expiry{{EndsMs: time.Now().AddDate(1, 0, 0).UnixMilli()}}
+	fem := &fsmpb.ObservedFeature{Name: "fem", Issued: 2, InUse: 1, Dated: true, Expiries: nextYear}
+	for _, features := range [][]*fsmpb.ObservedFeature{{fem}, nil} {
 		leader.propose(&fsmpb.Body{Kind: &fsmpb.Body_Observe{Observe: &fsmpb.Observe{Server: "cae", ValidFor: 300, Features: features}}})
 	}
 	waits := seat("cae.fem", "ann")

@@ -111,6 +111,9 @@ var elsewhere = map[string]string{
 	"customer_limit_reached": "TestCustomerStaysWithinHerShare",
 	// Nor for cuts.
 	"S2": "TestExtensions and TestAnchorRidesOutTheLossOfTheMajority", "S3": "TestExtendOrConfirm", "S5": "TestDarkSite", "nothing_anchored": "TestDarkSite",
+	// Nor for the logs of monitored servers, or the members' addresses.
+	"O8": "TestLogFillsTheTimeBetweenObservations and TestYearOfLog", "log_cursor_moved": "TestLogEventsCountOnce",
+	"E5": "TestCallersLearnTheMembers and TestAllMachinesAreReplaced",
 	// Nor for deliveries.
 	"webhook_not_found": "TestWebhooks", "webhook_limit_reached": "TestWebhooks", "delivery_not_found": "TestDeliveriesAreGivenUp",
 }
