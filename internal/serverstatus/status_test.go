@@ -223,7 +223,7 @@ func TestRefusals(t *testing.T) {
 func byName(status Status) map[string]Feature {
 	features := map[string]Feature{}
 	for _, f := range status.Features {
-		features[f.Name] = f
+		features[f.FullName()] = f
 	}
 	return features
 }
