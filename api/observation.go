@@ -84,9 +84,9 @@ func observedLog(f *form) *apiv1.ObservedLog {
 }
 
 func (s *service) getLogCursor(c *call) (*answer, error) {
-	server := c.PathValue("server")
-	if err := signed.CheckName("server", server); err != nil {
-		c.query.fault("server", err.Error())
+	server := c.PathValue("name")
+	if err := signed.CheckName("name", server); err != nil {
+		c.query.fault("name", err.Error())
 	}
 	v, err := s.view(c)
 	if err != nil {

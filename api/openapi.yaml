@@ -4980,7 +4980,7 @@ paths:
         "500": {$ref: "#/components/responses/Internal"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/TimedOut"}
-  /v1/observations/{server}/cursor:
+  /v1/observations/{name}/cursor:
     get:
       operationId: getLogCursor
       tags: [observations]
@@ -7299,7 +7299,7 @@ components:
         x-go-type: string
       example: dead
     ServerName:
-      name: server
+      name: name
       in: path
       required: true
       description: The name under which the server is monitored.
@@ -9989,7 +9989,7 @@ components:
       description: What the server's log has gained since it was last read. licet stores the events and the new cursor together, so each event is recorded exactly once (rule O8).
       required: [to]
       properties:
-        from: {type: string, minLength: 1, maxLength: 2048, description: "The current cursor, from `GET /v1/observations/{server}/cursor`. Omit it if there is none yet.", x-go-type-skip-optional-pointer: true}
+        from: {type: string, minLength: 1, maxLength: 2048, description: "The current cursor, from `GET /v1/observations/{name}/cursor`. Omit it if there is none yet.", x-go-type-skip-optional-pointer: true}
         to: {type: string, minLength: 1, maxLength: 2048, description: The cursor after these events. licet stores it without interpreting it.}
         events:
           type: array

@@ -116,7 +116,7 @@ var routes = []route{
 	{method: "PUT", path: "/v1/webhooks/{webhook}", kind: write, right: fsm.MayAdminister, body: requiredBody, takesIfMatch: true, params: []string{"dry_run"}, handle: (*service).putWebhook},
 	{method: "DELETE", path: "/v1/webhooks/{webhook}", kind: write, right: fsm.MayAdminister, takesIfMatch: true, params: []string{"dry_run"}, handle: (*service).deleteWebhook},
 	{method: "POST", path: "/v1/observations", kind: write, right: fsm.MayObserve, body: requiredBody, params: []string{"dry_run"}, handle: (*service).observeServer},
-	{method: "GET", path: "/v1/observations/{server}/cursor", kind: read, right: fsm.MayObserve, params: []string{"consistency", "min_index"}, handle: (*service).getLogCursor},
+	{method: "GET", path: "/v1/observations/{name}/cursor", kind: read, right: fsm.MayObserve, params: []string{"consistency", "min_index"}, handle: (*service).getLogCursor},
 	{method: "GET", path: "/v1/search", kind: read, right: fsm.MaySelf, personal: true, params: []string{"q", "consistency", "min_index"}, handle: (*service).find},
 	{method: "GET", path: "/v1/person", kind: read, right: fsm.MayListSeats, personal: true, params: []string{"name", "product", "before", "consistency", "min_index"}, handle: (*service).getPerson},
 	{method: "GET", path: "/v1/pools", kind: read, right: fsm.MayList, params: []string{"contract", "search", "full", "after", "limit", "consistency", "min_index"}, handle: (*service).listPools},

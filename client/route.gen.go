@@ -105,7 +105,7 @@ const (
 	routePutWebhook         route = "PUT /v1/webhooks/{webhook}"
 	routeDeleteWebhook      route = "DELETE /v1/webhooks/{webhook}"
 	routeObserveServer      route = "POST /v1/observations"
-	routeGetLogCursor       route = "GET /v1/observations/{server}/cursor"
+	routeGetLogCursor       route = "GET /v1/observations/{name}/cursor"
 	routeFind               route = "GET /v1/search"
 	routeGetPerson          route = "GET /v1/person"
 	routeListPools          route = "GET /v1/pools"

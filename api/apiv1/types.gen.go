@@ -3152,7 +3152,7 @@ type ObservedLog struct {
 	// Events The events, in the order of the log.
 	Events []LogEvent `json:"events,omitempty"`
 
-	// From The current cursor, from `GET /v1/observations/{server}/cursor`. Omit it if there is none yet.
+	// From The current cursor, from `GET /v1/observations/{name}/cursor`. Omit it if there is none yet.
 	From string `json:"from,omitempty"`
 
 	// To The cursor after these events. licet stores it without interpreting it.

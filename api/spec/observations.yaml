@@ -15,7 +15,7 @@ routes:
       // Observe reports the state of another license server, which updates its monitored pools (rule O1).
       Observe(x apiv1.Observation)
 
-  - route: GET /v1/observations/{server}/cursor
+  - route: GET /v1/observations/{name}/cursor
     operationId: getLogCursor
     kinds: [read, MayObserve]
     summary: Returns how far the log of a monitored server has been read (rule O8).
@@ -26,7 +26,7 @@ routes:
 
 parameters:
   ServerName:
-    name: server
+    name: name
     in: path
     required: true
     description: The name under which the server is monitored.
@@ -110,7 +110,7 @@ schemas:
     required: [to]
     properties:
       from: {type: string, minLength: 1, maxLength: 2048,
-        description: "The current cursor, from `GET /v1/observations/{server}/cursor`. Omit it if there is none yet."}
+        description: "The current cursor, from `GET /v1/observations/{name}/cursor`. Omit it if there is none yet."}
       to: {type: string, minLength: 1, maxLength: 2048,
         description: "The cursor after these events. licet stores it without interpreting it."}
       events: {type: array, maxItems: 4000, items: LogEvent, description: "The events, in the order of the log."}
