@@ -207,3 +207,28 @@ func TestObserveFollowsTheLog(t *testing.T) {
 		t.Errorf("the ignored feature has a recommendation: %+v", verdicts)
 	}
 }
+
+// A renewal report on one server has nothing of another, even if they share a feature.
+func TestRenewalOfOneServer(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, setup{nodes: sites[:1]})
+	for server, year := range map[string]string{"cae": "2081", "eda": "2082"} {
+		status := ""
+		for _, feature := range []string{"solver", server + "_only"} {
+			status += fmt.Sprintf("Users of %s:  (Total of 4 licenses issued;  Total of 1 license in use)\n\n"+
+				"  %[1]q v1, vendor: acmelm, expiry: 15-jun-%s\n  floating license\n\n"+
+				"    ann ws (v1) (flex/27000 1), start Mon 3/2 9:05\n\n", feature, year)
+		}
+		c.on(c.nodes[0], "observe", server, c.write(server+".txt", status))
+	}
+	c.on(c.nodes[0], "report", "renewal", c.path("cae.html"), "--server", "cae")
+	page, err := os.ReadFile(c.path("cae.html"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for part, wanted := range map[string]bool{"cae_only": true, "Jun 2081": true, "eda_only": false, "Jun 2082": false} {
+		if strings.Contains(string(page), part) != wanted {
+			t.Errorf("the page should have %q: %t", part, wanted)
+		}
+	}
+}
