@@ -171,7 +171,7 @@ func (m Members) Save(path string) error {
 		err = sharedfile.Rename(file.Name(), path)
 	}
 	if err != nil {
-		_ = os.Remove(file.Name())
+		_ = os.Remove(file.Name()) // nobody reads a file that is left behind
 	}
 	return err
 }

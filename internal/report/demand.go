@@ -149,7 +149,8 @@ func (d *Demand) grant(e *Event) {
 	}
 	n.began, n.numbers, d.leases[e.Lease] = max(e.At.UnixMilli(), d.start), e.lease.GetSeatNumbers(), n
 	if first := cmp.Or(n.first, n); first.met == 0 {
-		if first.met = n.began; first.code != "" && d.open[d.of(e)] == first {
+		first.met = n.began
+		if first.code != "" && d.open[d.of(e)] == first {
 			delete(d.open, d.of(e))
 		}
 	}

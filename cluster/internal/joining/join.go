@@ -64,6 +64,7 @@ func (j *Joiner) noteLeaderless(r *clusterpb.ProbeReply) string {
 		return r.QuorumLost + " " + failure.RecoverAdvice
 	}
 	if r.Member {
+		// The result is the error that later requests get, and not a failure of this call.
 		_ = j.guard.NoteLost(failure.Errorf(failure.NotReady,
 			"Node %s is a member of this cluster but has lost its data, and the cluster currently has no leader.",
 			j.core.Options.ID),

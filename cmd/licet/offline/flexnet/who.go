@@ -167,7 +167,8 @@ func (f *flexnet) group(line int, key groupKey) []entry {
 		return nil
 	}
 	if g.kept == "" {
-		if g.kept = g.name; signed.CheckName("group", g.name) != nil || f.kept[names.Key(g.name)] != nil {
+		g.kept = g.name
+		if signed.CheckName("group", g.name) != nil || f.kept[names.Key(g.name)] != nil {
 			g.kept = fmt.Sprint(f.poolName[:min(len(f.poolName), 40)], "-line-", g.members[0].line)
 		}
 		f.kept[names.Key(g.kept)] = g

@@ -98,7 +98,8 @@ func (l *listing) read(s *command.Session, d *directory.Directory, serial uint64
 			return err
 		}
 		l.know(a.Value.Accounts)
-		if page.After = a.Value.Next; page.After == "" {
+		page.After = a.Value.Next
+		if page.After == "" {
 			return l.settle(d.Named)
 		}
 	}

@@ -113,7 +113,7 @@ func (d *Directory) connect(ctx context.Context) (*ldap.Conn, error) {
 	if d.encrypted {
 		secured := tls.Client(raw, d.tls)
 		if err := secured.HandshakeContext(ctx); err != nil {
-			_ = raw.Close()
+			_ = raw.Close() // the handshake's error says more
 			return nil, d.explain(ctx, "encrypt the connection", err)
 		}
 		raw = secured
@@ -123,11 +123,11 @@ func (d *Directory) connect(ctx context.Context) (*ldap.Conn, error) {
 	conn.Start()
 	if !d.encrypted && !d.insecure {
 		if err := conn.StartTLS(d.tls); err != nil {
-			_ = conn.Close()
+			_ = conn.Close() // the handshake's error says more
 			return nil, d.explain(ctx, "encrypt the connection by StartTLS", err)
 		}
 	}
-	_ = raw.SetDeadline(time.Time{})
+	_ = raw.SetDeadline(time.Time{}) // as above
 	return conn, nil
 }
 
