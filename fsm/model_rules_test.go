@@ -260,6 +260,10 @@ func (x *mixedStep) chargeOfLease(p *Pool, now seatsOfRow, l *Lease, fresh bool)
 	if ask.BorrowDays == MaxCheckoutDays {
 		ask.BorrowDays = 1 // as many as are allowed
 	}
+	if x.body.GetClaimOffer() != nil && !x.settled {
+		// A contract with proofs may have begun since the offer was made. The offer stands until Expire withdraws it.
+		ask.Proof = false
+	}
 	c := x.contract(now.contract)
 	granted := x.covers(now.contract, ask) && (!ask.Proof || c.Binding != "" || slices.Contains(x.serving(p, ask), now.contract))
 	if l.Project != "" && !fresh {
