@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"context"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -87,6 +88,7 @@ func (s *script) setup(e *testscript.Env) error {
 //	soon NAME DURATION     puts a time so far ahead into $NAME
 //	spray N CONTRACT       asks all nodes at once for N instances of one account, prints what became of it
 //	flip FILE N            changes the Nth character of a file's text; from the end if negative
+//	payloads FILE          prints the decoded content of each signed line in a file
 //	with NAME=VALUE COMMAND...  adds to the environment of licet or on
 //	crash SITE             ends a node with SIGKILL
 //	start SITE             starts a node and waits until it serves
@@ -107,7 +109,7 @@ func (s *script) commands() map[string]func(*testscript.TestScript, bool, []stri
 	return map[string]func(*testscript.TestScript, bool, []string){
 		"licet": runs("licet"), "on": runs("on"),
 		"exit": plain(s.exit), "until": plain(s.until), "field": plain(field), "contract": plain(s.contract),
-		"soon": plain(soon), "spray": plain(s.spray), "flip": plain(flip),
+		"soon": plain(soon), "spray": plain(s.spray), "flip": plain(flip), "payloads": plain(payloads),
 		"with":    runs("with"),
 		"crash":   plain(func(_ *testscript.TestScript, args []string) { s.Node(args[0]).Kill() }),
 		"stop":    plain(func(_ *testscript.TestScript, args []string) { s.Node(args[0]).Stop() }),
@@ -224,6 +226,21 @@ func (s *script) spray(ts *testscript.TestScript, args []string) {
 	all.Wait()
 	ts.Check(os.WriteFile(ts.MkAbs("sprayed"), fmt.Appendf(nil, "granted %d\nrefused %d\nother %d\n",
 		outcomes[""], outcomes[apiv1.CodeContractExhausted], n-outcomes[""]-outcomes[apiv1.CodeContractExhausted]), 0o600))
+}
+
+// payloads lets a script search what a signed document says. Searching the file itself would miss the encoded text,
+// and could match a random signature.
+func payloads(ts *testscript.TestScript, args []string) {
+	for line := range strings.FieldsSeq(ts.ReadFile(args[0])) {
+		parts := strings.Split(line, ".")
+		if len(parts) != 4 {
+			ts.Fatalf("%q is not of the form KIND.KEY.PAYLOAD.SIGNATURE", line)
+		}
+		payload, err := base64.RawURLEncoding.DecodeString(parts[2])
+		ts.Check(err)
+		_, err = fmt.Fprintf(ts.Stdout(), "%s\n", payload)
+		ts.Check(err)
+	}
 }
 
 func flip(ts *testscript.TestScript, args []string) {

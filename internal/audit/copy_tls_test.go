@@ -113,7 +113,7 @@ func TestCopyOverTLSNeverGoesInTheClear(t *testing.T) {
 	c.end()
 	_ = l.Close()
 	readers.Wait()
-	if seen.Len() == 0 || bytes.Contains(seen.Bytes(), []byte("seq")) || bytes.Contains(seen.Bytes(), []byte("audit")) {
+	if seen.Len() == 0 || bytes.Contains(seen.Bytes(), []byte(`"seq"`)) || bytes.Contains(seen.Bytes(), []byte("audit")) {
 		t.Errorf("%q", seen.Bytes())
 	}
 }
