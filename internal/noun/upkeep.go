@@ -70,6 +70,8 @@ func lastBackup(members []apiv1.Member, now time.Time) Upkeep {
 		return Upkeep{}
 	case every == 0:
 		return Upkeep{Check: "backups", What: "no node writes backups: backup.every is 0s"}
+	case m == nil && anyHas(members, func(s *apiv1.Safeguards) bool { return s.BackupFault != "" }):
+		return Upkeep{} // the failure has a line of its own
 	case m == nil:
 		return Upkeep{Check: "backups", What: "there is no backup yet; a node writes its first one a minute after it starts"}
 	}
@@ -113,6 +115,8 @@ func lastCopy(members []apiv1.Member, now time.Time) Upkeep {
 	switch {
 	case !anyHas(members, func(s *apiv1.Safeguards) bool { return s.Copies }):
 		return Upkeep{}
+	case m == nil && anyHas(members, func(s *apiv1.Safeguards) bool { return s.CopyFault != "" }):
+		return Upkeep{} // the failure has a line of its own
 	case m == nil:
 		return Upkeep{Check: "backups", What: "no backup has been copied yet; a node copies each backup as soon as it has written it"}
 	}
