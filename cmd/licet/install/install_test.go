@@ -319,6 +319,13 @@ func TestInvitationsAreCountedAndWithdrawn(t *testing.T) {
 		}
 		return nil
 	})
+	lyon.says("lyon is running, but does not respond at its advertised address 127.0.0.2:",
+		"doctor", "--config", lyon.config())
+	said := lyon.want(command.ExitUnreachable, "none of them has joined a cluster yet",
+		"status", "--endpoints", lyon.url())
+	if strings.Contains(said, "recover") {
+		t.Errorf("status suggests a recovery on a node without data:\n%s", said)
+	}
 	lyon.want(command.ExitRefused, "Stop the node", append([]string{"join", token}, lyon.flags()...)...)
 	lyon.stop()
 	lyon.join(token)

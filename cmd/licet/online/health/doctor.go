@@ -225,7 +225,7 @@ func (d *doctor) examineParts(c *client.Client, nodes []Asked, members []apiv1.M
 	if members == nil {
 		d.warnOf("cuts", partitions)
 		d.warn("members", "Fix the problem above first.",
-			"without a leader, licet could not check the members, their versions and their clocks")
+			"licet reached no leader, so it could not check the members, their versions and their clocks")
 		return
 	}
 	var absent, quorum, clocks findings

@@ -144,7 +144,7 @@ func (d *doctor) examineNodes(c config.Config, certificates *transport.Certifica
 			serving = append(serving, apiOf(s, c.HTTP.Listen))
 		}
 		if i == 0 {
-			d.examinePorts(c, s)
+			d.examinePorts(c, certificates, s)
 			continue
 		}
 		d.examinePeer(c, s)
@@ -263,7 +263,7 @@ func without(list []string, one string) []string {
 }
 
 // examinePorts sees that a node that runs has its ports, and that one that does not will get them.
-func (d *doctor) examinePorts(c config.Config, self cluster.Surveyed) {
+func (d *doctor) examinePorts(c config.Config, certificates *transport.Certificates, self cluster.Surveyed) {
 	if self.Err == nil {
 		d.ok("ports", "node %s is running version %s, and responds at %s", self.Node, self.Version, self.Address)
 		if self.Node != c.Node.ID {
@@ -272,9 +272,14 @@ func (d *doctor) examinePorts(c config.Config, self cluster.Surveyed) {
 		}
 		return
 	}
-	// A node that has its port may be running, and only be unreachable at its advertised address.
 	if free(d.Ctx(), c.Node.Listen.String(), false) == nil {
 		d.examineStopped(c)
+	} else if d.respondsLocally(c, certificates) {
+		d.fail("ports",
+			"Check that this address leads to this machine, and that no firewall blocks it. If you gave `licet join` "+
+				"the wrong --host, run it again with the correct one. Otherwise, correct node.advertise.",
+			"node %s is running, but does not respond at its advertised address %s", c.Node.ID, self.Address)
+		return
 	}
 	for _, p := range []struct {
 		key     string
@@ -290,6 +295,15 @@ func (d *doctor) examinePorts(c config.Config, self cluster.Surveyed) {
 		}
 		d.ok("ports", "%s %s is free; the node is not running", p.key, p.address)
 	}
+}
+
+// respondsLocally reports whether the program that is using the node's port is the node itself.
+func (d *doctor) respondsLocally(c config.Config, certificates *transport.Certificates) bool {
+	ctx, cancel := d.within(surveyTimeout)
+	defer cancel()
+	// A connection to 0.0.0.0 goes to this machine. The error is only about closing the connection.
+	list, _ := cluster.Survey(ctx, certificates, []string{c.Node.Listen.String()})
+	return list[0].Node == c.Node.ID
 }
 
 // examineStopped says why a member is not running, as far as it could record that.

@@ -21,6 +21,10 @@ const lag = 1000
 const IfGoneForGood = "If the missing nodes are gone for good, stop a node that still has its data, and run " +
 	"`licet cluster recover --config FILE` on it, as described in docs/backup.md."
 
+// whyNotJoined is the next step for a node that has never received the cluster's data.
+const whyNotJoined = "If this is a new cluster, start all its nodes. Otherwise the other nodes may not be able " +
+	"to reach the new one: run `licet doctor --config FILE` on its machine."
+
 // whyStopped completes the advice to start a node.
 const whyStopped = "If a node stops again, `licet doctor --config FILE` on its machine shows why."
 
@@ -93,6 +97,10 @@ func (f *findings) conclude(nodes []Asked, answered, expected int, leader string
 		f.code, f.word, f.next = command.ExitUnreachable, "no_leader", cluster.RecoverAdvice
 		f.summary = fmt.Sprintf("%d of %d nodes responded; the cluster has lost its quorum for good.",
 			answered, expected)
+	case leader == "" && noneHasJoined(nodes):
+		// Such nodes know nothing about the quorum, and have no data to recover from.
+		f.code, f.word, f.next = command.ExitUnreachable, "no_leader", whyNotJoined
+		f.summary = fmt.Sprintf("%d of %d nodes responded; none of them has joined a cluster yet.", answered, expected)
 	case leader == "":
 		f.code, f.word, f.summary, f.next = command.ExitUnreachable, "no_leader",
 			fmt.Sprintf("%d of %d nodes responded; no leader is known.", answered, expected),
@@ -110,6 +118,8 @@ func (f *findings) readiness(v *apiv1.NodeStatus) {
 		f.add(cluster.RecoverAdvice, "%s is not ready: %s", v.ID, v.NotReady)
 	case v.LostData:
 		f.add(replaceIt(v.ID), "%s is not ready: %s", v.ID, v.NotReady)
+	case isJoining(v):
+		f.add(whyNotJoined, "%s is not ready: %s", v.ID, v.NotReady)
 	case v.AloneSeconds > 0:
 		f.add("Repair the network between the nodes, or start the others. "+
 			"If they are gone for good, use `licet cluster recover`.",
@@ -118,6 +128,14 @@ func (f *findings) readiness(v *apiv1.NodeStatus) {
 	case !v.Ready:
 		f.add("Wait a moment, then check its log.", "%s is not ready: %s", v.ID, cmp.Or(v.NotReady, "no reason given"))
 	}
+}
+
+// isJoining reports whether a node is new, and still waits for its cluster.
+func isJoining(v *apiv1.NodeStatus) bool { return v.Role == apiv1.RoleStarting && !v.LostData }
+
+// noneHasJoined reports whether all the nodes that responded are still joining.
+func noneHasJoined(nodes []Asked) bool {
+	return !slices.ContainsFunc(nodes, func(x Asked) bool { return x.Value != nil && !isJoining(x.Value) })
 }
 
 // QuorumLost returns a node which knows that the cluster needs a recovery, or nil.
