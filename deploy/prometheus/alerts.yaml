@@ -292,8 +292,13 @@ groups:
           description: "These requests get an HTTP status of 500 or above."
           next: "Run `licet status --all` to find unhealthy nodes. licet_http_request_seconds_count by route shows which requests are failing, and licet_command_faults_total by code shows why."
       - alert: LicetWritesSlow
-        expr: histogram_quantile(0.99, sum by (job, le) (rate(licet_propose_seconds_bucket[5m]))) > 1
-        for: 5m
+        # Writes that wait during an election or a partition stay in the five-minute window afterwards. So the alert
+        # waits for longer than the window, and leaves an outage that is going on to the alerts about nodes.
+        expr: >-
+          histogram_quantile(0.99, sum by (job, le) (
+            rate(licet_propose_seconds_bucket[5m]) unless on (job, instance) licet_ready == 0
+          )) > 1
+        for: 10m
         labels: {severity: ticket}
         annotations:
           summary: "Writes to {{ $labels.job }} are slow"

@@ -379,8 +379,20 @@ tests:
       - {series: 'licet_propose_seconds_bucket{job="licet",instance="a:1",le="1"}', values: '0+10x40'}
       - {series: 'licet_propose_seconds_bucket{job="licet",instance="a:1",le="5"}', values: '0+100x40'}
       - {series: 'licet_propose_seconds_bucket{job="licet",instance="a:1",le="+Inf"}', values: '0+100x40'}
+      # Writes wait during an outage from minute 2 to minute 16, and are fast afterwards.
+      - {series: 'licet_ready{job="licet-outage",instance="b:1"}', values: '1x1 0x14 1x23'}
+      - {series: 'licet_propose_seconds_bucket{job="licet-outage",instance="b:1",le="1"}', values: '0x16 100+100x23'}
+      - {series: 'licet_propose_seconds_bucket{job="licet-outage",instance="b:1",le="5"}', values: '0+100x40'}
+      - {series: 'licet_propose_seconds_bucket{job="licet-outage",instance="b:1",le="+Inf"}', values: '0+100x40'}
+      # A change of leader delays writes for three minutes, while the node stays ready.
+      - {series: 'licet_propose_seconds_bucket{job="licet-election",instance="c:1",le="1"}', values: '0+100x14 1400x2 1500+100x22'}
+      - {series: 'licet_propose_seconds_bucket{job="licet-election",instance="c:1",le="5"}', values: '0+100x40'}
+      - {series: 'licet_propose_seconds_bucket{job="licet-election",instance="c:1",le="+Inf"}', values: '0+100x40'}
     promql_expr_test:
       - {eval_time: 3m, expr: 'ALERTS{alertname="LicetWritesSlow", alertstate="firing"}', exp_samples: []}
+      - eval_time: 40m
+        expr: 'count by (job) (count_over_time(ALERTS{alertname="LicetWritesSlow", alertstate="firing"}[40m]))'
+        exp_samples: [{labels: '{job="licet"}', value: 1}]
       - eval_time: 20m
         expr: 'ALERTS{alertname="LicetWritesSlow", alertstate="firing"}'
         exp_samples: [{labels: 'ALERTS{alertname="LicetWritesSlow",alertstate="firing",severity="ticket",job="licet"}', value: 1}]
