@@ -19,7 +19,7 @@ type Verb struct {
 	Args  []string
 	Flags []cli.Flag
 	Run   func(*Session) error
-	// New marks a name that no release had. No script parses its output, so it is brief in pipes too.
+	// New marks a name that came with release 0.5.0 or later. Its output has always been brief, in pipes too.
 	New bool
 }
 
@@ -32,7 +32,7 @@ type Session struct {
 	Args []string
 	// Spelling is the verb's name as it was typed, which may be an alias.
 	Spelling string
-	// Released is true if the spelling is that of a release.
+	// Released is true if the spelling is that of a release before 0.5.0.
 	Released bool
 	// Coloured says that the output gets colours.
 	Coloured bool
