@@ -19,6 +19,7 @@ var releases = []struct {
 }{
 	{"552d427", 4, 28, 60},
 	{"a773668", 5, 47, 109},
+	{"bebea40", 6, 68, 256},
 }
 
 // The golden log leaves many fields of records empty. These snapshots, taken in each release's tests, have them.
@@ -51,6 +52,8 @@ func TestSnapshotsOfReleases(t *testing.T) {
 // Each release applied these histories, and noted the digest at the end of each. The digest covers all outcomes,
 // so this guards the decisions of the release's rules and the order of its offers. The histories are random ones of
 // seats. Those of a773668 are followed by short ones from its other tests, for the remaining commands and outcomes.
+// Those of bebea40 also come from its rule scripts, its API tests and running clusters. They have hosted customers'
+// orders, trials, renewals and reductions, for pools and for named users, including the ones that it got wrong.
 func TestHistoriesOfReleases(t *testing.T) {
 	t.Parallel()
 	for _, release := range releases {
@@ -60,8 +63,9 @@ func TestHistoriesOfReleases(t *testing.T) {
 			equal(t, "histories", len(list), release.histories)
 			for i, history := range list {
 				s := history.replay(t)
-				equal(t, fmt.Sprint("the rules of history ", i), s.View().Rules(), release.rules)
-				equal(t, fmt.Sprint("the digest of history ", i), s.Digest().String(), history.Digest)
+				what := fmt.Sprintf("history %d %s", i, history.Name)
+				equal(t, "the rules of "+what, s.View().Rules(), release.rules)
+				equal(t, "the digest of "+what, s.Digest().String(), history.Digest)
 			}
 		})
 	}
@@ -69,6 +73,8 @@ func TestHistoriesOfReleases(t *testing.T) {
 
 // releasedHistory is a snapshot, the log entries that follow it, and the digest after the last entry.
 type releasedHistory struct {
+	// Name says which test or scenario wrote the history. It is empty before bebea40.
+	Name     string
 	Snapshot []byte
 	Entries  [][]byte
 	Digest   string
