@@ -65,7 +65,7 @@ var renamedExamples = map[string]string{
 // and the example as the release signed it. A release's file has only the documents that were new in it.
 func TestDocumentsOfReleases(t *testing.T) {
 	all := releasedExamples()
-	for _, release := range []string{"552d427", "a773668"} {
+	for _, release := range []string{"552d427", "a773668", "bebea40"} {
 		t.Run(release, func(t *testing.T) {
 			text, err := os.ReadFile("testdata/released/" + release + "/documents.txt")
 			if err != nil {

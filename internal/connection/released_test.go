@@ -1,9 +1,12 @@
 package connection
 
 import (
+	"os"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
 )
 
 // Connection files stay on desktops for years.
@@ -13,5 +16,44 @@ func TestFileOfReleases(t *testing.T) {
 		!strings.Contains(string(f.Authority()), "\nMp4UUZtkhSxQ8mgZs+yJPDU7zPSNfjM=\n") ||
 		f.Token != "licet_1_944be861b3afdc6ce77f5c5f7c261f5fbbfface543eb25ad8f645935efa6261490953c99" {
 		t.Errorf("%+v, %v", f, err)
+	}
+}
+
+const releasedLine = "testdata/released/bebea40/desk.txt"
+
+// Applications store the connection string that a buyer has pasted. This one has the CA and the token of desk.licet.
+func TestLineOfReleases(t *testing.T) {
+	want, err := Read("testdata/released/552d427/desk.licet")
+	if err != nil {
+		t.Fatal(err)
+	}
+	want.Endpoints = []string{"https://lyon.example:7001", "https://paris.example:7001"}
+	line, err := os.ReadFile(releasedLine)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for given, path := range map[string]string{string(line): "", releasedLine: releasedLine} {
+		want.Path = path
+		got, err := Read(given)
+		if diff := cmp.Diff(want, got); err != nil || diff != "" {
+			t.Errorf("%v, -want +got:\n%s", err, diff)
+		}
+	}
+}
+
+// E5: an upgraded client finds the file in which it has noted that nice replaced paris.
+func TestMembersOfReleases(t *testing.T) {
+	f, err := Read(releasedLine)
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := Members{
+		Cluster:   "c1",
+		Endpoints: []string{"https://lyon.example:7001", "https://nice.example:7001"},
+		Former:    []string{"https://paris.example:7001"},
+	}
+	path := MembersFile("testdata/released/bebea40/members", f.Endpoints, f.Authority())
+	if got := ReadMembers(path, f.Endpoints); !got.Equal(want) {
+		t.Errorf("%s has %+v", path, got)
 	}
 }
