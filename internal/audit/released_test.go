@@ -24,6 +24,8 @@ func TestTrailsOfReleases(t *testing.T) {
 			Node: "lyon", Rows: 46, Folded: 2, Erased: 2,
 			Chain: "e528e8a669a077538dfb8a7fc30513de8d74f62bdab1e73c29d04ead9eccb030",
 		},
+		// It has a hosted customer's orders, locked borrows, and changes of the customer's record.
+		"bebea40": {Node: "lyon", Rows: 40, Chain: "6e8912218e0593973a28edefc983ca92861c1c88f4839c1567bd93a8ef6f8d7d"},
 	} {
 		original, o := filepath.Join("testdata", "released", release), packing(t, 1<<20)
 		o.TotalBytes = 1 // everything is due

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// A node of each release wrote one backup into backups/, and an operator took another with the signing key.
+// Each release wrote one backup into a directory of backups, and another with the signing key.
 // Read compares the state with the digest.
 func TestBackupsOfReleases(t *testing.T) {
 	for release, digests := range map[string]struct{ scheduled, withKey string }{
@@ -18,6 +18,10 @@ func TestBackupsOfReleases(t *testing.T) {
 		"a773668": {
 			"16507b5af31c503d0642ea786db4f99d6dfb247e906c42892a736ee82523c15a",
 			"dd542c2c3b4b9be4a0e058fc032d0cf51777241a6833e9e09bf75df738edd09b",
+		},
+		"bebea40": {
+			"0d46aa9105b47717b2e8f6727f1a020d5b63892f9b253983b2a13c369e86dc04",
+			"2aba210c35aa4bf0729c72a407a149ee78186cad4967cb8184305a878b3cd2de",
 		},
 	} {
 		t.Run(release, func(t *testing.T) {

@@ -37,7 +37,7 @@ func SheetText(path string) (string, error) {
 func eventText(e *Event, date time.Time) string {
 	kinds := map[Kind]string{
 		Granted: "granted", Denied: "denied", Queued: "queued", Returned: "returned", Defined: "defined",
-		Dequeued: "dequeued", used: "used",
+		Dequeued: "dequeued", used: "used", queuedThere: "queued-there", dequeuedThere: "dequeued-there",
 	}
 	text := fmt.Sprintf("  %s %s", e.At.Sub(date), kinds[e.Kind])
 	fields := []any{
@@ -60,3 +60,6 @@ func (h *Hour) Observed() (stale, full time.Duration, source string) {
 	sources := map[sight]string{granted: "granted", observed: "observed", lost: "lost"}
 	return h.unknown(), time.Duration(h.fullMs&smallMask) * time.Millisecond, sources[h.sight]
 }
+
+// Logged returns the part of an hour in which licet read the monitored servers' logs.
+func (h *Hour) Logged() time.Duration { return time.Duration(h.loggedMs&smallMask) * time.Millisecond }

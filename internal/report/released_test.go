@@ -59,11 +59,29 @@ var releasedTrails = map[string]releasedTrail{
 			"/fem//" + monitoredHour + "4 of 4, 1 hours, lost, stale 45m0s, full 0s",
 		},
 	},
+	// licet read a monitored server's log from 22:00 to 22:45. It had a checkout of Eve's, and requests of each kind.
+	// The checkout lay between two observations, so the release counted it in the peak, but not in the seat hours.
+	"bebea40": {
+		last:    18,
+		charges: map[string]string{"user": "ann=3", "cost-centre": "4711=3", "site": "lyon=3"},
+		saves:   5, saved: []string{"cae.fem", "design", "dee@acme.example"},
+		// Ann's pool has three products. The monitored pool has two hours at each of five levels.
+		hours: 24*(2+3*3) + 5*2,
+		more: []string{
+			"cae.fem///own:cae.fem" + loggedHour,
+			"cae.fem/fem//own:cae.fem" + loggedHour,
+			"/fem//" + loggedHour,
+			"///" + loggedHour,
+			"/fem//" + loggedHour,
+		},
+	},
 }
 
 const (
 	rigHour       = " 2h0m0s to 3h0m0s: 1 of 2, 0.5 hours"
 	monitoredHour = " 22h0m0s to 23h0m0s: "
+	loggedHour    = monitoredHour + "4 of 4, 0 hours, 3 denials, 1 scarce, 1 queued for 0 ms, " +
+		"observed, stale 0s, full 0s, logged 45m0s"
 )
 
 var releasedDay = time.Date(2026, 3, 3, 0, 0, 0, 0, time.UTC)
@@ -157,6 +175,9 @@ func releasedHour(h *report.Hour) string {
 	if stale, full, source := h.Observed(); source != "granted" || stale+full > 0 {
 		text += fmt.Sprintf(", %s, stale %s, full %s", source, stale, full)
 	}
+	if logged := h.Logged(); logged > 0 {
+		text += fmt.Sprintf(", logged %s", logged)
+	}
 	return text
 }
 
@@ -164,7 +185,15 @@ func releasedHour(h *report.Hour) string {
 // pool has its requests, and page 1 its seat time.
 func TestSheetOfReleases(t *testing.T) {
 	t.Parallel()
-	const want = `2026-03-03, after row 8, unusual false
+	for release, want := range map[string]string{"a773668": sheetOfA773668, "bebea40": sheetOfBebea40} {
+		got, err := report.SheetText("testdata/released/" + release + "/seat-hours/2026-03-03.0.sheet")
+		if diff := cmp.Diff(want, got); err != nil || diff != "" {
+			t.Errorf("%s: %v, -want +got:\n%s", release, err, diff)
+		}
+	}
+}
+
+const sheetOfA773668 = `2026-03-03, after row 8, unusual false
 pool cae.fem, page 0, products "  fem ", denied false
   22h0m0s defined size=4
   22h0m0s granted lease=3 product=fem user=eve client=ws-5 count=4
@@ -196,8 +225,31 @@ pool rigs, page 1, products "  rig ", denied false
   0s defined size=2
   0s used ms=1800000 product=rig user=ci groups=[]
 `
-	got, err := report.SheetText("testdata/released/a773668/seat-hours/2026-03-03.0.sheet")
-	if diff := cmp.Diff(want, got); err != nil || diff != "" {
-		t.Errorf("%v, -want +got:\n%s", err, diff)
-	}
-}
+
+const sheetOfBebea40 = `2026-03-03, after row 5, unusual false
+pool cae.fem, page 0, products "  fem ", denied true
+  22h0m0s defined size=4
+  22h5m0s granted lease=2 product=fem user=eve client=ws-5 count=4
+  22h6m0s denied code=pool_full product=fem user=fay client=ws-5 count=2
+  22h7m0s denied code=denied_by_server product=fem user=gus client=ws-5 count=1
+  22h8m0s denied code=got_another_feature product=fem user=hal client=ws-5 count=1
+  22h9m0s queued-there code=pool_full product=fem user=ivy client=ws-5 count=1
+  22h11m0s dequeued-there product=fem user=ivy client=ws-5 count=1
+  22h20m0s returned lease=2
+  22h45m0s defined size=4
+pool cae.fem, page 1, products "  fem ", denied true
+  22h0m0s defined size=4
+  22h45m0s defined size=4
+pool design, page 0, products "  cad reven sim ", denied true
+  0s defined size=3 site=lyon
+  0s granted lease=1 product=cad user=ann@acme.example client=host count=2
+  0s denied code=pool_full product=cad user=bob@acme.example client=host count=2
+  0s denied code=pool_full product=cad user=bob@acme.example client=host count=2
+  0s denied code=count_above_limit product=cad user=bob@acme.example client=host count=9
+  0s queued ticket=1 code=pool_full product=cad user=cho@acme.example client=host count=2
+  10m0s dequeued ticket=1
+  1h30m0s returned lease=1
+pool design, page 1, products "  cad reven sim ", denied true
+  0s defined size=3 site=lyon
+  0s used ms=10800000 product=cad user=ann@acme.example groups=[] centre=4711
+`

@@ -50,3 +50,15 @@ func TestBackupCopyOfReleases(t *testing.T) {
 		t.Errorf("the last copy is %+v", last)
 	}
 }
+
+// After an upgrade, `licet doctor` still says why the node had stopped.
+func TestLastFailureOfReleases(t *testing.T) {
+	want := LastFailure{
+		At:     time.Date(2026, 12, 31, 5, 1, 13, 854796360, time.UTC),
+		Reason: "http.listen: listen tcp 127.0.0.1:26901: bind: address already in use",
+	}
+	got := ReadLastFailure(releasedNode(t, "bebea40"))
+	if got == nil || *got != want {
+		t.Errorf("the last failure is %+v", got)
+	}
+}
