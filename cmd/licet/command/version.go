@@ -10,7 +10,7 @@ import (
 
 // VersionOf is a release's version, with the commit that it was built from if that is known.
 func VersionOf(release string) string {
-	release = cmp.Or(release, "0.5.0-dev")
+	release = cmp.Or(release, "0.6.0-dev")
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
 		return release
