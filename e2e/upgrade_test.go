@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/rules"
 )
 
 // older is the program of an earlier commit; `make upgrade` builds it.
@@ -32,6 +33,8 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 	// Revision 6 came together with this term.
 	_, terms, _ := runBy(t, *older, nil, "help", "vendor", "sign")
 	lacksRevision6 := !strings.Contains(terms, "moves:")
+	// No release has a revision after 6.
+	lacksNewest := lacksRevision6 || rules.Newest > rules.OfActivation
 	closed := "You can't roll back to version " + before.version
 	// The certificates end soon. A reminder of that must not prevent the rollback.
 	c := seatsClusterOf(t, setup{edition: before, set: snapshots, tlsFlags: []string{"--days", "50"}})
@@ -69,7 +72,7 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 		// Status mentions a rollback only if the earlier build lacks something that this one has.
 		said := c.on(c.Leader(), "status")
 		offered := strings.Contains(said, "You can still roll back to version "+before.version)
-		if step.to == now && (lacksRevision6 && !offered || strings.Contains(said, closed)) {
+		if step.to == now && (lacksNewest && !offered || strings.Contains(said, closed)) {
 			t.Errorf("after the %s, status says\n%s", step.name, said)
 		}
 	}
