@@ -61,6 +61,8 @@ type Contract struct {
 	// Pooled is set once a pool has used the contract. A repeated order then knows that it has
 	// delivered its seats, even if the pool is gone.
 	Pooled bool
+	// Order is the latest order of a hosted customer that brought a revision, or nil (rule M11).
+	Order *fsmpb.Order
 	store.Hashed
 }
 

@@ -20,6 +20,7 @@ func (c *Contract) Message(*store.Encoder) (store.RecordKind, store.Message) {
 		Own:      c.Own,
 		Customer: c.customer,
 		Pooled:   c.Pooled,
+		Order:    c.Order,
 	}
 	c.saveWaiting(r)
 	return 2, r
@@ -64,6 +65,7 @@ func (s *State) ContractFromRecord(r *fsmpb.ContractRecord) (*Contract, error) {
 	c.Former = r.Former
 	c.customer = r.Customer
 	c.Pooled = r.Pooled
+	c.Order = r.Order
 	c.ApplyExtras(r.LinesMs)
 	if r.TrialMs != 0 {
 		c.BeginTrial(r.TrialMs)

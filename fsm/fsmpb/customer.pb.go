@@ -87,7 +87,9 @@ type ChangeCustomer struct {
 	// Whom the users of a suspended customer should contact.
 	Contact string `protobuf:"bytes,6,opt,name=contact,proto3" json:"contact,omitempty"`
 	// Without this, a removed customer stays removed.
-	Returns       bool `protobuf:"varint,7,opt,name=returns,proto3" json:"returns,omitempty"`
+	Returns bool `protobuf:"varint,7,opt,name=returns,proto3" json:"returns,omitempty"`
+	// When the event happened that causes a suspension or resumption, or 0 for now (rule M8).
+	EventMs       int64 `protobuf:"varint,8,opt,name=event_ms,json=eventMs,proto3" json:"event_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -171,6 +173,13 @@ func (x *ChangeCustomer) GetReturns() bool {
 	return false
 }
 
+func (x *ChangeCustomer) GetEventMs() int64 {
+	if x != nil {
+		return x.EventMs
+	}
+	return 0
+}
+
 // CustomerRecord is a hosted customer.
 type CustomerRecord struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -185,7 +194,9 @@ type CustomerRecord struct {
 	// When the state last changed, or 0 if it never has.
 	ChangedMs int64 `protobuf:"varint,7,opt,name=changed_ms,json=changedMs,proto3" json:"changed_ms,omitempty"`
 	// When the customer last came back after a removal, or 0.
-	ReturnedMs    int64 `protobuf:"varint,8,opt,name=returned_ms,json=returnedMs,proto3" json:"returned_ms,omitempty"`
+	ReturnedMs int64 `protobuf:"varint,8,opt,name=returned_ms,json=returnedMs,proto3" json:"returned_ms,omitempty"`
+	// The time of the latest event that has suspended or resumed the customer.
+	EventMs       int64 `protobuf:"varint,9,opt,name=event_ms,json=eventMs,proto3" json:"event_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -276,11 +287,96 @@ func (x *CustomerRecord) GetReturnedMs() int64 {
 	return 0
 }
 
+func (x *CustomerRecord) GetEventMs() int64 {
+	if x != nil {
+		return x.EventMs
+	}
+	return 0
+}
+
+// Order is what a hosted customer's order asks of the pool for its seats. All fields are optional.
+type Order struct {
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Pool         string                 `protobuf:"bytes,1,opt,name=pool,proto3" json:"pool,omitempty"`
+	Size         uint64                 `protobuf:"varint,2,opt,name=size,proto3" json:"size,omitempty"`
+	ValidUntilMs int64                  `protobuf:"varint,3,opt,name=valid_until_ms,json=validUntilMs,proto3" json:"valid_until_ms,omitempty"`
+	Fixed        bool                   `protobuf:"varint,4,opt,name=fixed,proto3" json:"fixed,omitempty"`
+	// The revision of the contract that came with the order. The state machine sets it.
+	Revision      uint64 `protobuf:"varint,5,opt,name=revision,proto3" json:"revision,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Order) Reset() {
+	*x = Order{}
+	mi := &file_fsm_fsmpb_customer_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Order) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Order) ProtoMessage() {}
+
+func (x *Order) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_customer_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Order.ProtoReflect.Descriptor instead.
+func (*Order) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_customer_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *Order) GetPool() string {
+	if x != nil {
+		return x.Pool
+	}
+	return ""
+}
+
+func (x *Order) GetSize() uint64 {
+	if x != nil {
+		return x.Size
+	}
+	return 0
+}
+
+func (x *Order) GetValidUntilMs() int64 {
+	if x != nil {
+		return x.ValidUntilMs
+	}
+	return 0
+}
+
+func (x *Order) GetFixed() bool {
+	if x != nil {
+		return x.Fixed
+	}
+	return false
+}
+
+func (x *Order) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
 var File_fsm_fsmpb_customer_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_customer_proto_rawDesc = "" +
 	"\n" +
-	"\x18fsm/fsmpb/customer.proto\x12\flicet.fsm.v1\"\x96\x02\n" +
+	"\x18fsm/fsmpb/customer.proto\x12\flicet.fsm.v1\"\xb1\x02\n" +
 	"\x0eChangeCustomer\x12\x1a\n" +
 	"\bcustomer\x18\x01 \x01(\tR\bcustomer\x12\x17\n" +
 	"\x04name\x18\x02 \x01(\tH\x00R\x04name\x88\x01\x01\x12\x1d\n" +
@@ -288,11 +384,12 @@ const file_fsm_fsmpb_customer_proto_rawDesc = "" +
 	"\x15recommend_fewer_seats\x18\x04 \x01(\bH\x02R\x13recommendFewerSeats\x88\x01\x01\x12\x14\n" +
 	"\x05state\x18\x05 \x01(\rR\x05state\x12\x18\n" +
 	"\acontact\x18\x06 \x01(\tR\acontact\x12\x18\n" +
-	"\areturns\x18\a \x01(\bR\areturnsB\a\n" +
+	"\areturns\x18\a \x01(\bR\areturns\x12\x19\n" +
+	"\bevent_ms\x18\b \x01(\x03R\aeventMsB\a\n" +
 	"\x05_nameB\n" +
 	"\n" +
 	"\b_addressB\x18\n" +
-	"\x16_recommend_fewer_seats\"\x9b\x02\n" +
+	"\x16_recommend_fewer_seats\"\xb6\x02\n" +
 	"\x0eCustomerRecord\x12\x1a\n" +
 	"\bcustomer\x18\x01 \x01(\tR\bcustomer\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
@@ -303,7 +400,14 @@ const file_fsm_fsmpb_customer_proto_rawDesc = "" +
 	"\n" +
 	"changed_ms\x18\a \x01(\x03R\tchangedMs\x12\x1f\n" +
 	"\vreturned_ms\x18\b \x01(\x03R\n" +
-	"returnedMs*\x84\x01\n" +
+	"returnedMs\x12\x19\n" +
+	"\bevent_ms\x18\t \x01(\x03R\aeventMs\"\x87\x01\n" +
+	"\x05Order\x12\x12\n" +
+	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x12\n" +
+	"\x04size\x18\x02 \x01(\x04R\x04size\x12$\n" +
+	"\x0evalid_until_ms\x18\x03 \x01(\x03R\fvalidUntilMs\x12\x14\n" +
+	"\x05fixed\x18\x04 \x01(\bR\x05fixed\x12\x1a\n" +
+	"\brevision\x18\x05 \x01(\x04R\brevision*\x84\x01\n" +
 	"\rCustomerState\x12\x1e\n" +
 	"\x1aCUSTOMER_STATE_UNSPECIFIED\x10\x00\x12\x19\n" +
 	"\x15CUSTOMER_STATE_ACTIVE\x10\x01\x12\x1c\n" +
@@ -323,11 +427,12 @@ func file_fsm_fsmpb_customer_proto_rawDescGZIP() []byte {
 }
 
 var file_fsm_fsmpb_customer_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_fsm_fsmpb_customer_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
+var file_fsm_fsmpb_customer_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
 var file_fsm_fsmpb_customer_proto_goTypes = []any{
 	(CustomerState)(0),     // 0: licet.fsm.v1.CustomerState
 	(*ChangeCustomer)(nil), // 1: licet.fsm.v1.ChangeCustomer
 	(*CustomerRecord)(nil), // 2: licet.fsm.v1.CustomerRecord
+	(*Order)(nil),          // 3: licet.fsm.v1.Order
 }
 var file_fsm_fsmpb_customer_proto_depIdxs = []int32{
 	0, // 0: licet.fsm.v1.CustomerRecord.state:type_name -> licet.fsm.v1.CustomerState
@@ -350,7 +455,7 @@ func file_fsm_fsmpb_customer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_customer_proto_rawDesc), len(file_fsm_fsmpb_customer_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   2,
+			NumMessages:   3,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1844,7 +1844,9 @@ type PutContract struct {
 	ReplacesRevoked bool `protobuf:"varint,4,opt,name=replaces_revoked,json=replacesRevoked,proto3" json:"replaces_revoked,omitempty"`
 	// The revision of the rules that this command needs, or 0 for any. The command adopts it; see
 	// AdoptRules.
-	Rules         uint32 `protobuf:"varint,5,opt,name=rules,proto3" json:"rules,omitempty"`
+	Rules uint32 `protobuf:"varint,5,opt,name=rules,proto3" json:"rules,omitempty"`
+	// Set if the contract is a hosted customer's order, whose seats must get pools (rule M11).
+	Order         *Order `protobuf:"bytes,6,opt,name=order,proto3" json:"order,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1912,6 +1914,13 @@ func (x *PutContract) GetRules() uint32 {
 		return x.Rules
 	}
 	return 0
+}
+
+func (x *PutContract) GetOrder() *Order {
+	if x != nil {
+		return x.Order
+	}
+	return nil
 }
 
 type CreateInstance struct {
@@ -2474,6 +2483,9 @@ type Outcome struct {
 	Watched []*PoolRecord `protobuf:"bytes,202,rep,name=watched,proto3" json:"watched,omitempty"`
 	// The customer of the Command, from revision 5 of the rules on.
 	ActorCustomer string `protobuf:"bytes,210,opt,name=actor_customer,json=actorCustomer,proto3" json:"actor_customer,omitempty"`
+	// The pools that the state machine created or changed for their contracts (rules M11, P11). A changed one has only
+	// its name, size, expiry, contracts and stock, and the products that it has gained.
+	Followed []*PoolRecord `protobuf:"bytes,211,rep,name=followed,proto3" json:"followed,omitempty"`
 	// Types that are valid to be assigned to Result:
 	//
 	//	*Outcome_Contract
@@ -2631,6 +2643,13 @@ func (x *Outcome) GetActorCustomer() string {
 		return x.ActorCustomer
 	}
 	return ""
+}
+
+func (x *Outcome) GetFollowed() []*PoolRecord {
+	if x != nil {
+		return x.Followed
+	}
+	return nil
 }
 
 func (x *Outcome) GetResult() isOutcome_Result {
@@ -4877,7 +4896,9 @@ type ContractRecord struct {
 	// The id of the hosted customer, if the document has another of its names.
 	Customer string `protobuf:"bytes,190,opt,name=customer,proto3" json:"customer,omitempty"`
 	// True once a pool has drawn on the contract.
-	Pooled        bool `protobuf:"varint,191,opt,name=pooled,proto3" json:"pooled,omitempty"`
+	Pooled bool `protobuf:"varint,191,opt,name=pooled,proto3" json:"pooled,omitempty"`
+	// The latest order of the contract, if it arrived as one.
+	Order         *Order `protobuf:"bytes,192,opt,name=order,proto3" json:"order,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5015,6 +5036,13 @@ func (x *ContractRecord) GetPooled() bool {
 		return x.Pooled
 	}
 	return false
+}
+
+func (x *ContractRecord) GetOrder() *Order {
+	if x != nil {
+		return x.Order
+	}
+	return nil
 }
 
 type InstanceRecord struct {
@@ -5586,13 +5614,14 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x06Expire\x128\n" +
 	"\tconfirmed\x18\x01 \x01(\v2\x1a.licet.fsm.v1.ConfirmationR\tconfirmed\"A\n" +
 	"\vPutSettings\x122\n" +
-	"\bsettings\x18\x01 \x01(\v2\x16.licet.fsm.v1.SettingsR\bsettings\"\x9a\x01\n" +
+	"\bsettings\x18\x01 \x01(\v2\x16.licet.fsm.v1.SettingsR\bsettings\"\xc5\x01\n" +
 	"\vPutContract\x12\x1a\n" +
 	"\bdocument\x18\x01 \x01(\tR\bdocument\x12\x18\n" +
 	"\abinding\x18\x02 \x01(\tR\abinding\x12\x14\n" +
 	"\x05waits\x18\x03 \x01(\bR\x05waits\x12)\n" +
 	"\x10replaces_revoked\x18\x04 \x01(\bR\x0freplacesRevoked\x12\x14\n" +
-	"\x05rules\x18\x05 \x01(\rR\x05rules\"\xa0\x01\n" +
+	"\x05rules\x18\x05 \x01(\rR\x05rules\x12)\n" +
+	"\x05order\x18\x06 \x01(\v2\x13.licet.fsm.v1.OrderR\x05order\"\xa0\x01\n" +
 	"\x0eCreateInstance\x12\x1a\n" +
 	"\bcontract\x18\x01 \x01(\tR\bcontract\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x126\n" +
@@ -5645,7 +5674,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x0f_pseudonym_daysB\x16\n" +
 	"\x14_missed_per_thousandB\x13\n" +
 	"\x11_job_wait_minutesB\v\n" +
-	"\t_currency\"\xf3\x11\n" +
+	"\t_currency\"\xaa\x12\n" +
 	"\aOutcome\x12/\n" +
 	"\arefusal\x18\x01 \x01(\v2\x15.licet.fsm.v1.RefusalR\arefusal\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x1a\n" +
@@ -5660,7 +5689,8 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x06before\x18\xc8\x01 \x01(\v2\x15.licet.fsm.v1.VersionR\x06before\x12,\n" +
 	"\x05after\x18\xc9\x01 \x01(\v2\x15.licet.fsm.v1.VersionR\x05after\x123\n" +
 	"\awatched\x18\xca\x01 \x03(\v2\x18.licet.fsm.v1.PoolRecordR\awatched\x12&\n" +
-	"\x0eactor_customer\x18\xd2\x01 \x01(\tR\ractorCustomer\x12:\n" +
+	"\x0eactor_customer\x18\xd2\x01 \x01(\tR\ractorCustomer\x125\n" +
+	"\bfollowed\x18\xd3\x01 \x03(\v2\x18.licet.fsm.v1.PoolRecordR\bfollowed\x12:\n" +
 	"\bcontract\x18\n" +
 	" \x01(\v2\x1c.licet.fsm.v1.ContractStatusH\x00R\bcontract\x12:\n" +
 	"\binstance\x18\v \x01(\v2\x1c.licet.fsm.v1.InstanceStatusH\x00R\binstance\x124\n" +
@@ -5841,7 +5871,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"lastPosted\x12\x1d\n" +
 	"\n" +
 	"usage_from\x18\x0e \x01(\x03R\tusageFrom\x12*\n" +
-	"\x11remember_until_ms\x18d \x01(\x03R\x0frememberUntilMs\"\xfc\x03\n" +
+	"\x11remember_until_ms\x18d \x01(\x03R\x0frememberUntilMs\"\xa8\x04\n" +
 	"\x0eContractRecord\x12\x1a\n" +
 	"\bdocument\x18\x01 \x01(\tR\bdocument\x12\x14\n" +
 	"\x05terms\x18\x02 \x01(\x04R\x05terms\x12\x14\n" +
@@ -5857,7 +5887,8 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\ahighest\x18\x1f \x01(\x04R\ahighest\x12%\n" +
 	"\x0ehighest_signer\x18  \x01(\tR\rhighestSigner\x12\x1b\n" +
 	"\bcustomer\x18\xbe\x01 \x01(\tR\bcustomer\x12\x17\n" +
-	"\x06pooled\x18\xbf\x01 \x01(\bR\x06pooled\"\xca\x04\n" +
+	"\x06pooled\x18\xbf\x01 \x01(\bR\x06pooled\x12*\n" +
+	"\x05order\x18\xc0\x01 \x01(\v2\x13.licet.fsm.v1.OrderR\x05order\"\xca\x04\n" +
 	"\x0eInstanceRecord\x12\x16\n" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x1a\n" +
 	"\bcontract\x18\x02 \x01(\tR\bcontract\x12\x12\n" +
@@ -6015,58 +6046,59 @@ var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*RemoveVendor)(nil),          // 91: licet.fsm.v1.RemoveVendor
 	(*ChangeCustomer)(nil),        // 92: licet.fsm.v1.ChangeCustomer
 	(*Confirmation)(nil),          // 93: licet.fsm.v1.Confirmation
-	(*Quantity)(nil),              // 94: licet.fsm.v1.Quantity
-	(*SeatChange)(nil),            // 95: licet.fsm.v1.SeatChange
-	(*PoolRecord)(nil),            // 96: licet.fsm.v1.PoolRecord
-	(*AccountStatus)(nil),         // 97: licet.fsm.v1.AccountStatus
-	(*ImportDone)(nil),            // 98: licet.fsm.v1.ImportDone
-	(*StageDone)(nil),             // 99: licet.fsm.v1.StageDone
-	(*SyncDone)(nil),              // 100: licet.fsm.v1.SyncDone
-	(*LicenseRequestRecord)(nil),  // 101: licet.fsm.v1.LicenseRequestRecord
-	(*ResponsibleStatus)(nil),     // 102: licet.fsm.v1.ResponsibleStatus
-	(*PoolChanged)(nil),           // 103: licet.fsm.v1.PoolChanged
-	(*LeaseStatus)(nil),           // 104: licet.fsm.v1.LeaseStatus
-	(*LeaseEnded)(nil),            // 105: licet.fsm.v1.LeaseEnded
-	(*TicketStatus)(nil),          // 106: licet.fsm.v1.TicketStatus
-	(*ProjectStatus)(nil),         // 107: licet.fsm.v1.ProjectStatus
-	(*Observed)(nil),              // 108: licet.fsm.v1.Observed
-	(*GroupChanged)(nil),          // 109: licet.fsm.v1.GroupChanged
-	(*DarkSite)(nil),              // 110: licet.fsm.v1.DarkSite
-	(*TokenRecord)(nil),           // 111: licet.fsm.v1.TokenRecord
-	(*VendorKeysChanged)(nil),     // 112: licet.fsm.v1.VendorKeysChanged
-	(*SigningKeyStatus)(nil),      // 113: licet.fsm.v1.SigningKeyStatus
-	(*DeliveryRecord)(nil),        // 114: licet.fsm.v1.DeliveryRecord
-	(*WebhookRecord)(nil),         // 115: licet.fsm.v1.WebhookRecord
-	(*NoticeRecord)(nil),          // 116: licet.fsm.v1.NoticeRecord
-	(*ShareRecord)(nil),           // 117: licet.fsm.v1.ShareRecord
-	(*PersonForgotten)(nil),       // 118: licet.fsm.v1.PersonForgotten
-	(*ClockSet)(nil),              // 119: licet.fsm.v1.ClockSet
-	(*DormantAccounts)(nil),       // 120: licet.fsm.v1.DormantAccounts
-	(*VendorStatus)(nil),          // 121: licet.fsm.v1.VendorStatus
-	(*CustomerRecord)(nil),        // 122: licet.fsm.v1.CustomerRecord
-	(*AccountRecord)(nil),         // 123: licet.fsm.v1.AccountRecord
-	(*StageRecord)(nil),           // 124: licet.fsm.v1.StageRecord
-	(*ResponsibleRecord)(nil),     // 125: licet.fsm.v1.ResponsibleRecord
-	(*EpisodeRecord)(nil),         // 126: licet.fsm.v1.EpisodeRecord
-	(*LeaseRecord)(nil),           // 127: licet.fsm.v1.LeaseRecord
-	(*ProjectRecord)(nil),         // 128: licet.fsm.v1.ProjectRecord
-	(*TicketRecord)(nil),          // 129: licet.fsm.v1.TicketRecord
-	(*UsageRecord)(nil),           // 130: licet.fsm.v1.UsageRecord
-	(*PaceRecord)(nil),            // 131: licet.fsm.v1.PaceRecord
-	(*MeterRecord)(nil),           // 132: licet.fsm.v1.MeterRecord
-	(*EndingRecord)(nil),          // 133: licet.fsm.v1.EndingRecord
-	(*SightingRecord)(nil),        // 134: licet.fsm.v1.SightingRecord
-	(*FormerPoolRecord)(nil),      // 135: licet.fsm.v1.FormerPoolRecord
-	(*ToldRecord)(nil),            // 136: licet.fsm.v1.ToldRecord
-	(*RestorationPartRecord)(nil), // 137: licet.fsm.v1.RestorationPartRecord
-	(*GroupRecord)(nil),           // 138: licet.fsm.v1.GroupRecord
-	(*BackupRecord)(nil),          // 139: licet.fsm.v1.BackupRecord
-	(*ForgottenRecord)(nil),       // 140: licet.fsm.v1.ForgottenRecord
-	(*VendorRecord)(nil),          // 141: licet.fsm.v1.VendorRecord
-	(*VendorKeyRecord)(nil),       // 142: licet.fsm.v1.VendorKeyRecord
-	(*Erasure)(nil),               // 143: licet.fsm.v1.Erasure
-	(*ClockSetback)(nil),          // 144: licet.fsm.v1.ClockSetback
-	(*OwnSeats)(nil),              // 145: licet.fsm.v1.OwnSeats
+	(*Order)(nil),                 // 94: licet.fsm.v1.Order
+	(*Quantity)(nil),              // 95: licet.fsm.v1.Quantity
+	(*SeatChange)(nil),            // 96: licet.fsm.v1.SeatChange
+	(*PoolRecord)(nil),            // 97: licet.fsm.v1.PoolRecord
+	(*AccountStatus)(nil),         // 98: licet.fsm.v1.AccountStatus
+	(*ImportDone)(nil),            // 99: licet.fsm.v1.ImportDone
+	(*StageDone)(nil),             // 100: licet.fsm.v1.StageDone
+	(*SyncDone)(nil),              // 101: licet.fsm.v1.SyncDone
+	(*LicenseRequestRecord)(nil),  // 102: licet.fsm.v1.LicenseRequestRecord
+	(*ResponsibleStatus)(nil),     // 103: licet.fsm.v1.ResponsibleStatus
+	(*PoolChanged)(nil),           // 104: licet.fsm.v1.PoolChanged
+	(*LeaseStatus)(nil),           // 105: licet.fsm.v1.LeaseStatus
+	(*LeaseEnded)(nil),            // 106: licet.fsm.v1.LeaseEnded
+	(*TicketStatus)(nil),          // 107: licet.fsm.v1.TicketStatus
+	(*ProjectStatus)(nil),         // 108: licet.fsm.v1.ProjectStatus
+	(*Observed)(nil),              // 109: licet.fsm.v1.Observed
+	(*GroupChanged)(nil),          // 110: licet.fsm.v1.GroupChanged
+	(*DarkSite)(nil),              // 111: licet.fsm.v1.DarkSite
+	(*TokenRecord)(nil),           // 112: licet.fsm.v1.TokenRecord
+	(*VendorKeysChanged)(nil),     // 113: licet.fsm.v1.VendorKeysChanged
+	(*SigningKeyStatus)(nil),      // 114: licet.fsm.v1.SigningKeyStatus
+	(*DeliveryRecord)(nil),        // 115: licet.fsm.v1.DeliveryRecord
+	(*WebhookRecord)(nil),         // 116: licet.fsm.v1.WebhookRecord
+	(*NoticeRecord)(nil),          // 117: licet.fsm.v1.NoticeRecord
+	(*ShareRecord)(nil),           // 118: licet.fsm.v1.ShareRecord
+	(*PersonForgotten)(nil),       // 119: licet.fsm.v1.PersonForgotten
+	(*ClockSet)(nil),              // 120: licet.fsm.v1.ClockSet
+	(*DormantAccounts)(nil),       // 121: licet.fsm.v1.DormantAccounts
+	(*VendorStatus)(nil),          // 122: licet.fsm.v1.VendorStatus
+	(*CustomerRecord)(nil),        // 123: licet.fsm.v1.CustomerRecord
+	(*AccountRecord)(nil),         // 124: licet.fsm.v1.AccountRecord
+	(*StageRecord)(nil),           // 125: licet.fsm.v1.StageRecord
+	(*ResponsibleRecord)(nil),     // 126: licet.fsm.v1.ResponsibleRecord
+	(*EpisodeRecord)(nil),         // 127: licet.fsm.v1.EpisodeRecord
+	(*LeaseRecord)(nil),           // 128: licet.fsm.v1.LeaseRecord
+	(*ProjectRecord)(nil),         // 129: licet.fsm.v1.ProjectRecord
+	(*TicketRecord)(nil),          // 130: licet.fsm.v1.TicketRecord
+	(*UsageRecord)(nil),           // 131: licet.fsm.v1.UsageRecord
+	(*PaceRecord)(nil),            // 132: licet.fsm.v1.PaceRecord
+	(*MeterRecord)(nil),           // 133: licet.fsm.v1.MeterRecord
+	(*EndingRecord)(nil),          // 134: licet.fsm.v1.EndingRecord
+	(*SightingRecord)(nil),        // 135: licet.fsm.v1.SightingRecord
+	(*FormerPoolRecord)(nil),      // 136: licet.fsm.v1.FormerPoolRecord
+	(*ToldRecord)(nil),            // 137: licet.fsm.v1.ToldRecord
+	(*RestorationPartRecord)(nil), // 138: licet.fsm.v1.RestorationPartRecord
+	(*GroupRecord)(nil),           // 139: licet.fsm.v1.GroupRecord
+	(*BackupRecord)(nil),          // 140: licet.fsm.v1.BackupRecord
+	(*ForgottenRecord)(nil),       // 141: licet.fsm.v1.ForgottenRecord
+	(*VendorRecord)(nil),          // 142: licet.fsm.v1.VendorRecord
+	(*VendorKeyRecord)(nil),       // 143: licet.fsm.v1.VendorKeyRecord
+	(*Erasure)(nil),               // 144: licet.fsm.v1.Erasure
+	(*ClockSetback)(nil),          // 145: licet.fsm.v1.ClockSetback
+	(*OwnSeats)(nil),              // 146: licet.fsm.v1.OwnSeats
 }
 var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	1,   // 0: licet.fsm.v1.Entry.commands:type_name -> licet.fsm.v1.Command
@@ -6145,114 +6177,117 @@ var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	2,   // 73: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
 	93,  // 74: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
 	17,  // 75: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
-	94,  // 76: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	94,  // 77: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	94,  // 78: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
-	94,  // 79: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
-	22,  // 80: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
-	95,  // 81: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
-	53,  // 82: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
-	19,  // 83: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
-	19,  // 84: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
-	96,  // 85: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
-	24,  // 86: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
-	25,  // 87: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
-	17,  // 88: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
-	26,  // 89: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
-	21,  // 90: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
-	97,  // 91: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
-	98,  // 92: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
-	99,  // 93: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
-	100, // 94: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
-	101, // 95: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	102, // 96: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	103, // 97: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
-	104, // 98: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
-	105, // 99: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
-	106, // 100: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
-	107, // 101: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
-	108, // 102: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
-	109, // 103: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
-	110, // 104: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
-	111, // 105: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
-	112, // 106: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
-	113, // 107: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
-	114, // 108: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	115, // 109: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	116, // 110: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
-	117, // 111: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
-	118, // 112: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
-	119, // 113: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
-	120, // 114: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	121, // 115: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
-	122, // 116: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
-	96,  // 117: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
-	32,  // 118: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
-	123, // 119: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
-	17,  // 120: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
-	20,  // 121: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
-	102, // 122: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	117, // 123: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
-	111, // 124: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
-	115, // 125: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	94,  // 126: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
-	94,  // 127: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
-	18,  // 128: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
-	23,  // 129: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
-	94,  // 130: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
-	32,  // 131: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
-	94,  // 132: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
-	120, // 133: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	28,  // 134: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
-	31,  // 135: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
-	32,  // 136: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
-	33,  // 137: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
-	30,  // 138: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
-	123, // 139: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
-	124, // 140: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
-	101, // 141: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	125, // 142: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
-	126, // 143: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
-	116, // 144: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
-	96,  // 145: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
-	127, // 146: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
-	128, // 147: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
-	129, // 148: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
-	130, // 149: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
-	131, // 150: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
-	132, // 151: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
-	133, // 152: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
-	134, // 153: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
-	135, // 154: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
-	111, // 155: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
-	114, // 156: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	115, // 157: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	136, // 158: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
-	137, // 159: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
-	117, // 160: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
-	111, // 161: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
-	138, // 162: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
-	139, // 163: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
-	140, // 164: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
-	141, // 165: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
-	31,  // 166: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
-	122, // 167: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
-	17,  // 168: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
-	142, // 169: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
-	29,  // 170: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
-	143, // 171: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
-	144, // 172: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
-	31,  // 173: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
-	145, // 174: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
-	31,  // 175: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
-	94,  // 176: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
-	94,  // 177: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
-	94,  // 178: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
-	179, // [179:179] is the sub-list for method output_type
-	179, // [179:179] is the sub-list for method input_type
-	179, // [179:179] is the sub-list for extension type_name
-	179, // [179:179] is the sub-list for extension extendee
-	0,   // [0:179] is the sub-list for field type_name
+	94,  // 76: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
+	95,  // 77: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	95,  // 78: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	95,  // 79: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
+	95,  // 80: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
+	22,  // 81: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
+	96,  // 82: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
+	53,  // 83: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
+	19,  // 84: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
+	19,  // 85: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
+	97,  // 86: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
+	97,  // 87: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
+	24,  // 88: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
+	25,  // 89: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
+	17,  // 90: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
+	26,  // 91: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
+	21,  // 92: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
+	98,  // 93: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
+	99,  // 94: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
+	100, // 95: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
+	101, // 96: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
+	102, // 97: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	103, // 98: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	104, // 99: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
+	105, // 100: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
+	106, // 101: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
+	107, // 102: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
+	108, // 103: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
+	109, // 104: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
+	110, // 105: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
+	111, // 106: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
+	112, // 107: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
+	113, // 108: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
+	114, // 109: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
+	115, // 110: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	116, // 111: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	117, // 112: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
+	118, // 113: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
+	119, // 114: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
+	120, // 115: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
+	121, // 116: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	122, // 117: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
+	123, // 118: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
+	97,  // 119: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
+	32,  // 120: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
+	124, // 121: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
+	17,  // 122: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
+	20,  // 123: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
+	103, // 124: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	118, // 125: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
+	112, // 126: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
+	116, // 127: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	95,  // 128: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
+	95,  // 129: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
+	18,  // 130: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
+	23,  // 131: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
+	95,  // 132: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
+	32,  // 133: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
+	95,  // 134: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
+	121, // 135: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	28,  // 136: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
+	31,  // 137: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
+	32,  // 138: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
+	33,  // 139: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
+	30,  // 140: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
+	124, // 141: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
+	125, // 142: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
+	102, // 143: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	126, // 144: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
+	127, // 145: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
+	117, // 146: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
+	97,  // 147: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
+	128, // 148: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
+	129, // 149: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
+	130, // 150: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
+	131, // 151: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
+	132, // 152: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
+	133, // 153: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
+	134, // 154: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
+	135, // 155: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
+	136, // 156: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
+	112, // 157: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
+	115, // 158: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	116, // 159: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	137, // 160: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
+	138, // 161: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
+	118, // 162: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
+	112, // 163: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
+	139, // 164: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
+	140, // 165: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
+	141, // 166: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
+	142, // 167: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
+	31,  // 168: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
+	123, // 169: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
+	17,  // 170: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
+	143, // 171: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
+	29,  // 172: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
+	144, // 173: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
+	145, // 174: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
+	31,  // 175: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
+	146, // 176: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
+	31,  // 177: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
+	94,  // 178: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
+	95,  // 179: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
+	95,  // 180: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
+	95,  // 181: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
+	182, // [182:182] is the sub-list for method output_type
+	182, // [182:182] is the sub-list for method input_type
+	182, // [182:182] is the sub-list for extension type_name
+	182, // [182:182] is the sub-list for extension extendee
+	0,   // [0:182] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_fsm_proto_init() }

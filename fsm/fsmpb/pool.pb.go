@@ -392,7 +392,10 @@ type Pool struct {
 	// For how many seconds a node that is cut off may extend leases, or 0 (rule S1).
 	RideOut uint32 `protobuf:"varint,70,opt,name=ride_out,json=rideOut,proto3" json:"ride_out,omitempty"`
 	// Only operators may change its size and end (rule M5). Absent in a command: an existing pool keeps its value.
-	Fixed         *bool `protobuf:"varint,71,opt,name=fixed,proto3,oneof" json:"fixed,omitempty"`
+	Fixed *bool `protobuf:"varint,71,opt,name=fixed,proto3,oneof" json:"fixed,omitempty"`
+	// True if the pool's size, products and contracts follow what the customer has bought (rule P11). A stored pool has
+	// false if somebody has ended that. In a command, an absent value keeps the stored one.
+	Follow        *bool `protobuf:"varint,72,opt,name=follow,proto3,oneof" json:"follow,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -633,6 +636,13 @@ func (x *Pool) GetRideOut() uint32 {
 func (x *Pool) GetFixed() bool {
 	if x != nil && x.Fixed != nil {
 		return *x.Fixed
+	}
+	return false
+}
+
+func (x *Pool) GetFollow() bool {
+	if x != nil && x.Follow != nil {
+		return *x.Follow
 	}
 	return false
 }
@@ -1496,6 +1506,8 @@ type PoolRecord struct {
 	Watch *Watch `protobuf:"bytes,51,opt,name=watch,proto3" json:"watch,omitempty"`
 	// The groups that a customer's administrator has named, sorted. They never mean the cluster's (rule M3).
 	PrivateGroups []string `protobuf:"bytes,52,rep,name=private_groups,json=privateGroups,proto3" json:"private_groups,omitempty"`
+	// True while the size of a following pool includes seats that are in use, but no longer granted.
+	Oversized     bool `protobuf:"varint,53,opt,name=oversized,proto3" json:"oversized,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1598,6 +1610,13 @@ func (x *PoolRecord) GetPrivateGroups() []string {
 		return x.PrivateGroups
 	}
 	return nil
+}
+
+func (x *PoolRecord) GetOversized() bool {
+	if x != nil {
+		return x.Oversized
+	}
+	return false
 }
 
 // FormerPoolRecord keeps the name of a deleted pool for its owner (rule M2).
@@ -2057,7 +2076,7 @@ const file_fsm_fsmpb_pool_proto_rawDesc = "" +
 	"\n" +
 	"DeletePool\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x14\n" +
-	"\x05force\x18\x02 \x01(\bR\x05force\"\x80\b\n" +
+	"\x05force\x18\x02 \x01(\bR\x05force\"\xa8\b\n" +
 	"\x04Pool\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bcontract\x18\x02 \x01(\tR\bcontract\x12\x12\n" +
@@ -2095,9 +2114,11 @@ const file_fsm_fsmpb_pool_proto_rawDesc = "" +
 	"\flogin_domain\x18> \x01(\tR\vloginDomain\x12%\n" +
 	"\x0emore_contracts\x182 \x03(\tR\rmoreContracts\x12\x19\n" +
 	"\bride_out\x18F \x01(\rR\arideOut\x12\x19\n" +
-	"\x05fixed\x18G \x01(\bH\x01R\x05fixed\x88\x01\x01B\x16\n" +
+	"\x05fixed\x18G \x01(\bH\x01R\x05fixed\x88\x01\x01\x12\x1b\n" +
+	"\x06follow\x18H \x01(\bH\x02R\x06follow\x88\x01\x01B\x16\n" +
 	"\x14_trust_caller_groupsB\b\n" +
-	"\x06_fixed\"\xa4\x01\n" +
+	"\x06_fixedB\t\n" +
+	"\a_follow\"\xa4\x01\n" +
 	"\aOwnSeat\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12/\n" +
@@ -2173,7 +2194,7 @@ const file_fsm_fsmpb_pool_proto_rawDesc = "" +
 	"\x04used\x18\x02 \x01(\x04R\x04used\x12\x18\n" +
 	"\aoffered\x18\x03 \x01(\x04R\aoffered\x12\x1a\n" +
 	"\bborrowed\x18\x04 \x01(\x04R\bborrowed\x12\x18\n" +
-	"\awaiting\x18\x05 \x01(\x04R\awaiting\"\xc6\x02\n" +
+	"\awaiting\x18\x05 \x01(\x04R\awaiting\"\xe4\x02\n" +
 	"\n" +
 	"PoolRecord\x12&\n" +
 	"\x04pool\x18\x01 \x01(\v2\x12.licet.fsm.v1.PoolR\x04pool\x12\x16\n" +
@@ -2186,7 +2207,8 @@ const file_fsm_fsmpb_pool_proto_rawDesc = "" +
 	"\x02id\x18\a \x01(\x04R\x02id\x12)\n" +
 	"\x05stock\x182 \x01(\v2\x13.licet.fsm.v1.StockR\x05stock\x12)\n" +
 	"\x05watch\x183 \x01(\v2\x13.licet.fsm.v1.WatchR\x05watch\x12%\n" +
-	"\x0eprivate_groups\x184 \x03(\tR\rprivateGroups\"\x80\x01\n" +
+	"\x0eprivate_groups\x184 \x03(\tR\rprivateGroups\x12\x1c\n" +
+	"\toversized\x185 \x01(\bR\toversized\"\x80\x01\n" +
 	"\x10FormerPoolRecord\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bcustomer\x18\x02 \x01(\tR\bcustomer\x12\x12\n" +

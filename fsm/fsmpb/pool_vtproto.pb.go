@@ -332,6 +332,18 @@ func (m *Pool) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0x90
 	}
+	if m.Follow != nil {
+		i--
+		if *m.Follow {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x4
+		i--
+		dAtA[i] = 0xc0
+	}
 	if m.Fixed != nil {
 		i--
 		if *m.Fixed {
@@ -1408,6 +1420,18 @@ func (m *PoolRecord) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Oversized {
+		i--
+		if m.Oversized {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x3
+		i--
+		dAtA[i] = 0xa8
+	}
 	if len(m.PrivateGroups) > 0 {
 		for iNdEx := len(m.PrivateGroups) - 1; iNdEx >= 0; iNdEx-- {
 			i -= len(m.PrivateGroups[iNdEx])
@@ -2088,6 +2112,9 @@ func (m *Pool) SizeVT() (n int) {
 	if m.Fixed != nil {
 		n += 3
 	}
+	if m.Follow != nil {
+		n += 3
+	}
 	if m.MaxHeadStart != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.MaxHeadStart))
 	}
@@ -2513,6 +2540,9 @@ func (m *PoolRecord) SizeVT() (n int) {
 			l = len(s)
 			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
 		}
+	}
+	if m.Oversized {
+		n += 3
 	}
 	n += len(m.unknownFields)
 	return n
@@ -4042,6 +4072,27 @@ func (m *Pool) UnmarshalVT(dAtA []byte) error {
 			}
 			b := bool(v != 0)
 			m.Fixed = &b
+		case 72:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Follow", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			b := bool(v != 0)
+			m.Follow = &b
 		case 210:
 			if wireType != 0 {
 				return fmt.Errorf("proto: wrong wireType = %d for field MaxHeadStart", wireType)
@@ -6677,6 +6728,26 @@ func (m *PoolRecord) UnmarshalVT(dAtA []byte) error {
 			}
 			m.PrivateGroups = append(m.PrivateGroups, string(dAtA[iNdEx:postIndex]))
 			iNdEx = postIndex
+		case 53:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Oversized", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Oversized = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -3,7 +3,7 @@ package rules
 // Newest is the newest revision of the rules that this build knows. If builds would decide a command
 // differently, they all follow the revision that the cluster has adopted. A mixed cluster therefore
 // reaches the same state on every node, and a rollback works until a newer revision is adopted.
-const Newest = OfActivation
+const Newest = OfEntitlements
 
 // The revisions of the rules.
 const (
@@ -24,6 +24,8 @@ const (
 	OfCounts = 5
 	// OfActivation adds the changes below that have this value.
 	OfActivation = 6
+	// OfEntitlements adds the changes below that have this value.
+	OfEntitlements = 7
 )
 
 // Change names one decision that a revision has changed. Its value is that revision.
@@ -234,6 +236,23 @@ const RestoresKeepTokens Change = OfActivation
 
 // PurchasesTakeOver prefers purchased seats to those of a trial, and moves running programs to them (U3).
 const PurchasesTakeOver Change = OfActivation
+
+// These changes let a customer use exactly what their current contracts grant.
+const (
+	// PoolsFollowContracts derives a following pool from its contracts, and gives the seats of an order their pools
+	// in the command that loads its contract (M11, P11).
+	PoolsFollowContracts Change = OfEntitlements
+	// InstancesFollowContracts adds up the named users of an application's contracts, and enforces that sum (C4, I1).
+	InstancesFollowContracts Change = OfEntitlements
+	// RevisionsMayArriveLate accepts a revision that a higher one has overtaken, unless it would undo a reduction (C3).
+	RevisionsMayArriveLate Change = OfEntitlements
+	// RestoresKeepContracts keeps the contracts that were loaded after a restored backup was taken (C3).
+	RestoresKeepContracts Change = OfEntitlements
+	// BorrowsSurviveReductions lets as many borrowed seats be extended as a reduced contract still grants (C4).
+	BorrowsSurviveReductions Change = OfEntitlements
+	// SuspensionsHaveTimes ignores a suspension or resumption that a later one has overtaken (M8).
+	SuspensionsHaveTimes Change = OfEntitlements
+)
 
 // In reports whether a revision of the rules includes the change.
 func (c Change) In(revision uint32) bool { return revision >= uint32(c) }
