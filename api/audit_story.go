@@ -25,8 +25,11 @@ func addStory(row *apiv1.AuditRow, w *trail.Write) error {
 		row.Changes = append(row.Changes, apiv1.AuditChange{Field: c.Field, Before: c.Before, After: c.After})
 	}
 	for _, d := range list {
-		// A move of seats has an outcome for each pool.
+		// A command about several pools has an outcome for each.
 		if pool := d.Outcome.GetPool().GetPool().GetPool(); pool != nil && d.Outcome != own {
+			if d.Outcome.Before == nil && d.Outcome.GetPool().Pool.CreatedMs == w.WallMs {
+				row.Changes = append(row.Changes, apiv1.AuditChange{Field: "pools." + pool.Name, After: "created"})
+			}
 			for _, c := range subject.Changes(d.Outcome) {
 				row.Changes = append(row.Changes, apiv1.AuditChange{
 					Field:  "pools." + pool.Name + "." + c.Field,

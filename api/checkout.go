@@ -125,18 +125,26 @@ func (s *service) checkAdopted(c *call, asks ...*fsmpb.Checkout) error {
 		if !slices.ContainsFunc(asks, x.in) {
 			continue
 		}
-		switch adopted, err := s.adopted(c, x.since); {
-		case err != nil:
+		if err := s.requireRules(c, x.since, x.many, "send the request without "+x.one); err != nil {
 			return err
-		case !adopted:
-			p := problemf(apiv1.CodeUnsupported,
-				"The cluster doesn't support %s until the upgrade is finalised, a day after the last node was "+
-					"upgraded. Nothing was changed.", x.many)
-			p.next = "Until then, send the request without " + x.one + "."
-			return p
 		}
 	}
 	return nil
+}
+
+// requireRules rejects a feature until the upgrade is finalised, because using it would prevent a rollback.
+func (s *service) requireRules(c *call, change rules.Change, feature, instead string) error {
+	if adopted, err := s.adopted(c, change); adopted || err != nil {
+		return err
+	}
+	if s.Node.View().ClusterID() == "" {
+		return notInitialised()
+	}
+	p := problemf(apiv1.CodeUnsupported,
+		"The cluster doesn't support %s until the upgrade is finalised, a day after the last node was "+
+			"upgraded. Nothing was changed.", feature)
+	p.next = "Until then, " + instead + "."
+	return p
 }
 
 // adopted reports whether the cluster follows a change of the rules.

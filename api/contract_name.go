@@ -69,8 +69,11 @@ func (s *service) resolveCommand(c *call, body *fsmpb.Body) (err error) {
 		k.CreateInstance.Contract, err = s.contractKey(c, k.CreateInstance.Contract)
 	case *fsmpb.Body_OpenLicenseRequest:
 		k.OpenLicenseRequest.Contract, err = s.contractKey(c, k.OpenLicenseRequest.Contract)
-	case *fsmpb.Body_PutPool:
-		err = s.resolvePool(c, k.PutPool)
+	}
+	for _, put := range poolsPutBy(body) {
+		if err := s.resolvePool(c, put); err != nil {
+			return err
+		}
 	}
 	return err
 }
@@ -140,6 +143,7 @@ func (s *service) nameContracts(c *call, a *answer) {
 	edited(a, func(x *apiv1.LicenseRequestList) { each(x.Requests, request) })
 	edited(a, func(x *apiv1.PoolList) { each(x.Pools, pool) })
 	edited(a, func(x *apiv1.PoolChange) { pool(&x.Pool) })
+	edited(a, func(x *apiv1.PoolBatchResult) { each(x.Pools, func(y *apiv1.PoolChange) { pool(&y.Pool) }) })
 	edited(a, func(x *apiv1.CustomerSetup) { x.Contract = name(x.Contract); each(x.Pools, pool) })
 	edited(a, customer)
 	edited(a, func(x *apiv1.CustomerList) { each(x.Customers, customer) })

@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 )
 
@@ -102,16 +103,25 @@ func (s *service) updateCustomer(c *call) (*answer, error) {
 
 func (s *service) suspendCustomer(c *call) (*answer, error) {
 	contact := c.form.optional("contact", plain.CheckLine)
-	return s.changeCustomer(c, &fsmpb.ChangeCustomer{State: uint32(contracts.Suspended), Contact: contact})
+	return s.changeCustomer(c, &fsmpb.ChangeCustomer{
+		State: uint32(contracts.Suspended), Contact: contact, EventMs: c.form.millis("event_time"),
+	})
 }
 
 func (s *service) resumeCustomer(c *call) (*answer, error) {
-	return s.changeCustomer(c, &fsmpb.ChangeCustomer{State: uint32(contracts.Active)})
+	command := &fsmpb.ChangeCustomer{State: uint32(contracts.Active), EventMs: c.form.millis("event_time")}
+	return s.changeCustomer(c, command)
 }
 
 func (s *service) changeCustomer(c *call, command *fsmpb.ChangeCustomer) (*answer, error) {
 	if err := s.pathCustomer(c); err != nil {
 		return nil, err
+	}
+	if command.EventMs != 0 {
+		err := s.requireRules(c, rules.SuspensionsHaveTimes, "event times", "send the request without an event time")
+		if err != nil {
+			return nil, err
+		}
 	}
 	command.Customer = c.customer
 	body := customerChange(command)

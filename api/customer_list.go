@@ -67,6 +67,7 @@ func (s *service) customerOf(v *fsm.View, x *contracts.Customer) apiv1.Customer 
 	out := apiv1.Customer{
 		ID: x.Customer, Name: x.Name, ContactAddress: v.CustomerContact(x), RecommendFewerSeats: x.RecommendFewerSeats,
 		State: customerStates[x.State], StateSince: momentOf(x.ChangedMs), Revision: x.Revision(),
+		EventTime: momentOf(x.LastEventMs()), EventIgnored: x.EventIgnored,
 	}
 	if x.State == contracts.Suspended {
 		out.VendorContact = v.VendorContact(x)

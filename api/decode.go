@@ -20,8 +20,8 @@ import (
 	"github.com/licet/licet/internal/text"
 )
 
-// maxDepth limits the nesting of a JSON body. No schema comes close to it.
-const maxDepth = 8
+// maxDepth limits the nesting of a JSON body. The deepest schema, PoolBatch, has 9 levels.
+const maxDepth = 12
 
 // Limits on the values in a body. A decoded value takes far more memory than its text, especially
 // an object. The longest account list has 50,000 objects with five fields each.

@@ -226,6 +226,7 @@ func (f *fixture) do(r request) *reply {
 	f.handler.ServeHTTP(w, r.http(f.t.Context()))
 	a := &reply{t: f.t, request: r, status: w.Code, header: w.Header(), body: w.Body.Bytes()}
 	f.checkAnswer(a, route, params)
+	f.checkBatchAgrees(a, route)
 	return a
 }
 

@@ -2693,7 +2693,7 @@ paths:
       operationId: suspendCustomer
       tags: [customers]
       summary: Suspends a hosted customer (rule M8).
-      description: The customer's checkouts, renewals and logins are denied until it is resumed. Borrowed seats keep working, and keep counting. Suspending a suspended customer changes only the contact.
+      description: The customer's checkouts, renewals and logins are denied until it is resumed. Borrowed seats keep working, and keep counting. Suspending a suspended customer changes only the contact. If a later event has overtaken `event_time`, nothing changes, and the response has `event_ignored`.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -2704,6 +2704,7 @@ paths:
         "415": [unsupported_media_type]
         "422": [idempotency_mismatch, invalid]
         "500": [internal]
+        "501": [unsupported]
         "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down, superseded]
         "504": [outcome_unknown, timeout]
       parameters:
@@ -2739,6 +2740,7 @@ paths:
         "415": {$ref: "#/components/responses/MediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
         "500": {$ref: "#/components/responses/Internal"}
+        "501": {$ref: "#/components/responses/Unsupported"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/TimedOut"}
   /v1/customers/{customer}/resume:
@@ -2746,15 +2748,18 @@ paths:
       operationId: resumeCustomer
       tags: [customers]
       summary: Resumes a suspended customer (rule M8).
-      description: Resuming an active customer changes nothing.
+      description: An active customer stays active. If a later event has overtaken `event_time`, nothing changes, and the response has `event_ignored`.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
         "403": [forbidden]
         "404": [customer_not_found]
         "409": [customer_removed]
+        "413": [body_too_large]
+        "415": [unsupported_media_type]
         "422": [idempotency_mismatch, invalid]
         "500": [internal]
+        "501": [unsupported]
         "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down, superseded]
         "504": [outcome_unknown, timeout]
       parameters:
@@ -2762,6 +2767,11 @@ paths:
         - {$ref: "#/components/parameters/DryRun"}
         - {$ref: "#/components/parameters/IdempotencyKey"}
         - {$ref: "#/components/parameters/Timeout"}
+      requestBody:
+        required: false
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/CustomerResumption"}
       responses:
         "200":
           description: The customer.
@@ -2781,8 +2791,11 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/MediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
         "500": {$ref: "#/components/responses/Internal"}
+        "501": {$ref: "#/components/responses/Unsupported"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/TimedOut"}
   /v1/customers/{customer}/export:
@@ -5706,6 +5719,62 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "422": {$ref: "#/components/responses/Unprocessable"}
         "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/pool-changes:
+    post:
+      operationId: applyPools
+      tags: [pools]
+      summary: Creates or replaces several pools in one step.
+      description: Either all pools change or none does (rule P12). Their order doesn't matter, and one pool can take the seats that another gives up. New pools are active at once, and existing ones stay active or inactive. You need permission to change every pool. If a rule rejects a definition, the fact `definition` names its pool. The old and new definitions may have 512 KiB together; the error for a larger request has the fact `limit`. During an upgrade, the request fails with `unsupported` until the upgrade is finalised.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "404": [contract_not_found, group_not_found, pool_not_found]
+        "409": [borrow_not_returnable, contract_ambiguous, contract_ended, contract_exhausted, contract_in_use, contract_not_started, customer_differs, customer_limit_reached, pool_exists, pool_fixed, pool_name_taken, product_not_granted, seat_name_in_use, share_exceeded, terms_exceeded, vendor_differs]
+        "412": [pool_changed]
+        "413": [body_too_large]
+        "415": [unsupported_media_type]
+        "422": [idempotency_mismatch, invalid]
+        "500": [internal]
+        "501": [unsupported]
+        "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down, superseded]
+        "504": [outcome_unknown, timeout]
+      parameters:
+        - {$ref: "#/components/parameters/DryRun"}
+        - {$ref: "#/components/parameters/IdempotencyKey"}
+        - {$ref: "#/components/parameters/Timeout"}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/PoolBatch"}
+      responses:
+        "200":
+          description: The pools and the effects of the changes.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
+            Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/PoolBatchResult"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/MediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "501": {$ref: "#/components/responses/Unsupported"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/TimedOut"}
   /v1/seat-moves:
@@ -9279,6 +9348,8 @@ components:
         contact_address: {type: string, description: "The e-mail address that receives the customer's notifications.", x-go-type-skip-optional-pointer: true}
         state: {$ref: "#/components/schemas/CustomerState"}
         state_since: {type: string, format: date-time, description: "When the customer was last suspended, resumed or removed."}
+        event_time: {type: string, format: date-time, description: The time of the latest event that set the state. licet ignores older events (rule M8).}
+        event_ignored: {type: boolean, description: "True if this suspension or resumption changed nothing, because a later event had overtaken it.", x-go-type-skip-optional-pointer: true}
         vendor_contact: {type: string, description: Whom the users of a suspended customer are told to contact., x-go-type-skip-optional-pointer: true}
         recommend_fewer_seats: {type: boolean, description: "True if recommendations may suggest giving up the customer's seats.", x-go-type-skip-optional-pointer: true}
         open_requests: {type: integer, format: uint64, minimum: 0, description: "The number of the customer's open license requests.", x-go-type-skip-optional-pointer: true}
@@ -9309,7 +9380,14 @@ components:
       additionalProperties: false
       properties:
         contact: {type: string, minLength: 1, maxLength: 254, description: "Whom the customer's users should contact, such as an e-mail address or a web page. Defaults to the setting `operator_address`.", x-go-type-skip-optional-pointer: true}
+        event_time: {type: string, format: date-time, maxLength: 40, description: "When the shop's event happened, such as a chargeback. It may be up to 5 minutes ahead of the cluster's time. If a suspension and a resumption have the same time, the resumption wins. A request without a time always takes effect. During an upgrade, this field fails with `unsupported` until the upgrade is finalised."}
       example: {contact: billing@north.example}
+    CustomerResumption:
+      type: object
+      additionalProperties: false
+      properties:
+        event_time: {type: string, format: date-time, maxLength: 40, description: "When the shop's event happened, such as a payment. It may be up to 5 minutes ahead of the cluster's time. If a suspension and a resumption have the same time, the resumption wins. A request without a time always takes effect. During an upgrade, this field fails with `unsupported` until the upgrade is finalised."}
+      example: {event_time: "2026-01-01T08:00:00Z"}
     CustomerRemoval:
       type: object
       additionalProperties: false
@@ -10951,6 +11029,48 @@ components:
         leases_total: 0
         users: []
         users_total: 0
+    PoolBatch:
+      type: object
+      additionalProperties: false
+      required: [pools]
+      properties:
+        pools:
+          type: array
+          minItems: 1
+          maxItems: 200
+          items: {$ref: "#/components/schemas/PoolBatchItem"}
+      example:
+        pools:
+          - definition:
+              name: design
+              contract: acme-2026
+              size: 10
+              products:
+                cad: {}
+            create: true
+    PoolBatchItem:
+      type: object
+      additionalProperties: false
+      description: A pool to create or replace.
+      required: [definition]
+      properties:
+        definition: {$ref: "#/components/schemas/PoolDefinition"}
+        create: {type: boolean, description: "True if the pool is new. Otherwise, the pool must exist.", x-go-type-skip-optional-pointer: true}
+        revision: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: "If set, nothing is changed unless the existing pool has this revision (rule E4).", x-go-type-skip-optional-pointer: true}
+    PoolBatchResult:
+      type: object
+      additionalProperties: false
+      required: [pools]
+      properties:
+        pools:
+          type: array
+          items: {$ref: "#/components/schemas/PoolChange"}
+          description: The result for each pool, in the order of the request.
+        losses:
+          type: array
+          items: {$ref: "#/components/schemas/PoolLoss"}
+          description: The capacity that pools outside the request would lose. Only set in a dry run.
+          x-go-type-skip-optional-pointer: true
     SeatMoves:
       type: object
       additionalProperties: false

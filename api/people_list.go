@@ -16,25 +16,31 @@ import (
 // addresses, and rejects entries that can't be a person's name (rule N1). It accepts any name that the
 // pool or group already has, so that lists from earlier versions can still be edited.
 func readPeople(v *fsm.View, body *fsmpb.Body) error {
-	var given, before proto.Message
-	switch k := body.GetKind().(type) {
-	case *fsmpb.Body_PutPool:
-		given = k.PutPool.Pool
-		if old, refused := v.Pool(k.PutPool.Pool.GetName()); refused == nil {
+	var faults []fault
+	for _, put := range poolsPutBy(body) {
+		var before proto.Message
+		if old, refused := v.Pool(put.Pool.GetName()); refused == nil {
 			before = old.Pool.Pool
 		}
+		faults = append(faults, readPeopleLists(put.Pool, before)...)
+	}
+	switch k := body.GetKind().(type) {
 	case *fsmpb.Body_ChangeGroup:
-		given = k.ChangeGroup
+		var before proto.Message
 		if old, refused := v.Of(k.ChangeGroup.Customer).Group(k.ChangeGroup.Group); refused == nil {
 			before = old.Members
 		}
+		faults = readPeopleLists(k.ChangeGroup, before)
 	case *fsmpb.Body_CreateAccount:
-		return malformed(faultOf("name", accountlist.CheckPasted(k.CreateAccount.Name)))
+		faults = faultOf("name", accountlist.CheckPasted(k.CreateAccount.Name))
 	case *fsmpb.Body_RenameAccount:
-		return malformed(faultOf("name", accountlist.CheckPasted(k.RenameAccount.NewName)))
-	default:
-		return nil
+		faults = faultOf("name", accountlist.CheckPasted(k.RenameAccount.NewName))
 	}
+	return malformed(faults)
+}
+
+// readPeopleLists is readPeople for one pool or group. before is nil for a new one.
+func readPeopleLists(given, before proto.Message) []fault {
 	known := map[string]bool{}
 	eachPeopleList(before, func(_ string, list protoreflect.List) {
 		for i := range list.Len() {
@@ -54,7 +60,7 @@ func readPeople(v *fsm.View, body *fsmpb.Body) error {
 			}
 		}
 	})
-	return malformed(faults)
+	return faults
 }
 
 func faultOf(field string, err error) []fault {

@@ -168,13 +168,20 @@ func (s *service) changePool(c *call, body *fsmpb.Body) (*answer, error) {
 	if spec := x.GetPool().GetPool(); x.GetDeleted() && spec.GetRideOut() != 0 {
 		s.awaitAnchors(c, o, func(v *fsm.View) bool { return v.PoolIsDeleting(spec.Name) })
 	}
-	return ok(apiv1.PoolChange{
+	change := s.poolChangeOf(x, body.GetPutPool())
+	change.Losses = s.losses(c, body)
+	return ok(change), nil
+}
+
+// poolChangeOf converts the result of a command about a pool. put is nil unless the command has defined the pool.
+func (s *service) poolChangeOf(x *fsmpb.PoolChanged, put *fsmpb.PutPool) apiv1.PoolChange {
+	return apiv1.PoolChange{
 		Pool: poolOf(x.GetPool(), x.GetUse()), Deleted: x.GetDeleted(),
 		Tickets: append([]uint64{}, x.GetTickets()...), TicketsTotal: x.GetTicketsTotal(),
 		Leases: append([]uint64{}, x.GetLeases()...), LeasesTotal: x.GetLeasesTotal(),
-		Users: append([]string{}, x.GetUsers()...), UsersTotal: x.GetUsersTotal(), Losses: s.losses(c, body),
-		NoClient: body.GetPutPool().GetCreate() && !s.Node.View().HasClient(x.GetPool().GetPool()),
-	}), nil
+		Users: append([]string{}, x.GetUsers()...), UsersTotal: x.GetUsersTotal(),
+		NoClient: put.GetCreate() && !s.Node.View().HasClient(x.GetPool().GetPool()),
+	}
 }
 
 func poolStatusOf(x seats.PoolStatus) apiv1.Pool {

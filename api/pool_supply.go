@@ -46,7 +46,8 @@ func supplyOf(x seats.PoolStatus) *apiv1.PoolSupply {
 // only the pools that the caller may list. Call it after a successful dry run, which has brought this
 // node up to date.
 func (s *service) losses(c *call, body *fsmpb.Body) (list []apiv1.PoolLoss) {
-	if !c.dryRun || body.GetPutContract() == nil && body.GetPutPool() == nil || c.principal.WhyNot(roles.MayList) != "" {
+	changesSupply := body.GetPutContract() != nil || poolsPutBy(body) != nil
+	if !c.dryRun || !changesSupply || c.principal.WhyNot(roles.MayList) != "" {
 		return nil
 	}
 	command, err := fsm.NewCommand(c.actor, c.requestKey, body)

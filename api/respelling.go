@@ -93,7 +93,7 @@ func (s *service) recordedBody(c *call, index uint64, body *fsmpb.Body) []byte {
 	now := proto.CloneOf(body)
 	for _, x := range []*fsmpb.Body{before, now} {
 		canonicalSpeller.write(x)
-		if put := x.GetPutPool(); put != nil {
+		for _, put := range poolsPutBy(x) {
 			put.Rules = 0
 		}
 	}

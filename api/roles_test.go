@@ -83,7 +83,7 @@ var access = map[string]string{
 	"createScimUser": "osui", "replaceScimUser": "osui", "changeScimUser": "osui", "deleteScimUser": "osui",
 	"listPools": "osua", "getPool": "osuac", "getUsage": "osua", "listProjects": "osua", "listTickets": "osua", "listLeases": "osuha",
 	"createPool": "osu", "moveSeats": "osu", "replacePool": "osu", "deletePool": "osu", "activatePool": "osu",
-	"deactivatePool": "osu", "revokeLease": "osuh",
+	"deactivatePool": "osu", "applyPools": "osu", "revokeLease": "osuh",
 	"checkout": "osuc", "explainCheckout": "osuhac", "renewLease": "osuc", "returnLease": "osuc",
 	"returnBorrow": "osuc", "bulk": "osuc", "convertProject": "osuc",
 	"find": "osuhwparicv", "getPerson": "osuha",

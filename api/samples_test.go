@@ -63,11 +63,13 @@ var samples = map[string]request{
 		body: `{"name":"Acme Group","contact_address":"it@acme.example","recommend_fewer_seats":true}`,
 	},
 	"suspendCustomer": {method: "POST", path: "/v1/customers/Acme%20SA/suspend", body: `{"contact":"billing@north.example"}`},
-	"resumeCustomer":  {method: "POST", path: "/v1/customers/Acme%20SA/resume"},
-	"exportCustomer":  {method: "GET", path: "/v1/customers/Acme%20SA/export"},
-	"removeCustomer":  {method: "DELETE", path: "/v1/customers/Acme%20SA"},
-	"getContract":     {method: "GET", path: "/v1/contracts/acme"},
-	"listInstances":   {method: "GET", path: "/v1/instances?contract=acme&after=0&limit=10"},
+	"resumeCustomer": {
+		method: "POST", path: "/v1/customers/Acme%20SA/resume", body: `{"event_time":"2020-01-01T00:00:00Z"}`,
+	},
+	"exportCustomer": {method: "GET", path: "/v1/customers/Acme%20SA/export"},
+	"removeCustomer": {method: "DELETE", path: "/v1/customers/Acme%20SA"},
+	"getContract":    {method: "GET", path: "/v1/contracts/acme"},
+	"listInstances":  {method: "GET", path: "/v1/instances?contract=acme&after=0&limit=10"},
 	"createInstance": {
 		method: "POST", path: "/v1/instances",
 		body: `{"contract":"acme","name":"paris","allocation":{"primary":5,"extranet":1},"site":"lyon","note":"for the lab"}`,
@@ -92,6 +94,10 @@ var samples = map[string]request{
 		body: `{"server":"cae","features":[{"name":"fem","issued":2,"in_use":1,"holders":[{"user":"ann","client":"ws","seats":1}]}]}`,
 	},
 	"getLogCursor": {method: "GET", path: "/v1/observations/cae/cursor"},
+	"applyPools": {
+		method: "POST", path: "/v1/pool-changes",
+		body: `{"pools":[{"create":true,"definition":{"name":"batch","contract":"acme","site":"lyon","size":1,"shared":true,"products":{"cad":{}}}}]}`,
+	},
 	"moveSeats": {
 		method: "POST", path: "/v1/seat-moves",
 		body: `{"product":"cad","moves":[{"from":"tokens","to":"design","seats":1}]}`,

@@ -135,8 +135,10 @@ func (x speller) write(body *fsmpb.Body) {
 		x.allocation(k.CreateInstance.Contract, 0, k.CreateInstance.Allocation)
 	case *fsmpb.Body_ResizeInstance:
 		x.allocation("", k.ResizeInstance.Serial, k.ResizeInstance.Allocation)
-	case *fsmpb.Body_PutPool:
-		x.pool(k.PutPool.Pool)
+	case *fsmpb.Body_PutPool, *fsmpb.Body_PutPools:
+		for _, put := range poolsPutBy(body) {
+			x.pool(put.Pool)
+		}
 	case *fsmpb.Body_ChangeGroup:
 		x.members(k.ChangeGroup.Add)
 		x.members(k.ChangeGroup.Remove)

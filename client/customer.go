@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/url"
+	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/plain"
@@ -23,6 +24,18 @@ func WithRemoved() ReadOption { return func(q url.Values) { q.Set("removed", "tr
 
 // OnlyCustomers makes Customers list only some: "renewals", "trials", "requests" or "suspended".
 func OnlyCustomers(which string) ReadOption { return func(q url.Values) { q.Set("only", which) } }
+
+// ResumeCustomer resumes a suspended customer (rule M8).
+func (c *Client) ResumeCustomer(ctx context.Context, name string) (*Answer[apiv1.Customer], error) {
+	return call[apiv1.Customer](ctx, c, routeResumeCustomer.write(ctx, name))
+}
+
+// ResumeCustomerAt is ResumeCustomer for an event that happened at the given time, such as a payment. If a later event
+// has overtaken it, nothing changes, and the answer has EventIgnored.
+func (c *Client) ResumeCustomerAt(ctx context.Context, name string, event time.Time) (*Answer[apiv1.Customer], error) {
+	r := routeResumeCustomer.write(ctx, name).with(apiv1.CustomerResumption{EventTime: &event})
+	return call[apiv1.Customer](ctx, c, r)
+}
 
 // ExportCustomer writes a hosted customer's data to w, as the JSON of an apiv1.CustomerExport (rule M9).
 // name is the customer's id or current name.

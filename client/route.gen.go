@@ -121,6 +121,7 @@ const (
 	routeDeletePool         route = "DELETE /v1/pools/{pool}"
 	routeActivatePool       route = "POST /v1/pools/{pool}/activate"
 	routeDeactivatePool     route = "POST /v1/pools/{pool}/deactivate"
+	routeApplyPools         route = "POST /v1/pool-changes"
 	routeMoveSeats          route = "POST /v1/seat-moves"
 	routeGetUsage           route = "GET /v1/pools/{pool}/usage"
 	routeListProjects       route = "GET /v1/pools/{pool}/projects"
@@ -321,11 +322,6 @@ func (c *Client) SuspendCustomer(ctx context.Context, name string, suspension ap
 	return call[apiv1.Customer](ctx, c, routeSuspendCustomer.write(ctx, name).with(suspension))
 }
 
-// ResumeCustomer resumes a suspended customer (rule M8).
-func (c *Client) ResumeCustomer(ctx context.Context, name string) (*Answer[apiv1.Customer], error) {
-	return call[apiv1.Customer](ctx, c, routeResumeCustomer.write(ctx, name))
-}
-
 // RemoveCustomer removes a hosted customer (rule M9).
 func (c *Client) RemoveCustomer(ctx context.Context, name string) (*Answer[apiv1.CustomerRemoval], error) {
 	return call[apiv1.CustomerRemoval](ctx, c, routeRemoveCustomer.write(ctx, name))
@@ -482,6 +478,11 @@ func (c *Client) ActivatePool(ctx context.Context, pool string) (*Answer[apiv1.P
 // DeactivatePool stops new checkouts and offers in a pool. Existing leases continue (rule P6).
 func (c *Client) DeactivatePool(ctx context.Context, pool string) (*Answer[apiv1.PoolChange], error) {
 	return call[apiv1.PoolChange](ctx, c, routeDeactivatePool.write(ctx, pool))
+}
+
+// ApplyPools creates or replaces all the pools or none, and activates the new ones (rule P12).
+func (c *Client) ApplyPools(ctx context.Context, pools ...apiv1.PoolBatchItem) (*Answer[apiv1.PoolBatchResult], error) {
+	return call[apiv1.PoolBatchResult](ctx, c, routeApplyPools.write(ctx).with(apiv1.PoolBatch{Pools: pools}))
 }
 
 // MoveSeats moves seats of a product between pools of a contract, and returns those pools. It makes

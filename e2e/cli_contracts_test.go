@@ -40,7 +40,7 @@ var badContractCalls = map[string][]badCall{
 	"customer show":    {{2, ""}, {2, ".."}, {4, "nobody"}},
 	"customer update":  {{2, ""}, {2, "nobody"}, {4, "nobody --name x"}},
 	"customer suspend": {{2, ""}, {2, "nobody --contact="}, {4, "nobody"}},
-	"customer resume":  {{2, ""}, {4, "nobody"}},
+	"customer resume":  {{2, ""}, {2, "nobody --event-time 2026-01-01"}, {4, "nobody"}},
 	"customer export":  {{2, ""}, {4, "nobody"}},
 	"customer remove":  {{2, ""}, {4, "nobody"}},
 

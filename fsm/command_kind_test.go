@@ -11,8 +11,10 @@ import (
 // Every kind of command has exactly one row, which says who decides it and who may send it.
 func TestEveryKindHasARow(t *testing.T) {
 	undecided := []string{"export_signing_key", "stage_restoration", "complete_restoration"}
-	// Judge has its own way with the first three, and only root restores.
-	withoutRight := []string{"bulk", "move_seats", "note_access", "stage_restoration", "complete_restoration"}
+	// Judge has its own way with the first four, and only root restores.
+	withoutRight := []string{
+		"bulk", "move_seats", "put_pools", "note_access", "stage_restoration", "complete_restoration",
+	}
 	fields := new(fsmpb.Body).ProtoReflect().Descriptor().Fields()
 	for i := range fields.Len() {
 		body, name := new(fsmpb.Body), string(fields.Get(i).Name())

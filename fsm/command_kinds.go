@@ -84,7 +84,8 @@ func init() {
 	register((*body).GetDeletePool, (*seats.State).DeletePool).requires(roles.MayManagePools, poolTarget)
 	register((*body).GetObserve, (*monitoring.State).Observe).
 		requires(roles.MayObserve, nil).minRulesFunc(monitoring.RulesForObserve)
-	// Judge asks about each pool of a MoveSeats.
+	// Judge asks about each pool of a PutPools or MoveSeats.
+	register((*body).GetPutPools, (*seats.State).PutPools).minRulesFunc(rulesForPutPools)
 	register((*body).GetMoveSeats, (*seats.State).MoveSeats).minRules(rules.OfYears)
 	register((*body).GetChangeGroup, (*seats.State).ChangeGroup).
 		requires(roles.MayKeepGroups, groupTarget).minRulesFunc(rulesForGroup).checksRevision(replacedGroup)
@@ -113,7 +114,7 @@ func init() {
 
 	// Hosted customers.
 	register((*body).GetChangeCustomer, (*State).changeCustomer).
-		requires(roles.MayAdminister, nil).minRules(rules.OfActivation).checksRevision(replacedCustomer)
+		requires(roles.MayAdminister, nil).minRulesFunc(rulesForCustomer).checksRevision(replacedCustomer)
 
 	// Tokens, keys and people.
 	register((*body).GetCreateToken, (*State).createToken).

@@ -43,7 +43,7 @@ func (s *State) recordCustomers() {
 
 // changeCustomer changes a customer's record (rules M1, M8, M9).
 func (s *State) changeCustomer(cmd *fsmpb.ChangeCustomer) (fsmpb.Result, *fsmpb.Refusal) {
-	if err := contracts.CheckCustomerChange(cmd); err != nil {
+	if err := cmp.Or(contracts.CheckCustomerChange(cmd), s.CheckEventTime(cmd)); err != nil {
 		return nil, refusals.BadInput(err)
 	}
 	old, refusal := s.FindCustomer(cmd.Customer)
@@ -60,6 +60,15 @@ func (s *State) changeCustomer(cmd *fsmpb.ChangeCustomer) (fsmpb.Result, *fsmpb.
 		return nil, refusals.New(refusals.CustomerRemoved)
 	case next.Name != old.Name && s.NamesOtherCustomer(next.Name, next.Customer):
 		return nil, refusals.New(refusals.CustomerNameTaken, "wanted", next.Name)
+	}
+	if cmd.State != 0 && s.Follows(rules.SuspensionsHaveTimes) {
+		var overtaken bool
+		next.EventMs, overtaken = s.PlaceEvent(old, cmd)
+		if overtaken {
+			unchanged := store.Clone(old.CustomerRecord)
+			unchanged.EventIgnored = true
+			return &fsmpb.Outcome_Customer{Customer: unchanged}, nil
+		}
 	}
 	s.storeCustomer(old, next, cmd.Contact)
 	return &fsmpb.Outcome_Customer{Customer: next}, nil

@@ -6,7 +6,7 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
-// Losses tries a command that loads a contract or defines a pool at wall time nowMs, and returns
+// Losses tries a command that loads a contract or defines pools at wall time nowMs, and returns
 // what pools lose by it (rule K7). A pending revision is judged at its start, with the seats that
 // are in use now. A pool's own definition counts as a loss only if more is in use than it allows.
 func (v *View) Losses(c *fsmpb.Command, body *fsmpb.Body, nowMs int64) (list []seats.Loss) {
@@ -19,14 +19,17 @@ func (v *View) Losses(c *fsmpb.Command, body *fsmpb.Body, nowMs int64) (list []s
 	}
 	var (
 		contractKeys []string
-		changedPool  string
+		redefined    = map[string]bool{}
 		atMs         int64
 	)
-	if x := o.GetPool(); x != nil {
-		definition := &seats.Pool{Pool: x.Pool.Pool}
-		changedPool = definition.Name
-		contractKeys = definition.Contracts()
-	} else if old, ok := before.ContractTable.Get(o.GetContract().GetId()); ok {
+	for _, item := range withItems(o) {
+		if x := item.GetPool(); x != nil {
+			definition := &seats.Pool{Pool: x.Pool.Pool}
+			redefined[definition.Name] = true
+			contractKeys = append(contractKeys, definition.Contracts()...)
+		}
+	}
+	if old, ok := before.ContractTable.Get(o.GetContract().GetId()); ok {
 		contractKeys = []string{old.Key()}
 		atMs = after.PendingRevisionStart(o.GetContract())
 		if atMs != 0 {
@@ -37,10 +40,10 @@ func (v *View) Losses(c *fsmpb.Command, body *fsmpb.Body, nowMs int64) (list []s
 	for _, name := range after.seats().PoolsOfContracts(contractKeys) {
 		old, _ := before.PoolTable.Get(name)
 		p, _ := after.PoolTable.Get(name)
-		if old == nil || name != changedPool && (!p.Active || p.Ended) {
+		if old == nil || !redefined[name] && (!p.Active || p.Ended) {
 			continue
 		}
-		for _, x := range seats.LossesOf(before.PoolStatus(old), after.PoolStatus(p), name == changedPool) {
+		for _, x := range seats.LossesOf(before.PoolStatus(old), after.PoolStatus(p), redefined[name]) {
 			x.AtMs = atMs
 			list = append(list, x)
 		}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/roles"
 )
@@ -31,7 +32,12 @@ func (v *View) Judge(p roles.Principal, body *fsmpb.Body) (Verdict, string) {
 		return Granted, ""
 	}
 	if bulk := body.GetBulk(); bulk != nil {
-		return v.judgeBulk(p, bulk)
+		return v.judgeItems(p, roles.MayHaveSeats, bulk.Items)
+	}
+	if puts := body.GetPutPools(); puts != nil {
+		return v.judgeItems(p, roles.MayManagePools, lists.Map(puts.Pools, func(put *fsmpb.PutPool) *fsmpb.Body {
+			return &fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: put}}
+		}))
 	}
 	if moves := body.GetMoveSeats(); moves != nil {
 		return v.judgeMoves(p, moves)
@@ -45,13 +51,13 @@ func (v *View) Judge(p roles.Principal, body *fsmpb.Body) (Verdict, string) {
 	return v.judge(p, targetOf(body, v))
 }
 
-// judgeBulk grants a Bulk only if it grants each item.
-func (v *View) judgeBulk(p roles.Principal, cmd *fsmpb.Bulk) (Verdict, string) {
-	if reason := p.WhyNot(roles.MayHaveSeats); reason != "" {
+// judgeItems grants a command with several items only if it grants each of them.
+func (v *View) judgeItems(p roles.Principal, right roles.Right, items []*fsmpb.Body) (Verdict, string) {
+	if reason := p.WhyNot(right); reason != "" {
 		return Denied, reason
 	}
 	all := Granted
-	for _, item := range cmd.Items {
+	for _, item := range items {
 		switch verdict, reason := v.judge(p, targetOf(item, v)); verdict {
 		case Denied:
 			return Denied, reason

@@ -258,7 +258,9 @@ func (m *mixedRun) touchTicket(t *rapid.T) {
 // administer draws one of the rarer commands that touch many rows at once.
 func (m *mixedRun) administer(t *rapid.T) {
 	switch pick(t, "what", "group", "move", "group", "forget", "dark", "clock", "restore", "group", "price", "suspend",
-		"resume", "resume") {
+		"resume", "resume", "apply") {
+	case "apply":
+		m.applyPools(t)
 	case "suspend":
 		m.step(customerBody(&fsmpb.ChangeCustomer{Customer: "ACME", State: uint32(contracts.Suspended)}))
 	case "resume":

@@ -34,7 +34,7 @@ var mayPropose = map[string]string{
 	"import_accounts": "osi", "stage_accounts": "osi", "drop_staged": "osi", "sync_accounts": "osi",
 	"put_pool": "os", "move_seats": "os", "observe": "o", "activate_pool": "os", "delete_pool": "os", "revoke": "osc",
 	"checkout": "osc", "renew": "osc", "check_in": "osc", "convert_project": "osc", "keep_ticket": "osc",
-	"claim_offer": "osc", "leave_queue": "osc", "bulk": "osc",
+	"claim_offer": "osc", "leave_queue": "osc", "bulk": "osc", "put_pools": "os",
 	// Any caller may report a setback or leave an audit row for a read.
 	"note_setback": "osaicv", "note_access": "osaicv", "put_share": "o", "limit_token": "o", "forget_person": "o",
 	"change_group": "o", "declare_dark": "o", "set_clock": "o", "block_dormant": "osi", "put_dormancy_rule": "osi", "exempt_account": "osi",
@@ -129,6 +129,11 @@ func TestJudge(t *testing.T) {
 			about(m, number, name)
 			if moves := b.GetMoveSeats(); moves != nil {
 				moves.Moves = []*fsmpb.SeatMove{{From: name, To: "ours"}}
+			}
+			if puts := b.GetPutPools(); puts != nil {
+				puts.Pools = []*fsmpb.PutPool{{}, {}}
+				about(puts.Pools[0].ProtoReflect(), 1, "ours")
+				about(puts.Pools[1].ProtoReflect(), number, name)
 			}
 			if bulk := b.GetBulk(); bulk != nil {
 				item := checkoutBody(new(fsmpb.Checkout))

@@ -42,7 +42,7 @@ func (x *Owners) SetView(v *View) { x.t = &v.tables }
 
 // Kinds returns the kinds of rows that Take needs.
 func (*Owners) Kinds() []string {
-	return []string{"put_pool", "delete_pool", "create_instance", "remove_instance", "restore_backup"}
+	return []string{"put_pool", "put_pools", "delete_pool", "create_instance", "remove_instance", "restore_backup"}
 }
 
 // AddRow learns from a row. Rows must come in order.
@@ -54,6 +54,13 @@ func (x *Owners) AddRow(w *trail.Write) {
 	if i := o.GetInstance().GetInstance(); i != nil {
 		x.instances[i.Serial] = x.ofContract(i.Contract)
 	}
+	for _, item := range withItems(o) {
+		x.addPool(w, item)
+	}
+}
+
+// addPool learns from an outcome of a row, if it has a pool.
+func (x *Owners) addPool(w *trail.Write, o *fsmpb.Outcome) {
 	r := o.GetPool().GetPool()
 	if r.GetPool() == nil {
 		return
@@ -64,7 +71,7 @@ func (x *Owners) AddRow(w *trail.Write) {
 	switch {
 	case formerContract != "":
 		x.noteEarlierOwner(name, x.ofContract(formerContract))
-	case r.CreatedMs != w.WallMs || w.KindName() != "put_pool":
+	case r.CreatedMs != w.WallMs || w.KindName() != "put_pool" && w.KindName() != "put_pools":
 		// The pool existed before this row.
 		x.noteEarlierOwner(name, customer)
 	}

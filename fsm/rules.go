@@ -39,6 +39,21 @@ func rulesForPutPool(cmd *fsmpb.PutPool) uint32 {
 	return revision
 }
 
+func rulesForPutPools(cmd *fsmpb.PutPools) uint32 {
+	revision := uint32(rules.PoolsChangeTogether)
+	for _, put := range cmd.GetPools() {
+		revision = max(revision, rulesForPutPool(put))
+	}
+	return revision
+}
+
+func rulesForCustomer(cmd *fsmpb.ChangeCustomer) uint32 {
+	if cmd.GetEventMs() != 0 {
+		return uint32(rules.SuspensionsHaveTimes)
+	}
+	return rules.OfActivation
+}
+
 func rulesForGroup(cmd *fsmpb.ChangeGroup) uint32 {
 	revision := uint32(rules.OfYears)
 	if cmd.GetCustomer() != "" {

@@ -31,11 +31,18 @@ func (v *View) DryRun(c *fsmpb.Command, nowMs int64) (*fsmpb.Outcome, error) {
 	s.base().Tick(nowMs, 0)
 	o := s.Step(c, body)
 	// Leave a repeated outcome as it was recorded. Its pool may no longer exist.
-	if changed := o.GetPool(); changed != nil && !changed.Deleted && !o.Repeated {
-		p, _ := s.PoolTable.Get(changed.Pool.Pool.Name)
-		s.seats().FindExcludedHolders(p, changed)
+	for _, item := range withItems(o) {
+		if changed := item.GetPool(); changed != nil && !changed.Deleted && !o.Repeated {
+			p, _ := s.PoolTable.Get(changed.Pool.Pool.Name)
+			s.seats().FindExcludedHolders(p, changed)
+		}
 	}
 	return o, nil
+}
+
+// withItems returns an outcome and, if it is a bulk, its items.
+func withItems(o *fsmpb.Outcome) []*fsmpb.Outcome {
+	return append([]*fsmpb.Outcome{o}, o.GetBulk().GetOutcomes()...)
 }
 
 // After returns the view that a command would leave at wall time nowMs.

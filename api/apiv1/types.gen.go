@@ -1805,6 +1805,12 @@ type Customer struct {
 	// Ended True if everything has expired, including grace periods.
 	Ended bool `json:"ended"`
 
+	// EventIgnored True if this suspension or resumption changed nothing, because a later event had overtaken it.
+	EventIgnored bool `json:"event_ignored,omitempty"`
+
+	// EventTime The time of the latest event that set the state. licet ignores older events (rule M8).
+	EventTime *time.Time `json:"event_time,omitempty"`
+
 	// ID The customer name in its first contract. It never changes.
 	ID   string `json:"id,omitempty"`
 	Name string `json:"name"`
@@ -1929,6 +1935,12 @@ type CustomerRemoval struct {
 	Tokens uint64 `json:"tokens"`
 }
 
+// CustomerResumption Example: {"event_time":"2026-01-01T08:00:00Z"}
+type CustomerResumption struct {
+	// EventTime When the shop's event happened, such as a payment. It may be up to 5 minutes ahead of the cluster's time. If a suspension and a resumption have the same time, the resumption wins. A request without a time always takes effect. During an upgrade, this field fails with `unsupported` until the upgrade is finalised.
+	EventTime *time.Time `json:"event_time,omitempty"`
+}
+
 // CustomerSetup The result of setting up a customer. `administrator` is the token for signing in to the console, and `desktops` is the token for the connection file. Each is returned only if you created it with this contract document.
 //
 // Example: {"contract":"acme-2026","customer":"Acme SA","pools":[],"repeated":true}
@@ -1978,6 +1990,9 @@ type CustomerState = string
 type CustomerSuspension struct {
 	// Contact Whom the customer's users should contact, such as an e-mail address or a web page. Defaults to the setting `operator_address`.
 	Contact string `json:"contact,omitempty"`
+
+	// EventTime When the shop's event happened, such as a chargeback. It may be up to 5 minutes ahead of the cluster's time. If a suspension and a resumption have the same time, the resumption wins. A request without a time always takes effect. During an upgrade, this field fails with `unsupported` until the upgrade is finalised.
+	EventTime *time.Time `json:"event_time,omitempty"`
 }
 
 // CustomerUpdate The fields to change. Omitted fields stay as they are.
@@ -3608,6 +3623,34 @@ type PoolAnswer struct {
 
 	// Pool The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Pool Name `json:"pool"`
+}
+
+// PoolBatch Example: {"pools":[{"create":true,"definition":{"contract":"acme-2026","name":"design","products":{"cad":{}},"size":10}}]}
+type PoolBatch struct {
+	Pools []PoolBatchItem `json:"pools"`
+}
+
+// PoolBatchItem A pool to create or replace.
+type PoolBatchItem struct {
+	// Create True if the pool is new. Otherwise, the pool must exist.
+	Create bool `json:"create,omitempty"`
+
+	// Definition The definition of a pool: how many seats it has, of which products, and who may use them (rules P1 to P7). Durations are in seconds. In a pool file, you can also write them with a unit, such as `90s`, `30m`, `4h` or `7d`.
+	//
+	// Example: {"contract":"acme-2026","name":"design","products":{"cad":{"cap":3,"max_checkout_days":7},"viewer":{}},"queue_limit":100,"size":10}
+	Definition PoolDefinition `json:"definition"`
+
+	// Revision If set, nothing is changed unless the existing pool has this revision (rule E4).
+	Revision uint64 `json:"revision,omitempty"`
+}
+
+// PoolBatchResult defines model for PoolBatchResult.
+type PoolBatchResult struct {
+	// Losses The capacity that pools outside the request would lose. Only set in a dry run.
+	Losses []PoolLoss `json:"losses,omitempty"`
+
+	// Pools The result for each pool, in the order of the request.
+	Pools []PoolChange `json:"pools"`
 }
 
 // PoolChange The result of changing a pool. Each list has at most 1,000 entries, and its `_total` field has the full count.
@@ -7266,6 +7309,18 @@ type GetPersonParams struct {
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
+// ApplyPoolsParams defines parameters for ApplyPools.
+type ApplyPoolsParams struct {
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
+	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
+
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
 // ListPoolsParams defines parameters for ListPools.
 type ListPoolsParams struct {
 	// Contract Lists only the pools of this contract.
@@ -8001,6 +8056,9 @@ type AddCustomerJSONRequestBody = CustomerOrder
 // UpdateCustomerJSONRequestBody defines body for UpdateCustomer for application/json ContentType.
 type UpdateCustomerJSONRequestBody = CustomerUpdate
 
+// ResumeCustomerJSONRequestBody defines body for ResumeCustomer for application/json ContentType.
+type ResumeCustomerJSONRequestBody = CustomerResumption
+
 // SuspendCustomerJSONRequestBody defines body for SuspendCustomer for application/json ContentType.
 type SuspendCustomerJSONRequestBody = CustomerSuspension
 
@@ -8063,6 +8121,9 @@ type ForgetPersonJSONRequestBody = PersonName
 
 // ShowPersonJSONRequestBody defines body for ShowPerson for application/json ContentType.
 type ShowPersonJSONRequestBody = PersonName
+
+// ApplyPoolsJSONRequestBody defines body for ApplyPools for application/json ContentType.
+type ApplyPoolsJSONRequestBody = PoolBatch
 
 // CreatePoolJSONRequestBody defines body for CreatePool for application/json ContentType.
 type CreatePoolJSONRequestBody = PoolDefinition

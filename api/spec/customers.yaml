@@ -69,24 +69,27 @@ routes:
     summary: Suspends a hosted customer (rule M8).
     description: >-
       The customer's checkouts, renewals and logins are denied until it is resumed. Borrowed seats keep working, and
-      keep counting. Suspending a suspended customer changes only the contact.
+      keep counting. Suspending a suspended customer changes only the contact. If a later event has overtaken
+      `event_time`, nothing changes, and the response has `event_ignored`.
     parameters: [CustomerName]
     body: {schema: CustomerSuspension, optional: true}
     responses:
       200: {description: The customer., schema: Customer}
-    problems: [customer_not_found, customer_removed]
+    problems: [customer_not_found, customer_removed, unsupported]
     client: SuspendCustomer(name string, suspension apiv1.CustomerSuspension)
 
   - route: POST /v1/customers/{customer}/resume
     operationId: resumeCustomer
     kinds: [write, MaySell]
     summary: Resumes a suspended customer (rule M8).
-    description: Resuming an active customer changes nothing.
+    description: >-
+      An active customer stays active. If a later event has overtaken `event_time`, nothing changes, and the response
+      has `event_ignored`.
     parameters: [CustomerName]
+    body: {schema: CustomerResumption, optional: true}
     responses:
       200: {description: The customer., schema: Customer}
-    problems: [customer_not_found, customer_removed]
-    client: ResumeCustomer(name string)
+    problems: [customer_not_found, customer_removed, unsupported]
 
   - route: GET /v1/customers/{customer}/export
     operationId: exportCustomer
@@ -188,6 +191,10 @@ schemas:
       contact_address: {type: string, description: The e-mail address that receives the customer's notifications.}
       state: CustomerState
       state_since: {type: string, format: date-time, description: "When the customer was last suspended, resumed or removed."}
+      event_time: {type: string, format: date-time,
+        description: "The time of the latest event that set the state. licet ignores older events (rule M8)."}
+      event_ignored: {type: boolean,
+        description: "True if this suspension or resumption changed nothing, because a later event had overtaken it."}
       vendor_contact: {type: string, description: Whom the users of a suspended customer are told to contact.}
       recommend_fewer_seats: {type: boolean, description: "True if recommendations may suggest giving up the customer's seats."}
       open_requests: {type: integer, format: uint64, minimum: 0, description: The number of the customer's open license requests.}
@@ -247,7 +254,27 @@ schemas:
         description: >-
           Whom the customer's users should contact, such as an e-mail address or a web page. Defaults to the setting
           `operator_address`.
+      event_time:
+        type: string
+        format: date-time
+        maxLength: 40
+        description: >-
+          When the shop's event happened, such as a chargeback. It may be up to 5 minutes ahead of the cluster's time.
+          If a suspension and a resumption have the same time, the resumption wins. A request without a time always
+          takes effect. During an upgrade, this field fails with `unsupported` until the upgrade is finalised.
     example: {contact: billing@north.example}
+
+  CustomerResumption:
+    properties:
+      event_time:
+        type: string
+        format: date-time
+        maxLength: 40
+        description: >-
+          When the shop's event happened, such as a payment. It may be up to 5 minutes ahead of the cluster's time.
+          If a suspension and a resumption have the same time, the resumption wins. A request without a time always
+          takes effect. During an upgrade, this field fails with `unsupported` until the upgrade is finalised.
+    example: {event_time: "2026-01-01T08:00:00Z"}
 
   CustomerRemoval:
     required: [customer, name, tokens, pools, instances, groups, remains]

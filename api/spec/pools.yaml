@@ -93,6 +93,27 @@ routes:
       // DeactivatePool stops new checkouts and offers in a pool. Existing leases continue (rule P6).
       DeactivatePool(pool string)
 
+  - route: POST /v1/pool-changes
+    operationId: applyPools
+    kinds: [write, MayManagePools]
+    summary: Creates or replaces several pools in one step.
+    description: >-
+      Either all pools change or none does (rule P12). Their order doesn't matter, and one pool can take the seats that
+      another gives up. New pools are active at once, and existing ones stay active or inactive. You need permission to
+      change every pool. If a rule rejects a definition, the fact `definition` names its pool. The old and new
+      definitions may have 512 KiB together; the error for a larger request has the fact `limit`. During an upgrade,
+      the request fails with `unsupported` until the upgrade is finalised.
+    body: {schema: PoolBatch}
+    responses:
+      200: {description: The pools and the effects of the changes., schema: PoolBatchResult}
+    problems: [vendor_differs, contract_ambiguous, contract_not_found, pool_not_found, contract_ended, terms_exceeded,
+      contract_exhausted, contract_not_started, pool_exists, product_not_granted, borrow_not_returnable, share_exceeded,
+      contract_in_use, pool_changed, seat_name_in_use, pool_fixed, customer_differs, group_not_found, pool_name_taken,
+      customer_limit_reached, unsupported]
+    client: |
+      // ApplyPools creates or replaces all the pools or none, and activates the new ones (rule P12).
+      ApplyPools(pools ...apiv1.PoolBatchItem)
+
   - route: POST /v1/seat-moves
     operationId: moveSeats
     kinds: [write, MayManagePools]
@@ -1132,6 +1153,28 @@ schemas:
       leases_total: 0
       users: []
       users_total: 0
+
+  PoolBatch:
+    required: [pools]
+    properties:
+      pools: {type: array, minItems: 1, maxItems: 200, items: PoolBatchItem}
+    example: {pools: [{definition: {name: design, contract: acme-2026, size: 10, products: {cad: {}}}, create: true}]}
+
+  PoolBatchItem:
+    description: A pool to create or replace.
+    required: [definition]
+    properties:
+      definition: PoolDefinition
+      create: {type: boolean, description: "True if the pool is new. Otherwise, the pool must exist."}
+      revision: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991,
+        description: "If set, nothing is changed unless the existing pool has this revision (rule E4)."}
+
+  PoolBatchResult:
+    required: [pools]
+    properties:
+      pools: {type: array, items: PoolChange, description: "The result for each pool, in the order of the request."}
+      losses: {type: array, items: PoolLoss,
+        description: The capacity that pools outside the request would lose. Only set in a dry run.}
 
   SeatMoves:
     required: [product, moves]

@@ -131,6 +131,11 @@ var goldens = []golden{
 	{name: "customer-suspend", args: "customer suspend Bolt", request: "POST /v1/customers/Bolt/suspend", answer: suspendedCustomer},
 	{name: "customer-resume", args: "customer resume Bolt", request: "POST /v1/customers/Bolt/resume", answer: `{"name":"Bolt Group"}`},
 	{
+		name: "customer-resume-late", args: "customer resume Bolt --event-time 2026-03-01T08:00:00Z",
+		request: "POST /v1/customers/Bolt/resume",
+		answer:  `{"name":"Bolt","state":"suspended","event_time":"2026-03-02T08:00:00Z","event_ignored":true}`,
+	},
+	{
 		name: "customer-remove", args: "customer remove Bolt", request: "DELETE /v1/customers/Bolt",
 		answer: `{"name":"Bolt Group","tokens":2,"pools":["bolt"],"instances":1,"groups":3,` +
 			`"remains":[{"kind":"history","what":"The history","why":"It is deleted after 90 days."}]}`,

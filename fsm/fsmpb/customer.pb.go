@@ -196,7 +196,9 @@ type CustomerRecord struct {
 	// When the customer last came back after a removal, or 0.
 	ReturnedMs int64 `protobuf:"varint,8,opt,name=returned_ms,json=returnedMs,proto3" json:"returned_ms,omitempty"`
 	// The time of the latest event that has suspended or resumed the customer.
-	EventMs       int64 `protobuf:"varint,9,opt,name=event_ms,json=eventMs,proto3" json:"event_ms,omitempty"`
+	EventMs int64 `protobuf:"varint,9,opt,name=event_ms,json=eventMs,proto3" json:"event_ms,omitempty"`
+	// Only in an outcome: the command changed nothing, because a later event had overtaken it.
+	EventIgnored  bool `protobuf:"varint,10,opt,name=event_ignored,json=eventIgnored,proto3" json:"event_ignored,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -294,6 +296,13 @@ func (x *CustomerRecord) GetEventMs() int64 {
 	return 0
 }
 
+func (x *CustomerRecord) GetEventIgnored() bool {
+	if x != nil {
+		return x.EventIgnored
+	}
+	return false
+}
+
 // Order is what a hosted customer's order asks of the pool for its seats. All fields are optional.
 type Order struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
@@ -389,7 +398,7 @@ const file_fsm_fsmpb_customer_proto_rawDesc = "" +
 	"\x05_nameB\n" +
 	"\n" +
 	"\b_addressB\x18\n" +
-	"\x16_recommend_fewer_seats\"\xb6\x02\n" +
+	"\x16_recommend_fewer_seats\"\xdb\x02\n" +
 	"\x0eCustomerRecord\x12\x1a\n" +
 	"\bcustomer\x18\x01 \x01(\tR\bcustomer\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
@@ -401,7 +410,9 @@ const file_fsm_fsmpb_customer_proto_rawDesc = "" +
 	"changed_ms\x18\a \x01(\x03R\tchangedMs\x12\x1f\n" +
 	"\vreturned_ms\x18\b \x01(\x03R\n" +
 	"returnedMs\x12\x19\n" +
-	"\bevent_ms\x18\t \x01(\x03R\aeventMs\"\x87\x01\n" +
+	"\bevent_ms\x18\t \x01(\x03R\aeventMs\x12#\n" +
+	"\revent_ignored\x18\n" +
+	" \x01(\bR\feventIgnored\"\x87\x01\n" +
 	"\x05Order\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x04R\x04size\x12$\n" +

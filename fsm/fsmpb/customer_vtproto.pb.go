@@ -139,6 +139,16 @@ func (m *CustomerRecord) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) 
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.EventIgnored {
+		i--
+		if m.EventIgnored {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x50
+	}
 	if m.EventMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.EventMs))
 		i--
@@ -339,6 +349,9 @@ func (m *CustomerRecord) SizeVT() (n int) {
 	}
 	if m.EventMs != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.EventMs))
+	}
+	if m.EventIgnored {
+		n += 2
 	}
 	n += len(m.unknownFields)
 	return n
@@ -883,6 +896,26 @@ func (m *CustomerRecord) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 10:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field EventIgnored", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.EventIgnored = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -312,6 +312,7 @@ type Body struct {
 	//	*Body_Bulk
 	//	*Body_MoveSeats
 	//	*Body_Observe
+	//	*Body_PutPools
 	//	*Body_ChangeGroup
 	//	*Body_DeclareDark
 	//	*Body_CreateToken
@@ -741,6 +742,15 @@ func (x *Body) GetObserve() *Observe {
 	if x != nil {
 		if x, ok := x.Kind.(*Body_Observe); ok {
 			return x.Observe
+		}
+	}
+	return nil
+}
+
+func (x *Body) GetPutPools() *PutPools {
+	if x != nil {
+		if x, ok := x.Kind.(*Body_PutPools); ok {
+			return x.PutPools
 		}
 	}
 	return nil
@@ -1198,6 +1208,10 @@ type Body_Observe struct {
 	Observe *Observe `protobuf:"bytes,54,opt,name=observe,proto3,oneof"`
 }
 
+type Body_PutPools struct {
+	PutPools *PutPools `protobuf:"bytes,55,opt,name=put_pools,json=putPools,proto3,oneof"`
+}
+
 type Body_ChangeGroup struct {
 	ChangeGroup *ChangeGroup `protobuf:"bytes,160,opt,name=change_group,json=changeGroup,proto3,oneof"`
 }
@@ -1405,6 +1419,8 @@ func (*Body_Bulk) isBody_Kind() {}
 func (*Body_MoveSeats) isBody_Kind() {}
 
 func (*Body_Observe) isBody_Kind() {}
+
+func (*Body_PutPools) isBody_Kind() {}
 
 func (*Body_ChangeGroup) isBody_Kind() {}
 
@@ -5500,7 +5516,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x04away\x18\n" +
 	" \x01(\bR\x04away\x12\x1a\n" +
 	"\bcustomer\x18\v \x01(\tR\bcustomer\x12\x12\n" +
-	"\x04site\x18\f \x01(\tR\x04site\"\xa7%\n" +
+	"\x04site\x18\f \x01(\tR\x04site\"\xde%\n" +
 	"\x04Body\x12:\n" +
 	"\n" +
 	"initialise\x18\x01 \x01(\v2\x18.licet.fsm.v1.InitialiseH\x00R\n" +
@@ -5552,7 +5568,8 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x04bulk\x184 \x01(\v2\x12.licet.fsm.v1.BulkH\x00R\x04bulk\x128\n" +
 	"\n" +
 	"move_seats\x185 \x01(\v2\x17.licet.fsm.v1.MoveSeatsH\x00R\tmoveSeats\x121\n" +
-	"\aobserve\x186 \x01(\v2\x15.licet.fsm.v1.ObserveH\x00R\aobserve\x12?\n" +
+	"\aobserve\x186 \x01(\v2\x15.licet.fsm.v1.ObserveH\x00R\aobserve\x125\n" +
+	"\tput_pools\x187 \x01(\v2\x16.licet.fsm.v1.PutPoolsH\x00R\bputPools\x12?\n" +
 	"\fchange_group\x18\xa0\x01 \x01(\v2\x19.licet.fsm.v1.ChangeGroupH\x00R\vchangeGroup\x12?\n" +
 	"\fdeclare_dark\x18\x8c\x01 \x01(\v2\x19.licet.fsm.v1.DeclareDarkH\x00R\vdeclareDark\x12>\n" +
 	"\fcreate_token\x18< \x01(\v2\x19.licet.fsm.v1.CreateTokenH\x00R\vcreateToken\x12>\n" +
@@ -6016,89 +6033,90 @@ var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*LeaveQueue)(nil),            // 61: licet.fsm.v1.LeaveQueue
 	(*MoveSeats)(nil),             // 62: licet.fsm.v1.MoveSeats
 	(*Observe)(nil),               // 63: licet.fsm.v1.Observe
-	(*ChangeGroup)(nil),           // 64: licet.fsm.v1.ChangeGroup
-	(*DeclareDark)(nil),           // 65: licet.fsm.v1.DeclareDark
-	(*CreateToken)(nil),           // 66: licet.fsm.v1.CreateToken
-	(*RevokeToken)(nil),           // 67: licet.fsm.v1.RevokeToken
-	(*NoteTokenUses)(nil),         // 68: licet.fsm.v1.NoteTokenUses
-	(*ChangeVendorKeys)(nil),      // 69: licet.fsm.v1.ChangeVendorKeys
-	(*AddSigningKey)(nil),         // 70: licet.fsm.v1.AddSigningKey
-	(*RetireSigningKey)(nil),      // 71: licet.fsm.v1.RetireSigningKey
-	(*ExportSigningKey)(nil),      // 72: licet.fsm.v1.ExportSigningKey
-	(*PostNotices)(nil),           // 73: licet.fsm.v1.PostNotices
-	(*NoteDelivery)(nil),          // 74: licet.fsm.v1.NoteDelivery
-	(*ResendDelivery)(nil),        // 75: licet.fsm.v1.ResendDelivery
-	(*PutWebhook)(nil),            // 76: licet.fsm.v1.PutWebhook
-	(*DeleteWebhook)(nil),         // 77: licet.fsm.v1.DeleteWebhook
-	(*TestNotice)(nil),            // 78: licet.fsm.v1.TestNotice
-	(*StageRestoration)(nil),      // 79: licet.fsm.v1.StageRestoration
-	(*CompleteRestoration)(nil),   // 80: licet.fsm.v1.CompleteRestoration
-	(*PutShare)(nil),              // 81: licet.fsm.v1.PutShare
-	(*LimitToken)(nil),            // 82: licet.fsm.v1.LimitToken
-	(*NoteAccess)(nil),            // 83: licet.fsm.v1.NoteAccess
-	(*ForgetPerson)(nil),          // 84: licet.fsm.v1.ForgetPerson
-	(*SetClock)(nil),              // 85: licet.fsm.v1.SetClock
-	(*BlockDormant)(nil),          // 86: licet.fsm.v1.BlockDormant
-	(*PutDormancyRule)(nil),       // 87: licet.fsm.v1.PutDormancyRule
-	(*ExemptAccount)(nil),         // 88: licet.fsm.v1.ExemptAccount
-	(*AdmitVendor)(nil),           // 89: licet.fsm.v1.AdmitVendor
-	(*RenameVendor)(nil),          // 90: licet.fsm.v1.RenameVendor
-	(*RemoveVendor)(nil),          // 91: licet.fsm.v1.RemoveVendor
-	(*ChangeCustomer)(nil),        // 92: licet.fsm.v1.ChangeCustomer
-	(*Confirmation)(nil),          // 93: licet.fsm.v1.Confirmation
-	(*Order)(nil),                 // 94: licet.fsm.v1.Order
-	(*Quantity)(nil),              // 95: licet.fsm.v1.Quantity
-	(*SeatChange)(nil),            // 96: licet.fsm.v1.SeatChange
-	(*PoolRecord)(nil),            // 97: licet.fsm.v1.PoolRecord
-	(*AccountStatus)(nil),         // 98: licet.fsm.v1.AccountStatus
-	(*ImportDone)(nil),            // 99: licet.fsm.v1.ImportDone
-	(*StageDone)(nil),             // 100: licet.fsm.v1.StageDone
-	(*SyncDone)(nil),              // 101: licet.fsm.v1.SyncDone
-	(*LicenseRequestRecord)(nil),  // 102: licet.fsm.v1.LicenseRequestRecord
-	(*ResponsibleStatus)(nil),     // 103: licet.fsm.v1.ResponsibleStatus
-	(*PoolChanged)(nil),           // 104: licet.fsm.v1.PoolChanged
-	(*LeaseStatus)(nil),           // 105: licet.fsm.v1.LeaseStatus
-	(*LeaseEnded)(nil),            // 106: licet.fsm.v1.LeaseEnded
-	(*TicketStatus)(nil),          // 107: licet.fsm.v1.TicketStatus
-	(*ProjectStatus)(nil),         // 108: licet.fsm.v1.ProjectStatus
-	(*Observed)(nil),              // 109: licet.fsm.v1.Observed
-	(*GroupChanged)(nil),          // 110: licet.fsm.v1.GroupChanged
-	(*DarkSite)(nil),              // 111: licet.fsm.v1.DarkSite
-	(*TokenRecord)(nil),           // 112: licet.fsm.v1.TokenRecord
-	(*VendorKeysChanged)(nil),     // 113: licet.fsm.v1.VendorKeysChanged
-	(*SigningKeyStatus)(nil),      // 114: licet.fsm.v1.SigningKeyStatus
-	(*DeliveryRecord)(nil),        // 115: licet.fsm.v1.DeliveryRecord
-	(*WebhookRecord)(nil),         // 116: licet.fsm.v1.WebhookRecord
-	(*NoticeRecord)(nil),          // 117: licet.fsm.v1.NoticeRecord
-	(*ShareRecord)(nil),           // 118: licet.fsm.v1.ShareRecord
-	(*PersonForgotten)(nil),       // 119: licet.fsm.v1.PersonForgotten
-	(*ClockSet)(nil),              // 120: licet.fsm.v1.ClockSet
-	(*DormantAccounts)(nil),       // 121: licet.fsm.v1.DormantAccounts
-	(*VendorStatus)(nil),          // 122: licet.fsm.v1.VendorStatus
-	(*CustomerRecord)(nil),        // 123: licet.fsm.v1.CustomerRecord
-	(*AccountRecord)(nil),         // 124: licet.fsm.v1.AccountRecord
-	(*StageRecord)(nil),           // 125: licet.fsm.v1.StageRecord
-	(*ResponsibleRecord)(nil),     // 126: licet.fsm.v1.ResponsibleRecord
-	(*EpisodeRecord)(nil),         // 127: licet.fsm.v1.EpisodeRecord
-	(*LeaseRecord)(nil),           // 128: licet.fsm.v1.LeaseRecord
-	(*ProjectRecord)(nil),         // 129: licet.fsm.v1.ProjectRecord
-	(*TicketRecord)(nil),          // 130: licet.fsm.v1.TicketRecord
-	(*UsageRecord)(nil),           // 131: licet.fsm.v1.UsageRecord
-	(*PaceRecord)(nil),            // 132: licet.fsm.v1.PaceRecord
-	(*MeterRecord)(nil),           // 133: licet.fsm.v1.MeterRecord
-	(*EndingRecord)(nil),          // 134: licet.fsm.v1.EndingRecord
-	(*SightingRecord)(nil),        // 135: licet.fsm.v1.SightingRecord
-	(*FormerPoolRecord)(nil),      // 136: licet.fsm.v1.FormerPoolRecord
-	(*ToldRecord)(nil),            // 137: licet.fsm.v1.ToldRecord
-	(*RestorationPartRecord)(nil), // 138: licet.fsm.v1.RestorationPartRecord
-	(*GroupRecord)(nil),           // 139: licet.fsm.v1.GroupRecord
-	(*BackupRecord)(nil),          // 140: licet.fsm.v1.BackupRecord
-	(*ForgottenRecord)(nil),       // 141: licet.fsm.v1.ForgottenRecord
-	(*VendorRecord)(nil),          // 142: licet.fsm.v1.VendorRecord
-	(*VendorKeyRecord)(nil),       // 143: licet.fsm.v1.VendorKeyRecord
-	(*Erasure)(nil),               // 144: licet.fsm.v1.Erasure
-	(*ClockSetback)(nil),          // 145: licet.fsm.v1.ClockSetback
-	(*OwnSeats)(nil),              // 146: licet.fsm.v1.OwnSeats
+	(*PutPools)(nil),              // 64: licet.fsm.v1.PutPools
+	(*ChangeGroup)(nil),           // 65: licet.fsm.v1.ChangeGroup
+	(*DeclareDark)(nil),           // 66: licet.fsm.v1.DeclareDark
+	(*CreateToken)(nil),           // 67: licet.fsm.v1.CreateToken
+	(*RevokeToken)(nil),           // 68: licet.fsm.v1.RevokeToken
+	(*NoteTokenUses)(nil),         // 69: licet.fsm.v1.NoteTokenUses
+	(*ChangeVendorKeys)(nil),      // 70: licet.fsm.v1.ChangeVendorKeys
+	(*AddSigningKey)(nil),         // 71: licet.fsm.v1.AddSigningKey
+	(*RetireSigningKey)(nil),      // 72: licet.fsm.v1.RetireSigningKey
+	(*ExportSigningKey)(nil),      // 73: licet.fsm.v1.ExportSigningKey
+	(*PostNotices)(nil),           // 74: licet.fsm.v1.PostNotices
+	(*NoteDelivery)(nil),          // 75: licet.fsm.v1.NoteDelivery
+	(*ResendDelivery)(nil),        // 76: licet.fsm.v1.ResendDelivery
+	(*PutWebhook)(nil),            // 77: licet.fsm.v1.PutWebhook
+	(*DeleteWebhook)(nil),         // 78: licet.fsm.v1.DeleteWebhook
+	(*TestNotice)(nil),            // 79: licet.fsm.v1.TestNotice
+	(*StageRestoration)(nil),      // 80: licet.fsm.v1.StageRestoration
+	(*CompleteRestoration)(nil),   // 81: licet.fsm.v1.CompleteRestoration
+	(*PutShare)(nil),              // 82: licet.fsm.v1.PutShare
+	(*LimitToken)(nil),            // 83: licet.fsm.v1.LimitToken
+	(*NoteAccess)(nil),            // 84: licet.fsm.v1.NoteAccess
+	(*ForgetPerson)(nil),          // 85: licet.fsm.v1.ForgetPerson
+	(*SetClock)(nil),              // 86: licet.fsm.v1.SetClock
+	(*BlockDormant)(nil),          // 87: licet.fsm.v1.BlockDormant
+	(*PutDormancyRule)(nil),       // 88: licet.fsm.v1.PutDormancyRule
+	(*ExemptAccount)(nil),         // 89: licet.fsm.v1.ExemptAccount
+	(*AdmitVendor)(nil),           // 90: licet.fsm.v1.AdmitVendor
+	(*RenameVendor)(nil),          // 91: licet.fsm.v1.RenameVendor
+	(*RemoveVendor)(nil),          // 92: licet.fsm.v1.RemoveVendor
+	(*ChangeCustomer)(nil),        // 93: licet.fsm.v1.ChangeCustomer
+	(*Confirmation)(nil),          // 94: licet.fsm.v1.Confirmation
+	(*Order)(nil),                 // 95: licet.fsm.v1.Order
+	(*Quantity)(nil),              // 96: licet.fsm.v1.Quantity
+	(*SeatChange)(nil),            // 97: licet.fsm.v1.SeatChange
+	(*PoolRecord)(nil),            // 98: licet.fsm.v1.PoolRecord
+	(*AccountStatus)(nil),         // 99: licet.fsm.v1.AccountStatus
+	(*ImportDone)(nil),            // 100: licet.fsm.v1.ImportDone
+	(*StageDone)(nil),             // 101: licet.fsm.v1.StageDone
+	(*SyncDone)(nil),              // 102: licet.fsm.v1.SyncDone
+	(*LicenseRequestRecord)(nil),  // 103: licet.fsm.v1.LicenseRequestRecord
+	(*ResponsibleStatus)(nil),     // 104: licet.fsm.v1.ResponsibleStatus
+	(*PoolChanged)(nil),           // 105: licet.fsm.v1.PoolChanged
+	(*LeaseStatus)(nil),           // 106: licet.fsm.v1.LeaseStatus
+	(*LeaseEnded)(nil),            // 107: licet.fsm.v1.LeaseEnded
+	(*TicketStatus)(nil),          // 108: licet.fsm.v1.TicketStatus
+	(*ProjectStatus)(nil),         // 109: licet.fsm.v1.ProjectStatus
+	(*Observed)(nil),              // 110: licet.fsm.v1.Observed
+	(*GroupChanged)(nil),          // 111: licet.fsm.v1.GroupChanged
+	(*DarkSite)(nil),              // 112: licet.fsm.v1.DarkSite
+	(*TokenRecord)(nil),           // 113: licet.fsm.v1.TokenRecord
+	(*VendorKeysChanged)(nil),     // 114: licet.fsm.v1.VendorKeysChanged
+	(*SigningKeyStatus)(nil),      // 115: licet.fsm.v1.SigningKeyStatus
+	(*DeliveryRecord)(nil),        // 116: licet.fsm.v1.DeliveryRecord
+	(*WebhookRecord)(nil),         // 117: licet.fsm.v1.WebhookRecord
+	(*NoticeRecord)(nil),          // 118: licet.fsm.v1.NoticeRecord
+	(*ShareRecord)(nil),           // 119: licet.fsm.v1.ShareRecord
+	(*PersonForgotten)(nil),       // 120: licet.fsm.v1.PersonForgotten
+	(*ClockSet)(nil),              // 121: licet.fsm.v1.ClockSet
+	(*DormantAccounts)(nil),       // 122: licet.fsm.v1.DormantAccounts
+	(*VendorStatus)(nil),          // 123: licet.fsm.v1.VendorStatus
+	(*CustomerRecord)(nil),        // 124: licet.fsm.v1.CustomerRecord
+	(*AccountRecord)(nil),         // 125: licet.fsm.v1.AccountRecord
+	(*StageRecord)(nil),           // 126: licet.fsm.v1.StageRecord
+	(*ResponsibleRecord)(nil),     // 127: licet.fsm.v1.ResponsibleRecord
+	(*EpisodeRecord)(nil),         // 128: licet.fsm.v1.EpisodeRecord
+	(*LeaseRecord)(nil),           // 129: licet.fsm.v1.LeaseRecord
+	(*ProjectRecord)(nil),         // 130: licet.fsm.v1.ProjectRecord
+	(*TicketRecord)(nil),          // 131: licet.fsm.v1.TicketRecord
+	(*UsageRecord)(nil),           // 132: licet.fsm.v1.UsageRecord
+	(*PaceRecord)(nil),            // 133: licet.fsm.v1.PaceRecord
+	(*MeterRecord)(nil),           // 134: licet.fsm.v1.MeterRecord
+	(*EndingRecord)(nil),          // 135: licet.fsm.v1.EndingRecord
+	(*SightingRecord)(nil),        // 136: licet.fsm.v1.SightingRecord
+	(*FormerPoolRecord)(nil),      // 137: licet.fsm.v1.FormerPoolRecord
+	(*ToldRecord)(nil),            // 138: licet.fsm.v1.ToldRecord
+	(*RestorationPartRecord)(nil), // 139: licet.fsm.v1.RestorationPartRecord
+	(*GroupRecord)(nil),           // 140: licet.fsm.v1.GroupRecord
+	(*BackupRecord)(nil),          // 141: licet.fsm.v1.BackupRecord
+	(*ForgottenRecord)(nil),       // 142: licet.fsm.v1.ForgottenRecord
+	(*VendorRecord)(nil),          // 143: licet.fsm.v1.VendorRecord
+	(*VendorKeyRecord)(nil),       // 144: licet.fsm.v1.VendorKeyRecord
+	(*Erasure)(nil),               // 145: licet.fsm.v1.Erasure
+	(*ClockSetback)(nil),          // 146: licet.fsm.v1.ClockSetback
+	(*OwnSeats)(nil),              // 147: licet.fsm.v1.OwnSeats
 }
 var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	1,   // 0: licet.fsm.v1.Entry.commands:type_name -> licet.fsm.v1.Command
@@ -6142,152 +6160,153 @@ var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	3,   // 38: licet.fsm.v1.Body.bulk:type_name -> licet.fsm.v1.Bulk
 	62,  // 39: licet.fsm.v1.Body.move_seats:type_name -> licet.fsm.v1.MoveSeats
 	63,  // 40: licet.fsm.v1.Body.observe:type_name -> licet.fsm.v1.Observe
-	64,  // 41: licet.fsm.v1.Body.change_group:type_name -> licet.fsm.v1.ChangeGroup
-	65,  // 42: licet.fsm.v1.Body.declare_dark:type_name -> licet.fsm.v1.DeclareDark
-	66,  // 43: licet.fsm.v1.Body.create_token:type_name -> licet.fsm.v1.CreateToken
-	67,  // 44: licet.fsm.v1.Body.revoke_token:type_name -> licet.fsm.v1.RevokeToken
-	68,  // 45: licet.fsm.v1.Body.note_token_uses:type_name -> licet.fsm.v1.NoteTokenUses
-	69,  // 46: licet.fsm.v1.Body.change_vendor_keys:type_name -> licet.fsm.v1.ChangeVendorKeys
-	70,  // 47: licet.fsm.v1.Body.add_signing_key:type_name -> licet.fsm.v1.AddSigningKey
-	71,  // 48: licet.fsm.v1.Body.retire_signing_key:type_name -> licet.fsm.v1.RetireSigningKey
-	72,  // 49: licet.fsm.v1.Body.export_signing_key:type_name -> licet.fsm.v1.ExportSigningKey
-	73,  // 50: licet.fsm.v1.Body.post_notices:type_name -> licet.fsm.v1.PostNotices
-	74,  // 51: licet.fsm.v1.Body.note_delivery:type_name -> licet.fsm.v1.NoteDelivery
-	75,  // 52: licet.fsm.v1.Body.resend_delivery:type_name -> licet.fsm.v1.ResendDelivery
-	76,  // 53: licet.fsm.v1.Body.put_webhook:type_name -> licet.fsm.v1.PutWebhook
-	77,  // 54: licet.fsm.v1.Body.delete_webhook:type_name -> licet.fsm.v1.DeleteWebhook
-	78,  // 55: licet.fsm.v1.Body.test_notice:type_name -> licet.fsm.v1.TestNotice
-	79,  // 56: licet.fsm.v1.Body.stage_restoration:type_name -> licet.fsm.v1.StageRestoration
-	80,  // 57: licet.fsm.v1.Body.complete_restoration:type_name -> licet.fsm.v1.CompleteRestoration
-	5,   // 58: licet.fsm.v1.Body.adopt_rules:type_name -> licet.fsm.v1.AdoptRules
-	7,   // 59: licet.fsm.v1.Body.note_setback:type_name -> licet.fsm.v1.NoteSetback
-	6,   // 60: licet.fsm.v1.Body.recount:type_name -> licet.fsm.v1.Recount
-	81,  // 61: licet.fsm.v1.Body.put_share:type_name -> licet.fsm.v1.PutShare
-	82,  // 62: licet.fsm.v1.Body.limit_token:type_name -> licet.fsm.v1.LimitToken
-	83,  // 63: licet.fsm.v1.Body.note_access:type_name -> licet.fsm.v1.NoteAccess
-	84,  // 64: licet.fsm.v1.Body.forget_person:type_name -> licet.fsm.v1.ForgetPerson
-	85,  // 65: licet.fsm.v1.Body.set_clock:type_name -> licet.fsm.v1.SetClock
-	86,  // 66: licet.fsm.v1.Body.block_dormant:type_name -> licet.fsm.v1.BlockDormant
-	87,  // 67: licet.fsm.v1.Body.put_dormancy_rule:type_name -> licet.fsm.v1.PutDormancyRule
-	88,  // 68: licet.fsm.v1.Body.exempt_account:type_name -> licet.fsm.v1.ExemptAccount
-	89,  // 69: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
-	90,  // 70: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
-	91,  // 71: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
-	92,  // 72: licet.fsm.v1.Body.change_customer:type_name -> licet.fsm.v1.ChangeCustomer
-	2,   // 73: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
-	93,  // 74: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
-	17,  // 75: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
-	94,  // 76: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
-	95,  // 77: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	95,  // 78: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	95,  // 79: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
-	95,  // 80: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
-	22,  // 81: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
-	96,  // 82: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
-	53,  // 83: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
-	19,  // 84: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
-	19,  // 85: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
-	97,  // 86: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
-	97,  // 87: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
-	24,  // 88: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
-	25,  // 89: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
-	17,  // 90: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
-	26,  // 91: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
-	21,  // 92: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
-	98,  // 93: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
-	99,  // 94: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
-	100, // 95: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
-	101, // 96: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
-	102, // 97: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	103, // 98: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	104, // 99: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
-	105, // 100: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
-	106, // 101: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
-	107, // 102: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
-	108, // 103: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
-	109, // 104: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
-	110, // 105: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
-	111, // 106: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
-	112, // 107: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
-	113, // 108: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
-	114, // 109: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
-	115, // 110: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	116, // 111: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	117, // 112: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
-	118, // 113: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
-	119, // 114: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
-	120, // 115: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
-	121, // 116: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	122, // 117: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
-	123, // 118: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
-	97,  // 119: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
-	32,  // 120: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
-	124, // 121: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
-	17,  // 122: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
-	20,  // 123: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
-	103, // 124: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	118, // 125: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
-	112, // 126: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
-	116, // 127: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	95,  // 128: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
-	95,  // 129: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
-	18,  // 130: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
-	23,  // 131: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
-	95,  // 132: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
-	32,  // 133: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
-	95,  // 134: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
-	121, // 135: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	28,  // 136: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
-	31,  // 137: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
-	32,  // 138: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
-	33,  // 139: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
-	30,  // 140: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
-	124, // 141: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
-	125, // 142: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
-	102, // 143: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	126, // 144: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
-	127, // 145: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
-	117, // 146: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
-	97,  // 147: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
-	128, // 148: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
-	129, // 149: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
-	130, // 150: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
-	131, // 151: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
-	132, // 152: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
-	133, // 153: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
-	134, // 154: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
-	135, // 155: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
-	136, // 156: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
-	112, // 157: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
-	115, // 158: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	116, // 159: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	137, // 160: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
-	138, // 161: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
-	118, // 162: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
-	112, // 163: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
-	139, // 164: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
-	140, // 165: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
-	141, // 166: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
-	142, // 167: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
-	31,  // 168: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
-	123, // 169: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
-	17,  // 170: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
-	143, // 171: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
-	29,  // 172: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
-	144, // 173: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
-	145, // 174: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
-	31,  // 175: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
-	146, // 176: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
-	31,  // 177: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
-	94,  // 178: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
-	95,  // 179: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
-	95,  // 180: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
-	95,  // 181: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
-	182, // [182:182] is the sub-list for method output_type
-	182, // [182:182] is the sub-list for method input_type
-	182, // [182:182] is the sub-list for extension type_name
-	182, // [182:182] is the sub-list for extension extendee
-	0,   // [0:182] is the sub-list for field type_name
+	64,  // 41: licet.fsm.v1.Body.put_pools:type_name -> licet.fsm.v1.PutPools
+	65,  // 42: licet.fsm.v1.Body.change_group:type_name -> licet.fsm.v1.ChangeGroup
+	66,  // 43: licet.fsm.v1.Body.declare_dark:type_name -> licet.fsm.v1.DeclareDark
+	67,  // 44: licet.fsm.v1.Body.create_token:type_name -> licet.fsm.v1.CreateToken
+	68,  // 45: licet.fsm.v1.Body.revoke_token:type_name -> licet.fsm.v1.RevokeToken
+	69,  // 46: licet.fsm.v1.Body.note_token_uses:type_name -> licet.fsm.v1.NoteTokenUses
+	70,  // 47: licet.fsm.v1.Body.change_vendor_keys:type_name -> licet.fsm.v1.ChangeVendorKeys
+	71,  // 48: licet.fsm.v1.Body.add_signing_key:type_name -> licet.fsm.v1.AddSigningKey
+	72,  // 49: licet.fsm.v1.Body.retire_signing_key:type_name -> licet.fsm.v1.RetireSigningKey
+	73,  // 50: licet.fsm.v1.Body.export_signing_key:type_name -> licet.fsm.v1.ExportSigningKey
+	74,  // 51: licet.fsm.v1.Body.post_notices:type_name -> licet.fsm.v1.PostNotices
+	75,  // 52: licet.fsm.v1.Body.note_delivery:type_name -> licet.fsm.v1.NoteDelivery
+	76,  // 53: licet.fsm.v1.Body.resend_delivery:type_name -> licet.fsm.v1.ResendDelivery
+	77,  // 54: licet.fsm.v1.Body.put_webhook:type_name -> licet.fsm.v1.PutWebhook
+	78,  // 55: licet.fsm.v1.Body.delete_webhook:type_name -> licet.fsm.v1.DeleteWebhook
+	79,  // 56: licet.fsm.v1.Body.test_notice:type_name -> licet.fsm.v1.TestNotice
+	80,  // 57: licet.fsm.v1.Body.stage_restoration:type_name -> licet.fsm.v1.StageRestoration
+	81,  // 58: licet.fsm.v1.Body.complete_restoration:type_name -> licet.fsm.v1.CompleteRestoration
+	5,   // 59: licet.fsm.v1.Body.adopt_rules:type_name -> licet.fsm.v1.AdoptRules
+	7,   // 60: licet.fsm.v1.Body.note_setback:type_name -> licet.fsm.v1.NoteSetback
+	6,   // 61: licet.fsm.v1.Body.recount:type_name -> licet.fsm.v1.Recount
+	82,  // 62: licet.fsm.v1.Body.put_share:type_name -> licet.fsm.v1.PutShare
+	83,  // 63: licet.fsm.v1.Body.limit_token:type_name -> licet.fsm.v1.LimitToken
+	84,  // 64: licet.fsm.v1.Body.note_access:type_name -> licet.fsm.v1.NoteAccess
+	85,  // 65: licet.fsm.v1.Body.forget_person:type_name -> licet.fsm.v1.ForgetPerson
+	86,  // 66: licet.fsm.v1.Body.set_clock:type_name -> licet.fsm.v1.SetClock
+	87,  // 67: licet.fsm.v1.Body.block_dormant:type_name -> licet.fsm.v1.BlockDormant
+	88,  // 68: licet.fsm.v1.Body.put_dormancy_rule:type_name -> licet.fsm.v1.PutDormancyRule
+	89,  // 69: licet.fsm.v1.Body.exempt_account:type_name -> licet.fsm.v1.ExemptAccount
+	90,  // 70: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
+	91,  // 71: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
+	92,  // 72: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
+	93,  // 73: licet.fsm.v1.Body.change_customer:type_name -> licet.fsm.v1.ChangeCustomer
+	2,   // 74: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
+	94,  // 75: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
+	17,  // 76: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
+	95,  // 77: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
+	96,  // 78: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	96,  // 79: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	96,  // 80: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
+	96,  // 81: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
+	22,  // 82: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
+	97,  // 83: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
+	53,  // 84: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
+	19,  // 85: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
+	19,  // 86: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
+	98,  // 87: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
+	98,  // 88: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
+	24,  // 89: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
+	25,  // 90: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
+	17,  // 91: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
+	26,  // 92: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
+	21,  // 93: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
+	99,  // 94: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
+	100, // 95: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
+	101, // 96: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
+	102, // 97: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
+	103, // 98: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	104, // 99: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	105, // 100: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
+	106, // 101: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
+	107, // 102: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
+	108, // 103: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
+	109, // 104: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
+	110, // 105: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
+	111, // 106: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
+	112, // 107: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
+	113, // 108: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
+	114, // 109: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
+	115, // 110: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
+	116, // 111: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	117, // 112: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	118, // 113: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
+	119, // 114: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
+	120, // 115: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
+	121, // 116: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
+	122, // 117: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	123, // 118: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
+	124, // 119: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
+	98,  // 120: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
+	32,  // 121: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
+	125, // 122: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
+	17,  // 123: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
+	20,  // 124: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
+	104, // 125: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	119, // 126: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
+	113, // 127: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
+	117, // 128: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	96,  // 129: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
+	96,  // 130: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
+	18,  // 131: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
+	23,  // 132: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
+	96,  // 133: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
+	32,  // 134: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
+	96,  // 135: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
+	122, // 136: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	28,  // 137: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
+	31,  // 138: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
+	32,  // 139: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
+	33,  // 140: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
+	30,  // 141: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
+	125, // 142: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
+	126, // 143: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
+	103, // 144: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	127, // 145: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
+	128, // 146: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
+	118, // 147: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
+	98,  // 148: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
+	129, // 149: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
+	130, // 150: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
+	131, // 151: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
+	132, // 152: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
+	133, // 153: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
+	134, // 154: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
+	135, // 155: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
+	136, // 156: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
+	137, // 157: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
+	113, // 158: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
+	116, // 159: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	117, // 160: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	138, // 161: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
+	139, // 162: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
+	119, // 163: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
+	113, // 164: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
+	140, // 165: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
+	141, // 166: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
+	142, // 167: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
+	143, // 168: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
+	31,  // 169: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
+	124, // 170: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
+	17,  // 171: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
+	144, // 172: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
+	29,  // 173: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
+	145, // 174: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
+	146, // 175: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
+	31,  // 176: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
+	147, // 177: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
+	31,  // 178: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
+	95,  // 179: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
+	96,  // 180: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
+	96,  // 181: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
+	96,  // 182: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
+	183, // [183:183] is the sub-list for method output_type
+	183, // [183:183] is the sub-list for method input_type
+	183, // [183:183] is the sub-list for extension type_name
+	183, // [183:183] is the sub-list for extension extendee
+	0,   // [0:183] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_fsm_proto_init() }
@@ -6353,6 +6372,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Body_Bulk)(nil),
 		(*Body_MoveSeats)(nil),
 		(*Body_Observe)(nil),
+		(*Body_PutPools)(nil),
 		(*Body_ChangeGroup)(nil),
 		(*Body_DeclareDark)(nil),
 		(*Body_CreateToken)(nil),

@@ -94,6 +94,52 @@ func (x *PutPool) GetRules() uint32 {
 	return 0
 }
 
+// PutPools defines several pools, all or none, and activates those that it creates (rule P12). Its result is a
+// BulkDone with an outcome for each pool, in the order in which they were defined.
+type PutPools struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Pools         []*PutPool             `protobuf:"bytes,1,rep,name=pools,proto3" json:"pools,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PutPools) Reset() {
+	*x = PutPools{}
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PutPools) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PutPools) ProtoMessage() {}
+
+func (x *PutPools) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PutPools.ProtoReflect.Descriptor instead.
+func (*PutPools) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *PutPools) GetPools() []*PutPool {
+	if x != nil {
+		return x.Pools
+	}
+	return nil
+}
+
 // ActivatePool activates or deactivates a pool. An inactive pool allows no new checkouts or offers
 // (rule P6).
 type ActivatePool struct {
@@ -106,7 +152,7 @@ type ActivatePool struct {
 
 func (x *ActivatePool) Reset() {
 	*x = ActivatePool{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[1]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -118,7 +164,7 @@ func (x *ActivatePool) String() string {
 func (*ActivatePool) ProtoMessage() {}
 
 func (x *ActivatePool) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[1]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -131,7 +177,7 @@ func (x *ActivatePool) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivatePool.ProtoReflect.Descriptor instead.
 func (*ActivatePool) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{1}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *ActivatePool) GetPool() string {
@@ -161,7 +207,7 @@ type MoveSeats struct {
 
 func (x *MoveSeats) Reset() {
 	*x = MoveSeats{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[2]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -173,7 +219,7 @@ func (x *MoveSeats) String() string {
 func (*MoveSeats) ProtoMessage() {}
 
 func (x *MoveSeats) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[2]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -186,7 +232,7 @@ func (x *MoveSeats) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveSeats.ProtoReflect.Descriptor instead.
 func (*MoveSeats) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{2}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *MoveSeats) GetProduct() string {
@@ -218,7 +264,7 @@ type SeatMove struct {
 
 func (x *SeatMove) Reset() {
 	*x = SeatMove{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[3]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -230,7 +276,7 @@ func (x *SeatMove) String() string {
 func (*SeatMove) ProtoMessage() {}
 
 func (x *SeatMove) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[3]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -243,7 +289,7 @@ func (x *SeatMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SeatMove.ProtoReflect.Descriptor instead.
 func (*SeatMove) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{3}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *SeatMove) GetFrom() string {
@@ -292,7 +338,7 @@ type DeletePool struct {
 
 func (x *DeletePool) Reset() {
 	*x = DeletePool{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[4]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -304,7 +350,7 @@ func (x *DeletePool) String() string {
 func (*DeletePool) ProtoMessage() {}
 
 func (x *DeletePool) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[4]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -317,7 +363,7 @@ func (x *DeletePool) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeletePool.ProtoReflect.Descriptor instead.
 func (*DeletePool) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{4}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *DeletePool) GetPool() string {
@@ -402,7 +448,7 @@ type Pool struct {
 
 func (x *Pool) Reset() {
 	*x = Pool{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[5]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -414,7 +460,7 @@ func (x *Pool) String() string {
 func (*Pool) ProtoMessage() {}
 
 func (x *Pool) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[5]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -427,7 +473,7 @@ func (x *Pool) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pool.ProtoReflect.Descriptor instead.
 func (*Pool) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{5}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Pool) GetName() string {
@@ -663,7 +709,7 @@ type OwnSeat struct {
 
 func (x *OwnSeat) Reset() {
 	*x = OwnSeat{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[6]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -675,7 +721,7 @@ func (x *OwnSeat) String() string {
 func (*OwnSeat) ProtoMessage() {}
 
 func (x *OwnSeat) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[6]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -688,7 +734,7 @@ func (x *OwnSeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnSeat.ProtoReflect.Descriptor instead.
 func (*OwnSeat) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{6}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *OwnSeat) GetNumber() uint32 {
@@ -730,7 +776,7 @@ type SeatValue struct {
 
 func (x *SeatValue) Reset() {
 	*x = SeatValue{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[7]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -742,7 +788,7 @@ func (x *SeatValue) String() string {
 func (*SeatValue) ProtoMessage() {}
 
 func (x *SeatValue) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[7]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -755,7 +801,7 @@ func (x *SeatValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SeatValue.ProtoReflect.Descriptor instead.
 func (*SeatValue) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{7}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SeatValue) GetName() string {
@@ -797,7 +843,7 @@ type PoolProduct struct {
 
 func (x *PoolProduct) Reset() {
 	*x = PoolProduct{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[8]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -809,7 +855,7 @@ func (x *PoolProduct) String() string {
 func (*PoolProduct) ProtoMessage() {}
 
 func (x *PoolProduct) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[8]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -822,7 +868,7 @@ func (x *PoolProduct) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PoolProduct.ProtoReflect.Descriptor instead.
 func (*PoolProduct) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{8}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *PoolProduct) GetName() string {
@@ -916,7 +962,7 @@ type Restriction struct {
 
 func (x *Restriction) Reset() {
 	*x = Restriction{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[9]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -928,7 +974,7 @@ func (x *Restriction) String() string {
 func (*Restriction) ProtoMessage() {}
 
 func (x *Restriction) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[9]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -941,7 +987,7 @@ func (x *Restriction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Restriction.ProtoReflect.Descriptor instead.
 func (*Restriction) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{9}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Restriction) GetIncludeDomains() []string {
@@ -1044,7 +1090,7 @@ type Reservation struct {
 
 func (x *Reservation) Reset() {
 	*x = Reservation{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[10]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1056,7 +1102,7 @@ func (x *Reservation) String() string {
 func (*Reservation) ProtoMessage() {}
 
 func (x *Reservation) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[10]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1069,7 +1115,7 @@ func (x *Reservation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reservation.ProtoReflect.Descriptor instead.
 func (*Reservation) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{10}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Reservation) GetName() string {
@@ -1141,7 +1187,7 @@ type Limit struct {
 
 func (x *Limit) Reset() {
 	*x = Limit{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[11]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1153,7 +1199,7 @@ func (x *Limit) String() string {
 func (*Limit) ProtoMessage() {}
 
 func (x *Limit) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[11]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1166,7 +1212,7 @@ func (x *Limit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Limit.ProtoReflect.Descriptor instead.
 func (*Limit) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{11}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Limit) GetName() string {
@@ -1253,7 +1299,7 @@ type PoolChanged struct {
 
 func (x *PoolChanged) Reset() {
 	*x = PoolChanged{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[12]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1265,7 +1311,7 @@ func (x *PoolChanged) String() string {
 func (*PoolChanged) ProtoMessage() {}
 
 func (x *PoolChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[12]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1278,7 +1324,7 @@ func (x *PoolChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PoolChanged.ProtoReflect.Descriptor instead.
 func (*PoolChanged) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{12}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *PoolChanged) GetPool() *PoolRecord {
@@ -1357,7 +1403,7 @@ type PoolUse struct {
 
 func (x *PoolUse) Reset() {
 	*x = PoolUse{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[13]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1369,7 +1415,7 @@ func (x *PoolUse) String() string {
 func (*PoolUse) ProtoMessage() {}
 
 func (x *PoolUse) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[13]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1382,7 +1428,7 @@ func (x *PoolUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PoolUse.ProtoReflect.Descriptor instead.
 func (*PoolUse) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{13}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *PoolUse) GetUsed() uint64 {
@@ -1426,7 +1472,7 @@ type ProductUse struct {
 
 func (x *ProductUse) Reset() {
 	*x = ProductUse{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[14]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1438,7 +1484,7 @@ func (x *ProductUse) String() string {
 func (*ProductUse) ProtoMessage() {}
 
 func (x *ProductUse) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[14]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1451,7 +1497,7 @@ func (x *ProductUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProductUse.ProtoReflect.Descriptor instead.
 func (*ProductUse) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{14}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ProductUse) GetName() string {
@@ -1514,7 +1560,7 @@ type PoolRecord struct {
 
 func (x *PoolRecord) Reset() {
 	*x = PoolRecord{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[15]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1526,7 +1572,7 @@ func (x *PoolRecord) String() string {
 func (*PoolRecord) ProtoMessage() {}
 
 func (x *PoolRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[15]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1539,7 +1585,7 @@ func (x *PoolRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PoolRecord.ProtoReflect.Descriptor instead.
 func (*PoolRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{15}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *PoolRecord) GetPool() *Pool {
@@ -1634,7 +1680,7 @@ type FormerPoolRecord struct {
 
 func (x *FormerPoolRecord) Reset() {
 	*x = FormerPoolRecord{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[16]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1646,7 +1692,7 @@ func (x *FormerPoolRecord) String() string {
 func (*FormerPoolRecord) ProtoMessage() {}
 
 func (x *FormerPoolRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[16]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1659,7 +1705,7 @@ func (x *FormerPoolRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormerPoolRecord.ProtoReflect.Descriptor instead.
 func (*FormerPoolRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{16}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *FormerPoolRecord) GetName() string {
@@ -1717,7 +1763,7 @@ type UsageRecord struct {
 
 func (x *UsageRecord) Reset() {
 	*x = UsageRecord{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[17]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1729,7 +1775,7 @@ func (x *UsageRecord) String() string {
 func (*UsageRecord) ProtoMessage() {}
 
 func (x *UsageRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[17]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1742,7 +1788,7 @@ func (x *UsageRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsageRecord.ProtoReflect.Descriptor instead.
 func (*UsageRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{17}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *UsageRecord) GetPool() string {
@@ -1816,7 +1862,7 @@ type MeterRecord struct {
 
 func (x *MeterRecord) Reset() {
 	*x = MeterRecord{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[18]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1828,7 +1874,7 @@ func (x *MeterRecord) String() string {
 func (*MeterRecord) ProtoMessage() {}
 
 func (x *MeterRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[18]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1841,7 +1887,7 @@ func (x *MeterRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeterRecord.ProtoReflect.Descriptor instead.
 func (*MeterRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{18}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *MeterRecord) GetContract() string {
@@ -1940,7 +1986,7 @@ type PutShare struct {
 
 func (x *PutShare) Reset() {
 	*x = PutShare{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[19]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1952,7 +1998,7 @@ func (x *PutShare) String() string {
 func (*PutShare) ProtoMessage() {}
 
 func (x *PutShare) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[19]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1965,7 +2011,7 @@ func (x *PutShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutShare.ProtoReflect.Descriptor instead.
 func (*PutShare) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{19}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *PutShare) GetShare() *ShareRecord {
@@ -1994,7 +2040,7 @@ type ShareRecord struct {
 
 func (x *ShareRecord) Reset() {
 	*x = ShareRecord{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[20]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2006,7 +2052,7 @@ func (x *ShareRecord) String() string {
 func (*ShareRecord) ProtoMessage() {}
 
 func (x *ShareRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[20]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2019,7 +2065,7 @@ func (x *ShareRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareRecord.ProtoReflect.Descriptor instead.
 func (*ShareRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{20}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ShareRecord) GetContract() string {
@@ -2059,7 +2105,9 @@ const file_fsm_fsmpb_pool_proto_rawDesc = "" +
 	"\x04pool\x18\x01 \x01(\v2\x12.licet.fsm.v1.PoolR\x04pool\x12\x16\n" +
 	"\x06create\x18\x02 \x01(\bR\x06create\x12\x1a\n" +
 	"\bexpected\x18\x03 \x01(\x04R\bexpected\x12\x14\n" +
-	"\x05rules\x18\x04 \x01(\rR\x05rules\":\n" +
+	"\x05rules\x18\x04 \x01(\rR\x05rules\"7\n" +
+	"\bPutPools\x12+\n" +
+	"\x05pools\x18\x01 \x03(\v2\x15.licet.fsm.v1.PutPoolR\x05pools\":\n" +
 	"\fActivatePool\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x16\n" +
 	"\x06active\x18\x02 \x01(\bR\x06active\"S\n" +
@@ -2259,59 +2307,61 @@ func file_fsm_fsmpb_pool_proto_rawDescGZIP() []byte {
 	return file_fsm_fsmpb_pool_proto_rawDescData
 }
 
-var file_fsm_fsmpb_pool_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
+var file_fsm_fsmpb_pool_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
 var file_fsm_fsmpb_pool_proto_goTypes = []any{
 	(*PutPool)(nil),          // 0: licet.fsm.v1.PutPool
-	(*ActivatePool)(nil),     // 1: licet.fsm.v1.ActivatePool
-	(*MoveSeats)(nil),        // 2: licet.fsm.v1.MoveSeats
-	(*SeatMove)(nil),         // 3: licet.fsm.v1.SeatMove
-	(*DeletePool)(nil),       // 4: licet.fsm.v1.DeletePool
-	(*Pool)(nil),             // 5: licet.fsm.v1.Pool
-	(*OwnSeat)(nil),          // 6: licet.fsm.v1.OwnSeat
-	(*SeatValue)(nil),        // 7: licet.fsm.v1.SeatValue
-	(*PoolProduct)(nil),      // 8: licet.fsm.v1.PoolProduct
-	(*Restriction)(nil),      // 9: licet.fsm.v1.Restriction
-	(*Reservation)(nil),      // 10: licet.fsm.v1.Reservation
-	(*Limit)(nil),            // 11: licet.fsm.v1.Limit
-	(*PoolChanged)(nil),      // 12: licet.fsm.v1.PoolChanged
-	(*PoolUse)(nil),          // 13: licet.fsm.v1.PoolUse
-	(*ProductUse)(nil),       // 14: licet.fsm.v1.ProductUse
-	(*PoolRecord)(nil),       // 15: licet.fsm.v1.PoolRecord
-	(*FormerPoolRecord)(nil), // 16: licet.fsm.v1.FormerPoolRecord
-	(*UsageRecord)(nil),      // 17: licet.fsm.v1.UsageRecord
-	(*MeterRecord)(nil),      // 18: licet.fsm.v1.MeterRecord
-	(*PutShare)(nil),         // 19: licet.fsm.v1.PutShare
-	(*ShareRecord)(nil),      // 20: licet.fsm.v1.ShareRecord
-	(*Stock)(nil),            // 21: licet.fsm.v1.Stock
-	(*Watch)(nil),            // 22: licet.fsm.v1.Watch
-	(*Quantity)(nil),         // 23: licet.fsm.v1.Quantity
+	(*PutPools)(nil),         // 1: licet.fsm.v1.PutPools
+	(*ActivatePool)(nil),     // 2: licet.fsm.v1.ActivatePool
+	(*MoveSeats)(nil),        // 3: licet.fsm.v1.MoveSeats
+	(*SeatMove)(nil),         // 4: licet.fsm.v1.SeatMove
+	(*DeletePool)(nil),       // 5: licet.fsm.v1.DeletePool
+	(*Pool)(nil),             // 6: licet.fsm.v1.Pool
+	(*OwnSeat)(nil),          // 7: licet.fsm.v1.OwnSeat
+	(*SeatValue)(nil),        // 8: licet.fsm.v1.SeatValue
+	(*PoolProduct)(nil),      // 9: licet.fsm.v1.PoolProduct
+	(*Restriction)(nil),      // 10: licet.fsm.v1.Restriction
+	(*Reservation)(nil),      // 11: licet.fsm.v1.Reservation
+	(*Limit)(nil),            // 12: licet.fsm.v1.Limit
+	(*PoolChanged)(nil),      // 13: licet.fsm.v1.PoolChanged
+	(*PoolUse)(nil),          // 14: licet.fsm.v1.PoolUse
+	(*ProductUse)(nil),       // 15: licet.fsm.v1.ProductUse
+	(*PoolRecord)(nil),       // 16: licet.fsm.v1.PoolRecord
+	(*FormerPoolRecord)(nil), // 17: licet.fsm.v1.FormerPoolRecord
+	(*UsageRecord)(nil),      // 18: licet.fsm.v1.UsageRecord
+	(*MeterRecord)(nil),      // 19: licet.fsm.v1.MeterRecord
+	(*PutShare)(nil),         // 20: licet.fsm.v1.PutShare
+	(*ShareRecord)(nil),      // 21: licet.fsm.v1.ShareRecord
+	(*Stock)(nil),            // 22: licet.fsm.v1.Stock
+	(*Watch)(nil),            // 23: licet.fsm.v1.Watch
+	(*Quantity)(nil),         // 24: licet.fsm.v1.Quantity
 }
 var file_fsm_fsmpb_pool_proto_depIdxs = []int32{
-	5,  // 0: licet.fsm.v1.PutPool.pool:type_name -> licet.fsm.v1.Pool
-	3,  // 1: licet.fsm.v1.MoveSeats.moves:type_name -> licet.fsm.v1.SeatMove
-	8,  // 2: licet.fsm.v1.Pool.products:type_name -> licet.fsm.v1.PoolProduct
-	9,  // 3: licet.fsm.v1.Pool.restriction:type_name -> licet.fsm.v1.Restriction
-	6,  // 4: licet.fsm.v1.Pool.seats:type_name -> licet.fsm.v1.OwnSeat
-	11, // 5: licet.fsm.v1.Pool.limits:type_name -> licet.fsm.v1.Limit
-	7,  // 6: licet.fsm.v1.OwnSeat.values:type_name -> licet.fsm.v1.SeatValue
-	9,  // 7: licet.fsm.v1.PoolProduct.restriction:type_name -> licet.fsm.v1.Restriction
-	10, // 8: licet.fsm.v1.PoolProduct.reservations:type_name -> licet.fsm.v1.Reservation
-	9,  // 9: licet.fsm.v1.PoolProduct.borrow_restriction:type_name -> licet.fsm.v1.Restriction
-	15, // 10: licet.fsm.v1.PoolChanged.pool:type_name -> licet.fsm.v1.PoolRecord
-	13, // 11: licet.fsm.v1.PoolChanged.use:type_name -> licet.fsm.v1.PoolUse
-	14, // 12: licet.fsm.v1.PoolUse.products:type_name -> licet.fsm.v1.ProductUse
-	5,  // 13: licet.fsm.v1.PoolRecord.pool:type_name -> licet.fsm.v1.Pool
-	21, // 14: licet.fsm.v1.PoolRecord.stock:type_name -> licet.fsm.v1.Stock
-	22, // 15: licet.fsm.v1.PoolRecord.watch:type_name -> licet.fsm.v1.Watch
-	23, // 16: licet.fsm.v1.UsageRecord.denials:type_name -> licet.fsm.v1.Quantity
-	20, // 17: licet.fsm.v1.PutShare.share:type_name -> licet.fsm.v1.ShareRecord
-	23, // 18: licet.fsm.v1.ShareRecord.areas:type_name -> licet.fsm.v1.Quantity
-	23, // 19: licet.fsm.v1.ShareRecord.products:type_name -> licet.fsm.v1.Quantity
-	20, // [20:20] is the sub-list for method output_type
-	20, // [20:20] is the sub-list for method input_type
-	20, // [20:20] is the sub-list for extension type_name
-	20, // [20:20] is the sub-list for extension extendee
-	0,  // [0:20] is the sub-list for field type_name
+	6,  // 0: licet.fsm.v1.PutPool.pool:type_name -> licet.fsm.v1.Pool
+	0,  // 1: licet.fsm.v1.PutPools.pools:type_name -> licet.fsm.v1.PutPool
+	4,  // 2: licet.fsm.v1.MoveSeats.moves:type_name -> licet.fsm.v1.SeatMove
+	9,  // 3: licet.fsm.v1.Pool.products:type_name -> licet.fsm.v1.PoolProduct
+	10, // 4: licet.fsm.v1.Pool.restriction:type_name -> licet.fsm.v1.Restriction
+	7,  // 5: licet.fsm.v1.Pool.seats:type_name -> licet.fsm.v1.OwnSeat
+	12, // 6: licet.fsm.v1.Pool.limits:type_name -> licet.fsm.v1.Limit
+	8,  // 7: licet.fsm.v1.OwnSeat.values:type_name -> licet.fsm.v1.SeatValue
+	10, // 8: licet.fsm.v1.PoolProduct.restriction:type_name -> licet.fsm.v1.Restriction
+	11, // 9: licet.fsm.v1.PoolProduct.reservations:type_name -> licet.fsm.v1.Reservation
+	10, // 10: licet.fsm.v1.PoolProduct.borrow_restriction:type_name -> licet.fsm.v1.Restriction
+	16, // 11: licet.fsm.v1.PoolChanged.pool:type_name -> licet.fsm.v1.PoolRecord
+	14, // 12: licet.fsm.v1.PoolChanged.use:type_name -> licet.fsm.v1.PoolUse
+	15, // 13: licet.fsm.v1.PoolUse.products:type_name -> licet.fsm.v1.ProductUse
+	6,  // 14: licet.fsm.v1.PoolRecord.pool:type_name -> licet.fsm.v1.Pool
+	22, // 15: licet.fsm.v1.PoolRecord.stock:type_name -> licet.fsm.v1.Stock
+	23, // 16: licet.fsm.v1.PoolRecord.watch:type_name -> licet.fsm.v1.Watch
+	24, // 17: licet.fsm.v1.UsageRecord.denials:type_name -> licet.fsm.v1.Quantity
+	21, // 18: licet.fsm.v1.PutShare.share:type_name -> licet.fsm.v1.ShareRecord
+	24, // 19: licet.fsm.v1.ShareRecord.areas:type_name -> licet.fsm.v1.Quantity
+	24, // 20: licet.fsm.v1.ShareRecord.products:type_name -> licet.fsm.v1.Quantity
+	21, // [21:21] is the sub-list for method output_type
+	21, // [21:21] is the sub-list for method input_type
+	21, // [21:21] is the sub-list for extension type_name
+	21, // [21:21] is the sub-list for extension extendee
+	0,  // [0:21] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_pool_proto_init() }
@@ -2322,15 +2372,15 @@ func file_fsm_fsmpb_pool_proto_init() {
 	file_fsm_fsmpb_quantity_proto_init()
 	file_fsm_fsmpb_stock_proto_init()
 	file_fsm_fsmpb_watch_proto_init()
-	file_fsm_fsmpb_pool_proto_msgTypes[5].OneofWrappers = []any{}
 	file_fsm_fsmpb_pool_proto_msgTypes[6].OneofWrappers = []any{}
+	file_fsm_fsmpb_pool_proto_msgTypes[7].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_pool_proto_rawDesc), len(file_fsm_fsmpb_pool_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   21,
+			NumMessages:   22,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

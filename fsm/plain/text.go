@@ -98,3 +98,6 @@ func Lower(s string) string {
 	}
 	return s
 }
+
+// MaxPoolsAtOnce is how many pools one request can create or change (rule P12).
+const MaxPoolsAtOnce = 200

@@ -250,6 +250,8 @@ const (
 	RestoresKeepContracts Change = OfEntitlements
 	// BorrowsSurviveReductions lets as many borrowed seats be extended as a reduced contract still grants (C4).
 	BorrowsSurviveReductions Change = OfEntitlements
+	// PoolsChangeTogether adds the command PutPools (P12).
+	PoolsChangeTogether Change = OfEntitlements
 	// SuspensionsHaveTimes ignores a suspension or resumption that a later one has overtaken (M8).
 	SuspensionsHaveTimes Change = OfEntitlements
 )

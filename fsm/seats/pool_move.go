@@ -29,36 +29,14 @@ func (s *State) MoveSeats(cmd *fsmpb.MoveSeats) (fsmpb.Result, *fsmpb.Refusal) {
 	if refusal != nil {
 		return nil, refusal
 	}
-	// Whether a pool may grow depends on the changes before it, so try them all on a copy.
-	trial := s.fork()
-	trial.Command = s.Command
-	for _, put := range puts {
-		tried := new(fsmpb.Outcome)
-		trial.definePool(tried, put)
-		if tried.Refusal != nil {
-			return nil, tried.Refusal
+	return s.allOrNone(func(s *State, b *poolBatch) *fsmpb.Refusal {
+		for _, put := range puts {
+			if refusal := b.add(s, put, s.definePool); refusal != nil {
+				return refusal
+			}
 		}
-	}
-	done := new(fsmpb.BulkDone)
-	whole := s.Recorder.Out
-	var serve []func()
-	for _, put := range puts {
-		item := new(fsmpb.Outcome)
-		before := s.PoolVersion(put.Pool.Name)
-		s.Recorder.SwitchTo(item)
-		serve = append(serve, s.definePool(item, put))
-		item.Before, item.After = store.Difference(before, s.PoolVersion(put.Pool.Name))
-		done.Outcomes = append(done.Outcomes, item)
-	}
-	// Serve the queues last. Otherwise a shared pool would take the seats before their new pool has them.
-	for i, item := range done.Outcomes {
-		s.Recorder.SwitchTo(item)
-		serve[i]()
-	}
-	// The offers are recorded in the last pool's outcome, because readers of a bulk look only at its items.
-	s.ServeQueues()
-	s.Recorder.SwitchTo(whole)
-	return &fsmpb.Outcome_Bulk{Bulk: done}, nil
+		return nil
+	})
 }
 
 // planMoves returns the new definitions of the pools. Those that shrink come first, to make room.

@@ -179,7 +179,9 @@ func (s *State) FinishCommand(o *fsmpb.Outcome, body *fsmpb.Body) {
 			o.Result = s.ticketResult(t)
 		}
 	}
-	if body.GetPutPool() == nil && body.GetActivatePool() == nil && body.GetMoveSeats() == nil {
+	switch body.GetKind().(type) {
+	case *fsmpb.Body_PutPool, *fsmpb.Body_PutPools, *fsmpb.Body_ActivatePool, *fsmpb.Body_MoveSeats:
+	default:
 		return
 	}
 	for _, item := range append(slices.Clip(o.GetBulk().GetOutcomes()), o) {

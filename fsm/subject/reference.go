@@ -92,7 +92,7 @@ func referenceOf(d Decision) Reference {
 		ref.Lease = x.Lease
 	}
 	for _, f := range o.GetRefusal().GetFacts() {
-		if f.Name == "pool" {
+		if f.Name == "pool" || f.Name == "definition" {
 			ref.setPoolAndUser(f.GetText(), ref.User)
 		}
 	}

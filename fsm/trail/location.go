@@ -27,7 +27,7 @@ type Location struct {
 	actor string
 	// anywhere makes the location belong to every customer.
 	anywhere bool
-	// items holds the locations of the commands and outcomes of a bulk.
+	// items holds the locations of the commands and outcomes of a bulk, and of the pools of a PutPools.
 	items map[proto.Message]Location
 }
 
@@ -117,6 +117,12 @@ func locationOf(row uint64, body *fsmpb.Body, o *fsmpb.Outcome) Location {
 	} else if items := body.GetBulk().GetItems(); items != nil {
 		loc.items = itemLocations(row, items, nil)
 	}
+	for _, put := range body.GetPutPools().GetPools() {
+		if loc.items == nil {
+			loc.items = map[proto.Message]Location{}
+		}
+		loc.items[put] = Location{Row: row, Customer: o.ActorCustomer, Contract: put.GetPool().GetContract()}
+	}
 	return loc
 }
 
@@ -148,7 +154,7 @@ func (loc *Location) ofPart(part proto.Message) *Location {
 		}
 	case *fsmpb.DormantAccounts:
 		return &Location{Row: loc.Row, Serial: x.Serial}
-	case *fsmpb.Body, *fsmpb.Outcome:
+	case *fsmpb.Body, *fsmpb.Outcome, *fsmpb.PutPool:
 		if item, ok := loc.items[part]; ok {
 			return &item
 		}
@@ -242,8 +248,15 @@ func (w *Write) Within(b *fsmpb.Belongings) *Write {
 	if bulk := o.GetBulk(); bulk != nil {
 		bulk.Outcomes = filterParts(b, &at, bulk.Outcomes)
 	}
+	if puts := body.GetPutPools(); puts != nil {
+		puts.Pools = filterParts(b, &at, puts.Pools)
+		if o.Refusal != nil {
+			// The facts may be about another customer's pool.
+			o.Refusal.Facts = nil
+		}
+	}
 	o.SeatChanges = filterParts(b, &at, o.SeatChanges)
-	if !at.belongsTo(b) && len(o.GetBulk().GetOutcomes()) == 0 {
+	if !at.belongsTo(b) && len(o.GetBulk().GetOutcomes())+len(body.GetPutPools().GetPools()) == 0 {
 		// The command is not the customer's, so keep only its effects on the customer's seats and accounts.
 		dormant := filterParts(b, &at, o.GetExpired().GetDormant())
 		body = nil

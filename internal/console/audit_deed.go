@@ -53,6 +53,10 @@ var deeds = []deed{
 	{kind: "admit_vendor", verb: "added/add", what: "the vendor {name|result.name}"},
 	{kind: "rename_vendor", verb: "renamed/rename", what: "the vendor {name} to {to}"},
 	{kind: "remove_vendor", verb: "removed/remove", what: "the vendor {name}"},
+	{
+		kind: "change_customer", when: "result.event_ignored", verb: "sent/send",
+		what: "an outdated suspension or resumption for the customer {customer}, which was ignored",
+	},
 	// The numbers are those of fsmpb.CustomerState.
 	{kind: "change_customer", when: "state=2", verb: "suspended/suspend", what: "the customer {customer}"},
 	{kind: "change_customer", when: "state=1", verb: "resumed/resume", what: "the customer {customer}"},
@@ -131,6 +135,7 @@ var deeds = []deed{
 	{kind: "put_pool", when: "create", verb: "created/create", what: thePool + "[ of size {pool.size}] from {contract:pool.contract}"},
 	{kind: "put_pool", when: "changes", verb: "changed/change", what: thePool},
 	{kind: "put_pool", verb: "saved/save", what: thePool},
+	{kind: "put_pools", verb: "applied/apply", what: "pool definitions"},
 	{kind: "activate_pool", when: "active", verb: "activated/activate", what: "{pool:pool}", tellsAll: true},
 	{kind: "activate_pool", verb: "deactivated/deactivate", what: "{pool:pool}", tellsAll: true},
 	{kind: "delete_pool", verb: "deleted/delete", what: "{pool:pool}"},

@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 	"io"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -37,13 +38,13 @@ func Customer() *cli.Command {
 			Flags: command.WriteFlags(&cli.StringFlag{
 				Name:  "contact",
 				Usage: "tell users to contact `WHOM`, such as an e-mail address (default: the setting operator_address)",
-			}),
+			}, eventTimeFlag()),
 			About: "licet denies the customer's checkouts and logins at once. Running programs lose their seats when\n" +
 				"their leases expire. Borrowed seats keep working, and keep counting.",
 		}.Command(),
 		command.Verb{
 			Name: "resume", Usage: "let a suspended customer use its licenses again", Args: name,
-			Flags: command.WriteFlags(), Run: customerResume, New: true,
+			Flags: command.WriteFlags(eventTimeFlag()), Run: customerResume, New: true,
 		}.Command(),
 		command.Verb{
 			Name: "export", Usage: "export a customer's data, as JSON", Args: name, Run: customerExport, New: true,
@@ -135,29 +136,72 @@ func customerUpdate(s *command.Session) error {
 	})
 }
 
+func eventTimeFlag() cli.Flag {
+	return &cli.StringFlag{
+		Name:  "event-time",
+		Usage: "the `TIME` of the shop's event, such as 2026-12-31T18:00:00Z; licet ignores an overtaken event",
+	}
+}
+
+// eventTime returns the value of --event-time, or nil. A date alone can't put the events of one day in order.
+func eventTime(s *command.Session) (*time.Time, error) {
+	if !s.IsSet("event-time") {
+		return nil, nil
+	}
+	at, err := time.Parse(time.RFC3339, s.String("event-time"))
+	if err != nil {
+		return nil, s.Usagef("--event-time: %.40q is not a time such as 2026-12-31T18:00:00Z", s.String("event-time"))
+	}
+	return &at, nil
+}
+
+// unlessIgnored prints the confirmation of a suspension or resumption, or says that a later event has overtaken it.
+func unlessIgnored(confirm func(*command.Page, apiv1.Customer)) func(*command.Page, apiv1.Customer) {
+	return func(p *command.Page, x apiv1.Customer) {
+		if !x.EventIgnored || x.EventTime == nil {
+			confirm(p, x)
+			return
+		}
+		p.Line("Customer %s stays %s, because the event of %s has overtaken this one.",
+			command.Clean(x.Name), command.Clean(x.State), x.EventTime.Format(time.RFC3339Nano))
+		p.Line("To make the change anyway, run the command without --event-time.")
+	}
+}
+
 func customerSuspend(s *command.Session) error {
 	if s.IsSet("contact") && s.String("contact") == "" {
 		return s.Usagef("--contact is empty")
 	}
-	send := func(ctx context.Context, c *client.Client) (*customerAnswer, error) {
-		return c.SuspendCustomer(ctx, s.Args[0], apiv1.CustomerSuspension{Contact: s.String("contact")})
+	at, err := eventTime(s)
+	if err != nil {
+		return err
 	}
-	return command.ChangeAndPrint(s, send, func(p *command.Page, x apiv1.Customer) {
+	send := func(ctx context.Context, c *client.Client) (*customerAnswer, error) {
+		return c.SuspendCustomer(ctx, s.Args[0], apiv1.CustomerSuspension{Contact: s.String("contact"), EventTime: at})
+	}
+	return command.ChangeAndPrint(s, send, unlessIgnored(func(p *command.Page, x apiv1.Customer) {
 		p.Done("suspend", "customer %s", x.Name)
 		p.Line("%s\n%s", noun.SuspendedSeats, command.Clean(noun.WhomToContact(x)))
 		if x.VendorContact == "" {
 			p.Line("To have them contact you instead, run the command again with --contact.")
 		}
-	})
+	}))
 }
 
 func customerResume(s *command.Session) error {
+	at, err := eventTime(s)
+	if err != nil {
+		return err
+	}
 	send := func(ctx context.Context, c *client.Client) (*customerAnswer, error) {
+		if at != nil {
+			return c.ResumeCustomerAt(ctx, s.Args[0], *at)
+		}
 		return c.ResumeCustomer(ctx, s.Args[0])
 	}
-	return command.ChangeAndPrint(s, send, func(p *command.Page, x apiv1.Customer) {
+	return command.ChangeAndPrint(s, send, unlessIgnored(func(p *command.Page, x apiv1.Customer) {
 		p.Done("resume", "customer %s", x.Name)
-	})
+	}))
 }
 
 func customerExport(s *command.Session) error {

@@ -459,10 +459,16 @@ func showMade(s *command.Session, p *command.Page, x apiv1.Token) {
 	}
 	var all apiv1.AuditList
 	actor := "token-" + noun.Number(x.ID)
-	for _, kind := range []string{"create_token", "put_webhook", "create_instance", "put_pool", "put_share", "note_access"} {
+	for _, kind := range []string{
+		"create_token", "put_webhook", "create_instance", "put_pool", "put_pools", "put_share", "note_access",
+	} {
 		a, err := command.Read(s, func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.AuditList], error) {
 			return c.SearchAudit(s.Ctx(), client.AuditPage{Actor: actor, Kind: kind, Outcome: "ok"})
 		})
+		if client.CodeOf(err) == apiv1.CodeBadRequest {
+			// An older node doesn't know this kind.
+			continue
+		}
 		if err != nil {
 			if x.Customer == "" {
 				s.Note("`licet audit list --actor %s` shows what was created with the token", actor)

@@ -18,6 +18,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/offline/poolfile"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/internal/noun"
 	"github.com/licet/licet/internal/pooldef"
 )
@@ -37,9 +38,8 @@ func applyVerb() *cli.Command {
 			"`licet pool example` explains every field.\n\n" +
 			"A new pool is active immediately. A pool that already matches its file is not changed, and\n" +
 			"pools without a file are not deleted.\n\n" +
-			"licet validates each file before it changes anything, but it can't tell in advance whether\n" +
-			"several pools together need more seats than the contract has. In that case it stops at the\n" +
-			"first pool that doesn't fit.",
+			"Either all pools change or none does, and one pool can take the seats that another gives up.\n" +
+			"--dry-run checks the files together in the same way.",
 	}.Command()
 }
 
@@ -143,11 +143,101 @@ func applySteps(s *command.Session, c *client.Client, steps []*step) error {
 		}
 		noteUnknownGroups(s, c, cmp.Or(x.current, new(apiv1.Pool)).Definition, x.wanted)
 	}
+	slices.SortStableFunc(steps, func(a, b *step) int { return cmp.Compare(a.turn(), b.turn()) })
+	changing := slices.DeleteFunc(slices.Clone(steps), func(x *step) bool { return x.result == nil && x.waits == nil })
+	if len(changing) == 0 || len(changing) == 1 && changing[0].current != nil {
+		// At most one write is needed anyway.
+		return applyInTurn(s, c, steps)
+	}
+	losses, err := applyTogether(s, c, changing)
+	if err == nil {
+		return printSteps(s, steps, losses...)
+	}
+	reason := whyNotTogether(err)
+	if reason == "" {
+		return blameAmong(changing, err)
+	}
+	if len(changing) > 1 {
+		s.Note("%s, so licet checks and changes the pools one by one. If one of them fails, "+
+			"the earlier ones stay changed", reason)
+	}
+	return applyInTurn(s, c, steps)
+}
+
+var errTooManyPools = fmt.Errorf("more than %d pools change", plain.MaxPoolsAtOnce)
+
+// applyTogether sends all steps in one request (rule P12), and returns what a dry run says that other pools would lose.
+func applyTogether(s *command.Session, c *client.Client, steps []*step) ([]apiv1.PoolLoss, error) {
+	if len(steps) > plain.MaxPoolsAtOnce {
+		return nil, errTooManyPools
+	}
+	var items []apiv1.PoolBatchItem
+	for _, x := range steps {
+		item := apiv1.PoolBatchItem{Definition: x.wanted, Create: x.current == nil}
+		if x.current != nil {
+			item.Revision = x.current.Revision
+		}
+		items = append(items, item)
+	}
+	ctx := s.Ctx()
+	if s.Bool("dry-run") {
+		ctx = client.WithDryRun(ctx)
+	}
+	a, err := c.ApplyPools(ctx, items...)
+	if err != nil {
+		return nil, err
+	}
+	if len(a.Value.Pools) != len(steps) {
+		return nil, fmt.Errorf("the node's response has %d pools instead of %d", len(a.Value.Pools), len(steps))
+	}
+	for i, x := range steps {
+		x.result = &client.Answer[apiv1.PoolChange]{Value: a.Value.Pools[i]}
+		x.waits = nil
+	}
+	return a.Value.Losses, nil
+}
+
+// whyNotTogether explains an error that only rules out sending the steps in one request. It returns "" for others.
+func whyNotTogether(err error) string {
+	if errors.Is(err, errTooManyPools) {
+		return err.Error()
+	}
+	e, ok := errors.AsType[*client.Error](err)
+	if !ok {
+		return ""
+	}
+	_, hasLimit := e.Facts["limit"]
+	switch {
+	case e.Code == apiv1.CodeRouteNotFound:
+		return "the node runs an older version"
+	case e.Code == apiv1.CodeUnsupported:
+		return "the cluster's upgrade is not finalised yet"
+	case e.Code == apiv1.CodeBodyTooLarge, e.Code == apiv1.CodeInvalid && hasLimit:
+		return "the files are too large for one request"
+	}
+	return ""
+}
+
+// blameAmong names the file because of which the cluster has rejected all steps.
+func blameAmong(steps []*step, err error) error {
+	e, ok := errors.AsType[*client.Error](err)
+	for _, x := range steps {
+		if ok && e.Facts["definition"] == apiv1.Text(x.wanted.Name) {
+			if len(steps) > 1 {
+				e.Detail += " This takes the other files into account. No pool was changed."
+			}
+			return x.blame(err)
+		}
+	}
+	return unfinished(err, 0)
+}
+
+// applyInTurn sends a request for each step, and stops at the first that fails.
+func applyInTurn(s *command.Session, c *client.Client, steps []*step) error {
 	mayFreeSeats := slices.ContainsFunc(steps, func(x *step) bool { return x.result != nil && x.current != nil })
 	if i := slices.IndexFunc(steps, func(x *step) bool { return x.waits != nil }); i >= 0 && !mayFreeSeats {
 		return steps[i].blame(steps[i].waits)
 	}
-	slices.SortStableFunc(steps, func(a, b *step) int { return cmp.Compare(a.turn(), b.turn()) })
 	if s.Bool("dry-run") {
 		return printSteps(s, steps)
 	}
@@ -185,7 +275,7 @@ func (x *step) try(ctx context.Context, c *client.Client) error {
 	}
 	a, err := x.send(client.WithDryRun(ctx), c)
 	switch code := client.CodeOf(err); {
-	case code == apiv1.CodeContractExhausted, code == apiv1.CodeShareExceeded:
+	case code == apiv1.CodeContractExhausted, code == apiv1.CodeShareExceeded, code == apiv1.CodeContractInUse:
 		x.waits = err
 	case err != nil:
 		return err
@@ -254,7 +344,7 @@ type applied struct {
 	Changes []noun.Change `json:"changes,omitempty"`
 }
 
-func printSteps(s *command.Session, steps []*step) (err error) {
+func printSteps(s *command.Session, steps []*step, losses ...apiv1.PoolLoss) (err error) {
 	a := &client.Answer[[]*step]{Value: steps}
 	a.DryRun = s.Bool("dry-run")
 	list := []applied{}
@@ -276,6 +366,9 @@ func printSteps(s *command.Session, steps []*step) (err error) {
 	return command.PrintAnswer(s, a, func(p *command.Page, steps []*step) {
 		for _, x := range steps {
 			x.show(p)
+		}
+		if lines := noun.Losses(losses); len(lines) > 0 {
+			p.Paragraph("%s", strings.Join(lines, "\n"))
 		}
 	})
 }

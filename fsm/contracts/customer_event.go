@@ -1,0 +1,51 @@
+package contracts
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/licet/licet/fsm/fsmpb"
+)
+
+// maxEventLeadMs is how far a shop's clock may be ahead of the cluster's. An event with a later time would make licet
+// ignore all real events until then.
+const maxEventLeadMs = 5 * 60 * 1000
+
+// CheckEventTime validates the time of the event behind a suspension or resumption (rule M8).
+func (t *Tables) CheckEventTime(cmd *fsmpb.ChangeCustomer) error {
+	switch state := RequestedState(cmd); {
+	case cmd.EventMs == 0:
+	case cmd.EventMs < 0, state != Active && state != Suspended:
+		return errors.New("event_time: it must be after 1970, and belong to a suspension or resumption")
+	case cmd.EventMs > t.Now.WallMs+maxEventLeadMs:
+		format := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
+		return fmt.Errorf("event_time: %s is more than 5 minutes after the cluster's time, %s; "+
+			"check the time zone, or send the request once the event has happened",
+			format(cmd.EventMs), format(t.Now.WallMs))
+	}
+	return nil
+}
+
+// LastEventMs returns the time of the event that the customer's state comes from, or 0.
+func (x *Customer) LastEventMs() int64 { return cmp.Or(x.EventMs, x.ChangedMs) }
+
+// PlaceEvent returns the time of a command that sets a customer's state, and whether a later event has overtaken the
+// command (rule M8).
+func (t *Tables) PlaceEvent(x *Customer, cmd *fsmpb.ChangeCustomer) (ms int64, overtaken bool) {
+	last := x.LastEventMs()
+	if last > t.Now.WallMs+2*maxEventLeadMs {
+		// The cluster's clock was wrong, and has been set back since (rule D5).
+		last = 0
+	}
+	switch cmd.EventMs {
+	case 0:
+		// A command without a time comes after all known events, even if the shop's clock is ahead.
+		return max(t.Now.WallMs, last+1), false
+	case last:
+		// The order of arrival must not matter, so the resumption wins: the customer has probably paid.
+		return last, x.State == Active && RequestedState(cmd) == Suspended
+	}
+	return cmd.EventMs, cmd.EventMs < last
+}
