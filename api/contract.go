@@ -91,6 +91,15 @@ func (s *service) putContract(c *call) (*answer, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the contract accepted at index %d: %w", o.Index, err)
 	}
+	if x.Revision != accepted.Doc.Revision {
+		// The cluster has only noted the dates of an overtaken revision.
+		current := x.Revision
+		if stored := v.ContractNamed(x.Id); stored != nil {
+			current = v.TopRevision(stored)
+		}
+		return nil, refusal(refusals.New(refusals.RevisionStale,
+			"contract", x.Id, "revision", accepted.Doc.Revision, "current", current))
+	}
 	if now, found := v.Contract(accepted.Key()); found && now.Document == accepted.Document {
 		// The same document may have been stored earlier, with a binding.
 		accepted = now.Contract

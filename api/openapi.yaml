@@ -9185,7 +9185,7 @@ components:
         dropped:
           type: array
           items: {type: integer, format: uint64, minimum: 1}
-          description: The pending revisions that this revision replaced. Only returned by an import.
+          description: The pending or running renewals that this revision replaced. Only returned by an import.
           x-go-type-skip-optional-pointer: true
         losses:
           type: array

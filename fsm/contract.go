@@ -28,21 +28,26 @@ func (s *State) putContract(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
 	if o.Refusal != nil {
 		return
 	}
+	backlog := s.BacklogWith(present, next)
 	var dropped []uint64
 	switch {
 	case exists && s.contracts().RepeatsRevision(last, next):
 		o.Result = s.accounts().ContractResult(last)
 		return
-	case cmd.Waits && exists && s.Follows(rules.RenewalsSurviveRevisions):
-		dropped, o.Refusal = s.placeRevision(present, next)
+	case s.IsOvertaken(present, next), cmd.Waits && exists && s.Follows(rules.RenewalsSurviveRevisions):
+		dropped, o.Refusal = s.placeRevision(present, next, backlog)
 		if o.Refusal != nil {
 			return
 		}
+		// If higher revisions have replaced an overtaken one, the result is the revision in force.
+		stored := s.ContractNamed(next.Key())
+		next = cmp.Or(stored.Find(next.Document), stored)
 	case cmd.Waits && exists && s.contracts().CanWaitForStart(present, next):
 		s.contracts().SetNextRevision(present, next)
 	default:
 		s.replaceContract(present, next)
 	}
+	s.contracts().SetBacklog(next.Key(), backlog)
 	if exists && s.seats().Recorder.Out != nil {
 		o.Before, o.After = store.Difference(last.Version(), next.Version())
 	}
@@ -69,6 +74,12 @@ func (s *State) vetRevision(
 	if refusal == nil {
 		refusal = s.contracts().CheckRevision(last, next, replacesRevoked)
 	}
+	switch {
+	case s.IsOvertaken(present, next):
+		last, refusal = present, s.contracts().CheckOvertaken(present, next)
+	case refusal.GetCode() == string(refusals.RevisionStale) && s.Follows(rules.RevisionsMayArriveLate):
+		refusal = s.RefuseLower(present, next)
+	}
 	// A revision for another customer would take the pools, people and history along (rule M2).
 	if refusal == nil && present != nil && s.tokens().SeparatesCustomers(present.Customer(), s.CustomerFor(next)) {
 		refusal = refusals.New(refusals.CustomerDiffers, "what", "Contract "+next.Key())
@@ -76,54 +87,46 @@ func (s *State) vetRevision(
 	return last, refusal
 }
 
-// placeRevision puts next into force, or among the pending revisions (rule C3). It returns the
-// numbers of the pending revisions that next replaces.
-func (s *State) placeRevision(present, next *contracts.Contract) (dropped []uint64, refusal *fsmpb.Refusal) {
-	pending := !present.HasEnded(s.Now) && s.Now.WallMs < next.StartMs()
-	var earlier, later []*contracts.Contract
-	// before is the revision that next takes over from, or whose place it takes.
-	before := present
-	for _, w := range present.Waiting() {
-		switch {
-		case w.Doc.Revision == next.Doc.Revision:
-			before = w
-		case w.StartMs() > next.StartMs() && contracts.RenewalSurvives(w, before, next):
-			later = append(later, w)
-		case w.StartMs() < next.StartMs() && pending:
-			earlier = append(earlier, w)
-			before = w
-		default:
-			dropped = append(dropped, w.Doc.Revision)
-			if w.StartMs() == next.StartMs() {
-				before = w
-			}
+// placeRevision puts next into force, or among the pending revisions (rule C3). It returns the numbers of the
+// renewals that next cancels. backlog includes next.
+func (s *State) placeRevision(
+	present, next *contracts.Contract, backlog *fsmpb.Backlog,
+) (dropped []uint64, refusal *fsmpb.Refusal) {
+	first, stays := contracts.Schedule(present, next, s.Now)
+	if s.IsOvertaken(present, next) {
+		first, refusal = s.contracts().InTurn(present, next, backlog)
+		if refusal != nil {
+			return nil, refusal
 		}
+		stays = first.Document == present.Document
 	}
-	if !pending {
-		next.Next = contracts.LinkRevisions(later)
-		s.replaceContract(present, next)
-		return dropped, nil
-	}
-	if len(earlier)+len(later) >= contracts.MaxWaiting {
+	if len(first.Waiting()) > contracts.MaxWaiting {
 		return nil, refusals.BadInput(fmt.Errorf("contract %s has reached its limit of %d pending revisions; "+
 			"apply this one after the first of them has started", next.Key(), contracts.MaxWaiting))
 	}
-	inOrder := slices.Concat(earlier, []*contracts.Contract{next}, later)
-	s.contracts().SetNextRevision(present, contracts.LinkRevisions(inOrder))
+	renewals := present.Waiting()
+	if s.Follows(rules.RevisionsMayArriveLate) && first.Precedes(present, s.Now) {
+		renewals = slices.Insert(renewals, 0, present)
+	}
+	kept := first
+	if stays {
+		kept = first.Next
+		s.contracts().SetNextRevision(present, kept)
+	} else {
+		s.replaceContract(present, first)
+	}
+	for _, x := range renewals {
+		if x.Doc.Revision != next.Doc.Revision && kept.Find(x.Document) == nil {
+			dropped = append(dropped, x.Doc.Revision)
+		}
+	}
 	return dropped, nil
 }
 
 // replaceContract puts next into force in place of old, which is nil for a new contract. next is a
 // new revision, or the same revision with a new signature.
 func (s *State) replaceContract(old, next *contracts.Contract) {
-	switch {
-	case next.TrialMs != 0:
-		// The trial has already begun.
-	case old != nil && old.TrialMs != 0:
-		next.BeginTrial(old.TrialMs)
-	default:
-		next.BeginTrial(max(s.Now.WallMs, next.StartMs()))
-	}
+	next.InheritTrial(old, s.Now.WallMs)
 	if len(next.Doc.Extra) > 0 {
 		next.ApplyExtras(s.Now.WallMs)
 	}
@@ -132,6 +135,7 @@ func (s *State) replaceContract(old, next *contracts.Contract) {
 		s.contracts().RememberHighestRevision(old, next)
 		s.keepFormer(old, next)
 		s.seats().CloseMonths(old, next)
+		next.Backlog = old.Backlog
 		next.Terms = old.Terms
 		if !next.Doc.Expiry.Equal(old.Doc.Expiry) || next.Doc.GraceDays != old.Doc.GraceDays {
 			next.Terms++

@@ -45,6 +45,9 @@ func (n *naiveTerms) load(x term, day int) (dropped []uint64) {
 	if waits {
 		kept = naiveTerms{old[0], x}
 	}
+	if !waits && x.expiry <= old[0].start && day < old[0].expiry {
+		dropped = append(dropped, old[0].revision)
+	}
 	for _, w := range old[1:] {
 		earlier := waits && w.start < x.start
 		if earlier || w.start == x.start {

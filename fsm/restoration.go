@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"crypto/ed25519"
 	"encoding/json"
 	"errors"
@@ -114,6 +115,7 @@ func (s *State) completeRestoration(c *fsmpb.Command, cmd *fsmpb.CompleteRestora
 //   - The present API tokens stay, so revoked ones stay revoked. Another cluster without a permanent
 //     operator token takes the backup's tokens instead.
 //   - The present records of hosted customers stay, so suspended and removed ones stay so.
+//   - Later revisions of contracts stay. So do later contracts, if the backup is the cluster's own (rule C3).
 //   - The cluster id and vendor keys stay, but keys that the backup has revoked are revoked too.
 //     Vendors that only the backup has are added. If the present state has revoked a contract's
 //     key, it must have the same or a higher revision to replace it, or Succeed fails (rule C2).
@@ -154,6 +156,9 @@ func (s *State) TakeOverFrom(present *View, r Restoration) error {
 		s.seats().ClearAPITokens()
 	}
 	s.contracts().CarryOverCustomers(present.CustomerTable.Rows.Values())
+	if !foreign && s.Follows(rules.RestoresKeepContracts) {
+		s.keepLaterContracts(present)
+	}
 	s.seats().DropAllAnchors()
 	s.seats().ExpireSightings(math.MaxInt64)
 	s.seats().ClearLogCursors()
@@ -237,7 +242,7 @@ func (s *State) mergeContract(old *contracts.Contract, present *View) error {
 		if ok && s.supersedes(current, old) {
 			// Keep the later revision, so that a backup can't bring back grants that the vendor has
 			// reduced.
-			s.replaceContract(old, store.Edit(current))
+			s.keepContract(old, current)
 		}
 		return nil
 	}
@@ -252,14 +257,33 @@ func (s *State) mergeContract(old *contracts.Contract, present *View) error {
 	case noReplacement:
 		return fmt.Errorf("contract %s is not signed by a vendor of this cluster: %w", old.Key(), err)
 	case current.Document != old.Document:
-		s.replaceContract(old, store.Edit(current))
+		s.keepContract(old, current)
 	}
 	return nil
 }
 
-// supersedes reports whether c has a later revision than old, signed by a key in force.
+// supersedes reports whether c has a revision that old lacks, and is signed by a key in force.
 func (s *State) supersedes(c, old *contracts.Contract) bool {
-	return s.TopRevision(c) > s.TopRevision(old) && !s.SignerRevoked(c)
+	newer := cmp.Or(
+		cmp.Compare(s.TopRevision(c), s.TopRevision(old)),
+		cmp.Compare(old.MissingRevisions(), c.MissingRevisions()))
+	return newer > 0 && !s.SignerRevoked(c)
+}
+
+// keepContract puts a contract of the present state in place of the backup's, which may be nil.
+func (s *State) keepContract(old, current *contracts.Contract) {
+	s.replaceContract(old, store.Edit(current))
+	s.contracts().SetBacklog(current.Key(), current.Backlog)
+}
+
+// keepLaterContracts keeps the contracts that the backup lacks. Otherwise a restore would lose purchases, and let
+// trials and refunded orders be loaded again.
+func (s *State) keepLaterContracts(present *View) {
+	for _, c := range present.contractsAndShelved() {
+		if _, known := s.ContractOrShelved(c.Key()); !known && c.Own == nil {
+			s.keepContract(nil, c)
+		}
+	}
 }
 
 // skipIDs advances the counters past every id that could have been issued in ms milliseconds.

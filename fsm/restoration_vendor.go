@@ -89,15 +89,20 @@ func (s *State) mergeShelf(present *View) {
 		c, err := s.contracts().ContractFromRecord(r.(*fsmpb.ContractRecord))
 		return err != nil || c.Key() != x.Contract.Key()
 	})
-	held := present.ContractTable.Rows.Values()
-	for _, x := range present.ShelfTable.Rows.Values() {
-		held = append(held, x.Contract)
-	}
-	for _, c := range held {
+	for _, c := range present.contractsAndShelved() {
 		if s.VendorRemovedRefusal(c.Vendor) != nil {
 			s.contracts().ShelveContract(c)
 		}
 	}
+}
+
+// contractsAndShelved returns all contracts, including those of removed vendors.
+func (t *tables) contractsAndShelved() []*contracts.Contract {
+	all := t.ContractTable.Rows.Values()
+	for _, x := range t.ShelfTable.Rows.Values() {
+		all = append(all, x.Contract)
+	}
+	return all
 }
 
 // verifyAgain checks a backup's contract against the present keys of its vendor.

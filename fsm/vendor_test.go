@@ -117,8 +117,10 @@ func TestVendorsModel(t *testing.T) {
 			},
 			"sell": func(t *rapid.T) {
 				by, n := key.Draw(t, "by"), rapid.Uint64Range(1, 4).Draw(t, "revision")
-				if expect(contractBody(mustSign(t, testContract("acme", n, primaryUsers(1)), keys[by])),
-					signs(by) && n >= revision[owner[by]]) {
+				o := r.do(contractBody(mustSign(t, testContract("acme", n, primaryUsers(1)), keys[by])))
+				inForce := signs(by) && n >= revision[owner[by]]
+				equal(t, "in force", o.GetContract().GetRevision() == n, inForce)
+				if inForce {
 					revision[owner[by]] = n
 				}
 			},

@@ -1640,7 +1640,7 @@ type Contract struct {
 	// Document The signed contract. Omitted in lists.
 	Document string `json:"document,omitempty"`
 
-	// Dropped The pending revisions that this revision replaced. Only returned by an import.
+	// Dropped The pending or running renewals that this revision replaced. Only returned by an import.
 	Dropped []uint64 `json:"dropped,omitempty"`
 
 	// Email The contract's contact address.

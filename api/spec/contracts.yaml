@@ -268,7 +268,7 @@ schemas:
       later: {type: array, items: NextRevision,
         description: "The pending revisions that follow `next`, sorted by start date."}
       dropped: {type: array, items: {type: integer, format: uint64, minimum: 1},
-        description: The pending revisions that this revision replaced. Only returned by an import.}
+        description: The pending or running renewals that this revision replaced. Only returned by an import.}
       losses:
         type: array
         items: PoolLoss

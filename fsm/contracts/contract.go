@@ -53,6 +53,8 @@ type Contract struct {
 	Next *Contract
 	// Highest is the highest revision that was in force, if a lower one has taken over from it.
 	Highest signedRevision
+	// Backlog is set while a lower revision has never arrived (rule C3).
+	Backlog *fsmpb.Backlog
 	// Former is the last revision with an earlier start, or nil. A clock setback may bring it back
 	// (rule D5).
 	Former *fsmpb.ContractRecord
@@ -155,6 +157,18 @@ func (c *Contract) BeginTrial(ms int64) {
 		doc.Expiry = end
 	}
 	c.Doc = doc
+}
+
+// InheritTrial sets the start of the trial of c, which replaces old at wall time ms. old is nil for a new contract.
+func (c *Contract) InheritTrial(old *Contract, ms int64) {
+	switch {
+	case c.TrialMs != 0:
+		// The trial has already begun.
+	case old != nil && old.TrialMs != 0:
+		c.BeginTrial(old.TrialMs)
+	default:
+		c.BeginTrial(max(ms, c.StartMs()))
+	}
 }
 
 // deadlines returns the contract's pending deadlines: the start of its next revision, its end, and the next

@@ -104,8 +104,9 @@ func (s *State) AssignCustomer(old, next *Contract) {
 		return
 	}
 	id := s.CustomerID(next.Doc.Customer)
-	if old != nil && s.IsHosted(old.Customer()) {
-		id = old.Customer()
+	// A contract that outlasts a restore has its customer already, who may have been renamed since.
+	if owner := cmp.Or(old, next).Customer(); s.IsHosted(owner) {
+		id = owner
 	}
 	next.Pooled = old != nil && old.Pooled
 	next.customer = ""

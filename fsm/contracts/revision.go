@@ -5,13 +5,18 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/store"
 )
 
 // signedRevision is a revision's number and the id of the key that signed it.
 type signedRevision struct {
 	Number uint64
 	signer string
+	// content tells a repeat from another document with the same number. Earlier rules leave it 0.
+	content uint64
 }
+
+func (c *Contract) contentHash() uint64 { return store.Hash64(signed.Payload(c.Document)) }
 
 // PriorRevision returns the revision against which next is checked, or nil for a new contract. A revision that the
 // cluster already has is checked against itself, so it can always be loaded or bound again. PriorRevision refuses
@@ -30,11 +35,11 @@ func (s *State) PriorRevision(present, next *Contract) (*Contract, *fsmpb.Refusa
 	if revision > highest.Number || s.VendorKeysOf(next.Vendor).Revoked(highest.signer) {
 		return s.revisionToExceed(present), nil
 	}
-	top := s.TopRevision(present)
-	if revision == highest.Number {
+	if revision == highest.Number && highest.content != next.contentHash() {
+		top := s.TopRevision(present)
 		return nil, refusals.New(refusals.RevisionConflict, "contract", next.Key(), "revision", revision, "next", top+1)
 	}
-	return nil, refusals.New(refusals.RevisionStale, "contract", next.Key(), "revision", revision, "current", top)
+	return nil, s.stale(present, next)
 }
 
 // CheckRevision checks that next may follow last, which is nil for a new contract (rule C3). With
@@ -101,7 +106,11 @@ func (s *State) RememberHighestRevision(old, next *Contract) {
 	if !s.Follows(rules.RenewalsSurviveRevisions) {
 		return
 	}
-	for _, h := range []signedRevision{old.Highest, {old.Doc.Revision, old.Signer}} {
+	replaced := signedRevision{Number: old.Doc.Revision, signer: old.Signer}
+	if s.Follows(rules.RevisionsMayArriveLate) {
+		replaced.content = old.contentHash()
+	}
+	for _, h := range []signedRevision{old.Highest, replaced} {
 		if h.Number > s.TopRevision(next) && !s.VendorKeysOf(next.Vendor).Revoked(h.signer) {
 			next.Highest = h
 		}

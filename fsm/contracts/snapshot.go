@@ -17,6 +17,7 @@ func (c *Contract) Message(*store.Encoder) (store.RecordKind, store.Message) {
 		TrialMs:  c.TrialMs,
 		LinesMs:  c.LinesMs,
 		Former:   c.Former,
+		Backlog:  c.Backlog,
 		Own:      c.Own,
 		Customer: c.customer,
 		Pooled:   c.Pooled,
@@ -29,6 +30,7 @@ func (c *Contract) Message(*store.Encoder) (store.RecordKind, store.Message) {
 // saveWaiting writes the waiting revisions and the highest one into a contract's record.
 func (c *Contract) saveWaiting(r *fsmpb.ContractRecord) {
 	r.Highest, r.HighestSigner = c.Highest.Number, c.Highest.signer
+	r.HighestContent = c.Highest.content
 	if c.Next == nil {
 		return
 	}
@@ -63,6 +65,7 @@ func (s *State) ContractFromRecord(r *fsmpb.ContractRecord) (*Contract, error) {
 	c.Terms = r.Terms
 	c.Ended = r.Ended
 	c.Former = r.Former
+	c.Backlog = r.Backlog
 	c.customer = r.Customer
 	c.Pooled = r.Pooled
 	c.Order = r.Order
@@ -78,7 +81,7 @@ func (s *State) ContractFromRecord(r *fsmpb.ContractRecord) (*Contract, error) {
 
 // loadWaiting reads what saveWaiting wrote.
 func (t *Tables) loadWaiting(c *Contract, r *fsmpb.ContractRecord) error {
-	c.Highest = signedRevision{r.Highest, r.HighestSigner}
+	c.Highest = signedRevision{r.Highest, r.HighestSigner, r.HighestContent}
 	if r.NextDocument == "" {
 		return nil
 	}

@@ -3,6 +3,7 @@ package contracts
 import (
 	"slices"
 
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -20,6 +21,48 @@ func (c *Contract) Waiting() (list []*Contract) {
 // CanWaitForStart reports whether next starts in the future, and present has not ended.
 func (s *State) CanWaitForStart(present, next *Contract) bool {
 	return !present.HasEnded(s.Now) && s.Now.WallMs < next.StartMs()
+}
+
+// Find returns the last revision that has a document, among c and those behind it, or nil.
+func (c *Contract) Find(document string) (found *Contract) {
+	for ; c != nil; c = c.Next {
+		if c.Document == document {
+			found = c
+		}
+	}
+	return found
+}
+
+// Precedes reports whether c expires before a renewal starts that has not yet expired itself.
+func (c *Contract) Precedes(renewal *Contract, now base.Clock) bool {
+	return c.Doc.Expiry.UnixMilli() <= renewal.StartMs() && now.Wall().Before(renewal.Doc.Expiry)
+}
+
+// Schedule adds next to present, which is nil for a new contract (rule C3). It returns a copy of the revision that
+// is then in force, with the pending ones behind it, and whether next is among those.
+func Schedule(present, next *Contract, now base.Clock) (first *Contract, pending bool) {
+	if present == nil {
+		return store.Edit(next), false
+	}
+	pending = !present.HasEnded(now) && now.WallMs < next.StartMs()
+	var earlier, later []*Contract
+	if pending {
+		earlier = append(earlier, present)
+	}
+	// before is the revision that next takes over from, or whose place it takes.
+	before := present
+	for _, w := range present.Waiting() {
+		switch {
+		case w.Doc.Revision == next.Doc.Revision, w.StartMs() == next.StartMs():
+			before = w
+		case w.StartMs() > next.StartMs() && RenewalSurvives(w, before, next):
+			later = append(later, w)
+		case w.StartMs() < next.StartMs() && pending:
+			earlier = append(earlier, w)
+			before = w
+		}
+	}
+	return LinkRevisions(slices.Concat(earlier, []*Contract{next}, later)), pending
 }
 
 // RenewalSurvives reports whether a renewal goes on waiting when next replaces before. It does unless the vendor

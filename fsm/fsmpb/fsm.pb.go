@@ -4909,6 +4909,12 @@ type ContractRecord struct {
 	// key that signed it.
 	Highest       uint64 `protobuf:"varint,31,opt,name=highest,proto3" json:"highest,omitempty"`
 	HighestSigner string `protobuf:"bytes,32,opt,name=highest_signer,json=highestSigner,proto3" json:"highest_signer,omitempty"`
+	// Set while a lower revision has never arrived.
+	Backlog *Backlog `protobuf:"bytes,33,opt,name=backlog,proto3" json:"backlog,omitempty"`
+	// A hash of the highest revision's payload, from revision 7 of the rules on.
+	HighestContent uint64 `protobuf:"fixed64,34,opt,name=highest_content,json=highestContent,proto3" json:"highest_content,omitempty"`
+	// For each product that a revision has reduced, the id of the last lease before that (rule C4).
+	ReducedAfter []*Quantity `protobuf:"bytes,35,rep,name=reduced_after,json=reducedAfter,proto3" json:"reduced_after,omitempty"`
 	// The id of the hosted customer, if the document has another of its names.
 	Customer string `protobuf:"bytes,190,opt,name=customer,proto3" json:"customer,omitempty"`
 	// True once a pool has drawn on the contract.
@@ -5040,6 +5046,27 @@ func (x *ContractRecord) GetHighestSigner() string {
 	return ""
 }
 
+func (x *ContractRecord) GetBacklog() *Backlog {
+	if x != nil {
+		return x.Backlog
+	}
+	return nil
+}
+
+func (x *ContractRecord) GetHighestContent() uint64 {
+	if x != nil {
+		return x.HighestContent
+	}
+	return 0
+}
+
+func (x *ContractRecord) GetReducedAfter() []*Quantity {
+	if x != nil {
+		return x.ReducedAfter
+	}
+	return nil
+}
+
 func (x *ContractRecord) GetCustomer() string {
 	if x != nil {
 		return x.Customer
@@ -5059,6 +5086,157 @@ func (x *ContractRecord) GetOrder() *Order {
 		return x.Order
 	}
 	return nil
+}
+
+// Backlog holds what a contract needs to accept a revision that a higher one has overtaken (rule C3).
+type Backlog struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The highest revision before the first number was skipped. No revision up to this one is accepted.
+	Floor uint64 `protobuf:"varint,1,opt,name=floor,proto3" json:"floor,omitempty"`
+	// The revision that was in force at the floor, and those that were pending behind it.
+	Base []*LoadedRevision `protobuf:"bytes,2,rep,name=base,proto3" json:"base,omitempty"`
+	// When the trial of the first revision in base began, or 0.
+	TrialMs int64 `protobuf:"varint,3,opt,name=trial_ms,json=trialMs,proto3" json:"trial_ms,omitempty"`
+	// The revisions above the floor, by number.
+	Loaded []*LoadedRevision `protobuf:"bytes,4,rep,name=loaded,proto3" json:"loaded,omitempty"`
+	// The highest number that was still missing when an earlier backlog was dropped, or 0.
+	Abandoned     uint64 `protobuf:"varint,5,opt,name=abandoned,proto3" json:"abandoned,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Backlog) Reset() {
+	*x = Backlog{}
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Backlog) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Backlog) ProtoMessage() {}
+
+func (x *Backlog) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
+func (*Backlog) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *Backlog) GetFloor() uint64 {
+	if x != nil {
+		return x.Floor
+	}
+	return 0
+}
+
+func (x *Backlog) GetBase() []*LoadedRevision {
+	if x != nil {
+		return x.Base
+	}
+	return nil
+}
+
+func (x *Backlog) GetTrialMs() int64 {
+	if x != nil {
+		return x.TrialMs
+	}
+	return 0
+}
+
+func (x *Backlog) GetLoaded() []*LoadedRevision {
+	if x != nil {
+		return x.Loaded
+	}
+	return nil
+}
+
+func (x *Backlog) GetAbandoned() uint64 {
+	if x != nil {
+		return x.Abandoned
+	}
+	return 0
+}
+
+type LoadedRevision struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Revision uint64                 `protobuf:"varint,1,opt,name=revision,proto3" json:"revision,omitempty"`
+	Document string                 `protobuf:"bytes,2,opt,name=document,proto3" json:"document,omitempty"`
+	Binding  string                 `protobuf:"bytes,3,opt,name=binding,proto3" json:"binding,omitempty"`
+	// When this revision or a higher one first arrived. It is 0 in a backlog's base.
+	LoadedMs      int64 `protobuf:"varint,4,opt,name=loaded_ms,json=loadedMs,proto3" json:"loaded_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LoadedRevision) Reset() {
+	*x = LoadedRevision{}
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LoadedRevision) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LoadedRevision) ProtoMessage() {}
+
+func (x *LoadedRevision) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LoadedRevision.ProtoReflect.Descriptor instead.
+func (*LoadedRevision) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *LoadedRevision) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *LoadedRevision) GetDocument() string {
+	if x != nil {
+		return x.Document
+	}
+	return ""
+}
+
+func (x *LoadedRevision) GetBinding() string {
+	if x != nil {
+		return x.Binding
+	}
+	return ""
+}
+
+func (x *LoadedRevision) GetLoadedMs() int64 {
+	if x != nil {
+		return x.LoadedMs
+	}
+	return 0
 }
 
 type InstanceRecord struct {
@@ -5094,7 +5272,7 @@ type InstanceRecord struct {
 
 func (x *InstanceRecord) Reset() {
 	*x = InstanceRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[32]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5106,7 +5284,7 @@ func (x *InstanceRecord) String() string {
 func (*InstanceRecord) ProtoMessage() {}
 
 func (x *InstanceRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[32]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5119,7 +5297,7 @@ func (x *InstanceRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstanceRecord.ProtoReflect.Descriptor instead.
 func (*InstanceRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{32}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *InstanceRecord) GetSerial() uint64 {
@@ -5278,7 +5456,7 @@ type WriteRecord struct {
 
 func (x *WriteRecord) Reset() {
 	*x = WriteRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[33]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5290,7 +5468,7 @@ func (x *WriteRecord) String() string {
 func (*WriteRecord) ProtoMessage() {}
 
 func (x *WriteRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[33]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5303,7 +5481,7 @@ func (x *WriteRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteRecord.ProtoReflect.Descriptor instead.
 func (*WriteRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{33}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *WriteRecord) GetSeq() uint64 {
@@ -5419,7 +5597,7 @@ type SnapshotHeader struct {
 
 func (x *SnapshotHeader) Reset() {
 	*x = SnapshotHeader{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[34]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5431,7 +5609,7 @@ func (x *SnapshotHeader) String() string {
 func (*SnapshotHeader) ProtoMessage() {}
 
 func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[34]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5444,7 +5622,7 @@ func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotHeader.ProtoReflect.Descriptor instead.
 func (*SnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{34}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *SnapshotHeader) GetIndex() uint64 {
@@ -5888,7 +6066,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"lastPosted\x12\x1d\n" +
 	"\n" +
 	"usage_from\x18\x0e \x01(\x03R\tusageFrom\x12*\n" +
-	"\x11remember_until_ms\x18d \x01(\x03R\x0frememberUntilMs\"\xa8\x04\n" +
+	"\x11remember_until_ms\x18d \x01(\x03R\x0frememberUntilMs\"\xbf\x05\n" +
 	"\x0eContractRecord\x12\x1a\n" +
 	"\bdocument\x18\x01 \x01(\tR\bdocument\x12\x14\n" +
 	"\x05terms\x18\x02 \x01(\x04R\x05terms\x12\x14\n" +
@@ -5902,10 +6080,24 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x03own\x18\xb4\x01 \x01(\v2\x16.licet.fsm.v1.OwnSeatsR\x03own\x122\n" +
 	"\x05later\x18\x1e \x03(\v2\x1c.licet.fsm.v1.ContractRecordR\x05later\x12\x18\n" +
 	"\ahighest\x18\x1f \x01(\x04R\ahighest\x12%\n" +
-	"\x0ehighest_signer\x18  \x01(\tR\rhighestSigner\x12\x1b\n" +
+	"\x0ehighest_signer\x18  \x01(\tR\rhighestSigner\x12/\n" +
+	"\abacklog\x18! \x01(\v2\x15.licet.fsm.v1.BacklogR\abacklog\x12'\n" +
+	"\x0fhighest_content\x18\" \x01(\x06R\x0ehighestContent\x12;\n" +
+	"\rreduced_after\x18# \x03(\v2\x16.licet.fsm.v1.QuantityR\freducedAfter\x12\x1b\n" +
 	"\bcustomer\x18\xbe\x01 \x01(\tR\bcustomer\x12\x17\n" +
 	"\x06pooled\x18\xbf\x01 \x01(\bR\x06pooled\x12*\n" +
-	"\x05order\x18\xc0\x01 \x01(\v2\x13.licet.fsm.v1.OrderR\x05order\"\xca\x04\n" +
+	"\x05order\x18\xc0\x01 \x01(\v2\x13.licet.fsm.v1.OrderR\x05order\"\xc0\x01\n" +
+	"\aBacklog\x12\x14\n" +
+	"\x05floor\x18\x01 \x01(\x04R\x05floor\x120\n" +
+	"\x04base\x18\x02 \x03(\v2\x1c.licet.fsm.v1.LoadedRevisionR\x04base\x12\x19\n" +
+	"\btrial_ms\x18\x03 \x01(\x03R\atrialMs\x124\n" +
+	"\x06loaded\x18\x04 \x03(\v2\x1c.licet.fsm.v1.LoadedRevisionR\x06loaded\x12\x1c\n" +
+	"\tabandoned\x18\x05 \x01(\x04R\tabandoned\"\x7f\n" +
+	"\x0eLoadedRevision\x12\x1a\n" +
+	"\brevision\x18\x01 \x01(\x04R\brevision\x12\x1a\n" +
+	"\bdocument\x18\x02 \x01(\tR\bdocument\x12\x18\n" +
+	"\abinding\x18\x03 \x01(\tR\abinding\x12\x1b\n" +
+	"\tloaded_ms\x18\x04 \x01(\x03R\bloadedMs\"\xca\x04\n" +
 	"\x0eInstanceRecord\x12\x16\n" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x1a\n" +
 	"\bcontract\x18\x02 \x01(\tR\bcontract\x12\x12\n" +
@@ -5967,7 +6159,7 @@ func file_fsm_fsmpb_fsm_proto_rawDescGZIP() []byte {
 	return file_fsm_fsmpb_fsm_proto_rawDescData
 }
 
-var file_fsm_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
+var file_fsm_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
 var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*Entry)(nil),                 // 0: licet.fsm.v1.Entry
 	(*Command)(nil),               // 1: licet.fsm.v1.Command
@@ -6001,122 +6193,124 @@ var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*Setback)(nil),               // 29: licet.fsm.v1.Setback
 	(*CountersRecord)(nil),        // 30: licet.fsm.v1.CountersRecord
 	(*ContractRecord)(nil),        // 31: licet.fsm.v1.ContractRecord
-	(*InstanceRecord)(nil),        // 32: licet.fsm.v1.InstanceRecord
-	(*WriteRecord)(nil),           // 33: licet.fsm.v1.WriteRecord
-	(*SnapshotHeader)(nil),        // 34: licet.fsm.v1.SnapshotHeader
-	(*CreateAccount)(nil),         // 35: licet.fsm.v1.CreateAccount
-	(*BlockAccount)(nil),          // 36: licet.fsm.v1.BlockAccount
-	(*UnblockAccount)(nil),        // 37: licet.fsm.v1.UnblockAccount
-	(*MoveAccount)(nil),           // 38: licet.fsm.v1.MoveAccount
-	(*DeleteAccount)(nil),         // 39: licet.fsm.v1.DeleteAccount
-	(*ImportAccounts)(nil),        // 40: licet.fsm.v1.ImportAccounts
-	(*StageAccounts)(nil),         // 41: licet.fsm.v1.StageAccounts
-	(*SyncAccounts)(nil),          // 42: licet.fsm.v1.SyncAccounts
-	(*OpenLicenseRequest)(nil),    // 43: licet.fsm.v1.OpenLicenseRequest
-	(*CloseLicenseRequest)(nil),   // 44: licet.fsm.v1.CloseLicenseRequest
-	(*SetResponsible)(nil),        // 45: licet.fsm.v1.SetResponsible
-	(*PutProfile)(nil),            // 46: licet.fsm.v1.PutProfile
-	(*RenameAccount)(nil),         // 47: licet.fsm.v1.RenameAccount
-	(*NoteLogin)(nil),             // 48: licet.fsm.v1.NoteLogin
-	(*DropStaged)(nil),            // 49: licet.fsm.v1.DropStaged
-	(*PutPool)(nil),               // 50: licet.fsm.v1.PutPool
-	(*ActivatePool)(nil),          // 51: licet.fsm.v1.ActivatePool
-	(*DeletePool)(nil),            // 52: licet.fsm.v1.DeletePool
-	(*Checkout)(nil),              // 53: licet.fsm.v1.Checkout
-	(*Renew)(nil),                 // 54: licet.fsm.v1.Renew
-	(*CheckIn)(nil),               // 55: licet.fsm.v1.CheckIn
-	(*ReturnBorrow)(nil),          // 56: licet.fsm.v1.ReturnBorrow
-	(*Revoke)(nil),                // 57: licet.fsm.v1.Revoke
-	(*ConvertProject)(nil),        // 58: licet.fsm.v1.ConvertProject
-	(*KeepTicket)(nil),            // 59: licet.fsm.v1.KeepTicket
-	(*ClaimOffer)(nil),            // 60: licet.fsm.v1.ClaimOffer
-	(*LeaveQueue)(nil),            // 61: licet.fsm.v1.LeaveQueue
-	(*MoveSeats)(nil),             // 62: licet.fsm.v1.MoveSeats
-	(*Observe)(nil),               // 63: licet.fsm.v1.Observe
-	(*PutPools)(nil),              // 64: licet.fsm.v1.PutPools
-	(*ChangeGroup)(nil),           // 65: licet.fsm.v1.ChangeGroup
-	(*DeclareDark)(nil),           // 66: licet.fsm.v1.DeclareDark
-	(*CreateToken)(nil),           // 67: licet.fsm.v1.CreateToken
-	(*RevokeToken)(nil),           // 68: licet.fsm.v1.RevokeToken
-	(*NoteTokenUses)(nil),         // 69: licet.fsm.v1.NoteTokenUses
-	(*ChangeVendorKeys)(nil),      // 70: licet.fsm.v1.ChangeVendorKeys
-	(*AddSigningKey)(nil),         // 71: licet.fsm.v1.AddSigningKey
-	(*RetireSigningKey)(nil),      // 72: licet.fsm.v1.RetireSigningKey
-	(*ExportSigningKey)(nil),      // 73: licet.fsm.v1.ExportSigningKey
-	(*PostNotices)(nil),           // 74: licet.fsm.v1.PostNotices
-	(*NoteDelivery)(nil),          // 75: licet.fsm.v1.NoteDelivery
-	(*ResendDelivery)(nil),        // 76: licet.fsm.v1.ResendDelivery
-	(*PutWebhook)(nil),            // 77: licet.fsm.v1.PutWebhook
-	(*DeleteWebhook)(nil),         // 78: licet.fsm.v1.DeleteWebhook
-	(*TestNotice)(nil),            // 79: licet.fsm.v1.TestNotice
-	(*StageRestoration)(nil),      // 80: licet.fsm.v1.StageRestoration
-	(*CompleteRestoration)(nil),   // 81: licet.fsm.v1.CompleteRestoration
-	(*PutShare)(nil),              // 82: licet.fsm.v1.PutShare
-	(*LimitToken)(nil),            // 83: licet.fsm.v1.LimitToken
-	(*NoteAccess)(nil),            // 84: licet.fsm.v1.NoteAccess
-	(*ForgetPerson)(nil),          // 85: licet.fsm.v1.ForgetPerson
-	(*SetClock)(nil),              // 86: licet.fsm.v1.SetClock
-	(*BlockDormant)(nil),          // 87: licet.fsm.v1.BlockDormant
-	(*PutDormancyRule)(nil),       // 88: licet.fsm.v1.PutDormancyRule
-	(*ExemptAccount)(nil),         // 89: licet.fsm.v1.ExemptAccount
-	(*AdmitVendor)(nil),           // 90: licet.fsm.v1.AdmitVendor
-	(*RenameVendor)(nil),          // 91: licet.fsm.v1.RenameVendor
-	(*RemoveVendor)(nil),          // 92: licet.fsm.v1.RemoveVendor
-	(*ChangeCustomer)(nil),        // 93: licet.fsm.v1.ChangeCustomer
-	(*Confirmation)(nil),          // 94: licet.fsm.v1.Confirmation
-	(*Order)(nil),                 // 95: licet.fsm.v1.Order
-	(*Quantity)(nil),              // 96: licet.fsm.v1.Quantity
-	(*SeatChange)(nil),            // 97: licet.fsm.v1.SeatChange
-	(*PoolRecord)(nil),            // 98: licet.fsm.v1.PoolRecord
-	(*AccountStatus)(nil),         // 99: licet.fsm.v1.AccountStatus
-	(*ImportDone)(nil),            // 100: licet.fsm.v1.ImportDone
-	(*StageDone)(nil),             // 101: licet.fsm.v1.StageDone
-	(*SyncDone)(nil),              // 102: licet.fsm.v1.SyncDone
-	(*LicenseRequestRecord)(nil),  // 103: licet.fsm.v1.LicenseRequestRecord
-	(*ResponsibleStatus)(nil),     // 104: licet.fsm.v1.ResponsibleStatus
-	(*PoolChanged)(nil),           // 105: licet.fsm.v1.PoolChanged
-	(*LeaseStatus)(nil),           // 106: licet.fsm.v1.LeaseStatus
-	(*LeaseEnded)(nil),            // 107: licet.fsm.v1.LeaseEnded
-	(*TicketStatus)(nil),          // 108: licet.fsm.v1.TicketStatus
-	(*ProjectStatus)(nil),         // 109: licet.fsm.v1.ProjectStatus
-	(*Observed)(nil),              // 110: licet.fsm.v1.Observed
-	(*GroupChanged)(nil),          // 111: licet.fsm.v1.GroupChanged
-	(*DarkSite)(nil),              // 112: licet.fsm.v1.DarkSite
-	(*TokenRecord)(nil),           // 113: licet.fsm.v1.TokenRecord
-	(*VendorKeysChanged)(nil),     // 114: licet.fsm.v1.VendorKeysChanged
-	(*SigningKeyStatus)(nil),      // 115: licet.fsm.v1.SigningKeyStatus
-	(*DeliveryRecord)(nil),        // 116: licet.fsm.v1.DeliveryRecord
-	(*WebhookRecord)(nil),         // 117: licet.fsm.v1.WebhookRecord
-	(*NoticeRecord)(nil),          // 118: licet.fsm.v1.NoticeRecord
-	(*ShareRecord)(nil),           // 119: licet.fsm.v1.ShareRecord
-	(*PersonForgotten)(nil),       // 120: licet.fsm.v1.PersonForgotten
-	(*ClockSet)(nil),              // 121: licet.fsm.v1.ClockSet
-	(*DormantAccounts)(nil),       // 122: licet.fsm.v1.DormantAccounts
-	(*VendorStatus)(nil),          // 123: licet.fsm.v1.VendorStatus
-	(*CustomerRecord)(nil),        // 124: licet.fsm.v1.CustomerRecord
-	(*AccountRecord)(nil),         // 125: licet.fsm.v1.AccountRecord
-	(*StageRecord)(nil),           // 126: licet.fsm.v1.StageRecord
-	(*ResponsibleRecord)(nil),     // 127: licet.fsm.v1.ResponsibleRecord
-	(*EpisodeRecord)(nil),         // 128: licet.fsm.v1.EpisodeRecord
-	(*LeaseRecord)(nil),           // 129: licet.fsm.v1.LeaseRecord
-	(*ProjectRecord)(nil),         // 130: licet.fsm.v1.ProjectRecord
-	(*TicketRecord)(nil),          // 131: licet.fsm.v1.TicketRecord
-	(*UsageRecord)(nil),           // 132: licet.fsm.v1.UsageRecord
-	(*PaceRecord)(nil),            // 133: licet.fsm.v1.PaceRecord
-	(*MeterRecord)(nil),           // 134: licet.fsm.v1.MeterRecord
-	(*EndingRecord)(nil),          // 135: licet.fsm.v1.EndingRecord
-	(*SightingRecord)(nil),        // 136: licet.fsm.v1.SightingRecord
-	(*FormerPoolRecord)(nil),      // 137: licet.fsm.v1.FormerPoolRecord
-	(*ToldRecord)(nil),            // 138: licet.fsm.v1.ToldRecord
-	(*RestorationPartRecord)(nil), // 139: licet.fsm.v1.RestorationPartRecord
-	(*GroupRecord)(nil),           // 140: licet.fsm.v1.GroupRecord
-	(*BackupRecord)(nil),          // 141: licet.fsm.v1.BackupRecord
-	(*ForgottenRecord)(nil),       // 142: licet.fsm.v1.ForgottenRecord
-	(*VendorRecord)(nil),          // 143: licet.fsm.v1.VendorRecord
-	(*VendorKeyRecord)(nil),       // 144: licet.fsm.v1.VendorKeyRecord
-	(*Erasure)(nil),               // 145: licet.fsm.v1.Erasure
-	(*ClockSetback)(nil),          // 146: licet.fsm.v1.ClockSetback
-	(*OwnSeats)(nil),              // 147: licet.fsm.v1.OwnSeats
+	(*Backlog)(nil),               // 32: licet.fsm.v1.Backlog
+	(*LoadedRevision)(nil),        // 33: licet.fsm.v1.LoadedRevision
+	(*InstanceRecord)(nil),        // 34: licet.fsm.v1.InstanceRecord
+	(*WriteRecord)(nil),           // 35: licet.fsm.v1.WriteRecord
+	(*SnapshotHeader)(nil),        // 36: licet.fsm.v1.SnapshotHeader
+	(*CreateAccount)(nil),         // 37: licet.fsm.v1.CreateAccount
+	(*BlockAccount)(nil),          // 38: licet.fsm.v1.BlockAccount
+	(*UnblockAccount)(nil),        // 39: licet.fsm.v1.UnblockAccount
+	(*MoveAccount)(nil),           // 40: licet.fsm.v1.MoveAccount
+	(*DeleteAccount)(nil),         // 41: licet.fsm.v1.DeleteAccount
+	(*ImportAccounts)(nil),        // 42: licet.fsm.v1.ImportAccounts
+	(*StageAccounts)(nil),         // 43: licet.fsm.v1.StageAccounts
+	(*SyncAccounts)(nil),          // 44: licet.fsm.v1.SyncAccounts
+	(*OpenLicenseRequest)(nil),    // 45: licet.fsm.v1.OpenLicenseRequest
+	(*CloseLicenseRequest)(nil),   // 46: licet.fsm.v1.CloseLicenseRequest
+	(*SetResponsible)(nil),        // 47: licet.fsm.v1.SetResponsible
+	(*PutProfile)(nil),            // 48: licet.fsm.v1.PutProfile
+	(*RenameAccount)(nil),         // 49: licet.fsm.v1.RenameAccount
+	(*NoteLogin)(nil),             // 50: licet.fsm.v1.NoteLogin
+	(*DropStaged)(nil),            // 51: licet.fsm.v1.DropStaged
+	(*PutPool)(nil),               // 52: licet.fsm.v1.PutPool
+	(*ActivatePool)(nil),          // 53: licet.fsm.v1.ActivatePool
+	(*DeletePool)(nil),            // 54: licet.fsm.v1.DeletePool
+	(*Checkout)(nil),              // 55: licet.fsm.v1.Checkout
+	(*Renew)(nil),                 // 56: licet.fsm.v1.Renew
+	(*CheckIn)(nil),               // 57: licet.fsm.v1.CheckIn
+	(*ReturnBorrow)(nil),          // 58: licet.fsm.v1.ReturnBorrow
+	(*Revoke)(nil),                // 59: licet.fsm.v1.Revoke
+	(*ConvertProject)(nil),        // 60: licet.fsm.v1.ConvertProject
+	(*KeepTicket)(nil),            // 61: licet.fsm.v1.KeepTicket
+	(*ClaimOffer)(nil),            // 62: licet.fsm.v1.ClaimOffer
+	(*LeaveQueue)(nil),            // 63: licet.fsm.v1.LeaveQueue
+	(*MoveSeats)(nil),             // 64: licet.fsm.v1.MoveSeats
+	(*Observe)(nil),               // 65: licet.fsm.v1.Observe
+	(*PutPools)(nil),              // 66: licet.fsm.v1.PutPools
+	(*ChangeGroup)(nil),           // 67: licet.fsm.v1.ChangeGroup
+	(*DeclareDark)(nil),           // 68: licet.fsm.v1.DeclareDark
+	(*CreateToken)(nil),           // 69: licet.fsm.v1.CreateToken
+	(*RevokeToken)(nil),           // 70: licet.fsm.v1.RevokeToken
+	(*NoteTokenUses)(nil),         // 71: licet.fsm.v1.NoteTokenUses
+	(*ChangeVendorKeys)(nil),      // 72: licet.fsm.v1.ChangeVendorKeys
+	(*AddSigningKey)(nil),         // 73: licet.fsm.v1.AddSigningKey
+	(*RetireSigningKey)(nil),      // 74: licet.fsm.v1.RetireSigningKey
+	(*ExportSigningKey)(nil),      // 75: licet.fsm.v1.ExportSigningKey
+	(*PostNotices)(nil),           // 76: licet.fsm.v1.PostNotices
+	(*NoteDelivery)(nil),          // 77: licet.fsm.v1.NoteDelivery
+	(*ResendDelivery)(nil),        // 78: licet.fsm.v1.ResendDelivery
+	(*PutWebhook)(nil),            // 79: licet.fsm.v1.PutWebhook
+	(*DeleteWebhook)(nil),         // 80: licet.fsm.v1.DeleteWebhook
+	(*TestNotice)(nil),            // 81: licet.fsm.v1.TestNotice
+	(*StageRestoration)(nil),      // 82: licet.fsm.v1.StageRestoration
+	(*CompleteRestoration)(nil),   // 83: licet.fsm.v1.CompleteRestoration
+	(*PutShare)(nil),              // 84: licet.fsm.v1.PutShare
+	(*LimitToken)(nil),            // 85: licet.fsm.v1.LimitToken
+	(*NoteAccess)(nil),            // 86: licet.fsm.v1.NoteAccess
+	(*ForgetPerson)(nil),          // 87: licet.fsm.v1.ForgetPerson
+	(*SetClock)(nil),              // 88: licet.fsm.v1.SetClock
+	(*BlockDormant)(nil),          // 89: licet.fsm.v1.BlockDormant
+	(*PutDormancyRule)(nil),       // 90: licet.fsm.v1.PutDormancyRule
+	(*ExemptAccount)(nil),         // 91: licet.fsm.v1.ExemptAccount
+	(*AdmitVendor)(nil),           // 92: licet.fsm.v1.AdmitVendor
+	(*RenameVendor)(nil),          // 93: licet.fsm.v1.RenameVendor
+	(*RemoveVendor)(nil),          // 94: licet.fsm.v1.RemoveVendor
+	(*ChangeCustomer)(nil),        // 95: licet.fsm.v1.ChangeCustomer
+	(*Confirmation)(nil),          // 96: licet.fsm.v1.Confirmation
+	(*Order)(nil),                 // 97: licet.fsm.v1.Order
+	(*Quantity)(nil),              // 98: licet.fsm.v1.Quantity
+	(*SeatChange)(nil),            // 99: licet.fsm.v1.SeatChange
+	(*PoolRecord)(nil),            // 100: licet.fsm.v1.PoolRecord
+	(*AccountStatus)(nil),         // 101: licet.fsm.v1.AccountStatus
+	(*ImportDone)(nil),            // 102: licet.fsm.v1.ImportDone
+	(*StageDone)(nil),             // 103: licet.fsm.v1.StageDone
+	(*SyncDone)(nil),              // 104: licet.fsm.v1.SyncDone
+	(*LicenseRequestRecord)(nil),  // 105: licet.fsm.v1.LicenseRequestRecord
+	(*ResponsibleStatus)(nil),     // 106: licet.fsm.v1.ResponsibleStatus
+	(*PoolChanged)(nil),           // 107: licet.fsm.v1.PoolChanged
+	(*LeaseStatus)(nil),           // 108: licet.fsm.v1.LeaseStatus
+	(*LeaseEnded)(nil),            // 109: licet.fsm.v1.LeaseEnded
+	(*TicketStatus)(nil),          // 110: licet.fsm.v1.TicketStatus
+	(*ProjectStatus)(nil),         // 111: licet.fsm.v1.ProjectStatus
+	(*Observed)(nil),              // 112: licet.fsm.v1.Observed
+	(*GroupChanged)(nil),          // 113: licet.fsm.v1.GroupChanged
+	(*DarkSite)(nil),              // 114: licet.fsm.v1.DarkSite
+	(*TokenRecord)(nil),           // 115: licet.fsm.v1.TokenRecord
+	(*VendorKeysChanged)(nil),     // 116: licet.fsm.v1.VendorKeysChanged
+	(*SigningKeyStatus)(nil),      // 117: licet.fsm.v1.SigningKeyStatus
+	(*DeliveryRecord)(nil),        // 118: licet.fsm.v1.DeliveryRecord
+	(*WebhookRecord)(nil),         // 119: licet.fsm.v1.WebhookRecord
+	(*NoticeRecord)(nil),          // 120: licet.fsm.v1.NoticeRecord
+	(*ShareRecord)(nil),           // 121: licet.fsm.v1.ShareRecord
+	(*PersonForgotten)(nil),       // 122: licet.fsm.v1.PersonForgotten
+	(*ClockSet)(nil),              // 123: licet.fsm.v1.ClockSet
+	(*DormantAccounts)(nil),       // 124: licet.fsm.v1.DormantAccounts
+	(*VendorStatus)(nil),          // 125: licet.fsm.v1.VendorStatus
+	(*CustomerRecord)(nil),        // 126: licet.fsm.v1.CustomerRecord
+	(*AccountRecord)(nil),         // 127: licet.fsm.v1.AccountRecord
+	(*StageRecord)(nil),           // 128: licet.fsm.v1.StageRecord
+	(*ResponsibleRecord)(nil),     // 129: licet.fsm.v1.ResponsibleRecord
+	(*EpisodeRecord)(nil),         // 130: licet.fsm.v1.EpisodeRecord
+	(*LeaseRecord)(nil),           // 131: licet.fsm.v1.LeaseRecord
+	(*ProjectRecord)(nil),         // 132: licet.fsm.v1.ProjectRecord
+	(*TicketRecord)(nil),          // 133: licet.fsm.v1.TicketRecord
+	(*UsageRecord)(nil),           // 134: licet.fsm.v1.UsageRecord
+	(*PaceRecord)(nil),            // 135: licet.fsm.v1.PaceRecord
+	(*MeterRecord)(nil),           // 136: licet.fsm.v1.MeterRecord
+	(*EndingRecord)(nil),          // 137: licet.fsm.v1.EndingRecord
+	(*SightingRecord)(nil),        // 138: licet.fsm.v1.SightingRecord
+	(*FormerPoolRecord)(nil),      // 139: licet.fsm.v1.FormerPoolRecord
+	(*ToldRecord)(nil),            // 140: licet.fsm.v1.ToldRecord
+	(*RestorationPartRecord)(nil), // 141: licet.fsm.v1.RestorationPartRecord
+	(*GroupRecord)(nil),           // 142: licet.fsm.v1.GroupRecord
+	(*BackupRecord)(nil),          // 143: licet.fsm.v1.BackupRecord
+	(*ForgottenRecord)(nil),       // 144: licet.fsm.v1.ForgottenRecord
+	(*VendorRecord)(nil),          // 145: licet.fsm.v1.VendorRecord
+	(*VendorKeyRecord)(nil),       // 146: licet.fsm.v1.VendorKeyRecord
+	(*Erasure)(nil),               // 147: licet.fsm.v1.Erasure
+	(*ClockSetback)(nil),          // 148: licet.fsm.v1.ClockSetback
+	(*OwnSeats)(nil),              // 149: licet.fsm.v1.OwnSeats
 }
 var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	1,   // 0: licet.fsm.v1.Entry.commands:type_name -> licet.fsm.v1.Command
@@ -6130,183 +6324,187 @@ var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	14,  // 8: licet.fsm.v1.Body.activate_instance:type_name -> licet.fsm.v1.ActivateInstance
 	15,  // 9: licet.fsm.v1.Body.add_reported:type_name -> licet.fsm.v1.AddReported
 	16,  // 10: licet.fsm.v1.Body.forget_report:type_name -> licet.fsm.v1.ForgetReport
-	35,  // 11: licet.fsm.v1.Body.create_account:type_name -> licet.fsm.v1.CreateAccount
-	36,  // 12: licet.fsm.v1.Body.block_account:type_name -> licet.fsm.v1.BlockAccount
-	37,  // 13: licet.fsm.v1.Body.unblock_account:type_name -> licet.fsm.v1.UnblockAccount
-	38,  // 14: licet.fsm.v1.Body.move_account:type_name -> licet.fsm.v1.MoveAccount
-	39,  // 15: licet.fsm.v1.Body.delete_account:type_name -> licet.fsm.v1.DeleteAccount
-	40,  // 16: licet.fsm.v1.Body.import_accounts:type_name -> licet.fsm.v1.ImportAccounts
-	41,  // 17: licet.fsm.v1.Body.stage_accounts:type_name -> licet.fsm.v1.StageAccounts
-	42,  // 18: licet.fsm.v1.Body.sync_accounts:type_name -> licet.fsm.v1.SyncAccounts
-	43,  // 19: licet.fsm.v1.Body.open_license_request:type_name -> licet.fsm.v1.OpenLicenseRequest
-	44,  // 20: licet.fsm.v1.Body.close_license_request:type_name -> licet.fsm.v1.CloseLicenseRequest
-	45,  // 21: licet.fsm.v1.Body.set_responsible:type_name -> licet.fsm.v1.SetResponsible
-	46,  // 22: licet.fsm.v1.Body.put_profile:type_name -> licet.fsm.v1.PutProfile
-	47,  // 23: licet.fsm.v1.Body.rename_account:type_name -> licet.fsm.v1.RenameAccount
-	48,  // 24: licet.fsm.v1.Body.note_login:type_name -> licet.fsm.v1.NoteLogin
-	49,  // 25: licet.fsm.v1.Body.drop_staged:type_name -> licet.fsm.v1.DropStaged
-	50,  // 26: licet.fsm.v1.Body.put_pool:type_name -> licet.fsm.v1.PutPool
-	51,  // 27: licet.fsm.v1.Body.activate_pool:type_name -> licet.fsm.v1.ActivatePool
-	52,  // 28: licet.fsm.v1.Body.delete_pool:type_name -> licet.fsm.v1.DeletePool
-	53,  // 29: licet.fsm.v1.Body.checkout:type_name -> licet.fsm.v1.Checkout
-	54,  // 30: licet.fsm.v1.Body.renew:type_name -> licet.fsm.v1.Renew
-	55,  // 31: licet.fsm.v1.Body.check_in:type_name -> licet.fsm.v1.CheckIn
-	56,  // 32: licet.fsm.v1.Body.return_borrow:type_name -> licet.fsm.v1.ReturnBorrow
-	57,  // 33: licet.fsm.v1.Body.revoke:type_name -> licet.fsm.v1.Revoke
-	58,  // 34: licet.fsm.v1.Body.convert_project:type_name -> licet.fsm.v1.ConvertProject
-	59,  // 35: licet.fsm.v1.Body.keep_ticket:type_name -> licet.fsm.v1.KeepTicket
-	60,  // 36: licet.fsm.v1.Body.claim_offer:type_name -> licet.fsm.v1.ClaimOffer
-	61,  // 37: licet.fsm.v1.Body.leave_queue:type_name -> licet.fsm.v1.LeaveQueue
+	37,  // 11: licet.fsm.v1.Body.create_account:type_name -> licet.fsm.v1.CreateAccount
+	38,  // 12: licet.fsm.v1.Body.block_account:type_name -> licet.fsm.v1.BlockAccount
+	39,  // 13: licet.fsm.v1.Body.unblock_account:type_name -> licet.fsm.v1.UnblockAccount
+	40,  // 14: licet.fsm.v1.Body.move_account:type_name -> licet.fsm.v1.MoveAccount
+	41,  // 15: licet.fsm.v1.Body.delete_account:type_name -> licet.fsm.v1.DeleteAccount
+	42,  // 16: licet.fsm.v1.Body.import_accounts:type_name -> licet.fsm.v1.ImportAccounts
+	43,  // 17: licet.fsm.v1.Body.stage_accounts:type_name -> licet.fsm.v1.StageAccounts
+	44,  // 18: licet.fsm.v1.Body.sync_accounts:type_name -> licet.fsm.v1.SyncAccounts
+	45,  // 19: licet.fsm.v1.Body.open_license_request:type_name -> licet.fsm.v1.OpenLicenseRequest
+	46,  // 20: licet.fsm.v1.Body.close_license_request:type_name -> licet.fsm.v1.CloseLicenseRequest
+	47,  // 21: licet.fsm.v1.Body.set_responsible:type_name -> licet.fsm.v1.SetResponsible
+	48,  // 22: licet.fsm.v1.Body.put_profile:type_name -> licet.fsm.v1.PutProfile
+	49,  // 23: licet.fsm.v1.Body.rename_account:type_name -> licet.fsm.v1.RenameAccount
+	50,  // 24: licet.fsm.v1.Body.note_login:type_name -> licet.fsm.v1.NoteLogin
+	51,  // 25: licet.fsm.v1.Body.drop_staged:type_name -> licet.fsm.v1.DropStaged
+	52,  // 26: licet.fsm.v1.Body.put_pool:type_name -> licet.fsm.v1.PutPool
+	53,  // 27: licet.fsm.v1.Body.activate_pool:type_name -> licet.fsm.v1.ActivatePool
+	54,  // 28: licet.fsm.v1.Body.delete_pool:type_name -> licet.fsm.v1.DeletePool
+	55,  // 29: licet.fsm.v1.Body.checkout:type_name -> licet.fsm.v1.Checkout
+	56,  // 30: licet.fsm.v1.Body.renew:type_name -> licet.fsm.v1.Renew
+	57,  // 31: licet.fsm.v1.Body.check_in:type_name -> licet.fsm.v1.CheckIn
+	58,  // 32: licet.fsm.v1.Body.return_borrow:type_name -> licet.fsm.v1.ReturnBorrow
+	59,  // 33: licet.fsm.v1.Body.revoke:type_name -> licet.fsm.v1.Revoke
+	60,  // 34: licet.fsm.v1.Body.convert_project:type_name -> licet.fsm.v1.ConvertProject
+	61,  // 35: licet.fsm.v1.Body.keep_ticket:type_name -> licet.fsm.v1.KeepTicket
+	62,  // 36: licet.fsm.v1.Body.claim_offer:type_name -> licet.fsm.v1.ClaimOffer
+	63,  // 37: licet.fsm.v1.Body.leave_queue:type_name -> licet.fsm.v1.LeaveQueue
 	3,   // 38: licet.fsm.v1.Body.bulk:type_name -> licet.fsm.v1.Bulk
-	62,  // 39: licet.fsm.v1.Body.move_seats:type_name -> licet.fsm.v1.MoveSeats
-	63,  // 40: licet.fsm.v1.Body.observe:type_name -> licet.fsm.v1.Observe
-	64,  // 41: licet.fsm.v1.Body.put_pools:type_name -> licet.fsm.v1.PutPools
-	65,  // 42: licet.fsm.v1.Body.change_group:type_name -> licet.fsm.v1.ChangeGroup
-	66,  // 43: licet.fsm.v1.Body.declare_dark:type_name -> licet.fsm.v1.DeclareDark
-	67,  // 44: licet.fsm.v1.Body.create_token:type_name -> licet.fsm.v1.CreateToken
-	68,  // 45: licet.fsm.v1.Body.revoke_token:type_name -> licet.fsm.v1.RevokeToken
-	69,  // 46: licet.fsm.v1.Body.note_token_uses:type_name -> licet.fsm.v1.NoteTokenUses
-	70,  // 47: licet.fsm.v1.Body.change_vendor_keys:type_name -> licet.fsm.v1.ChangeVendorKeys
-	71,  // 48: licet.fsm.v1.Body.add_signing_key:type_name -> licet.fsm.v1.AddSigningKey
-	72,  // 49: licet.fsm.v1.Body.retire_signing_key:type_name -> licet.fsm.v1.RetireSigningKey
-	73,  // 50: licet.fsm.v1.Body.export_signing_key:type_name -> licet.fsm.v1.ExportSigningKey
-	74,  // 51: licet.fsm.v1.Body.post_notices:type_name -> licet.fsm.v1.PostNotices
-	75,  // 52: licet.fsm.v1.Body.note_delivery:type_name -> licet.fsm.v1.NoteDelivery
-	76,  // 53: licet.fsm.v1.Body.resend_delivery:type_name -> licet.fsm.v1.ResendDelivery
-	77,  // 54: licet.fsm.v1.Body.put_webhook:type_name -> licet.fsm.v1.PutWebhook
-	78,  // 55: licet.fsm.v1.Body.delete_webhook:type_name -> licet.fsm.v1.DeleteWebhook
-	79,  // 56: licet.fsm.v1.Body.test_notice:type_name -> licet.fsm.v1.TestNotice
-	80,  // 57: licet.fsm.v1.Body.stage_restoration:type_name -> licet.fsm.v1.StageRestoration
-	81,  // 58: licet.fsm.v1.Body.complete_restoration:type_name -> licet.fsm.v1.CompleteRestoration
+	64,  // 39: licet.fsm.v1.Body.move_seats:type_name -> licet.fsm.v1.MoveSeats
+	65,  // 40: licet.fsm.v1.Body.observe:type_name -> licet.fsm.v1.Observe
+	66,  // 41: licet.fsm.v1.Body.put_pools:type_name -> licet.fsm.v1.PutPools
+	67,  // 42: licet.fsm.v1.Body.change_group:type_name -> licet.fsm.v1.ChangeGroup
+	68,  // 43: licet.fsm.v1.Body.declare_dark:type_name -> licet.fsm.v1.DeclareDark
+	69,  // 44: licet.fsm.v1.Body.create_token:type_name -> licet.fsm.v1.CreateToken
+	70,  // 45: licet.fsm.v1.Body.revoke_token:type_name -> licet.fsm.v1.RevokeToken
+	71,  // 46: licet.fsm.v1.Body.note_token_uses:type_name -> licet.fsm.v1.NoteTokenUses
+	72,  // 47: licet.fsm.v1.Body.change_vendor_keys:type_name -> licet.fsm.v1.ChangeVendorKeys
+	73,  // 48: licet.fsm.v1.Body.add_signing_key:type_name -> licet.fsm.v1.AddSigningKey
+	74,  // 49: licet.fsm.v1.Body.retire_signing_key:type_name -> licet.fsm.v1.RetireSigningKey
+	75,  // 50: licet.fsm.v1.Body.export_signing_key:type_name -> licet.fsm.v1.ExportSigningKey
+	76,  // 51: licet.fsm.v1.Body.post_notices:type_name -> licet.fsm.v1.PostNotices
+	77,  // 52: licet.fsm.v1.Body.note_delivery:type_name -> licet.fsm.v1.NoteDelivery
+	78,  // 53: licet.fsm.v1.Body.resend_delivery:type_name -> licet.fsm.v1.ResendDelivery
+	79,  // 54: licet.fsm.v1.Body.put_webhook:type_name -> licet.fsm.v1.PutWebhook
+	80,  // 55: licet.fsm.v1.Body.delete_webhook:type_name -> licet.fsm.v1.DeleteWebhook
+	81,  // 56: licet.fsm.v1.Body.test_notice:type_name -> licet.fsm.v1.TestNotice
+	82,  // 57: licet.fsm.v1.Body.stage_restoration:type_name -> licet.fsm.v1.StageRestoration
+	83,  // 58: licet.fsm.v1.Body.complete_restoration:type_name -> licet.fsm.v1.CompleteRestoration
 	5,   // 59: licet.fsm.v1.Body.adopt_rules:type_name -> licet.fsm.v1.AdoptRules
 	7,   // 60: licet.fsm.v1.Body.note_setback:type_name -> licet.fsm.v1.NoteSetback
 	6,   // 61: licet.fsm.v1.Body.recount:type_name -> licet.fsm.v1.Recount
-	82,  // 62: licet.fsm.v1.Body.put_share:type_name -> licet.fsm.v1.PutShare
-	83,  // 63: licet.fsm.v1.Body.limit_token:type_name -> licet.fsm.v1.LimitToken
-	84,  // 64: licet.fsm.v1.Body.note_access:type_name -> licet.fsm.v1.NoteAccess
-	85,  // 65: licet.fsm.v1.Body.forget_person:type_name -> licet.fsm.v1.ForgetPerson
-	86,  // 66: licet.fsm.v1.Body.set_clock:type_name -> licet.fsm.v1.SetClock
-	87,  // 67: licet.fsm.v1.Body.block_dormant:type_name -> licet.fsm.v1.BlockDormant
-	88,  // 68: licet.fsm.v1.Body.put_dormancy_rule:type_name -> licet.fsm.v1.PutDormancyRule
-	89,  // 69: licet.fsm.v1.Body.exempt_account:type_name -> licet.fsm.v1.ExemptAccount
-	90,  // 70: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
-	91,  // 71: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
-	92,  // 72: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
-	93,  // 73: licet.fsm.v1.Body.change_customer:type_name -> licet.fsm.v1.ChangeCustomer
+	84,  // 62: licet.fsm.v1.Body.put_share:type_name -> licet.fsm.v1.PutShare
+	85,  // 63: licet.fsm.v1.Body.limit_token:type_name -> licet.fsm.v1.LimitToken
+	86,  // 64: licet.fsm.v1.Body.note_access:type_name -> licet.fsm.v1.NoteAccess
+	87,  // 65: licet.fsm.v1.Body.forget_person:type_name -> licet.fsm.v1.ForgetPerson
+	88,  // 66: licet.fsm.v1.Body.set_clock:type_name -> licet.fsm.v1.SetClock
+	89,  // 67: licet.fsm.v1.Body.block_dormant:type_name -> licet.fsm.v1.BlockDormant
+	90,  // 68: licet.fsm.v1.Body.put_dormancy_rule:type_name -> licet.fsm.v1.PutDormancyRule
+	91,  // 69: licet.fsm.v1.Body.exempt_account:type_name -> licet.fsm.v1.ExemptAccount
+	92,  // 70: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
+	93,  // 71: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
+	94,  // 72: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
+	95,  // 73: licet.fsm.v1.Body.change_customer:type_name -> licet.fsm.v1.ChangeCustomer
 	2,   // 74: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
-	94,  // 75: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
+	96,  // 75: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
 	17,  // 76: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
-	95,  // 77: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
-	96,  // 78: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	96,  // 79: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	96,  // 80: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
-	96,  // 81: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
+	97,  // 77: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
+	98,  // 78: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	98,  // 79: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	98,  // 80: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
+	98,  // 81: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
 	22,  // 82: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
-	97,  // 83: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
-	53,  // 84: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
+	99,  // 83: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
+	55,  // 84: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
 	19,  // 85: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
 	19,  // 86: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
-	98,  // 87: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
-	98,  // 88: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
+	100, // 87: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
+	100, // 88: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
 	24,  // 89: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
 	25,  // 90: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
 	17,  // 91: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
 	26,  // 92: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
 	21,  // 93: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
-	99,  // 94: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
-	100, // 95: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
-	101, // 96: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
-	102, // 97: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
-	103, // 98: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	104, // 99: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	105, // 100: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
-	106, // 101: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
-	107, // 102: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
-	108, // 103: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
-	109, // 104: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
-	110, // 105: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
-	111, // 106: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
-	112, // 107: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
-	113, // 108: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
-	114, // 109: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
-	115, // 110: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
-	116, // 111: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	117, // 112: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	118, // 113: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
-	119, // 114: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
-	120, // 115: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
-	121, // 116: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
-	122, // 117: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	123, // 118: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
-	124, // 119: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
-	98,  // 120: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
-	32,  // 121: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
-	125, // 122: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
+	101, // 94: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
+	102, // 95: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
+	103, // 96: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
+	104, // 97: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
+	105, // 98: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	106, // 99: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	107, // 100: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
+	108, // 101: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
+	109, // 102: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
+	110, // 103: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
+	111, // 104: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
+	112, // 105: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
+	113, // 106: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
+	114, // 107: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
+	115, // 108: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
+	116, // 109: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
+	117, // 110: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
+	118, // 111: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	119, // 112: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	120, // 113: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
+	121, // 114: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
+	122, // 115: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
+	123, // 116: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
+	124, // 117: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	125, // 118: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
+	126, // 119: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
+	100, // 120: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
+	34,  // 121: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
+	127, // 122: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
 	17,  // 123: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
 	20,  // 124: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
-	104, // 125: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	119, // 126: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
-	113, // 127: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
-	117, // 128: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	96,  // 129: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
-	96,  // 130: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
+	106, // 125: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	121, // 126: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
+	115, // 127: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
+	119, // 128: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	98,  // 129: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
+	98,  // 130: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
 	18,  // 131: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
 	23,  // 132: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
-	96,  // 133: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
-	32,  // 134: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
-	96,  // 135: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
-	122, // 136: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	98,  // 133: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
+	34,  // 134: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
+	98,  // 135: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
+	124, // 136: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
 	28,  // 137: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
 	31,  // 138: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
-	32,  // 139: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
-	33,  // 140: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
+	34,  // 139: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
+	35,  // 140: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
 	30,  // 141: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
-	125, // 142: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
-	126, // 143: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
-	103, // 144: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	127, // 145: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
-	128, // 146: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
-	118, // 147: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
-	98,  // 148: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
-	129, // 149: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
-	130, // 150: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
-	131, // 151: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
-	132, // 152: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
-	133, // 153: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
-	134, // 154: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
-	135, // 155: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
-	136, // 156: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
-	137, // 157: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
-	113, // 158: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
-	116, // 159: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	117, // 160: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	138, // 161: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
-	139, // 162: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
-	119, // 163: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
-	113, // 164: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
-	140, // 165: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
-	141, // 166: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
-	142, // 167: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
-	143, // 168: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
+	127, // 142: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
+	128, // 143: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
+	105, // 144: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	129, // 145: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
+	130, // 146: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
+	120, // 147: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
+	100, // 148: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
+	131, // 149: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
+	132, // 150: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
+	133, // 151: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
+	134, // 152: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
+	135, // 153: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
+	136, // 154: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
+	137, // 155: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
+	138, // 156: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
+	139, // 157: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
+	115, // 158: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
+	118, // 159: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	119, // 160: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	140, // 161: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
+	141, // 162: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
+	121, // 163: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
+	115, // 164: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
+	142, // 165: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
+	143, // 166: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
+	144, // 167: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
+	145, // 168: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
 	31,  // 169: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
-	124, // 170: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
+	126, // 170: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
 	17,  // 171: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
-	144, // 172: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
+	146, // 172: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
 	29,  // 173: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
-	145, // 174: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
-	146, // 175: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
+	147, // 174: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
+	148, // 175: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
 	31,  // 176: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
-	147, // 177: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
+	149, // 177: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
 	31,  // 178: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
-	95,  // 179: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
-	96,  // 180: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
-	96,  // 181: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
-	96,  // 182: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
-	183, // [183:183] is the sub-list for method output_type
-	183, // [183:183] is the sub-list for method input_type
-	183, // [183:183] is the sub-list for extension type_name
-	183, // [183:183] is the sub-list for extension extendee
-	0,   // [0:183] is the sub-list for field type_name
+	32,  // 179: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
+	98,  // 180: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
+	97,  // 181: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
+	33,  // 182: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
+	33,  // 183: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
+	98,  // 184: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
+	98,  // 185: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
+	98,  // 186: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
+	187, // [187:187] is the sub-list for method output_type
+	187, // [187:187] is the sub-list for method input_type
+	187, // [187:187] is the sub-list for extension type_name
+	187, // [187:187] is the sub-list for extension extendee
+	0,   // [0:187] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_fsm_proto_init() }
@@ -6498,7 +6696,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_fsm_proto_rawDesc), len(file_fsm_fsmpb_fsm_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   35,
+			NumMessages:   37,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

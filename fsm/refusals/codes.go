@@ -45,8 +45,9 @@ var (
 		"Contract {contract} already has revision {current}, which is newer than revision {revision}.",
 		"Ask the vendor for a revision higher than {current}.")
 	RevisionConflict = newCode("revision_conflict", 409,
-		"Contract {contract} already has a revision {revision} with different content.",
-		"Ask the vendor to sign the change as revision {next}.")
+		"Contract {contract} already has [current?revision {current}, which may have cancelled revision {revision}|"+
+			"a revision {revision} with different content].",
+		"[current?If revision {revision} still applies, ask|Ask] the vendor to sign the change as revision {next}.")
 	ContractNotFound = newCode("contract_not_found", 404,
 		"Contract {contract} does not exist.",
 		"`licet contract list` shows the contracts.")

@@ -89,12 +89,16 @@ func ContractTerms(c apiv1.Contract) (lines []string) {
 	return lines
 }
 
-// Dropped warns that loading a contract replaces revisions that were waiting (rule C3).
+// Dropped warns that loading a contract replaces renewals (rule C3).
 func Dropped(c apiv1.Contract) (lines []string) {
+	which := "had not started yet"
+	if c.Ended {
+		which = "was for a later period"
+	}
 	for _, revision := range c.Dropped {
-		lines = append(lines, fmt.Sprintf("Revision %d replaces revision %d, which had not started yet. "+
+		lines = append(lines, fmt.Sprintf("Revision %d replaces revision %d, which %s. "+
 			"If you bought both, ask the vendor to sign the replaced one again with a higher revision number.",
-			c.Revision, revision))
+			c.Revision, revision, which))
 	}
 	return lines
 }
