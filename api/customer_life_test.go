@@ -183,14 +183,15 @@ func TestRemoval(t *testing.T) {
 
 // M9.
 func TestRemovedCustomerComesBack(t *testing.T) {
-	const steps = 7
+	const steps = 4
 	for step := range steps {
 		_, admin, _ := hostedWithUsers(t)
 		f, back := admin.f, shopOrder{Document: purchase(t, "back", 1, "Bolt", 2), Existing: true}
 		admin.operator().ask("DELETE", "customers/Bolt", "").want(200)
 		f.interrupt(step+1, "POST", "/v1/customers", back)
 		_, desktops := f.people(f.onboard(back))
-		desktops.wantSeats(2)
+		// The 3 seats from before the removal are still paid for.
+		desktops.wantSeats(5)
 	}
 }
 

@@ -9,6 +9,8 @@ import (
 	"slices"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
@@ -20,13 +22,13 @@ import (
 	"github.com/licet/licet/internal/names"
 )
 
-// order sets a customer up with ordinary commands. It reads from the state which of them are still needed, so it can
-// be repeated when its request id is long forgotten.
+// order sets a customer up. One command loads the contract and gives its seats their pools, and further ones create
+// the tokens. It reads from the state which are still needed, so it can be repeated when its request id is forgotten.
 type order struct {
 	*plan
 	load *fsmpb.PutContract
 	// requested has the name, size and expiry that the request asks of the pool, and whether it is fixed.
-	requested *fsmpb.Pool
+	requested *fsmpb.Order
 	person    string
 	existing  bool
 
@@ -34,13 +36,10 @@ type order struct {
 	contract, former *contracts.Contract
 	// customer is the customer's id.
 	customer string
-	// loaded is set if the cluster had the document before this request.
+	// loaded is set if the cluster had the document's revision, or a later one, before this request.
 	loaded bool
-	// madeShared lists the pools that this request shares until the revision is loaded. It covers those whose note
-	// is too long to take sharedMark.
-	madeShared []string
-	// separatePools has a warning for each pool that the order creates beside the customer's other pools.
-	separatePools []string
+	// before is the state when the request came.
+	before *fsm.View
 }
 
 func (s *service) addCustomer(c *call) (a *answer, err error) {
@@ -54,16 +53,14 @@ func (s *service) addCustomer(c *call) (a *answer, err error) {
 			// With these rules, a cluster that has older nodes refuses the first step instead of the last.
 			Rules: uint32(rules.CustomersAreApart),
 		},
-		requested: &fsmpb.Pool{
-			Name:         f.optional("pool", signed.CheckName),
+		requested: &fsmpb.Order{
+			Pool:         f.optional("pool", signed.CheckName),
 			Size:         f.number("size", 1, signed.MaxQuantity),
 			ValidUntilMs: f.endMillis("valid_until"),
+			Fixed:        f.flag("fixed"),
 		},
 		person:   names.Person(f.optional("person", typed(plain.CheckLine))),
 		existing: f.flag("existing"),
-	}
-	if f.flag("fixed") {
-		o.requested.Fixed = new(true)
 	}
 	if err := f.done(); err != nil {
 		return nil, err
@@ -72,6 +69,11 @@ func (s *service) addCustomer(c *call) (a *answer, err error) {
 		"sending the request again with this contract completes the setup."
 	if o.plan, err = s.newPlan(c, unfinished); err != nil {
 		return nil, err
+	}
+	o.before = o.state
+	o.load.Rules = max(o.load.Rules, contracts.RulesForContract(o.load.Document))
+	if rules.PoolsFollowContracts.In(max(o.load.Rules, o.state.Meta.Rules)) {
+		o.load.Order = o.requested
 	}
 	if err := o.readContract(); err != nil {
 		return nil, err
@@ -84,10 +86,7 @@ func (s *service) addCustomer(c *call) (a *answer, err error) {
 		o.checkRequested,
 		o.claimName,
 		o.reactivateCustomer,
-		o.renewPools,
-		o.loadContract,
 		o.deliver,
-		o.allocateAgain,
 		o.startPools,
 		o.makeTokens,
 		o.place,
@@ -109,7 +108,7 @@ func (o *order) record() *fsmpb.CustomerRecord {
 
 // reactivateCustomer makes a removed customer active again.
 func (o *order) reactivateCustomer() error {
-	if o.record().GetState() != contracts.Removed {
+	if o.record().GetState() != contracts.Removed || o.hasEnded() {
 		return nil
 	}
 	command := &fsmpb.ChangeCustomer{Customer: o.customer, State: uint32(contracts.Active), Returns: true}
@@ -128,6 +127,16 @@ func (o *order) loading() *fsmpb.Body {
 
 // loadContract is a step of a repeated request, too, so that the audit trail shows who got the secrets again.
 func (o *order) loadContract() error { return o.try(o.call.requestKey, o.loading()) }
+
+func (o *order) deliver() error {
+	if o.load.Order == nil {
+		return o.loadInSteps()
+	}
+	return o.loadContract()
+}
+
+// hasEnded reports whether the order's revision is over, as that of a refund is.
+func (o *order) hasEnded() bool { return o.contract.EndsMs() <= o.Node.Wall().UnixMilli() }
 
 func (o *order) readContract() (err error) {
 	if o.contract, err = o.state.PreviewContract(o.load.Document, o.load.Binding, o.Node.Wall().UnixMilli()); err != nil {
@@ -174,10 +183,17 @@ func (o *order) claimName() error {
 	own := o.state.Of(o.customer)
 	// A token for one site doesn't make a customer hosted, but it would open the new customer's pools.
 	hosted := o.record() != nil || len(own.Tokens(0, 1)) > 0
-	contracts := len(own.Contracts("", 2))
+	// A refund that has overtaken the first order doesn't take the name.
+	isRefund := func(c accounts.ContractStatus) bool { return c.Ended && c.Order != nil && !c.Pooled }
+	contracts := len(slices.DeleteFunc(own.Contracts("", math.MaxInt), isRefund))
 	switch known := contracts > 0 || hosted; {
+	case !known && o.hasEnded() && o.contract.Doc.Revision == 1:
+		return refusal(o.contract.EndedRefusal())
+	case !known && o.hasEnded():
+		return nil
 	case !known && o.existing:
-		return unfit("existing", "Spell the name as `licet customer list` does, or add it as a new customer.",
+		return unfit("existing", "If the customer's first order is still on its way, send this one again afterwards. "+
+			"Otherwise, spell the name as `licet customer list` does, or add it as a new customer.",
 			"There is no customer %q yet.", o.customer)
 	case !known:
 		// Of two buyers who come at the same time, only one can use this request id.
@@ -225,6 +241,9 @@ func (o *order) tokens() (administrator, desktops *fsmpb.CreateToken) {
 }
 
 func (o *order) makeTokens() error {
+	if o.hasEnded() {
+		return nil
+	}
 	administrator, desktops := o.tokens()
 	if err := o.supplyToken(administrator); err != nil || len(o.contract.Doc.Products) == 0 {
 		return err
@@ -295,14 +314,20 @@ func (o *order) place() error {
 	return err
 }
 
+// isRepeat reports whether the order has changed nothing.
+func (o *order) isRepeat() bool {
+	known := o.former.HasRevision(o.contract.Doc.Revision) && o.former.Pooled == o.inForce().Pooled
+	return len(o.steps) == 0 || known && len(o.steps) == 1
+}
+
 func (o *order) answer() (a *answer, err error) {
 	record := o.record()
 	out := apiv1.CustomerSetup{
 		Customer: o.customer,
 		Name:     cmp.Or(record.GetName(), o.customer),
-		State:    customerStates[record.GetState()],
+		State:    customerStates[cmp.Or(record.GetState(), contracts.Active)],
 		Contract: o.contract.Key(),
-		Repeated: o.loaded && len(o.steps) <= 1,
+		Repeated: o.isRepeat(),
 		Pools:    []apiv1.Pool{},
 	}
 	if record.GetState() == contracts.Removed {
@@ -314,9 +339,7 @@ func (o *order) answer() (a *answer, err error) {
 		}
 		out.Pools = append(out.Pools, poolStatusOf(p))
 	}
-	for _, x := range lotsOf(o.contract.Doc) {
-		out.WithoutPool = append(out.WithoutPool, o.withoutPool(x)...)
-	}
+	out.WithoutPool = o.withoutPool()
 	out.Warnings = o.warnings()
 	administrator, desktops := o.tokens()
 	if out.Administrator, err = o.createdToken(administrator); err != nil {

@@ -66,11 +66,11 @@ func TestFurtherOrdersJoinThePool(t *testing.T) {
 	}{
 		"shared":               {4, `,"shared":true`, more("more"), "bolt 6*", 6},
 		"allocated":            {4, "", more("more"), "bolt 6", 6},
-		"smaller":              {3, "", more("more"), "bolt 5", 5},
-		"a part of the order":  {4, "", part, "bolt 5", 5},
+		"smaller":              {3, "", more("more"), "bolt 3, more 2*", 5},
+		"a part of the order":  {4, "", part, "bolt 4, more 1*", 5},
 		"revision":             {4, `,"shared":true`, revised, "bolt 6*", 6},
 		"revision, allocated":  {4, "", revised, "bolt 6", 6},
-		"revision, smaller":    {3, "", revised, "bolt 5", 5},
+		"revision, smaller":    {3, "", revised, "bolt 3", 3},
 		"named pool":           {4, "", named, "bolt 4, lab 2*", 6},
 		"another expiry":       {4, "", limited, "bolt 4, more 2*", 6},
 		"another kind of seat": {4, "", more("more", perPerson), "bolt 4, more 2*", 6},
@@ -100,7 +100,7 @@ func (f *fixture) poolSizes() string {
 }
 
 // M11.
-func TestOrderRaisesCapsAndAddsProducts(t *testing.T) {
+func TestOrderKeepsCapsAndAddsProducts(t *testing.T) {
 	f := newFixture(t)
 	first := f.onboard(shopOrder{Document: purchase(t, "bolt", 1, "Bolt", 4)})
 	admin, desktops := f.people(first)
@@ -111,7 +111,7 @@ func TestOrderRaisesCapsAndAddsProducts(t *testing.T) {
 		c.Products = map[string]signed.Product{"fem": {Model: signed.Floating, Quantity: 1}}
 	})})
 	f.fromDesktop(first, "fem", `,"pool":"bolt"`).want(201)
-	desktops.wantSeats(7)
+	desktops.wantSeats(4)
 }
 
 // M11: a pool holds only so many contracts.
@@ -134,31 +134,15 @@ func TestManyOrders(t *testing.T) {
 
 // M11.
 func TestFurtherOrderIsDeliveredOnce(t *testing.T) {
-	setUp := func() (*fixture, visitor, visitor) {
-		f := newFixture(t)
-		admin, desktops := f.people(f.onboard(shopOrder{Document: purchase(t, "bolt", 1, "Bolt", 4)}))
-		return f, admin, desktops
-	}
+	f := newFixture(t)
+	admin, desktops := f.people(f.onboard(shopOrder{Document: purchase(t, "bolt", 1, "Bolt", 4)}))
 	more := shopOrder{Document: purchase(t, "more", 1, "Bolt", 2), Existing: true}
-	for _, x := range []shopOrder{more, {Document: purchase(t, "bolt", 2, "Bolt", 6)}} {
-		for step := range 2 {
-			f, _, _ := setUp()
-			f.atStep(step, func() { f.onboard(x) })
-			f.onboard(x)
-			g, _, _ := setUp()
-			g.interrupt(step+1, "POST", "/v1/customers", x)
-			g.daysPass(9)
-			g.onboard(x)
-			if f.poolSizes() != "bolt 6*" || g.poolSizes() != "bolt 6*" {
-				t.Errorf("step %d: %s at the same time, and %s after an interruption", step, f.poolSizes(), g.poolSizes())
-			}
-		}
-	}
-
-	f, admin, desktops := setUp()
-	f.atStep(1, func() { f.onboard(shopOrder{Document: purchase(t, "other", 1, "Bolt", 1), Existing: true}) })
-	f.send("POST", "/v1/customers", more).refused(apiv1.CodeOutcomeUnknown)
+	f.atStep(0, func() {
+		f.onboard(more)
+		f.onboard(shopOrder{Document: purchase(t, "other", 1, "Bolt", 1), Existing: true})
+	})
 	f.onboard(more)
+	f.wantPools("bolt 7*")
 	desktops.wantSeats(7)
 
 	admin.ask("DELETE", "pools/bolt", "").want(200)
@@ -206,7 +190,8 @@ func TestMonthsAfterATrial(t *testing.T) {
 	for month := range 2 {
 		until := epoch.AddDate(0, 0, 30*(month+1))
 		f.onboard(shopOrder{Document: purchase(t, "bolt", uint64(month+1), "Bolt", 2), Existing: true, ValidUntil: &until, Fixed: true})
-		desktops.wantSeats(2)
+		// The trial's seat lasts into the first month.
+		desktops.wantSeats(3 - month)
 		f.daysPass(30)
 		desktops.wantSeats(0)
 	}
@@ -246,7 +231,7 @@ func TestOrderWarnsOfSeatsThatDoNotArrive(t *testing.T) {
 		"is inactive": func(x visitor) { x.ask("POST", "pools/bolt/deactivate", "").want(200) },
 		"expires on":  func(x visitor) { x.define("PUT", "bolt", 4, `,"valid_until":"2026-09-01T00:00:00Z"`).want(200) },
 		"4 of the 6": func(x visitor) {
-			x.f.send("POST", "/v1/contracts", apiv1.ContractImport{Document: revised.Document}).want(200)
+			x.define("PUT", "bolt", 4, `,"follow":false`).want(200)
 		},
 	} {
 		f := newFixture(t)

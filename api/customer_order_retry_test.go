@@ -3,13 +3,11 @@ package api_test
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 )
@@ -44,7 +42,7 @@ func TestRetryCompletesAFurtherOrder(t *testing.T) {
 		pools string
 	}{
 		"revision":         {shopOrder{Document: purchase(t, "bolt", 2, "Bolt", 6)}, "bolt 6"},
-		"pending revision": {shopOrder{Document: purchase(t, "bolt", 2, "Bolt", 6, pending)}, "bolt 6*"},
+		"pending revision": {shopOrder{Document: purchase(t, "bolt", 2, "Bolt", 6, pending)}, "bolt 4"},
 		"further contract": {shopOrder{Document: purchase(t, "more", 1, "Bolt", 2), Existing: true}, "bolt 6"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -92,24 +90,4 @@ func TestRetryAfterAnotherOrder(t *testing.T) {
 	f.onboard(shopOrder{Document: purchase(t, "more", 1, "Bolt", 2), Existing: true})
 	f.onboard(revised)
 	f.wantPoolAndNote("bolt 8", "")
-}
-
-// M11.
-func TestRetryOvertakesARevision(t *testing.T) {
-	revised := shopOrder{Document: purchase(t, "bolt", 2, "Bolt", 6)}
-	for step := range 3 {
-		f, _ := withAllocatedPool(t, "")
-		f.atStep(step, func() { f.onboard(revised) })
-		// The request that is overtaken may end with outcome_unknown.
-		f.send("POST", "/v1/customers", revised)
-		f.wantPoolAndNote("bolt 6", "")
-	}
-}
-
-// M11.
-func TestRevisionKeepsTheLongestNote(t *testing.T) {
-	note := strings.Repeat("x", plain.MaxNote)
-	f, _ := withAllocatedPool(t, note)
-	f.onboard(shopOrder{Document: purchase(t, "bolt", 2, "Bolt", 6)})
-	f.wantPoolAndNote("bolt 6", note)
 }

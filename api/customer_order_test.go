@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 )
 
@@ -61,8 +62,8 @@ func (f *fixture) wantSetUp(x apiv1.CustomerSetup) {
 	}
 }
 
-// orderSteps is how many commands a new customer takes.
-const orderSteps = 7
+// orderSteps is how many commands a new customer takes, before and after an upgrade is finalised.
+var orderSteps = map[uint32]int{rules.OfActivation: 7, rules.Newest: 4}
 
 func (f *fixture) atStep(step int, do func()) {
 	f.node.before = func(*fsmpb.Body) {
@@ -73,10 +74,21 @@ func (f *fixture) atStep(step int, do func()) {
 	}
 }
 
+// eachOrderStep yields each step of a first order, with the revision of the rules under which it is taken.
+func eachOrderStep(yield func(revision uint32, step int) bool) {
+	for revision, steps := range orderSteps {
+		for step := range steps {
+			if !yield(revision, step) {
+				return
+			}
+		}
+	}
+}
+
 func TestOrderGoesOnAfterEachInterruption(t *testing.T) {
-	for step := range orderSteps {
+	for revision, step := range eachOrderStep {
 		for _, days := range []int{0, 9} {
-			f, x := newFixture(t), shopOrder{Document: purchase(t, "bolt", 1, "Bolt", 5)}
+			f, x := newFixtureWith(t, revision), shopOrder{Document: purchase(t, "bolt", 1, "Bolt", 5)}
 			f.atStep(step, func() { f.node.fail = codedError{"no_leader", "nobody leads", time.Second} })
 			f.send("POST", "/v1/customers", x).refused(apiv1.CodeOutcomeUnknown)
 			f.node.fail = nil
@@ -88,8 +100,8 @@ func TestOrderGoesOnAfterEachInterruption(t *testing.T) {
 
 func TestOrdersAtTheSameTime(t *testing.T) {
 	x := shopOrder{Document: purchase(t, "bolt", 1, "Bolt", 5)}
-	for step := range orderSteps {
-		f, other := newFixture(t), apiv1.CustomerSetup{}
+	for revision, step := range eachOrderStep {
+		f, other := newFixtureWith(t, revision), apiv1.CustomerSetup{}
 		f.atStep(step, func() { other = f.onboard(x) })
 		f.wantSetUp(f.onboard(x))
 		f.wantSetUp(other)
@@ -179,8 +191,14 @@ func TestOrderRenewsAndBuysMore(t *testing.T) {
 	}
 	f.fromDesktop(first, "cad", `,"count":2`).want(201)
 	x := f.onboard(shopOrder{Document: purchase(t, "part", 2, "Part", 0, sampleProducts), ValidUntil: new(epoch.AddDate(0, 0, 99))})
-	if p := x.Pools[0]; p.State != apiv1.PoolStateActive || len(p.Definition.Products) != 3 || x.WithoutPool != nil {
-		t.Errorf("%+v", x)
+	// The pool keeps the size that was sold, so the new products get another one.
+	if len(x.Pools) != 2 || x.Pools[0].Definition.Size != 2 || x.WithoutPool != nil {
+		t.Errorf("want a pool of 2 and a second one for the new products, got %+v", x)
+	}
+	for _, p := range x.Pools {
+		if p.State != apiv1.PoolStateActive || !p.Ends.Equal(epoch.AddDate(0, 0, 99)) {
+			t.Errorf("pool %s is %s until %s, want active for 99 days", p.Definition.Name, p.State, p.Ends)
+		}
 	}
 	f.fromDesktop(first, "cad", `,"pool":"part"`).refused(apiv1.CodeForbidden)
 }

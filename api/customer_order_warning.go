@@ -2,18 +2,26 @@ package api
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"time"
 
-	"github.com/licet/licet/fsm/accounts"
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pooling"
+	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/noun"
 )
 
-// warnings says why the customer may not get all seats of the order's contract. An order doesn't undo what people have
-// done to a pool, so somebody has to look.
+// warnings says why the customer may not get all that the order's contract grants. An order doesn't undo what people
+// have done to a pool, so somebody has to look.
 func (o *order) warnings() []string {
-	list := o.separatePools
+	if c := o.inForce(); c.HasEnded(o.state.Now) && c.Next == nil {
+		return []string{fmt.Sprintf("Contract %s ended on %s, so it grants nothing.", c.Key(), noun.LastDay(c.Ends()))}
+	}
+	return slices.Concat(o.poolWarnings(), o.seatWarnings())
+}
+
+func (o *order) poolWarnings() (list []string) {
 	warn := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }
 	for _, p := range o.pools() {
 		switch {
@@ -23,37 +31,55 @@ func (o *order) warnings() []string {
 			warn("Pool %s expires on %s, before the contract does.",
 				p.Name, noun.LastDay(time.UnixMilli(p.ValidUntilMs)))
 		}
-	}
-	for _, x := range lotsOf(o.contract.Doc) {
-		if missing := o.withoutPool(x); len(missing) > 0 {
-			warn("Nobody can use %s until you or the customer add it to a pool.", noun.Some(missing))
-		} else if room, bought := o.roomFor(x); room < bought && o.requested.Size == 0 {
-			warn("The pools of %s have room for only %d of the %d that were bought. "+
-				"Raise a pool's size to grant the rest.", noun.Some(x.products), room, bought)
+		if other := o.earlierPoolLike(p.Pool); other != nil && o.requested.Pool == "" {
+			warn("The seats don't fit into pool %s, so they are in the new pool %s. "+
+				"Its access rules are a copy, so make later changes in both pools.", other.Name, p.Name)
 		}
 	}
 	return list
 }
 
-// roomFor returns the size of the pools that have a lot, and what their purchases grant of the pools' products.
-func (o *order) roomFor(x lot) (room, bought uint64) {
-	var products, keys []string
-	for _, p := range o.poolsFor(x) {
-		if x.isIn(p.Pool) {
-			room += p.Size
-			products = append(products, productNames(p.Pool)...)
-		}
-		if x.isIn(p.Pool) && o.hasContract(p) {
-			keys = append(keys, p.Contracts()...)
+// earlierPoolLike returns a pool in which the customer already had a product of a pool that is new, or nil.
+func (o *order) earlierPoolLike(p *seats.Pool) *seats.Pool {
+	if o.before.PoolDefinition(p.Name) != nil {
+		return nil
+	}
+	inCommon := func(x *fsmpb.PoolProduct) bool { return p.Product(x.Name) != nil }
+	for _, other := range o.before.CustomerPools(o.customer) {
+		if contracts.VendorOf(other.Contract) == o.contract.Vendor && slices.ContainsFunc(other.Products, inCommon) {
+			return other
 		}
 	}
-	bought = lotIn(products, o.contract.Doc).size
-	for _, c := range o.state.Of(o.customer).Contracts("", math.MaxInt) {
-		if slices.Contains(keys, c.Key()) && c.Key() != o.contract.Key() && isCurrentPurchase(c) {
-			bought += lotIn(products, c.Doc).size
-		}
-	}
-	return room, bought
+	return nil
 }
 
-func isCurrentPurchase(c accounts.ContractStatus) bool { return !c.Ended && c.Doc.TrialDays == 0 }
+// seatWarnings names the seats that no pool can grant when the order's revision starts.
+func (o *order) seatWarnings() (list []string) {
+	if missing := o.withoutPool(); len(missing) > 0 {
+		const text = "Nobody can use %s until you or the customer add it to a pool."
+		list = append(list, fmt.Sprintf(text, noun.Some(missing)))
+	}
+	start := max(o.contract.StartMs(), o.state.Now.WallMs)
+	for _, x := range pooling.ShortfallsAt(&o.state.Tables, o.customer, start) {
+		// If nothing is usable, another warning has the reason.
+		if x.Usable > 0 && o.requested.Size == 0 && slices.Contains(x.Contracts, o.contract.Key()) {
+			names := converted(x.Pools, func(p *seats.Pool) string { return p.Name })
+			list = append(list, fmt.Sprintf("The pools of %s have room for only %d of the %d that were bought. "+
+				"To grant the rest, raise the size or the cap of %s.", x.Product, x.Usable, x.Bought, noun.Some(names)))
+		}
+	}
+	return list
+}
+
+// withoutPool returns the order's products that are in no pool. A pending revision's get theirs when it starts,
+// provided that the upgrade is finalised.
+func (o *order) withoutPool() []string {
+	switch c := o.inForce(); {
+	case c.HasEnded(o.state.Now):
+		return nil
+	case o.load.Order == nil:
+		return pooling.Unpooled(&o.state.Tables, o.contract)
+	default:
+		return pooling.Unpooled(&o.state.Tables, c)
+	}
+}

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"fmt"
 	"maps"
 	"reflect"
 	"slices"
@@ -26,12 +27,23 @@ func stateName(x *noun.Field) string {
 func (f *form) fill(fields noun.Fields, into proto.Message) {
 	for i := range fields {
 		switch x := &fields[i]; {
+		case x.Name == "size" && f.leavesSizeToContracts():
 		case f.has(x.Name):
 			f.fillOne(x, into.ProtoReflect())
 		case x.Required:
 			f.fault(x.Name, "%s: the value is missing", x.Name)
 		}
 	}
+}
+
+// leavesSizeToContracts reports whether a pool's definition asks to follow its contracts, and has no size (rule P11).
+// Generated clients can't leave the size out, so they send 0.
+func (f *form) leavesSizeToContracts() bool {
+	if follow, _ := f.fields["follow"].(bool); !follow {
+		return false
+	}
+	size, given := f.take("size")
+	return !given || fmt.Sprint(size) == "0"
 }
 
 func (f *form) fillOne(x *noun.Field, m protoreflect.Message) {

@@ -10787,6 +10787,7 @@ components:
         size: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: "The maximum number of seats that can be in use at once, across all products. If the products cost units, the size is a number of units (rule U2)."}
         shared: {type: boolean, default: false, description: "If true, no seats are allocated to this pool. It uses whatever seats of the contract are neither allocated to other pools nor in use. Defaults to false, which allocates the pool's seats to it, so that no other pool can use them (rule P1).", x-go-type-skip-optional-pointer: true}
         valid_until: {type: string, format: date-time, description: "When the pool expires, as an RFC 3339 time. A pool file also accepts a date, which includes that whole day. By default, and at the latest, the pool expires with its contract (rule P3).", minLength: 20, maxLength: 35}
+        follow: {type: boolean, description: "If true, licet keeps the pool's size, contracts and products equal to what the customer has bought from the vendor. With it, `size` may be 0 or left out. A definition with a size ends following if it changes the size, the contracts or the list of products. If an API request omits the field, an existing pool keeps its setting (rule P11)."}
         fixed: {type: boolean, description: "If true, only operators may change the pool's size, expiry and contracts, or delete it. Use it for the pools of hosted customers. Defaults to false for a new pool. If an API request omits the field, an existing pool keeps its setting (rule M5)."}
         site: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The site that the pool or instance belongs to. Site operators of this site may then manage it. By default, it belongs to no site, and a token that is limited to a site can't access it.", x-go-type-skip-optional-pointer: true}
         note: {type: string, minLength: 1, maxLength: 500, description: "A one-line note for administrators, up to 500 bytes. Empty by default.", x-go-type-skip-optional-pointer: true}
@@ -10999,6 +11000,11 @@ components:
           description: The users of those leases. Only set in a dry run.
           items: {type: string}
         users_total: {type: integer, format: uint64, minimum: 0}
+        warnings:
+          type: array
+          items: {type: string}
+          description: Effects of the change that may not be intended.
+          x-go-type-skip-optional-pointer: true
         no_client: {type: boolean, description: True if the pool is new and no client token may use it yet., x-go-type-skip-optional-pointer: true}
         losses:
           type: array

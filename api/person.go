@@ -309,6 +309,7 @@ func (f *personFile) row(w *trail.Write) {
 	}
 	if o, err := w.DecodeOutcome(); err == nil {
 		o.Index, o.Term, o.Rules, o.Watched = 0, 0, 0, nil
+		o.Followed = nil
 		for _, each := range append([]*fsmpb.Outcome{o}, o.GetBulk().GetOutcomes()...) {
 			ofOthers := func(c *fsmpb.SeatChange) bool { return !f.is(c.User) }
 			each.SeatChanges = slices.DeleteFunc(seats.SeatChanges(each), ofOthers)

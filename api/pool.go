@@ -1,6 +1,7 @@
 package api
 
 import (
+	"fmt"
 	"net/http"
 	"reflect"
 	"time"
@@ -168,20 +169,33 @@ func (s *service) changePool(c *call, body *fsmpb.Body) (*answer, error) {
 	if spec := x.GetPool().GetPool(); x.GetDeleted() && spec.GetRideOut() != 0 {
 		s.awaitAnchors(c, o, func(v *fsm.View) bool { return v.PoolIsDeleting(spec.Name) })
 	}
-	change := s.poolChangeOf(x, body.GetPutPool())
+	change := s.poolChangeOf(o, body.GetPutPool())
 	change.Losses = s.losses(c, body)
 	return ok(change), nil
 }
 
 // poolChangeOf converts the result of a command about a pool. put is nil unless the command has defined the pool.
-func (s *service) poolChangeOf(x *fsmpb.PoolChanged, put *fsmpb.PutPool) apiv1.PoolChange {
+func (s *service) poolChangeOf(o *fsmpb.Outcome, put *fsmpb.PutPool) apiv1.PoolChange {
+	x := o.GetPool()
 	return apiv1.PoolChange{
 		Pool: poolOf(x.GetPool(), x.GetUse()), Deleted: x.GetDeleted(),
 		Tickets: append([]uint64{}, x.GetTickets()...), TicketsTotal: x.GetTicketsTotal(),
 		Leases: append([]uint64{}, x.GetLeases()...), LeasesTotal: x.GetLeasesTotal(),
 		Users: append([]string{}, x.GetUsers()...), UsersTotal: x.GetUsersTotal(),
+		Warnings: followWarnings(put.GetPool(), o),
 		NoClient: put.GetCreate() && !s.Node.View().HasClient(x.GetPool().GetPool()),
 	}
+}
+
+// followWarnings says that a change has ended following, unless the given definition asked for that (rule P11).
+func followWarnings(given *fsmpb.Pool, o *fsmpb.Outcome) []string {
+	asked := given != nil && given.Follow != nil && !given.GetFollow()
+	p := o.GetPool().GetPool().GetPool()
+	if asked || p.GetFollow() || !o.GetBefore().GetPool().GetPool().GetFollow() {
+		return nil
+	}
+	return []string{fmt.Sprintf("With this change of its size, contracts or products, pool %[1]s no longer follows "+
+		"its contracts, so purchases won't enlarge it. To undo that, run `licet pool update %[1]s --follow`.", p.Name)}
 }
 
 func poolStatusOf(x seats.PoolStatus) apiv1.Pool {

@@ -24,9 +24,9 @@ func (s *service) applyPools(c *call) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	changed := map[string]*fsmpb.PoolChanged{}
+	changed := map[string]*fsmpb.Outcome{}
 	for _, item := range o.GetBulk().GetOutcomes() {
-		changed[item.GetPool().GetPool().GetPool().GetName()] = item.GetPool()
+		changed[item.GetPool().GetPool().GetPool().GetName()] = item
 	}
 	var result apiv1.PoolBatchResult
 	for _, put := range puts {

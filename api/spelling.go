@@ -302,6 +302,10 @@ func spell(v *fsm.View, body *fsmpb.Body) {
 		// is read. Sending that definition back must not prevent a rollback.
 		p.TrustCallerGroups = nil
 	}
+	if p := body.GetPutPool().GetPool(); p != nil && !p.GetFollow() && !v.Follows(rules.PoolsFollowContracts) {
+		// No pool follows its contracts yet, and saying so must not prevent a rollback.
+		p.Follow = nil
+	}
 	forState(v).write(body)
 }
 

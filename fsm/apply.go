@@ -103,7 +103,12 @@ func (s *State) execute(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	s.seats().FreedContracts = nil
 	s.RecountedContracts = s.RecountedContracts[:0]
 	metaBefore := s.Meta
-	s.adoptRules(RulesFor(body))
+	revision := RulesFor(body)
+	var unmigrated *View
+	if revision > s.Meta.Rules && revision >= rules.OfEntitlements {
+		unmigrated = s.View()
+	}
+	s.adoptRules(revision)
 	switch {
 	case !s.Follows(rules.OutcomesTellMore):
 		s.decide(o, body)
@@ -114,8 +119,13 @@ func (s *State) execute(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	}
 	s.seats().MeterAccounts()
 	s.seats().MeterRevised(o.GetExpired().GetLines())
-	if o.Refusal != nil && s.Meta != metaBefore {
-		// A refused command must not raise the rules revision.
+	// A refused command must not raise the rules revision.
+	switch {
+	case o.Refusal == nil:
+	case unmigrated != nil:
+		s.tables = unmigrated.tables
+		o.SeatChanges, o.Followed = nil, nil
+	case s.Meta != metaBefore:
 		s.setMetaAndRules(metaBefore)
 	}
 	return o
@@ -126,6 +136,7 @@ func (s *State) decide(o *fsmpb.Outcome, body *fsmpb.Body) {
 	if decide := kindFor(body).decide; decide != nil {
 		decide(s, o, body)
 	}
+	s.followContracts()
 	s.seats().FinishCommand(o, body)
 }
 

@@ -95,8 +95,8 @@ func init() {
 		requires(roles.MayAdminister, nil).minRules(rules.OfYears)
 
 	// Contracts and vendors.
-	registerRaw((*body).GetPutContract, (*State).putContract).
-		requires(roles.MayLoadContracts, contractTarget).minRulesFunc((*fsmpb.PutContract).GetRules)
+	registerRaw((*body).GetPutContract, (*State).putContractOrOrder).
+		requires(roles.MayLoadContracts, contractTarget).minRulesFunc(rulesForPutContract)
 	register((*body).GetSetResponsible, (*notices.State).SetResponsible).
 		requires(roles.MayAdminister, nil).checksRevision(replacedResponsible).recordsDiff(responsibleVersion)
 	register((*body).GetOpenLicenseRequest, (*accounts.State).OpenLicenseRequest).

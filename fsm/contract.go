@@ -9,6 +9,7 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pooling"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
@@ -153,6 +154,7 @@ func (s *State) replaceContract(old, next *contracts.Contract) {
 	s.contracts().SetContract(next)
 	s.seats().RematchForNewCustomer(old, next)
 	s.revisePools(next)
+	pooling.MarkRevision(s.seats(), old, next)
 	s.accounts().AnswerLicenseRequests(next)
 }
 

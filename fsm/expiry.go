@@ -69,6 +69,7 @@ func (s *State) applyDeadline(next base.Deadline, done *fsmpb.Expired) {
 		for _, p := range s.ContractPools(next.Name) {
 			s.UpdateEndingPools(s.seats().Restock(p))
 		}
+		s.seats().MarkFollowers(seats.FollowMark{Contract: next.Name})
 		done.Contracts++
 	case base.LineChanges:
 		old, _ := s.ContractTable.Get(next.Name)
@@ -80,6 +81,7 @@ func (s *State) applyDeadline(next base.Deadline, done *fsmpb.Expired) {
 	case base.StockChanges:
 		p, _ := s.PoolTable.Get(next.Name)
 		s.seats().SettleStock(p, done)
+		s.seats().MarkFollowers(seats.FollowMark{Contract: p.Contract})
 	case base.PoolEnds:
 		old, _ := s.PoolTable.Get(next.Name)
 		p := store.Edit(old)

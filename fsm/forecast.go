@@ -61,4 +61,5 @@ func (s *State) fastForward(ms int64) {
 			s.applyDeadline(next, new(fsmpb.Expired))
 		}
 	}
+	s.followContracts()
 }

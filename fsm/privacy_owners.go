@@ -42,7 +42,9 @@ func (x *Owners) SetView(v *View) { x.t = &v.tables }
 
 // Kinds returns the kinds of rows that Take needs.
 func (*Owners) Kinds() []string {
-	return []string{"put_pool", "put_pools", "delete_pool", "create_instance", "remove_instance", "restore_backup"}
+	return []string{
+		"put_contract", "put_pool", "put_pools", "delete_pool", "create_instance", "remove_instance", "restore_backup",
+	}
 }
 
 // AddRow learns from a row. Rows must come in order.
@@ -61,6 +63,12 @@ func (x *Owners) AddRow(w *trail.Write) {
 
 // addPool learns from an outcome of a row, if it has a pool.
 func (x *Owners) addPool(w *trail.Write, o *fsmpb.Outcome) {
+	for _, r := range o.GetFollowed() {
+		if created := r.Id != 0; created {
+			x.noteOwner(r.Pool.GetName(), x.ofContract(r.Pool.GetContract()), w.Seq)
+			x.lastRow[r.Pool.GetName()] = w.Seq
+		}
+	}
 	r := o.GetPool().GetPool()
 	if r.GetPool() == nil {
 		return

@@ -171,6 +171,7 @@ func (s *State) TakeOverFrom(present *View, r Restoration) error {
 		backupRow = 0
 	}
 	s.continueTrail(present)
+	s.followContracts()
 	s.forgetAgain(present, backupRow)
 	if back != nil {
 		s.base().RecordClockSetback(back)

@@ -126,4 +126,7 @@ func (s *State) setMetaAndRules(m *base.Meta) {
 	if s.Follows(rules.CustomersHaveRecords) != rules.CustomersHaveRecords.In(before) {
 		s.recordCustomers()
 	}
+	if s.Follows(rules.PoolsFollowContracts) && !rules.PoolsFollowContracts.In(before) {
+		s.startFollowing()
+	}
 }

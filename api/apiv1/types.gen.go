@@ -3682,6 +3682,9 @@ type PoolChange struct {
 	// Users The users of those leases. Only set in a dry run.
 	Users      []string `json:"users"`
 	UsersTotal uint64   `json:"users_total"`
+
+	// Warnings Effects of the change that may not be intended.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // PoolContract One of the contracts of a pool.
@@ -3714,6 +3717,9 @@ type PoolDefinition struct {
 
 	// Fixed If true, only operators may change the pool's size, expiry and contracts, or delete it. Use it for the pools of hosted customers. Defaults to false for a new pool. If an API request omits the field, an existing pool keeps its setting (rule M5).
 	Fixed *bool `json:"fixed,omitempty"`
+
+	// Follow If true, licet keeps the pool's size, contracts and products equal to what the customer has bought from the vendor. With it, `size` may be 0 or left out. A definition with a size ends following if it changes the size, the contracts or the list of products. If an API request omits the field, an existing pool keeps its setting (rule P11).
+	Follow *bool `json:"follow,omitempty"`
 
 	// IdleAfter The idle timeout, in seconds: how long a program can go unused before licet reclaims its seat for a queued request. The user is warned first. The timeout must be at least 10 seconds, and a longer `idle_minutes` in the contract overrides it. The default, 0, never reclaims seats (rule L1).
 	IdleAfter uint32 `json:"idle_after,omitempty"`

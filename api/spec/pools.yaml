@@ -551,6 +551,18 @@ schemas:
         flag: "`TIME` when the pool expires: 2026-12-31T18:00:00Z, or 2026-12-31 for the end of that day"
         label: Valid until
         hint: Optional. The pool expires with its contract at the latest.
+      follow:
+        type: boolean
+        pointer: true
+        description: >-
+          If true, licet keeps the pool's size, contracts and products equal to what the customer has bought from the
+          vendor. With it, `size` may be 0 or left out. A definition with a size ends following if it changes the size,
+          the contracts or the list of products. If an API request omits the field, an existing pool keeps its setting
+          (rule P11).
+        flag: keep the pool's size, contracts and products equal to what you have bought
+        label: Follow the contracts
+        words: follows its contracts
+        setting: custom
       fixed:
         type: boolean
         pointer: true
@@ -1141,6 +1153,7 @@ schemas:
       leases_total: {type: integer, format: uint64, minimum: 0}
       users: {type: array, description: The users of those leases. Only set in a dry run., items: {type: string}}
       users_total: {type: integer, format: uint64, minimum: 0}
+      warnings: {type: array, items: {type: string}, description: Effects of the change that may not be intended.}
       no_client: {type: boolean, description: True if the pool is new and no client token may use it yet.}
       losses: {type: array, items: PoolLoss,
         description: The capacity that this pool and other pools would lose with the new definition. Only set in a dry run.}

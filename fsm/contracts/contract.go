@@ -203,6 +203,11 @@ func (c *Contract) Version() *fsmpb.Version {
 	return &fsmpb.Version{Kind: &fsmpb.Version_Contract{Contract: terms}}
 }
 
+// HasRevision reports whether the revision with this number is in force or pending. c may be nil.
+func (c *Contract) HasRevision(number uint64) bool {
+	return c != nil && (c.Doc.Revision == number || c.Next.HasRevision(number))
+}
+
 // ContractNamed returns the contract with a key, or nil.
 func (t *Tables) ContractNamed(key string) *Contract {
 	c, _ := t.ContractTable.Get(key)

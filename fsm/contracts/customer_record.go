@@ -97,8 +97,8 @@ func (t *Tables) CustomerFor(next *Contract) string {
 	return t.CustomerID(next.Doc.Customer)
 }
 
-// AssignCustomer sets the customer of next, which is about to replace old, and carries Pooled over. old is
-// nil for a new contract.
+// AssignCustomer sets the customer of next, which is about to replace old, and carries Pooled and Order over.
+// old is nil for a new contract.
 func (s *State) AssignCustomer(old, next *Contract) {
 	if !s.Follows(rules.CustomersHaveRecords) {
 		return
@@ -109,6 +109,9 @@ func (s *State) AssignCustomer(old, next *Contract) {
 		id = owner
 	}
 	next.Pooled = old != nil && old.Pooled
+	if old != nil {
+		next.Order = cmp.Or(next.Order, old.Order)
+	}
 	next.customer = ""
 	if id != next.Doc.Customer {
 		next.customer = id

@@ -88,6 +88,18 @@ func (x *ChangeRecorder) add() *fsmpb.SeatChange {
 	return &first.change
 }
 
+// AddFollowed records a pool that has followed its contracts, if recording is on.
+func (x *ChangeRecorder) AddFollowed(p *fsmpb.PoolRecord) {
+	switch size := p.SizeVT(); {
+	case x.Out == nil:
+	case x.Bytes+size > maxChangeBytes:
+		x.Out.SeatChangesOmitted++
+	default:
+		x.Bytes += size
+		x.Out.Followed = append(x.Out.Followed, p)
+	}
+}
+
 // addSize adds an estimate of a change's size to Bytes, which is cheaper than encoding the change.
 func (x *ChangeRecorder) addSize(c *fsmpb.SeatChange) {
 	x.Bytes += 64 + len(c.Pool) + len(c.Product) + len(c.User) + len(c.Client) + len(c.Project) + len(c.CostCentre)

@@ -359,6 +359,9 @@ func (s *State) changeUse(p *Pool, product string, delta useDelta) {
 	units := delta.charge.GetUnits()
 	if delta.used < 0 {
 		s.markFreedContracts(p, product)
+		if p.Oversized {
+			s.MarkFollowers(FollowMark{Pool: p.Name})
+		}
 	}
 	type metered struct {
 		contract       string

@@ -175,8 +175,11 @@ func (s *State) resolveFixed(old, next *Pool) *fsmpb.Refusal {
 	return nil
 }
 
-// hasMoreThan reports whether pool a has seats, time or a contract that b lacks.
+// hasMoreThan reports whether pool a has seats, time or a contract that b lacks, or may get them by following.
 func hasMoreThan(a, b *Pool) bool {
+	if a.GetFollow() && !b.GetFollow() {
+		return true
+	}
 	return a.Size > b.Size || cmp.Or(a.ValidUntilMs, math.MaxInt64) > cmp.Or(b.ValidUntilMs, math.MaxInt64) ||
 		slices.ContainsFunc(a.Contracts(), func(key string) bool { return !b.DrawsOn(key) })
 }

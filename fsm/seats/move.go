@@ -347,9 +347,7 @@ func (s *State) SettleStock(p *Pool, done *fsmpb.Expired) {
 			p = s.setStockDue(p, s.nextStart(p))
 		}
 	}
-	for _, x := range append(s.sharedQueues(p), p) {
-		s.DropImpossibleTickets(x, new(fsmpb.PoolChanged))
-	}
+	s.CheckQueuesAround(p)
 	s.WakeContracts(p.Contracts()...)
 }
 

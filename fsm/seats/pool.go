@@ -51,6 +51,8 @@ type Pool struct {
 	Stock *fsmpb.Stock
 	// Watch is nil unless the pool is monitored, which means that it mirrors another server (rule O1).
 	Watch *fsmpb.Watch
+	// Oversized is true while a following pool's size includes seats that are in use, but no longer granted.
+	Oversized bool
 	// privateGroups are the groups that the pool's customer has named, sorted (rule M3).
 	privateGroups []string
 	// names is derived from the definition when the pool is stored.
@@ -66,7 +68,7 @@ func (p *Pool) Proto() *fsmpb.PoolRecord {
 	return &fsmpb.PoolRecord{
 		Pool: p.Pool, Id: p.ID, Revision: p.Revision, CreatedMs: p.CreatedMs,
 		Active: p.Active, Ended: p.Ended, Deleting: p.Deleting,
-		Stock: p.Stock, Watch: p.Watch, PrivateGroups: p.privateGroups,
+		Stock: p.Stock, Watch: p.Watch, PrivateGroups: p.privateGroups, Oversized: p.Oversized,
 	}
 }
 
@@ -129,7 +131,7 @@ func (s *State) putPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 // definePool stores a pool's definition, or refuses it and returns nil. The function that it returns
 // adjusts the queues to the definition, and completes the outcome.
 func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serve func()) {
-	spec, err := NormalPool(cmd.Pool)
+	spec, err := NormalPool(s.withFollowedSize(cmd.Pool))
 	if err != nil {
 		o.Refusal = refusals.BadInput(err)
 		return nil
@@ -162,6 +164,9 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serve func()) 
 	// This can't fail, because stockRefusal has already done it on a copy.
 	_ = s.leaveContracts(old, next)
 	s.markPooled(next)
+	if next.GetFollow() {
+		s.MarkFollowers(FollowMark{Contract: next.Contract})
+	}
 	return func() {
 		s.DropImpossibleTickets(next, changed)
 		for _, p := range s.sharedQueues(next) {
@@ -217,7 +222,7 @@ func (s *State) poolRefusal(cmd *fsmpb.PutPool, old, next *Pool) *fsmpb.Refusal 
 	case old != nil && cmd.Expected != 0 && cmd.Expected != old.Revision:
 		return refusals.New(refusals.PoolChanged, "pool", spec.Name, "revision", old.Revision, "expected", cmd.Expected)
 	}
-	if refusal := s.ownerRefusal(old, next); refusal != nil {
+	if refusal := cmp.Or(s.resolveFollow(cmd.Pool, old, next), s.ownerRefusal(old, next)); refusal != nil {
 		return refusal
 	}
 	return s.supplyRefusal(c, old, next)

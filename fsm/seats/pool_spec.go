@@ -172,6 +172,9 @@ func normalLoginDomain(p *fsmpb.Pool) error {
 // RulesForPool returns the revision of the rules that a pool's definition needs. p may be nil.
 func RulesForPool(p *fsmpb.Pool) uint32 {
 	revision := rulesForPoolFields(p)
+	if p != nil && p.Follow != nil {
+		return max(revision, rules.OfEntitlements)
+	}
 	if len(p.GetSeats()) > 0 || p != nil && p.Fixed != nil {
 		return max(revision, rules.OfCounts)
 	}

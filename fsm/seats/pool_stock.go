@@ -90,6 +90,10 @@ func (t *Tables) NeedsStock(old, next *Pool) bool {
 	if len(next.MoreContracts) > 0 || old != nil && len(t.UseOf(old).drawn) > 0 {
 		return true
 	}
+	if next.GetFollow() && (!next.Shared || next.Site != "") {
+		// Its size is the sum of all products, which is more than it may be allotted of each.
+		return true
+	}
 	c, ok := t.ContractTable.Get(next.Contract)
 	usesUnits := func(x *fsmpb.PoolProduct) bool { return c.Doc.Terms[x.Name].Uses != "" }
 	return ok && len(c.Doc.Terms) > 0 && slices.ContainsFunc(next.Products, usesUnits)
@@ -152,7 +156,7 @@ func (t *Tables) allot(old, next *Pool) (*fsmpb.Stock, []*demand) {
 		// Seats that a revision has removed stay promised, so that the contract shows its excess (rule C4).
 		n.kept = n.covered
 		for _, a := range stock.Allotments[first:] {
-			if !next.Shared {
+			if !next.Shared && !next.GetFollow() {
 				uncovered := contracts.Excess(old.PromiseIn(a.Contract, a.Line), a.N)
 				more := min(uncovered, n.wants-n.kept)
 				a.N += more
@@ -208,6 +212,9 @@ func (t *Tables) availableFor(old, next *Pool, c *contracts.Contract, n *demand)
 // Restock divides a pool's promises anew after one of its contracts has changed. It returns the pool
 // as it is stored then.
 func (s *State) Restock(old *Pool) *Pool {
+	if old.GetFollow() {
+		s.MarkFollowers(FollowMark{Pool: old.Name})
+	}
 	if old.Stock == nil && !s.NeedsStock(old, old) {
 		return old
 	}

@@ -41,7 +41,7 @@ func (s *State) stockRefusal(old, next *Pool) *fsmpb.Refusal {
 	if refusal := s.contractsRefusal(old, next); refusal != nil {
 		return refusal
 	}
-	if refusal := s.productsRefusal(old, next); refusal != nil {
+	if refusal := s.CountingRefusal(old, next); refusal != nil {
 		return refusal
 	}
 	stock, needs := s.allot(old, next)
@@ -85,8 +85,8 @@ func (s *State) contractsRefusal(old, next *Pool) *fsmpb.Refusal {
 	return nil
 }
 
-// productsRefusal checks that the products and contracts which a pool gains can be counted together.
-func (s *State) productsRefusal(old, next *Pool) *fsmpb.Refusal {
+// CountingRefusal checks that the products and contracts which a pool gains can be counted together.
+func (s *State) CountingRefusal(old, next *Pool) *fsmpb.Refusal {
 	var units []string
 	gains := old == nil
 	for _, x := range next.Products {
@@ -117,6 +117,10 @@ func (s *State) productsRefusal(old, next *Pool) *fsmpb.Refusal {
 // demandRefusal refuses a pool that wants more of a line than its contracts have, or that gives up a
 // contract without which it can't keep its promise. A reduction always passes.
 func (s *State) demandRefusal(old, next *Pool, n *demand, before []*demand) *fsmpb.Refusal {
+	if next.GetFollow() {
+		// Such a pool takes what there is.
+		return nil
+	}
 	wanted, had := uint64(0), uint64(0)
 	if i := slices.IndexFunc(before, func(x *demand) bool { return x.line == n.line }); i >= 0 {
 		wanted = before[i].wants

@@ -186,7 +186,11 @@ func (s *State) FinishCommand(o *fsmpb.Outcome, body *fsmpb.Body) {
 	}
 	for _, item := range append(slices.Clip(o.GetBulk().GetOutcomes()), o) {
 		if changed := item.GetPool(); changed != nil {
-			changed.Use = s.poolUse(s.PoolByID(changed.Pool.Id))
+			p := s.PoolByID(changed.Pool.Id)
+			changed.Use = s.poolUse(p)
+			if p.GetFollow() {
+				changed.Pool = p.Proto()
+			}
 		}
 	}
 }

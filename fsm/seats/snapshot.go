@@ -19,6 +19,7 @@ func (s *State) LoadPool(r *fsmpb.PoolRecord) error {
 		Revision:      r.Revision,
 		Stock:         r.Stock,
 		Watch:         r.Watch,
+		Oversized:     r.Oversized,
 		privateGroups: r.PrivateGroups,
 	}
 	if _, ok := s.ContractTable.Get(p.GetContract()); !ok {

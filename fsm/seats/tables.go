@@ -162,6 +162,8 @@ type State struct {
 	*Tables
 	*base.Current
 	marks
+	// FollowMarks is empty between commands.
+	FollowMarks []FollowMark
 	// Recorder collects what the current command does to seats. It is not replicated.
 	Recorder ChangeRecorder
 	// OfferWaits holds the waiting time of each ticket that got an offer in the current entry, in milliseconds.

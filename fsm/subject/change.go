@@ -2,6 +2,7 @@ package subject
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
 
@@ -23,6 +24,10 @@ func Changes(o *fsmpb.Outcome) (list []Change) {
 	}
 	for _, r := range o.GetSynced().GetRenames() {
 		list = append(list, Change{"name", r.Name, r.NewName})
+	}
+	for _, x := range o.GetFollowed() {
+		size := strconv.FormatUint(x.Pool.GetSize(), 10)
+		list = append(list, Change{Field: "pools." + x.Pool.GetName() + ".size", After: size})
 	}
 	for _, x := range o.GetWatched() {
 		observed := fmt.Sprintf("%d issued, %d reserved", x.Pool.GetSize(), x.Watch.GetReserved())

@@ -45,7 +45,7 @@ func SeatReferences(decisions []Decision) (refs []Reference) {
 		for _, c := range changes {
 			refs = append(refs, Reference{Pool: c.Pool, User: c.User, Lease: c.Lease, Ticket: c.Ticket, Done: true})
 		}
-		for _, x := range d.Outcome.GetWatched() {
+		for _, x := range slices.Concat(d.Outcome.GetWatched(), d.Outcome.GetFollowed()) {
 			refs = append(refs, Reference{Pool: x.Pool.GetName(), Done: true})
 		}
 		expired := d.Outcome.GetExpired()

@@ -152,6 +152,11 @@ func (loc *Location) ofPart(part proto.Message) *Location {
 		if x.Pool != "" {
 			return &Location{Row: loc.Row, Pools: []string{x.Pool}}
 		}
+	case *fsmpb.PoolRecord:
+		// The state machine creates pools in commands that name none (rule M11).
+		if !loc.Known() {
+			return &Location{Row: loc.Row, Contract: x.GetPool().GetContract()}
+		}
 	case *fsmpb.DormantAccounts:
 		return &Location{Row: loc.Row, Serial: x.Serial}
 	case *fsmpb.Body, *fsmpb.Outcome, *fsmpb.PutPool:

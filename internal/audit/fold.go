@@ -35,18 +35,19 @@ func heartbeat(w *trail.Write, outcomes *Outcomes) bool {
 		o, err := outcomes.Of(w)
 		items := o.GetBulk().GetOutcomes()
 		return err == nil && len(items) > 0 && !slices.ContainsFunc(items, func(x *fsmpb.Outcome) bool {
-			return x.GetLease().GetLease().GetRenewals() == 0 || len(x.SeatChanges) > 0
+			return x.GetLease().GetLease().GetRenewals() == 0 || len(x.SeatChanges)+len(x.Followed) > 0
 		})
 	}
 	return false
 }
 
-// changesSeats reports whether an encoded outcome has seat changes. Most rows are renewals, so it decodes nothing.
+// changesSeats reports whether an encoded outcome has changed seats or pools. Most rows are renewals, so it
+// decodes nothing.
 func changesSeats(outcome []byte) bool {
-	const seatChanges = 6
+	const seatChanges, followed = 6, 211
 	for {
 		number, _, n := protowire.ConsumeField(outcome)
-		if n < 0 || number == seatChanges {
+		if n < 0 || number == seatChanges || number == followed {
 			return n > 0
 		}
 		outcome = outcome[n:]

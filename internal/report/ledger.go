@@ -161,6 +161,7 @@ func (l *Ledger) Take(w *trail.Write) error {
 		}
 		l.decided(kindOfItem(item, x), item, x)
 	}
+	l.follow(o)
 	return nil
 }
 
@@ -200,6 +201,7 @@ func (l *Ledger) decided(kind uint32, body *fsmpb.Body, o *fsmpb.Outcome) {
 		changes, ask = seats.SeatChanges(o), l.askOf(body, o)
 	}
 	l.watch(o, true)
+	l.follow(o)
 	for _, c := range changes {
 		if !l.addUp(c, o) {
 			l.flush()

@@ -51,6 +51,7 @@ func newStateDesk(r *replay, p *fsmpb.Pool) *stateDesk {
 	// Nothing expires in a replay, and restrictions and tokens have already allowed its requests.
 	p.Contract, p.MoreContracts = replayed, nil
 	p.ValidUntilMs = 0
+	p.Follow = nil
 	p.Restriction = nil
 	p.TtlMax, p.TtlDefault = base.MaxTTL, base.MaxTTL
 	overrideSettings(p)

@@ -1,0 +1,118 @@
+package api
+
+import (
+	"google.golang.org/protobuf/proto"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pooling"
+	"github.com/licet/licet/fsm/seats"
+)
+
+// Until an upgrade is finalised, older nodes must be able to apply an order. So the node tries the order on a copy of
+// the state with the new rules, and sends the resulting pools as ordinary commands.
+
+// unfinishedNote distinguishes a pool that such an order has yet to activate from one that somebody has deactivated.
+const unfinishedNote = "This pool is being set up. If this note stays, add the customer again."
+
+// loadInSteps loads the contract, and defines its pools.
+func (o *order) loadInSteps() error {
+	trial := *o.plan
+	trial.steps = nil
+	whole := proto.CloneOf(o.load)
+	whole.Order = o.requested
+	body := &fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: whole}}
+	if err := trial.try(o.key("trial"), body); err != nil {
+		return err
+	}
+	var pools []*fsmpb.Pool
+	if !o.loaded || !o.former.Pooled {
+		pools = converted(trial.state.ContractPools(o.contract.Key()), func(p *seats.Pool) *fsmpb.Pool {
+			return withoutFollowing(trial.state, p)
+		})
+	}
+	for _, p := range pools {
+		if err := o.enlargeFirst(p); err != nil {
+			return err
+		}
+	}
+	if err := o.loadContract(); err != nil {
+		return err
+	}
+	for _, p := range pools {
+		if err := o.definePool(p); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// withoutFollowing returns a pool's definition for the earlier rules, under which it can't grow by itself.
+func withoutFollowing(v *fsm.View, p *seats.Pool) *fsmpb.Pool {
+	next := proto.CloneOf(p.Pool)
+	next.Follow = nil
+	if p.GetFollow() && p.Shared {
+		next.Size = max(next.Size, pooling.PeakSize(&v.Tables, p))
+	}
+	return next
+}
+
+// enlargeFirst makes room for a revision before it is loaded, because from then on the order is a repeat.
+func (o *order) enlargeFirst(wanted *fsmpb.Pool) error {
+	p := o.state.PoolDefinition(wanted.Name)
+	if p == nil || !p.Shared || !p.DrawsOn(o.contract.Key()) {
+		return nil
+	}
+	next := proto.CloneOf(p.Pool)
+	next.Size = max(p.Size, wanted.Size)
+	next.ValidUntilMs = wanted.ValidUntilMs
+	return o.changePool("enlarge", p, next)
+}
+
+// definePool creates or changes a pool. A pool becomes shared if the earlier rules can't allocate its seats.
+func (o *order) definePool(next *fsmpb.Pool) error {
+	p := o.state.PoolDefinition(next.Name)
+	if p == nil {
+		next.Note = unfinishedNote
+		return o.putPool(o.key("make", next.Name), &fsmpb.PutPool{Pool: next, Create: true})
+	}
+	err := o.changePool("join", p, next)
+	if err != nil && problemOf(err).code == apiv1.CodeContractExhausted {
+		next.Shared = true
+		return o.changePool("join", p, next)
+	}
+	return err
+}
+
+func (o *order) putPool(requestKey string, command *fsmpb.PutPool) error {
+	command.Rules = o.load.Rules
+	return o.try(requestKey, &fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: command}})
+}
+
+// changePool adds a step that replaces a pool, unless nothing would change.
+func (o *order) changePool(step string, p *seats.Pool, next *fsmpb.Pool) error {
+	if proto.Equal(next, p.Pool) {
+		return nil
+	}
+	return o.putPool(o.key(step, p.Name, p.Revision), &fsmpb.PutPool{Pool: next, Expected: p.Revision})
+}
+
+// startPools activates the pools that were created in steps, also by an interrupted request.
+func (o *order) startPools() error {
+	for _, p := range o.pools() {
+		if p.Note != unfinishedNote {
+			continue
+		}
+		activate := &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: p.Name, Active: true}}
+		if err := o.try(o.key("start", p.Name), &fsmpb.Body{Kind: activate}); err != nil {
+			return err
+		}
+		next := proto.CloneOf(p.Pool.Pool)
+		next.Note = ""
+		if err := o.putPool(o.key("finish", p.Name), &fsmpb.PutPool{Pool: next}); err != nil {
+			return err
+		}
+	}
+	return nil
+}

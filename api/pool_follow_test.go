@@ -1,0 +1,184 @@
+package api_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/signed"
+)
+
+func (f *fixture) wantPools(want string) {
+	f.t.Helper()
+	if got := f.poolSizes(); got != want {
+		f.t.Errorf("the pools are %q, want %q", got, want)
+	}
+}
+
+// boltBuys places a further order of the customer Bolt.
+func (f *fixture) boltBuys(id string, revision, seats uint64, edit ...func(*signed.Contract)) apiv1.CustomerSetup {
+	f.t.Helper()
+	return f.onboard(shopOrder{Document: purchase(f.t, id, revision, "Bolt", seats, edit...), Existing: true})
+}
+
+// hostBolt adds the customer Bolt, with the pool bolt.
+func (f *fixture) hostBolt(seats uint64, edit ...func(*signed.Contract)) (admin, desktops visitor) {
+	f.t.Helper()
+	return f.people(f.onboard(shopOrder{Document: purchase(f.t, "bolt", 1, "Bolt", seats, edit...)}))
+}
+
+func fromDay(day int) func(*signed.Contract) {
+	return func(c *signed.Contract) { c.Start = epoch.AddDate(0, 0, day) }
+}
+
+// P11, on a customer's own cluster.
+func TestPoolFollowsItsContracts(t *testing.T) {
+	for shared, star := range map[bool]string{true: "*", false: ""} {
+		f := newFixture(t)
+		load := func(document string) {
+			f.send("POST", "/v1/contracts", apiv1.ContractImport{Document: document}).want(200)
+		}
+		const format = `{"name":"all","contract":"a","follow":true,"shared":%t,"products":{"cad":{}}}`
+		file := fmt.Sprintf(format, shared)
+		load(purchase(t, "a", 1, "Bolt", 2, expiringIn(100)))
+		f.do(request{method: "POST", path: "/v1/pools", body: file}).want(201)
+		f.do(request{method: "POST", path: "/v1/pools/all/activate"}).want(200)
+		load(purchase(t, "other", 1, "Crane", 9))
+		load(purchase(t, "b", 1, "Bolt", 3, withCam, fromDay(10)))
+		f.wantPools("all 2" + star)
+		f.daysPass(10)
+		f.wantPools("all 6" + star)
+		f.take("all", "cad", "ann", `,"count":5`).want(201)
+		f.take("all", "cad", "bob", "").want(409)
+		f.take("all", "cam", "bob", "").want(201)
+		f.daysPass(200)
+		f.wantPools("all 4" + star)
+
+		// The file names only a contract that has left the pool.
+		f.do(request{method: "PUT", path: "/v1/pools/all", body: file}).want(200)
+		f.wantPools("all 4" + star)
+		load(purchase(t, "a", 2, "Bolt", 1))
+		f.wantPools("all 5" + star)
+	}
+}
+
+// P11.
+func TestEditEndsFollowing(t *testing.T) {
+	for _, echo := range []string{"", `,"follow":true`} {
+		f := newFixture(t)
+		admin, desktops := f.hostBolt(4)
+		if x := into[apiv1.PoolChange](admin.define("PUT", "bolt", 4, echo).want(200)); x.Warnings != nil {
+			t.Errorf("an unchanged size gives the warnings %q", x.Warnings)
+		}
+		if x := into[apiv1.PoolChange](admin.define("PUT", "bolt", 3, echo).want(200)); len(x.Warnings) != 1 {
+			t.Errorf("a changed size gives the warnings %q, want one", x.Warnings)
+		}
+		f.boltBuys("bolt", 2, 3)
+		f.boltBuys("bolt", 3, 6)
+		desktops.wantSeats(3)
+		admin.define("PUT", "bolt", 3, `,"follow":true`).refused(apiv1.CodeInvalid)
+		admin.define("PUT", "bolt", 0, `,"follow":true`).want(200)
+		desktops.wantSeats(6)
+	}
+}
+
+// P11: seats in use beyond a reduced contract take no room from other purchases.
+func TestReductionLeavesRoomForOtherSeats(t *testing.T) {
+	f := newFixture(t)
+	_, desktops := f.hostBolt(5)
+	held := f.take("bolt", "cad", "ann", `,"count":5`).want(201)
+	f.boltBuys("bolt", 2, 1)
+	desktops.wantSeats(0)
+	f.boltBuys("more", 1, 2)
+	desktops.wantSeats(2)
+	f.returned(held).want(200)
+	f.wantPools("bolt 3*")
+}
+
+// M11: a pending revision counts seats differently from the pool's other contract.
+func TestRenewalWithOtherTermsGetsAPool(t *testing.T) {
+	for _, renewed := range []string{"bolt", "more"} {
+		f := newFixture(t)
+		admin, desktops := f.hostBolt(2)
+		admin.define("PUT", "bolt", 2, `,"shared":true,"restriction":{"exclude_users":["intern"]}`).want(200)
+		f.boltBuys("more", 1, 2)
+		f.boltBuys(renewed, 2, 3, perPerson, fromDay(30))
+		f.daysPass(30)
+		desktops.wantSeats(5)
+		desktops.seat("", "intern").refused(apiv1.CodeUserBarred)
+	}
+}
+
+// M11: the customer has divided their seats, and renews under a new id.
+func TestSuccessorKeepsTheDivision(t *testing.T) {
+	for _, daysUntilOrder := range []int{0, 60} {
+		f := newFixture(t)
+		admin, desktops := f.hostBolt(5, expiringIn(30))
+		admin.define("PUT", "bolt", 3, "").want(200)
+		admin.define("POST", "lab", 2, "").want(201)
+		admin.ask("POST", "pools/lab/activate", "").want(200)
+		f.daysPass(daysUntilOrder)
+		f.boltBuys("next", 1, 5, fromDay(30))
+		f.daysPass(60)
+		f.wantPools("bolt 3, lab 2")
+		desktops.wantSeats(5)
+	}
+}
+
+// M5, M11: following never gives a customer more of a contract than the vendor has sold.
+func TestFollowingKeepsToAFixedPool(t *testing.T) {
+	f := newFixture(t)
+	part := shopOrder{Document: purchase(t, "bolt", 1, "Bolt", 9), Size: 2, Fixed: true}
+	part.ValidUntil = new(epoch.AddDate(0, 0, 30))
+	first := f.onboard(part)
+	admin, desktops := f.people(first)
+	admin.define("PUT", "bolt", 0, `,"follow":true`).refused(apiv1.CodePoolFixed)
+	f.boltBuys("more", 1, 1)
+	f.boltBuys("bolt", 2, 9, withCam, fromDay(5))
+	f.daysPass(5)
+	desktops.wantSeats(3)
+	f.returned(f.fromDesktop(first, "cam", "").want(201))
+	f.daysPass(30)
+	desktops.wantSeats(1)
+	f.fromDesktop(first, "cam", "").refused(apiv1.CodePoolEnded)
+}
+
+// M11.
+func TestRefundOvertakesTheFirstOrder(t *testing.T) {
+	f := newFixture(t)
+	if x := f.boltBuys("gone", 2, 5, expiringIn(-20)); len(x.Warnings) != 1 || x.Administrator != nil {
+		t.Errorf("want a warning and no sign-in, got %+v", x)
+	}
+	late := shopOrder{Document: purchase(t, "gone", 1, "Bolt", 5)}
+	f.send("POST", "/v1/customers", late).refused(apiv1.CodeRevisionStale)
+	_, desktops := f.hostBolt(2)
+	desktops.wantSeats(2)
+}
+
+// M11, P11: orders don't finalise an upgrade, and the pools follow afterwards.
+func TestOrdersAcrossAnUpgrade(t *testing.T) {
+	f := newFixtureWith(t, rules.OfActivation)
+	admin, desktops := f.hostBolt(1)
+	f.onboard(shopOrder{Document: purchase(t, "part", 1, "Part", 5), Size: 2})
+	revised := shopOrder{Document: purchase(t, "bolt", 2, "Bolt", 2)}
+	f.interrupt(2, "POST", "/v1/customers", revised)
+	f.onboard(revised)
+	f.boltBuys("bolt", 3, 5, fromDay(10))
+	f.boltBuys("more", 1, 3)
+	desktops.wantSeats(5)
+	f.daysPass(10)
+	desktops.wantSeats(8)
+
+	admin.define("POST", "bolt", 0, `,"follow":true`).refused(apiv1.CodePoolExists)
+	if v := f.node.view(); v.Rules() != rules.OfActivation || v.PoolDefinition("bolt").Follow != nil {
+		t.Fatalf("orders or a refused command have migrated the cluster, which has the rules %d", v.Rules())
+	}
+	admin.define("POST", "lab", 1, `,"shared":true,"follow":false`).want(201)
+	admin.define("PUT", "lab", 0, `,"shared":true,"follow":true`).want(200)
+	admin.ask("DELETE", "pools/lab", "").want(200)
+	for _, document := range []string{purchase(t, "more", 2, "Bolt", 4), purchase(t, "part", 2, "Part", 6)} {
+		f.send("POST", "/v1/contracts", apiv1.ContractImport{Document: document}).want(200)
+	}
+	f.wantPools("bolt 9*, part 2*")
+}

@@ -1,0 +1,195 @@
+// Package pooling gets the seats that customers have bought into pools (rules M11, P11). It has no tables of its own.
+//
+// A command marks the contracts that it changes, and Settle does the rest at the command's end. It first delivers
+// orders (order.go), then finds a pool for every product that has none (placement.go), and last derives the size of
+// each following pool. Checkouts are checked against the contracts anyway, so no size can grant more than was sold.
+package pooling
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/store"
+)
+
+// run is the work of one command on the pools.
+type run struct {
+	*seats.State
+	// changed lists the pools that it has changed, and before has them as they were. A new pool was nil.
+	changed []string
+	before  map[string]*seats.Pool
+}
+
+// Settle applies and clears the marks of the current command. It returns a refusal if an order can't have the pool
+// that it asks for. The other changes stay, so try an order on a copy of the state first.
+func Settle(s *seats.State) (refusal *fsmpb.Refusal) {
+	r := &run{State: s, before: map[string]*seats.Pool{}}
+	marks := s.FollowMarks
+	var customers, pools []string
+	added := map[string][]string{}
+	for _, m := range marks {
+		if c := s.ContractNamed(m.Contract); c != nil && c.Own == nil {
+			customers = append(customers, c.Customer())
+			added[m.Contract] = append(added[m.Contract], m.Added...)
+		}
+		pools = append(pools, m.Pool)
+	}
+	for _, m := range marks {
+		if m.Order != nil {
+			refusal = cmp.Or(refusal, r.deliver(m, added[m.Contract]))
+		}
+	}
+	for _, customer := range lists.SortedSet(customers) {
+		r.placeContracts(customer, added)
+		for _, p := range s.CustomerPools(customer) {
+			pools = append(pools, p.Name)
+		}
+	}
+	for _, name := range lists.SortedSet(pools) {
+		if p, ok := s.PoolTable.Get(name); ok && follows(p) {
+			r.resize(p)
+		}
+	}
+	for _, name := range r.changed {
+		p, _ := s.PoolTable.Get(name)
+		s.CheckQueuesAround(p)
+		r.record(p)
+	}
+	s.FollowMarks = nil
+	return refusal
+}
+
+func follows(p *seats.Pool) bool { return p.GetFollow() && !p.Deleting }
+
+func isTrial(c *contracts.Contract) bool { return c.Doc.TrialDays > 0 }
+
+// editable returns a copy of a pool whose definition may be changed.
+func editable(p *seats.Pool) *seats.Pool {
+	next := store.Edit(p)
+	next.Pool = store.Clone(p.Pool)
+	return next
+}
+
+// resize gives a following pool the size that its contracts grant. An ended pool keeps its last size.
+func (r *run) resize(p *seats.Pool) {
+	if r.LastContract(p).HasEnded(r.Now) {
+		return
+	}
+	next := editable(p)
+	r.tidyContracts(next)
+	granted, held := r.FollowedSize(p, next)
+	next.Oversized = held > 0
+	next.Size = min(granted+held, signed.MaxQuantity)
+	// With a smaller size, the definition would be invalid, and the administrator couldn't save it.
+	next.Size = max(next.Size, lists.Sum(p.Products, reservedSeats))
+	if next.Size != p.Size || next.Oversized != p.Oversized || !slices.Equal(next.Contracts(), p.Contracts()) {
+		r.replace(p, next)
+	}
+}
+
+func reservedSeats(x *fsmpb.PoolProduct) uint64 {
+	return lists.Sum(x.Reservations, (*fsmpb.Reservation).GetSeats)
+}
+
+// tidyContracts takes the contracts that give nothing out of an edited pool, unless none would be left. A pool draws
+// on its contracts in order, so purchases go before trials (rule U3).
+func (r *run) tidyContracts(next *seats.Pool) {
+	var purchases, trials []string
+	for _, c := range r.ContractsOfPool(next) {
+		served := func(x *fsmpb.PoolProduct) bool { return r.Serves(next, c, x.Name) }
+		gives := !c.HasEnded(r.Now) && slices.ContainsFunc(next.Products, served)
+		switch {
+		case !gives && c.Next == nil && !r.UsesContract(next, c.Key()):
+		case isTrial(c):
+			trials = append(trials, c.Key())
+		default:
+			purchases = append(purchases, c.Key())
+		}
+	}
+	if keys := slices.Concat(purchases, trials); len(keys) > 0 {
+		next.Contract, next.MoreContracts = keys[0], keys[1:]
+	}
+}
+
+func (r *run) replace(old, next *seats.Pool) {
+	r.noteChange(old.Name, old)
+	next.Revision = r.Counters.LastWrite + 1
+	r.Redefine(old, next)
+}
+
+func (r *run) noteChange(name string, old *seats.Pool) {
+	if _, known := r.before[name]; !known {
+		r.before[name] = old
+		r.changed = append(r.changed, name)
+	}
+}
+
+// record adds a changed pool to the command's outcome, for reports. It leaves out the access rules of an existing
+// pool, which can be long and haven't changed.
+func (r *run) record(p *seats.Pool) {
+	old := r.before[p.Name]
+	if old == nil {
+		r.Recorder.AddFollowed(p.Proto())
+		return
+	}
+	known := func(x *fsmpb.PoolProduct) bool { return old.Product(x.Name) != nil }
+	r.Recorder.AddFollowed(&fsmpb.PoolRecord{Stock: p.Stock, Pool: &fsmpb.Pool{
+		Name:          p.Name,
+		Size:          p.Size,
+		ValidUntilMs:  p.ValidUntilMs,
+		Contract:      p.Contract,
+		MoreContracts: p.MoreContracts,
+		Products:      slices.DeleteFunc(slices.Clone(p.Products), known),
+	}})
+}
+
+// StartFollowing lets those of a hosted customer's pools follow that have all the seats of their contracts, unless
+// somebody has decided against it. Call it before the contracts change.
+func StartFollowing(s *seats.State, customer string) {
+	for _, p := range s.CustomerPools(customer) {
+		if p.Follow == nil && !p.Deleting && !contracts.IsOwn(p.Contract) && hasAllSeats(s.Tables, p) {
+			next := editable(p)
+			next.Follow = new(true)
+			// The revision stays, because the command that finalises an upgrade may expect it (rule E4).
+			s.Redefine(p, next)
+			s.MarkFollowers(seats.FollowMark{Pool: p.Name})
+		}
+	}
+}
+
+// hasAllSeats reports whether a pool is as large as its purchases, and none of their products was left without a
+// pool. Without a current purchase, its last contract counts.
+func hasAllSeats(t *seats.Tables, p *seats.Pool) bool {
+	counted := purchasesOf(t, p)
+	if len(counted) == 0 {
+		counted = append(counted, t.LastContract(p))
+	}
+	var size uint64
+	for _, c := range counted {
+		if len(Unpooled(t, c)) > 0 {
+			return false
+		}
+		for _, name := range linesOf(c.Doc, productNames(p)) {
+			line, _ := c.ProductLine(name)
+			size += line.Quantity
+			if p.Shared {
+				size += line.Overdraft
+			}
+		}
+	}
+	return p.Size >= min(size, signed.MaxQuantity)
+}
+
+// purchasesOf returns a pool's contracts, without trials and those that have ended.
+func purchasesOf(t *seats.Tables, p *seats.Pool) []*contracts.Contract {
+	return slices.DeleteFunc(t.ContractsOfPool(p), func(c *contracts.Contract) bool {
+		return isTrial(c) || c.HasEnded(t.Now)
+	})
+}
+
+func productNames(p *seats.Pool) []string { return lists.Map(p.Products, (*fsmpb.PoolProduct).GetName) }

@@ -1,0 +1,197 @@
+package pooling
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/store"
+)
+
+// MarkRevision marks a contract whose revision next has come into force. old is nil for a new contract.
+func MarkRevision(s *seats.State, old, next *contracts.Contract) {
+	m := seats.FollowMark{Contract: next.Key(), Added: Products(next.Doc), Order: next.Order}
+	if old != nil {
+		m.EndsTrial = isTrial(old) && !isTrial(next) && next.Order.GetRevision() >= next.Doc.Revision
+		// Only a restore brings a revision together with an order that has yet to be delivered.
+		if !m.EndsTrial && old.Order.GetRevision() == next.Order.GetRevision() {
+			m.Order = nil
+		}
+	}
+	if old != nil && !old.HasEnded(s.Now) {
+		had := Products(old.Doc)
+		m.Added = slices.DeleteFunc(m.Added, func(name string) bool { return slices.Contains(had, name) })
+	}
+	s.MarkFollowers(m)
+}
+
+// MarkOrder records the order whose revision has just been loaded, and marks it for delivery. old is the contract as
+// it was before, or nil.
+func MarkOrder(s *seats.State, old *contracts.Contract, loaded *fsmpb.ContractStatus, given *fsmpb.Order) {
+	c := store.Edit(s.ContractNamed(loaded.Id))
+	order := store.Clone(given)
+	order.Revision = loaded.Revision
+	if latest := c.Order; latest.GetRevision() > order.Revision {
+		// In turn, the order that has overtaken this one would have had the last word.
+		order.Revision = latest.Revision
+		order.Size = cmp.Or(latest.Size, order.Size)
+		order.ValidUntilMs = cmp.Or(latest.ValidUntilMs, order.ValidUntilMs)
+	}
+	// The name is kept for the restore of a backup that lacks the pool.
+	c.Order = store.Clone(order)
+	c.Order.Pool = cmp.Or(order.Pool, s.ContractNamed(loaded.Id).Order.GetPool())
+	s.ContractState(s.Current).SetContract(c)
+	endsTrial := old != nil && isTrial(old) && !isTrial(c)
+	s.MarkFollowers(seats.FollowMark{Contract: c.Key(), Order: order, EndsTrial: endsTrial})
+}
+
+// CheckOrder validates the fields of an order.
+func CheckOrder(order *fsmpb.Order) error {
+	return cmp.Or(
+		plain.CheckOptional(signed.CheckName, "pool", order.Pool),
+		plain.CheckRange("size", order.Size, 0, signed.MaxQuantity),
+		plain.ErrorIf(order.ValidUntilMs < 0 || order.ValidUntilMs > base.MaxDateMs,
+			"valid_until: it is not between 1970 and 9900"),
+	)
+}
+
+// deliver gets the products of an order into pools (rule M11). added lists those that its contract has just gained.
+func (r *run) deliver(m seats.FollowMark, added []string) *fsmpb.Refusal {
+	c := r.ContractNamed(m.Contract)
+	if !r.needsPools(c) {
+		return nil
+	}
+	x := &placement{run: r, contract: c, wanted: m.Order, ordered: true}
+	if refusal := x.limitOwnPools(m.EndsTrial); refusal != nil {
+		return refusal
+	}
+	if len(Unpooled(r.Tables, c)) == len(Products(c.Doc)) {
+		added = Products(c.Doc)
+	}
+	inherited := r.newPlacement(c).wanted
+	x.wanted = store.Clone(m.Order)
+	x.wanted.ValidUntilMs = cmp.Or(m.Order.ValidUntilMs, inherited.ValidUntilMs)
+	x.wanted.Fixed = m.Order.Fixed || inherited.Fixed
+	if x.wanted.Pool == "" {
+		x.joinPools()
+	} else if refusal := x.joinNamedPool(x.undelivered(added)); refusal != nil {
+		return refusal
+	}
+	return x.createPools(x.undelivered(added))
+}
+
+// limitOwnPools applies an order's size and expiry to the best pool that has each product of the contract already.
+func (x *placement) limitOwnPools(endsTrial bool) *fsmpb.Refusal {
+	limits := x.wanted.Size != 0 || x.wanted.ValidUntilMs != 0
+	if !limits && !x.wanted.Fixed && !endsTrial {
+		return nil
+	}
+	for _, p := range x.ownPools() {
+		isOther := func(c *contracts.Contract) bool { return c.Key() != x.contract.Key() }
+		alone := !slices.ContainsFunc(purchasesOf(x.Tables, p), isOther)
+		if limits && !alone {
+			return refusals.BadInput(fmt.Errorf("size: pool %s also has seats from other contracts; "+
+				"leave out the size and the expiry, and change the pool afterwards with `licet pool update`", p.Name))
+		}
+		next := editable(p)
+		if endsTrial && alone {
+			x.liftLimits(p, next)
+		}
+		applyOrder(next, x.wanted)
+		if _, err := seats.NormalPool(next.Pool); err != nil {
+			return refusals.BadInput(err)
+		}
+		x.replace(p, next)
+	}
+	return nil
+}
+
+// ownPools returns the best pool for each product that the contract has in one. That is the named pool, if it has it.
+func (x *placement) ownPools() (own []*seats.Pool) {
+	for _, product := range Products(x.contract.Doc) {
+		foreign := func(p *seats.Pool) bool { return !x.Serves(p, x.contract, product) }
+		pools := slices.DeleteFunc(x.candidates(product), foreign)
+		named := slices.IndexFunc(pools, func(p *seats.Pool) bool { return p.Name == x.wanted.Pool })
+		if len(pools) > 0 {
+			lists.AddOnce(&own, pools[max(named, 0)])
+		}
+	}
+	return own
+}
+
+// isSizedByVendor reports whether a pool's size says what was sold, and not how the customer divides their seats.
+func (x *placement) isSizedByVendor(p *seats.Pool) bool {
+	return p.GetFixed() || p.Follow == nil && len(x.ContractPools(p.Contract)) == 1
+}
+
+// liftLimits frees a purchase from the size and expiry that came with a trial, or with a contract that has ended.
+func (x *placement) liftLimits(old, next *seats.Pool) {
+	next.ValidUntilMs = 0
+	if x.isSizedByVendor(old) {
+		next.Follow = new(true)
+	}
+}
+
+// limitJoined applies an order to a pool that its contract joins.
+func (x *placement) limitJoined(old, next *seats.Pool) {
+	if !x.ordered {
+		return
+	}
+	order := store.Clone(x.wanted)
+	switch {
+	case len(purchasesOf(x.Tables, old)) == 0:
+		x.liftLimits(old, next)
+	case order.Size != 0, order.Pool != "" && !old.GetFollow():
+		// The order names this pool, so it makes room there.
+		more := cmp.Or(order.Size, Peak(x.contract.Doc, Products(x.contract.Doc)))
+		order.Size = min(old.Size+more, signed.MaxQuantity)
+	}
+	applyOrder(next, order)
+}
+
+func applyOrder(p *seats.Pool, order *fsmpb.Order) {
+	if order.Size != 0 {
+		p.Size = order.Size
+		p.Follow = nil
+		p.Oversized = false
+	}
+	p.ValidUntilMs = cmp.Or(order.ValidUntilMs, p.ValidUntilMs)
+	if order.Fixed {
+		p.Fixed = new(true)
+	}
+}
+
+// joinNamedPool puts products into the pool that the order names, and creates it if the customer has none. It refuses
+// the order if that pool can take nothing of the contract.
+func (x *placement) joinNamedPool(products []string) (refusal *fsmpb.Refusal) {
+	if len(products) == 0 {
+		return nil
+	}
+	p, exists := x.PoolTable.Get(x.wanted.Pool)
+	if !exists || p.Deleting || x.CustomerOf(p.Contract) != x.contract.Customer() {
+		return x.createPool(x.wanted.Pool, Lots(x.contract.Doc, products)[0])
+	}
+	if contracts.VendorOf(p.Contract) != x.contract.Vendor {
+		return refusals.New(refusals.VendorDiffers, "pool", p.Name, "contract", x.contract.Key())
+	}
+	for _, product := range products {
+		var next *seats.Pool
+		next, refusal = x.joined(p, product)
+		if refusal == nil {
+			x.replace(p, next)
+			p = next
+		}
+	}
+	if p.DrawsOn(x.contract.Key()) {
+		return nil
+	}
+	return refusal
+}

@@ -1,0 +1,203 @@
+package pooling
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/seats"
+)
+
+// placement finds pools for the products of one contract.
+type placement struct {
+	*run
+	contract *contracts.Contract
+	// wanted is what the vendor asks of those pools. It is never nil.
+	wanted *fsmpb.Order
+	// ordered is true while an order is delivered, which may also change pools that don't follow.
+	ordered bool
+}
+
+// newPlacement starts from the limits of the contract's present pools, so that a further product of a contract that
+// is sold by the month ends with the others.
+func (r *run) newPlacement(c *contracts.Contract) *placement {
+	x := &placement{run: r, contract: c, wanted: new(fsmpb.Order)}
+	for _, p := range r.ContractPools(c.Key()) {
+		if p.GetFixed() || p.ValidUntilMs != 0 && c.Order.GetValidUntilMs() != 0 {
+			x.wanted = &fsmpb.Order{ValidUntilMs: p.ValidUntilMs, Fixed: p.GetFixed()}
+		}
+	}
+	return x
+}
+
+// placeContracts offers a customer's products without a pool to the following pools. added has the products that
+// each contract has just gained.
+func (r *run) placeContracts(customer string, added map[string][]string) {
+	if !r.IsHosted(customer) && !slices.ContainsFunc(r.CustomerPools(customer), follows) {
+		return
+	}
+	for _, c := range r.CustomerContracts(customer) {
+		if !r.needsPools(c) {
+			continue
+		}
+		x := r.newPlacement(c)
+		x.joinPools()
+		if r.IsHosted(customer) && (c.Pooled || c.Order != nil) {
+			// Nobody could be told of a refusal here. Shortfalls reports the seats instead.
+			_ = x.createPools(x.undelivered(added[c.Key()]))
+		}
+	}
+}
+
+func (r *run) needsPools(c *contracts.Contract) bool {
+	return c.Own == nil && !c.HasEnded(r.Now) && !isRemoved(r.Tables, c)
+}
+
+func isRemoved(t *seats.Tables, c *contracts.Contract) bool {
+	stopped := t.StoppedCustomer(c.Key())
+	return stopped != nil && stopped.State == contracts.Removed
+}
+
+// undelivered returns the products without a pool, except those that somebody has taken out of theirs. That leaves
+// the added ones, and those that their pool can no longer count together with its other contracts (rule U1).
+func (x *placement) undelivered(added []string) []string {
+	pools := x.ContractPools(x.contract.Key())
+	return slices.DeleteFunc(Unpooled(x.Tables, x.contract), func(product string) bool {
+		return !slices.Contains(added, product) && len(listing(pools, product)) == 0
+	})
+}
+
+// listing returns the pools that have a product.
+func listing(pools []*seats.Pool, product string) []*seats.Pool {
+	lacks := func(p *seats.Pool) bool { return p.Deleting || p.Product(product) == nil }
+	return slices.DeleteFunc(slices.Clone(pools), lacks)
+}
+
+// candidates returns the customer's pools of the contract's vendor, the best one for a product first. If any have the
+// product, it returns only those, because the others may have other access rules.
+func (x *placement) candidates(product string) []*seats.Pool {
+	pools := slices.DeleteFunc(x.CustomerPools(x.contract.Customer()), func(p *seats.Pool) bool {
+		return p.Deleting || contracts.VendorOf(p.Contract) != x.contract.Vendor
+	})
+	if have := listing(pools, product); len(have) > 0 {
+		pools = have
+	}
+	rank := func(p *seats.Pool) (n int) {
+		// The criteria are in order of importance. Each one that a pool misses sets a bit of its rank.
+		for _, good := range []bool{p.Active, p.DrawsOn(x.contract.Key()), p.GetFollow(), p.Site == "", p.Shared} {
+			n *= 2
+			if !good {
+				n++
+			}
+		}
+		return n
+	}
+	slices.SortFunc(pools, func(a, b *seats.Pool) int { return cmp.Or(rank(a)-rank(b), cmp.Compare(a.ID, b.ID)) })
+	return pools
+}
+
+// joinPools puts the contract's products into existing pools where it can. The products that the customer has
+// already come first, so that the new ones go to the same pool.
+func (x *placement) joinPools() {
+	for _, known := range []bool{true, false} {
+		for _, product := range Unpooled(x.Tables, x.contract) {
+			pools := x.candidates(product)
+			if listed := len(listing(pools, product)) > 0; listed == known && !x.isPooled(x.contract, product) {
+				x.joinBest(pools, product)
+			}
+		}
+	}
+}
+
+func (x *placement) isPooled(c *contracts.Contract, product string) bool {
+	return slices.ContainsFunc(x.ContractPools(c.Key()), func(p *seats.Pool) bool { return x.Serves(p, c, product) })
+}
+
+// joinBest adds a product of the contract to the first pool that can take it. Pools that have the product from the
+// same contracts get it too, or they would end with those contracts.
+func (x *placement) joinBest(pools []*seats.Pool, product string) {
+	var takers, results []*seats.Pool
+	for _, p := range pools {
+		if len(takers) > 0 && (x.wanted.Size != 0 || p.Product(product) == nil || !p.HasContractsOf(takers[0])) {
+			continue
+		}
+		if !x.isOpen(p, product) {
+			continue
+		}
+		next, refusal := x.joined(p, product)
+		if refusal == nil && !x.reachesOtherPools(p, next) {
+			takers = append(takers, p)
+			results = append(results, next)
+		}
+	}
+	for i, p := range takers {
+		x.replace(p, results[i])
+	}
+}
+
+// isOpen reports whether the contract's seats would be in a pool as they were sold.
+func (x *placement) isOpen(p *seats.Pool, product string) bool {
+	sameLimits := x.wanted.Size == 0 && x.wanted.ValidUntilMs == p.ValidUntilMs
+	switch {
+	case p.DrawsOn(x.contract.Key()):
+		return p.GetFollow() || x.wanted.Size != 0
+	case !p.Active && x.contract.Order != nil:
+		return false
+	case p.GetFollow() && sameLimits:
+		return true
+	case !x.ordered || p.Product(product) == nil:
+		return false
+	}
+	// The contract may take over from the pool's purchases. A further purchase would find no room there.
+	purchases := purchasesOf(x.Tables, p)
+	begins := max(x.contract.StartMs(), x.Now.WallMs)
+	overlaps := func(c *contracts.Contract) bool { return c.Expires().UnixMilli() > begins }
+	return len(purchases) == 0 || sameLimits && !x.isSizedByVendor(p) && !slices.ContainsFunc(purchases, overlaps)
+}
+
+// joined returns a pool with the contract and a product, or a refusal if they don't fit.
+func (x *placement) joined(p *seats.Pool, product string) (*seats.Pool, *fsmpb.Refusal) {
+	next := editable(p)
+	addProduct(next, product)
+	if !p.DrawsOn(x.contract.Key()) {
+		next.MoreContracts = append(next.MoreContracts, x.contract.Key())
+		x.limitJoined(p, next)
+	}
+	// This comes first, because tidying would drop a contract that counts its seats differently.
+	if refusal := x.CountingRefusal(p, next); refusal != nil {
+		return nil, refusal
+	}
+	x.tidyContracts(next)
+	if _, err := seats.NormalPool(next.Pool); err != nil {
+		return nil, refusals.BadInput(err)
+	}
+	if !x.Serves(next, x.contract, product) {
+		return nil, refusals.BadInput(fmt.Errorf("pool: %s counts the seats of %s differently", p.Name, product))
+	}
+	return next, nil
+}
+
+// addProduct gives an edited pool a product that it lacks. Only the contract limits its seats and borrowing.
+func addProduct(p *seats.Pool, name string) {
+	if i, found := slices.BinarySearch(productNames(p), name); !found {
+		product := &fsmpb.PoolProduct{Name: name, MaxCheckoutDays: seats.MaxCheckoutDays}
+		p.Products = slices.Insert(p.Products, i, product)
+	}
+}
+
+// reachesOtherPools reports whether next would gain seats that another pool has. A pool draws all its products from
+// all its contracts, so it would bypass the other pool's size or access rules.
+func (x *placement) reachesOtherPools(old, next *seats.Pool) bool {
+	for _, c := range x.ContractsOfPool(next) {
+		for _, product := range productNames(next) {
+			gained := !old.DrawsOn(c.Key()) || old.Product(product) == nil
+			if gained && !c.HasEnded(x.Now) && x.isPooled(c, product) {
+				return true
+			}
+		}
+	}
+	return false
+}

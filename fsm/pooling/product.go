@@ -1,0 +1,74 @@
+package pooling
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/signed"
+)
+
+// Products returns the products of a contract that programs ask for, sorted. That leaves out the units in which
+// other products are priced (rule U2).
+func Products(doc *signed.Contract) []string {
+	names := slices.Sorted(maps.Keys(doc.Products))
+	units := lists.SortedSet(lists.Map(names, func(name string) string { return doc.Terms[name].Uses }))
+	return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(units, name) })
+}
+
+// Unpooled returns the products of a contract that no pool takes from it.
+func Unpooled(t *seats.Tables, c *contracts.Contract) []string {
+	pools := t.ContractPools(c.Key())
+	return slices.DeleteFunc(Products(c.Doc), func(product string) bool {
+		return slices.ContainsFunc(pools, func(p *seats.Pool) bool { return t.Serves(p, c, product) })
+	})
+}
+
+// Lots divides products of a contract into the sets that fit into one pool each (rule U2).
+func Lots(doc *signed.Contract, products []string) (lots [][]string) {
+	byUnits := map[string][]string{}
+	for _, name := range products {
+		units := doc.Terms[name].Uses
+		byUnits[units] = append(byUnits[units], name)
+	}
+	for _, units := range slices.Sorted(maps.Keys(byUnits)) {
+		lots = slices.AppendSeq(lots, slices.Chunk(byUnits[units], seats.MaxPoolProducts))
+	}
+	return lots
+}
+
+// linesOf returns what the seats of some products are charged to: each product itself, or its units.
+func linesOf(doc *signed.Contract, products []string) []string {
+	return lists.SortedSet(lists.Map(products, func(name string) string { return cmp.Or(doc.Terms[name].Uses, name) }))
+}
+
+// Peak returns how many seats or units of some products a revision grants, with all overdrafts and extra seats.
+func Peak(doc *signed.Contract, products []string) (n uint64) {
+	lines := linesOf(doc, products)
+	for _, name := range lines {
+		n += doc.Products[name].Quantity + doc.Products[name].Overdraft
+	}
+	for _, extra := range doc.Extra {
+		if slices.Contains(lines, extra.Product) {
+			n += extra.Quantity
+		}
+	}
+	return n
+}
+
+// PeakSize returns a size that has room for every present and pending revision of a pool's contracts.
+func PeakSize(t *seats.Tables, p *seats.Pool) (size uint64) {
+	for _, c := range t.ContractsOfPool(p) {
+		var most uint64
+		for x := c; x != nil; x = x.Next {
+			if !x.HasEnded(t.Now) {
+				most = max(most, Peak(x.Doc, productNames(p)))
+			}
+		}
+		size += most
+	}
+	return min(size, signed.MaxQuantity)
+}

@@ -1,0 +1,107 @@
+package pooling
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/signed"
+)
+
+// Shortfall says that a customer has bought more of a product than all their pools together can grant.
+type Shortfall struct {
+	Vendor, Product string
+	// Bought and Usable count units if the product costs some. They leave out trials and overdrafts.
+	Bought, Usable uint64
+	// Contracts lists the purchases of the product, and Unpooled those from which no pool takes it.
+	Contracts, Unpooled []string
+	// Pools lists the pools that take the product from these contracts, including inactive and expired ones.
+	Pools []*seats.Pool
+}
+
+// Shortfalls returns the purchased seats of a customer that no pool can grant now, by vendor and product.
+func Shortfalls(t *seats.Tables, customer string) []Shortfall {
+	return ShortfallsAt(t, customer, t.Now.WallMs)
+}
+
+// ShortfallsAt is like Shortfalls, with the quantities that today's products will have at a later wall time.
+func ShortfallsAt(t *seats.Tables, customer string, ms int64) (list []Shortfall) {
+	purchases := map[string][]*contracts.Contract{}
+	for _, c := range t.CustomerContracts(customer) {
+		if c.Own != nil || isRemoved(t, c) || c.HasEnded(t.Now) {
+			continue
+		}
+		for _, product := range Products(c.Doc) {
+			if key := c.Vendor + " " + product; boughtAt(c, product, ms) > 0 {
+				purchases[key] = append(purchases[key], c)
+			}
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(purchases)) {
+		_, product, _ := strings.Cut(key, " ")
+		if x := shortfallOf(t, purchases[key], product, ms); x.Usable < x.Bought {
+			list = append(list, x)
+		}
+	}
+	return list
+}
+
+// boughtAt returns how many seats of a product, or of its units, a contract has sold for a time.
+func boughtAt(c *contracts.Contract, product string, ms int64) uint64 {
+	for c.Next != nil && c.Next.StartMs() <= ms {
+		c = c.Next
+	}
+	if isTrial(c) || ms < c.StartMs() || ms >= c.Doc.Expiry.UnixMilli() {
+		return 0
+	}
+	line := cmp.Or(c.Doc.Terms[product].Uses, product)
+	return c.Doc.Products[line].Quantity + c.Doc.ExtraAt(time.UnixMilli(ms))[line]
+}
+
+// shortfallOf limits the usable seats both by contract and by pool. Neither sum is ever too low, so there are no
+// false alarms.
+func shortfallOf(t *seats.Tables, purchases []*contracts.Contract, product string, ms int64) Shortfall {
+	x := Shortfall{Vendor: purchases[0].Vendor, Product: product}
+	isOpen := func(p *seats.Pool) bool { return p.Active && (p.ValidUntilMs == 0 || ms < p.ValidUntilMs) }
+	supply := map[*seats.Pool]uint64{}
+	for _, c := range purchases {
+		bought := boughtAt(c, product, ms)
+		x.Bought += bought
+		x.Contracts = append(x.Contracts, c.Key())
+		foreign := func(p *seats.Pool) bool { return !t.Serves(p, c, product) }
+		pools := slices.DeleteFunc(t.ContractPools(c.Key()), foreign)
+		if len(pools) == 0 {
+			x.Unpooled = append(x.Unpooled, c.Key())
+		}
+		var room uint64
+		for _, p := range pools {
+			lists.AddOnce(&x.Pools, p)
+			if isOpen(p) {
+				supply[p] += bought
+				room += roomIn(p, product, ms > t.Now.WallMs)
+			}
+		}
+		x.Usable += min(bought, room)
+	}
+	byPool := func(p *seats.Pool) uint64 { return min(supply[p], roomIn(p, product, ms > t.Now.WallMs)) }
+	x.Usable = min(x.Usable, lists.Sum(x.Pools, byPool))
+	return x
+}
+
+// roomIn returns how much of a product a pool's definition allows, now or later.
+func roomIn(p *seats.Pool, product string, later bool) uint64 {
+	room := p.Size
+	if later && p.GetFollow() {
+		room = signed.MaxQuantity
+	}
+	// The units beyond a cap are left to the other products.
+	if limit := p.Product(product).Cap; limit != 0 && p.Stock.GetUnits() == "" {
+		return min(room, limit)
+	}
+	return room
+}

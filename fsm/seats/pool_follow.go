@@ -1,0 +1,155 @@
+package seats
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/store"
+)
+
+// This file says whether a pool follows its contracts, and what its size is then (rule P11). Package pooling decides
+// which contracts and products it has.
+
+// FollowedSize returns what the contracts of next can give it, and how many more seats it still has in use. Without
+// room for those, they would keep others from seats that are paid for. old is the stored pool, or nil.
+func (t *Tables) FollowedSize(old, next *Pool) (granted, held uint64) {
+	var current base.Quantities
+	var upcoming uint64
+	for _, n := range t.demands(next) {
+		n.wants = signed.MaxQuantity
+		for _, c := range n.from {
+			available := t.availableFor(old, next, c, n)
+			if t.Now.WallMs < c.StartMs() {
+				upcoming += available
+			} else {
+				current = current.Plus(base.Quantities{{Name: lineKey(c.Key(), n.line), N: available}})
+			}
+		}
+	}
+	if old != nil {
+		held = t.UseOf(old).allDrawn().Above(current).Sum()
+	}
+	return min(cmp.Or(current.Sum(), upcoming, 1), signed.MaxQuantity), held
+}
+
+// withFollowedSize completes a definition that asks to follow its contracts, and has no size. It may be older than
+// the last purchase, so a pool that follows already keeps its contracts and products.
+func (t *Tables) withFollowedSize(given *fsmpb.Pool) *fsmpb.Pool {
+	if !given.GetFollow() || given.Size != 0 {
+		return given
+	}
+	next := &Pool{Pool: store.Clone(given)}
+	old, exists := t.PoolTable.Get(given.Name)
+	next.Size = 1
+	if slices.Contains(t.ContractsOfPool(next), nil) {
+		// poolRefusal names the missing contract.
+		return next.Pool
+	}
+	if exists && old.GetFollow() {
+		added := slices.DeleteFunc(next.Contracts(), func(key string) bool {
+			return old.DrawsOn(key) || t.ContractNamed(key).HasEnded(t.Now)
+		})
+		next.Contract = old.Contract
+		next.MoreContracts = slices.Concat(old.MoreContracts, added)
+		next.Size = old.Size
+		for _, x := range old.Products {
+			if next.Product(x.Name) == nil {
+				next.Products = append(next.Products, x)
+			}
+		}
+	}
+	granted, _ := t.FollowedSize(old, next)
+	next.Size = max(next.Size, granted)
+	return next.Pool
+}
+
+// resolveFollow fills in whether a pool follows its contracts. A definition with a size ends following if it changes
+// the size, products or contracts, even if it repeats `follow`, as scripts do that read, edit and write a pool.
+func (t *Tables) resolveFollow(given *fsmpb.Pool, old, next *Pool) *fsmpb.Refusal {
+	if old != nil && next.Follow == nil {
+		next.Follow = old.Follow
+	}
+	if !next.GetFollow() || given.Size == 0 || slices.Contains(t.ContractsOfPool(next), nil) {
+		return nil
+	}
+	if old != nil && old.GetFollow() {
+		sameName := func(a, b *fsmpb.PoolProduct) bool { return a.Name == b.Name }
+		sameProducts := slices.EqualFunc(old.Products, next.Products, sameName)
+		next.Follow = new(old.Size == next.Size && sameProducts && old.HasContractsOf(next))
+		return nil
+	}
+	if granted, _ := t.FollowedSize(old, next); granted != next.Size {
+		return refusals.BadInput(fmt.Errorf("size: if the pool follows its contracts, its size is %d, not %d; "+
+			"leave out either size or follow", granted, next.Size))
+	}
+	return nil
+}
+
+// HasContractsOf reports whether two pools have the same contracts, in any order.
+func (p *Pool) HasContractsOf(other *Pool) bool {
+	return slices.Equal(lists.SortedSet(p.Contracts()), lists.SortedSet(other.Contracts()))
+}
+
+// Serves reports whether a pool takes seats of a product from a contract, while that contract is valid.
+func (t *Tables) Serves(p *Pool, c *contracts.Contract, product string) bool {
+	_, granted := c.Doc.Products[product]
+	listed := granted && !p.Deleting && p.DrawsOn(c.Key()) && p.Product(product) != nil
+	return listed && t.conflictingLead(p, c, product) == nil
+}
+
+// UsesContract reports whether any seats of a pool are charged to a contract.
+func (t *Tables) UsesContract(p *Pool, key string) (found bool) {
+	t.UseOf(p).eachDrawn(func(contract, _ string, _ uint64) { found = found || contract == key })
+	return found
+}
+
+// Redefine stores a pool that the state machine itself has changed. next is an edited copy of old, with all the
+// contracts that old uses. If its contracts have fewer free seats than its size, it is allocated what they have.
+func (s *State) Redefine(old, next *Pool) {
+	next.Ended = next.ValidUntilMs != 0 && s.Now.WallMs >= next.ValidUntilMs
+	if s.PoolHasEnded(old) && !s.PoolHasEnded(next) {
+		s.DrainFully(old, new(fsmpb.PoolChanged))
+	}
+	stock, needs := s.allot(old, next)
+	next.Stock = nil
+	if s.NeedsStock(old, next) || fallsShort(next, needs) || s.HasShare(next.Contract, next.Site) {
+		next.Stock = stock
+	}
+	s.replacePool(old, next)
+	s.markPooled(next)
+}
+
+// CheckQueuesAround drops the tickets that can never be served since a pool has changed, in it and in the pools
+// that share its contracts.
+func (s *State) CheckQueuesAround(p *Pool) {
+	for _, x := range append(s.sharedQueues(p), p) {
+		s.DropImpossibleTickets(x, new(fsmpb.PoolChanged))
+	}
+}
+
+// FollowMark is something that the current command has changed, and that following pools depend on. It names either
+// a contract, or a pool of which only the size may be out of date.
+type FollowMark struct {
+	Contract, Pool string
+	// Added lists the products that the contract did not grant before.
+	Added []string
+	// Order is set if the contract's seats have just been ordered.
+	Order *fsmpb.Order
+	// EndsTrial is true if the contract was a trial before this order.
+	EndsTrial bool
+}
+
+// MarkFollowers has the following pools brought up to date at the end of the command.
+func (s *State) MarkFollowers(m FollowMark) {
+	if s.Follows(rules.PoolsFollowContracts) {
+		s.FollowMarks = append(s.FollowMarks, m)
+	}
+}

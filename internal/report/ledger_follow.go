@@ -1,0 +1,31 @@
+package report
+
+import (
+	"google.golang.org/protobuf/proto"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/seats"
+)
+
+// follow takes the pools that a command has created or changed for their contracts (rules M11, P11).
+func (l *Ledger) follow(o *fsmpb.Outcome) {
+	for _, x := range o.Followed {
+		switch {
+		case x.Pool == nil:
+		case x.Id != 0:
+			l.define(x, false)
+		default:
+			next := proto.CloneOf(l.pool(x.Pool.Name).PoolRecord)
+			next.Stock = x.Stock
+			next.Pool.Size = x.Pool.Size
+			next.Pool.ValidUntilMs = x.Pool.ValidUntilMs
+			next.Pool.Contract, next.Pool.MoreContracts = x.Pool.Contract, x.Pool.MoreContracts
+			for _, product := range x.Pool.Products {
+				if (&seats.Pool{Pool: next.Pool}).Product(product.Name) == nil {
+					next.Pool.Products = append(next.Pool.Products, product)
+				}
+			}
+			l.define(next, false)
+		}
+	}
+}
