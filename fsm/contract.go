@@ -135,6 +135,7 @@ func (s *State) replaceContract(old, next *contracts.Contract) {
 	if old != nil {
 		s.contracts().RememberHighestRevision(old, next)
 		s.keepFormer(old, next)
+		s.contracts().NoteReductions(old, next)
 		s.seats().CloseMonths(old, next)
 		next.Backlog = old.Backlog
 		next.Terms = old.Terms

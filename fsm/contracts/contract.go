@@ -55,6 +55,8 @@ type Contract struct {
 	Highest signedRevision
 	// Backlog is set while a lower revision has never arrived (rule C3).
 	Backlog *fsmpb.Backlog
+	// ReducedAfter has, for each product that a revision has reduced, the id of the last lease before that (rule C4).
+	ReducedAfter base.Quantities
 	// Former is the last revision with an earlier start, or nil. A clock setback may bring it back
 	// (rule D5).
 	Former *fsmpb.ContractRecord

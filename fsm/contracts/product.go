@@ -1,10 +1,14 @@
 package contracts
 
 import (
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 )
 
@@ -60,6 +64,25 @@ func (c *Contract) LimitAt(product string, ms int64) (limit uint64, limited bool
 	extra := c.Doc.ExtraAt(time.UnixMilli(ms))[product]
 	limit = line.Quantity + line.Overdraft + extra
 	return limit, limit > 0 || c.Doc.Terms[product].Uses == ""
+}
+
+// NoteReductions sets ReducedAfter in next, which is about to replace old.
+func (s *State) NoteReductions(old, next *Contract) {
+	if !s.Follows(rules.BorrowsSurviveReductions) {
+		return
+	}
+	next.ReducedAfter = nil
+	for _, name := range slices.Sorted(maps.Keys(next.Doc.Products)) {
+		was, _ := old.ProductLine(name)
+		is, _ := next.ProductLine(name)
+		lease := old.ReducedAfter.Get(name)
+		if is.Quantity+is.Overdraft < was.Quantity+was.Overdraft {
+			lease = s.Counters.LastLease
+		}
+		if lease > 0 {
+			next.ReducedAfter = append(next.ReducedAfter, base.Quantity{Name: name, N: lease})
+		}
+	}
 }
 
 // UnitsSuffix follows a product's name in the meter that counts the units of its seats. No product has it in

@@ -3,6 +3,7 @@ package contracts
 import (
 	"fmt"
 
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/store"
 )
@@ -23,6 +24,7 @@ func (c *Contract) Message(*store.Encoder) (store.RecordKind, store.Message) {
 		Pooled:   c.Pooled,
 		Order:    c.Order,
 	}
+	r.ReducedAfter = c.ReducedAfter.Proto()
 	c.saveWaiting(r)
 	return 2, r
 }
@@ -66,6 +68,7 @@ func (s *State) ContractFromRecord(r *fsmpb.ContractRecord) (*Contract, error) {
 	c.Ended = r.Ended
 	c.Former = r.Former
 	c.Backlog = r.Backlog
+	c.ReducedAfter = base.QuantitiesFromProto(r.ReducedAfter)
 	c.customer = r.Customer
 	c.Pooled = r.Pooled
 	c.Order = r.Order

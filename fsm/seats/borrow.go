@@ -110,12 +110,13 @@ func contractLinesOf(product string, charge *fsmpb.Charge, n uint64) base.Quanti
 	return lines
 }
 
-// borrowedAt returns how much of a contract's line will still be borrowed at a time.
-func (t *Tables) borrowedAt(c *contracts.Contract, line string, ms int64) (n uint64) {
+// borrowedAt returns how much of a contract's line will still be borrowed at a time. counts selects the borrows,
+// and is nil for all.
+func (t *Tables) borrowedAt(c *contracts.Contract, line string, ms int64, counts func(*Lease) bool) (n uint64) {
 	for _, p := range t.ContractPools(c.Key()) {
 		for l := range t.borrowsAfter(p, ms) {
 			for _, x := range p.ChargedTo(l.Held.Charge, l.Held.Count) {
-				if x.Name == c.Key() {
+				if x.Name == c.Key() && (counts == nil || counts(l)) {
 					n += contractLinesOf(l.Product, l.Held.Charge, x.N).Get(line)
 				}
 			}
@@ -138,7 +139,7 @@ func (t *Tables) roomUntilMs(c *contracts.Contract, more base.Quantities, untilM
 		for _, x := range more {
 			allowed, limited := c.LimitAt(x.Name, ms)
 			if limited && t.ContractDraw(c.Key(), x.Name).Used+x.N > allowed &&
-				t.borrowedAt(c, x.Name, ms)+x.N > allowed {
+				t.borrowedAt(c, x.Name, ms, nil)+x.N > allowed {
 				return ms
 			}
 		}

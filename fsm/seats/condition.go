@@ -329,6 +329,14 @@ func (r *Request) checkSeats() *fsmpb.Refusal {
 		r.seats = r.ownLease.Held
 		return nil
 	}
+	refusal := r.checkFreeSeats()
+	if refusal != nil && refusal.Code != string(refusals.LeaseNotReplaced) && r.extendAfterReduction() {
+		return nil
+	}
+	return refusal
+}
+
+func (r *Request) checkFreeSeats() *fsmpb.Refusal {
 	if refusal := r.checkLowWater(); refusal != nil {
 		return refusal
 	}
