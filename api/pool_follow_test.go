@@ -39,7 +39,7 @@ func TestPoolFollowsItsContracts(t *testing.T) {
 		load := func(document string) {
 			f.send("POST", "/v1/contracts", apiv1.ContractImport{Document: document}).want(200)
 		}
-		const format = `{"name":"all","contract":"a","follow":true,"shared":%t,"products":{"cad":{}}}`
+		const format = `{"name":"all","contract":"a","size":0,"follow":true,"shared":%t,"products":{"cad":{}}}`
 		file := fmt.Sprintf(format, shared)
 		load(purchase(t, "a", 1, "Bolt", 2, expiringIn(100)))
 		f.do(request{method: "POST", path: "/v1/pools", body: file}).want(201)

@@ -63,11 +63,15 @@ func (m *mixedRun) drawContract(t *rapid.T, id string, seat signed.Terms) {
 		doc.Revision = old.Revision + 1
 	}
 	m.docs[id] = doc
+	body := boundBody(t, doc, vendorKey, clusterKey)
 	if id == "a" {
-		m.step(contractBody(mustSign(t, doc, vendorKey)))
-	} else {
-		m.step(boundBody(t, doc, vendorKey, clusterKey))
+		body = contractBody(mustSign(t, doc, vendorKey))
 	}
+	if doc.Revision > 1 && oneIn(t, 4, "as an order") {
+		order := &fsmpb.Order{Pool: pick(t, "into", "", "p0", "p2"), Size: pick[uint64](t, "size", 0, 0, 2)}
+		body.GetPutContract().Order = order
+	}
+	m.step(body)
 }
 
 func (m *mixedRun) revise(t *rapid.T) {

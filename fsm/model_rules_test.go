@@ -44,6 +44,7 @@ var mixedRules = []struct {
 	{"Q1, V6, V7: a ticket holds back exactly the own seats that it could use", (*mixedStep).ownQueue},
 	{"O2, O3, O5: a watched pool counts what its server has in use, once", (*mixedStep).mirrors},
 	{"M8: a suspended customer gets no seat, renewal or ticket", (*mixedStep).suspension},
+	{"P11: a following pool is as large as its contracts", (*mixedStep).following},
 }
 
 var mixedMilestones = []string{

@@ -3718,7 +3718,7 @@ type PoolDefinition struct {
 	// Fixed If true, only operators may change the pool's size, expiry and contracts, or delete it. Use it for the pools of hosted customers. Defaults to false for a new pool. If an API request omits the field, an existing pool keeps its setting (rule M5).
 	Fixed *bool `json:"fixed,omitempty"`
 
-	// Follow If true, licet keeps the pool's size, contracts and products equal to what the customer has bought from the vendor. With it, `size` may be 0 or left out. A definition with a size ends following if it changes the size, the contracts or the list of products. If an API request omits the field, an existing pool keeps its setting (rule P11).
+	// Follow If true, licet keeps the pool's size, contracts and products equal to what the customer has bought from the vendor. Send 0 as the `size`, or leave it out. Any other definition ends following if it changes the size, the contracts or the list of products. If an API request omits the field, an existing pool keeps its setting (rule P11).
 	Follow *bool `json:"follow,omitempty"`
 
 	// IdleAfter The idle timeout, in seconds: how long a program can go unused before licet reclaims its seat for a queued request. The user is warned first. The timeout must be at least 10 seconds, and a longer `idle_minutes` in the contract overrides it. The default, 0, never reclaims seats (rule L1).
@@ -3786,7 +3786,7 @@ type PoolDefinition struct {
 	// Site The site that the pool or instance belongs to. Site operators of this site may then manage it. By default, it belongs to no site, and a token that is limited to a site can't access it.
 	Site string `json:"site,omitempty"`
 
-	// Size The maximum number of seats that can be in use at once, across all products. If the products cost units, the size is a number of units (rule U2).
+	// Size The maximum number of seats that can be in use at once, across all products. If the products cost units, the size is a number of units (rule U2). It is at least 1, but with `follow` you can send 0.
 	Size uint64 `json:"size"`
 
 	// TicketTTL How long a request stays in the queue after its client last kept the ticket alive, in seconds. Defaults to 120.

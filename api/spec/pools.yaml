@@ -511,11 +511,11 @@ schemas:
       size:
         type: integer
         format: uint64
-        minimum: 1
+        least: 1
         maximum: 1000000000
         description: >-
           The maximum number of seats that can be in use at once, across all products. If the products cost units, the
-          size is a number of units (rule U2).
+          size is a number of units (rule U2). It is at least 1, but with `follow` you can send 0.
         flag: allow `N` seats to be in use at once
         label: Seats
         hint: How many seats can be in use at once, across all products. If the products cost units, enter units.
@@ -556,7 +556,7 @@ schemas:
         pointer: true
         description: >-
           If true, licet keeps the pool's size, contracts and products equal to what the customer has bought from the
-          vendor. With it, `size` may be 0 or left out. A definition with a size ends following if it changes the size,
+          vendor. Send 0 as the `size`, or leave it out. Any other definition ends following if it changes the size,
           the contracts or the list of products. If an API request omits the field, an existing pool keeps its setting
           (rule P11).
         flag: keep the pool's size, contracts and products equal to what you have bought

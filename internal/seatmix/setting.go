@@ -184,6 +184,12 @@ var orderedSettings = []Setting{
 	{"fixed", func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
 		p.Fixed = Pick(w.Dice, "fixed", nil, new(true), nil, new(false), nil)
 	}, func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.GetFixed() }},
+	{"follow", func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
+		p.Follow = Pick(w.Dice, "follow", nil, nil, new(true), nil, new(false))
+		if p.GetFollow() {
+			p.Size = 0
+		}
+	}, func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.GetFollow() }},
 }
 
 // Without returns the settings except the named ones.
