@@ -67,7 +67,7 @@ func TestFurtherOrdersJoinThePool(t *testing.T) {
 		"shared":               {4, `,"shared":true`, more("more"), "bolt 6*", 6},
 		"allocated":            {4, "", more("more"), "bolt 6", 6},
 		"smaller":              {3, "", more("more"), "bolt 3, more 2*", 5},
-		"a part of the order":  {4, "", part, "bolt 4, more 1*", 5},
+		"a part of the order":  {4, "", part, "bolt 5", 5},
 		"revision":             {4, `,"shared":true`, revised, "bolt 6*", 6},
 		"revision, allocated":  {4, "", revised, "bolt 6", 6},
 		"revision, smaller":    {3, "", revised, "bolt 3", 3},

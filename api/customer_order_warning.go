@@ -16,14 +16,31 @@ import (
 // have done to a pool, so somebody has to look.
 func (o *order) warnings() []string {
 	if c := o.inForce(); c.HasEnded(o.state.Now) && c.Next == nil {
-		return []string{fmt.Sprintf("Contract %s ended on %s, so it grants nothing.", c.Key(), noun.LastDay(c.Ends()))}
+		ended := fmt.Sprintf("Contract %s has ended, so it grants nothing.", c.Key())
+		return append(o.revisionWarnings(), ended)
 	}
-	return slices.Concat(o.poolWarnings(), o.seatWarnings())
+	return slices.Concat(o.revisionWarnings(), o.poolWarnings(), o.seatWarnings())
+}
+
+// revisionWarnings names the renewals that the order has cancelled (rule C3).
+func (o *order) revisionWarnings() (list []string) {
+	for _, step := range o.steps {
+		for _, revision := range step.outcome.GetContract().GetDropped() {
+			list = append(list, fmt.Sprintf("This order cancels revision %d, which was a renewal. "+
+				"If the customer has paid for both, sign the renewal again with a higher revision number.", revision))
+		}
+	}
+	return list
 }
 
 func (o *order) poolWarnings() (list []string) {
 	warn := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }
-	for _, p := range o.pools() {
+	pools := o.pools()
+	isNamed := func(p seats.PoolStatus) bool { return p.Name == o.requested.Pool }
+	if o.requested.Pool != "" && len(pools) > 0 && !slices.ContainsFunc(pools, isNamed) {
+		warn("The seats are not in pool %s, because the contract already has pool %s.", o.requested.Pool, pools[0].Name)
+	}
+	for _, p := range pools {
 		switch {
 		case !p.Active:
 			warn("Pool %s is inactive, so it grants no seats until somebody activates it.", p.Name)

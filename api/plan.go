@@ -27,6 +27,8 @@ type plan struct {
 type planStep struct {
 	requestKey string
 	body       *fsmpb.Body
+	// outcome is that of the trial, until the step is committed.
+	outcome *fsmpb.Outcome
 }
 
 func (s *service) newPlan(c *call, unfinished string) (*plan, error) {
@@ -56,7 +58,7 @@ func (p *plan) try(requestKey string, body *fsmpb.Body) error {
 		return p.adviseAdmission(refusal(outcome.Refusal))
 	}
 	p.state = p.state.After(command, body, now)
-	p.steps = append(p.steps, planStep{requestKey, body})
+	p.steps = append(p.steps, planStep{requestKey, body, outcome})
 	return nil
 }
 
@@ -80,6 +82,7 @@ func (p *plan) commit() (err error) {
 		if err != nil {
 			return p.interrupted(err)
 		}
+		p.steps[i].outcome = outcome
 		index = max(index, outcome.Index)
 		repeated = repeated && outcome.Repeated
 		if pool := outcome.GetPool().GetPool(); pool != nil {

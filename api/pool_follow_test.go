@@ -2,6 +2,7 @@ package api_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/licet/licet/api/apiv1"
@@ -181,4 +182,15 @@ func TestOrdersAcrossAnUpgrade(t *testing.T) {
 		f.send("POST", "/v1/contracts", apiv1.ContractImport{Document: document}).want(200)
 	}
 	f.wantPools("bolt 9*, part 2*")
+}
+
+// C3, M11.
+func TestOrderWarnsOfACancelledRenewal(t *testing.T) {
+	f := newFixture(t)
+	f.hostBolt(2, expiringIn(30))
+	f.boltBuys("bolt", 2, 2, fromDay(30))
+	got := f.boltBuys("bolt", 3, 2, expiringIn(10)).Warnings
+	if len(got) != 1 || !strings.Contains(got[0], "cancels revision 2") {
+		t.Errorf("the warnings are %q, want one about revision 2", got)
+	}
 }

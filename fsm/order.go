@@ -49,7 +49,7 @@ func (s *State) placeOrder(o *fsmpb.Outcome, cmd *fsmpb.PutContract) *fsmpb.Refu
 	if o.Refusal != nil || repeated {
 		return o.Refusal
 	}
-	pooling.MarkOrder(s.seats(), old, o.GetContract(), cmd.Order)
+	pooling.MarkOrder(s.seats(), old, next, cmd.Order)
 	return pooling.Settle(s.seats())
 }
 

@@ -35,19 +35,22 @@ func MarkRevision(s *seats.State, old, next *contracts.Contract) {
 
 // MarkOrder records the order whose revision has just been loaded, and marks it for delivery. old is the contract as
 // it was before, or nil.
-func MarkOrder(s *seats.State, old *contracts.Contract, loaded *fsmpb.ContractStatus, given *fsmpb.Order) {
-	c := store.Edit(s.ContractNamed(loaded.Id))
+func MarkOrder(s *seats.State, old, loaded *contracts.Contract, given *fsmpb.Order) {
+	c := store.Edit(s.ContractNamed(loaded.Key()))
 	order := store.Clone(given)
-	order.Revision = loaded.Revision
+	order.Revision = loaded.Doc.Revision
 	if latest := c.Order; latest.GetRevision() > order.Revision {
 		// In turn, the order that has overtaken this one would have had the last word.
+		if isTrial(loaded) && !isTrial(c) {
+			order.Size, order.ValidUntilMs = 0, 0
+		}
 		order.Revision = latest.Revision
 		order.Size = cmp.Or(latest.Size, order.Size)
 		order.ValidUntilMs = cmp.Or(latest.ValidUntilMs, order.ValidUntilMs)
 	}
 	// The name is kept for the restore of a backup that lacks the pool.
 	c.Order = store.Clone(order)
-	c.Order.Pool = cmp.Or(order.Pool, s.ContractNamed(loaded.Id).Order.GetPool())
+	c.Order.Pool = cmp.Or(order.Pool, s.ContractNamed(loaded.Key()).Order.GetPool())
 	s.ContractState(s.Current).SetContract(c)
 	endsTrial := old != nil && isTrial(old) && !isTrial(c)
 	s.MarkFollowers(seats.FollowMark{Contract: c.Key(), Order: order, EndsTrial: endsTrial})
@@ -146,13 +149,15 @@ func (x *placement) limitJoined(old, next *seats.Pool) {
 		return
 	}
 	order := store.Clone(x.wanted)
-	switch {
-	case len(purchasesOf(x.Tables, old)) == 0:
+	switch purchases := purchasesOf(x.Tables, old); {
+	case len(purchases) == 0:
 		x.liftLimits(old, next)
 	case order.Size != 0, order.Pool != "" && !old.GetFollow():
-		// The order names this pool, so it makes room there.
+		// The order asks for room in this pool. The size won't follow, so it leaves out the seats of trials.
+		bought := lists.Sum(purchases, func(c *contracts.Contract) uint64 { return Peak(c.Doc, productNames(old)) })
+		kept := min(old.Size, bought)
 		more := cmp.Or(order.Size, Peak(x.contract.Doc, Products(x.contract.Doc)))
-		order.Size = min(old.Size+more, signed.MaxQuantity)
+		order.Size = min(kept+more, signed.MaxQuantity)
 	}
 	applyOrder(next, order)
 }

@@ -150,6 +150,8 @@ func (x *placement) isOpen(p *seats.Pool, product string) bool {
 		return true
 	case !x.ordered || p.Product(product) == nil:
 		return false
+	case x.wanted.Size != 0 && x.wanted.ValidUntilMs == p.ValidUntilMs:
+		return true
 	}
 	// The contract may take over from the pool's purchases. A further purchase would find no room there.
 	purchases := purchasesOf(x.Tables, p)
