@@ -111,6 +111,10 @@ func (s *service) putContract(c *call) (*answer, error) {
 		Allocated: base.QuantitiesFromProto(x.Allocated),
 		Ended:     x.Ended,
 	}
+	if now, found := v.Contract(accepted.Key()); found && now.UserGrant != nil {
+		// The outcome has the allocations from before the instances followed the contract.
+		status.Allocated = now.Allocated
+	}
 	out := contractOf(v, status, true)
 	out.Dropped = x.Dropped
 	out.Losses = s.losses(c, body)
@@ -139,7 +143,14 @@ func contractOf(v *fsm.View, c accounts.ContractStatus, whole bool) apiv1.Contra
 		Unproven:         c.Unproven,
 		Waits:            c.Waits,
 		TrialDays:        doc.TrialDays,
+		Application:      doc.Application,
 	}
+	for _, key := range v.GroupOf(x.ID).Keys() {
+		if key != x.ID {
+			x.AddsUpWith = append(x.AddsUpWith, key)
+		}
+	}
+	_, x.Replaced = v.UsersAfter(x.ID)
 	if v.IsHosted(c.Customer()) {
 		x.CustomerID = c.Customer()
 	}
@@ -176,6 +187,7 @@ func contractOf(v *fsm.View, c accounts.ContractStatus, whole bool) apiv1.Contra
 	}
 	if whole {
 		x.Document = c.Document
+		x.SeparateFrom = v.SeparateFrom(x.ID)
 	}
 	return x
 }

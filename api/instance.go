@@ -75,7 +75,7 @@ func (s *service) getInstanceKey(c *call) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	proof, err := s.prove(c, v, x.Contract, "", []byte(key))
+	proof, err := s.prove(c, v, v.InstanceProver(x.Contract), "", []byte(key))
 	if err != nil {
 		return nil, err
 	}
@@ -191,6 +191,11 @@ func instanceOf(x accounts.InstanceStatus) apiv1.Instance {
 			area.Active = new(uint64)
 		}
 		area.Blocked = q.N
+		out.Areas[q.Name] = area
+	}
+	for _, q := range x.Lowered {
+		area := out.Areas[q.Name]
+		area.Limit = &q.N
 		out.Areas[q.Name] = area
 	}
 	if x.ActivatedMs != 0 {

@@ -129,6 +129,10 @@ func (s *service) signPermit(c *call, v *fsm.View, p *signed.Permit) (*apiv1.Sig
 	if refused != nil {
 		return nil, refusal(refused)
 	}
-	proof, err := s.prove(c, v, x.Contract, "", []byte(document))
+	contract := x.Contract
+	if c.acceptsLaterContracts() {
+		contract = v.InstanceProver(contract)
+	}
+	proof, err := s.prove(c, v, contract, "", []byte(document))
 	return &apiv1.SignedPermit{Document: document, Proof: proof, Successors: strings.Join(v.Successors(), " ")}, err
 }

@@ -7428,7 +7428,7 @@ components:
     ProofVersion:
       name: Licet-Proof-Version
       in: header
-      description: The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`.
+      description: The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`. With `3`, the proof of an offline permit may be for a later contract of the instance than the one that the permit names.
       schema: {type: integer, format: uint32, minimum: 1, maximum: 4294967295, default: 1}
     Seen:
       name: Licet-Seen
@@ -9100,7 +9100,7 @@ components:
       required: [max, allocated, free, over]
       properties:
         max: {$ref: "#/components/schemas/Count"}
-        allocated: {type: integer, format: uint64, minimum: 0, description: "The total that is allocated to the contract's instances."}
+        allocated: {type: integer, format: uint64, minimum: 0, description: The total that is allocated to instances. Contracts that add up each show their part of it.}
         free: {$ref: "#/components/schemas/Count"}
         over: {type: integer, format: uint64, minimum: 0, description: The amount by which `allocated` exceeds `max` (rule C4).}
     Model:
@@ -9174,6 +9174,18 @@ components:
         grace_days: {type: integer, format: uint32, minimum: 0, maximum: 3650, description: "The grace period: the number of days for which everything keeps working after `expiry`."}
         ends: {type: string, format: date-time, description: "When the grace period is over, and all instances and pools stop working (rule C5)."}
         ended: {type: boolean, description: True if the contract has expired and its grace period is over (rule C5).}
+        application: {type: string, description: "The application that the named users are for, if the vendor has named it.", x-go-type-skip-optional-pointer: true}
+        adds_up_with:
+          type: array
+          items: {$ref: "#/components/schemas/ContractName"}
+          description: The other contracts whose named users add up with this one's, for the same instances (rule I8).
+          x-go-type-skip-optional-pointer: true
+        replaced: {type: boolean, description: "True if the contract needs no renewal, because other contracts take over all its named users.", x-go-type-skip-optional-pointer: true}
+        separate_from:
+          type: array
+          items: {$ref: "#/components/schemas/ContractName"}
+          description: If no instance can use this contract's named users yet, the contracts whose instances could if the vendor gave both the same `application`. Omitted in lists.
+          x-go-type-skip-optional-pointer: true
         trial_days: {type: integer, format: uint32, minimum: 1, maximum: 3650, description: "For a trial, the number of days that it lasts from when the cluster first imported it.", x-go-type-skip-optional-pointer: true}
         waits: {type: boolean, description: "True if this revision hasn't started yet. Until it does, the current revision stays active, if there is one (rule C3).", x-go-type-skip-optional-pointer: true}
         next: {$ref: "#/components/schemas/NextRevision"}
@@ -9719,7 +9731,7 @@ components:
       example:
         allocation: {primary: 10}
     InstanceState:
-      description: "The state of an instance. `active`: it is activated and within its allocation. `over_allocation`: it has more active users than its allocation. `not_activated`: it has never been activated. `ended`: the contract and its grace period have expired. `removed`: appears only in the response to a removal."
+      description: "The state of an instance. `active`: it is activated and within its allocation. `over_allocation`: it has more active users than it may have. `not_activated`: it has never been activated. `ended`: the contract and its grace period have expired. `removed`: appears only in the response to a removal."
       type: string
       enum: [active, over_allocation, not_activated, ended, removed]
     InstanceArea:
@@ -9729,11 +9741,12 @@ components:
       required: [allocation, must_remove]
       properties:
         allocation: {$ref: "#/components/schemas/Count"}
+        limit: {type: integer, format: uint64, minimum: 0, description: "The number of users who may be active, if the contracts leave the instance less than its allocation (rule C4). Otherwise omitted."}
         active: {type: integer, format: uint64, minimum: 0, description: "The number of active users that licet stores for the instance, or that the instance last reported. Omitted if licet stores none and the instance has never reported a count."}
         blocked: {type: integer, format: uint64, minimum: 0, description: "The number of blocked users that licet stores for the instance, if any.", x-go-type-skip-optional-pointer: true}
         waiting: {type: integer, format: uint64, minimum: 0, description: The number of blocked users who are waiting for a license (rule A3). Omitted in responses to writes., x-go-type-skip-optional-pointer: true}
         short_since: {type: string, format: date-time, description: "When the current shortage began, which is the first time that the full area denied a user (rule A6). Omitted in responses to writes."}
-        must_remove: {type: integer, format: uint64, minimum: 0, description: The number of active users who must be removed or blocked to fit the allocation (rule I5).}
+        must_remove: {type: integer, format: uint64, minimum: 0, description: The number of active users who must be removed or blocked to fit the allocation or `limit` (rule I5).}
     Instance:
       type: object
       additionalProperties: false
@@ -9753,7 +9766,7 @@ components:
           description: All areas that have an allocation or a reported count, by area name.
         key_revision: {type: integer, format: uint64, minimum: 1, description: The revision of the current license key (rule I4).}
         key: {type: string, description: The signed license key. Only returned when you create or change the instance., x-go-type-skip-optional-pointer: true}
-        expiry: {type: string, format: date-time, description: When the contract expires.}
+        expiry: {type: string, format: date-time, description: "When the last of the instance's contracts expires (rule I8)."}
         grace_days: {type: integer, format: uint32, minimum: 0, maximum: 3650, description: "The contract's grace period, in days."}
         ends: {type: string, format: date-time, description: "When the instance stops working, which is the end of the contract's grace period (rule C5)."}
         created: {type: string, format: date-time}
@@ -10288,7 +10301,7 @@ components:
         pool: {type: string, description: The pool concerned., x-go-type-skip-optional-pointer: true}
         product: {type: string, description: The product concerned., x-go-type-skip-optional-pointer: true}
         used: {type: integer, format: uint64, minimum: 0, description: The seats in use., x-go-type-skip-optional-pointer: true}
-        size: {type: integer, format: uint64, minimum: 0, description: "The maximum number of seats that can be in use, or the seats that a request asks for.", x-go-type-skip-optional-pointer: true}
+        size: {type: integer, format: uint64, minimum: 0, description: "The maximum number of seats that can be in use, the seats that a request asks for, the named users that remain after a contract's end, or the users who wait because a trial has ended.", x-go-type-skip-optional-pointer: true}
         percent: {type: integer, format: uint64, minimum: 0, description: "The usage threshold that was reached, in percent.", x-go-type-skip-optional-pointer: true}
         ends: {type: string, format: date-time, description: "When the contract, pool or offer expires."}
         days: {type: integer, format: uint64, minimum: 0, description: "The number of days until `ends`. For `accounts_dormant`, the number of days without a login.", x-go-type-skip-optional-pointer: true}

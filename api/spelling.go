@@ -42,13 +42,14 @@ func areasOf(v *fsm.View, contract string, serial uint64) func(typed string) str
 	if i, refused := v.Instance(serial); contract == "" && refused == nil {
 		contract = i.Contract
 	}
-	c, ok := v.Contract(contract)
-	if !ok {
+	group := v.GroupOf(contract)
+	if group == nil {
 		return func(typed string) string { return typed }
 	}
+	users := group.Users(v.Clock())
 	return func(typed string) string {
 		meant := typed
-		for _, area := range c.Users {
+		for _, area := range users {
 			switch {
 			case area.Name == typed:
 				return typed

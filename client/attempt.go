@@ -297,7 +297,7 @@ func (c *Client) askForProofs(header http.Header, r *request) {
 	}
 	if len(c.vendors) > 0 || r.borrows || r.method == http.MethodGet {
 		// Only these answers can have a proof, so the others save the header.
-		header.Set("Licet-Proof-Version", "2")
+		header.Set("Licet-Proof-Version", "3")
 	}
 	if seen := c.seen.Load(); r.checks != nil && seen > 0 {
 		header.Set("Licet-Seen", strconv.FormatUint(seen, 10))

@@ -48,14 +48,12 @@ func verifyPermit(saved savedPermit, keys []ed25519.PublicKey, of *signed.Licens
 	case p.Serial != of.Serial || p.Contract != of.Contract:
 		return nil, fmt.Errorf("the permit is for instance %d of contract %s, "+
 			"but the license key is for instance %d of %s", p.Serial, p.Contract, of.Serial, of.Contract)
-	case from.proof != nil && from.proof.Contract != p.Contract:
-		return nil, fmt.Errorf("%w: the proof is for contract %s, but the permit is for %s",
-			signed.ErrUnproven, from.proof.Contract, p.Contract)
 	case p.Accounts != signed.AccountsSum(saved.Accounts):
 		return nil, fmt.Errorf("%w: the list of users was altered", signed.ErrSignature)
 	}
 	if from.proof != nil {
-		// The permit must not outlast the vendor's binding.
+		// The permit must not outlast the vendor's binding. The binding may be that of a later purchase, because
+		// an instance outlives its first contract (rule I8).
 		p.Until = slices.MinFunc([]time.Time{p.Until, from.proof.Expiry}, time.Time.Compare)
 	}
 	for _, name := range saved.Accounts {

@@ -101,6 +101,7 @@ func (s *State) Step(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 func (s *State) execute(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	o := &fsmpb.Outcome{Index: s.LastIndex, Term: s.LastTerm}
 	s.seats().FreedContracts = nil
+	s.StoredContracts = nil
 	s.RecountedContracts = s.RecountedContracts[:0]
 	metaBefore := s.Meta
 	revision := RulesFor(body)
@@ -117,6 +118,8 @@ func (s *State) execute(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	default:
 		s.decideAndRecordChanges(o, body, len(c.Body) > trail.MaxKeptBody)
 	}
+	s.accounts().FollowContracts(nil)
+	s.accounts().EndSharedEpisodes()
 	s.seats().MeterAccounts()
 	s.seats().MeterRevised(o.GetExpired().GetLines())
 	// A refused command must not raise the rules revision.

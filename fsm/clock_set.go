@@ -60,6 +60,7 @@ func (s *State) setClockBack(toMs int64) (*fsmpb.ClockSet, *fsmpb.ClockSetback) 
 			done.Contracts = append(done.Contracts, c.Key())
 		}
 	}
+	s.accounts().FollowAllContracts()
 	s.seats().RestockAll()
 	s.seats().MarkContractsChanged(s.ContractTable.Rows.Keys()...)
 	s.seats().WakePassing()

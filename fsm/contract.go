@@ -132,6 +132,7 @@ func (s *State) replaceContract(old, next *contracts.Contract) {
 		next.ApplyExtras(s.Now.WallMs)
 	}
 	s.contracts().AssignCustomer(old, next)
+	contracts.InheritGroup(old, next)
 	if old != nil {
 		s.contracts().RememberHighestRevision(old, next)
 		s.keepFormer(old, next)
@@ -139,7 +140,9 @@ func (s *State) replaceContract(old, next *contracts.Contract) {
 		s.seats().CloseMonths(old, next)
 		next.Backlog = old.Backlog
 		next.Terms = old.Terms
-		if !next.Doc.Expiry.Equal(old.Doc.Expiry) || next.Doc.GraceDays != old.Doc.GraceDays {
+		// The license keys of a contract in a group have the group's dates.
+		redated := !next.Doc.Expiry.Equal(old.Doc.Expiry) || next.Doc.GraceDays != old.Doc.GraceDays
+		if redated && next.UserGrant == nil {
 			next.Terms++
 		}
 		s.IndexContract(store.Remove, old)

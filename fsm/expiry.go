@@ -29,6 +29,7 @@ func (s *State) expire(cmd *fsmpb.Expire) (fsmpb.Result, *fsmpb.Refusal) {
 		s.Deadlines.Keys.PopMin()
 		s.applyDeadline(next, done)
 	}
+	s.accounts().FollowContracts(done)
 	// The leases and tickets of pools that have ended.
 	for left := base.ExpireLimit; left > 0 && !s.seats().Recorder.NearlyFull(); {
 		name, _, ok := s.EndingPools.Min()
@@ -89,6 +90,8 @@ func (s *State) applyDeadline(next base.Deadline, done *fsmpb.Expired) {
 		s.seats().SetPool(p)
 		s.UpdateEndingPools(p)
 		done.Pools++
+	case base.UsersChange:
+		s.accounts().ClearGrantDeadline(next.Name)
 	case base.TicketWakes:
 		t, _ := s.TicketTable.Get(next.ID)
 		s.seats().UpdateTicketQueues(t)

@@ -78,14 +78,14 @@ func (i *naiveInstance) lacks(area string) bool {
 }
 
 // full reports whether an area has no free seat (A2).
-func (i *naiveInstance) full(area string) bool { return i.count(area, true) >= i.areas[area] }
+func (i *naiveInstance) full(area string) bool { return i.count(area, true) >= i.limit(area) }
 
 // stop refuses an account for lack of seats. The first refusal in an area creates a notice (A6).
 func (n *naive) stop(i *naiveInstance, area string) *fsmpb.Refusal {
 	if !i.stopped[area] {
 		i.stopped[area] = true
 		n.notices = append(n.notices,
-			fmt.Sprintf("%d %s %d/%d/%d", i.serial, area, i.count(area, true), i.areas[area], i.count(area, false)))
+			fmt.Sprintf("%d %s %d/%d/%d", i.serial, area, i.count(area, true), i.limit(area), i.count(area, false)))
 	}
 	return refusals.New(refusals.SeatLimitReached)
 }
@@ -119,7 +119,7 @@ func (n *naive) addAccount(i *naiveInstance, name, area string, blocked bool, wh
 func (i *naiveInstance) accountResult(a naiveAccount) *fsmpb.Outcome_Account {
 	return &fsmpb.Outcome_Account{Account: &fsmpb.AccountStatus{
 		Account:    &fsmpb.AccountRecord{Name: a.name, Area: a.area, Blocked: a.blocked},
-		Allocation: i.areas[a.area], Active: i.count(a.area, true), Blocked: i.count(a.area, false),
+		Allocation: i.limit(a.area), Active: i.count(a.area, true), Blocked: i.count(a.area, false),
 	}}
 }
 
@@ -278,7 +278,8 @@ func (n *naive) importAccounts(out *fsmpb.Outcome, cmd *fsmpb.ImportAccounts) {
 	if refusal != nil {
 		return
 	}
-	trial, blockings := &naiveInstance{areas: i.areas, accounts: slices.Clone(i.accounts)}, n.blockingsEver
+	trial, blockings := new(*i), n.blockingsEver
+	trial.accounts = slices.Clone(i.accounts)
 	done := new(fsmpb.ImportDone)
 	for at, row := range cmd.Accounts {
 		var code refusals.Code

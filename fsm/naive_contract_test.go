@@ -83,15 +83,13 @@ func (n *naive) putContract(out *fsmpb.Outcome, o op) {
 			n.drain(p, new(fsmpb.Expired), false)
 		}
 	}
-	for _, i := range n.instances {
-		// I4: a license key contains the expiry, so it needs a new revision.
-		if i.contract == doc.ID && (!doc.Expiry.Equal(c.doc.Expiry) || doc.GraceDays != c.doc.GraceDays) {
-			i.revision++
-		}
-	}
+	before := c.doc
 	c.doc, c.ended, c.lines = doc, ended, n.wall
 	n.dropAllHopeless(doc.ID)
 	out.Result = n.contractResult(c)
+	for _, i := range n.instancesOf(doc.ID) {
+		i.follow(before, doc)
+	}
 }
 
 func (n *naive) contractResult(c *naiveContract) *fsmpb.Outcome_Contract {

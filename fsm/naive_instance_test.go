@@ -11,6 +11,7 @@ import (
 )
 
 type naiveInstance struct {
+	model          *naive
 	serial         uint64
 	contract, name string
 	// revision is the license key's revision.
@@ -94,7 +95,7 @@ func (n *naive) createInstance(out *fsmpb.Outcome, cmd *fsmpb.CreateInstance) {
 	n.instancesEver++
 	i := &naiveInstance{
 		serial: n.instancesEver, contract: cmd.Contract, name: cmd.Name, revision: 1, areas: wanted,
-		reported: map[string]uint64{}, stopped: map[string]bool{},
+		reported: map[string]uint64{}, stopped: map[string]bool{}, model: n,
 	}
 	n.instances = append(n.instances, i)
 	out.Result = n.instanceResult(i)
@@ -115,8 +116,10 @@ func (n *naive) resizeInstance(out *fsmpb.Outcome, cmd *fsmpb.ResizeInstance) {
 		return
 	}
 	had, changed := maps.Clone(i.areas), false
-	maps.Copy(i.areas, wanted)
 	for area, users := range wanted {
+		if users > 0 || !i.lacks(area) {
+			i.areas[area] = users
+		}
 		changed = changed || users != had[area]
 		if users > had[area] {
 			i.left(area)
@@ -172,13 +175,62 @@ func (i *naiveInstance) active() map[string]uint64 {
 	return active
 }
 
-// excess returns the number of accounts above the allocation, by area (I5).
+// excess returns the number of accounts above the limit, by area (I5).
 func (i *naiveInstance) excess() map[string]uint64 {
 	excess := i.active()
 	for area, active := range excess {
-		excess[area] -= min(active, i.areas[area])
+		excess[area] -= min(active, i.limit(area))
 	}
 	return excess
+}
+
+func (n *naive) instancesOf(contract string) []*naiveInstance {
+	return slices.DeleteFunc(slices.Clone(n.instances), func(i *naiveInstance) bool { return i.contract != contract })
+}
+
+// follow applies a revision of the contract to an instance (I4, I9).
+func (i *naiveInstance) follow(before, doc *signed.Contract) {
+	had, everything := maps.Clone(i.areas), true
+	for area, users := range before.Users {
+		everything = everything && had[area] >= users
+	}
+	changed := !doc.Expiry.Equal(before.Expiry) || doc.GraceDays != before.GraceDays
+	only := len(i.model.instancesOf(i.contract)) == 1
+	for _, area := range slices.AppendSeq(slices.Collect(maps.Keys(before.Users)), maps.Keys(doc.Users)) {
+		was, is := before.Users[area], doc.Users[area]
+		if only && was != is && had[area] == was && (everything || !i.lacks(area)) {
+			i.areas[area] = is
+		}
+		changed = changed || min(had[area], was) != min(i.areas[area], is)
+		if is > was {
+			i.left(area)
+		}
+	}
+	if changed {
+		i.revision++
+	}
+}
+
+// limit returns how many users may be active in an area (C4). It takes an excess away user by user.
+func (i *naiveInstance) limit(area string) uint64 {
+	granted := i.model.contract(i.contract).doc.Users[area]
+	all := i.model.instancesOf(i.contract)
+	var others, total uint64
+	kept := map[uint64]uint64{}
+	for _, x := range all {
+		kept[x.serial] = min(x.active()[area], x.areas[area])
+		total += kept[x.serial]
+		if x.serial != i.serial {
+			others += x.active()[area]
+		}
+	}
+	for _, x := range slices.Backward(all) {
+		for total > granted && kept[x.serial]*i.model.allocated(i.contract)[area] > x.areas[area]*granted {
+			kept[x.serial]--
+			total--
+		}
+	}
+	return max(kept[i.serial], min(i.areas[area], granted-min(granted, others)))
 }
 
 func (n *naive) instanceResult(i *naiveInstance) *fsmpb.Outcome_Instance {

@@ -102,6 +102,7 @@ func (n *naive) clone() *naive {
 	c := *n
 	c.contracts, c.instances, c.pools = copies(n.contracts), copies(n.instances), copies(n.pools)
 	for _, i := range c.instances {
+		i.model = &c
 		i.areas, i.reported, i.accounts, i.stopped = maps.Clone(i.areas), maps.Clone(i.reported),
 			slices.Clone(i.accounts), maps.Clone(i.stopped)
 	}

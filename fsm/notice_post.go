@@ -83,7 +83,7 @@ func (s *State) notify(check noticeCheck) {
 		check.next.SentMs = s.Now.WallMs
 		s.sentNotices.Set(&s.Checksum, check.next.key(), check.next)
 		if !s.IsNoticeIrrelevant(check.notice) {
-			s.notices().AddNotice(check.notice)
+			s.accounts().Notify(check.notice)
 		}
 	}
 }

@@ -226,15 +226,15 @@ func (t *tables) checkAreaUsage(serial uint64, area string) noticeCheck {
 }
 
 // checkAreaExcess checks whether an area has more active accounts than seats (rule I5). The
-// notification goes out once, and again if the allocation is lowered further.
+// notification goes out once, and again if the instance's limit is lowered further.
 func (t *tables) checkAreaExcess(serial uint64, area string) noticeCheck {
 	sent, known := t.lastSent(&SentNotice{Kind: notices.AreaOver, Serial: serial, Area: area})
 	i, ok := t.InstanceTable.Get(serial)
 	u, _ := t.AccountCounts.Get(serial)
-	if !ok || u.Active.Get(area) <= i.Allocation.Get(area) || t.Meta.Rules < rules.OfApplications {
+	if !ok || u.Active.Get(area) <= t.Limits(i).Get(area) || t.Meta.Rules < rules.OfApplications {
 		return noticeCheck{sent: sent, obsolete: known}
 	}
-	allocation := i.Allocation.Get(area)
+	allocation := t.Limits(i).Get(area)
 	if known && allocation >= sent.Step {
 		return noticeCheck{}
 	}

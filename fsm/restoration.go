@@ -162,6 +162,7 @@ func (s *State) TakeOverFrom(present *View, r Restoration) error {
 	s.seats().DropAllAnchors()
 	s.seats().ExpireSightings(math.MaxInt64)
 	s.seats().ClearLogCursors()
+	s.accounts().FollowRestoredContracts(present.ContractTable.Rows.Values())
 	s.seats().MergeMeters(&present.Tables, before.WallMs)
 	s.notices().GiveUpOldDeliveries()
 	s.dropRestoration()

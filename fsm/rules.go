@@ -129,4 +129,7 @@ func (s *State) setMetaAndRules(m *base.Meta) {
 	if s.Follows(rules.PoolsFollowContracts) && !rules.PoolsFollowContracts.In(before) {
 		s.startFollowing()
 	}
+	if s.Follows(rules.InstancesFollowContracts) && !rules.InstancesFollowContracts.In(before) {
+		s.accounts().GroupOlderContracts()
+	}
 }

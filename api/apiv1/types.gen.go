@@ -1627,6 +1627,12 @@ type Consistency string
 //
 // Example: {"areas":{"primary":{"allocated":25,"free":5,"max":30,"over":0}},"customer":"Acme SA","email":"licenses@acme.example","ended":false,"ends":"2027-01-14T00:00:00Z","expiry":"2026-12-31T00:00:00Z","grace_days":14,"id":"acme-2026","over_allocated":false,"products":{"cad":{"model":"floating","over":0,"overdraft":0,"overdrawn":0,"promised":10,"quantity":10,"used":2}},"revision":1,"start":"2026-01-01T00:00:00Z","vendor_key":"9f86d081884c7d65","vendor_key_revoked":false}
 type Contract struct {
+	// AddsUpWith The other contracts whose named users add up with this one's, for the same instances (rule I8).
+	AddsUpWith []ContractName `json:"adds_up_with,omitempty"`
+
+	// Application The application that the named users are for, if the vendor has named it.
+	Application string `json:"application,omitempty"`
+
 	// Areas All areas that are granted or allocated, by area name.
 	Areas map[string]ContractArea `json:"areas"`
 
@@ -1673,8 +1679,14 @@ type Contract struct {
 
 	// Products The contract's products, by product name.
 	Products map[string]Product `json:"products"`
-	Revision uint64             `json:"revision"`
-	Start    time.Time          `json:"start"`
+
+	// Replaced True if the contract needs no renewal, because other contracts take over all its named users.
+	Replaced bool   `json:"replaced,omitempty"`
+	Revision uint64 `json:"revision"`
+
+	// SeparateFrom If no instance can use this contract's named users yet, the contracts whose instances could if the vendor gave both the same `application`. Omitted in lists.
+	SeparateFrom []ContractName `json:"separate_from,omitempty"`
+	Start        time.Time      `json:"start"`
 
 	// TrialDays For a trial, the number of days that it lasts from when the cluster first imported it.
 	TrialDays uint32 `json:"trial_days,omitempty"`
@@ -1697,7 +1709,7 @@ type Contract struct {
 
 // ContractArea The named users that a contract grants in one area.
 type ContractArea struct {
-	// Allocated The total that is allocated to the contract's instances.
+	// Allocated The total that is allocated to instances. Contracts that add up each show their part of it.
 	Allocated uint64 `json:"allocated"`
 
 	// Free A number of named users or seats.
@@ -2393,7 +2405,7 @@ type Instance struct {
 	// Ends When the instance stops working, which is the end of the contract's grace period (rule C5).
 	Ends time.Time `json:"ends"`
 
-	// Expiry When the contract expires.
+	// Expiry When the last of the instance's contracts expires (rule I8).
 	Expiry time.Time `json:"expiry"`
 
 	// GraceDays The contract's grace period, in days.
@@ -2418,7 +2430,7 @@ type Instance struct {
 	// Site The site that the pool or instance belongs to. Site operators of this site may then manage it. By default, it belongs to no site, and a token that is limited to a site can't access it.
 	Site string `json:"site,omitempty"`
 
-	// State The state of an instance. `active`: it is activated and within its allocation. `over_allocation`: it has more active users than its allocation. `not_activated`: it has never been activated. `ended`: the contract and its grace period have expired. `removed`: appears only in the response to a removal.
+	// State The state of an instance. `active`: it is activated and within its allocation. `over_allocation`: it has more active users than it may have. `not_activated`: it has never been activated. `ended`: the contract and its grace period have expired. `removed`: appears only in the response to a removal.
 	State InstanceState `json:"state"`
 }
 
@@ -2433,7 +2445,10 @@ type InstanceArea struct {
 	// Blocked The number of blocked users that licet stores for the instance, if any.
 	Blocked uint64 `json:"blocked,omitempty"`
 
-	// MustRemove The number of active users who must be removed or blocked to fit the allocation (rule I5).
+	// Limit The number of users who may be active, if the contracts leave the instance less than its allocation (rule C4). Otherwise omitted.
+	Limit *uint64 `json:"limit,omitempty"`
+
+	// MustRemove The number of active users who must be removed or blocked to fit the allocation or `limit` (rule I5).
 	MustRemove uint64 `json:"must_remove"`
 
 	// ShortSince When the current shortage began, which is the first time that the full area denied a user (rule A6). Omitted in responses to writes.
@@ -2484,7 +2499,7 @@ type InstanceList struct {
 	Next uint64 `json:"next,omitempty"`
 }
 
-// InstanceState The state of an instance. `active`: it is activated and within its allocation. `over_allocation`: it has more active users than its allocation. `not_activated`: it has never been activated. `ended`: the contract and its grace period have expired. `removed`: appears only in the response to a removal.
+// InstanceState The state of an instance. `active`: it is activated and within its allocation. `over_allocation`: it has more active users than it may have. `not_activated`: it has never been activated. `ended`: the contract and its grace period have expired. `removed`: appears only in the response to a removal.
 type InstanceState string
 
 // JoinToken Example: {"expires":"2026-09-01T09:00:00Z","node":"quimper","token":"licet-join-v1.2Zk…"}
@@ -3201,7 +3216,7 @@ type Notice struct {
 	// Since When the node or the monitored server stopped responding.
 	Since *time.Time `json:"since,omitempty"`
 
-	// Size The maximum number of seats that can be in use, or the seats that a request asks for.
+	// Size The maximum number of seats that can be in use, the seats that a request asks for, the named users that remain after a contract's end, or the users who wait because a trial has ended.
 	Size uint64 `json:"size,omitempty"`
 
 	// State The state of the license request: `open`, `answered` or `rejected`.
@@ -6099,7 +6114,7 @@ type CheckoutParams struct {
 	// LicetProve Set to `true` to get a signed proof in the `Licet-Proof` header. If the pool has a contract that is signed for this cluster, a checkout then gets its seats from such a contract.
 	LicetProve *Prove `json:"Licet-Prove,omitempty"`
 
-	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`.
+	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`. With `3`, the proof of an offline permit may be for a later contract of the instance than the one that the permit names.
 	LicetProofVersion *ProofVersion `json:"Licet-Proof-Version,omitempty"`
 
 	// LicetSeen The highest `Licet-Index` that your earlier writes returned. If the cluster hasn't reached that index, it must have been restarted from an older copy of its data, and it records that fact.
@@ -6378,7 +6393,7 @@ type GetContractUsageParams struct {
 	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`.
+	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`. With `3`, the proof of an offline permit may be for a later contract of the instance than the one that the permit names.
 	LicetProofVersion *ProofVersion `json:"Licet-Proof-Version,omitempty"`
 
 	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
@@ -6918,7 +6933,7 @@ type GetInstanceKeyParams struct {
 	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`.
+	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`. With `3`, the proof of an offline permit may be for a later contract of the instance than the one that the permit names.
 	LicetProofVersion *ProofVersion `json:"Licet-Proof-Version,omitempty"`
 
 	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
@@ -6945,7 +6960,7 @@ type GetPermitParams struct {
 	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`.
+	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`. With `3`, the proof of an offline permit may be for a later contract of the instance than the one that the permit names.
 	LicetProofVersion *ProofVersion `json:"Licet-Proof-Version,omitempty"`
 
 	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
@@ -7128,7 +7143,7 @@ type RenewLeaseParams struct {
 	// LicetProve Set to `true` to get a signed proof in the `Licet-Proof` header. If the pool has a contract that is signed for this cluster, a checkout then gets its seats from such a contract.
 	LicetProve *Prove `json:"Licet-Prove,omitempty"`
 
-	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`.
+	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`. With `3`, the proof of an offline permit may be for a later contract of the instance than the one that the permit names.
 	LicetProofVersion *ProofVersion `json:"Licet-Proof-Version,omitempty"`
 
 	// LicetSeen The highest `Licet-Index` that your earlier writes returned. If the cluster hasn't reached that index, it must have been restarted from an older copy of its data, and it records that fact.
@@ -7461,7 +7476,7 @@ type ConvertProjectParams struct {
 	// LicetProve Set to `true` to get a signed proof in the `Licet-Proof` header. If the pool has a contract that is signed for this cluster, a checkout then gets its seats from such a contract.
 	LicetProve *Prove `json:"Licet-Prove,omitempty"`
 
-	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`.
+	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`. With `3`, the proof of an offline permit may be for a later contract of the instance than the one that the permit names.
 	LicetProofVersion *ProofVersion `json:"Licet-Proof-Version,omitempty"`
 
 	// LicetSeen The highest `Licet-Index` that your earlier writes returned. If the cluster hasn't reached that index, it must have been restarted from an older copy of its data, and it records that fact.
@@ -7761,7 +7776,7 @@ type ClaimOfferParams struct {
 	// LicetProve Set to `true` to get a signed proof in the `Licet-Proof` header. If the pool has a contract that is signed for this cluster, a checkout then gets its seats from such a contract.
 	LicetProve *Prove `json:"Licet-Prove,omitempty"`
 
-	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`.
+	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`. With `3`, the proof of an offline permit may be for a later contract of the instance than the one that the permit names.
 	LicetProofVersion *ProofVersion `json:"Licet-Proof-Version,omitempty"`
 
 	// LicetSeen The highest `Licet-Index` that your earlier writes returned. If the cluster hasn't reached that index, it must have been restarted from an older copy of its data, and it records that fact.

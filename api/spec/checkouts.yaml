@@ -65,7 +65,8 @@ parameters:
     in: header
     description: >-
       The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that
-      lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`.
+      lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`. With `3`, the
+      proof of an offline permit may be for a later contract of the instance than the one that the permit names.
     schema: {type: integer, format: uint32, minimum: 1, maximum: 4294967295, default: 1}
   Seen:
     name: Licet-Seen

@@ -156,7 +156,7 @@ schemas:
     properties:
       max: Count
       allocated: {type: integer, format: uint64, minimum: 0,
-        description: "The total that is allocated to the contract's instances."}
+        description: "The total that is allocated to instances. Contracts that add up each show their part of it."}
       free: Count
       over: {type: integer, format: uint64, minimum: 0,
         description: "The amount by which `allocated` exceeds `max` (rule C4)."}
@@ -257,6 +257,18 @@ schemas:
       ends: {type: string, format: date-time,
         description: "When the grace period is over, and all instances and pools stop working (rule C5)."}
       ended: {type: boolean, description: True if the contract has expired and its grace period is over (rule C5).}
+      application: {type: string,
+        description: "The application that the named users are for, if the vendor has named it."}
+      adds_up_with: {type: array, items: ContractName,
+        description: "The other contracts whose named users add up with this one's, for the same instances (rule I8)."}
+      replaced: {type: boolean,
+        description: "True if the contract needs no renewal, because other contracts take over all its named users."}
+      separate_from:
+        type: array
+        items: ContractName
+        description: >-
+          If no instance can use this contract's named users yet, the contracts whose instances could if the vendor gave
+          both the same `application`. Omitted in lists.
       trial_days: {type: integer, format: uint32, minimum: 1, maximum: 3650,
         description: "For a trial, the number of days that it lasts from when the cluster first imported it."}
       waits:

@@ -120,7 +120,7 @@ schemas:
   InstanceState:
     description: >-
       The state of an instance. `active`: it is activated and within its allocation. `over_allocation`: it has more
-      active users than its allocation. `not_activated`: it has never been activated. `ended`: the contract and its
+      active users than it may have. `not_activated`: it has never been activated. `ended`: the contract and its
       grace period have expired. `removed`: appears only in the response to a removal.
     type: string
     enum: [active, over_allocation, not_activated, ended, removed]
@@ -130,6 +130,14 @@ schemas:
     required: [allocation, must_remove]
     properties:
       allocation: Count
+      limit:
+        type: integer
+        format: uint64
+        minimum: 0
+        description: >-
+          The number of users who may be active, if the contracts leave the instance less than its allocation (rule C4).
+          Otherwise omitted.
+        pointer: true
       active:
         type: integer
         format: uint64
@@ -149,7 +157,7 @@ schemas:
           When the current shortage began, which is the first time that the full area denied a user (rule A6). Omitted
           in responses to writes.
       must_remove: {type: integer, format: uint64, minimum: 0,
-        description: The number of active users who must be removed or blocked to fit the allocation (rule I5).}
+        description: The number of active users who must be removed or blocked to fit the allocation or `limit` (rule I5).}
 
   Instance:
     description: One installation of an application, with its allocation of a contract's named users.
@@ -174,7 +182,7 @@ schemas:
       key_revision: {type: integer, format: uint64, minimum: 1,
         description: The revision of the current license key (rule I4).}
       key: {type: string, description: The signed license key. Only returned when you create or change the instance.}
-      expiry: {type: string, format: date-time, description: When the contract expires.}
+      expiry: {type: string, format: date-time, description: When the last of the instance's contracts expires (rule I8).}
       grace_days: {type: integer, format: uint32, minimum: 0, maximum: 3650,
         description: "The contract's grace period, in days."}
       ends: {type: string, format: date-time,

@@ -190,7 +190,9 @@ schemas:
       pool: {type: string, description: The pool concerned.}
       product: {type: string, description: The product concerned.}
       used: {type: integer, format: uint64, minimum: 0, description: The seats in use.}
-      size: {type: integer, format: uint64, minimum: 0, description: "The maximum number of seats that can be in use, or the seats that a request asks for."}
+      size: {type: integer, format: uint64, minimum: 0,
+        description: "The maximum number of seats that can be in use, the seats that a request asks for, the named users
+          that remain after a contract's end, or the users who wait because a trial has ended."}
       percent: {type: integer, format: uint64, minimum: 0,
         description: "The usage threshold that was reached, in percent."}
       ends: {type: string, format: date-time, description: "When the contract, pool or offer expires."}

@@ -92,6 +92,10 @@ func describeContract(ts *testscript.TestScript, c *signed.Contract, name, value
 		c.Expiry = Moment(ts, value)
 	case "grace":
 		c.GraceDays = uint32(Number(ts, value))
+	case "application":
+		c.Application = value
+	case "trial":
+		c.TrialDays = uint32(Number(ts, value))
 	case "answers":
 		for id := range strings.SplitSeq(value, ",") {
 			c.Answers = append(c.Answers, Number(ts, id))

@@ -48,7 +48,7 @@ func vocabulary() []word {
 
 		// Contracts. One runs through 2026 without grace and is signed by the vendor, unless it says otherwise.
 		// seat.NAME=KIND[:SESSIONS] and idle.NAME=MINUTES are terms of a product.
-		sends("contract ID [revision=N] [AREA=N...] [product.NAME=MODEL:N[:OVERDRAFT]] [cost.NAME=N:UNITS] [updates.NAME=TIME] [borrow.NAME=DAYS[:early|:MOVES]] [start=] [expiry=] [grace=DAYS] [answers=ID,...] [signed-by=KEY] [altered=yes]",
+		sends("contract ID [revision=N] [AREA=N...] [product.NAME=MODEL:N[:OVERDRAFT]] [cost.NAME=N:UNITS] [updates.NAME=TIME] [borrow.NAME=DAYS[:early|:MOVES]] [start=] [expiry=] [grace=DAYS] [trial=DAYS] [application=NAME] [answers=ID,...] [signed-by=KEY] [altered=yes]",
 			"load a contract", (*p).putContract),
 		sends("vendor-key [adds=KEY] [revokes=KEY] [signed-by=KEY] [expiry=TIME] [altered=yes]",
 			"load a statement; the first KEY is called vendor", (*p).changeVendorKeys),

@@ -158,7 +158,7 @@ func (t *Tables) managedInstance(serial uint64) (*Instance, *fsmpb.Refusal) {
 func (s *State) openManagedInstance(serial uint64) (*Instance, *fsmpb.Refusal) {
 	i, refusal := s.managedInstance(serial)
 	if refusal == nil {
-		_, refusal = s.contracts().StartedContract(i.Contract)
+		_, refusal = s.contracts().StartedContract(s.leadingContract(i.Contract))
 	}
 	return i, refusal
 }
@@ -178,10 +178,7 @@ func (s *State) checkFreeLicense(i *Instance, area string) *fsmpb.Refusal {
 	if s.freeLicenses(i, area) > 0 {
 		return nil
 	}
-	s.BeginEpisode(i, area, refusals.SeatLimitReached)
-	counts, _ := s.AccountCounts.Get(i.Serial)
-	return refusals.New(refusals.SeatLimitReached, "serial", i.Serial, "area", area,
-		"active", counts.Active.Get(area), "allocation", i.Allocation.Get(area), "blocked", counts.Blocked.Get(area))
+	return s.denyAddition(i, area, s.activeIn(i, area))
 }
 
 // checkCanActivate is like checkFreeLicense, but first checks that the contract is in force.
@@ -210,7 +207,7 @@ func (s *State) accountResult(i *Instance, a *Account) *fsmpb.Outcome_Account {
 	shown.ActivatedMs = 0
 	return &fsmpb.Outcome_Account{Account: &fsmpb.AccountStatus{
 		Account:    shown,
-		Allocation: i.Allocation.Get(a.Area),
+		Allocation: s.Limits(i).Get(a.Area),
 		Active:     counts.Active.Get(a.Area),
 		Blocked:    counts.Blocked.Get(a.Area),
 	}}

@@ -10,7 +10,7 @@ import (
 // ContractStatus is a contract with values derived from the rest of the state.
 type ContractStatus struct {
 	*contracts.Contract
-	// Allocated is the sum of the allocations of its instances, by area.
+	// Allocated is its part of the allocations of its group's instances, by area.
 	Allocated base.Quantities
 	// Over is the amount by which Allocated exceeds the contract's grant (rule C4).
 	Over base.Quantities
@@ -26,7 +26,8 @@ type ContractStatus struct {
 }
 
 func (t *Tables) contractStatus(c *contracts.Contract) ContractStatus {
-	allocated, _ := t.Allocated.Get(c.Key())
+	g := t.GroupOf(c.Key())
+	allocated := g.Charge(c.Key(), t.allocatedIn(g))
 	return ContractStatus{
 		Contract:   c,
 		Allocated:  allocated,

@@ -75,8 +75,8 @@ func (s *State) SubtractAccountCounts(i *Instance, less Counts) {
 	changeCounts(s.ContractCounts, i.Contract, Counts.minus, less)
 }
 
-// rememberActiveAccounts notes a contract's active accounts as they were before the current command, for the
-// usage statistics. Call it before changing the contract's totals.
+// rememberActiveAccounts notes the active accounts of a contract's group as they were before the current command,
+// for the usage statistics. Call it before changing the group or its totals.
 func (s *State) rememberActiveAccounts(contract string) {
 	if !s.Follows(rules.MetersHaveDetails) {
 		return
@@ -85,28 +85,24 @@ func (s *State) rememberActiveAccounts(contract string) {
 	if slices.ContainsFunc(s.RecountedContracts, sameContract) {
 		return
 	}
-	before := base.AccountsBefore{Contract: contract, Active: s.ActiveAccounts(contract)}
-	s.RecountedContracts = append(s.RecountedContracts, before)
+	g := s.GroupOf(contract)
+	active := withoutTrialUsers(g, s.countsIn(g).Active)
+	for _, c := range g {
+		before := base.AccountsBefore{Contract: c.Key(), Active: g.Charge(c.Key(), active)}
+		s.RecountedContracts = append(s.RecountedContracts, before)
+	}
 }
 
-// ActiveAccounts returns the number of active accounts in each area, over all instances of a contract.
+// ActiveAccounts returns the number of active accounts in each area that are charged to a contract (rule I8).
 func (t *Tables) ActiveAccounts(contract string) base.Quantities {
-	totals, _ := t.ContractCounts.Get(contract)
-	return totals.Active
-}
-
-// freeLicenses returns the number of free licenses in an area (rules A2, I6).
-func (t *Tables) freeLicenses(i *Instance, area string) uint64 {
-	counts, _ := t.AccountCounts.Get(i.Serial)
-	active := counts.Active.Get(area)
-	allocation := i.Allocation.Get(area)
-	return allocation - min(active, allocation)
+	g := t.GroupOf(contract)
+	return g.Charge(contract, withoutTrialUsers(g, t.countsIn(g).Active))
 }
 
 // Totals holds the account counts of one area (rule A5).
 type Totals struct {
 	Area string
-	// Maximum is the instance's allocation or, for a contract, the number of users that it grants.
+	// Maximum is the instance's limit or, for a contract, the number of users that it grants.
 	Maximum, Active, Blocked uint64
 }
 
@@ -135,15 +131,20 @@ func (t *Tables) InstanceTotals(serial uint64) ([]Totals, *fsmpb.Refusal) {
 		return nil, refusal
 	}
 	counts, _ := t.AccountCounts.Get(serial)
-	return totalsOf(i.Allocation, counts), nil
+	return totalsOf(t.Limits(i), counts), nil
 }
 
-// ContractTotals returns the totals by area over all instances of a contract (rule A5).
+// ContractTotals returns the totals by area that are charged to a contract (rules A5, I8).
 func (t *Tables) ContractTotals(id string) ([]Totals, *fsmpb.Refusal) {
 	c, ok := t.ContractTable.Get(id)
 	if !ok {
 		return nil, refusals.New(refusals.ContractNotFound, "contract", id)
 	}
-	counts, _ := t.ContractCounts.Get(id)
+	g := t.GroupOf(id)
+	counts := t.countsIn(g)
+	counts.Active = g.Charge(id, counts.Active)
+	if g.Leading(t.Now) != c {
+		counts.Blocked = nil
+	}
 	return totalsOf(c.Users, counts), nil
 }

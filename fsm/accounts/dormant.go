@@ -159,7 +159,7 @@ func (s *State) beginDormancy(next *Instance, days uint32, limit int) *fsmpb.Dor
 		s.notices().AddNotice(&notices.Notice{
 			Kind:     notices.AccountsDormant,
 			Contract: next.Contract,
-			Address:  s.ContractContact(next.Contract),
+			Address:  s.instanceContact(next),
 			Serial:   next.Serial,
 			Instance: next.Name,
 			Blocked:  total,

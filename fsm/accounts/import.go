@@ -50,6 +50,7 @@ func (s *State) rejectRows(i *Instance, list []*fsmpb.ListedAccount, done *fsmpb
 	// Use these maps for lookups only. Their iteration order is not deterministic (rule D1).
 	seen := s.newIdentities(len(list))
 	taken := make(map[string]uint64)
+	ceilings := s.ceilings(i)
 	for n, a := range list {
 		var code refusals.Code
 		twice := seen.addAndCheckDuplicate(a)
@@ -60,7 +61,7 @@ func (s *State) rejectRows(i *Instance, list []*fsmpb.ListedAccount, done *fsmpb
 			code = refusals.AccountExists
 		case twice:
 			code = refusals.AccountTwice
-		case !a.Blocked && taken[a.Area] >= s.freeLicenses(i, a.Area):
+		case !a.Blocked && taken[a.Area] >= s.freeWithin(ceilings, i, a.Area):
 			code = refusals.SeatLimitReached
 			s.BeginEpisode(i, a.Area, code)
 		case !a.Blocked:

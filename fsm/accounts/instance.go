@@ -129,6 +129,7 @@ func (t *Tables) IndexInstance(i *Instance) {
 	t.reallocate(i.Contract, nil, i.Allocation)
 	t.InstancesByContract.Keys.Set(store.OwnedID{Owner: i.Contract, ID: i.Serial})
 	t.InstancesByName.Set(store.NameKey(i.Contract, i.Name), i.Serial)
+	t.indexPromises(i)
 	if len(i.Active) > 0 {
 		t.addAccountCounts(i, Counts{Active: i.Active})
 	}
@@ -138,6 +139,7 @@ func (t *Tables) IndexInstance(i *Instance) {
 func (t *Tables) unindexInstance(i *Instance) {
 	t.reallocate(i.Contract, i.Allocation, nil)
 	t.InstancesByContract.Keys.Delete(store.OwnedID{Owner: i.Contract, ID: i.Serial})
+	t.promising.Keys.Delete(store.OwnedID{Owner: i.Contract, ID: i.Serial})
 	t.InstancesByName.Delete(store.NameKey(i.Contract, i.Name))
 	t.ScheduleDormancy(i.Serial)
 }
@@ -172,12 +174,20 @@ type InstanceStatus struct {
 	KeyRevision uint64
 	Expiry      time.Time
 	GraceDays   uint32
-	// Ended is true if the contract is past expiry and grace (rule C5).
+	// Ended is true if all its contracts are past expiry and grace (rule C5).
 	Ended bool
+	// Lowered holds the limits that are below the allocation (rule C4).
+	Lowered base.Quantities
+	// keyLimits holds what the contracts grant, where that is below the allocation. Unlike a limit, a license key
+	// must not change whenever another instance gains a user.
+	keyLimits base.Quantities
 }
 
-// Excess returns the number of active accounts above the allocation, by area (rule I5).
-func (x InstanceStatus) Excess() base.Quantities { return x.Active.Above(x.Allocation) }
+// Limits returns how many users may be active in each area.
+func (x InstanceStatus) Limits() base.Quantities { return x.Allocation.With(x.Lowered) }
+
+// Excess returns the number of active accounts above the limit, by area (rule I5).
+func (x InstanceStatus) Excess() base.Quantities { return x.Active.Above(x.Limits()) }
 
 // LicenseKey returns the unsigned content of the current license key (rule I4).
 func (x InstanceStatus) LicenseKey(cluster string) *signed.LicenseKey {
@@ -188,7 +198,7 @@ func (x InstanceStatus) LicenseKey(cluster string) *signed.LicenseKey {
 		Revision:   x.KeyRevision,
 		Expiry:     x.Expiry,
 		GraceDays:  x.GraceDays,
-		Allocation: x.Allocation.Map(),
+		Allocation: x.Allocation.With(x.keyLimits).Map(),
 	}
 }
 
@@ -200,7 +210,13 @@ func (t *Tables) instanceStatus(i *Instance) InstanceStatus {
 		KeyRevision: i.keyRevision(c),
 		Expiry:      c.Doc.Expiry,
 		GraceDays:   c.Doc.GraceDays,
-		Ended:       c.HasEnded(t.Now),
+		Ended:       t.GroupOf(i.Contract).Leading(t.Now).HasEnded(t.Now),
+		Lowered:     lowered(i.Allocation, t.Limits(i)),
+	}
+	if grant := c.UserGrant; grant != nil {
+		status.Expiry = time.UnixMilli(grant.ExpiryMs).UTC()
+		status.GraceDays = grant.GraceDays
+		status.keyLimits = lowered(i.Allocation, appliedTotal(c))
 	}
 	if !i.Reports {
 		counts, _ := t.AccountCounts.Get(i.Serial)
@@ -220,6 +236,8 @@ func InstanceStatusFromProto(p *fsmpb.InstanceStatus) InstanceStatus {
 		Expiry:      time.UnixMilli(p.GetExpiryMs()).UTC(),
 		GraceDays:   p.GetGraceDays(),
 		Ended:       p.GetEnded(),
+		Lowered:     base.QuantitiesFromProto(p.GetLimits()),
+		keyLimits:   base.QuantitiesFromProto(p.GetKeyLimits()),
 	}
 }
 

@@ -31,10 +31,11 @@ func (s *State) CreateInstance(cmd *fsmpb.CreateInstance) (fsmpb.Result, *fsmpb.
 	if err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	c, refusal := s.contracts().UnendedContract(cmd.Contract)
+	_, refusal := s.contracts().UnendedContract(s.leadingContract(cmd.Contract))
 	if refusal != nil {
 		return nil, refusal
 	}
+	c := s.ContractNamed(cmd.Contract)
 	// The first license key has revision 1.
 	keyBase := 1 - int64(c.Terms) //nolint:gosec // G115: Terms is far below 2^63
 	i := &Instance{
@@ -73,14 +74,16 @@ func (s *State) checkInstanceName(contract, name string) *fsmpb.Refusal {
 // checkAllocation refuses a change of allocation that would exceed the contract (rule I1). A reduction
 // always passes (rule I2), even if the contract is over-allocated (rule C4).
 func (s *State) checkAllocation(c *contracts.Contract, from, to base.Quantities) *fsmpb.Refusal {
-	allocated, _ := s.Allocated.Get(c.Key())
+	g := s.GroupOf(c.Key())
+	allocated := s.allocatedIn(g)
+	users := g.Users(s.Now)
 	for _, area := range to {
 		before := from.Get(area.Name)
 		if area.N <= before {
 			continue
 		}
 		others := allocated.Get(area.Name) - before
-		granted := c.Users.Get(area.Name)
+		granted := users.Get(area.Name)
 		if area.N+others > granted {
 			free := granted - min(others, granted)
 			return refusals.New(refusals.ContractExhausted,
@@ -140,7 +143,7 @@ func (s *State) checkEnlargement(c *contracts.Contract, from, to base.Quantities
 	if len(to.Above(from)) == 0 {
 		return nil
 	}
-	if _, refusal := s.contracts().UnendedContract(c.Key()); refusal != nil {
+	if _, refusal := s.contracts().UnendedContract(s.leadingContract(c.Key())); refusal != nil {
 		return refusal
 	}
 	return s.checkAllocation(c, from, to)
@@ -197,11 +200,11 @@ func (s *State) ActivateInstance(cmd *fsmpb.ActivateInstance) (fsmpb.Result, *fs
 // checkActivation refuses an activation if the contract is not in force or the key is stale. Before
 // rules.OfApplications, it also refuses a count that grows above the allocation.
 func (s *State) checkActivation(i *Instance, key *signed.LicenseKey, active base.Quantities) *fsmpb.Refusal {
-	c, refusal := s.contracts().StartedContract(i.Contract)
+	_, refusal := s.contracts().StartedContract(s.leadingContract(i.Contract))
 	if refusal != nil {
 		return refusal
 	}
-	if current := i.keyRevision(c); key.Revision != current {
+	if current := i.keyRevision(s.ContractNamed(i.Contract)); key.Revision != current {
 		return refusals.New(refusals.KeyStale, "serial", i.Serial, "revision", key.Revision, "current", current)
 	}
 	if !i.Reports || s.Meta.Rules >= rules.OfApplications {
@@ -238,6 +241,8 @@ func (s *State) instanceResult(i *Instance) *fsmpb.Outcome_Instance {
 		GraceDays:   x.GraceDays,
 		Ended:       x.Ended,
 		Blocked:     x.Blocked.Proto(),
+		Limits:      x.Lowered.Proto(),
+		KeyLimits:   x.keyLimits.Proto(),
 	}
 	return &result.Outcome_Instance
 }

@@ -42,9 +42,15 @@ func (s *State) applyReport(next *Instance, active base.Quantities) *fsmpb.Refus
 func (s *State) updateReportedCounts(i *Instance, before base.Quantities) {
 	s.SubtractAccountCounts(i, Counts{Active: before})
 	s.addAccountCounts(i, Counts{Active: i.Active})
+	s.indexPromises(i)
 	for _, x := range before.Above(i.Active) {
 		s.EndEpisode(i, x.Name)
 	}
+}
+
+func (t *Tables) indexPromises(i *Instance) {
+	unconfirmed := len(i.promised.Above(i.Active)) > 0
+	store.UpdateIndex(&t.promising, store.AddIf(unconfirmed), store.OwnedID{Owner: i.Contract, ID: i.Serial})
 }
 
 // checkNoManagedAccounts refuses a report if the cluster already manages accounts of the instance (rule A1).
@@ -82,7 +88,7 @@ func (s *State) AddReported(cmd *fsmpb.AddReported) (fsmpb.Result, *fsmpb.Refusa
 	}
 	i, refusal := s.reportingInstance(cmd.Serial)
 	if refusal == nil {
-		_, refusal = s.contracts().StartedContract(i.Contract)
+		_, refusal = s.contracts().StartedContract(s.leadingContract(i.Contract))
 	}
 	if refusal == nil {
 		refusal = checkArea(i, cmd.Area)
@@ -92,11 +98,8 @@ func (s *State) AddReported(cmd *fsmpb.AddReported) (fsmpb.Result, *fsmpb.Refusa
 	}
 	promised := s.promisedCounts(i)
 	active := max(i.Active.Get(cmd.Area), promised.Get(cmd.Area))
-	allocation := i.Allocation.Get(cmd.Area)
-	if active >= allocation {
-		s.BeginEpisode(i, cmd.Area, refusals.SeatLimitReached)
-		return nil, refusals.New(refusals.SeatLimitReached,
-			"serial", i.Serial, "area", cmd.Area, "active", active, "allocation", allocation, "blocked", uint64(0))
+	if active >= s.ceilings(i).Get(cmd.Area) {
+		return nil, s.denyAddition(i, cmd.Area, active)
 	}
 	raised := base.Quantities{{Name: cmd.Area, N: active + 1}}
 	next := store.Edit(i)

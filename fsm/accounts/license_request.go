@@ -172,7 +172,7 @@ func (s *State) checkRequestLimits(cmd *fsmpb.OpenLicenseRequest) *fsmpb.Refusal
 	if cmd.From == "" && cmd.Product == "" && cmd.Seats < MinRequestSeats {
 		return refusals.New(refusals.RequestTooSmall, "seats", cmd.Seats, "least", uint64(MinRequestSeats))
 	}
-	movable := c.Users.Get(cmd.From)
+	movable := s.GroupOf(c.Key()).Users(s.Now).Get(cmd.From)
 	if cmd.From != "" && cmd.Seats > movable {
 		return refusals.New(refusals.RequestTooLarge,
 			"contract", cmd.Contract, "area", cmd.From, "seats", cmd.Seats, "max", movable)
@@ -255,7 +255,7 @@ func (s *State) DropLicenseRequest(r *LicenseRequest) {
 func (s *State) AnswerLicenseRequests(c *contracts.Contract) {
 	for _, id := range c.Doc.Answers {
 		old, ok := s.RequestTable.Get(id)
-		if !ok || old.Contract != c.Key() || old.State != RequestOpen {
+		if !ok || !s.GroupOf(c.Key()).Has(old.Contract) || old.State != RequestOpen {
 			continue
 		}
 		r := store.Edit(old)

@@ -1,10 +1,13 @@
 package accounts
 
 import (
+	"math"
+
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -34,16 +37,40 @@ func (s *State) BeginEpisode(i *Instance, area string, code refusals.Code) {
 		return
 	}
 	// The refusal's code is also the kind of the notification.
-	n := s.AreaNotice(notices.NoticeKind(code), i, area)
+	s.openEpisode(s.AreaNotice(notices.NoticeKind(code), i, area))
+}
+
+// openEpisode sends a notification about an area, and begins an episode with it.
+func (s *State) openEpisode(n *notices.Notice) {
 	s.notices().AddNotice(n)
-	s.EpisodeTable.Set(&s.Checksum, key, &Episode{Serial: i.Serial, Area: area, SinceMs: n.WallMs, Notice: n.ID})
+	e := &Episode{Serial: n.Serial, Area: n.Area, SinceMs: n.WallMs, Notice: n.ID}
+	s.EpisodeTable.Set(&s.Checksum, InstanceKey(n.Serial, n.Area), e)
 }
 
 // EndEpisode ends an area's episode if a license is free. Call it after an account has left the area or the
 // allocation has grown.
 func (s *State) EndEpisode(i *Instance, area string) {
-	if s.freeLicenses(i, area) > 0 {
-		s.EpisodeTable.Delete(&s.Checksum, InstanceKey(i.Serial, area))
+	key := InstanceKey(i.Serial, area)
+	if _, open := s.EpisodeTable.Get(key); open && s.freeLicenses(i, area) > 0 {
+		s.EpisodeTable.Delete(&s.Checksum, key)
+	}
+}
+
+// EndSharedEpisodes ends the episodes of instances for which another instance has freed a license, in a contract
+// that was used up before the current command.
+func (s *State) EndSharedEpisodes() {
+	if s.EpisodeTable.Len() == 0 || !s.Follows(rules.InstancesFollowContracts) {
+		return
+	}
+	for _, before := range s.RecountedContracts {
+		for _, area := range areaNames(before.Active.Above(s.ActiveAccounts(before.Contract))) {
+			if before.Active.Get(area) < s.ContractNamed(before.Contract).Users.Get(area) {
+				continue
+			}
+			for _, i := range s.InstancesOf(s.GroupOf(before.Contract), math.MaxInt) {
+				s.EndEpisode(i, area)
+			}
+		}
 	}
 }
 
@@ -67,14 +94,23 @@ func (t *Tables) AreaNotice(kind notices.NoticeKind, i *Instance, area string) *
 	return &notices.Notice{
 		Kind:       kind,
 		Contract:   i.Contract,
-		Address:    t.ContractContact(i.Contract),
+		Address:    t.instanceContact(i),
 		Serial:     i.Serial,
 		Instance:   i.Name,
 		Area:       area,
-		Allocation: i.Allocation.Get(area),
+		Allocation: t.Limits(i).Get(area),
 		Active:     counts.Active.Get(area),
 		Blocked:    counts.Blocked.Get(area),
 	}
+}
+
+// instanceContact returns who is notified about an instance. An address that an administrator has set for the
+// instance's own contract outlasts that contract.
+func (t *Tables) instanceContact(i *Instance) string {
+	if _, set := t.ResponsibleTable.Get(i.Contract); set || !t.ContractNamed(i.Contract).HasEnded(t.Now) {
+		return t.ContractContact(i.Contract)
+	}
+	return t.ContractContact(t.leadingContract(i.Contract))
 }
 
 // Shortage describes the lack of licenses in an area of an instance (rules A3, A6).

@@ -1,9 +1,11 @@
 package accounts
 
 import (
+	"slices"
 	"time"
 
 	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
@@ -16,8 +18,8 @@ func (t *Tables) instanceDenial(serial uint64, nowMs int64) signed.Denial {
 	if !ok {
 		return signed.DeniedRemoved
 	}
-	c, _ := t.ContractTable.Get(i.Contract)
 	now := t.Now.Tick(nowMs, 0)
+	c := t.GroupOf(i.Contract).Leading(now)
 	switch {
 	case c.HasEnded(now):
 		return signed.DeniedEnded
@@ -40,6 +42,8 @@ func (t *Tables) LoginDenial(serial uint64, a *Account, nowMs int64) signed.Deni
 	switch {
 	case a == nil:
 		return signed.DeniedNoAccount
+	case slices.Contains(t.endedAreas(serial, nowMs), a.Area):
+		return signed.DeniedEnded
 	case a.Active():
 		return ""
 	case a.Dormant() && t.hasFreeLicenseFor(a):
@@ -51,6 +55,19 @@ func (t *Tables) LoginDenial(serial uint64, a *Account, nowMs int64) signed.Deni
 		return signed.DeniedNotListed
 	}
 	return signed.DeniedBlocked
+}
+
+// endedAreas returns the areas whose contracts have all ended, while other contracts keep the instance working.
+func (t *Tables) endedAreas(serial uint64, nowMs int64) (areas []string) {
+	i, _ := t.InstanceTable.Get(serial)
+	g := t.GroupOf(i.Contract)
+	now := t.Now.Tick(nowMs, 0)
+	for _, area := range i.Allocation {
+		if g.AreaHasEnded(area.Name, now) && g.Leading(now).InForce(now) {
+			areas = append(areas, area.Name)
+		}
+	}
+	return areas
 }
 
 func (t *Tables) hasFreeLicenseFor(a *Account) bool {
@@ -102,13 +119,13 @@ func (s *State) NoteLogin(o *fsmpb.Outcome, cmd *fsmpb.NoteLogin) {
 // Permit builds the permit that lets an instance and the given accounts work offline from nowMs on
 // (rule I7).
 func (t *Tables) Permit(x InstanceStatus, accounts []string, nowMs int64) *signed.Permit {
-	c, _ := t.ContractTable.Get(x.Contract)
+	c := t.GroupOf(x.Contract).Last(t.Now.Tick(nowMs, 0))
 	now := t.Now.Tick(nowMs, 0).Wall().UTC().Truncate(time.Second)
 	offline := time.Duration(t.Meta.Settings.OfflineHours) * time.Hour //nolint:gosec // G115: the setting is bounded
 	p := &signed.Permit{
 		Cluster:  t.Meta.ClusterID,
 		Serial:   x.Serial,
-		Contract: c.Doc.ID,
+		Contract: contracts.ContractID(x.Contract),
 		Issued:   now,
 		Expiry:   c.Expires(),
 		Ends:     c.Ends(),
@@ -121,16 +138,18 @@ func (t *Tables) Permit(x InstanceStatus, accounts []string, nowMs int64) *signe
 	if p.Ends.Before(p.Until) {
 		p.Until = p.Ends
 	}
-	for _, area := range totalsOf(x.Allocation, Counts{Active: x.Active}) {
+	for _, area := range totalsOf(x.Limits(), Counts{Active: x.Active}) {
 		p.Areas[area.Area] = signed.PermitArea{Allocation: area.Maximum, Active: area.Active}
 	}
 	return p
 }
 
-// ActiveAccountNames returns the names of an instance's active accounts, sorted.
+// ActiveAccountNames returns the names of an instance's active accounts, sorted. It leaves out the areas that
+// have ended. The instance must exist.
 func (t *Tables) ActiveAccountNames(serial uint64) (names []string) {
+	ended := t.endedAreas(serial, t.Now.WallMs)
 	for a := range t.InstanceAccounts(serial) {
-		if a.Active() {
+		if a.Active() && !slices.Contains(ended, a.Area) {
 			names = append(names, a.Name)
 		}
 	}

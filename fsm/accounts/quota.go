@@ -2,10 +2,12 @@ package accounts
 
 import (
 	"math"
+	"slices"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/store"
 )
@@ -64,10 +66,56 @@ func (s *State) checkAccountQuota(i *Instance, renamed []renaming, list ...*fsmp
 	return refusals.New(refusals.CustomerLimitReached, "what", refusals.AccountsShared, "asked", asked, "max", quota)
 }
 
-// QuotaUsedByInstances returns how much of a site's quota its instances use, by area (rule P8).
-func (t *Tables) QuotaUsedByInstances(quota *contracts.Share) (areas base.Quantities) {
-	instances := store.RowsOwned(t.InstanceTable, t.InstancesByContract, []string{quota.Contract}, 0, math.MaxInt)
-	for _, i := range instances {
+// siteQuotas returns a site's quotas of the current contracts in a contract's group. If those have none, the quota
+// of the contract that ends last applies, so that a further purchase doesn't lift an administrator's limit.
+func (t *Tables) siteQuotas(contract, site string) []*contracts.Share {
+	if t.ShareTable.Len() == 0 {
+		return nil
+	}
+	limited := slices.DeleteFunc(t.GroupOf(contract), func(c *contracts.Contract) bool {
+		return !t.HasShare(c.Key(), site)
+	})
+	if len(limited) == 0 {
+		return nil
+	}
+	return lists.Map(limited.Current(t.Now), func(c *contracts.Contract) *contracts.Share {
+		quota, _ := t.ShareTable.Get(store.NameKey(c.Key(), site))
+		return quota
+	})
+}
+
+// siteQuota returns the sum of siteQuotas, or nil if the site has no quota.
+func (t *Tables) siteQuota(contract, site string) *contracts.Share {
+	quotas := t.siteQuotas(contract, site)
+	if len(quotas) == 0 {
+		return nil
+	}
+	sum := &contracts.Share{Contract: quotas[0].Contract, Site: site}
+	for _, quota := range quotas {
+		sum.Areas = sum.Areas.Plus(quota.Areas)
+	}
+	return sum
+}
+
+// QuotaUsedByInstances returns how much of a site's quota its instances use, by area (rule P8). Quotas that add up
+// are filled in order.
+func (t *Tables) QuotaUsedByInstances(quota *contracts.Share) base.Quantities {
+	used := t.usedAtSite(quota)
+	quotas := t.siteQuotas(quota.Contract, quota.Site)
+	for n, x := range quotas {
+		switch {
+		case x.Contract != quota.Contract:
+			used = used.Above(x.Areas)
+		case n < len(quotas)-1:
+			return used.Minus(used.Above(quota.Areas))
+		}
+	}
+	return used
+}
+
+// usedAtSite returns what a site's instances use of all contracts that add up with a quota's contract.
+func (t *Tables) usedAtSite(quota *contracts.Share) (areas base.Quantities) {
+	for _, i := range t.InstancesOf(t.GroupOf(quota.Contract), math.MaxInt) {
 		areas = areas.Plus(t.quotaUsedByInstance(quota, i))
 	}
 	return areas
@@ -76,7 +124,7 @@ func (t *Tables) QuotaUsedByInstances(quota *contracts.Share) (areas base.Quanti
 // quotaUsedByInstance returns how much of a site's quota one instance uses: its allocation, or its active
 // accounts in the areas where they exceed it. i may be nil.
 func (t *Tables) quotaUsedByInstance(quota *contracts.Share, i *Instance) base.Quantities {
-	if i == nil || i.Contract != quota.Contract || i.Site != quota.Site {
+	if i == nil || i.Site != quota.Site {
 		return nil
 	}
 	counts, _ := t.AccountCounts.Get(i.Serial)
@@ -87,14 +135,11 @@ func (t *Tables) quotaUsedByInstance(quota *contracts.Share, i *Instance) base.Q
 // checkSiteQuota refuses a new or changed instance if its site would exceed its quota (rule P8). old is nil
 // for a new instance.
 func (t *Tables) checkSiteQuota(old, next *Instance) *fsmpb.Refusal {
-	if t.ShareTable.Len() == 0 {
+	quota := t.siteQuota(next.Contract, next.Site)
+	if quota == nil {
 		return nil
 	}
-	quota, ok := t.ShareTable.Get(store.NameKey(next.Contract, next.Site))
-	if !ok {
-		return nil
-	}
-	used := t.QuotaUsedByInstances(quota)
+	used := t.usedAtSite(quota)
 	growth := t.quotaUsedByInstance(quota, next).Above(t.quotaUsedByInstance(quota, old))
 	return quota.ExceededRefusal(quota.Areas, used, growth)
 }

@@ -39,7 +39,7 @@ func (s *State) SyncAccounts(cmd *fsmpb.SyncAccounts) (fsmpb.Result, *fsmpb.Refu
 	if refusal != nil {
 		return nil, refusal
 	}
-	run := &syncRun{s: s, i: i, list: list, results: make([]byte, len(list))}
+	run := &syncRun{s: s, i: i, list: list, ceilings: s.ceilings(i), results: make([]byte, len(list))}
 	run.findRenamed()
 	refusal = cmp.Or(
 		run.findMissing(cmd.BlockMissing, cmd.Areas),
@@ -111,6 +111,8 @@ type syncRun struct {
 	s    *State
 	i    *Instance
 	list []*fsmpb.ListedAccount
+	// ceilings holds the number of users up to which each area may grow.
+	ceilings base.Quantities
 	// results holds a SyncResult for each entry of list.
 	results []byte
 	// waiting holds the listed accounts that the limit or an earlier sync blocked.
@@ -247,7 +249,7 @@ func (r *syncRun) activate() {
 	var stillWaiting []waitingEntry
 	for _, w := range r.waiting {
 		area := r.list[w.index].Area
-		if r.s.freeLicenses(r.i, area) == 0 {
+		if r.s.freeWithin(r.ceilings, r.i, area) == 0 {
 			stillWaiting = append(stillWaiting, w)
 			continue
 		}
@@ -264,7 +266,7 @@ func (r *syncRun) move() {
 	for _, index := range r.moving {
 		a, _ := r.existing(index)
 		area := r.list[index].Area
-		if r.s.freeLicenses(r.i, area) == 0 {
+		if r.s.freeWithin(r.ceilings, r.i, area) == 0 {
 			r.setResult(index, syncNotMoved)
 			r.noteShortage(area)
 			continue
@@ -279,7 +281,7 @@ func (r *syncRun) move() {
 func (r *syncRun) create(index int) {
 	entry := r.list[index]
 	reason, result := NotBlocked, syncCreatedActive
-	if r.s.freeLicenses(r.i, entry.Area) == 0 {
+	if r.s.freeWithin(r.ceilings, r.i, entry.Area) == 0 {
 		reason, result = BlockedByLimit, syncCreatedBlocked
 		r.noteShortage(entry.Area)
 	}

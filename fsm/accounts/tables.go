@@ -25,6 +25,8 @@ type Tables struct {
 	InstancesByContract store.Index[store.OwnedID]
 	// InstancesByName maps a contract and an instance name to the serial number.
 	InstancesByName store.Ordered[string, uint64]
+	// promising lists each contract's instances whose last report lacks users that they were allowed to add.
+	promising store.Index[store.OwnedID]
 	// accountTerms is the search index for accounts; see Term.
 	accountTerms store.Index[accountTerm]
 	// Dormancies maps an instance to the time when it next has a dormant account to block.
@@ -57,6 +59,7 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.Values("allocated", &t.Allocated))
 	visit(store.Keys("instancesByContract", &t.InstancesByContract, store.OwnedID.Less))
 	visit(store.Values("instancesByName", &t.InstancesByName))
+	visit(store.Keys("promising", &t.promising, store.OwnedID.Less))
 	visit(store.Keys("accountTerms", &t.accountTerms, accountTerm.less))
 	visit(store.Values("dormancies", &t.Dormancies))
 	visit(store.Keys("dormancyDue", &t.dormancyDue, base.Deadline.Less))

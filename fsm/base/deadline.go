@@ -27,6 +27,8 @@ const (
 	StockChanges
 	// TicketWakes looks again for pools that can serve a ticket whose pool licet chooses.
 	TicketWakes
+	// UsersChange adds the named users of a contract that starts, or blocks more users of a trial that has ended.
+	UsersChange
 )
 
 // Deadline is a wall clock time at which something ends or changes.

@@ -80,6 +80,8 @@ type Current struct {
 	Actor string
 	// Command is the command itself, with what the receiving node observed about the request.
 	Command *fsmpb.Command
+	// StoredContracts lists the contracts that the command has stored, until their instances have followed them.
+	StoredContracts []string
 	// RecountedContracts lists the contracts whose named users the command changes.
 	RecountedContracts []AccountsBefore
 	// RevisedContracts lists the contracts that the command replaces.

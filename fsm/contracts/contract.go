@@ -29,6 +29,11 @@ type Contract struct {
 	Own *fsmpb.OwnSeats
 	// Users is Doc.Users, sorted by area.
 	Users base.Quantities
+	// Joined is the same for a hosted customer's contracts that add up without naming an application (rule I8).
+	Joined string
+	// UserGrant is the contract's place in its Group. It is nil if the contract has never had named users, and
+	// before rules.InstancesFollowContracts.
+	UserGrant *fsmpb.UserGrant
 	// Terms counts the changes to expiry or grace. Each change gives the license keys a new
 	// revision (rule I4).
 	Terms uint64
@@ -174,13 +179,16 @@ func (c *Contract) InheritTrial(old *Contract, ms int64) {
 }
 
 // deadlines returns the contract's pending deadlines: the start of its next revision, its end, and the next
-// change of its extra seats.
+// change of its named users and of its extra seats.
 func (c *Contract) deadlines() (list []base.Deadline) {
 	if c.Next != nil {
 		list = append(list, base.Deadline{Ms: c.Next.StartMs(), Kind: base.ContractRenews, Name: c.Key()})
 	}
 	if !c.Ended {
 		list = append(list, base.Deadline{Ms: c.EndsMs(), Kind: base.ContractEnds, Name: c.Key()})
+	}
+	if ms := c.UserGrant.GetDueMs(); ms != 0 {
+		list = append(list, base.Deadline{Ms: ms, Kind: base.UsersChange, Name: c.Key()})
 	}
 	if ms, ok := c.nextExtraChange(); ok && !c.Ended {
 		list = append(list, base.Deadline{Ms: ms, Kind: base.LineChanges, Name: c.Key()})
@@ -248,12 +256,16 @@ func (s *State) SetContract(c *Contract) {
 		s.IndexContract(store.Remove, old)
 	}
 	s.IndexContract(store.Add, c)
+	s.StoredContracts = append(s.StoredContracts, c.Key())
 }
 
 // IndexContract adds a contract to the indexes and deadlines, or removes it from them.
 func (t *Tables) IndexContract(d store.Direction, c *Contract) {
 	store.UpdateIndex(&t.ContractsByCustomer, d, store.OwnedName{Owner: c.Customer(), Name: c.Key()})
 	store.SetOrDelete(d == store.Add && c.Doc.TrialDays > 0, t.Trials, c.Key(), struct{}{})
+	if c.UserGrant != nil {
+		t.indexGroup(d, c)
+	}
 	for _, at := range c.deadlines() {
 		store.UpdateIndex(&t.Deadlines, d, at)
 	}

@@ -53,12 +53,13 @@ func (t *Tables) IsSuperseded(c *Contract) bool {
 }
 
 // grantsOverlap reports whether two contracts are from the same vendor, and either have a product in common
-// or both have named users.
+// or both have named users for the same instances.
 func grantsOverlap(a, b *Contract) bool {
 	inB := func(product string) bool {
 		_, granted := b.Doc.Products[product]
 		return granted
 	}
 	common := slices.ContainsFunc(slices.Sorted(maps.Keys(a.Doc.Products)), inB)
-	return a.Vendor == b.Vendor && (common || len(a.Users) > 0 && len(b.Users) > 0)
+	sameUsers := len(a.Users) > 0 && len(b.Users) > 0 && a.UserGrant.GetGroup() == b.UserGrant.GetGroup()
+	return a.Vendor == b.Vendor && (common || sameUsers)
 }

@@ -16,6 +16,8 @@ import (
 // RulesForContract returns the revision of the rules that a contract document needs (rule C1).
 func RulesForContract(document string) uint32 {
 	switch signed.Kind(document) {
+	case signed.ApplicationContractKind:
+		return rules.OfEntitlements
 	case signed.MovesContractKind:
 		return rules.OfActivation
 	case signed.TermsContractKind:

@@ -25,6 +25,7 @@ func (c *Contract) Message(*store.Encoder) (store.RecordKind, store.Message) {
 		Order:    c.Order,
 	}
 	r.ReducedAfter = c.ReducedAfter.Proto()
+	r.Joined, r.UserGrant = c.Joined, c.UserGrant
 	c.saveWaiting(r)
 	return 2, r
 }
@@ -64,6 +65,7 @@ func (s *State) ContractFromRecord(r *fsmpb.ContractRecord) (*Contract, error) {
 	if err != nil {
 		return nil, err
 	}
+	c.Joined, c.UserGrant = r.Joined, r.UserGrant
 	c.Terms = r.Terms
 	c.Ended = r.Ended
 	c.Former = r.Former

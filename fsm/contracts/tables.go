@@ -25,6 +25,8 @@ type Tables struct {
 	KeyOwners store.Ordered[string, string]
 	// ContractsByCustomer holds the keys of each customer's contracts.
 	ContractsByCustomer store.Index[store.OwnedName]
+	// contractsByGroup holds the keys of the contracts of each Group.
+	contractsByGroup store.Ordered[string, groupKeys]
 	// Trials holds the keys of the trial contracts.
 	Trials store.Ordered[string, struct{}]
 	// customerNames maps the name of each hosted customer (Owner) to its id (Name).
@@ -45,6 +47,7 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.Primary("customerTable", &t.CustomerTable))
 	visit(store.Values("keyOwners", &t.KeyOwners))
 	visit(store.Keys("contractsByCustomer", &t.ContractsByCustomer, store.OwnedName.Less))
+	visit(store.Values("contractsByGroup", &t.contractsByGroup))
 	visit(store.Values("trials", &t.Trials))
 	visit(store.Keys("customerNames", &t.customerNames, store.OwnedName.Less))
 	visit(store.Values("customerRefs", &t.CustomerRefs))

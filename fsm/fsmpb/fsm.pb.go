@@ -3709,7 +3709,10 @@ type InstanceStatus struct {
 	Ended     bool   `protobuf:"varint,5,opt,name=ended,proto3" json:"ended,omitempty"`
 	// The counts of blocked accounts, if the cluster manages the accounts (rule A1). The active
 	// counts are in instance.
-	Blocked       []*Quantity `protobuf:"bytes,6,rep,name=blocked,proto3" json:"blocked,omitempty"`
+	Blocked []*Quantity `protobuf:"bytes,6,rep,name=blocked,proto3" json:"blocked,omitempty"`
+	// The areas in which the instance's limit, and the number in its license key, are below the allocation (rule C4).
+	Limits        []*Quantity `protobuf:"bytes,7,rep,name=limits,proto3" json:"limits,omitempty"`
+	KeyLimits     []*Quantity `protobuf:"bytes,8,rep,name=key_limits,json=keyLimits,proto3" json:"key_limits,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3786,6 +3789,20 @@ func (x *InstanceStatus) GetBlocked() []*Quantity {
 	return nil
 }
 
+func (x *InstanceStatus) GetLimits() []*Quantity {
+	if x != nil {
+		return x.Limits
+	}
+	return nil
+}
+
+func (x *InstanceStatus) GetKeyLimits() []*Quantity {
+	if x != nil {
+		return x.KeyLimits
+	}
+	return nil
+}
+
 type Expired struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Contracts uint64                 `protobuf:"varint,1,opt,name=contracts,proto3" json:"contracts,omitempty"`
@@ -3802,6 +3819,8 @@ type Expired struct {
 	Lines []string `protobuf:"bytes,8,rep,name=lines,proto3" json:"lines,omitempty"`
 	// The accounts that were blocked as dormant (rule A9).
 	Dormant []*DormantAccounts `protobuf:"bytes,9,rep,name=dormant,proto3" json:"dormant,omitempty"`
+	// The accounts that wait for a license because a trial has ended (rule I10). Only serial and names are set.
+	Waiting []*DormantAccounts `protobuf:"bytes,10,rep,name=waiting,proto3" json:"waiting,omitempty"`
 	// How many leases, holdings and offers moved from an ended contract to another (rule U1).
 	Moved         uint64 `protobuf:"varint,50,opt,name=moved,proto3" json:"moved,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3897,6 +3916,13 @@ func (x *Expired) GetLines() []string {
 func (x *Expired) GetDormant() []*DormantAccounts {
 	if x != nil {
 		return x.Dormant
+	}
+	return nil
+}
+
+func (x *Expired) GetWaiting() []*DormantAccounts {
+	if x != nil {
+		return x.Waiting
 	}
 	return nil
 }
@@ -4902,6 +4928,9 @@ type ContractRecord struct {
 	Former *ContractRecord `protobuf:"bytes,100,opt,name=former,proto3" json:"former,omitempty"`
 	// Set in place of the document for the company's own seats.
 	Own *OwnSeats `protobuf:"bytes,180,opt,name=own,proto3" json:"own,omitempty"`
+	// Shared by a hosted customer's contracts whose named users add up although they name no application (rule I8).
+	Joined    string     `protobuf:"bytes,170,opt,name=joined,proto3" json:"joined,omitempty"`
+	UserGrant *UserGrant `protobuf:"bytes,171,opt,name=user_grant,json=userGrant,proto3" json:"user_grant,omitempty"`
 	// The revisions that wait behind next_document, by their start. Each has only a document and its
 	// binding.
 	Later []*ContractRecord `protobuf:"bytes,30,rep,name=later,proto3" json:"later,omitempty"`
@@ -5021,6 +5050,20 @@ func (x *ContractRecord) GetFormer() *ContractRecord {
 func (x *ContractRecord) GetOwn() *OwnSeats {
 	if x != nil {
 		return x.Own
+	}
+	return nil
+}
+
+func (x *ContractRecord) GetJoined() string {
+	if x != nil {
+		return x.Joined
+	}
+	return ""
+}
+
+func (x *ContractRecord) GetUserGrant() *UserGrant {
+	if x != nil {
+		return x.UserGrant
 	}
 	return nil
 }
@@ -5239,6 +5282,104 @@ func (x *LoadedRevision) GetLoadedMs() int64 {
 	return 0
 }
 
+// UserGrant is a contract's place among the contracts whose named users add up, as last applied (rule I8).
+type UserGrant struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The same for all of these contracts.
+	Group string `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
+	// What this contract contributes, and the sum over the group.
+	Own   []*Quantity `protobuf:"bytes,2,rep,name=own,proto3" json:"own,omitempty"`
+	Total []*Quantity `protobuf:"bytes,3,rep,name=total,proto3" json:"total,omitempty"`
+	// The dates in the license keys.
+	ExpiryMs  int64  `protobuf:"varint,4,opt,name=expiry_ms,json=expiryMs,proto3" json:"expiry_ms,omitempty"`
+	GraceDays uint32 `protobuf:"varint,5,opt,name=grace_days,json=graceDays,proto3" json:"grace_days,omitempty"`
+	// The areas in which users may have got their licenses from this contract as a trial (rule I10).
+	TrialAreas []string `protobuf:"bytes,6,rep,name=trial_areas,json=trialAreas,proto3" json:"trial_areas,omitempty"`
+	// When an Expire command must look at the group again, or 0.
+	DueMs         int64 `protobuf:"varint,7,opt,name=due_ms,json=dueMs,proto3" json:"due_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UserGrant) Reset() {
+	*x = UserGrant{}
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UserGrant) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UserGrant) ProtoMessage() {}
+
+func (x *UserGrant) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UserGrant.ProtoReflect.Descriptor instead.
+func (*UserGrant) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{34}
+}
+
+func (x *UserGrant) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *UserGrant) GetOwn() []*Quantity {
+	if x != nil {
+		return x.Own
+	}
+	return nil
+}
+
+func (x *UserGrant) GetTotal() []*Quantity {
+	if x != nil {
+		return x.Total
+	}
+	return nil
+}
+
+func (x *UserGrant) GetExpiryMs() int64 {
+	if x != nil {
+		return x.ExpiryMs
+	}
+	return 0
+}
+
+func (x *UserGrant) GetGraceDays() uint32 {
+	if x != nil {
+		return x.GraceDays
+	}
+	return 0
+}
+
+func (x *UserGrant) GetTrialAreas() []string {
+	if x != nil {
+		return x.TrialAreas
+	}
+	return nil
+}
+
+func (x *UserGrant) GetDueMs() int64 {
+	if x != nil {
+		return x.DueMs
+	}
+	return 0
+}
+
 type InstanceRecord struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	Serial     uint64                 `protobuf:"varint,1,opt,name=serial,proto3" json:"serial,omitempty"`
@@ -5272,7 +5413,7 @@ type InstanceRecord struct {
 
 func (x *InstanceRecord) Reset() {
 	*x = InstanceRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[34]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5284,7 +5425,7 @@ func (x *InstanceRecord) String() string {
 func (*InstanceRecord) ProtoMessage() {}
 
 func (x *InstanceRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[34]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5297,7 +5438,7 @@ func (x *InstanceRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstanceRecord.ProtoReflect.Descriptor instead.
 func (*InstanceRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{34}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *InstanceRecord) GetSerial() uint64 {
@@ -5456,7 +5597,7 @@ type WriteRecord struct {
 
 func (x *WriteRecord) Reset() {
 	*x = WriteRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[35]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5468,7 +5609,7 @@ func (x *WriteRecord) String() string {
 func (*WriteRecord) ProtoMessage() {}
 
 func (x *WriteRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[35]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5481,7 +5622,7 @@ func (x *WriteRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteRecord.ProtoReflect.Descriptor instead.
 func (*WriteRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{35}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *WriteRecord) GetSeq() uint64 {
@@ -5597,7 +5738,7 @@ type SnapshotHeader struct {
 
 func (x *SnapshotHeader) Reset() {
 	*x = SnapshotHeader{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[36]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5609,7 +5750,7 @@ func (x *SnapshotHeader) String() string {
 func (*SnapshotHeader) ProtoMessage() {}
 
 func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[36]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5622,7 +5763,7 @@ func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotHeader.ProtoReflect.Descriptor instead.
 func (*SnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{36}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *SnapshotHeader) GetIndex() uint64 {
@@ -5957,7 +6098,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x124\n" +
 	"\tallocated\x18\x03 \x03(\v2\x16.licet.fsm.v1.QuantityR\tallocated\x12\x14\n" +
 	"\x05ended\x18\x04 \x01(\bR\x05ended\x12\x18\n" +
-	"\adropped\x18\x1e \x03(\x04R\adropped\"\xf1\x01\n" +
+	"\adropped\x18\x1e \x03(\x04R\adropped\"\xd8\x02\n" +
 	"\x0eInstanceStatus\x128\n" +
 	"\binstance\x18\x01 \x01(\v2\x1c.licet.fsm.v1.InstanceRecordR\binstance\x12!\n" +
 	"\fkey_revision\x18\x02 \x01(\x04R\vkeyRevision\x12\x1b\n" +
@@ -5965,7 +6106,10 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\n" +
 	"grace_days\x18\x04 \x01(\rR\tgraceDays\x12\x14\n" +
 	"\x05ended\x18\x05 \x01(\bR\x05ended\x120\n" +
-	"\ablocked\x18\x06 \x03(\v2\x16.licet.fsm.v1.QuantityR\ablocked\"\x9a\x02\n" +
+	"\ablocked\x18\x06 \x03(\v2\x16.licet.fsm.v1.QuantityR\ablocked\x12.\n" +
+	"\x06limits\x18\a \x03(\v2\x16.licet.fsm.v1.QuantityR\x06limits\x125\n" +
+	"\n" +
+	"key_limits\x18\b \x03(\v2\x16.licet.fsm.v1.QuantityR\tkeyLimits\"\xd3\x02\n" +
 	"\aExpired\x12\x1c\n" +
 	"\tcontracts\x18\x01 \x01(\x04R\tcontracts\x12\x12\n" +
 	"\x04more\x18\x02 \x01(\bR\x04more\x12\x14\n" +
@@ -5975,7 +6119,9 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\atickets\x18\x06 \x03(\x04R\atickets\x12\x18\n" +
 	"\arenewed\x18\a \x03(\tR\arenewed\x12\x14\n" +
 	"\x05lines\x18\b \x03(\tR\x05lines\x127\n" +
-	"\adormant\x18\t \x03(\v2\x1d.licet.fsm.v1.DormantAccountsR\adormant\x12\x14\n" +
+	"\adormant\x18\t \x03(\v2\x1d.licet.fsm.v1.DormantAccountsR\adormant\x127\n" +
+	"\awaiting\x18\n" +
+	" \x03(\v2\x1d.licet.fsm.v1.DormantAccountsR\awaiting\x12\x14\n" +
 	"\x05moved\x182 \x01(\x04R\x05moved\"\xbb\x0f\n" +
 	"\x06Record\x12.\n" +
 	"\x04meta\x18\x01 \x01(\v2\x18.licet.fsm.v1.MetaRecordH\x00R\x04meta\x12:\n" +
@@ -6066,7 +6212,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"lastPosted\x12\x1d\n" +
 	"\n" +
 	"usage_from\x18\x0e \x01(\x03R\tusageFrom\x12*\n" +
-	"\x11remember_until_ms\x18d \x01(\x03R\x0frememberUntilMs\"\xbf\x05\n" +
+	"\x11remember_until_ms\x18d \x01(\x03R\x0frememberUntilMs\"\x91\x06\n" +
 	"\x0eContractRecord\x12\x1a\n" +
 	"\bdocument\x18\x01 \x01(\tR\bdocument\x12\x14\n" +
 	"\x05terms\x18\x02 \x01(\x04R\x05terms\x12\x14\n" +
@@ -6077,7 +6223,10 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\btrial_ms\x18\a \x01(\x03R\atrialMs\x12\x19\n" +
 	"\blines_ms\x18\b \x01(\x03R\alinesMs\x124\n" +
 	"\x06former\x18d \x01(\v2\x1c.licet.fsm.v1.ContractRecordR\x06former\x12)\n" +
-	"\x03own\x18\xb4\x01 \x01(\v2\x16.licet.fsm.v1.OwnSeatsR\x03own\x122\n" +
+	"\x03own\x18\xb4\x01 \x01(\v2\x16.licet.fsm.v1.OwnSeatsR\x03own\x12\x17\n" +
+	"\x06joined\x18\xaa\x01 \x01(\tR\x06joined\x127\n" +
+	"\n" +
+	"user_grant\x18\xab\x01 \x01(\v2\x17.licet.fsm.v1.UserGrantR\tuserGrant\x122\n" +
 	"\x05later\x18\x1e \x03(\v2\x1c.licet.fsm.v1.ContractRecordR\x05later\x12\x18\n" +
 	"\ahighest\x18\x1f \x01(\x04R\ahighest\x12%\n" +
 	"\x0ehighest_signer\x18  \x01(\tR\rhighestSigner\x12/\n" +
@@ -6097,7 +6246,17 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\brevision\x18\x01 \x01(\x04R\brevision\x12\x1a\n" +
 	"\bdocument\x18\x02 \x01(\tR\bdocument\x12\x18\n" +
 	"\abinding\x18\x03 \x01(\tR\abinding\x12\x1b\n" +
-	"\tloaded_ms\x18\x04 \x01(\x03R\bloadedMs\"\xca\x04\n" +
+	"\tloaded_ms\x18\x04 \x01(\x03R\bloadedMs\"\xed\x01\n" +
+	"\tUserGrant\x12\x14\n" +
+	"\x05group\x18\x01 \x01(\tR\x05group\x12(\n" +
+	"\x03own\x18\x02 \x03(\v2\x16.licet.fsm.v1.QuantityR\x03own\x12,\n" +
+	"\x05total\x18\x03 \x03(\v2\x16.licet.fsm.v1.QuantityR\x05total\x12\x1b\n" +
+	"\texpiry_ms\x18\x04 \x01(\x03R\bexpiryMs\x12\x1d\n" +
+	"\n" +
+	"grace_days\x18\x05 \x01(\rR\tgraceDays\x12\x1f\n" +
+	"\vtrial_areas\x18\x06 \x03(\tR\n" +
+	"trialAreas\x12\x15\n" +
+	"\x06due_ms\x18\a \x01(\x03R\x05dueMs\"\xca\x04\n" +
 	"\x0eInstanceRecord\x12\x16\n" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x1a\n" +
 	"\bcontract\x18\x02 \x01(\tR\bcontract\x12\x12\n" +
@@ -6159,7 +6318,7 @@ func file_fsm_fsmpb_fsm_proto_rawDescGZIP() []byte {
 	return file_fsm_fsmpb_fsm_proto_rawDescData
 }
 
-var file_fsm_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
+var file_fsm_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
 var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*Entry)(nil),                 // 0: licet.fsm.v1.Entry
 	(*Command)(nil),               // 1: licet.fsm.v1.Command
@@ -6195,122 +6354,123 @@ var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*ContractRecord)(nil),        // 31: licet.fsm.v1.ContractRecord
 	(*Backlog)(nil),               // 32: licet.fsm.v1.Backlog
 	(*LoadedRevision)(nil),        // 33: licet.fsm.v1.LoadedRevision
-	(*InstanceRecord)(nil),        // 34: licet.fsm.v1.InstanceRecord
-	(*WriteRecord)(nil),           // 35: licet.fsm.v1.WriteRecord
-	(*SnapshotHeader)(nil),        // 36: licet.fsm.v1.SnapshotHeader
-	(*CreateAccount)(nil),         // 37: licet.fsm.v1.CreateAccount
-	(*BlockAccount)(nil),          // 38: licet.fsm.v1.BlockAccount
-	(*UnblockAccount)(nil),        // 39: licet.fsm.v1.UnblockAccount
-	(*MoveAccount)(nil),           // 40: licet.fsm.v1.MoveAccount
-	(*DeleteAccount)(nil),         // 41: licet.fsm.v1.DeleteAccount
-	(*ImportAccounts)(nil),        // 42: licet.fsm.v1.ImportAccounts
-	(*StageAccounts)(nil),         // 43: licet.fsm.v1.StageAccounts
-	(*SyncAccounts)(nil),          // 44: licet.fsm.v1.SyncAccounts
-	(*OpenLicenseRequest)(nil),    // 45: licet.fsm.v1.OpenLicenseRequest
-	(*CloseLicenseRequest)(nil),   // 46: licet.fsm.v1.CloseLicenseRequest
-	(*SetResponsible)(nil),        // 47: licet.fsm.v1.SetResponsible
-	(*PutProfile)(nil),            // 48: licet.fsm.v1.PutProfile
-	(*RenameAccount)(nil),         // 49: licet.fsm.v1.RenameAccount
-	(*NoteLogin)(nil),             // 50: licet.fsm.v1.NoteLogin
-	(*DropStaged)(nil),            // 51: licet.fsm.v1.DropStaged
-	(*PutPool)(nil),               // 52: licet.fsm.v1.PutPool
-	(*ActivatePool)(nil),          // 53: licet.fsm.v1.ActivatePool
-	(*DeletePool)(nil),            // 54: licet.fsm.v1.DeletePool
-	(*Checkout)(nil),              // 55: licet.fsm.v1.Checkout
-	(*Renew)(nil),                 // 56: licet.fsm.v1.Renew
-	(*CheckIn)(nil),               // 57: licet.fsm.v1.CheckIn
-	(*ReturnBorrow)(nil),          // 58: licet.fsm.v1.ReturnBorrow
-	(*Revoke)(nil),                // 59: licet.fsm.v1.Revoke
-	(*ConvertProject)(nil),        // 60: licet.fsm.v1.ConvertProject
-	(*KeepTicket)(nil),            // 61: licet.fsm.v1.KeepTicket
-	(*ClaimOffer)(nil),            // 62: licet.fsm.v1.ClaimOffer
-	(*LeaveQueue)(nil),            // 63: licet.fsm.v1.LeaveQueue
-	(*MoveSeats)(nil),             // 64: licet.fsm.v1.MoveSeats
-	(*Observe)(nil),               // 65: licet.fsm.v1.Observe
-	(*PutPools)(nil),              // 66: licet.fsm.v1.PutPools
-	(*ChangeGroup)(nil),           // 67: licet.fsm.v1.ChangeGroup
-	(*DeclareDark)(nil),           // 68: licet.fsm.v1.DeclareDark
-	(*CreateToken)(nil),           // 69: licet.fsm.v1.CreateToken
-	(*RevokeToken)(nil),           // 70: licet.fsm.v1.RevokeToken
-	(*NoteTokenUses)(nil),         // 71: licet.fsm.v1.NoteTokenUses
-	(*ChangeVendorKeys)(nil),      // 72: licet.fsm.v1.ChangeVendorKeys
-	(*AddSigningKey)(nil),         // 73: licet.fsm.v1.AddSigningKey
-	(*RetireSigningKey)(nil),      // 74: licet.fsm.v1.RetireSigningKey
-	(*ExportSigningKey)(nil),      // 75: licet.fsm.v1.ExportSigningKey
-	(*PostNotices)(nil),           // 76: licet.fsm.v1.PostNotices
-	(*NoteDelivery)(nil),          // 77: licet.fsm.v1.NoteDelivery
-	(*ResendDelivery)(nil),        // 78: licet.fsm.v1.ResendDelivery
-	(*PutWebhook)(nil),            // 79: licet.fsm.v1.PutWebhook
-	(*DeleteWebhook)(nil),         // 80: licet.fsm.v1.DeleteWebhook
-	(*TestNotice)(nil),            // 81: licet.fsm.v1.TestNotice
-	(*StageRestoration)(nil),      // 82: licet.fsm.v1.StageRestoration
-	(*CompleteRestoration)(nil),   // 83: licet.fsm.v1.CompleteRestoration
-	(*PutShare)(nil),              // 84: licet.fsm.v1.PutShare
-	(*LimitToken)(nil),            // 85: licet.fsm.v1.LimitToken
-	(*NoteAccess)(nil),            // 86: licet.fsm.v1.NoteAccess
-	(*ForgetPerson)(nil),          // 87: licet.fsm.v1.ForgetPerson
-	(*SetClock)(nil),              // 88: licet.fsm.v1.SetClock
-	(*BlockDormant)(nil),          // 89: licet.fsm.v1.BlockDormant
-	(*PutDormancyRule)(nil),       // 90: licet.fsm.v1.PutDormancyRule
-	(*ExemptAccount)(nil),         // 91: licet.fsm.v1.ExemptAccount
-	(*AdmitVendor)(nil),           // 92: licet.fsm.v1.AdmitVendor
-	(*RenameVendor)(nil),          // 93: licet.fsm.v1.RenameVendor
-	(*RemoveVendor)(nil),          // 94: licet.fsm.v1.RemoveVendor
-	(*ChangeCustomer)(nil),        // 95: licet.fsm.v1.ChangeCustomer
-	(*Confirmation)(nil),          // 96: licet.fsm.v1.Confirmation
-	(*Order)(nil),                 // 97: licet.fsm.v1.Order
-	(*Quantity)(nil),              // 98: licet.fsm.v1.Quantity
-	(*SeatChange)(nil),            // 99: licet.fsm.v1.SeatChange
-	(*PoolRecord)(nil),            // 100: licet.fsm.v1.PoolRecord
-	(*AccountStatus)(nil),         // 101: licet.fsm.v1.AccountStatus
-	(*ImportDone)(nil),            // 102: licet.fsm.v1.ImportDone
-	(*StageDone)(nil),             // 103: licet.fsm.v1.StageDone
-	(*SyncDone)(nil),              // 104: licet.fsm.v1.SyncDone
-	(*LicenseRequestRecord)(nil),  // 105: licet.fsm.v1.LicenseRequestRecord
-	(*ResponsibleStatus)(nil),     // 106: licet.fsm.v1.ResponsibleStatus
-	(*PoolChanged)(nil),           // 107: licet.fsm.v1.PoolChanged
-	(*LeaseStatus)(nil),           // 108: licet.fsm.v1.LeaseStatus
-	(*LeaseEnded)(nil),            // 109: licet.fsm.v1.LeaseEnded
-	(*TicketStatus)(nil),          // 110: licet.fsm.v1.TicketStatus
-	(*ProjectStatus)(nil),         // 111: licet.fsm.v1.ProjectStatus
-	(*Observed)(nil),              // 112: licet.fsm.v1.Observed
-	(*GroupChanged)(nil),          // 113: licet.fsm.v1.GroupChanged
-	(*DarkSite)(nil),              // 114: licet.fsm.v1.DarkSite
-	(*TokenRecord)(nil),           // 115: licet.fsm.v1.TokenRecord
-	(*VendorKeysChanged)(nil),     // 116: licet.fsm.v1.VendorKeysChanged
-	(*SigningKeyStatus)(nil),      // 117: licet.fsm.v1.SigningKeyStatus
-	(*DeliveryRecord)(nil),        // 118: licet.fsm.v1.DeliveryRecord
-	(*WebhookRecord)(nil),         // 119: licet.fsm.v1.WebhookRecord
-	(*NoticeRecord)(nil),          // 120: licet.fsm.v1.NoticeRecord
-	(*ShareRecord)(nil),           // 121: licet.fsm.v1.ShareRecord
-	(*PersonForgotten)(nil),       // 122: licet.fsm.v1.PersonForgotten
-	(*ClockSet)(nil),              // 123: licet.fsm.v1.ClockSet
-	(*DormantAccounts)(nil),       // 124: licet.fsm.v1.DormantAccounts
-	(*VendorStatus)(nil),          // 125: licet.fsm.v1.VendorStatus
-	(*CustomerRecord)(nil),        // 126: licet.fsm.v1.CustomerRecord
-	(*AccountRecord)(nil),         // 127: licet.fsm.v1.AccountRecord
-	(*StageRecord)(nil),           // 128: licet.fsm.v1.StageRecord
-	(*ResponsibleRecord)(nil),     // 129: licet.fsm.v1.ResponsibleRecord
-	(*EpisodeRecord)(nil),         // 130: licet.fsm.v1.EpisodeRecord
-	(*LeaseRecord)(nil),           // 131: licet.fsm.v1.LeaseRecord
-	(*ProjectRecord)(nil),         // 132: licet.fsm.v1.ProjectRecord
-	(*TicketRecord)(nil),          // 133: licet.fsm.v1.TicketRecord
-	(*UsageRecord)(nil),           // 134: licet.fsm.v1.UsageRecord
-	(*PaceRecord)(nil),            // 135: licet.fsm.v1.PaceRecord
-	(*MeterRecord)(nil),           // 136: licet.fsm.v1.MeterRecord
-	(*EndingRecord)(nil),          // 137: licet.fsm.v1.EndingRecord
-	(*SightingRecord)(nil),        // 138: licet.fsm.v1.SightingRecord
-	(*FormerPoolRecord)(nil),      // 139: licet.fsm.v1.FormerPoolRecord
-	(*ToldRecord)(nil),            // 140: licet.fsm.v1.ToldRecord
-	(*RestorationPartRecord)(nil), // 141: licet.fsm.v1.RestorationPartRecord
-	(*GroupRecord)(nil),           // 142: licet.fsm.v1.GroupRecord
-	(*BackupRecord)(nil),          // 143: licet.fsm.v1.BackupRecord
-	(*ForgottenRecord)(nil),       // 144: licet.fsm.v1.ForgottenRecord
-	(*VendorRecord)(nil),          // 145: licet.fsm.v1.VendorRecord
-	(*VendorKeyRecord)(nil),       // 146: licet.fsm.v1.VendorKeyRecord
-	(*Erasure)(nil),               // 147: licet.fsm.v1.Erasure
-	(*ClockSetback)(nil),          // 148: licet.fsm.v1.ClockSetback
-	(*OwnSeats)(nil),              // 149: licet.fsm.v1.OwnSeats
+	(*UserGrant)(nil),             // 34: licet.fsm.v1.UserGrant
+	(*InstanceRecord)(nil),        // 35: licet.fsm.v1.InstanceRecord
+	(*WriteRecord)(nil),           // 36: licet.fsm.v1.WriteRecord
+	(*SnapshotHeader)(nil),        // 37: licet.fsm.v1.SnapshotHeader
+	(*CreateAccount)(nil),         // 38: licet.fsm.v1.CreateAccount
+	(*BlockAccount)(nil),          // 39: licet.fsm.v1.BlockAccount
+	(*UnblockAccount)(nil),        // 40: licet.fsm.v1.UnblockAccount
+	(*MoveAccount)(nil),           // 41: licet.fsm.v1.MoveAccount
+	(*DeleteAccount)(nil),         // 42: licet.fsm.v1.DeleteAccount
+	(*ImportAccounts)(nil),        // 43: licet.fsm.v1.ImportAccounts
+	(*StageAccounts)(nil),         // 44: licet.fsm.v1.StageAccounts
+	(*SyncAccounts)(nil),          // 45: licet.fsm.v1.SyncAccounts
+	(*OpenLicenseRequest)(nil),    // 46: licet.fsm.v1.OpenLicenseRequest
+	(*CloseLicenseRequest)(nil),   // 47: licet.fsm.v1.CloseLicenseRequest
+	(*SetResponsible)(nil),        // 48: licet.fsm.v1.SetResponsible
+	(*PutProfile)(nil),            // 49: licet.fsm.v1.PutProfile
+	(*RenameAccount)(nil),         // 50: licet.fsm.v1.RenameAccount
+	(*NoteLogin)(nil),             // 51: licet.fsm.v1.NoteLogin
+	(*DropStaged)(nil),            // 52: licet.fsm.v1.DropStaged
+	(*PutPool)(nil),               // 53: licet.fsm.v1.PutPool
+	(*ActivatePool)(nil),          // 54: licet.fsm.v1.ActivatePool
+	(*DeletePool)(nil),            // 55: licet.fsm.v1.DeletePool
+	(*Checkout)(nil),              // 56: licet.fsm.v1.Checkout
+	(*Renew)(nil),                 // 57: licet.fsm.v1.Renew
+	(*CheckIn)(nil),               // 58: licet.fsm.v1.CheckIn
+	(*ReturnBorrow)(nil),          // 59: licet.fsm.v1.ReturnBorrow
+	(*Revoke)(nil),                // 60: licet.fsm.v1.Revoke
+	(*ConvertProject)(nil),        // 61: licet.fsm.v1.ConvertProject
+	(*KeepTicket)(nil),            // 62: licet.fsm.v1.KeepTicket
+	(*ClaimOffer)(nil),            // 63: licet.fsm.v1.ClaimOffer
+	(*LeaveQueue)(nil),            // 64: licet.fsm.v1.LeaveQueue
+	(*MoveSeats)(nil),             // 65: licet.fsm.v1.MoveSeats
+	(*Observe)(nil),               // 66: licet.fsm.v1.Observe
+	(*PutPools)(nil),              // 67: licet.fsm.v1.PutPools
+	(*ChangeGroup)(nil),           // 68: licet.fsm.v1.ChangeGroup
+	(*DeclareDark)(nil),           // 69: licet.fsm.v1.DeclareDark
+	(*CreateToken)(nil),           // 70: licet.fsm.v1.CreateToken
+	(*RevokeToken)(nil),           // 71: licet.fsm.v1.RevokeToken
+	(*NoteTokenUses)(nil),         // 72: licet.fsm.v1.NoteTokenUses
+	(*ChangeVendorKeys)(nil),      // 73: licet.fsm.v1.ChangeVendorKeys
+	(*AddSigningKey)(nil),         // 74: licet.fsm.v1.AddSigningKey
+	(*RetireSigningKey)(nil),      // 75: licet.fsm.v1.RetireSigningKey
+	(*ExportSigningKey)(nil),      // 76: licet.fsm.v1.ExportSigningKey
+	(*PostNotices)(nil),           // 77: licet.fsm.v1.PostNotices
+	(*NoteDelivery)(nil),          // 78: licet.fsm.v1.NoteDelivery
+	(*ResendDelivery)(nil),        // 79: licet.fsm.v1.ResendDelivery
+	(*PutWebhook)(nil),            // 80: licet.fsm.v1.PutWebhook
+	(*DeleteWebhook)(nil),         // 81: licet.fsm.v1.DeleteWebhook
+	(*TestNotice)(nil),            // 82: licet.fsm.v1.TestNotice
+	(*StageRestoration)(nil),      // 83: licet.fsm.v1.StageRestoration
+	(*CompleteRestoration)(nil),   // 84: licet.fsm.v1.CompleteRestoration
+	(*PutShare)(nil),              // 85: licet.fsm.v1.PutShare
+	(*LimitToken)(nil),            // 86: licet.fsm.v1.LimitToken
+	(*NoteAccess)(nil),            // 87: licet.fsm.v1.NoteAccess
+	(*ForgetPerson)(nil),          // 88: licet.fsm.v1.ForgetPerson
+	(*SetClock)(nil),              // 89: licet.fsm.v1.SetClock
+	(*BlockDormant)(nil),          // 90: licet.fsm.v1.BlockDormant
+	(*PutDormancyRule)(nil),       // 91: licet.fsm.v1.PutDormancyRule
+	(*ExemptAccount)(nil),         // 92: licet.fsm.v1.ExemptAccount
+	(*AdmitVendor)(nil),           // 93: licet.fsm.v1.AdmitVendor
+	(*RenameVendor)(nil),          // 94: licet.fsm.v1.RenameVendor
+	(*RemoveVendor)(nil),          // 95: licet.fsm.v1.RemoveVendor
+	(*ChangeCustomer)(nil),        // 96: licet.fsm.v1.ChangeCustomer
+	(*Confirmation)(nil),          // 97: licet.fsm.v1.Confirmation
+	(*Order)(nil),                 // 98: licet.fsm.v1.Order
+	(*Quantity)(nil),              // 99: licet.fsm.v1.Quantity
+	(*SeatChange)(nil),            // 100: licet.fsm.v1.SeatChange
+	(*PoolRecord)(nil),            // 101: licet.fsm.v1.PoolRecord
+	(*AccountStatus)(nil),         // 102: licet.fsm.v1.AccountStatus
+	(*ImportDone)(nil),            // 103: licet.fsm.v1.ImportDone
+	(*StageDone)(nil),             // 104: licet.fsm.v1.StageDone
+	(*SyncDone)(nil),              // 105: licet.fsm.v1.SyncDone
+	(*LicenseRequestRecord)(nil),  // 106: licet.fsm.v1.LicenseRequestRecord
+	(*ResponsibleStatus)(nil),     // 107: licet.fsm.v1.ResponsibleStatus
+	(*PoolChanged)(nil),           // 108: licet.fsm.v1.PoolChanged
+	(*LeaseStatus)(nil),           // 109: licet.fsm.v1.LeaseStatus
+	(*LeaseEnded)(nil),            // 110: licet.fsm.v1.LeaseEnded
+	(*TicketStatus)(nil),          // 111: licet.fsm.v1.TicketStatus
+	(*ProjectStatus)(nil),         // 112: licet.fsm.v1.ProjectStatus
+	(*Observed)(nil),              // 113: licet.fsm.v1.Observed
+	(*GroupChanged)(nil),          // 114: licet.fsm.v1.GroupChanged
+	(*DarkSite)(nil),              // 115: licet.fsm.v1.DarkSite
+	(*TokenRecord)(nil),           // 116: licet.fsm.v1.TokenRecord
+	(*VendorKeysChanged)(nil),     // 117: licet.fsm.v1.VendorKeysChanged
+	(*SigningKeyStatus)(nil),      // 118: licet.fsm.v1.SigningKeyStatus
+	(*DeliveryRecord)(nil),        // 119: licet.fsm.v1.DeliveryRecord
+	(*WebhookRecord)(nil),         // 120: licet.fsm.v1.WebhookRecord
+	(*NoticeRecord)(nil),          // 121: licet.fsm.v1.NoticeRecord
+	(*ShareRecord)(nil),           // 122: licet.fsm.v1.ShareRecord
+	(*PersonForgotten)(nil),       // 123: licet.fsm.v1.PersonForgotten
+	(*ClockSet)(nil),              // 124: licet.fsm.v1.ClockSet
+	(*DormantAccounts)(nil),       // 125: licet.fsm.v1.DormantAccounts
+	(*VendorStatus)(nil),          // 126: licet.fsm.v1.VendorStatus
+	(*CustomerRecord)(nil),        // 127: licet.fsm.v1.CustomerRecord
+	(*AccountRecord)(nil),         // 128: licet.fsm.v1.AccountRecord
+	(*StageRecord)(nil),           // 129: licet.fsm.v1.StageRecord
+	(*ResponsibleRecord)(nil),     // 130: licet.fsm.v1.ResponsibleRecord
+	(*EpisodeRecord)(nil),         // 131: licet.fsm.v1.EpisodeRecord
+	(*LeaseRecord)(nil),           // 132: licet.fsm.v1.LeaseRecord
+	(*ProjectRecord)(nil),         // 133: licet.fsm.v1.ProjectRecord
+	(*TicketRecord)(nil),          // 134: licet.fsm.v1.TicketRecord
+	(*UsageRecord)(nil),           // 135: licet.fsm.v1.UsageRecord
+	(*PaceRecord)(nil),            // 136: licet.fsm.v1.PaceRecord
+	(*MeterRecord)(nil),           // 137: licet.fsm.v1.MeterRecord
+	(*EndingRecord)(nil),          // 138: licet.fsm.v1.EndingRecord
+	(*SightingRecord)(nil),        // 139: licet.fsm.v1.SightingRecord
+	(*FormerPoolRecord)(nil),      // 140: licet.fsm.v1.FormerPoolRecord
+	(*ToldRecord)(nil),            // 141: licet.fsm.v1.ToldRecord
+	(*RestorationPartRecord)(nil), // 142: licet.fsm.v1.RestorationPartRecord
+	(*GroupRecord)(nil),           // 143: licet.fsm.v1.GroupRecord
+	(*BackupRecord)(nil),          // 144: licet.fsm.v1.BackupRecord
+	(*ForgottenRecord)(nil),       // 145: licet.fsm.v1.ForgottenRecord
+	(*VendorRecord)(nil),          // 146: licet.fsm.v1.VendorRecord
+	(*VendorKeyRecord)(nil),       // 147: licet.fsm.v1.VendorKeyRecord
+	(*Erasure)(nil),               // 148: licet.fsm.v1.Erasure
+	(*ClockSetback)(nil),          // 149: licet.fsm.v1.ClockSetback
+	(*OwnSeats)(nil),              // 150: licet.fsm.v1.OwnSeats
 }
 var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	1,   // 0: licet.fsm.v1.Entry.commands:type_name -> licet.fsm.v1.Command
@@ -6324,187 +6484,193 @@ var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	14,  // 8: licet.fsm.v1.Body.activate_instance:type_name -> licet.fsm.v1.ActivateInstance
 	15,  // 9: licet.fsm.v1.Body.add_reported:type_name -> licet.fsm.v1.AddReported
 	16,  // 10: licet.fsm.v1.Body.forget_report:type_name -> licet.fsm.v1.ForgetReport
-	37,  // 11: licet.fsm.v1.Body.create_account:type_name -> licet.fsm.v1.CreateAccount
-	38,  // 12: licet.fsm.v1.Body.block_account:type_name -> licet.fsm.v1.BlockAccount
-	39,  // 13: licet.fsm.v1.Body.unblock_account:type_name -> licet.fsm.v1.UnblockAccount
-	40,  // 14: licet.fsm.v1.Body.move_account:type_name -> licet.fsm.v1.MoveAccount
-	41,  // 15: licet.fsm.v1.Body.delete_account:type_name -> licet.fsm.v1.DeleteAccount
-	42,  // 16: licet.fsm.v1.Body.import_accounts:type_name -> licet.fsm.v1.ImportAccounts
-	43,  // 17: licet.fsm.v1.Body.stage_accounts:type_name -> licet.fsm.v1.StageAccounts
-	44,  // 18: licet.fsm.v1.Body.sync_accounts:type_name -> licet.fsm.v1.SyncAccounts
-	45,  // 19: licet.fsm.v1.Body.open_license_request:type_name -> licet.fsm.v1.OpenLicenseRequest
-	46,  // 20: licet.fsm.v1.Body.close_license_request:type_name -> licet.fsm.v1.CloseLicenseRequest
-	47,  // 21: licet.fsm.v1.Body.set_responsible:type_name -> licet.fsm.v1.SetResponsible
-	48,  // 22: licet.fsm.v1.Body.put_profile:type_name -> licet.fsm.v1.PutProfile
-	49,  // 23: licet.fsm.v1.Body.rename_account:type_name -> licet.fsm.v1.RenameAccount
-	50,  // 24: licet.fsm.v1.Body.note_login:type_name -> licet.fsm.v1.NoteLogin
-	51,  // 25: licet.fsm.v1.Body.drop_staged:type_name -> licet.fsm.v1.DropStaged
-	52,  // 26: licet.fsm.v1.Body.put_pool:type_name -> licet.fsm.v1.PutPool
-	53,  // 27: licet.fsm.v1.Body.activate_pool:type_name -> licet.fsm.v1.ActivatePool
-	54,  // 28: licet.fsm.v1.Body.delete_pool:type_name -> licet.fsm.v1.DeletePool
-	55,  // 29: licet.fsm.v1.Body.checkout:type_name -> licet.fsm.v1.Checkout
-	56,  // 30: licet.fsm.v1.Body.renew:type_name -> licet.fsm.v1.Renew
-	57,  // 31: licet.fsm.v1.Body.check_in:type_name -> licet.fsm.v1.CheckIn
-	58,  // 32: licet.fsm.v1.Body.return_borrow:type_name -> licet.fsm.v1.ReturnBorrow
-	59,  // 33: licet.fsm.v1.Body.revoke:type_name -> licet.fsm.v1.Revoke
-	60,  // 34: licet.fsm.v1.Body.convert_project:type_name -> licet.fsm.v1.ConvertProject
-	61,  // 35: licet.fsm.v1.Body.keep_ticket:type_name -> licet.fsm.v1.KeepTicket
-	62,  // 36: licet.fsm.v1.Body.claim_offer:type_name -> licet.fsm.v1.ClaimOffer
-	63,  // 37: licet.fsm.v1.Body.leave_queue:type_name -> licet.fsm.v1.LeaveQueue
+	38,  // 11: licet.fsm.v1.Body.create_account:type_name -> licet.fsm.v1.CreateAccount
+	39,  // 12: licet.fsm.v1.Body.block_account:type_name -> licet.fsm.v1.BlockAccount
+	40,  // 13: licet.fsm.v1.Body.unblock_account:type_name -> licet.fsm.v1.UnblockAccount
+	41,  // 14: licet.fsm.v1.Body.move_account:type_name -> licet.fsm.v1.MoveAccount
+	42,  // 15: licet.fsm.v1.Body.delete_account:type_name -> licet.fsm.v1.DeleteAccount
+	43,  // 16: licet.fsm.v1.Body.import_accounts:type_name -> licet.fsm.v1.ImportAccounts
+	44,  // 17: licet.fsm.v1.Body.stage_accounts:type_name -> licet.fsm.v1.StageAccounts
+	45,  // 18: licet.fsm.v1.Body.sync_accounts:type_name -> licet.fsm.v1.SyncAccounts
+	46,  // 19: licet.fsm.v1.Body.open_license_request:type_name -> licet.fsm.v1.OpenLicenseRequest
+	47,  // 20: licet.fsm.v1.Body.close_license_request:type_name -> licet.fsm.v1.CloseLicenseRequest
+	48,  // 21: licet.fsm.v1.Body.set_responsible:type_name -> licet.fsm.v1.SetResponsible
+	49,  // 22: licet.fsm.v1.Body.put_profile:type_name -> licet.fsm.v1.PutProfile
+	50,  // 23: licet.fsm.v1.Body.rename_account:type_name -> licet.fsm.v1.RenameAccount
+	51,  // 24: licet.fsm.v1.Body.note_login:type_name -> licet.fsm.v1.NoteLogin
+	52,  // 25: licet.fsm.v1.Body.drop_staged:type_name -> licet.fsm.v1.DropStaged
+	53,  // 26: licet.fsm.v1.Body.put_pool:type_name -> licet.fsm.v1.PutPool
+	54,  // 27: licet.fsm.v1.Body.activate_pool:type_name -> licet.fsm.v1.ActivatePool
+	55,  // 28: licet.fsm.v1.Body.delete_pool:type_name -> licet.fsm.v1.DeletePool
+	56,  // 29: licet.fsm.v1.Body.checkout:type_name -> licet.fsm.v1.Checkout
+	57,  // 30: licet.fsm.v1.Body.renew:type_name -> licet.fsm.v1.Renew
+	58,  // 31: licet.fsm.v1.Body.check_in:type_name -> licet.fsm.v1.CheckIn
+	59,  // 32: licet.fsm.v1.Body.return_borrow:type_name -> licet.fsm.v1.ReturnBorrow
+	60,  // 33: licet.fsm.v1.Body.revoke:type_name -> licet.fsm.v1.Revoke
+	61,  // 34: licet.fsm.v1.Body.convert_project:type_name -> licet.fsm.v1.ConvertProject
+	62,  // 35: licet.fsm.v1.Body.keep_ticket:type_name -> licet.fsm.v1.KeepTicket
+	63,  // 36: licet.fsm.v1.Body.claim_offer:type_name -> licet.fsm.v1.ClaimOffer
+	64,  // 37: licet.fsm.v1.Body.leave_queue:type_name -> licet.fsm.v1.LeaveQueue
 	3,   // 38: licet.fsm.v1.Body.bulk:type_name -> licet.fsm.v1.Bulk
-	64,  // 39: licet.fsm.v1.Body.move_seats:type_name -> licet.fsm.v1.MoveSeats
-	65,  // 40: licet.fsm.v1.Body.observe:type_name -> licet.fsm.v1.Observe
-	66,  // 41: licet.fsm.v1.Body.put_pools:type_name -> licet.fsm.v1.PutPools
-	67,  // 42: licet.fsm.v1.Body.change_group:type_name -> licet.fsm.v1.ChangeGroup
-	68,  // 43: licet.fsm.v1.Body.declare_dark:type_name -> licet.fsm.v1.DeclareDark
-	69,  // 44: licet.fsm.v1.Body.create_token:type_name -> licet.fsm.v1.CreateToken
-	70,  // 45: licet.fsm.v1.Body.revoke_token:type_name -> licet.fsm.v1.RevokeToken
-	71,  // 46: licet.fsm.v1.Body.note_token_uses:type_name -> licet.fsm.v1.NoteTokenUses
-	72,  // 47: licet.fsm.v1.Body.change_vendor_keys:type_name -> licet.fsm.v1.ChangeVendorKeys
-	73,  // 48: licet.fsm.v1.Body.add_signing_key:type_name -> licet.fsm.v1.AddSigningKey
-	74,  // 49: licet.fsm.v1.Body.retire_signing_key:type_name -> licet.fsm.v1.RetireSigningKey
-	75,  // 50: licet.fsm.v1.Body.export_signing_key:type_name -> licet.fsm.v1.ExportSigningKey
-	76,  // 51: licet.fsm.v1.Body.post_notices:type_name -> licet.fsm.v1.PostNotices
-	77,  // 52: licet.fsm.v1.Body.note_delivery:type_name -> licet.fsm.v1.NoteDelivery
-	78,  // 53: licet.fsm.v1.Body.resend_delivery:type_name -> licet.fsm.v1.ResendDelivery
-	79,  // 54: licet.fsm.v1.Body.put_webhook:type_name -> licet.fsm.v1.PutWebhook
-	80,  // 55: licet.fsm.v1.Body.delete_webhook:type_name -> licet.fsm.v1.DeleteWebhook
-	81,  // 56: licet.fsm.v1.Body.test_notice:type_name -> licet.fsm.v1.TestNotice
-	82,  // 57: licet.fsm.v1.Body.stage_restoration:type_name -> licet.fsm.v1.StageRestoration
-	83,  // 58: licet.fsm.v1.Body.complete_restoration:type_name -> licet.fsm.v1.CompleteRestoration
+	65,  // 39: licet.fsm.v1.Body.move_seats:type_name -> licet.fsm.v1.MoveSeats
+	66,  // 40: licet.fsm.v1.Body.observe:type_name -> licet.fsm.v1.Observe
+	67,  // 41: licet.fsm.v1.Body.put_pools:type_name -> licet.fsm.v1.PutPools
+	68,  // 42: licet.fsm.v1.Body.change_group:type_name -> licet.fsm.v1.ChangeGroup
+	69,  // 43: licet.fsm.v1.Body.declare_dark:type_name -> licet.fsm.v1.DeclareDark
+	70,  // 44: licet.fsm.v1.Body.create_token:type_name -> licet.fsm.v1.CreateToken
+	71,  // 45: licet.fsm.v1.Body.revoke_token:type_name -> licet.fsm.v1.RevokeToken
+	72,  // 46: licet.fsm.v1.Body.note_token_uses:type_name -> licet.fsm.v1.NoteTokenUses
+	73,  // 47: licet.fsm.v1.Body.change_vendor_keys:type_name -> licet.fsm.v1.ChangeVendorKeys
+	74,  // 48: licet.fsm.v1.Body.add_signing_key:type_name -> licet.fsm.v1.AddSigningKey
+	75,  // 49: licet.fsm.v1.Body.retire_signing_key:type_name -> licet.fsm.v1.RetireSigningKey
+	76,  // 50: licet.fsm.v1.Body.export_signing_key:type_name -> licet.fsm.v1.ExportSigningKey
+	77,  // 51: licet.fsm.v1.Body.post_notices:type_name -> licet.fsm.v1.PostNotices
+	78,  // 52: licet.fsm.v1.Body.note_delivery:type_name -> licet.fsm.v1.NoteDelivery
+	79,  // 53: licet.fsm.v1.Body.resend_delivery:type_name -> licet.fsm.v1.ResendDelivery
+	80,  // 54: licet.fsm.v1.Body.put_webhook:type_name -> licet.fsm.v1.PutWebhook
+	81,  // 55: licet.fsm.v1.Body.delete_webhook:type_name -> licet.fsm.v1.DeleteWebhook
+	82,  // 56: licet.fsm.v1.Body.test_notice:type_name -> licet.fsm.v1.TestNotice
+	83,  // 57: licet.fsm.v1.Body.stage_restoration:type_name -> licet.fsm.v1.StageRestoration
+	84,  // 58: licet.fsm.v1.Body.complete_restoration:type_name -> licet.fsm.v1.CompleteRestoration
 	5,   // 59: licet.fsm.v1.Body.adopt_rules:type_name -> licet.fsm.v1.AdoptRules
 	7,   // 60: licet.fsm.v1.Body.note_setback:type_name -> licet.fsm.v1.NoteSetback
 	6,   // 61: licet.fsm.v1.Body.recount:type_name -> licet.fsm.v1.Recount
-	84,  // 62: licet.fsm.v1.Body.put_share:type_name -> licet.fsm.v1.PutShare
-	85,  // 63: licet.fsm.v1.Body.limit_token:type_name -> licet.fsm.v1.LimitToken
-	86,  // 64: licet.fsm.v1.Body.note_access:type_name -> licet.fsm.v1.NoteAccess
-	87,  // 65: licet.fsm.v1.Body.forget_person:type_name -> licet.fsm.v1.ForgetPerson
-	88,  // 66: licet.fsm.v1.Body.set_clock:type_name -> licet.fsm.v1.SetClock
-	89,  // 67: licet.fsm.v1.Body.block_dormant:type_name -> licet.fsm.v1.BlockDormant
-	90,  // 68: licet.fsm.v1.Body.put_dormancy_rule:type_name -> licet.fsm.v1.PutDormancyRule
-	91,  // 69: licet.fsm.v1.Body.exempt_account:type_name -> licet.fsm.v1.ExemptAccount
-	92,  // 70: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
-	93,  // 71: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
-	94,  // 72: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
-	95,  // 73: licet.fsm.v1.Body.change_customer:type_name -> licet.fsm.v1.ChangeCustomer
+	85,  // 62: licet.fsm.v1.Body.put_share:type_name -> licet.fsm.v1.PutShare
+	86,  // 63: licet.fsm.v1.Body.limit_token:type_name -> licet.fsm.v1.LimitToken
+	87,  // 64: licet.fsm.v1.Body.note_access:type_name -> licet.fsm.v1.NoteAccess
+	88,  // 65: licet.fsm.v1.Body.forget_person:type_name -> licet.fsm.v1.ForgetPerson
+	89,  // 66: licet.fsm.v1.Body.set_clock:type_name -> licet.fsm.v1.SetClock
+	90,  // 67: licet.fsm.v1.Body.block_dormant:type_name -> licet.fsm.v1.BlockDormant
+	91,  // 68: licet.fsm.v1.Body.put_dormancy_rule:type_name -> licet.fsm.v1.PutDormancyRule
+	92,  // 69: licet.fsm.v1.Body.exempt_account:type_name -> licet.fsm.v1.ExemptAccount
+	93,  // 70: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
+	94,  // 71: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
+	95,  // 72: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
+	96,  // 73: licet.fsm.v1.Body.change_customer:type_name -> licet.fsm.v1.ChangeCustomer
 	2,   // 74: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
-	96,  // 75: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
+	97,  // 75: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
 	17,  // 76: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
-	97,  // 77: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
-	98,  // 78: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	98,  // 79: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	98,  // 80: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
-	98,  // 81: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
+	98,  // 77: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
+	99,  // 78: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	99,  // 79: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	99,  // 80: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
+	99,  // 81: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
 	22,  // 82: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
-	99,  // 83: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
-	55,  // 84: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
+	100, // 83: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
+	56,  // 84: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
 	19,  // 85: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
 	19,  // 86: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
-	100, // 87: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
-	100, // 88: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
+	101, // 87: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
+	101, // 88: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
 	24,  // 89: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
 	25,  // 90: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
 	17,  // 91: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
 	26,  // 92: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
 	21,  // 93: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
-	101, // 94: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
-	102, // 95: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
-	103, // 96: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
-	104, // 97: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
-	105, // 98: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	106, // 99: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	107, // 100: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
-	108, // 101: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
-	109, // 102: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
-	110, // 103: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
-	111, // 104: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
-	112, // 105: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
-	113, // 106: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
-	114, // 107: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
-	115, // 108: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
-	116, // 109: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
-	117, // 110: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
-	118, // 111: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	119, // 112: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	120, // 113: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
-	121, // 114: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
-	122, // 115: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
-	123, // 116: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
-	124, // 117: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	125, // 118: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
-	126, // 119: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
-	100, // 120: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
-	34,  // 121: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
-	127, // 122: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
+	102, // 94: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
+	103, // 95: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
+	104, // 96: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
+	105, // 97: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
+	106, // 98: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	107, // 99: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	108, // 100: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
+	109, // 101: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
+	110, // 102: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
+	111, // 103: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
+	112, // 104: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
+	113, // 105: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
+	114, // 106: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
+	115, // 107: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
+	116, // 108: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
+	117, // 109: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
+	118, // 110: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
+	119, // 111: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	120, // 112: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	121, // 113: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
+	122, // 114: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
+	123, // 115: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
+	124, // 116: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
+	125, // 117: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	126, // 118: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
+	127, // 119: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
+	101, // 120: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
+	35,  // 121: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
+	128, // 122: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
 	17,  // 123: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
 	20,  // 124: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
-	106, // 125: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	121, // 126: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
-	115, // 127: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
-	119, // 128: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	98,  // 129: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
-	98,  // 130: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
+	107, // 125: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	122, // 126: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
+	116, // 127: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
+	120, // 128: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	99,  // 129: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
+	99,  // 130: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
 	18,  // 131: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
 	23,  // 132: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
-	98,  // 133: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
-	34,  // 134: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
-	98,  // 135: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
-	124, // 136: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	28,  // 137: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
-	31,  // 138: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
-	34,  // 139: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
-	35,  // 140: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
-	30,  // 141: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
-	127, // 142: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
-	128, // 143: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
-	105, // 144: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	129, // 145: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
-	130, // 146: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
-	120, // 147: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
-	100, // 148: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
-	131, // 149: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
-	132, // 150: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
-	133, // 151: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
-	134, // 152: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
-	135, // 153: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
-	136, // 154: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
-	137, // 155: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
-	138, // 156: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
-	139, // 157: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
-	115, // 158: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
-	118, // 159: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	119, // 160: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	140, // 161: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
-	141, // 162: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
-	121, // 163: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
-	115, // 164: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
-	142, // 165: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
-	143, // 166: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
-	144, // 167: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
-	145, // 168: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
-	31,  // 169: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
-	126, // 170: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
-	17,  // 171: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
-	146, // 172: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
-	29,  // 173: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
-	147, // 174: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
-	148, // 175: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
-	31,  // 176: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
-	149, // 177: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
-	31,  // 178: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
-	32,  // 179: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
-	98,  // 180: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
-	97,  // 181: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
-	33,  // 182: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
-	33,  // 183: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
-	98,  // 184: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
-	98,  // 185: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
-	98,  // 186: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
-	187, // [187:187] is the sub-list for method output_type
-	187, // [187:187] is the sub-list for method input_type
-	187, // [187:187] is the sub-list for extension type_name
-	187, // [187:187] is the sub-list for extension extendee
-	0,   // [0:187] is the sub-list for field type_name
+	99,  // 133: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
+	35,  // 134: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
+	99,  // 135: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
+	99,  // 136: licet.fsm.v1.InstanceStatus.limits:type_name -> licet.fsm.v1.Quantity
+	99,  // 137: licet.fsm.v1.InstanceStatus.key_limits:type_name -> licet.fsm.v1.Quantity
+	125, // 138: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	125, // 139: licet.fsm.v1.Expired.waiting:type_name -> licet.fsm.v1.DormantAccounts
+	28,  // 140: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
+	31,  // 141: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
+	35,  // 142: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
+	36,  // 143: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
+	30,  // 144: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
+	128, // 145: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
+	129, // 146: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
+	106, // 147: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	130, // 148: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
+	131, // 149: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
+	121, // 150: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
+	101, // 151: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
+	132, // 152: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
+	133, // 153: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
+	134, // 154: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
+	135, // 155: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
+	136, // 156: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
+	137, // 157: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
+	138, // 158: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
+	139, // 159: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
+	140, // 160: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
+	116, // 161: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
+	119, // 162: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	120, // 163: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	141, // 164: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
+	142, // 165: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
+	122, // 166: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
+	116, // 167: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
+	143, // 168: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
+	144, // 169: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
+	145, // 170: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
+	146, // 171: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
+	31,  // 172: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
+	127, // 173: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
+	17,  // 174: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
+	147, // 175: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
+	29,  // 176: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
+	148, // 177: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
+	149, // 178: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
+	31,  // 179: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
+	150, // 180: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
+	34,  // 181: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
+	31,  // 182: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
+	32,  // 183: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
+	99,  // 184: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
+	98,  // 185: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
+	33,  // 186: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
+	33,  // 187: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
+	99,  // 188: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
+	99,  // 189: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
+	99,  // 190: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
+	99,  // 191: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
+	99,  // 192: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
+	193, // [193:193] is the sub-list for method output_type
+	193, // [193:193] is the sub-list for method input_type
+	193, // [193:193] is the sub-list for extension type_name
+	193, // [193:193] is the sub-list for extension extendee
+	0,   // [0:193] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_fsm_proto_init() }
@@ -6696,7 +6862,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_fsm_proto_rawDesc), len(file_fsm_fsmpb_fsm_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   37,
+			NumMessages:   38,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

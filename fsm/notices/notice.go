@@ -84,6 +84,8 @@ type Notice struct {
 	Allocation, Active, Blocked uint64
 	Pool, Product               string
 	// Used is how many of Size seats were in use. Percent is the warning threshold that was reached.
+	// For the end of a contract, Size is the named users that other contracts still grant. For AreaLimit, it is the
+	// users whom the end of a trial has blocked.
 	Used, Size, Percent uint64
 	// EndMs is when the contract, pool, offer or token ends. Days is the number of days left.
 	EndMs int64

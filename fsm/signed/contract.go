@@ -15,12 +15,13 @@ import (
 
 // The prefixes of the contract formats. ContractKind is the basic format. FullContractKind adds
 // trials, extra seats and update dates. TermsContractKind adds Terms, and MovesContractKind adds terms
-// that limit how often a borrowed seat can move to another machine.
+// that limit how often a borrowed seat can move to another machine. ApplicationContractKind adds Application.
 const (
-	ContractKind      = "licet-contract-v1"
-	FullContractKind  = "licet-contract-v2"
-	TermsContractKind = "licet-contract-v3"
-	MovesContractKind = "licet-contract-v4"
+	ContractKind            = "licet-contract-v1"
+	FullContractKind        = "licet-contract-v2"
+	TermsContractKind       = "licet-contract-v3"
+	MovesContractKind       = "licet-contract-v4"
+	ApplicationContractKind = "licet-contract-v5"
 )
 
 // Upper limits on the contents of a contract.
@@ -76,6 +77,10 @@ type Contract struct {
 
 	// Terms maps a product to its license terms. A product without terms has no entry.
 	Terms map[string]Terms `json:"-" yaml:"-"`
+
+	// Application, if set, names the application that Users is for. The named users of a customer's contracts
+	// for the same application add up (rule I8).
+	Application string `json:"-" yaml:"application,omitempty"`
 }
 
 // Extra grants additional seats of a product for a limited period.
@@ -132,6 +137,23 @@ func (t *termsContract) Validate() error {
 	return t.Contract.Validate()
 }
 
+// applicationContract is the JSON payload of a contract that names its application.
+type applicationContract struct {
+	fullContract
+	Terms       map[string]Terms `json:"terms,omitempty"`
+	Application string           `json:"application"`
+}
+
+// Validate completes the embedded Contract, and then validates it.
+func (a *applicationContract) Validate() error {
+	a.unpack()
+	a.Contract.Terms, a.Contract.Application = a.Terms, a.Application
+	if a.Application == "" {
+		return fmt.Errorf("application: none is set, so use %s", a.Kind())
+	}
+	return a.Contract.Validate()
+}
+
 // Model is a product's license model, which determines how its seats are counted.
 type Model string
 
@@ -177,6 +199,8 @@ func (c *Contract) ExtraAt(at time.Time) map[string]uint64 {
 // versions of licet as possible can read it.
 func (c *Contract) Kind() string {
 	switch {
+	case c.Application != "":
+		return ApplicationContractKind
 	case c.hasMoves():
 		return MovesContractKind
 	case len(c.Terms) > 0:
@@ -189,7 +213,7 @@ func (c *Contract) Kind() string {
 
 // ContractKinds returns the prefixes of all contract formats, oldest first.
 func ContractKinds() []string {
-	return []string{ContractKind, FullContractKind, TermsContractKind, MovesContractKind}
+	return []string{ContractKind, FullContractKind, TermsContractKind, MovesContractKind, ApplicationContractKind}
 }
 
 // Kind returns the prefix of a document, without verifying anything.
@@ -205,6 +229,8 @@ func (c *Contract) payload(kind string) payload {
 		return c.full()
 	case TermsContractKind, MovesContractKind:
 		return &termsContract{*c.full(), c.Terms, kind}
+	case ApplicationContractKind:
+		return &applicationContract{*c.full(), c.Terms, c.Application}
 	}
 	return c
 }
@@ -287,6 +313,9 @@ func (c *Contract) validateFull() error {
 	errs := []error{
 		checkMax("trial_days", uint64(c.TrialDays), MaxTrialDays),
 		checkMax("number of extra lines", uint64(len(c.Extra)), MaxExtra),
+	}
+	if c.Application != "" {
+		errs = append(errs, CheckName("application", c.Application))
 	}
 	for i, x := range c.Extra {
 		field := fmt.Sprintf("extra[%d]", i)

@@ -173,7 +173,7 @@ func cut(kind, text string) (document, name string, err error) {
 // its kind.
 func nameOf(kind string, content []byte) (string, error) {
 	switch kind {
-	case ContractKind, FullContractKind, TermsContractKind, MovesContractKind:
+	case ContractKind, FullContractKind, TermsContractKind, MovesContractKind, ApplicationContractKind:
 		c := new(Contract)
 		err := decode(content, c.payload(kind))
 		return fmt.Sprintf("revision %d of contract %s", c.Revision, c.ID), err

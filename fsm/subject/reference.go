@@ -137,6 +137,9 @@ func accountsOf(d Decision) (names []string) {
 	for _, step := range append(d.Outcome.GetExpired().GetDormant(), d.Outcome.GetDormant()) {
 		names = append(names, step.GetNames()...)
 	}
+	for _, step := range d.Outcome.GetExpired().GetWaiting() {
+		names = append(names, step.Names...)
+	}
 	if d.Body == nil {
 		return names
 	}

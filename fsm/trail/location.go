@@ -264,10 +264,11 @@ func (w *Write) Within(b *fsmpb.Belongings) *Write {
 	if !at.belongsTo(b) && len(o.GetBulk().GetOutcomes())+len(body.GetPutPools().GetPools()) == 0 {
 		// The command is not the customer's, so keep only its effects on the customer's seats and accounts.
 		dormant := filterParts(b, &at, o.GetExpired().GetDormant())
+		waiting := filterParts(b, &at, o.GetExpired().GetWaiting())
 		body = nil
 		o = &fsmpb.Outcome{SeatChanges: o.SeatChanges}
-		if len(dormant) > 0 {
-			o.Result = &fsmpb.Outcome_Expired{Expired: &fsmpb.Expired{Dormant: dormant}}
+		if len(dormant)+len(waiting) > 0 {
+			o.Result = &fsmpb.Outcome_Expired{Expired: &fsmpb.Expired{Dormant: dormant, Waiting: waiting}}
 		} else if len(o.SeatChanges) == 0 {
 			return nil
 		}

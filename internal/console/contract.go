@@ -42,7 +42,7 @@ func contractsPage(v *visit) (*page, error) {
 // contractState is the most urgent thing to know about a contract.
 func (v *visit) contractState(x apiv1.Contract) cell {
 	state := "active"
-	switch left, renewed := x.Expiry.Sub(v.now), x.Next != nil && !x.Next.Start.After(x.Ends); {
+	switch left, renewed := x.Expiry.Sub(v.now), x.Replaced || x.Next != nil && !x.Next.Start.After(x.Ends); {
 	case x.Ended:
 		state = "expired"
 	case x.OverAllocated:
@@ -63,7 +63,7 @@ func (v *visit) contractState(x apiv1.Contract) cell {
 func (v *visit) noteContracts(p *page, contracts ...apiv1.Contract) {
 	var expiring []apiv1.Contract
 	for _, x := range contracts {
-		if left := x.Expiry.Sub(v.now); !x.Ended && x.Next == nil && left >= 0 && left < endsSoon {
+		if left := x.Expiry.Sub(v.now); !x.Ended && !x.Replaced && x.Next == nil && left >= 0 && left < endsSoon {
 			expiring = append(expiring, x)
 		}
 		v.noteContract(p, x)
@@ -100,6 +100,7 @@ func (v *visit) noteEnd(p *page, level string, x apiv1.Contract) {
 
 func (v *visit) noteContract(p *page, x apiv1.Contract) {
 	switch left := x.Expiry.Sub(v.now); {
+	case x.Replaced:
 	case x.Ended:
 		v.noteEnd(p, "fail", x)
 	case x.Next != nil && !x.Next.Start.After(x.Ends), left >= endsSoon:
@@ -127,6 +128,7 @@ func contractPage(v *visit) (*page, error) {
 	}
 	x, of := a.Value, asking("contract", a.Value.ID)
 	p := &page{Title: "Contract " + x.ID, Badges: v.contractState(x).Badges, Lead: term(x), Live: true}
+	p.Lead = noun.Joined(" ", append([]string{p.Lead}, noun.SharedUsers(x)...)...)
 	v.noteContracts(p, x)
 	v.noteUsers(p, &x)
 	p.Actions = slices.Concat(v.loadLink(),

@@ -42,8 +42,9 @@ func instancesPage(v *visit) (*page, error) {
 func excess(x apiv1.Instance) (list []string) {
 	for _, area := range noun.AreasOf(x) {
 		if area.MustRemove > 0 {
-			list = append(list, fmt.Sprintf("Block or delete %s: %s has %d active in %s, but its allocation is %d.",
-				noun.Count(area.MustRemove, "user"), x.Name, area.Accounts(), area.Name, area.Allocation))
+			bound := either(area.Limit == nil, "its allocation is", "the contracts leave it")
+			list = append(list, fmt.Sprintf("Block or delete %s: %s has %d active in %s, but %s %d.",
+				noun.Count(area.MustRemove, "user"), x.Name, area.Accounts(), area.Name, bound, area.Allowed()))
 		}
 	}
 	return list
@@ -64,7 +65,7 @@ func instancePage(v *visit) (*page, error) {
 		return nil, err
 	}
 	p, here := &page{Title: x.Name, Live: true}, address("instances", x.Serial)
-	p.Lead = noun.Joined(" ", fmt.Sprintf("Instance %d of contract %s is %s. The contract runs until %s.",
+	p.Lead = noun.Joined(" ", fmt.Sprintf("Instance %d of contract %s is %s. It is licensed until %s.",
 		x.Serial, x.Contract, noun.InstanceState(x).Words, noun.WithGrace(x.Expiry, x.Ends)), x.Note)
 	p.Badges = cell{Text: noun.InstanceState(x).Words}.asState().Badges
 	for _, words := range excess(x) {
@@ -77,7 +78,7 @@ func instancePage(v *visit) (*page, error) {
 	contracts := map[string]*apiv1.Contract{}
 	for _, area := range noun.AreasOf(x) {
 		v.add(s, noun.InstanceAreas.Values(area))
-		if area.Waiting > 0 || area.Allocation > 0 && area.Accounts() == area.Allocation {
+		if area.Waiting > 0 || area.Allocation > 0 && area.Accounts() == area.Allowed() {
 			v.noteArea(p, x, area, contracts)
 		}
 	}
@@ -102,6 +103,30 @@ func keyPage(v *visit) (*page, error) {
 		},
 		Copy: &field{Label: "License key", Value: a.Value.Key},
 	}, nil
+}
+
+// withSharedUsers returns a copy of a contract with the named users of all contracts in force that add up with it
+// (rule I8). It returns c if it is alone, or if none is in force.
+func (v *visit) withSharedUsers(c *apiv1.Contract) *apiv1.Contract {
+	if len(c.AddsUpWith) == 0 {
+		return c
+	}
+	sum := &apiv1.Contract{ID: c.ID, Revision: c.Revision, Areas: map[string]apiv1.ContractArea{}}
+	for _, id := range append([]string{c.ID}, c.AddsUpWith...) {
+		x, err := v.contractNamed(id)
+		if err != nil || x.Ended || x.Waits {
+			continue
+		}
+		for name, area := range x.Areas {
+			area.Max += sum.Areas[name].Max
+			area.Free += sum.Areas[name].Free
+			sum.Areas[name] = area
+		}
+	}
+	if len(sum.Areas) == 0 {
+		return c
+	}
+	return sum
 }
 
 // allocation adds a field for each area, and returns what reads the numbers that were changed.
@@ -144,6 +169,7 @@ func createInstance(v *visit) (*form, error) {
 	if c == nil {
 		return nil, err
 	}
+	c = v.withSharedUsers(c)
 	x := apiv1.InstanceCreation{Contract: c.ID, Site: v.who.Site}
 	f := &form{
 		Title: "Create an instance",
@@ -181,7 +207,7 @@ func changeInstance(v *visit) (*form, error) {
 	}
 	f := &form{Title: "Edit " + x.Name, Verb: "Save", Back: address("instances", x.Serial), revision: x.Revision}
 	was := x
-	allocation, shown := f.allocation(c, x.Areas), v.inputs(f, noun.InstanceChangeFields, &x)
+	allocation, shown := f.allocation(v.withSharedUsers(c), x.Areas), v.inputs(f, noun.InstanceChangeFields, &x)
 	typed := func() (change apiv1.InstanceChange) {
 		for _, of := range shown {
 			// A customer's administrator may not even name the site. A change must name something.

@@ -22,7 +22,7 @@ func (v *visit) noteShortages(p *page, x apiv1.Instance, contracts map[string]*a
 }
 
 func room(area noun.InstanceArea) uint64 {
-	return area.Allocation - min(area.Allocation, area.Accounts())
+	return area.Allowed() - min(area.Allowed(), area.Accounts())
 }
 
 // noteArea says that an area is full or that people wait in it, and offers the cheapest cure.
@@ -32,6 +32,7 @@ func (v *visit) noteArea(p *page, x apiv1.Instance, area noun.InstanceArea, cont
 		c, _ := v.contractNamed(x.Contract)
 		contracts[x.Contract] = cmp.Or(c, new(apiv1.Contract))
 	}
+	contracts[x.Contract] = v.withSharedUsers(contracts[x.Contract])
 	c, of := contracts[x.Contract], x.Name+", "+area.Name
 	free, form := c.Areas[area.Name].Free, link{To: address("instances", x.Serial, "admit") + asking("area", area.Name), Of: of, Main: true}
 	space := either(room(area) == 0, "is full", "has room for "+noun.Number(room(area)))
@@ -47,6 +48,8 @@ func (v *visit) noteArea(p *page, x apiv1.Instance, area noun.InstanceArea, cont
 	switch {
 	case room(area) > 0:
 		form.Text = "Activate waiting users"
+	case area.Limit != nil:
+		words += " All licenses of the contract are in use, here or in other instances."
 	case free > 0 && !c.Ended:
 		words += " The contract has " + noun.Count(free, "unallocated user") + "."
 		form.Text = either(area.Waiting > 0, "Allocate more and activate waiting users", "Allocate more users")
@@ -88,6 +91,7 @@ func admit(v *visit) (*form, error) {
 	if err != nil {
 		return nil, err
 	}
+	c = v.withSharedUsers(c)
 	a := &admission{visit: v, x: x, area: noun.InstanceArea{InstanceArea: area, Name: name}}
 	a.users = max(area.Allocation, a.area.Accounts()+max(area.Waiting, 1))
 	hint := fmt.Sprintf("Currently allocated: %d. Active: %d.", area.Allocation, a.area.Accounts())

@@ -27,7 +27,7 @@ func (s *survey) checkContracts() error {
 		hosted := x.CustomerID != "" && s.may(roles.MayRead)
 		s.ownContracts[x.ID], s.hosting = !hosted, s.hosting || hosted
 		switch {
-		case hosted || s.now.Sub(x.Ends) >= endedLately:
+		case hosted || x.Ended && x.Replaced || s.now.Sub(x.Ends) >= endedLately:
 		case x.Ended:
 			// The contract may have been left to expire on purpose.
 			s.noteEnd(&ended, "warn", x)

@@ -29,6 +29,9 @@ func Word(n *notices.Notice) Wording {
 	case notices.PoolShrinks:
 		return shrinkText(n)
 	case notices.ContractExpires, notices.GraceBegun, notices.ContractOver:
+		if n.Size > 0 {
+			return partialEndText(n)
+		}
 		return contractText(n)
 	case notices.TokenExpires:
 		return Wording{
@@ -97,6 +100,23 @@ func contractText(n *notices.Notice) Wording {
 	}
 }
 
+// partialEndText is about the end of a contract whose instances keep working under other contracts.
+func partialEndText(n *notices.Notice) Wording {
+	event := "expires on " + date(n.EndMs)
+	switch n.Kind {
+	case notices.GraceBegun:
+		event = "has expired, and its grace period ends on " + moment(n.EndMs)
+	case notices.ContractOver:
+		event = "ended on " + moment(n.EndMs)
+	}
+	return Wording{
+		contractText(n).Subject,
+		fmt.Sprintf("Contract %s %s. Its instances keep working, with the %s that other contracts grant.",
+			n.Contract, event, noun.Count(n.Size, "named user")),
+		"Ask the vendor to renew the contract if you still need its named users or seats.",
+	}
+}
+
 func serverText(n *notices.Notice) Wording {
 	if n.Kind == notices.ServerDown {
 		return Wording{
@@ -144,6 +164,16 @@ func areaText(n *notices.Notice) Wording {
 			fmt.Sprintf("Instance %s has more users than licenses (%s)", n.Instance, n.Area),
 			fmt.Sprintf("In %s (contract %s), more users need to be active than there are licenses. "+
 				"%d were active before, and %d licenses are allocated.", where, n.Contract, n.Active, n.Allocation), next,
+		}
+	}
+	if n.Size > 0 {
+		users := noun.Count(n.Size, "user")
+		return Wording{
+			fmt.Sprintf("Instance %s: %s must wait for a license (%s)", n.Instance, users, n.Area),
+			fmt.Sprintf("The trial has ended, so the newest %s in %s must wait for a license: %s.",
+				users, where, numbers),
+			"Block users who don't need access, or ask the vendor for more licenses. Then unblock the waiting " +
+				"users, or let the next directory sync activate them.",
 		}
 	}
 	return Wording{

@@ -27,6 +27,7 @@ var Contracts = Table[contract]{
 	}},
 	{"ends", inBoth | wide, "", func(x contract) any { return x.Ends }},
 	{"runs until|valid until", inDetails, "", func(x contract) any { return WithGrace(x.Expiry, x.Ends) }},
+	{"application", inDetails, "", func(x contract) any { return x.Application }},
 	{"trial", inDetails, "", func(x contract) any { return Trial(x.TrialDays) }},
 	{"state|", inBoth, "", func(x contract) any { return contractState(x, "in force", "waits for") }},
 	{"|state", inBoth, "", func(x contract) any { return contractState(x, "active", "starts") }},
@@ -161,4 +162,18 @@ func allocatedOf(c contract) (areas []string) {
 		areas = append(areas, a.Name+" "+Number(a.Allocated)+"/"+Number(a.Max))
 	}
 	return areas
+}
+
+// SharedUsers says which contracts' named users add up with those of c, or why they don't (rule I8).
+func SharedUsers(c apiv1.Contract) (lines []string) {
+	if len(c.AddsUpWith) > 0 {
+		lines = append(lines, fmt.Sprintf("Its named users add up with those of %s, for the same instances.",
+			Some(c.AddsUpWith)))
+	}
+	if len(c.SeparateFrom) > 0 {
+		lines = append(lines, fmt.Sprintf("The instances of %s can't use the named users of %s. If they should, "+
+			"ask the vendor for revisions of these contracts that name the same application.",
+			Some(c.SeparateFrom), c.ID))
+	}
+	return lines
 }

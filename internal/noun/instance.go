@@ -45,6 +45,9 @@ type InstanceArea struct {
 // Accounts is how many are active; 0 if nobody knows.
 func (a InstanceArea) Accounts() uint64 { return *cmp.Or(a.Active, new(uint64)) }
 
+// Allowed is how many users may be active.
+func (a InstanceArea) Allowed() uint64 { return *cmp.Or(a.Limit, &a.Allocation) }
+
 // AreasOf lists the areas of an instance.
 func AreasOf(x apiv1.Instance) (list []InstanceArea) {
 	for _, name := range sorted(x.Areas) {
@@ -58,7 +61,7 @@ var InstanceAreas = Table[InstanceArea]{
 	{"area", inList, "Area", func(x InstanceArea) any { return x.Name }},
 	{"allocation", inList, "", func(x InstanceArea) any { return x.Allocation }},
 	{"active", inList, "", func(x InstanceArea) any { return or(x.Active, nil) }},
-	{"", inConsole, "Active", func(x InstanceArea) any { return Use{x.Accounts(), x.Allocation} }},
+	{"", inConsole, "Active", func(x InstanceArea) any { return Use{x.Accounts(), x.Allowed()} }},
 	{"", inConsole, "Blocked", func(x InstanceArea) any { return x.Blocked }},
 	{"", inConsole, "Blocked and waiting", func(x InstanceArea) any { return x.Waiting }},
 	{"must remove|over limit", inList, "", func(x InstanceArea) any { return x.MustRemove }},

@@ -258,6 +258,7 @@ func showDocument(p *command.Page, c *signed.Contract, keyID, cluster string) {
 		"expiry", noun.When(c.Expiry),
 		"grace", strconv.Itoa(int(c.GraceDays))+" days",
 		"ends", noun.When(c.Ends()),
+		"application", c.Application,
 		"trial", noun.Trial(c.TrialDays),
 		"vendor key", keyID,
 		"cluster", cluster,

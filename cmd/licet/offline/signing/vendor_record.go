@@ -133,11 +133,12 @@ func extends(before, after string) bool {
 // listed is a row of `licet vendor list`.
 type listed struct {
 	*signed.Contract
-	Updates    map[string]time.Time `json:"updates,omitempty"`
-	TrialDays  uint32               `json:"trial_days,omitempty"`
-	File       string               `json:"file"`
-	NotBegun   bool                 `json:"not_begun,omitempty"`
-	FollowedBy uint64               `json:"followed_by,omitempty"`
+	Updates     map[string]time.Time `json:"updates,omitempty"`
+	TrialDays   uint32               `json:"trial_days,omitempty"`
+	Application string               `json:"application,omitempty"`
+	File        string               `json:"file"`
+	NotBegun    bool                 `json:"not_begun,omitempty"`
+	FollowedBy  uint64               `json:"followed_by,omitempty"`
 	// due is when the vendor has to act next.
 	due time.Time
 }
@@ -177,6 +178,7 @@ func vendorList(s *command.Session) error {
 		}
 		list = append(list, listed{
 			Contract: c, Updates: c.Updates, TrialDays: c.TrialDays, File: name, NotBegun: time.Now().Before(c.Start),
+			Application: c.Application,
 		})
 		revisions[c.ID] = append(revisions[c.ID], c)
 	}

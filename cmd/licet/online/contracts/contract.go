@@ -91,6 +91,17 @@ func confirmContract(p *command.Page, c apiv1.Contract) {
 	for _, line := range slices.Concat(noun.ContractTerms(c), noun.Dropped(c), noun.Losses(c.Losses)) {
 		p.Line("%s", line)
 	}
+	showSharedUsers(p, c)
+}
+
+// showSharedUsers prints only on a terminal, because scripts parse what goes into a pipe.
+func showSharedUsers(p *command.Page, c apiv1.Contract) {
+	if !p.Brief {
+		return
+	}
+	for _, line := range noun.SharedUsers(c) {
+		p.Line("%s", line)
+	}
 }
 
 func contractShow(s *command.Session) error {
@@ -136,6 +147,7 @@ func showContract(p *command.Page, c apiv1.Contract) {
 	for _, line := range slices.Concat(noun.ContractTerms(c), noun.Dropped(c), noun.Losses(c.Losses)) {
 		p.Line("%s", line)
 	}
+	showSharedUsers(p, c)
 }
 
 // contractUsage shows how many seats were in use in a month, and writes a signed usage report for the vendor.

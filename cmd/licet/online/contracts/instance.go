@@ -345,4 +345,10 @@ func showInstance(p *command.Page, x apiv1.Instance) {
 	p.Fields(fields...)
 	p.Line("")
 	command.List(p, noun.InstanceAreas, noun.AreasOf(x))
+	for _, area := range noun.AreasOf(x) {
+		if p.Brief && area.Limit != nil {
+			p.Line("In area %s, the contracts leave this instance only %d of the %d licenses that are allocated to it.",
+				area.Name, *area.Limit, area.Allocation)
+		}
+	}
 }

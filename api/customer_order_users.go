@@ -1,0 +1,46 @@
+package api
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/internal/noun"
+)
+
+// userWarnings says where the order's named users may not reach the installation that the vendor means (rule I8).
+func (o *order) userWarnings() (list []string) {
+	c := o.state.ContractNamed(o.contract.Key())
+	if c == nil || len(c.Users) == 0 {
+		return nil
+	}
+	warn := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }
+	if separate := o.state.SeparateFrom(c.Key()); len(separate) > 0 {
+		next := "sign revisions of these contracts that name the same application"
+		if !o.state.Follows(rules.InstancesFollowContracts) {
+			next = "finalise the cluster's upgrade. A purchase then takes over from a trial; otherwise " + next
+		}
+		warn("The instances of %s can't use the named users of %s. If they should, %s.",
+			noun.Some(separate), c.Key(), next)
+	}
+	group := o.state.GroupOf(c.Key())
+	others := slices.DeleteFunc(group.Keys(), func(key string) bool { return key == c.Key() })
+	if len(others) > 0 && c.Doc.Application == "" {
+		warn("The named users of %s add up with those of %s. If they are for different applications, "+
+			"sign revisions that set application.", c.Key(), noun.Some(others))
+	}
+	for _, first := range group {
+		if first.Binding == "" || first.EndsMs() >= c.EndsMs() || len(o.state.Instances(first.Key(), 0, 1)) == 0 {
+			continue
+		}
+		if c.Binding == "" {
+			warn("Contract %s isn't bound to this cluster, so an application that verifies your key can't use it "+
+				"once %s has ended. Sign it again with cluster_key.", c.Key(), first.Key())
+			continue
+		}
+		warn("An application that verifies your key with the client of licet 0.5.0 or earlier works only until %s, "+
+			"when contract %s ends. Update the application, or extend that contract with 0 users and no trial_days.",
+			noun.LastDay(first.Ends()), first.Key())
+	}
+	return list
+}

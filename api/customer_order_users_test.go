@@ -1,0 +1,149 @@
+package api_test
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/signed"
+)
+
+func fortnightTrial(c *signed.Contract) { c.TrialDays, c.GraceDays = 14, 0 }
+
+// orderUsers places an order that is bound to the cluster, and returns its warnings.
+func (f *fixture) orderUsers(id string, revision, users uint64, edit ...func(*signed.Contract)) string {
+	f.t.Helper()
+	var contract *signed.Contract
+	edit = append(edit, func(c *signed.Contract) { contract = c })
+	document := contractDoc(f.t, id, revision, map[string]uint64{"primary": users}, edit...)
+	binding, err := contract.Bind(public(clusterKey)).Sign(vendorKey)
+	if err != nil {
+		f.t.Fatal(err)
+	}
+	x := shopOrder{Document: document + "\n" + binding, Existing: f.node.view().IsHosted(contract.Customer)}
+	return strings.Join(f.onboard(x).Warnings, "\n")
+}
+
+// wantInstances compares the active users and the allocation of each instance.
+func (f *fixture) wantInstances(want string) {
+	f.t.Helper()
+	var got []string
+	for _, x := range f.node.view().Instances("", 0, 10) {
+		got = append(got, fmt.Sprintf("%d/%d", x.Active.Sum(), x.Allocation.Sum()))
+	}
+	if strings.Join(got, " ") != want {
+		f.t.Errorf("the instances have %v, want %s", got, want)
+	}
+}
+
+const threeUsers = "name,area\nann,primary\nbob,primary\ncid,primary\n"
+
+// C6, I8, I10: an application that trusts only the vendor's key keeps its license key from the trial.
+func TestApplicationOutlivesItsTrial(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := &portal{fixture: newFixture(t)}
+		p.orderUsers("trial", 1, 3, fortnightTrial)
+		key := into[apiv1.Instance](p.create("trial", "portal", 3).want(201)).Key
+		p.do(request{method: "POST", path: "/v1/instances/1/imports", body: threeUsers}).want(200)
+		vendor, badKey := signed.EncodePublicKey(public(vendorKey))
+		c, err := client.New(client.Options{
+			Endpoints:  []string{"http://licet.example"},
+			Token:      p.token(`"name":"portal","role":"instance","instance":1`).Token,
+			HTTPClient: &http.Client{Transport: p},
+		})
+		if err := errors.Join(err, badKey); err != nil {
+			t.Fatal(err)
+		}
+		options := client.InstallationOptions{LicenseKey: []byte(key), Dir: t.TempDir(), Keys: vendor}
+		logIn := func(name string, want error) {
+			t.Helper()
+			now := p.node.Wall()
+			options.Now = func() time.Time { return now }
+			roster, err := c.OpenRoster(t.Context(), options)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer roster.Close()
+			if err := roster.MayLogIn(t.Context(), name); !errors.Is(err, want) {
+				t.Errorf("%s on %s: %v, want %v", name, now, err, want)
+			}
+		}
+		p.daysPass(13)
+		logIn("cid", nil)
+		warnings := p.orderUsers("paid", 1, 2)
+		if !strings.Contains(warnings, "add up with those of trial") || !strings.Contains(warnings, "0.5.0") {
+			t.Errorf("the order warns: %s", warnings)
+		}
+		p.wantInstances("3/5")
+		logIn("cid", nil)
+
+		p.daysPass(2)
+		p.silent.Store(true)
+		logIn("ann", nil)
+		p.silent.Store(false)
+		logIn("bob", nil)
+		logIn("cid", signed.DeniedWaiting)
+
+		// Released clients need a proof for the first contract, and the warning says how they get one.
+		p.orderUsers("trial", 2, 0)
+		p.wantInstances("2/2")
+		permit := into[apiv1.Permit](p.get("/v1/instances/1/permit").want(200)).Permit
+		keys, _ := client.ParsePublicKeys(vendor)
+		origin, err := signed.VerifyProof(permit.Proof, keys, "", []byte(permit.Document))
+		if err != nil || origin.Contract != "trial" || !origin.Expiry.After(p.node.Wall()) {
+			t.Errorf("a released client gets the proof %+v, %v", origin, err)
+		}
+		p.daysPass(400)
+		logIn("ann", signed.DeniedEnded)
+	})
+}
+
+// I8: what finalising an upgrade does to a hosted customer's named users.
+func TestNamedUsersAcrossAnUpgrade(t *testing.T) {
+	for name, x := range map[string]struct {
+		before            func(*fixture)
+		upgraded, ordered string
+	}{
+		"a trial":     {func(*fixture) {}, "3/3", "3/13"},
+		"a reduction": {func(f *fixture) { f.orderUsers("first", 2, 2) }, "3/2", "3/12"},
+		"locked out after a purchase": {func(f *fixture) {
+			f.orderUsers("paid", 1, 2)
+			f.daysPass(20)
+		}, "2/2", "2/12"},
+		"installed again after a purchase": {func(f *fixture) {
+			f.orderUsers("paid", 1, 2)
+			f.create("paid", "again", 2).want(201)
+			f.daysPass(20)
+		}, "3/3 0/2", "3/3 0/12"},
+		"two purchases": {func(f *fixture) {
+			f.orderUsers("first", 2, 3)
+			f.orderUsers("paid", 1, 100)
+		}, "3/3", "3/13"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFixtureWith(t, rules.OfActivation)
+			f.orderUsers("first", 1, 3, fortnightTrial)
+			f.create("first", "portal", 3).want(201)
+			f.do(request{method: "POST", path: "/v1/instances/1/imports", body: threeUsers}).want(200)
+			x.before(f)
+			adopt := &fsmpb.AdoptRules{Rules: rules.OfEntitlements}
+			f.node.mustApply(t, &fsmpb.Body{Kind: &fsmpb.Body_AdoptRules{AdoptRules: adopt}})
+			f.daysPass(0)
+			f.wantInstances(x.upgraded)
+			f.orderUsers("more", 1, 10)
+			warnings := f.orderUsers("chat", 1, 50, func(c *signed.Contract) { c.Application = "chat" })
+			f.wantInstances(x.ordered)
+			if !strings.Contains(warnings, "can't use the named users of chat") {
+				t.Errorf("the order for another application warns: %s", warnings)
+			}
+		})
+	}
+}

@@ -1,0 +1,200 @@
+package accounts
+
+import (
+	"math"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/store"
+)
+
+// FollowContracts updates the groups of the contracts that the command has stored, and their instances (rules I8 to
+// I10). done is nil unless the command is an Expire, which alone blocks the users of a trial that has ended.
+func (s *State) FollowContracts(done *fsmpb.Expired) {
+	if len(s.StoredContracts) == 0 || !s.Follows(rules.InstancesFollowContracts) {
+		return
+	}
+	var groups []string
+	for _, key := range lists.SortedSet(slices.Clone(s.StoredContracts)) {
+		if c := s.ContractNamed(key); c != nil && s.needsGroup(c) {
+			groups = append(groups, c.UserGrant.GetGroup(), s.enterGroup(c))
+		}
+	}
+	for _, name := range lists.SortedSet(groups) {
+		if g := s.GroupNamed(name); len(g) > 0 {
+			s.followGroup(g, done)
+		}
+	}
+	s.StoredContracts = nil
+}
+
+// FollowAllContracts is like FollowContracts, for when the rules, the clock or the whole state have changed.
+func (s *State) FollowAllContracts() {
+	s.StoredContracts = s.ContractTable.Rows.Keys()
+	s.FollowContracts(nil)
+}
+
+func (t *Tables) needsGroup(c *contracts.Contract) bool {
+	return c.UserGrant != nil || len(c.Users) > 0 || t.hasInstances(contracts.Group{c})
+}
+
+func (t *Tables) hasInstances(g contracts.Group) bool { return len(t.InstancesOf(g, 1)) > 0 }
+
+// enterGroup moves a contract to the group that it belongs to, and returns the group's name.
+func (s *State) enterGroup(c *contracts.Contract) string {
+	if c.Order != nil && c.Joined == "" && c.Doc.Application == "" {
+		c = s.join(c, s.partners(c))
+	}
+	name := c.GroupName()
+	if c.UserGrant.GetGroup() == name {
+		return name
+	}
+	s.rememberActiveAccounts(c.Key())
+	others := s.GroupNamed(name)
+	if len(others) > 0 {
+		s.rememberActiveAccounts(others[0].Key())
+	}
+	next := store.Edit(c)
+	if c.UserGrant == nil {
+		next.UserGrant = s.firstGrant(c)
+	}
+	next.UserGrant = store.Clone(next.UserGrant)
+	next.UserGrant.Group = name
+	s.contracts().SetContract(next)
+	if len(others) > 0 {
+		// An application makes its requests under the instance's own contract.
+		s.AnswerLicenseRequests(next)
+	}
+	return name
+}
+
+// firstGrant describes a contract that has never been in a group. It can have instances from before an upgrade.
+func (t *Tables) firstGrant(c *contracts.Contract) *fsmpb.UserGrant {
+	allocated, _ := t.Allocated.Get(c.Key())
+	grant := &fsmpb.UserGrant{
+		// Earlier rules left the allocations and license keys as they were before a reduction.
+		Total:     c.Users.Plus(allocated.Above(c.Users)).Proto(),
+		ExpiryMs:  c.Doc.Expiry.UnixMilli(),
+		GraceDays: c.Doc.GraceDays,
+	}
+	if c.Doc.TrialDays > 0 && len(allocated) > 0 {
+		grant.TrialAreas = areaNames(c.Users)
+	}
+	return grant
+}
+
+func areaNames(areas base.Quantities) []string {
+	return lists.Map(areas, func(x base.Quantity) string { return x.Name })
+}
+
+// followGroup applies what a group grants now to its instances, and records it in each contract.
+func (s *State) followGroup(g contracts.Group, done *fsmpb.Expired) {
+	s.rememberActiveAccounts(g[0].Key())
+	total := g.Users(s.Now)
+	dates := g.Longest(s.Now).Doc
+	s.followTotal(g, total, dates)
+	current := g.Current(s.Now)
+	for _, c := range g {
+		grant := &fsmpb.UserGrant{
+			Group:     c.UserGrant.Group,
+			Total:     total.Proto(),
+			ExpiryMs:  dates.Expiry.UnixMilli(),
+			GraceDays: dates.GraceDays,
+		}
+		if slices.Contains(current, c) {
+			grant.Own = c.Users.Proto()
+		}
+		var blocking bool
+		grant.TrialAreas, blocking = s.followTrial(g, c, done)
+		startMatters := len(g) > 1 || c.Doc.TrialDays > 0 || len(grant.TrialAreas) > 0
+		if blocking {
+			grant.DueMs = s.Now.WallMs
+		} else if startMatters && s.Now.WallMs < c.StartMs() {
+			grant.DueMs = c.StartMs()
+		}
+		s.setGrant(c, grant)
+	}
+}
+
+// setGrant stores a contract's grant. New dates give the license keys of its instances a new revision (rule I4).
+func (s *State) setGrant(c *contracts.Contract, grant *fsmpb.UserGrant) {
+	if proto.Equal(grant, c.UserGrant) {
+		return
+	}
+	next := store.Edit(c)
+	next.UserGrant = grant
+	if grant.ExpiryMs != c.UserGrant.ExpiryMs || grant.GraceDays != c.UserGrant.GraceDays {
+		next.Terms++
+	}
+	s.contracts().SetContract(next)
+}
+
+// ClearGrantDeadline takes note that a contract's UsersChange deadline has come. FollowContracts does the work, after
+// the other deadlines of the same moment.
+func (s *State) ClearGrantDeadline(contract string) {
+	c := s.ContractNamed(contract)
+	grant := store.Clone(c.UserGrant)
+	grant.DueMs = 0
+	s.setGrant(c, grant)
+}
+
+// appliedTotal returns what a contract's group granted when its instances last followed it.
+func appliedTotal(c *contracts.Contract) base.Quantities {
+	return base.QuantitiesFromProto(c.UserGrant.GetTotal())
+}
+
+// followTotal updates the allocations, license keys and episodes of a group's instances if its total has changed.
+func (s *State) followTotal(g contracts.Group, total base.Quantities, dates *signed.Contract) {
+	if !slices.ContainsFunc(g, func(c *contracts.Contract) bool { return !appliedTotal(c).Equal(total) }) {
+		return
+	}
+	instances := s.InstancesOf(g, math.MaxInt)
+	for _, i := range instances {
+		c := s.ContractNamed(i.Contract)
+		before := appliedTotal(c)
+		next := store.Edit(i)
+		if len(instances) == 1 {
+			next.Allocation = s.followingAllocation(i, before, total)
+		}
+		sameKey := lowered(i.Allocation, before).Equal(lowered(i.Allocation, total))
+		if !sameKey || !next.Allocation.Equal(i.Allocation) {
+			// New dates raise the key's revision anyway.
+			if c.UserGrant.ExpiryMs == dates.Expiry.UnixMilli() && c.UserGrant.GraceDays == dates.GraceDays {
+				next.KeyBase++
+			}
+			s.reallocate(i.Contract, i.Allocation, next.Allocation)
+			s.InstanceTable.Set(&s.Checksum, next.Serial, next)
+		}
+		for _, area := range total.Above(before) {
+			s.EndEpisode(next, area.Name)
+		}
+	}
+}
+
+// followingAllocation returns the allocation of a group's only instance after the group's total has changed
+// (rule I9). The instance keeps having all licenses of an area, and gets a new area if it had all of every area.
+func (t *Tables) followingAllocation(i *Instance, before, total base.Quantities) base.Quantities {
+	hadEverything := len(before.Above(i.Allocation)) == 0
+	quota := t.siteQuota(i.Contract, i.Site)
+	next := i.Allocation
+	for _, area := range areaNames(before.Plus(total)) {
+		had := i.Allocation.Get(area)
+		mayHave := next.Has(area) || hadEverything && len(next) < signed.MaxAreas
+		if had != before.Get(area) || !mayHave {
+			continue
+		}
+		n := total.Get(area)
+		if quota != nil {
+			n = min(n, max(had, quota.Areas.Get(area)))
+		}
+		next = next.With(base.Quantities{{Name: area, N: n}})
+	}
+	return next
+}

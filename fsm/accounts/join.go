@@ -1,0 +1,106 @@
+package accounts
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/store"
+)
+
+// otherGroups returns the contracts for named users that have c's vendor and customer, but don't add up with c.
+func (t *Tables) otherGroups(c *contracts.Contract) []*contracts.Contract {
+	return slices.DeleteFunc(t.CustomerContracts(c.Customer()), func(x *contracts.Contract) bool {
+		return x.Vendor != c.Vendor || !t.needsGroup(x) || x.GroupName() == c.GroupName()
+	})
+}
+
+// partners returns the contracts that a hosted customer's contract without an application could join (rule I8).
+func (t *Tables) partners(c *contracts.Contract) []*contracts.Contract {
+	installed := t.hasInstances(t.GroupOf(c.Key()))
+	return slices.DeleteFunc(t.otherGroups(c), func(x *contracts.Contract) bool {
+		// Two installations that have had separate licenses may be different applications.
+		return x.Doc.Application != "" || installed && t.hasInstances(t.GroupOf(x.Key()))
+	})
+}
+
+// join settles for good which contracts c adds up with, and returns c as stored. It prefers a partner with an area
+// in common, then one with an installation, and then the one that ends last.
+func (s *State) join(c *contracts.Contract, partners []*contracts.Contract) *contracts.Contract {
+	if len(partners) == 0 {
+		return s.setJoined(c, c.Key())
+	}
+	rank := func(x *contracts.Contract) (n int) {
+		if shareArea(c, x) {
+			n += 2
+		}
+		if s.hasInstances(s.GroupOf(x.Key())) {
+			n++
+		}
+		return n
+	}
+	best := slices.MaxFunc(partners, func(a, b *contracts.Contract) int {
+		return cmp.Or(cmp.Compare(rank(a), rank(b)), a.Ends().Compare(b.Ends()))
+	})
+	best = s.setJoined(best, cmp.Or(best.Joined, best.Key()))
+	return s.setJoined(c, best.Joined)
+}
+
+func (s *State) setJoined(c *contracts.Contract, name string) *contracts.Contract {
+	next := store.Edit(c)
+	next.Joined = name
+	s.contracts().SetContract(next)
+	return next
+}
+
+func shareArea(a, b *contracts.Contract) bool {
+	return slices.ContainsFunc(a.Users, func(area base.Quantity) bool { return b.Users.Has(area.Name) })
+}
+
+// GroupOlderContracts migrates a state to rules.InstancesFollowContracts. A hosted customer's trial joins their
+// purchase. Their purchases stay separate, even when orders renew them, because they may be for different applications.
+func (s *State) GroupOlderContracts() {
+	s.FollowAllContracts()
+	for _, key := range s.ContractTable.Rows.Keys() {
+		c := s.ContractNamed(key)
+		if c.UserGrant == nil || !s.IsHosted(c.Customer()) {
+			continue
+		}
+		var purchases []*contracts.Contract
+		if c.Doc.TrialDays > 0 {
+			purchases = slices.DeleteFunc(s.partners(c), func(x *contracts.Contract) bool {
+				return x.Doc.TrialDays > 0
+			})
+		}
+		s.join(c, purchases)
+		s.FollowContracts(nil)
+	}
+}
+
+// FollowRestoredContracts updates the instances of a restored backup. Contracts that add up in the present state go
+// on doing so, even if the backup is from before they were joined.
+func (s *State) FollowRestoredContracts(present []*contracts.Contract) {
+	for _, x := range present {
+		if c := s.ContractNamed(x.Key()); c != nil && x.Joined != "" {
+			s.setJoined(c, x.Joined)
+		}
+	}
+	s.FollowAllContracts()
+}
+
+// SeparateFrom returns the contracts whose instances a customer probably expects to get the users of a contract
+// that has no instances. They have an area in common with it, but the vendor hasn't named the application in both.
+func (t *Tables) SeparateFrom(contract string) (keys []string) {
+	c := t.ContractNamed(contract)
+	if c == nil || len(c.Users) == 0 || t.hasInstances(t.GroupOf(contract)) {
+		return nil
+	}
+	for _, x := range t.otherGroups(c) {
+		unnamed := c.Doc.Application == "" || x.Doc.Application == ""
+		if unnamed && shareArea(c, x) && t.hasInstances(contracts.Group{x}) {
+			keys = append(keys, x.Key())
+		}
+	}
+	return keys
+}

@@ -1,0 +1,153 @@
+package accounts
+
+import (
+	"math"
+
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/store"
+)
+
+// InstancesOf returns up to limit instances of a group of contracts, oldest first.
+func (t *Tables) InstancesOf(g contracts.Group, limit int) []*Instance {
+	return store.RowsOwned(t.InstanceTable, t.InstancesByContract, g.Keys(), 0, limit)
+}
+
+// allocatedIn returns the sum of the allocations of a group's instances.
+func (t *Tables) allocatedIn(g contracts.Group) (sum base.Quantities) {
+	for _, c := range g {
+		allocated, _ := t.Allocated.Get(c.Key())
+		sum = combine(allocated, sum, base.Quantities.Plus)
+	}
+	return sum
+}
+
+// countsIn returns the numbers of accounts of a group's instances.
+func (t *Tables) countsIn(g contracts.Group) (sum Counts) {
+	for _, c := range g {
+		counts, _ := t.ContractCounts.Get(c.Key())
+		sum = counts.plus(sum)
+	}
+	return sum
+}
+
+func (t *Tables) activeIn(i *Instance, area string) uint64 {
+	counts, _ := t.AccountCounts.Get(i.Serial)
+	return counts.Active.Get(area)
+}
+
+// leadingContract returns the key of the contract that decides whether the instances of a contract work.
+func (t *Tables) leadingContract(contract string) string {
+	if g := t.GroupOf(contract); g != nil {
+		return g.Leading(t.Now).Key()
+	}
+	return contract
+}
+
+// ceilings returns up to how many users each area of an instance may grow. That is its allocation, unless the
+// contracts have less left after the users of their other instances (rule C4).
+func (t *Tables) ceilings(i *Instance) base.Quantities {
+	if !t.Follows(rules.InstancesFollowContracts) {
+		return i.Allocation
+	}
+	g := t.GroupOf(i.Contract)
+	taken := combine(t.countsIn(g).Active, t.promisedToOthers(g, i), base.Quantities.Plus)
+	granted := g.Users(t.Now)
+	limits := i.Allocation
+	for _, area := range i.Allocation {
+		others := taken.Get(area.Name) - t.activeIn(i, area.Name)
+		if left := contracts.Excess(granted.Get(area.Name), others); left < area.N {
+			limits = limits.With(base.Quantities{{Name: area.Name, N: left}})
+		}
+	}
+	return limits
+}
+
+// Limits returns how many users may be active in each area of an instance. If all instances together have too many,
+// each of them would have to remove the whole excess to get below its ceiling, so Limits divides the excess.
+func (t *Tables) Limits(i *Instance) base.Quantities {
+	limits := t.ceilings(i)
+	for _, area := range limits {
+		within := min(t.activeIn(i, area.Name), i.Allocation.Get(area.Name))
+		if within > area.N {
+			area.N = within - t.partOfReduction(i, area.Name)
+			limits = limits.With(base.Quantities{area})
+		}
+	}
+	return limits
+}
+
+// promisedToOthers returns the licenses that a group's other instances hold beyond their last reports (rule I6).
+func (t *Tables) promisedToOthers(g contracts.Group, i *Instance) (sum base.Quantities) {
+	if t.promising.Keys.Len() == 0 {
+		return nil
+	}
+	for _, other := range store.RowsOwned(t.InstanceTable, t.promising, g.Keys(), 0, math.MaxInt) {
+		if other.Serial != i.Serial {
+			sum = sum.Plus(t.promisedCounts(other).Above(other.Active))
+		}
+	}
+	return sum
+}
+
+// partOfReduction returns how many users within its allocation an instance must remove because the contracts grant
+// less than is allocated. The parts of all instances add up to what is needed. The newest instances give way first,
+// but none below its proportion of the grant. So an instance that has done its part isn't asked again.
+func (t *Tables) partOfReduction(i *Instance, area string) uint64 {
+	g := t.GroupOf(i.Contract)
+	granted := g.Users(t.Now).Get(area)
+	allocated := t.allocatedIn(g).Get(area)
+	if allocated <= granted {
+		return 0
+	}
+	var total, own, newer uint64
+	for _, x := range t.InstancesOf(g, math.MaxInt) {
+		allocation := x.Allocation.Get(area)
+		within := min(t.activeIn(x, area), allocation)
+		total += within
+		spare := contracts.Excess(within, allocation*granted/allocated)
+		if x.Serial == i.Serial {
+			own = spare
+		} else if x.Serial > i.Serial {
+			newer += spare
+		}
+	}
+	return min(own, contracts.Excess(total, granted+newer))
+}
+
+// freeLicenses returns the number of free licenses in an area (rules A2, I6).
+func (t *Tables) freeLicenses(i *Instance, area string) uint64 {
+	return t.freeWithin(t.ceilings(i), i, area)
+}
+
+// freeWithin is like freeLicenses, for a command that has worked out the instance's ceilings once for a whole list.
+func (t *Tables) freeWithin(ceilings base.Quantities, i *Instance, area string) uint64 {
+	return contracts.Excess(ceilings.Get(area), t.activeIn(i, area))
+}
+
+// denyAddition refuses another user in a full area. It also begins an episode, which notifies the contact address.
+func (s *State) denyAddition(i *Instance, area string, active uint64) *fsmpb.Refusal {
+	s.BeginEpisode(i, area, refusals.SeatLimitReached)
+	counts, _ := s.AccountCounts.Get(i.Serial)
+	limit := s.Limits(i).Get(area)
+	facts := []any{
+		"serial", i.Serial, "area", area, "active", active, "allocation", limit, "blocked", counts.Blocked.Get(area),
+	}
+	if limit < i.Allocation.Get(area) {
+		granted := s.GroupOf(i.Contract).Users(s.Now).Get(area)
+		facts = append(facts, "allocated", i.Allocation.Get(area), "max", granted)
+	}
+	return refusals.New(refusals.SeatLimitReached, facts...)
+}
+
+// lowered returns the areas of an allocation in which a limit is lower, with that limit.
+func lowered(allocation, limits base.Quantities) base.Quantities {
+	list := allocation.Above(limits)
+	for n := range list {
+		list[n].N = limits.Get(list[n].Name)
+	}
+	return list
+}

@@ -1,0 +1,108 @@
+package accounts
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/notices"
+)
+
+// trialIsOver reports whether a contract that has been a trial has ended, or has become a purchase.
+func trialIsOver(c *contracts.Contract) bool { return c.Doc.TrialDays == 0 || c.Ended }
+
+// followTrial makes the users beyond the purchase wait once c's trial is over (rule I10). It returns the areas that
+// may still have users of the trial, and whether an Expire command has more of them to block now.
+func (s *State) followTrial(g contracts.Group, c *contracts.Contract, done *fsmpb.Expired) (areas []string, due bool) {
+	if !trialIsOver(c) {
+		areas = c.UserGrant.TrialAreas
+		if c.InForce(s.Now) {
+			// An area that a revision of the trial has dropped stays for as long as it has users.
+			active := s.countsIn(g).Active
+			areas = slices.Collect(lists.Where(slices.Values(areas), active.Has))
+			areas = lists.SortedSet(append(areas, areaNames(c.Users)...))
+		}
+		return areas, false
+	}
+	renews := func(x *contracts.Contract) bool { return x.Next != nil && x.Next.StartMs() <= s.Now.WallMs }
+	for _, area := range c.UserGrant.TrialAreas {
+		switch {
+		case !g.Leading(s.Now).InForce(s.Now), g.AreaHasEnded(area, s.Now), slices.ContainsFunc(g, renews):
+			// It isn't known yet how many users can stay.
+			areas = append(areas, area)
+		case !s.blockBeyondGrant(g, area, done):
+			areas = append(areas, area)
+			due = true
+		}
+	}
+	return areas, due
+}
+
+// blockBeyondGrant blocks the users of an area who got their licenses last, until the rest fit the group's grant or
+// done is full. It reports whether they fit. An instance that keeps its own users can only be asked to remove some.
+func (s *State) blockBeyondGrant(g contracts.Group, area string, done *fsmpb.Expired) bool {
+	instances := slices.DeleteFunc(s.InstancesOf(g, math.MaxInt), func(i *Instance) bool { return i.Reports })
+	granted := g.Users(s.Now).Get(area)
+	if lists.Sum(instances, func(i *Instance) uint64 { return s.activeIn(i, area) }) <= granted {
+		return true
+	}
+	room := base.ExpireLimit
+	for _, step := range done.GetWaiting() {
+		room -= len(step.Names)
+	}
+	if done == nil || room == 0 {
+		return false
+	}
+	// The oldest of them are blocked first, so that they are also the first to get a license again (rule A3).
+	beyond := s.activeByAge(instances, area)[granted:]
+	batch := beyond[:min(len(beyond), room)]
+	for _, i := range instances {
+		step := &fsmpb.DormantAccounts{Serial: i.Serial}
+		for _, a := range batch {
+			if a.Serial == i.Serial {
+				s.changeAccount(i, a, area, BlockedByLimit)
+				step.Names = append(step.Names, a.Name)
+			}
+		}
+		if len(step.Names) > 0 {
+			done.Waiting = append(done.Waiting, step)
+			n := s.AreaNotice(notices.AreaLimit, i, area)
+			n.Size = uint64(len(step.Names))
+			s.openEpisode(n)
+		}
+	}
+	return len(batch) == len(beyond)
+}
+
+// activeByAge returns the active accounts of an area in the order in which they got their licenses. It reads the
+// whole area, because an index would cost memory for every user, and few trials exceed one batch.
+func (t *Tables) activeByAge(instances []*Instance, area string) (list []*Account) {
+	for _, i := range instances {
+		list = slices.AppendSeq(list, lists.Where(t.FindAccounts(i.Serial, InArea, area, 0), (*Account).Active))
+	}
+	slices.SortStableFunc(list, func(a, b *Account) int {
+		return cmp.Compare(max(a.CreatedMs, a.ActivatedMs), max(b.CreatedMs, b.ActivatedMs))
+	})
+	return list
+}
+
+// withoutTrialUsers leaves out of a group's active users those who are about to be blocked, so that a usage report
+// doesn't show them as an overdraft of the purchase.
+func withoutTrialUsers(g contracts.Group, active base.Quantities) base.Quantities {
+	for _, c := range g {
+		running := !trialIsOver(c) && len(c.UserGrant.GetOwn()) > 0
+		if running || len(c.UserGrant.GetTrialAreas()) == 0 {
+			continue
+		}
+		for _, excess := range active.Above(appliedTotal(c)) {
+			if slices.Contains(c.UserGrant.TrialAreas, excess.Name) {
+				active = active.Minus(base.Quantities{excess})
+			}
+		}
+	}
+	return active
+}

@@ -1,0 +1,224 @@
+package contracts
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/store"
+)
+
+// Group is a list of contracts whose named users add up (rule I8). Purchases come before trials, and the contracts
+// are otherwise sorted by key.
+type Group []*Contract
+
+// GroupName returns the name of the group to which the contract belongs. Only the vendor's signature or order can
+// put two contracts into one group. Otherwise a customer could run an application on a cheaper one's licenses.
+func (c *Contract) GroupName() string {
+	owner := store.NameKey(c.Vendor, c.Customer())
+	if c.Doc.Application != "" {
+		return store.NameKey(owner, "application "+c.Doc.Application)
+	}
+	return store.NameKey(owner, cmp.Or(c.Joined, c.Key()))
+}
+
+// GroupOf returns the group of a stored contract. Before rules.InstancesFollowContracts, each contract is alone.
+func (t *Tables) GroupOf(contract string) Group {
+	// Most groups are small, and this buffer stays on the caller's stack.
+	return t.appendGroupOf(make(Group, 0, 2), contract)
+}
+
+func (t *Tables) appendGroupOf(g Group, contract string) Group {
+	switch c := t.ContractNamed(contract); {
+	case c == nil:
+		return nil
+	case c.UserGrant == nil:
+		return append(g, c)
+	default:
+		return t.appendGroup(g, c.UserGrant.Group)
+	}
+}
+
+// GroupNamed returns the contracts that have been entered into a group.
+func (t *Tables) GroupNamed(name string) Group { return t.appendGroup(nil, name) }
+
+func (t *Tables) appendGroup(g Group, name string) Group {
+	keys, _ := t.contractsByGroup.Get(name)
+	for _, key := range keys {
+		g = append(g, t.ContractNamed(key))
+	}
+	slices.SortStableFunc(g, func(a, b *Contract) int {
+		return cmp.Compare(min(a.Doc.TrialDays, 1), min(b.Doc.TrialDays, 1))
+	})
+	return g
+}
+
+// groupKeys holds the sorted keys of a group's contracts. It is never changed in place.
+type groupKeys []string
+
+// Equal lets a node compare its index with a rebuilt one (rule D6).
+func (k groupKeys) Equal(other groupKeys) bool { return slices.Equal(k, other) }
+
+func (t *Tables) indexGroup(d store.Direction, c *Contract) {
+	keys, _ := t.contractsByGroup.Get(c.UserGrant.Group)
+	keys = slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return key == c.Key() })
+	if d == store.Add {
+		keys = lists.SortedSet(append(keys, c.Key()))
+	}
+	store.SetOrDelete(len(keys) > 0, t.contractsByGroup, c.UserGrant.Group, keys)
+}
+
+// Keys returns the keys of the contracts.
+func (g Group) Keys() []string { return lists.Map(g, (*Contract).Key) }
+
+// Has reports whether a contract is in the group.
+func (g Group) Has(contract string) bool {
+	return slices.ContainsFunc(g, func(c *Contract) bool { return c.Key() == contract })
+}
+
+// InForce reports whether the contract has started and not ended.
+func (c *Contract) InForce(now base.Clock) bool { return c.StartMs() <= now.WallMs && !c.HasEnded(now) }
+
+// preferring returns the contracts that pass a test, or all if none does.
+func (g Group) preferring(passes func(*Contract) bool) Group {
+	if len(g) == 1 || !slices.ContainsFunc(g, passes) {
+		return g
+	}
+	return slices.DeleteFunc(slices.Clone(g), func(c *Contract) bool { return !passes(c) })
+}
+
+func (c *Contract) hasUsers() bool { return c.Users.Sum() > 0 }
+
+// Current returns the contracts whose users can be allocated: those in force, or else those that start next, or else
+// those that ended last. So allocations can be prepared before a start, and survive a gap.
+func (g Group) Current(now base.Clock) Group {
+	g = g.preferring((*Contract).hasUsers)
+	g = g.preferring(func(c *Contract) bool { return !c.HasEnded(now) })
+	if g[0].HasEnded(now) {
+		last := slices.MaxFunc(g, byEnd)
+		return g.preferring(func(c *Contract) bool { return c.EndsMs() == last.EndsMs() })
+	}
+	first := slices.MinFunc(g, func(a, b *Contract) int { return a.Doc.Start.Compare(b.Doc.Start) })
+	return g.preferring(func(c *Contract) bool { return c.StartMs() <= max(first.StartMs(), now.WallMs) })
+}
+
+func byEnd(a, b *Contract) int { return a.Ends().Compare(b.Ends()) }
+
+// Leading returns the current contract that ends last. The group's instances work while it is in force.
+func (g Group) Leading(now base.Clock) *Contract { return slices.MaxFunc(g.Current(now), byEnd) }
+
+// Users returns the sum of the named users of the current contracts.
+func (g Group) Users(now base.Clock) base.Quantities {
+	g = g.Current(now)
+	sum := g[0].Users
+	for _, c := range g[1:] {
+		sum = sum.Plus(c.Users)
+		for n := range sum {
+			// A license key can't hold more.
+			sum[n].N = min(sum[n].N, signed.MaxQuantity)
+		}
+	}
+	return sum
+}
+
+// UsersAt returns the named users that the contracts and their pending revisions grant at a wall time.
+func (g Group) UsersAt(ms int64) (sum base.Quantities) {
+	for _, c := range g {
+		for c.Next != nil && c.Next.StartMs() <= ms {
+			c = c.Next
+		}
+		if c.StartMs() <= ms && ms < c.EndsMs() {
+			sum = sum.Plus(c.Users)
+		}
+	}
+	return sum
+}
+
+// Last returns the contract or pending revision at whose end the group's instances stop, because no other follows
+// without a gap.
+func (g Group) Last(now base.Clock) *Contract {
+	last := g.Leading(now)
+	for before := (*Contract)(nil); last != before; {
+		before = last
+		for _, c := range g {
+			for ; c != nil; c = c.Next {
+				if c.hasUsers() && c.StartMs() <= last.EndsMs() && last.EndsMs() < c.EndsMs() {
+					last = c
+				}
+			}
+		}
+	}
+	return last
+}
+
+// Longest returns the contract whose present revision lasts longest, without those that start after a gap. License
+// keys have its dates.
+func (g Group) Longest(now base.Clock) *Contract {
+	endMs := g.Last(now).EndsMs()
+	g = g.preferring(func(c *Contract) bool { return c.hasUsers() && c.StartMs() <= endMs })
+	return slices.MaxFunc(g, func(a, b *Contract) int { return a.Doc.Ends().Compare(b.Doc.Ends()) })
+}
+
+// AreaHasEnded reports whether only contracts that aren't in force have an area. An area that a revision has dropped
+// hasn't ended, because that is a reduction (rule C4).
+func (g Group) AreaHasEnded(area string, now base.Clock) (ended bool) {
+	for _, c := range g {
+		grants := c.Users.Get(area) > 0
+		if grants && c.InForce(now) {
+			return false
+		}
+		ended = ended || grants
+	}
+	return ended
+}
+
+// InstanceProver returns the key of the contract whose binding proves the documents of a contract's instances for the
+// longest time (rule C6).
+func (t *Tables) InstanceProver(contract string) string {
+	bound := t.GroupOf(contract).preferring(func(c *Contract) bool { return t.ProofChain(c) != nil })
+	return bound.Longest(t.Now).Key()
+}
+
+// Charge returns the part of a total for the whole group, such as its active users, that is charged to one contract.
+// The contracts are filled in order, and the first that contributes to an area also takes the excess. The result
+// doesn't depend on the clock, so that the usage statistics see each change.
+func (g Group) Charge(contract string, total base.Quantities) (part base.Quantities) {
+	if len(g) < 2 {
+		return total
+	}
+	for _, area := range total {
+		payers := g.preferring(func(c *Contract) bool { return c.contribution().Has(area.Name) })
+		payers = payers.preferring(func(c *Contract) bool { return c.Users.Has(area.Name) })
+		var charged uint64
+		for _, c := range payers {
+			n := min(area.N, c.contribution().Get(area.Name))
+			area.N -= n
+			if c.Key() == contract {
+				charged = n
+			}
+		}
+		if payers[0].Key() == contract {
+			charged += area.N
+		}
+		if charged > 0 {
+			part = append(part, base.Quantity{Name: area.Name, N: charged})
+		}
+	}
+	return part
+}
+
+func (c *Contract) contribution() base.Quantities {
+	return base.QuantitiesFromProto(c.UserGrant.GetOwn())
+}
+
+// InheritGroup gives next the place in a group that old had. old is nil for a new contract, which may have been
+// copied from another state.
+func InheritGroup(old, next *Contract) {
+	next.UserGrant = nil
+	if old != nil {
+		next.UserGrant = old.UserGrant
+		next.Joined = cmp.Or(next.Joined, old.Joined)
+	}
+}
