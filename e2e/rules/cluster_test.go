@@ -82,7 +82,7 @@ func virtually(t *testing.T, test func(*testing.T)) {
 
 // startSites starts a cluster, in a test that runs virtually. It stops with the test. People are told of things only if
 // that is wanted, as what is written for it stands between other rows.
-func startSites(t testing.TB, telling bool) *sites {
+func startSites(t testing.TB, telling bool, edits ...func(*cluster.Options)) *sites {
 	t.Helper()
 	s := &sites{t: t, clock: newDriven(), fatalf: t.Fatalf, network: network.New(seed.Rand(t.Name()))}
 	s.network.SetFlawless()
@@ -124,6 +124,9 @@ func startSites(t testing.TB, telling bool) *sites {
 	}
 	for _, x := range s.list {
 		x.options.Peers = peers
+		for _, edit := range edits {
+			edit(&x.options)
+		}
 	}
 	t.Cleanup(s.stop)
 	s.start()
