@@ -14,6 +14,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/notify"
 )
 
 func fortnightTrial(c *signed.Contract) { c.TrialDays, c.GraceDays = 14, 0 }
@@ -145,5 +146,35 @@ func TestNamedUsersAcrossAnUpgrade(t *testing.T) {
 				t.Errorf("the order for another application warns: %s", warnings)
 			}
 		})
+	}
+}
+
+// C4, I8: what the customer and the operators see of two contracts that grant less than is in use.
+func TestExcessOverContractsThatAddUp(t *testing.T) {
+	f := newFixture(t)
+	f.send("PATCH", "/v1/settings", map[string]string{"operator_address": "ops@vendor.example"}).want(200)
+	f.orderUsers("first", 1, 10)
+	f.create("first", "portal", 5).want(201)
+	f.do(request{method: "POST", path: "/v1/instances/1/imports", body: threeUsers}).want(200)
+	f.orderUsers("second", 1, 1)
+	f.orderUsers("first", 2, 1)
+
+	area := into[apiv1.InstanceList](f.get("/v1/instances?contract=second").want(200)).Instances[0].Areas["primary"]
+	if area.Allocation != 5 || area.Limit == nil || *area.Limit != 2 || area.MustRemove != 1 {
+		t.Errorf("the instance has %+v", area)
+	}
+	c := into[apiv1.Contract](f.get("/v1/contracts/first").want(200))
+	if fmt.Sprint(c.AddsUpWith) != "[second]" || c.Areas["primary"].Over != 3 {
+		t.Errorf("the contract adds up with %v, and has %+v", c.AddsUpWith, c.Areas)
+	}
+	f.post(&fsmpb.PostNotices{Areas: []*fsmpb.AreaSubject{{Serial: 1, Area: "primary"}}})
+	var told []string
+	for _, n := range f.node.view().Notices(0, 10) {
+		if strings.Contains(notify.Word(n).Subject, "1 user must be blocked") {
+			told = append(told, n.Address)
+		}
+	}
+	if fmt.Sprint(told) != "[it@acme.example ops@vendor.example]" {
+		t.Errorf("the notifications go to %v", told)
 	}
 }

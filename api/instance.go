@@ -23,7 +23,7 @@ func (s *service) listInstances(c *call) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	fetch := func(after uint64, n int) []accounts.InstanceStatus { return v.Instances(contract, after, n) }
+	fetch := func(after uint64, n int) []accounts.InstanceStatus { return v.InstancesUsing(contract, after, n) }
 	covered := func(x accounts.InstanceStatus) bool { return v.Covers(c.principal, x.Site, x.Contract) }
 	found := visible(after, limit, fetch, func(x accounts.InstanceStatus) uint64 { return x.Serial }, covered)
 	show := func(x accounts.InstanceStatus) apiv1.Instance { return withShortages(v, x) }

@@ -16,7 +16,8 @@ var accountWorkload = workload{
 	name: "accounts",
 	begin: func(m *modelRun) {
 		seats := areas(map[string]uint64{"primary": 3, "extranet": 2})
-		contract := testContract("claro", 1, map[string]uint64{"primary": 1000, "extranet": 1000})
+		// A primary license can go to the other instance while it is still in use (C4).
+		contract := testContract("claro", 1, map[string]uint64{"primary": 6, "extranet": 1000})
 		contract.Expiry = testEpoch.AddDate(50, 0, 0)
 		m.first(
 			op{doc: contract},

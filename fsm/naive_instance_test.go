@@ -188,6 +188,29 @@ func (n *naive) instancesOf(contract string) []*naiveInstance {
 	return slices.DeleteFunc(slices.Clone(n.instances), func(i *naiveInstance) bool { return i.contract != contract })
 }
 
+// activeUsers counts the active users by contract and area.
+func (n *naive) activeUsers() map[[2]string]uint64 {
+	sums := map[[2]string]uint64{}
+	for _, i := range n.instances {
+		for area, active := range i.active() {
+			sums[[2]string{i.contract, area}] += active
+		}
+	}
+	return sums
+}
+
+// endSharedEpisodes lets all instances benefit when a user leaves a contract that was used up (A6).
+func (n *naive) endSharedEpisodes(before map[[2]string]uint64) {
+	now := n.activeUsers()
+	for _, i := range n.instances {
+		for area, granted := range n.contract(i.contract).doc.Users {
+			if key := [2]string{i.contract, area}; now[key] < before[key] && before[key] >= granted {
+				i.left(area)
+			}
+		}
+	}
+}
+
 // follow applies a revision of the contract to an instance (I4, I9).
 func (i *naiveInstance) follow(before, doc *signed.Contract) {
 	had, everything := maps.Clone(i.areas), true

@@ -224,6 +224,7 @@ func (n *naive) decide(o op) *fsmpb.Outcome {
 		out.Refusal = refusals.New(refusals.Invalid)
 		return out
 	}
+	defer n.endSharedEpisodes(n.activeUsers())
 	switch k := o.body.Kind.(type) {
 	case *fsmpb.Body_PutSettings:
 		n.putSettings(out, k.PutSettings.Settings)

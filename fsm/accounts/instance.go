@@ -216,7 +216,7 @@ func (t *Tables) instanceStatus(i *Instance) InstanceStatus {
 	if grant := c.UserGrant; grant != nil {
 		status.Expiry = time.UnixMilli(grant.ExpiryMs).UTC()
 		status.GraceDays = grant.GraceDays
-		status.keyLimits = lowered(i.Allocation, appliedTotal(c))
+		status.keyLimits = keyLimits(i.Allocation, grant)
 	}
 	if !i.Reports {
 		counts, _ := t.AccountCounts.Get(i.Serial)
@@ -257,6 +257,15 @@ func (t *Tables) Instances(contract string, after uint64, limit int) []InstanceS
 		return nil
 	}
 	page := rowsOfContract(t, t.InstanceTable, t.InstancesByContract, contract, after, limit)
+	return lists.Map(page, t.instanceStatus)
+}
+
+// InstancesUsing is like Instances, but includes the instances of the contracts that add up with the given one.
+func (t *Tables) InstancesUsing(contract string, after uint64, limit int) []InstanceStatus {
+	if contract == "" || after >= t.Counters.LastSerial {
+		return t.Instances(contract, after, limit)
+	}
+	page := store.RowsOwned(t.InstanceTable, t.InstancesByContract, t.GroupOf(contract).Keys(), after, limit)
 	return lists.Map(page, t.instanceStatus)
 }
 

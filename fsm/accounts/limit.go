@@ -2,6 +2,7 @@ package accounts
 
 import (
 	"math"
+	"slices"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
@@ -148,6 +149,20 @@ func lowered(allocation, limits base.Quantities) base.Quantities {
 	list := allocation.Above(limits)
 	for n := range list {
 		list[n].N = limits.Get(list[n].Name)
+	}
+	return list
+}
+
+// keyLimits is like lowered, with a group's total as the limit. It runs for each login, so it doesn't convert the list.
+func keyLimits(allocation base.Quantities, grant *fsmpb.UserGrant) (list base.Quantities) {
+	for _, area := range allocation {
+		var granted uint64
+		if n := slices.IndexFunc(grant.Total, func(x *fsmpb.Quantity) bool { return x.Name == area.Name }); n >= 0 {
+			granted = grant.Total[n].N
+		}
+		if granted < area.N {
+			list = append(list, base.Quantity{Name: area.Name, N: granted})
+		}
 	}
 	return list
 }
