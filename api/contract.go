@@ -27,7 +27,12 @@ func (s *service) listContracts(c *call) (*answer, error) {
 		return v.MayReach(c.principal, fsm.Reach{Right: roles.MayReadContracts, Contract: x.Key()})
 	}
 	found := visible(after, limit, v.Contracts, func(x accounts.ContractStatus) string { return x.Key() }, readable)
-	show := func(x accounts.ContractStatus) apiv1.Contract { return contractOf(v, x, false) }
+	shortfalls := shortfallsOf(v, c.principal, found)
+	show := func(x accounts.ContractStatus) apiv1.Contract {
+		out := contractOf(v, x, false)
+		out.Shortfalls = shortfalls[x.Key()]
+		return out
+	}
 	var page apiv1.ContractList
 	page.Contracts, page.Next = pageOf(found, limit, show, func(x apiv1.Contract) string { return x.ID })
 	return ok(page), nil

@@ -9157,6 +9157,18 @@ components:
         quantity: {$ref: "#/components/schemas/Count"}
         start: {type: string, format: date-time}
         expiry: {type: string, format: date-time}
+    Shortfall:
+      type: object
+      additionalProperties: false
+      description: A product of which a customer has bought more than all their pools together can grant.
+      required: [product, bought, usable, cause]
+      properties:
+        product: {$ref: "#/components/schemas/Name"}
+        bought: {type: integer, format: uint64, minimum: 1, description: "The seats in the customer's current contracts, without trials and overdrafts."}
+        usable: {type: integer, format: uint64, minimum: 0, description: How many of them the pools can grant.}
+        units: {type: boolean, description: True if the numbers count units., x-go-type-skip-optional-pointer: true}
+        cause: {type: string, description: "The first thing to change: `no_pool` if no pool takes the product from this contract; `inactive`, `expired`, `cap` or `size` for that property of the pool; `supply` if a quota or other pools limit a following pool; or `fixed` if an operator has fixed the size or the expiry. Later versions may add other values."}
+        pool: {type: string, description: The pool that `cause` is about., x-go-type-skip-optional-pointer: true}
     Contract:
       type: object
       additionalProperties: false
@@ -9203,6 +9215,11 @@ components:
           type: array
           items: {$ref: "#/components/schemas/PoolLoss"}
           description: The capacity that pools would lose with this revision, for the pools that you may list. Only returned by the dry run of an import.
+          x-go-type-skip-optional-pointer: true
+        shortfalls:
+          type: array
+          items: {$ref: "#/components/schemas/Shortfall"}
+          description: The purchased seats that no pool can grant. Each product appears under only one of the customer's contracts. Only returned in the list of contracts, if you may list pools, and once an upgrade is finalised.
           x-go-type-skip-optional-pointer: true
         over_allocated: {type: boolean, description: "True if more named users or seats are allocated than the contract grants, in any area or product (rule C4)."}
         areas:
@@ -10989,6 +11006,11 @@ components:
         pools:
           type: array
           items: {$ref: "#/components/schemas/Pool"}
+        warnings:
+          type: array
+          items: {type: string}
+          description: Effects that may not be intended. Only returned by a move of seats.
+          x-go-type-skip-optional-pointer: true
         next: {type: string, description: The value of `after` for the next page. Omitted on the last page., x-go-type-skip-optional-pointer: true}
     PoolChange:
       type: object

@@ -86,7 +86,7 @@ func TestApplyPools(t *testing.T) {
 	}
 	rows := into[apiv1.AuditList](f.get("/v1/audit?pool=c&kind=put_pools")).Rows
 	for _, want := range []apiv1.AuditChange{
-		{Field: "pools.b.size", Before: "2", After: "1"}, {Field: "pools.c", After: "created"},
+		{Field: "pools.b.size", Before: "2", After: "1"}, {Field: "pools.c.size", After: "1"},
 	} {
 		if len(rows) != 2 || !slices.Contains(rows[1].Changes, want) {
 			t.Errorf("no %v in %+v", want, rows)

@@ -33,6 +33,7 @@ func (s *service) moveSeats(c *call) (*answer, error) {
 	var changed apiv1.PoolList
 	for _, item := range o.GetBulk().GetOutcomes() {
 		changed.Pools = append(changed.Pools, poolOf(item.GetPool().GetPool(), item.GetPool().GetUse()))
+		changed.Warnings = append(changed.Warnings, followWarnings(nil, item)...)
 	}
 	return ok(changed), nil
 }

@@ -15,6 +15,19 @@ func eventBody(state fsmpb.CustomerState, ms int64) *fsmpb.Body {
 	return customerBody(&fsmpb.ChangeCustomer{Customer: "a", State: uint32(state), EventMs: ms})
 }
 
+// goldenEvents covers a resumption that a suspension has overtaken. The entries are part of goldenLog; never change
+// them.
+func goldenEvents() []goldenEntry {
+	const name = "ProMyze customer"
+	suspend := &fsmpb.ChangeCustomer{Customer: name, State: uint32(contracts.Suspended)}
+	late := &fsmpb.ChangeCustomer{Customer: name, State: uint32(contracts.Active), EventMs: testEpoch.UnixMilli()}
+	return []goldenEntry{
+		{"change_group", 0, groupBody(&fsmpb.ChangeGroup{Customer: name, Group: "staff", Replace: true})},
+		{"change_customer", 0, customerBody(suspend)},
+		{"change_customer", 0, customerBody(late)},
+	}
+}
+
 // M8
 func TestSuspensionsInAnyOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {

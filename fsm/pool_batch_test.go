@@ -19,6 +19,19 @@ func poolsBody(puts ...*fsmpb.PutPool) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_PutPools{PutPools: &fsmpb.PutPools{Pools: puts}}}
 }
 
+// goldenBatches covers a refused and an accepted PutPools. The entries are part of goldenLog; never change them.
+func goldenBatches() []goldenEntry {
+	put := func(name, contract string) *fsmpb.PutPool {
+		return &fsmpb.PutPool{Create: true, Pool: &fsmpb.Pool{
+			Name: name, Contract: contract, Size: 1, Shared: true, Products: []*fsmpb.PoolProduct{{Name: "solver"}},
+		}}
+	}
+	return []goldenEntry{
+		{"put_pools", 0, poolsBody(put("east", "own:east"), put("west", "missing"))},
+		{"put_pools", 0, poolsBody(put("east", "own:east"), put("west", "south:may"))},
+	}
+}
+
 // applyPools changes or creates all pools of a random history in one command.
 func (m *mixedRun) applyPools(t *rapid.T) {
 	if m.own || m.lines != nil || !m.s.Follows(rules.PoolsChangeTogether) {
@@ -157,4 +170,18 @@ func TestPutPoolsBoundsItsOutcome(t *testing.T) {
 	}
 	r.refused(refusals.Invalid, poolsBody(emptied...))
 	r.must(poolsBody(emptied[:8]...))
+}
+
+// P10, P11
+func TestMoveSeatsOutOfAFollowingPool(t *testing.T) {
+	r := newReplica(t)
+	r.grantTwoProducts("one", 1, 5)
+	rest := cappedPool("rest", 0, 0, "one")
+	rest.Follow = new(true)
+	r.must(poolsBody(&fsmpb.PutPool{Pool: rest, Create: true},
+		&fsmpb.PutPool{Pool: cappedPool("team", 1, 1, "one"), Create: true}))
+	move := &fsmpb.MoveSeats{Product: "f", Moves: []*fsmpb.SeatMove{{From: "rest", To: "team", Seats: 1}}}
+	r.must(&fsmpb.Body{Kind: &fsmpb.Body_MoveSeats{MoveSeats: move}})
+	p, _ := r.s.PoolTable.Get("rest")
+	equal(t, "what is left", []uint64{p.PromiseIn("one", "f"), p.PromiseIn("one", "g")}, []uint64{3, 4})
 }

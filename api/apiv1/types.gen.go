@@ -1686,7 +1686,10 @@ type Contract struct {
 
 	// SeparateFrom If no instance can use this contract's named users yet, the contracts whose instances could if the vendor gave both the same `application`. Omitted in lists.
 	SeparateFrom []ContractName `json:"separate_from,omitempty"`
-	Start        time.Time      `json:"start"`
+
+	// Shortfalls The purchased seats that no pool can grant. Each product appears under only one of the customer's contracts. Only returned in the list of contracts, if you may list pools, and once an upgrade is finalised.
+	Shortfalls []Shortfall `json:"shortfalls,omitempty"`
+	Start      time.Time   `json:"start"`
 
 	// TrialDays For a trial, the number of days that it lasts from when the cluster first imported it.
 	TrialDays uint32 `json:"trial_days,omitempty"`
@@ -3831,6 +3834,9 @@ type PoolList struct {
 	// Next The value of `after` for the next page. Omitted on the last page.
 	Next  string `json:"next,omitempty"`
 	Pools []Pool `json:"pools"`
+
+	// Warnings Effects that may not be intended. Only returned by a move of seats.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // PoolLoss A pool that would lose capacity, or be left without a free seat, because of a change (rule P9). A pool that is changed itself is listed only if more seats are in use than it would have afterwards.
@@ -4737,6 +4743,27 @@ type ShareLine struct {
 // ShareList Example: {"shares":[]}
 type ShareList struct {
 	Shares []Share `json:"shares"`
+}
+
+// Shortfall A product of which a customer has bought more than all their pools together can grant.
+type Shortfall struct {
+	// Bought The seats in the customer's current contracts, without trials and overdrafts.
+	Bought uint64 `json:"bought"`
+
+	// Cause The first thing to change: `no_pool` if no pool takes the product from this contract; `inactive`, `expired`, `cap` or `size` for that property of the pool; `supply` if a quota or other pools limit a following pool; or `fixed` if an operator has fixed the size or the expiry. Later versions may add other values.
+	Cause string `json:"cause"`
+
+	// Pool The pool that `cause` is about.
+	Pool string `json:"pool,omitempty"`
+
+	// Product The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
+	Product Name `json:"product"`
+
+	// Units True if the numbers count units.
+	Units bool `json:"units,omitempty"`
+
+	// Usable How many of them the pools can grant.
+	Usable uint64 `json:"usable"`
 }
 
 // SignedPermit A signed offline permit, with the documents that are needed to verify it. docs/internals/formats.md describes the documents.

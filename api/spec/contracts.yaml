@@ -239,6 +239,23 @@ schemas:
       start: {type: string, format: date-time}
       expiry: {type: string, format: date-time}
 
+  Shortfall:
+    description: A product of which a customer has bought more than all their pools together can grant.
+    required: [product, bought, usable, cause]
+    properties:
+      product: Name
+      bought: {type: integer, format: uint64, minimum: 1,
+        description: "The seats in the customer's current contracts, without trials and overdrafts."}
+      usable: {type: integer, format: uint64, minimum: 0, description: How many of them the pools can grant.}
+      units: {type: boolean, description: True if the numbers count units.}
+      cause:
+        type: string
+        description: >-
+          The first thing to change: `no_pool` if no pool takes the product from this contract; `inactive`, `expired`,
+          `cap` or `size` for that property of the pool; `supply` if a quota or other pools limit a following pool; or
+          `fixed` if an operator has fixed the size or the expiry. Later versions may add other values.
+      pool: {type: string, description: The pool that `cause` is about.}
+
   Contract:
     description: A contract, with its current allocation and usage.
     required: [id, revision, customer, email, start, expiry, grace_days, ends, ended, over_allocated, areas, products, vendor_key, vendor_key_revoked]
@@ -287,6 +304,12 @@ schemas:
         description: >-
           The capacity that pools would lose with this revision, for the pools that you may list. Only returned by the
           dry run of an import.
+      shortfalls:
+        type: array
+        items: Shortfall
+        description: >-
+          The purchased seats that no pool can grant. Each product appears under only one of the customer's contracts.
+          Only returned in the list of contracts, if you may list pools, and once an upgrade is finalised.
       over_allocated:
         type: boolean
         description: >-

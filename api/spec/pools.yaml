@@ -1136,6 +1136,8 @@ schemas:
     required: [pools]
     properties:
       pools: {type: array, items: Pool}
+      warnings: {type: array, items: {type: string},
+        description: Effects that may not be intended. Only returned by a move of seats.}
       next: {type: string, description: "The value of `after` for the next page. Omitted on the last page."}
 
   PoolChange:

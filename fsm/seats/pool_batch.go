@@ -56,7 +56,10 @@ func (s *State) allOrNone(define func(*State, *poolBatch) *fsmpb.Refusal) (fsmpb
 	}
 	// The offers are recorded in the last pool's outcome, because readers of a bulk look only at its items.
 	s.ServeQueues()
-	s.Recorder.SwitchTo(whole)
+	// So are the effects on following pools, which come at the end of the command.
+	if len(s.FollowMarks) == 0 {
+		s.Recorder.SwitchTo(whole)
+	}
 	return &fsmpb.Outcome_Bulk{Bulk: &fsmpb.BulkDone{Outcomes: b.outcomes}}, nil
 }
 
@@ -75,15 +78,21 @@ func (s *State) PutPools(cmd *fsmpb.PutPools) (fsmpb.Result, *fsmpb.Refusal) {
 		}
 		seen[name] = true
 	}
-	// A pool with several contracts can do with the seats that the others leave.
+	// A pool that has several contracts, or follows them, can do with the seats that the others leave.
+	turn := func(put *fsmpb.PutPool) int {
+		if takesTheRest(put.Pool) {
+			return MaxMoreContracts + 1
+		}
+		return len(put.Pool.MoreContracts)
+	}
 	puts := slices.SortedFunc(slices.Values(cmd.Pools), func(a, b *fsmpb.PutPool) int {
-		return cmp.Or(
-			cmp.Compare(len(a.Pool.MoreContracts), len(b.Pool.MoreContracts)),
-			cmp.Compare(a.Pool.Name, b.Pool.Name),
-		)
+		return cmp.Or(turn(a)-turn(b), cmp.Compare(a.Pool.Name, b.Pool.Name))
 	})
 	return s.allOrNone(func(s *State, b *poolBatch) *fsmpb.Refusal { return s.defineTogether(b, puts) })
 }
+
+// takesTheRest reports whether a definition leaves its size to its contracts (rule P11).
+func takesTheRest(p *fsmpb.Pool) bool { return p.GetFollow() && p.Size == 0 }
 
 // defineTogether defines pools that may exchange seats in any direction. Until it is a pool's turn, a stand-in holds
 // only the seats that the pool is going to keep.
@@ -134,14 +143,15 @@ func (s *State) defineActive(o *fsmpb.Outcome, put *fsmpb.PutPool) (serve func()
 // pool. It must not release more, because definePool always lets a pool keep what it has (rule C4).
 func (t *Tables) standIn(put *fsmpb.PutPool) *Pool {
 	old, exists := t.PoolTable.Get(put.Pool.Name)
-	spec, err := NormalPool(put.Pool)
+	spec, err := NormalPool(t.withFollowedSize(put.Pool))
 	if !exists || err != nil || contracts.IsOwn(old.Contract) {
 		return old
 	}
 	next := &Pool{Pool: spec}
 	p := store.Edit(old)
 	p.Pool = store.Clone(old.Pool)
-	p.Shared = old.Shared || next.Shared
+	// As a shared pool, the stand-in promises nothing, but still counts against its site's quota.
+	p.Shared = old.Shared || next.Shared || takesTheRest(put.Pool)
 	if next.Site != old.Site {
 		p.Site = ""
 	}
@@ -149,16 +159,9 @@ func (t *Tables) standIn(put *fsmpb.PutPool) *Pool {
 	sameOrder := !p.Shared && slices.Equal(old.Contracts(), next.Contracts()) && !t.stockIsDue(old)
 	covered := map[string]uint64{}
 	for of, had := range old.allotments {
-		var wants uint64
-		switch product := next.Product(of.line); {
-		case !next.DrawsOn(of.contract):
-		case of.line == old.Stock.GetUnits(), next.countsUnitsOf(t.ContractNamed(of.contract), of.line):
-			wants = next.MaxInUse()
-		case product != nil:
-			wants = next.capOf(product)
-		}
-		keeps := min(had, contracts.Excess(wants, covered[of.line]))
-		p.Stock.Allotments = append(p.Stock.Allotments, &fsmpb.Allotment{Contract: of.contract, Line: of.line, N: keeps})
+		keeps := min(had, contracts.Excess(t.wantsOf(next, of), covered[of.line]))
+		kept := &fsmpb.Allotment{Contract: of.contract, Line: of.line, N: keeps}
+		p.Stock.Allotments = append(p.Stock.Allotments, kept)
 		if sameOrder && t.coversPromises(of) {
 			covered[of.line] += keeps
 		}
@@ -166,9 +169,21 @@ func (t *Tables) standIn(put *fsmpb.PutPool) *Pool {
 	return p
 }
 
-// countsUnitsOf reports whether a product of the pool is charged to a contract's line of units.
-func (p *Pool) countsUnitsOf(c *contracts.Contract, line string) bool {
-	return slices.ContainsFunc(p.Products, func(x *fsmpb.PoolProduct) bool { return c.Doc.Terms[x.Name].Uses == line })
+// wantsOf returns the most that a pool's definition can ask of a contract's line.
+func (t *Tables) wantsOf(p *Pool, of contractLine) (n uint64) {
+	if !p.DrawsOn(of.contract) {
+		return 0
+	}
+	for _, x := range p.Products {
+		// All products of a pool cost the same units, even those that this contract lacks (rule U2).
+		if t.ContractNamed(of.contract).Doc.Terms[x.Name].Uses == of.line {
+			return p.MaxInUse()
+		}
+		if x.Name == of.line {
+			n = p.capOf(x)
+		}
+	}
+	return n
 }
 
 // coversPromises reports whether a contract's line grants all that pools promise of it.

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/signed"
@@ -124,6 +125,9 @@ func (x *poolShift) definition(product string) (*fsmpb.Pool, *fsmpb.Refusal) {
 	case units != "":
 		return nil,
 			refusals.BadInput(fmt.Errorf("product: pool %s counts units of %s, so move units instead", x.Name, units))
+	case x.GetFollow() && !x.Shared:
+		// Its size is the sum of all its products.
+		has = lists.Sum(x.Contracts(), func(key string) uint64 { return x.PromiseIn(key, product) })
 	default:
 		has = min(has, cmp.Or(line.Cap, has))
 	}

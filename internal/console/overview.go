@@ -23,6 +23,8 @@ type survey struct {
 	*visit
 	// alarms are the cluster's faults, and blocked is what denies users now. due can wait.
 	alarms, blocked, due page
+	// unusable has the purchased seats that no pool can grant.
+	unusable page
 	// customers has the sections of a vendor who hosts some.
 	customers page
 	// pools are all that the visitor may list, and own are those that aren't a hosted customer's.
@@ -58,6 +60,7 @@ func overview(v *visit) (*page, error) {
 		return p, nil
 	}
 	s.tiles(p)
+	p.part("Purchased seats that nobody can use", &s.unusable)
 	v.recentUsage(p, s.pools)
 	p.part("Due soon", &s.due)
 	if s.hosting {

@@ -35,6 +35,7 @@ func (s *survey) checkContracts() error {
 			current = append(current, x)
 		}
 	}
+	s.checkShortfalls(a.Value)
 	s.blocked.few(&ended, false, "contracts", "/contracts")
 	s.noteContracts(&found, current...)
 	s.due.few(&found, a.Value.Next != "" && !s.hosting, "contracts", "/contracts")

@@ -37,6 +37,7 @@ func addContract(v *visit) (*form, error) {
 			x.Definition.Size, c.Products = size, nil
 		}
 		x.Definition = noun.WithContract(*x, *c)
+		x.Definition.Size = cmp.Or(size, x.Definition.Size)
 		return nil
 	}), nil
 }
@@ -70,7 +71,9 @@ func removeContract(v *visit) (*form, error) {
 // supplyEdits compares a pool's contracts and size with those that it has now, which the form's fields don't show.
 func supplyEdits(x *apiv1.Pool) func() []edit {
 	contracts := func() string { return strings.Join(noun.ContractsOf(x.Definition), ", ") }
-	size := func() string { return noun.Count(x.Definition.Size, noun.Measure(*x)) }
+	size := func() string {
+		return either(x.Definition.Size == 0, "follows the contracts", noun.Count(x.Definition.Size, noun.Measure(*x)))
+	}
 	oldContracts, oldSize := contracts(), size()
 	return func() []edit {
 		return []edit{{"Contracts", oldContracts, contracts()}, {"Size", oldSize, size()}}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/noun"
 )
@@ -24,6 +25,9 @@ type poolInputs struct {
 	// types product names into others.
 	products []*productInputs
 	others   []string
+	size     *field
+	// follow is the state of the box that lets the pool follow its contracts, and followed its first state.
+	follow, followed bool
 }
 
 type productInputs struct {
@@ -36,13 +40,21 @@ type productInputs struct {
 func (v *visit) poolFields(f *form, c *apiv1.Contract, d *apiv1.PoolDefinition) *poolInputs {
 	in := &poolInputs{visit: v, f: f, c: c, d: d}
 	in.chooseProducts()
-	in.field(noun.PoolDefinitionFields.Named("size"), d).
+	in.size = in.field(noun.PoolDefinitionFields.Named("size"), d).
 		about(apiv1.CodeContractExhausted, apiv1.CodeQuantityReached, apiv1.CodeShareExceeded)
+	// A new pool's form shows only the essentials at first.
+	isNew := d.Name == ""
+	if !isNew {
+		in.followField()
+	}
 	f.fold("Caps and borrowing per product")
 	for _, x := range in.products {
 		in.productFields(x)
 	}
 	f.fold("General")
+	if isNew {
+		in.followField()
+	}
 	for _, of := range noun.PoolDefinitionFields {
 		if of.Heading != "" && v.offers(&of) {
 			f.fold(of.Heading)
@@ -54,6 +66,18 @@ func (v *visit) poolFields(f *form, c *apiv1.Contract, d *apiv1.PoolDefinition) 
 	}
 	f.unfold()
 	return in
+}
+
+func (in *poolInputs) followField() {
+	if contracts.IsOwn(in.d.Contract) {
+		return
+	}
+	in.followed = noun.Follows(*in.d)
+	in.follow = in.followed
+	in.size.Required = false
+	in.f.tick("follow", noun.PoolDefinitionFields.Named("follow").Label, &in.follow).hint(either(in.followed,
+		"The pool grows and shrinks with what you buy. Changing its size or its products ends this.",
+		"The pool then grows and shrinks with what you buy, and licet ignores the size above."))
 }
 
 // field is visit.input, with choices in place of codes, and with texts that check themselves.
@@ -146,8 +170,14 @@ func (in *poolInputs) productFields(x *productInputs) {
 	}
 }
 
-// collect puts the chosen products into the definition.
+// collect puts the chosen products into the definition, and whether the pool follows its contracts (rule P11).
 func (in *poolInputs) collect() {
+	if in.follow != in.followed {
+		in.d.Follow = &in.follow
+	}
+	if in.follow && !in.followed {
+		in.d.Size = 0
+	}
 	in.d.Products = map[string]apiv1.PoolProduct{}
 	for _, name := range in.others {
 		in.d.Products[name] = apiv1.PoolProduct{}
@@ -163,7 +193,7 @@ func (in *poolInputs) collect() {
 // files do.
 func (in *poolInputs) contradictions() error {
 	in.collect()
-	all := timeContradictions(in.d)
+	all := append(timeContradictions(in.d), in.missingSize())
 	d, idle := in.d, in.d.IdleAfter != 0
 	for _, x := range in.products {
 		idle = idle || x.lent && x.IdleAfter != 0
@@ -182,6 +212,15 @@ func (in *poolInputs) contradictions() error {
 		all = append(all, wrong("idle_always", "This option needs an idle timeout. Enter one above."))
 	}
 	return errors.Join(all...)
+}
+
+// missingSize requires a size unless the pool follows its contracts.
+func (in *poolInputs) missingSize() error {
+	// A size that isn't a number already has its error.
+	if in.follow || in.d.Size != 0 || in.size.Error != "" {
+		return nil
+	}
+	return wrong("size", "Enter a size, or let the pool follow its contracts.")
 }
 
 func timeContradictions(d *apiv1.PoolDefinition) (all []error) {

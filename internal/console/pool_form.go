@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/rand"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/licet/licet/api/apiv1"
@@ -155,11 +156,33 @@ func (v *visit) replacing(f *form, x *apiv1.Pool, collect func() error) *form {
 		if err != nil {
 			return nil, beyondTerms(err, x.Definition)
 		}
-		return append(noun.Losses(a.Value.Losses), affected(a.Value, "The new rules would no longer allow")...), nil
+		excluded := affected(a.Value, "The new rules would no longer allow")
+		return slices.Concat(followEffects(x.Definition, a.Value), noun.Losses(a.Value.Losses), excluded), nil
 	}
 	f.do = func(ctx context.Context) (string, error) {
 		_, err := f.try(ctx)
 		return "Pool " + x.Definition.Name + " was updated.", err
 	}
 	return f
+}
+
+// followEffects returns the size that a pool gets by following its contracts, or the warning that it no longer does.
+func followEffects(sent apiv1.PoolDefinition, x apiv1.PoolChange) []string {
+	if d := x.Pool.Definition; sent.Size == 0 && noun.Follows(d) {
+		size := noun.Count(d.Size, noun.Measure(x.Pool))
+		return []string{"The pool will have " + size + " of " + noun.Some(sorted(d.Products)) + "."}
+	}
+	return withoutCommands(x.Warnings)
+}
+
+// withoutCommands drops the sentence with which a warning sends its reader to the command line.
+func withoutCommands(warnings []string) (list []string) {
+	for _, text := range warnings {
+		before, _, hasCommand := strings.Cut(text, "`")
+		if end := strings.LastIndex(before, ". "); hasCommand && end >= 0 {
+			text = before[:end+1]
+		}
+		list = append(list, text)
+	}
+	return list
 }

@@ -263,7 +263,7 @@ func moveSeats(v *visit) (*form, error) {
 		case err != nil:
 			return nil, err
 		}
-		return moved(x.name, moves, a.Value.Pools), nil
+		return append(moved(x.name, moves, a.Value.Pools), withoutCommands(a.Value.Warnings)...), nil
 	}
 	// With the form's id, a second click gets the first one's answer, and not a refusal.
 	f.try = func(dry context.Context) ([]string, error) {

@@ -54,6 +54,9 @@ var poolColumns = Table[pool]{
 	{"server queue", inDetails, "", ofWatch(func(x *apiv1.Watch) any {
 		return only(x.Queued > 0, Count(x.Queued, "request")+" waiting")
 	})},
+	{"follow", inDetails, "", func(x pool) any {
+		return only(Follows(x.Definition), "the size and the products follow the contracts")
+	}},
 	{"fixed", inDetails, "", func(x pool) any {
 		return only(Fixed(x.Definition), "only operators can change the size and the end date")
 	}},

@@ -133,6 +133,11 @@ func supplyWarnings(x apiv1.Pool, now time.Time) (list []Warning) {
 func WithContract(x apiv1.Pool, c apiv1.Contract) apiv1.PoolDefinition {
 	d := x.Definition
 	d.MoreContracts, d.Products = append(slices.Clone(d.MoreContracts), c.ID), maps.Clone(d.Products)
+	if Follows(d) {
+		// A size would end following (rule P11).
+		d.Size = 0
+		return d
+	}
 	if x.Ends != nil && !c.Start.Before(*x.Ends) {
 		return d
 	}

@@ -25,6 +25,8 @@ type Format[T any] struct {
 	NoBlanks bool
 	// Defaults has the values of the fields that a file leaves out. It must have no lists or maps.
 	Defaults T
+	// Waives reports whether a file may leave out a required field, given its other fields. It may be nil.
+	Waives func(file *T, field string) bool
 	// Validate may find more, each on a line that begins with the path of its field and a colon.
 	Validate func(*T) error
 }
@@ -37,6 +39,7 @@ type Format[T any] struct {
 // tag says never.
 func (format Format[T]) Read(name string, text []byte) (*T, error) {
 	f, into := &reading{name: name, noBlanks: format.NoBlanks, lines: map[string]int{}, missing: map[string]bool{}}, new(format.Defaults)
+	f.waives = func(field string) bool { return format.Waives != nil && format.Waives(into, field) }
 	switch root, fault := yamlfile.Parse(text); {
 	case fault != nil:
 		f.fault(fault.Line, "%s", fault.Text)
@@ -60,6 +63,7 @@ func (format Format[T]) Read(name string, text []byte) (*T, error) {
 type reading struct {
 	name     string
 	noBlanks bool
+	waives   func(field string) bool
 	// lines tells where a field stands, and missing whether it is missing, by its path.
 	lines   map[string]int
 	missing map[string]bool

@@ -43,7 +43,8 @@ func (f *reading) object(pairs []yamlfile.Pair, path string, into reflect.Value,
 		}
 	})
 	for _, x := range members {
-		if _, there := f.lines[prefix+x.name]; !there && !slices.Contains(x.options, "omitempty") {
+		_, there := f.lines[prefix+x.name]
+		if !there && !slices.Contains(x.options, "omitempty") && !f.waives(prefix+x.name) {
 			f.missing[prefix+x.name] = true
 			f.fault(f.lines[path], "%.80s: the value is missing", prefix+x.name)
 		}

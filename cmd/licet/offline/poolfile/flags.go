@@ -18,7 +18,9 @@ import (
 const Topic = "pool-flags"
 
 // commonFields have their flags in the help of the commands.
-var commonFields = []string{"contract", "size", "valid_until", "note", "queue_limit", "ride_out", "idle_after"}
+var commonFields = []string{
+	"contract", "size", "follow", "valid_until", "note", "queue_limit", "ride_out", "idle_after",
+}
 
 // Flags are those that FromFlags reads.
 func Flags() []cli.Flag {
@@ -52,7 +54,22 @@ func FromFlags(s *command.Session, d *apiv1.PoolDefinition) error {
 
 // FromSettingFlags is FromFlags without the access rules, which need the pool's products.
 func FromSettingFlags(s *command.Session, d *apiv1.PoolDefinition) error {
-	return cmp.Or(s.ReadFields(noun.PoolDefinitionFields, d), flagLimit(s, d), flagProducts(s, d))
+	return cmp.Or(s.ReadFields(noun.PoolDefinitionFields, d), flagLimit(s, d), flagProducts(s, d), flagFollow(s, d))
+}
+
+// flagFollow leaves the size to the contracts (rule P11).
+func flagFollow(s *command.Session, d *apiv1.PoolDefinition) error {
+	if !s.Bool("follow") {
+		return nil
+	}
+	for _, flag := range []string{"size", "resources", "remove-product", "replace-products"} {
+		if s.IsSet(flag) {
+			return s.Usagef("--follow takes the size and the products from the contracts; "+
+				"omit either --follow or --%s", flag)
+		}
+	}
+	d.Size = 0
+	return nil
 }
 
 // flagProducts adds and removes products. One that the pool has already keeps its rules.

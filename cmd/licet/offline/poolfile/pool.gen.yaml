@@ -34,6 +34,7 @@ restriction:                    # who may use the pool (or a product); e-mail ru
 #  - {name: students, seats: 2, product: cad, groups: [students]}
 #login_domain: acme.example     # treat the login ann as the same user as ann@acme.example
 #trust_caller_groups: true      # trust groups sent by clients (default: only from `licet group`, tokens and sign-in)
+#follow: true                   # the size, contracts and products follow what you have bought
 #fixed: true                    # only operators may change the pool's size and expiry, or delete it
 # A duration has a unit, such as 90s, 30m, 4h or 7d. A number without a unit means seconds.
 ttl_min: 30s                    # minimum, maximum and default lease time (how long a lease lasts without a renewal)

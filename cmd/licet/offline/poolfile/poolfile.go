@@ -18,7 +18,10 @@ var exampleFile string
 var Example = exampleFile[strings.IndexByte(exampleFile, '\n')+1:]
 
 // Format reads the file of a pool.
-var Format = command.Format[apiv1.PoolDefinition]{What: "a pool", Fields: noun.PoolDefinitionFields}
+var Format = command.Format[apiv1.PoolDefinition]{
+	What: "a pool", Fields: noun.PoolDefinitionFields,
+	Waives: func(d *apiv1.PoolDefinition, field string) bool { return field == "size" && noun.Follows(*d) },
+}
 
 // Read reads a pool's file. The fields that it leaves out get the values of defaults.
 func Read(s *command.Session, name string, defaults apiv1.PoolDefinition) (*apiv1.PoolDefinition, error) {

@@ -42,6 +42,7 @@ func Doctor() *cli.Command {
 			"              a network partition; in JSON and in a pipe, the name of this check is cuts\n" +
 			"  gossip      warns if a node can't reach another node's gossip port over TCP or UDP\n" +
 			"  contracts   warns if a contract's vendor key was revoked, or the vendor's programs reject its seats\n" +
+			"  seats       warns about purchased seats that no pool can grant\n" +
 			"  tokens      warns if an API token expires within 30 days and is past half of its lifetime\n" +
 			"  names       warns if a person exists twice in an instance, or a pool includes and excludes a user\n" +
 			"  pools       warns if a pool will soon shrink, can't use a contract's seats, has a limit that is too\n" +

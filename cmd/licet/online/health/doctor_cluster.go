@@ -90,6 +90,29 @@ func (d *doctor) examineContracts(c *client.Client) {
 					"it, so the vendor's programs reject its seats", x.ID, x.ClusterKey)
 		}
 	}
+	d.examineShortfalls(all.Value.Contracts)
+}
+
+// examineShortfalls reports purchased seats that no pool can grant. It never fails, because a size may be deliberate.
+func (d *doctor) examineShortfalls(list []apiv1.Contract) {
+	var fixed []string
+	for _, c := range list {
+		for _, x := range c.Shortfalls {
+			switch w := noun.Shortfall(c, x); {
+			case noun.AsSold(x):
+				fixed = append(fixed, x.Pool)
+			case c.CustomerID != "":
+				d.warn("seats", w.Next, "customer %s: %s", c.Customer, w.What)
+			default:
+				d.warn("seats", w.Next, "%s", w.What)
+			}
+		}
+	}
+	if fixed != nil {
+		slices.Sort(fixed)
+		d.ok("seats", "an operator has fixed these pools at less than their contracts grant: %s",
+			noun.Some(slices.Compact(fixed)))
+	}
 }
 
 // setbackAge is how long the doctor warns after a cluster has gone back to an earlier state. By then, the leases that

@@ -76,8 +76,22 @@ func poolApply(s *command.Session) error {
 		} else if client.CodeOf(err) != apiv1.CodePoolNotFound {
 			return x.blame(err)
 		}
+		x.leaveSizeToContracts(s)
 	}
 	return applySteps(s, c, steps)
+}
+
+// leaveSizeToContracts ignores the size in a following pool's file, which may be older than the last purchase (rule
+// P11). The size of a fixed pool is what the vendor has sold, so it counts.
+func (x *step) leaveSizeToContracts(s *command.Session) {
+	if !noun.Follows(x.wanted) || noun.Fixed(x.wanted) || x.wanted.Size == 0 {
+		return
+	}
+	if x.current == nil || !noun.Follows(x.current.Definition) || x.current.Definition.Size != x.wanted.Size {
+		s.Note("%s: licet ignores `size: %d`, because pool %s follows its contracts. To set the size, "+
+			"write `follow: false`", x.file, x.wanted.Size, x.wanted.Name)
+	}
+	x.wanted.Size = 0
 }
 
 // poolFiles replaces directories by their files.
@@ -144,7 +158,9 @@ func applySteps(s *command.Session, c *client.Client, steps []*step) error {
 		noteUnknownGroups(s, c, cmp.Or(x.current, new(apiv1.Pool)).Definition, x.wanted)
 	}
 	slices.SortStableFunc(steps, func(a, b *step) int { return cmp.Compare(a.turn(), b.turn()) })
-	changing := slices.DeleteFunc(slices.Clone(steps), func(x *step) bool { return x.result == nil && x.waits == nil })
+	changing := slices.DeleteFunc(slices.Clone(steps), func(x *step) bool {
+		return !x.changes() && !slices.ContainsFunc(steps, x.dependsOn)
+	})
 	if len(changing) == 0 || len(changing) == 1 && changing[0].current != nil {
 		// At most one write is needed anyway.
 		return applyInTurn(s, c, steps)
@@ -162,6 +178,22 @@ func applySteps(s *command.Session, c *client.Client, steps []*step) error {
 			"the earlier ones stay changed", reason)
 	}
 	return applyInTurn(s, c, steps)
+}
+
+func (x *step) changes() bool { return x.result != nil || x.waits != nil }
+
+// dependsOn reports whether x is a following pool that is allocated the seats which another step leaves.
+func (x *step) dependsOn(other *step) bool {
+	if x.wanted.Size != 0 || x.wanted.Shared || x.current == nil || !other.changes() {
+		return false
+	}
+	theirs := noun.ContractsOf(other.wanted)
+	if other.current != nil {
+		theirs = append(theirs, noun.ContractsOf(other.current.Definition)...)
+	}
+	return slices.ContainsFunc(noun.ContractsOf(x.current.Definition), func(own string) bool {
+		return slices.ContainsFunc(theirs, func(name string) bool { return noun.SiblingOf(own, name) == own })
+	})
 }
 
 var errTooManyPools = fmt.Errorf("more than %d pools change", plain.MaxPoolsAtOnce)
@@ -193,6 +225,9 @@ func applyTogether(s *command.Session, c *client.Client, steps []*step) ([]apiv1
 	for i, x := range steps {
 		x.result = &client.Answer[apiv1.PoolChange]{Value: a.Value.Pools[i]}
 		x.waits = nil
+		if x.current != nil && poolChanges(x.current.Definition, x.result.Value.Pool.Definition) == nil {
+			x.result = nil
+		}
 	}
 	return a.Value.Losses, nil
 }
@@ -242,7 +277,7 @@ func applyInTurn(s *command.Session, c *client.Client, steps []*step) error {
 		return printSteps(s, steps)
 	}
 	for i, x := range steps {
-		if x.result == nil && x.waits == nil {
+		if !x.changes() {
 			continue
 		}
 		var err error
@@ -259,7 +294,7 @@ func (x *step) turn() int {
 	switch {
 	case x.waits != nil:
 		return 2
-	case x.current != nil && x.wanted.Size < x.current.Definition.Size:
+	case x.current != nil && x.wanted.Size != 0 && x.wanted.Size < x.current.Definition.Size:
 		return 0
 	}
 	return 1
@@ -340,8 +375,9 @@ type applied struct {
 	Pool string `json:"pool"`
 	File string `json:"file"`
 	// Action is create, update or none.
-	Action  string        `json:"action"`
-	Changes []noun.Change `json:"changes,omitempty"`
+	Action   string        `json:"action"`
+	Changes  []noun.Change `json:"changes,omitempty"`
+	Warnings []string      `json:"warnings,omitempty"`
 }
 
 func printSteps(s *command.Session, steps []*step, losses ...apiv1.PoolLoss) (err error) {
@@ -357,6 +393,7 @@ func printSteps(s *command.Session, steps []*step, losses ...apiv1.PoolLoss) (er
 			one.Action = "update"
 		case x.result != nil:
 			one.Action, one.Changes = "update", update{x.result, x.current.Definition}.changes()
+			one.Warnings = x.result.Value.Warnings
 		}
 		list = append(list, one)
 	}

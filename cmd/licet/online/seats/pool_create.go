@@ -37,7 +37,7 @@ func createVerb() *cli.Command {
 		Run:   poolCreate,
 		New:   true,
 		About: "For a vendor's seats, pass --size and --product. licet finds the contract itself if only one\n" +
-			"contract grants the product.\n" +
+			"contract grants the product. With --follow instead of --size, the pool gets all that you buy.\n" +
 			"For shared resources, pass only --resources. The product then has the same name as the pool.\n\n" +
 			"The pool is active immediately, and up to 1,000 requests can wait in its queue. If the cluster\n" +
 			"has several sites, programs keep their seats through a network partition of up to four hours.\n" +
@@ -78,7 +78,7 @@ func poolCreate(s *command.Session) error {
 		if err := readResources(s, &wanted); err != nil {
 			return err
 		}
-	} else if !s.IsSet("size") {
+	} else if !s.IsSet("size") && !s.Bool("follow") {
 		return command.Usagef(resourcesHint(name),
 			"%s: --size is missing; it sets how many seats can be in use at once", s.Name())
 	}
@@ -213,7 +213,7 @@ func createInactive(s *command.Session) (err error) {
 	if err := poolfile.FromFlags(s, d); err != nil {
 		return err
 	}
-	if d.Name == "" || d.Contract == "" || d.Size == 0 || len(d.Products) == 0 {
+	if d.Name == "" || d.Contract == "" || d.Size == 0 && !noun.Follows(*d) || len(d.Products) == 0 {
 		return s.Usagef("--name needs --contract, --size and --product; `licet pool create NAME` can look some of them up")
 	}
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {

@@ -14,6 +14,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/offline/poolfile"
+	"github.com/licet/licet/internal/noun"
 )
 
 const editHeader = `# Save this file and close the editor to update the pool. Deleting a line removes the rule or restores the default.
@@ -95,6 +96,13 @@ func applyDraft(s *command.Session, c *client.Client, file string, opened *apiv1
 	if name := opened.Definition.Name; steps[0].wanted.Name != name {
 		return s.Usagef("pool %s can't be renamed, so nothing was changed", name)
 	}
-	steps[0].current = opened
+	x := steps[0]
+	x.current = opened
+	if noun.Follows(opened.Definition) {
+		// The draft can't be outdated, so a changed size or a deleted line is meant to end following.
+		x.wanted.Follow = new(noun.Follows(x.wanted))
+	} else {
+		x.leaveSizeToContracts(s)
+	}
 	return applySteps(s, c, steps)
 }

@@ -49,5 +49,6 @@ func moveSeats(s *command.Session) error {
 			rows = append(rows, []string{x.Definition.Name, product, noun.Amount(x, size), noun.Number(used), noun.Number(x.Use.Waiting)})
 		}
 		p.Table([]string{"POOL", "PRODUCT", "HAS|CAPACITY", "USED", "WAITING"}, rows)
+		showWarnings(p, changed.Warnings)
 	})
 }

@@ -77,6 +77,7 @@ func showEffects(p *command.Page, x apiv1.PoolChange) {
 	if p.DryRun && !x.Deleted {
 		verb = "would not be granted again"
 	}
+	showWarnings(p, x.Warnings)
 	showDropped(p, x)
 	if x.LeasesTotal > 0 {
 		p.Paragraph("%s %s: %s", noun.Count(x.LeasesTotal, "lease"), verb, numbers(x.Leases))
@@ -102,6 +103,12 @@ func showEffects(p *command.Page, x apiv1.PoolChange) {
 	if x.Deleted && x.LeasesTotal > 0 && noun.HasOwnSeats(x.Pool) {
 		p.Line("You can reuse the pool's name once its jobs have stopped; "+
 			"`licet lease list --pool %s` shows the jobs that are still running.", x.Pool.Definition.Name)
+	}
+}
+
+func showWarnings(p *command.Page, warnings []string) {
+	for _, text := range warnings {
+		p.Paragraph("Warning: %s", command.Clean(text))
 	}
 }
 

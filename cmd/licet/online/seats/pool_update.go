@@ -111,6 +111,7 @@ func (u update) changes() []noun.Change { return poolChanges(u.before, u.Value.P
 // poolChanges compares two definitions. It spells out the fields whose absence has a meaning.
 func poolChanges(before, after apiv1.PoolDefinition) []noun.Change {
 	for _, d := range []*apiv1.PoolDefinition{&before, &after} {
+		d.Follow = new(noun.Follows(*d))
 		d.Fixed = new(noun.Fixed(*d))
 		d.TrustCallerGroups = new(noun.TrustsCaller(*d))
 	}

@@ -1,0 +1,40 @@
+package api
+
+import (
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/accounts"
+	"github.com/licet/licet/fsm/pooling"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/rules"
+)
+
+// shortfallsOf returns the seats that no pool can grant to the customers of some contracts, by the contract's key.
+func shortfallsOf(v *fsm.View, p roles.Principal, list []accounts.ContractStatus) map[string][]apiv1.Shortfall {
+	// The usual remedy is a following pool, which would prevent the rollback of an upgrade.
+	if p.WhyNot(roles.MayList) != "" || p.Scope.Site != "" || !v.Follows(rules.PoolsFollowContracts) {
+		return nil
+	}
+	found := map[string][]apiv1.Shortfall{}
+	seen := map[string]bool{}
+	for _, c := range list {
+		if seen[c.Customer()] {
+			continue
+		}
+		seen[c.Customer()] = true
+		for _, x := range pooling.Shortfalls(&v.Tables, c.Customer()) {
+			obstacle := pooling.ObstacleOf(&v.Tables, x)
+			out := apiv1.Shortfall{
+				Product: x.Product, Bought: x.Bought, Usable: x.Usable, Cause: obstacle.Cause,
+				Units: v.ContractNamed(obstacle.Contract).Doc.Terms[x.Product].Uses != "",
+			}
+			if obstacle.Pool != nil {
+				out.Pool = obstacle.Pool.Name
+			}
+			if out.Pool == "" || v.CoversPool(p, out.Pool) {
+				found[obstacle.Contract] = append(found[obstacle.Contract], out)
+			}
+		}
+	}
+	return found
+}

@@ -1,0 +1,63 @@
+package pooling
+
+import (
+	"slices"
+
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/seats"
+)
+
+// Obstacle is the first thing to change about a Shortfall.
+type Obstacle struct {
+	// Cause is one of causes.
+	Cause    string
+	Contract string
+	// Pool is nil if no pool takes the product from the contract.
+	Pool *seats.Pool
+}
+
+// causes is ordered by how likely each one is an oversight. "fixed" is what the vendor has sold (rule M5).
+var causes = []string{"no_pool", "inactive", "cap", "size", "expired", "supply", "fixed"}
+
+// ObstacleOf explains a result of Shortfalls.
+func ObstacleOf(t *seats.Tables, x Shortfall) Obstacle {
+	var all, certain []Obstacle
+	for _, key := range x.Contracts {
+		alone := shortfallOf(t, []*contracts.Contract{t.ContractNamed(key)}, x.Product, t.Now.WallMs)
+		if len(alone.Pools) == 0 {
+			return Obstacle{Cause: "no_pool", Contract: key}
+		}
+		fixed := slices.ContainsFunc(t.ContractPools(key), (*seats.Pool).GetFixed)
+		for _, p := range alone.Pools {
+			found := Obstacle{causeIn(t, p, x.Product, fixed), key, p}
+			all = append(all, found)
+			// A pool can have room for each of its contracts, but not for all of them.
+			if alone.Usable < alone.Bought || len(p.MoreContracts) > 0 {
+				certain = append(certain, found)
+			}
+		}
+	}
+	if certain == nil {
+		certain = all
+	}
+	return slices.MinFunc(certain, func(a, b Obstacle) int {
+		return slices.Index(causes, a.Cause) - slices.Index(causes, b.Cause)
+	})
+}
+
+// causeIn says why a pool grants no more of a product. fixed says that only operators may enlarge or extend it.
+func causeIn(t *seats.Tables, p *seats.Pool, product string, fixed bool) string {
+	switch expired := t.PoolHasEnded(p); {
+	case !expired && !p.Active:
+		return "inactive"
+	case !expired && roomIn(p, product, false) < p.Size:
+		return "cap"
+	case fixed:
+		return "fixed"
+	case expired:
+		return "expired"
+	case p.GetFollow():
+		return "supply"
+	}
+	return "size"
+}
