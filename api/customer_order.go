@@ -126,7 +126,23 @@ func (o *order) loading() *fsmpb.Body {
 }
 
 // loadContract is a step of a repeated request, too, so that the audit trail shows who got the secrets again.
-func (o *order) loadContract() error { return o.try(o.call.requestKey, o.loading()) }
+func (o *order) loadContract() error { return o.loadAs(o.call.requestKey) }
+
+// loadAs loads the contract with a request id. If a refund has overtaken a customer's first order, that order still
+// sets the customer up, because their further orders depend on it.
+func (o *order) loadAs(requestKey string) error {
+	err := o.try(requestKey, o.loading())
+	if err == nil || problemOf(err).code != apiv1.CodeRevisionStale {
+		return err
+	}
+	if o.record() == nil && o.inForce().Order != nil && !o.hasEnded() {
+		return nil
+	}
+	stale := problemOf(err)
+	stale.next = "A later order has replaced this one, so don't send it again. " +
+		"If the customer never got their tokens, create new ones with `licet token create --customer`."
+	return stale
+}
 
 func (o *order) deliver() error {
 	if o.load.Order == nil {
@@ -197,7 +213,7 @@ func (o *order) claimName() error {
 			"There is no customer %q yet.", o.customer)
 	case !known:
 		// Of two buyers who come at the same time, only one can use this request id.
-		return o.try(hashedKey(o.customer), o.loading())
+		return o.loadAs(hashedKey(o.customer))
 	case o.existing, o.inForce() != nil && (hosted || contracts == 1), o.madeCustomer():
 		return nil
 	}
@@ -307,7 +323,7 @@ func (o *order) createdToken(command *fsmpb.CreateToken) (out *apiv1.Token, err 
 // place commits the order.
 func (o *order) place() error {
 	err := o.commit()
-	claimed := o.steps[0].requestKey == hashedKey(o.customer)
+	claimed := len(o.steps) > 0 && o.steps[0].requestKey == hashedKey(o.customer)
 	if err != nil && claimed && problemOf(err).code == apiv1.CodeIdempotencyMismatch {
 		return o.nameTaken()
 	}

@@ -152,8 +152,10 @@ func TestRefundOvertakesTheFirstOrder(t *testing.T) {
 		t.Errorf("want a warning and no sign-in, got %+v", x)
 	}
 	late := shopOrder{Document: purchase(t, "gone", 1, "Bolt", 5)}
+	_, desktops := f.people(f.onboard(late))
+	desktops.wantSeats(0)
 	f.send("POST", "/v1/customers", late).refused(apiv1.CodeRevisionStale)
-	_, desktops := f.hostBolt(2)
+	f.boltBuys("bolt", 1, 2)
 	desktops.wantSeats(2)
 }
 
