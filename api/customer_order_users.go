@@ -3,8 +3,11 @@ package api
 import (
 	"fmt"
 	"slices"
+	"time"
 
+	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/noun"
 )
 
@@ -30,17 +33,27 @@ func (o *order) userWarnings() (list []string) {
 			"sign revisions that set application.", c.Key(), noun.Some(others))
 	}
 	for _, first := range group {
-		if first.Binding == "" || first.EndsMs() >= c.EndsMs() || len(o.state.Instances(first.Key(), 0, 1)) == 0 {
+		end := bindingEnd(first)
+		if first.Binding == "" || !end.Before(c.Ends()) || len(o.state.Instances(first.Key(), 0, 1)) == 0 {
 			continue
 		}
 		if c.Binding == "" {
 			warn("Contract %s isn't bound to this cluster, so an application that verifies your key can't use it "+
-				"once %s has ended. Sign it again with cluster_key.", c.Key(), first.Key())
+				"after %s. Sign it again with cluster_key.", c.Key(), noun.LastDay(end))
 			continue
 		}
-		warn("An application that verifies your key with the client of licet 0.5.0 or earlier works only until %s, "+
-			"when contract %s ends. Update the application, or extend that contract with 0 users and no trial_days.",
-			noun.LastDay(first.Ends()), first.Key())
+		warn("An application that verifies your key with the client of licet 0.5.0 or earlier works only until %s. "+
+			"Update the application, or extend contract %s with 0 users and no trial_days.",
+			noun.LastDay(end), first.Key())
 	}
 	return list
+}
+
+// bindingEnd returns until when a contract's binding is valid. A trial's binding has the signed expiry, which can be
+// after the trial's last day.
+func bindingEnd(c *contracts.Contract) time.Time {
+	if doc, err := signed.ReadContract(c.Document); err == nil && doc.Ends().After(c.Ends()) {
+		return doc.Ends()
+	}
+	return c.Ends()
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/notify"
+	"github.com/licet/licet/internal/noun"
 )
 
 func fortnightTrial(c *signed.Contract) { c.TrialDays, c.GraceDays = 14, 0 }
@@ -51,7 +52,7 @@ const threeUsers = "name,area\nann,primary\nbob,primary\ncid,primary\n"
 func TestApplicationOutlivesItsTrial(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := &portal{fixture: newFixture(t)}
-		p.orderUsers("trial", 1, 3, fortnightTrial)
+		p.orderUsers("trial", 1, 3, fortnightTrial, expiringIn(15))
 		key := into[apiv1.Instance](p.create("trial", "portal", 3).want(201)).Key
 		p.do(request{method: "POST", path: "/v1/instances/1/imports", body: threeUsers}).want(200)
 		vendor, badKey := signed.EncodePublicKey(public(vendorKey))
@@ -80,13 +81,14 @@ func TestApplicationOutlivesItsTrial(t *testing.T) {
 		p.daysPass(13)
 		logIn("cid", nil)
 		warnings := p.orderUsers("paid", 1, 2)
-		if !strings.Contains(warnings, "add up with those of trial") || !strings.Contains(warnings, "0.5.0") {
+		until := "0.5.0 or earlier works only until " + noun.LastDay(epoch.AddDate(0, 0, 15))
+		if !strings.Contains(warnings, "add up with those of trial") || !strings.Contains(warnings, until) {
 			t.Errorf("the order warns: %s", warnings)
 		}
 		p.wantInstances("3/5")
 		logIn("cid", nil)
 
-		p.daysPass(2)
+		p.daysPass(3)
 		p.silent.Store(true)
 		logIn("ann", nil)
 		p.silent.Store(false)

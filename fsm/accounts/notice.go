@@ -10,10 +10,11 @@ import (
 func (s *State) Notify(n *notices.Notice) {
 	aboutEnd := n.Kind == notices.ContractExpires || n.Kind == notices.GraceBegun || n.Kind == notices.ContractOver
 	if aboutEnd {
-		var replaced bool
-		if n.Size, replaced = s.UsersAfter(n.Contract); replaced {
+		users, replaced := s.UsersAfter(n.Contract)
+		if replaced {
 			return
 		}
+		n.Size = users
 	}
 	s.notices().AddNotice(n)
 	if n.Kind == notices.AreaOver && s.concernsOperators(n) {
