@@ -137,9 +137,7 @@ func (x speller) write(body *fsmpb.Body) {
 	case *fsmpb.Body_ResizeInstance:
 		x.allocation("", k.ResizeInstance.Serial, k.ResizeInstance.Allocation)
 	case *fsmpb.Body_PutPool, *fsmpb.Body_PutPools:
-		for _, put := range poolsPutBy(body) {
-			x.pool(put.Pool)
-		}
+		x.pools(poolsPutBy(body))
 	case *fsmpb.Body_ChangeGroup:
 		x.members(k.ChangeGroup.Add)
 		x.members(k.ChangeGroup.Remove)
@@ -308,6 +306,12 @@ func spell(v *fsm.View, body *fsmpb.Body) {
 		p.Follow = nil
 	}
 	forState(v).write(body)
+}
+
+func (x speller) pools(puts []*fsmpb.PutPool) {
+	for _, put := range puts {
+		x.pool(put.Pool)
+	}
 }
 
 func (x speller) members(m *fsmpb.Members) {
