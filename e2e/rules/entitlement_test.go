@@ -298,13 +298,14 @@ func (h *hosting) addUsers(orders int) {
 		return
 	}
 	active, others := h.logIn(serial)
-	if granted == 0 {
+	switch {
+	case granted > 0:
+		h.checkKeptUsers(len(active), len(active)+len(others), orders, grant)
+		h.users = grant
+		h.removeUsers(serial, others)
+	case !slices.ContainsFunc(h.bought.valid(h.clock.now()), h.everHadUsers):
 		h.wantUsable("the users without a contract", len(active), 0, 0, nil)
-		return
 	}
-	h.checkKeptUsers(len(active), len(active)+len(others), orders, grant)
-	h.users = grant
-	h.removeUsers(serial, others)
 	want := max(len(active), granted)
 	var denial error
 	for n := 0; n <= granted && denial == nil; n++ {
@@ -315,7 +316,12 @@ func (h *hosting) addUsers(orders int) {
 	}
 	active, _ = h.logIn(serial)
 	h.wantUsable(namedUsers, len(active), want, want, denial)
-	h.removeUsers(serial, active[granted-h.random.IntN(2):])
+	h.removeUsers(serial, active[max(0, granted-h.random.IntN(2)):])
+}
+
+// everHadUsers reports whether any revision of a contract has named users. Dropping them is only a reduction (C4).
+func (h *hosting) everHadUsers(c *signed.Contract) bool {
+	return slices.ContainsFunc(h.bought[c.ID], func(x *signed.Contract) bool { return len(x.Users) > 0 })
 }
 
 // checkKeptUsers checks how many of the existing users can still log in. A reduction blocks nobody (C4), but those
@@ -329,8 +335,8 @@ func (h *hosting) checkKeptUsers(active, all, orders int, grant userGrant) {
 		most = least
 	}
 	if h.users.trial > 0 && orders > 1 {
-		// Users for whom the first order had no license wait for the next sync, even if a second order follows.
-		least = min(least, 1)
+		// The order that ends the trial decides who waits for the next sync, even if another order follows at once.
+		least, most = min(least, 1), all
 	}
 	h.wantUsable("the existing users", active, least, most, nil)
 }
