@@ -214,7 +214,7 @@ func (o *order) claimName() error {
 	case !known:
 		// Of two buyers who come at the same time, only one can use this request id.
 		return o.loadAs(hashedKey(o.customer))
-	case o.existing, o.inForce() != nil && (hosted || contracts == 1), o.madeCustomer():
+	case o.existing, o.inForce() != nil && (hosted || contracts == 1 || o.inForce().Order != nil), o.madeCustomer():
 		return nil
 	}
 	return o.nameTaken()

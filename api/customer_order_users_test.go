@@ -180,3 +180,22 @@ func TestExcessOverContractsThatAddUp(t *testing.T) {
 		t.Errorf("the notifications go to %v", told)
 	}
 }
+
+// A8, I10.
+func TestUsersAfterAFurtherPurchaseAndARefund(t *testing.T) {
+	f := newFixture(t)
+	f.orderUsers("app", 1, 3, fortnightTrial)
+	f.create("app", "portal", 3).want(201)
+	f.do(request{method: "POST", path: "/v1/instances/1/imports", body: threeUsers}).want(200)
+	f.orderUsers("app", 2, 1)
+	f.daysPass(1)
+	if warnings := f.orderUsers("app", 3, 2); !strings.Contains(warnings, "1 waiting user can now") {
+		t.Errorf("the order doesn't mention the waiting user: %s", warnings)
+	}
+	f.orderUsers("app", 4, 0)
+	v := f.node.view()
+	ann, _ := v.Account(1, "ann")
+	if got := v.LoginDenial(1, ann, v.Now.WallMs); got != signed.DeniedEnded {
+		t.Errorf("without any named users, a login comes to %q, want %q", got, signed.DeniedEnded)
+	}
+}

@@ -19,7 +19,7 @@ func (o *order) warnings() []string {
 		ended := fmt.Sprintf("Contract %s has ended, so it grants nothing.", c.Key())
 		return append(o.revisionWarnings(), ended)
 	}
-	return slices.Concat(o.revisionWarnings(), o.poolWarnings(), o.seatWarnings(), o.userWarnings())
+	return slices.Concat(o.revisionWarnings(), o.poolWarnings(), o.seatWarnings(), o.userWarnings(), o.waitingWarnings())
 }
 
 // revisionWarnings names the renewals that the order has cancelled (rule C3).
@@ -80,9 +80,8 @@ func (o *order) seatWarnings() (list []string) {
 	for _, x := range pooling.ShortfallsAt(&o.state.Tables, o.customer, start) {
 		// If nothing is usable, another warning has the reason.
 		if x.Usable > 0 && o.requested.Size == 0 && slices.Contains(x.Contracts, o.contract.Key()) {
-			names := converted(x.Pools, func(p *seats.Pool) string { return p.Name })
 			list = append(list, fmt.Sprintf("The pools of %s have room for only %d of the %d that were bought. "+
-				"To grant the rest, raise the size or the cap of %s.", x.Product, x.Usable, x.Bought, noun.Some(names)))
+				"`licet doctor` says what limits them.", x.Product, x.Usable, x.Bought))
 		}
 	}
 	return list

@@ -52,6 +52,7 @@ func TestPoolFollowsItsContracts(t *testing.T) {
 		f.wantPools("all 6" + star)
 		f.take("all", "cad", "ann", `,"count":5`).want(201)
 		f.take("all", "cad", "bob", "").want(409)
+		f.take("all", "cam", "bob", `,"borrow_days":1`).want(409)
 		f.take("all", "cam", "bob", "").want(201)
 		f.daysPass(200)
 		f.wantPools("all 4" + star)
@@ -195,4 +196,34 @@ func TestOrderWarnsOfACancelledRenewal(t *testing.T) {
 	if len(got) != 1 || !strings.Contains(got[0], "cancels revision 2") {
 		t.Errorf("the warnings are %q, want one about revision 2", got)
 	}
+}
+
+// P7, P11: buying and dropping products neither voids a reservation nor lets it block another product.
+func TestReservationStaysWithItsProduct(t *testing.T) {
+	f := newFixture(t)
+	admin, desktops := f.hostBolt(6)
+	admin.ask("PUT", "pools/bolt", `{"name":"bolt","contract":"bolt","size":6,"shared":true,
+		"products":{"cad":{"reservations":[{"name":"boss","seats":4,"users":["boss"]}]}}}`).want(200)
+	for i, x := range []struct {
+		bought     uint64
+		unreserved int
+	}{{6, 2}, {3, 0}, {0, 0}, {5, 1}} {
+		f.boltBuys("bolt", uint64(i+2), x.bought, withCam)
+		desktops.wantSeats(x.unreserved)
+		f.returned(f.take("bolt", "cam", "ann", "").want(201))
+	}
+	f.take("bolt", "cad", "boss", `,"count":5`).want(201)
+}
+
+// P11.
+func TestFollowingPoolTakesFreedSeats(t *testing.T) {
+	f := newFixture(t)
+	admin, _ := f.hostBolt(6)
+	admin.define("POST", "team", 2, "").want(201)
+	admin.define("PUT", "bolt", 0, `,"follow":true`).want(200)
+	f.wantPools("bolt 4, team 2")
+	admin.define("PUT", "team", 1, "").want(200)
+	f.wantPools("bolt 5, team 1")
+	admin.ask("DELETE", "pools/team", "").want(200)
+	f.wantPools("bolt 6")
 }

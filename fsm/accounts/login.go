@@ -7,6 +7,7 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
@@ -25,6 +26,9 @@ func (t *Tables) instanceDenial(serial uint64, nowMs int64) signed.Denial {
 		return signed.DeniedEnded
 	case now.Wall().Before(c.Doc.Start):
 		return signed.DeniedNotStarted
+	case c.Users.Sum() == 0 && t.Follows(rules.InstancesFollowContracts):
+		// A reduction blocks nobody, but a revision without any users is a refund (rule C4).
+		return signed.DeniedEnded
 	case t.StoppedCustomer(i.Contract) != nil:
 		return signed.DeniedSuspended
 	case i.ActivatedMs == 0:

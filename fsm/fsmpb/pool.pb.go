@@ -1553,7 +1553,9 @@ type PoolRecord struct {
 	// The groups that a customer's administrator has named, sorted. They never mean the cluster's (rule M3).
 	PrivateGroups []string `protobuf:"bytes,52,rep,name=private_groups,json=privateGroups,proto3" json:"private_groups,omitempty"`
 	// True while the size of a following pool includes seats that are in use, but no longer granted.
-	Oversized     bool `protobuf:"varint,53,opt,name=oversized,proto3" json:"oversized,omitempty"`
+	Oversized bool `protobuf:"varint,53,opt,name=oversized,proto3" json:"oversized,omitempty"`
+	// The size before the command. Only Outcome.followed has it.
+	FormerSize    uint64 `protobuf:"varint,54,opt,name=former_size,json=formerSize,proto3" json:"former_size,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1663,6 +1665,13 @@ func (x *PoolRecord) GetOversized() bool {
 		return x.Oversized
 	}
 	return false
+}
+
+func (x *PoolRecord) GetFormerSize() uint64 {
+	if x != nil {
+		return x.FormerSize
+	}
+	return 0
 }
 
 // FormerPoolRecord keeps the name of a deleted pool for its owner (rule M2).
@@ -2242,7 +2251,7 @@ const file_fsm_fsmpb_pool_proto_rawDesc = "" +
 	"\x04used\x18\x02 \x01(\x04R\x04used\x12\x18\n" +
 	"\aoffered\x18\x03 \x01(\x04R\aoffered\x12\x1a\n" +
 	"\bborrowed\x18\x04 \x01(\x04R\bborrowed\x12\x18\n" +
-	"\awaiting\x18\x05 \x01(\x04R\awaiting\"\xe4\x02\n" +
+	"\awaiting\x18\x05 \x01(\x04R\awaiting\"\x85\x03\n" +
 	"\n" +
 	"PoolRecord\x12&\n" +
 	"\x04pool\x18\x01 \x01(\v2\x12.licet.fsm.v1.PoolR\x04pool\x12\x16\n" +
@@ -2256,7 +2265,9 @@ const file_fsm_fsmpb_pool_proto_rawDesc = "" +
 	"\x05stock\x182 \x01(\v2\x13.licet.fsm.v1.StockR\x05stock\x12)\n" +
 	"\x05watch\x183 \x01(\v2\x13.licet.fsm.v1.WatchR\x05watch\x12%\n" +
 	"\x0eprivate_groups\x184 \x03(\tR\rprivateGroups\x12\x1c\n" +
-	"\toversized\x185 \x01(\bR\toversized\"\x80\x01\n" +
+	"\toversized\x185 \x01(\bR\toversized\x12\x1f\n" +
+	"\vformer_size\x186 \x01(\x04R\n" +
+	"formerSize\"\x80\x01\n" +
 	"\x10FormerPoolRecord\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bcustomer\x18\x02 \x01(\tR\bcustomer\x12\x12\n" +

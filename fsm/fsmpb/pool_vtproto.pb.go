@@ -1465,6 +1465,13 @@ func (m *PoolRecord) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.FormerSize != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.FormerSize))
+		i--
+		dAtA[i] = 0x3
+		i--
+		dAtA[i] = 0xb0
+	}
 	if m.Oversized {
 		i--
 		if m.Oversized {
@@ -2604,6 +2611,9 @@ func (m *PoolRecord) SizeVT() (n int) {
 	}
 	if m.Oversized {
 		n += 3
+	}
+	if m.FormerSize != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.FormerSize))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -6894,6 +6904,25 @@ func (m *PoolRecord) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Oversized = bool(v != 0)
+		case 54:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field FormerSize", wireType)
+			}
+			m.FormerSize = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.FormerSize |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

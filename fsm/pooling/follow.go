@@ -138,7 +138,7 @@ func (r *run) record(p *seats.Pool) {
 		return
 	}
 	known := func(x *fsmpb.PoolProduct) bool { return old.Product(x.Name) != nil }
-	r.Recorder.AddFollowed(&fsmpb.PoolRecord{Stock: p.Stock, Pool: &fsmpb.Pool{
+	r.Recorder.AddFollowed(&fsmpb.PoolRecord{FormerSize: old.Size, Stock: p.Stock, Pool: &fsmpb.Pool{
 		Name:          p.Name,
 		Size:          p.Size,
 		ValidUntilMs:  p.ValidUntilMs,

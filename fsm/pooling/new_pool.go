@@ -98,7 +98,7 @@ func withRulesOf(model *seats.Pool, products []string) *seats.Pool {
 	}
 	p.IdleAfter, p.IdleAlways = 0, false
 	for _, name := range products {
-		addProduct(p, name)
+		addProduct(p, name, seats.MaxCheckoutDays)
 	}
 	p.Limits = slices.DeleteFunc(p.Limits, func(l *fsmpb.Limit) bool {
 		return l.Product != "" && !slices.Contains(products, l.Product)

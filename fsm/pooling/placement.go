@@ -7,6 +7,7 @@ import (
 
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/seats"
 )
@@ -163,7 +164,7 @@ func (x *placement) isOpen(p *seats.Pool, product string) bool {
 // joined returns a pool with the contract and a product, or a refusal if they don't fit.
 func (x *placement) joined(p *seats.Pool, product string) (*seats.Pool, *fsmpb.Refusal) {
 	next := editable(p)
-	addProduct(next, product)
+	addProduct(next, product, x.borrowingDays(p))
 	if !p.DrawsOn(x.contract.Key()) {
 		next.MoreContracts = append(next.MoreContracts, x.contract.Key())
 		x.limitJoined(p, next)
@@ -182,10 +183,19 @@ func (x *placement) joined(p *seats.Pool, product string) (*seats.Pool, *fsmpb.R
 	return next, nil
 }
 
-// addProduct gives an edited pool a product that it lacks. Only the contract limits its seats and borrowing.
-func addProduct(p *seats.Pool, name string) {
+// borrowingDays returns for how long a pool's new product can be borrowed. The vendor decides that for an order.
+// Otherwise the product gets no more than the administrator has allowed for the others.
+func (x *placement) borrowingDays(p *seats.Pool) uint32 {
+	if x.contract.Order != nil {
+		return seats.MaxCheckoutDays
+	}
+	return slices.Min(lists.Map(p.Products, (*fsmpb.PoolProduct).GetMaxCheckoutDays))
+}
+
+// addProduct gives an edited pool a product that it lacks.
+func addProduct(p *seats.Pool, name string, borrowingDays uint32) {
 	if i, found := slices.BinarySearch(productNames(p), name); !found {
-		product := &fsmpb.PoolProduct{Name: name, MaxCheckoutDays: seats.MaxCheckoutDays}
+		product := &fsmpb.PoolProduct{Name: name, MaxCheckoutDays: borrowingDays}
 		p.Products = slices.Insert(p.Products, i, product)
 	}
 }

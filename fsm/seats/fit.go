@@ -80,7 +80,7 @@ func (t *Tables) usableSources(p *Pool, who Claimant, list sources) sources {
 	}
 	var some sources
 	for g := range all.groups {
-		if g.weight(who.ask) <= min(p.mostFor(who), g.most()) {
+		if g.weight(who.ask) <= min(t.mostFor(p, who), g.most()) {
 			some = append(some, g...)
 		}
 	}
@@ -210,12 +210,16 @@ func (t *Tables) fitPool(p *Pool, who Claimant) (SeatCount, *Shortage) {
 		return got, &Shortage{Code: refusals.CapReached, used: u.Used, limit: most}
 	case who.count <= own && t.Follows(rules.ReservationsGiveWay):
 		// If other reservations counted here, a pool with too few seats for them all would serve none.
-	case total.Used+who.count+total.unused-own > size:
+	case total.Used+who.count+total.unused-own > size && !p.countsProductsApart():
 		return got, &Shortage{
 			Code: refusals.SeatsReserved, used: total.Used + total.unused - own, limit: size, wholePool: true,
 		}
 	case u.Used+who.count+u.unused-own > most:
 		return got, &Shortage{Code: refusals.SeatsReserved, used: u.Used + u.unused - own, limit: most}
+	case u.unused > own && p.countsProductsApart():
+		if _, left := t.productRoom(p, who.product); who.count+u.unused-own > left {
+			return got, &Shortage{Code: refusals.SeatsReserved, used: u.Used + u.unused - own, limit: u.Used + left}
+		}
 	}
 	return got, nil
 }
@@ -248,7 +252,7 @@ func (t *Tables) contractShortage(p *Pool, g sources, who Claimant) *Shortage {
 
 // maxSeats returns the most seats that a claimant could ever get. A ticket for more would wait for ever.
 func (t *Tables) maxSeats(p *Pool, who Claimant) (n uint64) {
-	most := p.mostFor(who)
+	most := t.mostFor(p, who)
 	for g := range t.sourcesFor(p, who.ask, make(sources, 0, 1)).groups {
 		n = max(n, min(most, g.most())/max(g[0].cost, 1))
 	}
@@ -256,11 +260,17 @@ func (t *Tables) maxSeats(p *Pool, who Claimant) (n uint64) {
 }
 
 // mostFor returns the most that a pool's own limits leave a claimant.
-func (p *Pool) mostFor(who Claimant) uint64 {
+func (t *Tables) mostFor(p *Pool, who Claimant) uint64 {
 	product := p.Product(who.product)
 	most := contracts.Excess(p.Size, p.Watch.GetReserved())
+	apart := p.countsProductsApart()
+	if apart && len(product.Reservations) > 0 {
+		most, _ = t.productRoom(p, who.product)
+	}
 	for _, other := range p.Products {
-		most = contracts.Excess(most, ReservedSeats(other, product, who.lane))
+		if !apart || other == product {
+			most = contracts.Excess(most, ReservedSeats(other, product, who.lane))
+		}
 	}
 	if product.Cap != 0 {
 		most = min(most, contracts.Excess(product.Cap, ReservedSeats(product, product, who.lane)+p.Watch.GetReserved()))

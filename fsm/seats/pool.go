@@ -164,6 +164,9 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serve func()) 
 	// This can't fail, because stockRefusal has already done it on a copy.
 	_ = s.leaveContracts(old, next)
 	s.markPooled(next)
+	if exists {
+		s.markNeighbours(old)
+	}
 	if next.GetFollow() {
 		s.MarkFollowers(FollowMark{Contract: next.Contract})
 	}
@@ -424,6 +427,7 @@ func (s *State) DrainPool(p *Pool, done *fsmpb.Expired, limit int) (withdrawn []
 		if p.Deleting && !s.hasLeases(p) {
 			s.MarkContractsChanged(p.Contracts()...)
 			s.unindexPool(p)
+			s.markNeighbours(p)
 			s.retirePoolName(p)
 			s.PoolTable.Delete(&s.Checksum, p.Name)
 			s.PoolUses.Delete(p.ID)

@@ -40,6 +40,21 @@ func (t *Tables) FollowedSize(old, next *Pool) (granted, held uint64) {
 	return min(cmp.Or(current.Sum(), upcoming, 1), signed.MaxQuantity), held
 }
 
+// countsProductsApart reports whether a pool's size is only the sum of its products' seats. A reservation then counts
+// against its own product, so that buying or dropping one product changes nothing for the others (rule P7).
+func (p *Pool) countsProductsApart() bool {
+	return p.GetFollow() && len(p.Products) > 1 && p.Stock.GetUnits() == ""
+}
+
+// productRoom returns the most seats of a product that a pool's contracts give it, and how many it has left.
+func (t *Tables) productRoom(p *Pool, product string) (most, left uint64) {
+	for _, from := range t.sourcesFor(p, &fsmpb.Checkout{Product: product}, make(sources, 0, 1)) {
+		most += from.most
+		left += contracts.Excess(from.most, t.UseOf(p).drawnBy(from.Key(), product))
+	}
+	return most, left
+}
+
 // withFollowedSize completes a definition that asks to follow its contracts, and has no size. It may be older than
 // the last purchase, so a pool that follows already keeps its contracts and products.
 func (t *Tables) withFollowedSize(given *fsmpb.Pool) *fsmpb.Pool {
@@ -151,5 +166,17 @@ type FollowMark struct {
 func (s *State) MarkFollowers(m FollowMark) {
 	if s.Follows(rules.PoolsFollowContracts) {
 		s.FollowMarks = append(s.FollowMarks, m)
+	}
+}
+
+// markNeighbours marks the following pools that get the seats which are no longer allocated to a pool.
+func (s *State) markNeighbours(of *Pool) {
+	if of.Shared {
+		return
+	}
+	for _, name := range s.PoolsOfContracts(of.Contracts()) {
+		if p, _ := s.PoolTable.Get(name); p.GetFollow() && !p.Shared {
+			s.MarkFollowers(FollowMark{Pool: name})
+		}
 	}
 }

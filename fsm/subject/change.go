@@ -2,7 +2,6 @@ package subject
 
 import (
 	"fmt"
-	"strconv"
 	"strings"
 	"time"
 
@@ -26,8 +25,13 @@ func Changes(o *fsmpb.Outcome) (list []Change) {
 		list = append(list, Change{"name", r.Name, r.NewName})
 	}
 	for _, x := range o.GetFollowed() {
-		size := strconv.FormatUint(x.Pool.GetSize(), 10)
-		list = append(list, Change{Field: "pools." + x.Pool.GetName() + ".size", After: size})
+		change := Change{Field: "pools." + x.Pool.GetName() + ".size", After: fmt.Sprint(x.Pool.GetSize())}
+		if x.FormerSize != 0 {
+			change.Before = fmt.Sprint(x.FormerSize)
+		}
+		if change.Before != change.After {
+			list = append(list, change)
+		}
 	}
 	for _, x := range o.GetWatched() {
 		observed := fmt.Sprintf("%d issued, %d reserved", x.Pool.GetSize(), x.Watch.GetReserved())
