@@ -112,6 +112,8 @@ type seller struct {
 	*rand.Rand
 	signed ledger
 	today  time.Time
+	// delayed is the last sale if the shop sends it on a later date, and otherwise nil.
+	delayed *sale
 }
 
 func (s *seller) oneIn(n int) bool { return s.IntN(n) == 0 }
@@ -126,9 +128,14 @@ func (s *seller) product() string { return productsOnSale[s.IntN(len(productsOnS
 func (s *seller) sell() *sale {
 	x := &sale{arrives: s.today}
 	first := len(s.signed) == 0
-	if first || s.oneIn(5) {
+	overtaken := s.delayed
+	s.delayed = nil
+	switch {
+	case overtaken != nil:
+		x.Contract, x.kind = s.revise(overtaken.ID)
+	case first || s.oneIn(5):
 		x.Contract, x.kind = s.newContract()
-	} else {
+	default:
 		// Recent contracts get most of the revisions, so that those meet each other.
 		x.Contract, x.kind = s.revise(fmt.Sprint("c", max(1, len(s.signed)-s.IntN(3))))
 	}
@@ -136,8 +143,10 @@ func (s *seller) sell() *sale {
 	s.signed.add(x.Contract)
 	// A trial's days count from its arrival, and an order that arrives after its own expiry is a refund (C3).
 	late := s.today.Add(time.Duration(1+s.IntN(2)) * salesGap)
-	if !first && x.TrialDays == 0 && late.Before(x.Expiry) && s.oneIn(3) {
+	mayBeLate := !first && overtaken == nil && x.TrialDays == 0 && late.Before(x.Expiry)
+	if mayBeLate && (s.oneIn(3) || x.Start.After(s.today) && s.oneIn(2)) {
 		x.arrives = late
+		s.delayed = x
 	}
 	return x
 }
