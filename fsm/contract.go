@@ -94,7 +94,8 @@ func (s *State) placeRevision(
 	present, next *contracts.Contract, backlog *fsmpb.Backlog,
 ) (dropped []uint64, refusal *fsmpb.Refusal) {
 	first, stays := contracts.Schedule(present, next, s.Now)
-	if s.IsOvertaken(present, next) {
+	overtaken := s.IsOvertaken(present, next)
+	if overtaken {
 		first, refusal = s.contracts().InTurn(present, next, backlog)
 		if refusal != nil {
 			return nil, refusal
@@ -114,6 +115,10 @@ func (s *State) placeRevision(
 		kept = first.Next
 		s.contracts().SetNextRevision(present, kept)
 	} else {
+		if overtaken && present.InForce(s.Now) && s.Now.WallMs < first.StartMs() {
+			// In turn, a refund would have ended the contract before the next period was bought.
+			present = s.endNow(present)
+		}
 		s.replaceContract(present, first)
 	}
 	for _, x := range renewals {
@@ -122,6 +127,24 @@ func (s *State) placeRevision(
 		}
 	}
 	return dropped, nil
+}
+
+// endNow ends a contract that is about to be replaced, and returns it. Its seats move to other contracts or end, and
+// replaceContract drains the pools that have no other.
+func (s *State) endNow(c *contracts.Contract) *contracts.Contract {
+	c = store.Edit(c)
+	c.Doc = store.Edit(c.Doc)
+	c.Doc.Expiry, c.Doc.GraceDays = s.Now.Wall(), 0
+	c.Next = nil
+	s.contracts().SetContract(c)
+	done := new(fsmpb.Expired)
+	s.applyDeadline(base.Deadline{Kind: base.ContractEnds, Name: c.Key()}, done)
+	for _, p := range s.ContractPools(c.Key()) {
+		if !s.PoolHasEnded(p) {
+			s.seats().SettleStock(p, done)
+		}
+	}
+	return s.ContractNamed(c.Key())
 }
 
 // replaceContract puts next into force in place of old, which is nil for a new contract. next is a
