@@ -119,7 +119,7 @@ func (h *hosting) play() {
 	vendor := &seller{Rand: seed.Rand(h.t.Name() + " sales"), signed: ledger{}, today: rules.Epoch}
 	orders := newShop(h)
 	backupDate := vendor.IntN(salesDates - 4)
-	restoreDate := backupDate + vendor.IntN(4)
+	restoreDate := salesDates - 1
 	var backup bytes.Buffer
 	var usersInBackup userGrant
 	var sales []*sale
@@ -144,7 +144,12 @@ func (h *hosting) play() {
 		replays := slices.DeleteFunc(slices.Clone(sales), func(x *sale) bool {
 			return x.arrives.After(vendor.today) || vendor.IntN(len(sales)) > 1
 		})
+		contracts := len(h.bought)
 		orders.deliver(slices.Concat(due, replays))
+		if date >= backupDate && len(h.bought) > contracts {
+			// The backup lacks a contract.
+			restoreDate = min(restoreDate, date+h.random.IntN(3))
+		}
 		h.useEverything(due)
 		h.releaseSeats()
 		if date == restoreDate {

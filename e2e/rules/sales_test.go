@@ -213,6 +213,9 @@ func (s *seller) revise(id string) (c *signed.Contract, kind string) {
 	now := s.today.Add(time.Minute)
 	open := slices.DeleteFunc(periods, func(x *signed.Contract) bool { return x.TrialDays > 0 || x.Expiry.Before(now) })
 	switch {
+	case len(s.signed[id]) == 16:
+		// Beyond this, licet may ask the vendor to sign a late revision again (C3).
+		return s.newContract()
 	case last.TrialDays > 0:
 		return s.renew(last, s.today, "purchase after a trial")
 	case len(open) == 0:
