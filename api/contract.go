@@ -57,7 +57,9 @@ func (s *service) getContract(c *call) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return ok(contractOf(v, x, true)), nil
+	out := contractOf(v, x, true)
+	out.CustomerDiffersFrom = customerDiffersFrom(v, c.principal, x.Contract)
+	return ok(out), nil
 }
 
 func (s *service) putContract(c *call) (*answer, error) {
@@ -123,6 +125,10 @@ func (s *service) putContract(c *call) (*answer, error) {
 	out := contractOf(v, status, true)
 	out.Dropped = x.Dropped
 	out.Losses = s.losses(c, body)
+	out.CustomerDiffersFrom = customerDiffersFrom(v, c.principal, accepted)
+	if c.dryRun && c.principal.WhyNot(roles.MayList) == "" {
+		out.MustRemove = usersBeyond(v, accepted)
+	}
 	return ok(out), nil
 }
 
@@ -156,6 +162,7 @@ func contractOf(v *fsm.View, c accounts.ContractStatus, whole bool) apiv1.Contra
 		}
 	}
 	_, x.Replaced = v.UsersAfter(x.ID)
+	x.Replaced = x.Replaced || v.IsConverted(c.Contract)
 	if v.IsHosted(c.Customer()) {
 		x.CustomerID = c.Customer()
 	}

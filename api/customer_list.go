@@ -74,6 +74,7 @@ func (s *service) customerOf(v *fsm.View, x *contracts.Customer) apiv1.Customer 
 	}
 	if r := v.RenewalOf(x.Customer); r.Contract != nil {
 		out.Due, out.Ended, out.Pool = r.Due, r.Ended, r.Pool
+		out.Lapsed = r.Lapsed
 		out.Contract = r.Contract.Key()
 		out.Trial = r.Contract.Doc.TrialDays > 0
 	}

@@ -9192,7 +9192,12 @@ components:
           items: {$ref: "#/components/schemas/ContractName"}
           description: The other contracts whose named users add up with this one's, for the same instances (rule I8).
           x-go-type-skip-optional-pointer: true
-        replaced: {type: boolean, description: "True if the contract needs no renewal, because other contracts take over all its named users.", x-go-type-skip-optional-pointer: true}
+        replaced: {type: boolean, description: "True if the contract needs no renewal, because other contracts take over all its named users, or because it is a hosted customer's trial that a purchase has followed.", x-go-type-skip-optional-pointer: true}
+        customer_differs_from:
+          type: array
+          items: {$ref: "#/components/schemas/ContractName"}
+          description: If no instance can use this contract's named users yet, the contracts that would add up with it if they had the same `customer`. Omitted in lists, and for hosted customers.
+          x-go-type-skip-optional-pointer: true
         separate_from:
           type: array
           items: {$ref: "#/components/schemas/ContractName"}
@@ -9215,6 +9220,11 @@ components:
           type: array
           items: {$ref: "#/components/schemas/PoolLoss"}
           description: The capacity that pools would lose with this revision, for the pools that you may list. Only returned by the dry run of an import.
+          x-go-type-skip-optional-pointer: true
+        must_remove:
+          type: object
+          additionalProperties: {type: integer, format: uint64, minimum: 1}
+          description: The number of active named users beyond what the contracts grant once this revision starts, by area. Only returned by the dry run of an import, if you may list instances.
           x-go-type-skip-optional-pointer: true
         shortfalls:
           type: array
@@ -9387,6 +9397,7 @@ components:
         ended: {type: boolean, description: "True if everything has expired, including grace periods."}
         contract: {$ref: "#/components/schemas/ContractName"}
         pool: {type: string, description: "The pool that expires at `due`, if it expires before its contract.", x-go-type-skip-optional-pointer: true}
+        lapsed: {type: boolean, description: "True if `pool` was sold for a limited time and has expired in the last 30 days, while the customer has other licenses. `due` is then in the past.", x-go-type-skip-optional-pointer: true}
         trial: {type: boolean, description: True if the contract that expires at `due` is a trial.}
         seats: {type: integer, format: uint64, minimum: 0, description: The seats that the contracts grant.}
         used: {type: integer, format: uint64, minimum: 0, description: The seats in use now.}
@@ -10883,6 +10894,7 @@ components:
         free: {type: integer, format: uint64, minimum: 0, description: The number of seats that a user without a reservation could check out now (rule P9). Omitted in responses to writes.}
         reserved: {type: integer, format: uint64, minimum: 0, description: The reserved seats that are not in use. Omitted in responses to writes., x-go-type-skip-optional-pointer: true}
         none_free: {$ref: "#/components/schemas/NoneFree"}
+        dropped: {type: boolean, description: "True if the pool follows its contracts, and none of them grants the product any more. The pool keeps the product's rules for a later purchase. Omitted in responses to writes.", x-go-type-skip-optional-pointer: true}
         capacity: {type: integer, format: uint64, minimum: 0, description: The number of seats or units of this product that can be in use while other pools keep what they have (rule P9). Omitted in responses to writes.}
         limited_by: {$ref: "#/components/schemas/LimitedBy"}
     NoneFree: {description: "The reason why `free` is 0. `inactive`: the pool is not active. `not_started`: the contract hasn't started. `ended`: the pool or contract has expired. `not_granted`: the contract doesn't include the product. `promised`: the seats are allocated to other pools. `too_small`: the pool has fewer units than one seat costs. `reserved`, `offered` or `in_use`: the seats are reserved, offered or in use. `other_pools`: other pools are using the contract's seats. `overdrawn`: more seats are in use than the contract grants. `share`: the site's quota is used up. `out_of_service`: the resources are out of service. `stale`: the data from the monitored server is out of date. `queue`: the seats are held for a queued request. `suspended`: the pool's customer is suspended. Later versions may add other values.", type: string, pattern: "^[a-z][a-z_]*$", x-go-type: string, x-go-type-skip-optional-pointer: true}

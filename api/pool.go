@@ -225,6 +225,7 @@ func poolStatusOf(x seats.PoolStatus) apiv1.Pool {
 		use.Free = &free.Seats
 		use.Reserved = free.Reserved
 		use.NoneFree = string(free.Why)
+		use.Dropped = free.Dropped
 		use.Capacity = &each[i].N
 		use.LimitedBy = string(each[i].LimitedBy)
 		out.Use.Products[x.Products[i].Name] = use

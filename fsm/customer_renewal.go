@@ -1,12 +1,16 @@
 package fsm
 
 import (
+	"slices"
 	"time"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/store"
 )
+
+// lapsedMs is how long an expired pool stays due. After that, it would only hide the customer's other renewals.
+const lapsedMs = 30 * 24 * base.HourMs
 
 // Renewal is the contract or pool that a customer has to renew next. If all have ended, it is the one that ended last.
 type Renewal struct {
@@ -15,6 +19,8 @@ type Renewal struct {
 	Pool  string
 	Due   time.Time
 	Ended bool
+	// Lapsed is true if the vendor sold Pool for a limited time, which ran out recently, and the customer goes on.
+	Lapsed bool
 }
 
 // Rank orders renewals by urgency, lowest first. Those that have ended come last, the most recent first.
@@ -39,14 +45,30 @@ func (v *View) Renewals() (list []Renewal) {
 
 // RenewalOf returns a customer's next renewal. Its Contract is nil if the customer has no contract.
 func (v *View) RenewalOf(customer string) (next Renewal) {
+	var all []Renewal
 	for _, c := range v.CustomerContracts(customer) {
-		for _, r := range v.renewalsOf(c) {
-			if next.Contract == nil || r.Rank() < next.Rank() {
-				next = r
-			}
+		all = append(all, v.renewalsOf(c)...)
+	}
+	continues := slices.ContainsFunc(all, func(r Renewal) bool { return !r.Ended })
+	for _, r := range all {
+		if continues && v.hasLapsed(r) {
+			r.Ended, r.Lapsed = false, true
+		}
+		if next.Contract == nil || r.Rank() < next.Rank() {
+			next = r
 		}
 	}
 	return next
+}
+
+// hasLapsed reports whether a pool has recently reached an expiry that the vendor has set, and can be extended.
+func (t *tables) hasLapsed(r Renewal) bool {
+	if !r.Ended || r.Pool == "" || r.Contract.HasEnded(t.Now) || r.Contract.Doc.TrialDays > 0 {
+		return false
+	}
+	p := t.PoolDefinition(r.Pool)
+	sold := p.GetFixed() || p.ValidUntilMs == r.Contract.Order.GetValidUntilMs()
+	return sold && !p.Deleting && t.Now.WallMs < p.ValidUntilMs+lapsedMs
 }
 
 // renewalsOf returns a contract's renewals. Each pool has one, because a contract for seats is of no use once all its

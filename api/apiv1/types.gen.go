@@ -1640,6 +1640,9 @@ type Contract struct {
 	ClusterKey string `json:"cluster_key,omitempty"`
 	Customer   string `json:"customer"`
 
+	// CustomerDiffersFrom If no instance can use this contract's named users yet, the contracts that would add up with it if they had the same `customer`. Omitted in lists, and for hosted customers.
+	CustomerDiffersFrom []ContractName `json:"customer_differs_from,omitempty"`
+
 	// CustomerID The id of the contract's customer, if the cluster hosts it.
 	CustomerID string `json:"customer_id,omitempty"`
 
@@ -1671,6 +1674,9 @@ type Contract struct {
 	// Losses The capacity that pools would lose with this revision, for the pools that you may list. Only returned by the dry run of an import.
 	Losses []PoolLoss `json:"losses,omitempty"`
 
+	// MustRemove The number of active named users beyond what the contracts grant once this revision starts, by area. Only returned by the dry run of an import, if you may list instances.
+	MustRemove map[string]uint64 `json:"must_remove,omitempty"`
+
 	// Next A pending contract revision, which becomes active on its start date (rule C3).
 	Next *NextRevision `json:"next,omitempty"`
 
@@ -1680,7 +1686,7 @@ type Contract struct {
 	// Products The contract's products, by product name.
 	Products map[string]Product `json:"products"`
 
-	// Replaced True if the contract needs no renewal, because other contracts take over all its named users.
+	// Replaced True if the contract needs no renewal, because other contracts take over all its named users, or because it is a hosted customer's trial that a purchase has followed.
 	Replaced bool   `json:"replaced,omitempty"`
 	Revision uint64 `json:"revision"`
 
@@ -1827,8 +1833,11 @@ type Customer struct {
 	EventTime *time.Time `json:"event_time,omitempty"`
 
 	// ID The customer name in its first contract. It never changes.
-	ID   string `json:"id,omitempty"`
-	Name string `json:"name"`
+	ID string `json:"id,omitempty"`
+
+	// Lapsed True if `pool` was sold for a limited time and has expired in the last 30 days, while the customer has other licenses. `due` is then in the past.
+	Lapsed bool   `json:"lapsed,omitempty"`
+	Name   string `json:"name"`
 
 	// OpenRequests The number of the customer's open license requests.
 	OpenRequests uint64 `json:"open_requests,omitempty"`
@@ -4120,6 +4129,9 @@ type ProductUse struct {
 
 	// Cost The number of units that a new seat costs, if the product costs units (rule U2).
 	Cost uint64 `json:"cost,omitempty"`
+
+	// Dropped True if the pool follows its contracts, and none of them grants the product any more. The pool keeps the product's rules for a later purchase. Omitted in responses to writes.
+	Dropped bool `json:"dropped,omitempty"`
 
 	// Free The number of seats that a user without a reservation could check out now (rule P9). Omitted in responses to writes.
 	Free *uint64 `json:"free,omitempty"`

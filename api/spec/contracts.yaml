@@ -278,8 +278,17 @@ schemas:
         description: "The application that the named users are for, if the vendor has named it."}
       adds_up_with: {type: array, items: ContractName,
         description: "The other contracts whose named users add up with this one's, for the same instances (rule I8)."}
-      replaced: {type: boolean,
-        description: "True if the contract needs no renewal, because other contracts take over all its named users."}
+      replaced:
+        type: boolean
+        description: >-
+          True if the contract needs no renewal, because other contracts take over all its named users, or because it is
+          a hosted customer's trial that a purchase has followed.
+      customer_differs_from:
+        type: array
+        items: ContractName
+        description: >-
+          If no instance can use this contract's named users yet, the contracts that would add up with it if they had
+          the same `customer`. Omitted in lists, and for hosted customers.
       separate_from:
         type: array
         items: ContractName
@@ -304,6 +313,12 @@ schemas:
         description: >-
           The capacity that pools would lose with this revision, for the pools that you may list. Only returned by the
           dry run of an import.
+      must_remove:
+        type: object
+        additionalProperties: {type: integer, format: uint64, minimum: 1}
+        description: >-
+          The number of active named users beyond what the contracts grant once this revision starts, by area. Only
+          returned by the dry run of an import, if you may list instances.
       shortfalls:
         type: array
         items: Shortfall

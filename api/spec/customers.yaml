@@ -208,6 +208,11 @@ schemas:
       ended: {type: boolean, description: "True if everything has expired, including grace periods."}
       contract: ContractName
       pool: {type: string, description: "The pool that expires at `due`, if it expires before its contract."}
+      lapsed:
+        type: boolean
+        description: >-
+          True if `pool` was sold for a limited time and has expired in the last 30 days, while the customer has other
+          licenses. `due` is then in the past.
       trial: {type: boolean, description: "True if the contract that expires at `due` is a trial."}
       seats: {type: integer, format: uint64, minimum: 0, description: The seats that the contracts grant.}
       used: {type: integer, format: uint64, minimum: 0, description: The seats in use now.}

@@ -959,6 +959,11 @@ schemas:
       reserved: {type: integer, format: uint64, minimum: 0,
         description: The reserved seats that are not in use. Omitted in responses to writes.}
       none_free: NoneFree
+      dropped:
+        type: boolean
+        description: >-
+          True if the pool follows its contracts, and none of them grants the product any more. The pool keeps the
+          product's rules for a later purchase. Omitted in responses to writes.
       capacity:
         type: integer
         format: uint64

@@ -52,6 +52,15 @@ func (t *Tables) IsSuperseded(c *Contract) bool {
 	})
 }
 
+// IsConverted is like IsSuperseded, and also counts a current purchase that started after the trial had ended.
+func (t *Tables) IsConverted(c *Contract) bool {
+	if c.Doc.TrialDays == 0 || !t.IsHosted(c.Customer()) {
+		return false
+	}
+	bought := func(x *Contract) bool { return x.Doc.TrialDays == 0 && x.InForce(t.Now) && grantsOverlap(x, c) }
+	return t.IsSuperseded(c) || c.HasEnded(t.Now) && slices.ContainsFunc(t.CustomerContracts(c.Customer()), bought)
+}
+
 // grantsOverlap reports whether two contracts are from the same vendor, and either have a product in common
 // or both have named users for the same instances.
 func grantsOverlap(a, b *Contract) bool {

@@ -29,6 +29,8 @@ type Free struct {
 	Reserved uint64
 	// Why is set if Seats is 0.
 	Why refusals.NoneFree
+	// Dropped means that a following pool only keeps the product's rules for a later purchase (rule P11).
+	Dropped bool
 	// closed means that the pool would serve no request for the product, even if it were active.
 	closed bool
 }
@@ -44,6 +46,7 @@ func (t *Tables) freeSeats(p *Pool) []Free {
 			list[i].Seats, list[i].Why = t.countFree(p, r)
 		}
 		list[i].Reserved = t.UseOf(p).ofProduct(x.Name).unused
+		list[i].Dropped = list[i].Why != "" && t.hasDropped(p, x.Name)
 	}
 	return list
 }

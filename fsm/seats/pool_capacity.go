@@ -90,7 +90,12 @@ func (x PoolStatus) Capacities() (whole Capacity, products []Capacity) {
 func (t *Tables) capacities(p *Pool, free []Free) (whole Capacity, products []Capacity) {
 	// wanted is what the products could take of each line, and offered what the line has.
 	var wanted, offered base.Quantities
+	hasProducts := slices.ContainsFunc(free, func(x Free) bool { return !x.Dropped })
 	for i, x := range p.Products {
+		if free[i].Dropped && hasProducts {
+			products = append(products, Capacity{LimitedBy: free[i].Why})
+			continue
+		}
 		if free[i].closed {
 			products = append(products, Capacity{LimitedBy: free[i].Why})
 			whole.LimitedBy = cmp.Or(whole.LimitedBy, free[i].Why)

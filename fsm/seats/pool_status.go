@@ -1,6 +1,7 @@
 package seats
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -26,7 +27,7 @@ type PoolStatus struct {
 	Ends time.Time
 	Over bool
 	// Supplies, Has and Shrinks are set for a pool with several contracts: what each gives, what the
-	// pool has now, and its next loss, if any (rule U1).
+	// pool has now, and its next loss, if any, other than the end of a converted trial (rules U1, U3).
 	Supplies []Supply
 	Has      uint64
 	Shrinks  *Shrinking
@@ -53,9 +54,18 @@ func (t *Tables) PoolStatus(p *Pool) PoolStatus {
 	if len(p.MoreContracts) > 0 {
 		x.Supplies = t.supplies(p)
 		x.Has = t.CurrentSupply(p)
-		x.Shrinks = t.NextShrinking(p)
+		x.Shrinks = t.nextShrinkingWithout(p, t.IsConverted)
 	}
 	return x
+}
+
+// hasDropped reports whether a following pool has outlived all contracts that granted a product.
+func (t *Tables) hasDropped(p *Pool, product string) bool {
+	grants := func(c *contracts.Contract) bool {
+		line, _ := c.ProductLine(cmp.Or(c.Doc.Terms[product].Uses, product))
+		return line.Quantity+line.Overdraft > 0 && !c.HasEnded(t.Now)
+	}
+	return p.GetFollow() && !t.PoolHasEnded(p) && !slices.ContainsFunc(t.ContractsOfPool(p), grants)
 }
 
 // Full reports whether all seats are in use, offered or lingering. Reports, pages and metrics share this
@@ -72,7 +82,7 @@ func (x PoolStatus) UnderPressure() bool {
 		return true
 	}
 	denies := func(free Free) bool {
-		return free.Why != "" && free.Why != refusals.NoneNotStarted && free.Why != refusals.NoneStale
+		return !free.Dropped && free.Why != "" && free.Why != refusals.NoneNotStarted && free.Why != refusals.NoneStale
 	}
 	return x.Active && !x.Over && slices.ContainsFunc(x.Free, denies)
 }

@@ -41,7 +41,11 @@ type Shrinking struct {
 }
 
 // NextShrinking returns the next loss of a pool that outlives one of its contracts, or nil.
-func (t *Tables) NextShrinking(p *Pool) (first *Shrinking) {
+func (t *Tables) NextShrinking(p *Pool) *Shrinking {
+	return t.nextShrinkingWithout(p, func(*contracts.Contract) bool { return false })
+}
+
+func (t *Tables) nextShrinkingWithout(p *Pool, ignored func(*contracts.Contract) bool) (first *Shrinking) {
 	if len(p.MoreContracts) == 0 {
 		return nil
 	}
@@ -49,7 +53,7 @@ func (t *Tables) NextShrinking(p *Pool) (first *Shrinking) {
 	for _, n := range t.demands(p) {
 		for _, c := range n.from {
 			at := c.EndsMs()
-			if at >= last || first != nil && first.AtMs <= at {
+			if at >= last || first != nil && first.AtMs <= at || ignored(c) {
 				continue
 			}
 			if from, to := t.supplyAt(p, n, at-1), t.supplyAt(p, n, at); to < from {

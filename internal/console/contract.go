@@ -137,11 +137,15 @@ func contractPage(v *visit) (*page, error) {
 		s := p.table("Users", "", noun.ContractAreas.Titles()...)
 		if totals, err := v.api.ContractTotals(v.ctx, x.ID, local); !s.failed(err) {
 			for _, area := range noun.ContractAreasOf(x, totals.Value.Areas) {
+				area.Free = either(x.Ended, 0, area.Free)
 				v.add(s, noun.ContractAreas.Values(area))
 			}
 		}
-		s.Actions = slices.Concat(v.offer(roles.MayList, link{Text: "View instances", To: "/instances" + of}),
-			v.offer(roles.MayManageInstances, link{Text: "Create an instance", To: "/new/instance" + of}))
+		s.Actions = v.offer(roles.MayList, link{Text: "View instances", To: "/instances" + of})
+		if !x.Ended {
+			create := link{Text: "Create an instance", To: "/new/instance" + of}
+			s.Actions = append(s.Actions, v.offer(roles.MayManageInstances, create)...)
+		}
 	}
 	if len(x.Products) > 0 {
 		s := p.table("Products", "", noun.ContractProducts.Titles()...)
@@ -218,7 +222,7 @@ func loadContract(v *visit) (*form, error) {
 		}
 		heading := "Contract " + a.Value.ID + ": " + term(a.Value)
 		lines := slices.Concat([]string{heading},
-			noun.Dropped(a.Value), changes(before, a.Value), noun.Losses(a.Value.Losses))
+			noun.Dropped(a.Value), changes(before, a.Value), noun.Losses(a.Value.Losses), noun.UsersToRemove(a.Value))
 		for _, line := range noun.ContractTerms(a.Value) {
 			lines = append(lines, "Terms: "+line+".")
 		}

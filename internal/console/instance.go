@@ -65,8 +65,8 @@ func instancePage(v *visit) (*page, error) {
 		return nil, err
 	}
 	p, here := &page{Title: x.Name, Live: true}, address("instances", x.Serial)
-	p.Lead = noun.Joined(" ", fmt.Sprintf("Instance %d of contract %s is %s. It is licensed until %s.",
-		x.Serial, x.Contract, noun.InstanceState(x).Words, noun.WithGrace(x.Expiry, x.Ends)), x.Note)
+	p.Lead = noun.Joined(" ", fmt.Sprintf("Instance %d of %s is %s. It is licensed until %s.",
+		x.Serial, v.licensedBy(x), noun.InstanceState(x).Words, noun.WithGrace(x.Expiry, x.Ends)), x.Note)
 	p.Badges = cell{Text: noun.InstanceState(x).Words}.asState().Badges
 	for _, words := range excess(x) {
 		p.note("fail", nil, "%s", words)
@@ -84,6 +84,30 @@ func instancePage(v *visit) (*page, error) {
 	}
 	v.accountTable(p, x.Serial)
 	return p, nil
+}
+
+// licensedBy names the contracts from which an instance has its named users now.
+func (v *visit) licensedBy(x apiv1.Instance) string {
+	var ids []string
+	if c, err := v.contractNamed(x.Contract); err == nil {
+		for _, current := range v.groupInForce(c) {
+			ids = append(ids, current.ID)
+		}
+	}
+	return either(len(ids) > 1, "contracts ", "contract ") + either(ids == nil, x.Contract, noun.Some(ids))
+}
+
+// groupInForce returns the contracts in force among c and those that add up with it. It returns nil if c is alone.
+func (v *visit) groupInForce(c *apiv1.Contract) (list []*apiv1.Contract) {
+	if len(c.AddsUpWith) == 0 {
+		return nil
+	}
+	for _, id := range append([]string{c.ID}, c.AddsUpWith...) {
+		if x, err := v.contractNamed(id); err == nil && !x.Ended && !x.Waits {
+			list = append(list, x)
+		}
+	}
+	return list
 }
 
 func keyPage(v *visit) (*page, error) {
@@ -108,15 +132,8 @@ func keyPage(v *visit) (*page, error) {
 // withSharedUsers returns a copy of a contract with the named users of all contracts in force that add up with it
 // (rule I8). It returns c if it is alone, or if none is in force.
 func (v *visit) withSharedUsers(c *apiv1.Contract) *apiv1.Contract {
-	if len(c.AddsUpWith) == 0 {
-		return c
-	}
 	sum := &apiv1.Contract{ID: c.ID, Revision: c.Revision, Areas: map[string]apiv1.ContractArea{}}
-	for _, id := range append([]string{c.ID}, c.AddsUpWith...) {
-		x, err := v.contractNamed(id)
-		if err != nil || x.Ended || x.Waits {
-			continue
-		}
+	for _, x := range v.groupInForce(c) {
 		for name, area := range x.Areas {
 			area.Max += sum.Areas[name].Max
 			area.Free += sum.Areas[name].Free

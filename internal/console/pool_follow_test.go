@@ -54,3 +54,16 @@ func TestOverviewShowsShortfalls(t *testing.T) {
 		t.Error("the overview warns about a fixed pool")
 	}
 }
+
+func TestOverviewIgnoresDroppedProduct(t *testing.T) {
+	const pools = `{"pools":[{"state":"active","definition":{"name":"p","size":9,"products":{"cad":{},"cam":{}}},
+		"use":{"products":{"cad":{"free":9},"cam":{"none_free":"not_granted","dropped":%t}}}}]}`
+	for dropped, want := range map[bool][]string{
+		true:  {"Nobody is blocked", ">Active<"},
+		false: {"Some users are blocked", ">No seats<"},
+	} {
+		send := scripted(t, map[string]http.HandlerFunc{"/v1/pools": answers(200, fmt.Sprintf(pools, dropped))})
+		wantPage(t, send("GET", "/", ""), 200, want[0])
+		wantPage(t, send("GET", "/pools", ""), 200, want[1])
+	}
+}

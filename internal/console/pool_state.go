@@ -14,7 +14,7 @@ func trouble(x apiv1.Pool) (level string) {
 	if x.State != apiv1.PoolStateActive || x.Watch != nil && x.Watch.Ignored {
 		return ""
 	}
-	for _, p := range noun.ProductsOf(x) {
+	for _, p := range noun.CurrentProducts(x) {
 		switch {
 		case p.NoneFree == "", p.NoneFree == "not_started", p.NoneFree == "reserved" && allReserved(x, p):
 		case busy(p):
@@ -69,8 +69,11 @@ func poolCondition(x apiv1.Pool) (state badge, why string) {
 // poolRoom says whether an active pool has free seats.
 func poolRoom(x apiv1.Pool) (state badge, why string) {
 	level := trouble(x)
-	denied := slices.DeleteFunc(noun.ProductsOf(x), func(p noun.PoolProduct) bool { return p.NoneFree == "" })
+	current := noun.CurrentProducts(x)
+	denied := slices.DeleteFunc(slices.Clone(current), func(p noun.PoolProduct) bool { return p.NoneFree == "" })
 	switch {
+	case len(current) == 0 && len(x.Definition.Products) > 0:
+		return badge{Text: "Empty"}, "its products are no longer in a contract"
 	case len(denied) == 0 && x.Watch != nil && x.Watch.NoRoom:
 		return badge{"Full", either(level == "", "warn", level)}, "its free seats are too few for a request"
 	case len(denied) == 0 && x.Use.Waiting > 0:
@@ -81,7 +84,7 @@ func poolRoom(x apiv1.Pool) (state badge, why string) {
 		return badge{"Suspended", "warn"}, ""
 	case slices.ContainsFunc(denied, func(p noun.PoolProduct) bool { return !busy(p) }):
 		return badge{"No seats", level}, denialReasons(x)
-	case len(denied) < len(x.Definition.Products):
+	case len(denied) < len(current):
 		return badge{"Partly full", level}, denialReasons(x)
 	}
 	return badge{"Full", level}, denialReasons(x)

@@ -20,7 +20,7 @@ var seatFamilies = []Family{
 		"licet_contract_end_timestamp_seconds", gauge,
 		[]string{"contract"},
 		"seconds since 1970",
-		"Time at which a contract expires, including its grace period.",
+		"Time at which a contract expires, including its grace period. Omitted for a hosted trial after the purchase.",
 	},
 	{"licet_contract_seats", gauge, []string{"contract", "product"}, "seats", "Seats of a product that the contract grants."},
 	{
@@ -87,7 +87,7 @@ var seatFamilies = []Family{
 		"licet_pool_none_free", gauge,
 		[]string{"pool", "product", "reason"},
 		"",
-		"1 while no seat is free. The reason label has the same values as none_free in the API.",
+		"1 while no seat is free, unless a following pool has dropped the product. The reason label has the same values as none_free in the API.",
 	},
 	{
 		"licet_pool_seats_offered", gauge,
@@ -204,7 +204,7 @@ func (e emitter) contracts(v *fsm.View) {
 		if c.KeyRevoked && !c.Ended {
 			revoked++
 		}
-		if i < maxContracts {
+		if i < maxContracts && !v.IsConverted(c.Contract) {
 			e.gauge("licet_contract_end_timestamp_seconds", number(c.Ends().Unix()), c.Key())
 		}
 		for _, p := range v.Products(c.Contract) {
@@ -221,6 +221,9 @@ func (e emitter) contracts(v *fsm.View) {
 // seatsOf are the seats of a pool's product.
 func seatsOf(p seats.PoolStatus, i int) productSeats {
 	use, free := p.Use.Products[i], p.Free[i]
+	if free.Dropped {
+		free.Why = ""
+	}
 	return productSeats{
 		pool:     p.Name,
 		product:  use.Name,

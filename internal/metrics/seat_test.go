@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 )
@@ -282,6 +283,43 @@ func BenchmarkScrape(b *testing.B) {
 	for b.Loop() {
 		if _, err := x.Text(); err != nil {
 			b.Fatal(err)
+		}
+	}
+}
+
+// P11, U3: a hosted customer tries cad and sim, and keeps only cad.
+func TestNoAlertsAfterTrial(t *testing.T) {
+	m := newMachine(t)
+	order := func(id string, revision uint64, trialDays uint32, products ...string) {
+		c := &signed.Contract{
+			ID: id, Revision: revision, Customer: "Bolt", Email: "it@bolt.example", TrialDays: trialDays,
+			Start: epoch, Expiry: epoch.AddDate(1, 0, 0), Products: map[string]signed.Product{},
+		}
+		for _, name := range products {
+			c.Products[name] = signed.Product{Model: signed.Floating, Quantity: 2}
+		}
+		document, err := c.Sign(key)
+		if err != nil {
+			t.Fatal(err)
+		}
+		put := &fsmpb.PutContract{Document: document, Rules: rules.Newest, Order: new(fsmpb.Order)}
+		m.do(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: put}})
+	}
+	order("trial", 1, 14, "cad", "sim")
+	m.do(&fsmpb.Body{Kind: &fsmpb.Body_CreateToken{CreateToken: &fsmpb.CreateToken{
+		Name: "admin", Role: "site-operator", Scope: &fsmpb.TokenScope{Customer: "Bolt"}, Hash: make([]byte, 32),
+	}}})
+	order("trial", 2, 14, "cad")
+	order("bought", 1, 0, "cad")
+	text := m.text()
+	for series, want := range map[string]bool{
+		`licet_pool_seats_free{pool="trial",product="sim"} 0`:     true,
+		`licet_pool_none_free{`:                                   false,
+		`licet_contract_end_timestamp_seconds{contract="bought"}`: true,
+		`licet_contract_end_timestamp_seconds{contract="trial"}`:  false,
+	} {
+		if strings.Contains(text, series) != want {
+			t.Errorf("%s: present is %t", series, !want)
 		}
 	}
 }

@@ -175,5 +175,20 @@ func SharedUsers(c apiv1.Contract) (lines []string) {
 			"ask the vendor for revisions of these contracts that name the same application.",
 			Some(c.SeparateFrom), c.ID))
 	}
+	if len(c.CustomerDiffersFrom) > 0 {
+		lines = append(lines, fmt.Sprintf("Its named users don't add up with those of %s, because the customer there "+
+			"isn't spelt %q. If they should, ask the vendor for revisions that name the same customer.",
+			Some(c.CustomerDiffersFrom), c.Customer))
+	}
+	return lines
+}
+
+// UsersToRemove says how many active users a revision leaves without a license (rule C4).
+func UsersToRemove(c apiv1.Contract) (lines []string) {
+	when := either(c.Waits, " by "+FirstDay(c.Start), "")
+	for _, area := range sorted(c.MustRemove) {
+		lines = append(lines, fmt.Sprintf("You will have to block or delete %s in %s%s.",
+			Count(c.MustRemove[area], "active user"), area, when))
+	}
 	return lines
 }

@@ -3,8 +3,12 @@ package noun
 import (
 	"cmp"
 	"fmt"
+	"slices"
+	"strings"
+	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/signed"
 )
 
 type customer = apiv1.Customer
@@ -34,7 +38,7 @@ func Customers() Table[customer] {
 
 func toRenew(x customer) string {
 	what := either(x.Trial, "trial ", "contract ") + x.Contract
-	return either(x.Pool != "", "pool "+x.Pool, what) + either(x.Ended, " (ended)", "")
+	return either(x.Pool != "", "pool "+x.Pool, what) + either(x.Ended || x.Lapsed, " (ended)", "")
 }
 
 // CustomerChanges lists what an update has changed.
@@ -64,24 +68,32 @@ func Removed(x apiv1.CustomerRemoval) string {
 }
 
 // Setup says what a customer has once it is added, without the secrets.
-func Setup(x apiv1.CustomerSetup) []string {
+func Setup(x apiv1.CustomerSetup, order apiv1.CustomerOrder, now time.Time) []string {
 	name := cmp.Or(x.Name, x.Customer)
 	if x.State == apiv1.CustomerRemoved {
 		return []string{fmt.Sprintf("%s was removed after this order, so nothing changes. "+
 			"To bring the customer back, add a new revision or contract.", name)}
 	}
-	repeated := either(x.Repeated, " This order was already added, so nothing changes.", "")
+	repeated := either(x.Repeated, " This order was already added, so nothing changes."+ignoredLimits(x, order), "")
 	lines := []string{fmt.Sprintf("%s has contract %s.%s", name, x.Contract, repeated)}
 	if x.State == apiv1.CustomerSuspended {
 		lines = append(lines, "The customer is suspended, and gets no seats until you run `licet customer resume`.")
 	}
+	doc := orderedContract(order)
+	early := doc != nil && doc.Start.After(now)
 	for _, p := range x.Pools {
-		lines = append(lines, orderedPool(p, x.State)...)
+		lines = append(lines, orderedPool(p, x.State, early)...)
+	}
+	if early {
+		lines = append(lines, laterGrants(doc))
 	}
 	lines = append(lines, x.Warnings...)
-	if a := x.Administrator; a == nil {
+	switch a := x.Administrator; {
+	case a == nil && doc != nil && !doc.Ends().After(now):
+		lines = append(lines, "No sign-in credentials are created for an order that has ended.")
+	case a == nil:
 		lines = append(lines, "The customer already has sign-in credentials, so no new ones are created.")
-	} else {
+	default:
 		lines = append(lines, "The customer's administrator signs in "+either(a.Person == "", "with a token", "as "+a.Person)+tokenEnd(a))
 	}
 	if x.Desktops != nil {
@@ -90,14 +102,58 @@ func Setup(x apiv1.CustomerSetup) []string {
 	return lines
 }
 
-func orderedPool(p apiv1.Pool, state apiv1.CustomerState) []string {
+// orderedContract returns the contract of an order, or nil if this version can't read it.
+func orderedContract(order apiv1.CustomerOrder) *signed.Contract {
+	for document := range strings.FieldsSeq(order.Document) {
+		if doc, err := signed.ReadContract(document); err == nil {
+			return doc
+		}
+	}
+	return nil
+}
+
+// ignoredLimits says how to get the size or expiry that a repeated order asks for, unless a pool has them.
+func ignoredLimits(x apiv1.CustomerSetup, order apiv1.CustomerOrder) string {
+	asOrdered := func(p apiv1.Pool) bool {
+		d := p.Definition
+		sameEnd := order.ValidUntil == nil || d.ValidUntil != nil && d.ValidUntil.Equal(*order.ValidUntil)
+		return sameEnd && cmp.Or(order.Size, d.Size) == d.Size && (!order.Fixed || Fixed(d))
+	}
+	if len(x.Pools) == 0 || slices.ContainsFunc(x.Pools, asOrdered) {
+		return ""
+	}
+	name := either(len(x.Pools) == 1, x.Pools[0].Definition.Name, "POOL")
+	return " To change the pool, run `licet pool update " + name + "` with --size, --valid-until or --fixed."
+}
+
+// laterGrants describes an order that hasn't started yet.
+func laterGrants(doc *signed.Contract) string {
+	c := contract{Products: map[string]apiv1.Product{}, Areas: map[string]apiv1.ContractArea{}}
+	for name, x := range doc.Products {
+		if x.Quantity > 0 || doc.Terms[name].Uses != "" {
+			c.Products[name] = apiv1.Product{Quantity: x.Quantity}
+		}
+	}
+	for name, users := range doc.Users {
+		c.Areas[name] = apiv1.ContractArea{Max: users}
+	}
+	return fmt.Sprintf("This order starts on %s, and is for %s.",
+		FirstDay(doc.Start), either(Grants(c) == nil, "no seats", Some(Grants(c))))
+}
+
+// orderedPool describes a pool as it is today. early says that the order starts later, and may change the pool then.
+func orderedPool(p apiv1.Pool, state apiv1.CustomerState, early bool) []string {
 	d, until := p.Definition, ""
 	if p.Ends != nil {
-		until = " until " + LastDay(*p.Ends)
+		until = either(early && Has(p) > 0, " today, and is valid until ", " until ") + LastDay(*p.Ends)
 	}
 	fixed := either(d.Fixed != nil && *d.Fixed, ", fixed", "")
 	seats := Count(d.Size, either(p.Units == "", "seat", "unit"))
-	products := Some(sorted(d.Products))
+	current := slices.DeleteFunc(sorted(d.Products), func(name string) bool { return p.Use.Products[name].Dropped })
+	if len(current) == 0 {
+		return []string{fmt.Sprintf("Pool %s (%s%s) has no seats.", d.Name, p.State, fixed)}
+	}
+	products := Some(current)
 	lines := []string{fmt.Sprintf("Pool %s (%s%s) has %s of %s%s.", d.Name, p.State, fixed, seats, products, until)}
 	if len(d.MoreContracts) > 0 {
 		contracts := append([]string{d.Contract}, d.MoreContracts...)

@@ -71,6 +71,11 @@ func conditions(x apiv1.Pool) []string {
 	}[x.State]}
 }
 
+// CurrentProducts lists a pool's products, without those that it only keeps for a later purchase (rule P11).
+func CurrentProducts(x apiv1.Pool) []PoolProduct {
+	return slices.DeleteFunc(ProductsOf(x), func(p PoolProduct) bool { return p.Dropped })
+}
+
 // Refusals say of which products an active pool has no free seat, and why, in words that follow its name.
 func Refusals(x apiv1.Pool) (list []string) {
 	if x.State != apiv1.PoolStateActive {
@@ -78,7 +83,8 @@ func Refusals(x apiv1.Pool) (list []string) {
 	}
 	var reasons []string
 	products := map[string][]string{}
-	for _, p := range ProductsOf(x) {
+	current := CurrentProducts(x)
+	for _, p := range current {
 		if p.NoneFree == "" {
 			continue
 		}
@@ -95,7 +101,7 @@ func Refusals(x apiv1.Pool) (list []string) {
 	}
 	for _, key := range reasons {
 		why, full := strings.CutPrefix(key, "full:")
-		all, names := len(products[key]) == len(x.Definition.Products), Some(products[key])
+		all, names := len(products[key]) == len(current), Some(products[key])
 		what := "can't grant " + either(all, "seats", "seats of "+names)
 		if full {
 			what = either(all, "is full", "has no free seat of "+names)
@@ -108,7 +114,7 @@ func Refusals(x apiv1.Pool) (list []string) {
 // Stopped warns of an active pool that denies checkouts of a product until an operator or the vendor acts, or
 // until other pools have released seats.
 func Stopped(x apiv1.Pool) []Warning {
-	for _, p := range ProductsOf(x) {
+	for _, p := range CurrentProducts(x) {
 		if x.State == apiv1.PoolStateActive && slices.Contains([]string{"promised", "not_granted", "share", "overdrawn"}, p.NoneFree) {
 			return []Warning{{
 				fmt.Sprintf("pool %s can't grant seats of %s: %s", x.Definition.Name, p.Name, WhyNoneFree(p.ProductUse)),
@@ -151,6 +157,9 @@ func Losses(all []apiv1.PoolLoss) (lines []string) {
 
 // WhyNoneFree says why no seat of a product is free. It is empty if some are.
 func WhyNoneFree(x apiv1.ProductUse) string {
+	if x.Dropped {
+		return "no longer in a contract"
+	}
 	if x.NoneFree == "in_use" && x.LimitedBy != "" {
 		return LimitedBy(x.LimitedBy)
 	}
@@ -163,8 +172,10 @@ func WhyNoneFree(x apiv1.ProductUse) string {
 // WhyPoolGivesNone says why no seat of any product is free. It is empty if some are.
 func WhyPoolGivesNone(x apiv1.Pool) string {
 	why := ""
+	hasProducts := len(CurrentProducts(x)) > 0
 	for _, name := range sorted(x.Use.Products) {
 		switch own := WhyNoneFree(x.Use.Products[name]); {
+		case hasProducts && x.Use.Products[name].Dropped:
 		case own == "":
 			return ""
 		case why != "" && why != own:

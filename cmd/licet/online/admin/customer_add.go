@@ -5,6 +5,7 @@ import (
 	"context"
 	"os"
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -109,14 +110,17 @@ func customerAdd(s *command.Session) error {
 	if err != nil {
 		return err
 	}
+	lines := noun.Setup(a.Value, order, time.Now())
 	if a.DryRun {
-		return command.PrintAnswer(s, a, showSetup)
+		return command.PrintAnswer(s, a, func(p *command.Page, _ apiv1.CustomerSetup) { showSetup(p, lines) })
 	}
-	return saveSetup(s, a.Value, name, file, out)
+	return saveSetup(s, a.Value, lines, name, file, out)
 }
 
 // saveSetup writes the secrets that have a file, and shows the rest.
-func saveSetup(s *command.Session, x apiv1.CustomerSetup, name string, file *connectionFile, out *command.Saving) (err error) {
+func saveSetup(
+	s *command.Session, x apiv1.CustomerSetup, lines []string, name string, file *connectionFile, out *command.Saving,
+) (err error) {
 	shown := struct {
 		apiv1.CustomerSetup
 		Connection string `json:"connection,omitempty"`
@@ -142,7 +146,7 @@ func saveSetup(s *command.Session, x apiv1.CustomerSetup, name string, file *con
 			"%v", err)
 	}
 	return s.PrintOwn(shown, func(p *command.Page) {
-		showSetup(p, x)
+		showSetup(p, lines)
 		if shown.Connection != "" {
 			p.Line("\nThe connection file is %s. It points to %s.", command.Clean(name),
 				strings.Join(file.Endpoints, ", "))
@@ -165,8 +169,8 @@ func differs(name string, text []byte) bool {
 	return err == nil && !bytes.Equal(old, text)
 }
 
-func showSetup(p *command.Page, x apiv1.CustomerSetup) {
-	for _, line := range noun.Setup(x) {
+func showSetup(p *command.Page, lines []string) {
+	for _, line := range lines {
 		p.Line("%s", command.Clean(line))
 	}
 }

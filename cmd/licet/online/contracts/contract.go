@@ -88,10 +88,14 @@ func contractApply(s *command.Session) error {
 func confirmContract(p *command.Page, c apiv1.Contract) {
 	p.Done("load", "contract %s. Revision %d grants %s until %s", c.ID, c.Revision, noun.Some(noun.Grants(c)),
 		noun.LastDay(c.Expiry))
-	for _, line := range slices.Concat(noun.ContractTerms(c), noun.Dropped(c), noun.Losses(c.Losses)) {
+	for _, line := range contractNotes(c) {
 		p.Line("%s", line)
 	}
 	showSharedUsers(p, c)
+}
+
+func contractNotes(c apiv1.Contract) []string {
+	return slices.Concat(noun.ContractTerms(c), noun.Dropped(c), noun.Losses(c.Losses), noun.UsersToRemove(c))
 }
 
 // showSharedUsers prints only on a terminal, because scripts parse what goes into a pipe.
@@ -144,7 +148,7 @@ func showContract(p *command.Page, c apiv1.Contract) {
 		p.Line("")
 		command.List(p, noun.ContractProducts, products)
 	}
-	for _, line := range slices.Concat(noun.ContractTerms(c), noun.Dropped(c), noun.Losses(c.Losses)) {
+	for _, line := range contractNotes(c) {
 		p.Line("%s", line)
 	}
 	showSharedUsers(p, c)
