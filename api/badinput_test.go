@@ -388,7 +388,7 @@ func badValues(s *openapi3.Schema) []string {
 	switch {
 	case s.Type.Is("integer"):
 		bad = append(append(bad, numbers...), "{}", `"1"`, fmt.Sprintf("%.0f", *s.Max+1))
-		if s.Min != nil && *s.Min > 0 {
+		if *s.Min > 0 {
 			bad = append(bad, fmt.Sprintf("%.0f", *s.Min-1))
 		}
 	case s.Type.Is("boolean"):

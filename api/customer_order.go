@@ -327,6 +327,12 @@ func (o *order) place() error {
 	if err != nil && claimed && problemOf(err).code == apiv1.CodeIdempotencyMismatch {
 		return o.nameTaken()
 	}
+	if err != nil && !o.before.IsHosted(o.customer) && problemOf(err).code == apiv1.CodeRevisionStale {
+		// The shop would take this for success, but only a repeat sets the customer up.
+		p := problemf(apiv1.CodeOutcomeUnknown, "A later revision has interrupted the order. %s", o.unfinished)
+		p.next = "Send the request again to any node."
+		return p
+	}
 	return err
 }
 

@@ -5461,7 +5461,7 @@ paths:
         required: true
         content:
           application/json:
-            schema: {$ref: "#/components/schemas/PoolDefinition"}
+            schema: {$ref: "#/components/schemas/PoolRequest"}
       responses:
         "200":
           description: The pool that a dry run would create.
@@ -5567,7 +5567,7 @@ paths:
         required: true
         content:
           application/json:
-            schema: {$ref: "#/components/schemas/PoolDefinition"}
+            schema: {$ref: "#/components/schemas/PoolRequest"}
       responses:
         "200":
           description: The pool and the effects of the change.
@@ -10825,7 +10825,72 @@ components:
           items: {$ref: "#/components/schemas/ContractName"}
           description: Up to 15 additional contracts from the same vendor. Their seats are added to the seats of `contract`. By default, there are none (rule U1).
           x-go-type-skip-optional-pointer: true
-        size: {type: integer, format: uint64, maximum: 1000000000, description: "The maximum number of seats that can be in use at once, across all products. If the products cost units, the size is a number of units (rule U2). It is at least 1, but with `follow` you can send 0."}
+        size: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: "The maximum number of seats that can be in use at once, across all products. If the products cost units, the size is a number of units (rule U2). With `follow`, you can leave it out."}
+        shared: {type: boolean, default: false, description: "If true, no seats are allocated to this pool. It uses whatever seats of the contract are neither allocated to other pools nor in use. Defaults to false, which allocates the pool's seats to it, so that no other pool can use them (rule P1).", x-go-type-skip-optional-pointer: true}
+        valid_until: {type: string, format: date-time, description: "When the pool expires, as an RFC 3339 time. A pool file also accepts a date, which includes that whole day. By default, and at the latest, the pool expires with its contract (rule P3).", minLength: 20, maxLength: 35}
+        follow: {type: boolean, description: "If true, licet keeps the pool's size, contracts and products equal to what the customer has bought from the vendor. Send 0 as the `size`, or leave it out. Any other definition ends following if it changes the size, the contracts or the list of products. If an API request omits the field, an existing pool keeps its setting (rule P11)."}
+        fixed: {type: boolean, description: "If true, only operators may change the pool's size, expiry and contracts, or delete it. Use it for the pools of hosted customers. Defaults to false for a new pool. If an API request omits the field, an existing pool keeps its setting (rule M5)."}
+        site: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The site that the pool or instance belongs to. Site operators of this site may then manage it. By default, it belongs to no site, and a token that is limited to a site can't access it.", x-go-type-skip-optional-pointer: true}
+        note: {type: string, minLength: 1, maxLength: 500, description: "A one-line note for administrators, up to 500 bytes. Empty by default.", x-go-type-skip-optional-pointer: true}
+        order: {type: integer, format: uint32, minimum: 0, maximum: 1000000, description: "The pool's position in the search order for checkouts that don't name a pool. licet tries position 1 first. The default, 0, puts the pool after all pools that have a position (rule K8).", x-go-type-skip-optional-pointer: true}
+        products:
+          type: object
+          minProperties: 1
+          maxProperties: 256
+          additionalProperties: {$ref: "#/components/schemas/PoolProduct"}
+          description: The products that the pool serves, as a map from product name to that product's settings. A pool has between 1 and 256 products.
+        seats:
+          type: array
+          maxItems: 1000
+          items: {$ref: "#/components/schemas/OwnSeat"}
+          description: For a resource pool, the list of its shared resources, up to 1,000. If any resource has a name or values, `size` must equal the length of the list. By default, the resources are only numbered, from 1 to `size`. If an API request omits the field, an existing pool keeps its list (rule V6).
+          x-go-type-skip-optional-pointer: true
+        restriction: {$ref: "#/components/schemas/Restriction"}
+        limits:
+          type: array
+          maxItems: 1000
+          items: {$ref: "#/components/schemas/SeatLimit"}
+          description: Up to 1,000 limits on how many seats certain users, machines or groups can have at once. By default, there are no limits.
+          x-go-type-skip-optional-pointer: true
+        trust_caller_groups: {type: boolean, description: "If true, the pool trusts the groups that a client sends with its request. Otherwise, only the groups stored in the cluster and the groups in the caller's token or sign-in count. Defaults to false for a new pool. If an API request omits the field, an existing pool keeps its setting (rule W2)."}
+        login_domain: {type: string, minLength: 1, maxLength: 254, description: "The e-mail domain of your users' login names. With `acme.example`, licet treats the login `ann` and the address `ann@acme.example` as the same user. By default there is no login domain, and `ann` in one of the pool's lists matches `ann` at any domain (rule W1).", x-go-type-skip-optional-pointer: true}
+        queue_limit: {type: integer, format: uint32, minimum: 0, maximum: 10000, description: "The maximum number of requests that can wait in the pool's queue. 0 turns the queue off. The default is 1,000 for a pool file, `licet pool create` and the console, and 0 in the HTTP API.", x-go-type-skip-optional-pointer: true}
+        queue_limit_each: {type: integer, format: uint32, minimum: 0, maximum: 10000, description: "The maximum number of requests that one user can have in the queue. The default, 0, means that only `queue_limit` applies (rule Q5).", x-go-type-skip-optional-pointer: true}
+        pass_for: {type: integer, format: uint32, minimum: 0, maximum: 2592000, description: "How long smaller requests may overtake a queued request that needs more seats than are free, in seconds. Once a request has waited this long, nobody overtakes it. The default, 0, serves the queue strictly in order (rule Q6).", x-go-type-skip-optional-pointer: true}
+        max_head_start: {type: integer, format: uint32, minimum: 0, maximum: 2592000, description: "The highest priority that any caller may request, in seconds. A request with a priority (`head_start`) is queued as if it had arrived that many seconds earlier. The default, 0, allows no priority. A client token can have a higher maximum of its own (rule Q8).", x-go-type-skip-optional-pointer: true}
+        offer_ttl: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: "How long licet holds the seats that it offers to a queued request, in seconds. If the offer isn't claimed in time, the seats go to the next request. Defaults to 60.", x-go-type-skip-optional-pointer: true}
+        ticket_ttl: {type: integer, format: uint32, minimum: 10, maximum: 2592000, description: "How long a request stays in the queue after its client last kept the ticket alive, in seconds. Defaults to 120.", x-go-type-skip-optional-pointer: true}
+        mail_offers: {type: boolean, default: false, description: "If true, licet e-mails users when it offers them a seat, provided that their user name is an e-mail address. This requires an `offer_ttl` of at least 600 seconds. Defaults to false.", x-go-type-skip-optional-pointer: true}
+        ttl_default: {type: integer, format: uint32, minimum: 10, maximum: 2592000, description: "The lease time (TTL) for checkouts that don't request one, in seconds. A lease expires unless it is renewed within this time, which frees the seat of a crashed program. Defaults to 300, or to `ttl_min` or `ttl_max` if 300 is outside that range.", x-go-type-skip-optional-pointer: true}
+        ttl_min: {type: integer, format: uint32, minimum: 10, maximum: 2592000, description: "The shortest lease time (TTL) that a checkout or renewal may request, in seconds. Defaults to 30.", x-go-type-skip-optional-pointer: true}
+        ttl_max: {type: integer, format: uint32, minimum: 10, maximum: 2592000, description: "The longest lease time (TTL) that a checkout or renewal may request, in seconds. Defaults to 86400 (one day).", x-go-type-skip-optional-pointer: true}
+        linger: {type: integer, format: uint32, minimum: 0, maximum: 86400, description: "How long a seat stays reserved for its user after check-in, in seconds. The default, 0, frees the seat at once.", x-go-type-skip-optional-pointer: true}
+        ride_out: {type: integer, format: uint32, minimum: 0, maximum: 604800, description: "The partition grace period, in seconds: how long users keep their seats while a network partition isolates their site. If the site loses power instead, its seats stay in use for the same time. With 0, users keep their seats only until their leases expire. The default is 4 hours for a pool file, `licet pool create` and the console if the cluster has several sites. Otherwise, and in the HTTP API, it is 0 (rule S1).", x-go-type-skip-optional-pointer: true}
+        idle_after: {type: integer, format: uint32, minimum: 0, maximum: 31622400, description: "The idle timeout, in seconds: how long a program can go unused before licet reclaims its seat for a queued request. The user is warned first. The timeout must be at least 10 seconds, and a longer `idle_minutes` in the contract overrides it. The default, 0, never reclaims seats (rule L1).", x-go-type-skip-optional-pointer: true}
+        idle_always: {type: boolean, default: false, description: "If true, licet reclaims idle seats even if no request is waiting for them. This requires `idle_after` on the pool or on one of its products. Defaults to false (rule L3).", x-go-type-skip-optional-pointer: true}
+      example:
+        name: design
+        contract: acme-2026
+        size: 10
+        products:
+          cad: {cap: 3, max_checkout_days: 7}
+          viewer: {}
+        queue_limit: 100
+    PoolRequest:
+      type: object
+      additionalProperties: false
+      description: The definition of a pool in a request, with all fields of `PoolDefinition`. It needs a size, unless `follow` is true.
+      required: [name, contract, products]
+      properties:
+        name: {$ref: "#/components/schemas/Name"}
+        contract: {$ref: "#/components/schemas/ContractName"}
+        more_contracts:
+          type: array
+          maxItems: 15
+          items: {$ref: "#/components/schemas/ContractName"}
+          description: Up to 15 additional contracts from the same vendor. Their seats are added to the seats of `contract`. By default, there are none (rule U1).
+          x-go-type-skip-optional-pointer: true
+        size: {type: integer, format: uint64, maximum: 1000000000, description: "The maximum number of seats that can be in use at once, across all products. If the products cost units, the size is a number of units (rule U2). With `follow`, you can leave it out.", minimum: 0, x-go-type-skip-optional-pointer: true}
         shared: {type: boolean, default: false, description: "If true, no seats are allocated to this pool. It uses whatever seats of the contract are neither allocated to other pools nor in use. Defaults to false, which allocates the pool's seats to it, so that no other pool can use them (rule P1).", x-go-type-skip-optional-pointer: true}
         valid_until: {type: string, format: date-time, description: "When the pool expires, as an RFC 3339 time. A pool file also accepts a date, which includes that whole day. By default, and at the latest, the pool expires with its contract (rule P3).", minLength: 20, maxLength: 35}
         follow: {type: boolean, description: "If true, licet keeps the pool's size, contracts and products equal to what the customer has bought from the vendor. Send 0 as the `size`, or leave it out. Any other definition ends following if it changes the size, the contracts or the list of products. If an API request omits the field, an existing pool keeps its setting (rule P11)."}
@@ -11107,7 +11172,7 @@ components:
       description: A pool to create or replace.
       required: [definition]
       properties:
-        definition: {$ref: "#/components/schemas/PoolDefinition"}
+        definition: {$ref: "#/components/schemas/PoolRequest"}
         create: {type: boolean, description: "True if the pool is new. Otherwise, the pool must exist.", x-go-type-skip-optional-pointer: true}
         revision: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: "If set, nothing is changed unless the existing pool has this revision (rule E4).", x-go-type-skip-optional-pointer: true}
     PoolBatchResult:

@@ -227,3 +227,16 @@ func TestFollowingPoolTakesFreedSeats(t *testing.T) {
 	admin.ask("DELETE", "pools/team", "").want(200)
 	f.wantPools("bolt 6")
 }
+
+// M11.
+func TestRefundInterruptsTheFirstOrder(t *testing.T) {
+	for step := range 2 {
+		f := newFixture(t)
+		first := shopOrder{Document: purchase(t, "gone", 1, "Bolt", 5)}
+		f.atStep(step, func() { f.boltBuys("gone", 2, 5, expiringIn(-20)) })
+		f.send("POST", "/v1/customers", first).refused(apiv1.CodeOutcomeUnknown)
+		_, desktops := f.people(f.onboard(first))
+		f.boltBuys("bolt", 1, 2)
+		desktops.wantSeats(2)
+	}
+}

@@ -461,7 +461,7 @@ func (c *Client) LogCursor(ctx context.Context, server string, options ...ReadOp
 }
 
 // CreatePool creates a pool, which is inactive until it is activated (rules P1 to P7).
-func (c *Client) CreatePool(ctx context.Context, definition apiv1.PoolDefinition) (*Answer[apiv1.PoolChange], error) {
+func (c *Client) CreatePool(ctx context.Context, definition apiv1.PoolRequest) (*Answer[apiv1.PoolChange], error) {
 	return call[apiv1.PoolChange](ctx, c, routeCreatePool.write(ctx).with(definition))
 }
 

@@ -22,6 +22,8 @@ actions:
     update: {x-go-type: Code}
   - target: $['components']['schemas']['PersonChance']['properties']['facts']
     update: {x-go-type: "map[string]Fact"}
+  - target: $['components']['schemas']['PoolRequest']
+    update: {x-go-type: PoolDefinition}
   - target: $['components']['schemas']['RejectedRow']['properties']['code']
     update: {x-go-type: Code}
   - target: $['components']['schemas']['Problem']['properties']['code']

@@ -3662,10 +3662,10 @@ type PoolBatchItem struct {
 	// Create True if the pool is new. Otherwise, the pool must exist.
 	Create bool `json:"create,omitempty"`
 
-	// Definition The definition of a pool: how many seats it has, of which products, and who may use them (rules P1 to P7). Durations are in seconds. In a pool file, you can also write them with a unit, such as `90s`, `30m`, `4h` or `7d`.
+	// Definition The definition of a pool in a request, with all fields of `PoolDefinition`. It needs a size, unless `follow` is true.
 	//
 	// Example: {"contract":"acme-2026","name":"design","products":{"cad":{"cap":3,"max_checkout_days":7},"viewer":{}},"queue_limit":100,"size":10}
-	Definition PoolDefinition `json:"definition"`
+	Definition PoolRequest `json:"definition"`
 
 	// Revision If set, nothing is changed unless the existing pool has this revision (rule E4).
 	Revision uint64 `json:"revision,omitempty"`
@@ -3813,7 +3813,7 @@ type PoolDefinition struct {
 	// Site The site that the pool or instance belongs to. Site operators of this site may then manage it. By default, it belongs to no site, and a token that is limited to a site can't access it.
 	Site string `json:"site,omitempty"`
 
-	// Size The maximum number of seats that can be in use at once, across all products. If the products cost units, the size is a number of units (rule U2). It is at least 1, but with `follow` you can send 0.
+	// Size The maximum number of seats that can be in use at once, across all products. If the products cost units, the size is a number of units (rule U2). With `follow`, you can leave it out.
 	Size uint64 `json:"size"`
 
 	// TicketTTL How long a request stays in the queue after its client last kept the ticket alive, in seconds. Defaults to 120.
@@ -3911,6 +3911,11 @@ type PoolProduct struct {
 	// Sessions The maximum number of sessions (running programs) that can share one seat. It can't exceed what the contract allows. The default, 0, uses the contract's limit (rule H2).
 	Sessions uint32 `json:"sessions,omitempty"`
 }
+
+// PoolRequest The definition of a pool in a request, with all fields of `PoolDefinition`. It needs a size, unless `follow` is true.
+//
+// Example: {"contract":"acme-2026","name":"design","products":{"cad":{"cap":3,"max_checkout_days":7},"viewer":{}},"queue_limit":100,"size":10}
+type PoolRequest = PoolDefinition
 
 // PoolShrinking The next time that a pool loses seats or units because one of its contracts expires.
 type PoolShrinking struct {
@@ -8186,10 +8191,10 @@ type ShowPersonJSONRequestBody = PersonName
 type ApplyPoolsJSONRequestBody = PoolBatch
 
 // CreatePoolJSONRequestBody defines body for CreatePool for application/json ContentType.
-type CreatePoolJSONRequestBody = PoolDefinition
+type CreatePoolJSONRequestBody = PoolRequest
 
 // ReplacePoolJSONRequestBody defines body for ReplacePool for application/json ContentType.
-type ReplacePoolJSONRequestBody = PoolDefinition
+type ReplacePoolJSONRequestBody = PoolRequest
 
 // ConvertProjectJSONRequestBody defines body for ConvertProject for application/json ContentType.
 type ConvertProjectJSONRequestBody = Conversion

@@ -50,9 +50,24 @@ func (s *source) components() object {
 			if name == "Code" {
 				return append(as[object](x), entry("enum", slices.Sorted(maps.Keys(s.statuses()))))
 			}
-			return schema(x)
+			return schema(s.extended(as[object](x)))
 		})),
 	}
+}
+
+// extended adds the keys and properties that a schema inherits with `extends`.
+func (s *source) extended(own object) object {
+	parent := as[object](get(s.Schemas, take(&own, "extends")))
+	inherited := mapValues(parent, func(key string, value any) any {
+		given := take(&own, key)
+		if key != "properties" {
+			return cmp.Or(given, value)
+		}
+		return mapValues(as[object](value), func(name string, p any) any {
+			return cmp.Or(get(as[object](given), name), p)
+		})
+	})
+	return append(inherited, own...)
 }
 
 func reference(section, name string) object {

@@ -14,6 +14,7 @@
 //   - A header needs `name` only if that differs from the name of its component.
 //   - A property with `like: SCHEMA` inherits all keys except `pointer` from the property of the
 //     same name in that schema.
+//   - A schema with `extends: SCHEMA` is a copy of that schema, with some keys and properties replaced.
 //   - A schema with `noun: true` gets a list of its fields in package noun. That list drives the
 //     API's validation, YAML files, flags and the console's forms. Its properties can use the
 //     [nounKeys]. Such a property refers to a schema with `is: SCHEMA`. A description beside

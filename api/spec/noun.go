@@ -12,14 +12,13 @@ import (
 )
 
 // nounKeys are the property keys that only package noun uses.
-// [github.com/licet/licet/internal/noun.Field] explains them, except for these:
+// [github.com/licet/licet/internal/noun.Field] explains them, except for these two:
 //
 //   - `words` names the field in the console's audit trail.
 //   - `unit` makes a number a duration, which people read and type as 90s or 4h. It is one of the [timeUnits].
-//   - `least` stands in place of `minimum` if another field can allow a request to send 0.
 //
-// The first two apply to all fields of the same name, in any schema.
-var nounKeys = []string{"flag", "label", "hint", "heading", "about", "kind", "words", "unit", "least"}
+// Both apply to all fields of the same name, in any schema.
+var nounKeys = []string{"flag", "label", "hint", "heading", "about", "kind", "words", "unit"}
 
 // timeUnits has the number of seconds in each unit.
 var timeUnits = map[string]int{"seconds": 1, "minutes": 60, "hours": 3600, "days": 86400}
@@ -168,9 +167,6 @@ func (s *source) value(short any, kind string) (string, error) {
 	case "boolean":
 		return "Kind: KindBool", nil
 	case "integer":
-		if get(o, "least") != nil {
-			return bounded("Number", "least", "maximum"), nil
-		}
 		return bounded("Number", "minimum", "maximum"), nil
 	case "string":
 		kind = cmp.Or(kind, kindOfText(name, o))

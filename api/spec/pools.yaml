@@ -16,7 +16,7 @@ routes:
       Omitted fields get their default values. A new pool is inactive until you activate it (rules P1 to P7). To create
       a resource pool for shared resources such as test rigs, set `contract` to `own:NAME`, where NAME is the pool's
       name. A resource pool has one product and is active at once (rule V4).
-    body: {schema: PoolDefinition}
+    body: {schema: PoolRequest}
     responses:
       200: {description: The pool that a dry run would create., schema: PoolChange}
       201:
@@ -27,7 +27,7 @@ routes:
       pool_name_taken, pool_fixed, customer_differs, customer_limit_reached, group_not_found]
     client: |
       // CreatePool creates a pool, which is inactive until it is activated (rules P1 to P7).
-      CreatePool(definition apiv1.PoolDefinition)
+      CreatePool(definition apiv1.PoolRequest)
 
   - route: GET /v1/pools/{pool}
     operationId: getPool
@@ -49,7 +49,7 @@ routes:
       dropped. A dry run also lists the users who have seats now but could not check them out again (rules P1 to P7).
       With `If-Match`, the request is rejected if the pool has changed since you read it (rule E4).
     parameters: [PoolName, DryRun, IfMatch]
-    body: {schema: PoolDefinition}
+    body: {schema: PoolRequest}
     responses:
       200: {description: The pool and the effects of the change., schema: PoolChange}
     problems: [vendor_differs, contract_ambiguous, contract_not_found, pool_not_found, contract_ended, terms_exceeded, contract_exhausted, contract_not_started, pool_exists, product_not_granted,
@@ -511,11 +511,11 @@ schemas:
       size:
         type: integer
         format: uint64
-        least: 1
+        minimum: 1
         maximum: 1000000000
         description: >-
           The maximum number of seats that can be in use at once, across all products. If the products cost units, the
-          size is a number of units (rule U2). It is at least 1, but with `follow` you can send 0.
+          size is a number of units (rule U2). With `follow`, you can leave it out.
         flag: allow `N` seats to be in use at once
         label: Seats
         hint: How many seats can be in use at once, across all products. If the products cost units, enter units.
@@ -928,6 +928,14 @@ schemas:
       products: {cad: {cap: 3, max_checkout_days: 7}, viewer: {}}
       queue_limit: 100
 
+  PoolRequest:
+    extends: PoolDefinition
+    x-go-type: PoolDefinition
+    description: The definition of a pool in a request, with all fields of `PoolDefinition`. It needs a size, unless `follow` is true.
+    required: [name, contract, products]
+    properties:
+      size: {like: PoolDefinition, minimum: 0}
+
   PoolState:
     description: >-
       The state of a pool. An `active` pool grants seats. An `inactive` pool grants none until you activate it
@@ -1184,7 +1192,7 @@ schemas:
     description: A pool to create or replace.
     required: [definition]
     properties:
-      definition: PoolDefinition
+      definition: PoolRequest
       create: {type: boolean, description: "True if the pool is new. Otherwise, the pool must exist."}
       revision: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991,
         description: "If set, nothing is changed unless the existing pool has this revision (rule E4)."}

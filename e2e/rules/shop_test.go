@@ -96,10 +96,6 @@ func (s *shop) sendNext() {
 		s.bought.add(x.Contract)
 	case response.Code >= http.StatusInternalServerError, body.Facts["field"].String() == "existing":
 		s.queue = append(s.queue, x)
-	case body.Code == apiv1.CodeCustomerExists && x == s.first:
-		// The error asks for `existing`.
-		s.first = nil
-		s.queue = append(s.queue, x)
 	default:
 		s.fatalf("order %v: %s %s", x, body.Detail, body.Next)
 	}
