@@ -154,7 +154,7 @@ func TestYearOfACustomer(t *testing.T) {
 	app.await("held", "trial=1", "value.edition=trial")
 
 	bought := sold{id: "order-77", revision: 1, customer: "Bolt", expiry: "2090-12-31", seats: 5}
-	shop.wantPool(shop.order(bought, true), 5)
+	shop.wantPool(shop.order(bought, true), 3+5)
 	if line := app.await("held", "value.edition=full"); strings.Contains(line, "trial=1") {
 		t.Errorf("after the purchase: %s", line)
 	}

@@ -46,7 +46,7 @@ func TestHostingAcrossAnUpgrade(t *testing.T) {
 	}
 	c.sellSeats("bolt", "bolt", 1, 2)
 	c.sellSeats("crane", "crane", 1, 5)
-	c.fails(0, "pool", "update", "bolt", "--deny-user", "intern", "--limit-each", "50", "--ttl-default", "1h")
+	c.fails(0, "pool", "update", "bolt", "--deny-user", "intern", "--limit-each", "50")
 	c.fails(0, "pool", "update", "crane", "--size", "3")
 	c.fillsUp("bolt", 2)
 

@@ -40,7 +40,14 @@ func (m *modelRun) drawInstanceOp(t *rapid.T) op {
 		"contract", "create", "create", "resize", "resize", "remove", "activate", "activate", "expire", "settings",
 	}).Draw(t, "kind") {
 	case "contract":
-		return op{doc: drawUserContract(t, contract), bad: oneIn(t, 10, "bad signature")}
+		doc := drawUserContract(t, contract)
+		// The naive model has no overtaken revisions, so no number is skipped. TestShuffledRevisions covers those.
+		next := uint64(1)
+		if c := m.n.contract(contract); c != nil {
+			next = c.doc.Revision + 1
+		}
+		doc.Revision = min(doc.Revision, next)
+		return op{doc: doc, bad: oneIn(t, 10, "bad signature")}
 	case "create":
 		wanted, malformed := drawAreas(t)
 		return op{body: createBody(contract, fmt.Sprintf("n%d", rapid.IntRange(0, 4).Draw(t, "name")), wanted), malformed: malformed}

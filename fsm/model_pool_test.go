@@ -79,7 +79,7 @@ func (m *modelRun) changeProducts(t *rapid.T, p *fsmpb.Pool) {
 // drawContract usually changes one field of an existing contract.
 func (m *modelRun) drawContract(t *rapid.T) op {
 	doc := *m.n.contract(rapid.SampledFrom([]string{"c0", "c0", "c1"}).Draw(t, "contract")).doc
-	doc.Revision = uint64(int64(doc.Revision) + rapid.SampledFrom([]int64{1, 1, 1, 1, 1, 2, 0, -1}).Draw(t, "revision"))
+	doc.Revision = uint64(int64(doc.Revision) + rapid.SampledFrom([]int64{1, 1, 1, 1, 1, 1, 0, -1}).Draw(t, "revision"))
 	doc.Revision = max(doc.Revision, 1)
 	products := map[string]signed.Product{}
 	for name, x := range doc.Products {

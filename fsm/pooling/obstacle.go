@@ -32,7 +32,8 @@ func ObstacleOf(t *seats.Tables, x Shortfall) Obstacle {
 			found := Obstacle{causeIn(t, p, x.Product, fixed), key, p}
 			all = append(all, found)
 			// A pool can have room for each of its contracts, but not for all of them.
-			if alone.Usable < alone.Bought || len(p.MoreContracts) > 0 {
+			tooSmall := len(p.MoreContracts) > 0 && roomIn(p, x.Product, false) < boughtFor(t, p, x.Product)
+			if alone.Usable < alone.Bought || tooSmall {
 				certain = append(certain, found)
 			}
 		}
@@ -60,4 +61,14 @@ func causeIn(t *seats.Tables, p *seats.Pool, product string, fixed bool) string 
 		return "supply"
 	}
 	return "size"
+}
+
+// boughtFor returns how much of a product has been bought with a pool's contracts.
+func boughtFor(t *seats.Tables, p *seats.Pool, product string) (n uint64) {
+	for _, c := range t.ContractsOfPool(p) {
+		if t.Serves(p, c, product) {
+			n += boughtAt(c, product, t.Now.WallMs)
+		}
+	}
+	return n
 }
