@@ -62,6 +62,15 @@ func (s *service) getContract(c *call) (*answer, error) {
 	return ok(out), nil
 }
 
+// replacedRevision is the error for an overtaken revision of which the cluster has only noted the dates (rule C3).
+func replacedRevision(v *fsm.View, x *fsmpb.ContractStatus, revision uint64) error {
+	current := x.Revision
+	if stored := v.ContractNamed(x.Id); stored != nil {
+		current = v.TopRevision(stored)
+	}
+	return refusal(refusals.New(refusals.RevisionStale, "contract", x.Id, "revision", revision, "current", current))
+}
+
 func (s *service) putContract(c *call) (*answer, error) {
 	document := c.form.document("document", signed.ContractKinds()...)
 	binding := c.form.attachedDocument("document", signed.BindingKind)
@@ -99,13 +108,7 @@ func (s *service) putContract(c *call) (*answer, error) {
 		return nil, fmt.Errorf("the contract accepted at index %d: %w", o.Index, err)
 	}
 	if x.Revision != accepted.Doc.Revision {
-		// The cluster has only noted the dates of an overtaken revision.
-		current := x.Revision
-		if stored := v.ContractNamed(x.Id); stored != nil {
-			current = v.TopRevision(stored)
-		}
-		return nil, refusal(refusals.New(refusals.RevisionStale,
-			"contract", x.Id, "revision", accepted.Doc.Revision, "current", current))
+		return nil, replacedRevision(v, x, accepted.Doc.Revision)
 	}
 	if now, found := v.Contract(accepted.Key()); found && now.Document == accepted.Document {
 		// The same document may have been stored earlier, with a binding.

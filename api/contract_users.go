@@ -18,8 +18,7 @@ func usersBeyond(v *fsm.View, revision *contracts.Contract) map[string]uint64 {
 	}
 	var active base.Quantities
 	for _, key := range group.Keys() {
-		counts, _ := v.ContractCounts.Get(key)
-		active = active.Plus(counts.Active)
+		active = active.Plus(v.ActiveAccounts(key))
 	}
 	return active.Above(granted).Map()
 }

@@ -72,7 +72,7 @@ func (s *service) addCustomer(c *call) (a *answer, err error) {
 	}
 	o.before = o.state
 	o.load.Rules = max(o.load.Rules, contracts.RulesForContract(o.load.Document))
-	if rules.PoolsFollowContracts.In(max(o.load.Rules, o.state.Meta.Rules)) {
+	if rules.PoolsFollowContracts.In(max(o.load.Rules, o.state.Rules())) {
 		o.load.Order = o.requested
 	}
 	if err := o.readContract(); err != nil {
@@ -202,22 +202,30 @@ func (o *order) claimName() error {
 	// A refund that has overtaken the first order doesn't take the name.
 	isRefund := func(c accounts.ContractStatus) bool { return c.Ended && c.Order != nil && !c.Pooled }
 	contracts := len(slices.DeleteFunc(own.Contracts("", math.MaxInt), isRefund))
-	switch known := contracts > 0 || hosted; {
-	case !known && o.hasEnded() && o.contract.Doc.Revision == 1:
-		return refusal(o.contract.EndedRefusal())
-	case !known && o.hasEnded():
-		return nil
-	case !known && o.existing:
-		return unfit("existing", "If the customer's first order is still on its way, send this one again afterwards. "+
-			"Otherwise, spell the name as `licet customer list` does, or add it as a new customer.",
-			"There is no customer %q yet.", o.customer)
-	case !known:
-		// Of two buyers who come at the same time, only one can use this request id.
-		return o.loadAs(hashedKey(o.customer))
+	switch {
+	case contracts == 0 && !hosted:
+		return o.claimFreeName()
 	case o.existing, o.inForce() != nil && (hosted || contracts == 1 || o.inForce().Order != nil), o.madeCustomer():
 		return nil
 	}
 	return o.nameTaken()
+}
+
+// claimFreeName begins the order of an unknown customer. An ended contract is a refund, unless it is a first revision.
+func (o *order) claimFreeName() error {
+	switch {
+	case o.hasEnded() && o.contract.Doc.Revision == 1:
+		return refusal(o.contract.EndedRefusal())
+	case o.hasEnded():
+		return nil
+	case o.existing:
+		return unfit("existing", "If the customer's first order is still on its way, send this one again afterwards. "+
+			"Otherwise, spell the name as `licet customer list` does, or add it as a new customer.",
+			"There is no customer %q yet.", o.customer)
+	default:
+		// Of two buyers who come at the same time, only one can use this request id.
+		return o.loadAs(hashedKey(o.customer))
+	}
 }
 
 // madeCustomer reports whether this very order has made the customer's sign-in. Tokens outlast the restoring of a

@@ -63,8 +63,8 @@ func bindingEnd(c *contracts.Contract) time.Time {
 // directory still lists those users, so an order doesn't activate them (rule A3).
 func (o *order) waitingWarnings() (list []string) {
 	for _, i := range o.state.InstancesOf(o.state.GroupOf(o.contract.Key()), math.MaxInt) {
-		counts, _ := o.state.AccountCounts.Get(i.Serial)
-		for _, free := range o.state.Limits(i).Above(counts.Active) {
+		status, _ := o.state.Instance(i.Serial)
+		for _, free := range o.state.Limits(i).Above(status.Active) {
 			if n := min(free.N, o.state.Shortage(i.Serial, free.Name).Waiting); n > 0 {
 				list = append(list, fmt.Sprintf("In area %s of instance %s, %s can now get a license, "+
 					"with the next sync or with \"Activate waiting users\" in the console.",

@@ -19,7 +19,9 @@ func (o *order) warnings() []string {
 		ended := fmt.Sprintf("Contract %s has ended, so it grants nothing.", c.Key())
 		return append(o.revisionWarnings(), ended)
 	}
-	return slices.Concat(o.revisionWarnings(), o.poolWarnings(), o.seatWarnings(), o.userWarnings(), o.waitingWarnings())
+	return slices.Concat(
+		o.revisionWarnings(), o.poolWarnings(), o.seatWarnings(), o.userWarnings(), o.waitingWarnings(),
+	)
 }
 
 // revisionWarnings names the renewals that the order has cancelled (rule C3).

@@ -162,7 +162,7 @@ func (s *State) InTurn(present, next *Contract, b *fsmpb.Backlog) (*Contract, *f
 	return s.advance(c, s.Now.WallMs), nil
 }
 
-// restates reports whether c directly follows a revision and has its dates, so that that revision can never matter.
+// restates reports whether c directly follows a revision and has its dates, which makes that revision irrelevant.
 func (c *Contract) restates(before *Contract) bool {
 	x, y := c.Doc, before.Doc
 	return x.Revision-1 == y.Revision && x.Start.Equal(y.Start) && x.Expiry.Equal(y.Expiry) && y.TrialDays == 0

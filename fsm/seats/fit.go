@@ -210,18 +210,29 @@ func (t *Tables) fitPool(p *Pool, who Claimant) (SeatCount, *Shortage) {
 		return got, &Shortage{Code: refusals.CapReached, used: u.Used, limit: most}
 	case who.count <= own && t.Follows(rules.ReservationsGiveWay):
 		// If other reservations counted here, a pool with too few seats for them all would serve none.
-	case total.Used+who.count+total.unused-own > size && !p.countsProductsApart():
-		return got, &Shortage{
-			Code: refusals.SeatsReserved, used: total.Used + total.unused - own, limit: size, wholePool: true,
-		}
-	case u.Used+who.count+u.unused-own > most:
-		return got, &Shortage{Code: refusals.SeatsReserved, used: u.Used + u.unused - own, limit: most}
-	case u.unused > own && p.countsProductsApart():
-		if _, left := t.productRoom(p, who.product); who.count+u.unused-own > left {
-			return got, &Shortage{Code: refusals.SeatsReserved, used: u.Used + u.unused - own, limit: u.Used + left}
-		}
+	case total.unused > own:
+		return got, t.reservedShortage(p, who, own, size, most)
 	}
 	return got, nil
+}
+
+// reservedShortage returns the shortage if a claimant would take seats that are reserved for others, or else nil. own
+// is what is free in their reservation, and most is how much of the pool's size their product may use.
+func (t *Tables) reservedShortage(p *Pool, who Claimant, own, size, most uint64) *Shortage {
+	total := t.UseOf(p)
+	u := total.ofProduct(who.product)
+	apart := p.countsProductsApart()
+	if taken := total.Used + total.unused - own; !apart && taken+who.count > size {
+		return &Shortage{Code: refusals.SeatsReserved, used: taken, limit: size, wholePool: true}
+	}
+	if apart && u.unused > own {
+		_, left := t.productRoom(p, who.product)
+		most = min(most, u.Used+left)
+	}
+	if taken := u.Used + u.unused - own; taken+who.count > most {
+		return &Shortage{Code: refusals.SeatsReserved, used: taken, limit: most}
+	}
+	return nil
 }
 
 // contractShortage returns the shortage if a claimant needs more than the sources have, and otherwise nil.

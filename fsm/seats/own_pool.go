@@ -44,7 +44,7 @@ func checkOwnPool(p *fsmpb.Pool, watched *Pool) error {
 func (s *State) PutAnyPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 	switch {
 	case cmd.Pool.GetFollow() && contracts.IsOwn(cmd.Pool.Contract):
-		o.Refusal = refusals.BadInput(errors.New("follow: this pool has no vendor's contract to follow; give it a size"))
+		o.Refusal = refusals.BadInput(errors.New("follow: this pool has no vendor's contract; give it a size"))
 	case s.Follows(rules.VendorsAreMany) && contracts.IsOwn(cmd.Pool.GetContract()):
 		s.putOwnPool(o, cmd)
 	case len(cmd.Pool.GetSeats()) > 0:
