@@ -199,3 +199,18 @@ func TestUsersAfterAFurtherPurchaseAndARefund(t *testing.T) {
 		t.Errorf("without any named users, a login comes to %q, want %q", got, signed.DeniedEnded)
 	}
 }
+
+// I8: two contracts gain users at the same moment, while the installation's contract has none.
+func TestOrdersFindAnInstallationWithoutUsers(t *testing.T) {
+	f := newFixture(t)
+	withUsers := func(c *signed.Contract) { c.Users = map[string]uint64{"primary": 2} }
+	f.hostBolt(1, withUsers)
+	f.create("bolt", "portal", 2).want(201)
+	f.boltBuys("bolt", 2, 1)
+	for _, id := range []string{"a", "b"} {
+		f.boltBuys(id, 1, 1)
+		f.boltBuys(id, 2, 1, withUsers, fromDay(30))
+	}
+	f.daysPass(30)
+	f.wantInstances("0/4")
+}

@@ -24,10 +24,19 @@ func (o *order) warnings() []string {
 	)
 }
 
-// revisionWarnings names the renewals that the order has cancelled (rule C3).
+// revisionWarnings names the renewals that the order has cancelled, except one that it amends (rule C3).
 func (o *order) revisionWarnings() (list []string) {
+	var amended uint64
+	for x := o.former; x != nil; x = x.Next {
+		if x.StartMs() == o.contract.StartMs() {
+			amended = x.Doc.Revision
+		}
+	}
 	for _, step := range o.steps {
 		for _, revision := range step.outcome.GetContract().GetDropped() {
+			if revision == amended {
+				continue
+			}
 			list = append(list, fmt.Sprintf("This order cancels revision %d, which was a renewal. "+
 				"If the customer has paid for both, sign the renewal again with a higher revision number.", revision))
 		}

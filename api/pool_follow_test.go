@@ -192,9 +192,12 @@ func TestOrderWarnsOfACancelledRenewal(t *testing.T) {
 	f := newFixture(t)
 	f.hostBolt(2, expiringIn(30))
 	f.boltBuys("bolt", 2, 2, fromDay(30))
-	got := f.boltBuys("bolt", 3, 2, expiringIn(10)).Warnings
-	if len(got) != 1 || !strings.Contains(got[0], "cancels revision 2") {
-		t.Errorf("the warnings are %q, want one about revision 2", got)
+	if got := f.boltBuys("bolt", 3, 4, fromDay(30)).Warnings; got != nil {
+		t.Errorf("an amended renewal gives the warnings %q", got)
+	}
+	got := f.boltBuys("bolt", 4, 2, expiringIn(10)).Warnings
+	if len(got) != 1 || !strings.Contains(got[0], "cancels revision 3") {
+		t.Errorf("the warnings are %q, want one about revision 3", got)
 	}
 }
 
@@ -238,5 +241,19 @@ func TestRefundInterruptsTheFirstOrder(t *testing.T) {
 		_, desktops := f.people(f.onboard(first))
 		f.boltBuys("bolt", 1, 2)
 		desktops.wantSeats(2)
+	}
+}
+
+// C5: a purchase for a later period follows a refund before any Expire command.
+func TestLaterPurchaseDoesNotKeepRefundedSeats(t *testing.T) {
+	f := newFixture(t)
+	f.hostBolt(2)
+	f.boltBuys("more", 1, 1)
+	for _, user := range []string{"ann", "bob", "cid"} {
+		f.take("bolt", "cad", user, "").want(201)
+	}
+	f.boltBuys("bolt", 2, 2, expiringIn(-20))
+	if x := f.boltBuys("bolt", 3, 2, fromDay(90)); x.Pools[0].Use.Used != 1 {
+		t.Errorf("%d seats are in use, want 1", x.Pools[0].Use.Used)
 	}
 }

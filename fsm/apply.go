@@ -141,6 +141,11 @@ func (s *State) decide(o *fsmpb.Outcome, body *fsmpb.Body) {
 	}
 	s.followContracts()
 	s.seats().FinishCommand(o, body)
+	// Serving a queue can end a lingering lease, for which a following pool had kept room.
+	for len(s.seats().FollowMarks) > 0 {
+		s.followContracts()
+		s.seats().FinishCommand(o, body)
+	}
 }
 
 // decideAndRecordChanges checks the revision that a command expects (rule E4), decides the command, and adds what it

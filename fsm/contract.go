@@ -94,8 +94,7 @@ func (s *State) placeRevision(
 	present, next *contracts.Contract, backlog *fsmpb.Backlog,
 ) (dropped []uint64, refusal *fsmpb.Refusal) {
 	first, stays := contracts.Schedule(present, next, s.Now)
-	overtaken := s.IsOvertaken(present, next)
-	if overtaken {
+	if s.IsOvertaken(present, next) {
 		first, refusal = s.contracts().InTurn(present, next, backlog)
 		if refusal != nil {
 			return nil, refusal
@@ -115,8 +114,7 @@ func (s *State) placeRevision(
 		kept = first.Next
 		s.contracts().SetNextRevision(present, kept)
 	} else {
-		if overtaken && present.InForce(s.Now) && s.Now.WallMs < first.StartMs() {
-			// In turn, a refund would have ended the contract before the next period was bought.
+		if s.leavesGap(present, first) {
 			present = s.endNow(present)
 		}
 		s.replaceContract(present, first)
@@ -129,14 +127,23 @@ func (s *State) placeRevision(
 	return dropped, nil
 }
 
+// leavesGap reports whether a revision that has yet to start replaces one whose seats may be in use. Either the refund
+// between them was overtaken, or no Expire command has applied it yet.
+func (s *State) leavesGap(present, next *contracts.Contract) bool {
+	now := s.Now.WallMs
+	return s.Follows(rules.RevisionsMayArriveLate) && present.StartMs() <= now && now < next.StartMs()
+}
+
 // endNow ends a contract that is about to be replaced, and returns it. Its seats move to other contracts or end, and
 // replaceContract drains the pools that have no other.
 func (s *State) endNow(c *contracts.Contract) *contracts.Contract {
-	c = store.Edit(c)
-	c.Doc = store.Edit(c.Doc)
-	c.Doc.Expiry, c.Doc.GraceDays = s.Now.Wall(), 0
-	c.Next = nil
-	s.contracts().SetContract(c)
+	if !c.HasEnded(s.Now) {
+		c = store.Edit(c)
+		c.Doc = store.Edit(c.Doc)
+		c.Doc.Expiry, c.Doc.GraceDays = s.Now.Wall(), 0
+		c.Next = nil
+		s.contracts().SetContract(c)
+	}
 	done := new(fsmpb.Expired)
 	s.applyDeadline(base.Deadline{Kind: base.ContractEnds, Name: c.Key()}, done)
 	for _, p := range s.ContractPools(c.Key()) {

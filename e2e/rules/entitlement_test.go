@@ -303,12 +303,11 @@ func (h *hosting) addUsers(orders int) {
 		return
 	}
 	active, others := h.logIn(serial)
-	switch {
-	case granted > 0:
+	if granted > 0 {
 		h.checkKeptUsers(len(active), len(active)+len(others), orders, grant)
 		h.users = grant
 		h.removeUsers(serial, others)
-	case !slices.ContainsFunc(h.bought.valid(h.clock.now()), h.everHadUsers):
+	} else {
 		h.wantUsable("the users without a contract", len(active), 0, 0, nil)
 	}
 	want := max(len(active), granted)
@@ -322,11 +321,6 @@ func (h *hosting) addUsers(orders int) {
 	active, _ = h.logIn(serial)
 	h.wantUsable(namedUsers, len(active), want, want, denial)
 	h.removeUsers(serial, active[max(0, granted-h.random.IntN(2)):])
-}
-
-// everHadUsers reports whether any revision of a contract has named users. Dropping them is only a reduction (C4).
-func (h *hosting) everHadUsers(c *signed.Contract) bool {
-	return slices.ContainsFunc(h.bought[c.ID], func(x *signed.Contract) bool { return len(x.Users) > 0 })
 }
 
 // checkKeptUsers checks how many of the existing users can still log in. A reduction blocks nobody (C4), but those

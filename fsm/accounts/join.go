@@ -2,6 +2,7 @@ package accounts
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/licet/licet/fsm/base"
@@ -32,10 +33,13 @@ func (s *State) join(c *contracts.Contract, partners []*contracts.Contract) *con
 		return s.setJoined(c, c.Key())
 	}
 	rank := func(x *contracts.Contract) (n int) {
-		if shareArea(c, x) {
+		instances := s.InstancesOf(s.GroupOf(x.Key()), math.MaxInt)
+		// An installation keeps its areas while its contracts grant no users.
+		hasArea := func(i *Instance) bool { return slices.ContainsFunc(areaNames(c.Users), i.Allocation.Has) }
+		if shareArea(c, x) || slices.ContainsFunc(instances, hasArea) {
 			n += 2
 		}
-		if s.hasInstances(s.GroupOf(x.Key())) {
+		if len(instances) > 0 {
 			n++
 		}
 		return n
