@@ -101,8 +101,10 @@ func reservedSeats(x *fsmpb.PoolProduct) uint64 {
 func (r *run) tidyContracts(next *seats.Pool) {
 	var purchases, trials []string
 	for _, c := range r.ContractsOfPool(next) {
-		served := func(x *fsmpb.PoolProduct) bool { return r.Serves(next, c, x.Name) }
-		gives := !c.HasEnded(r.Now) && slices.ContainsFunc(next.Products, served)
+		// A contract whose seats are now counted differently stays until they have another pool.
+		unpooled := Unpooled(r.Tables, c)
+		needed := func(product string) bool { return r.Serves(next, c, product) || slices.Contains(unpooled, product) }
+		gives := !c.HasEnded(r.Now) && slices.ContainsFunc(productNames(next), needed)
 		switch {
 		case !gives && c.Next == nil && !r.UsesContract(next, c.Key()):
 		case isTrial(c):

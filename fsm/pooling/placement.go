@@ -169,7 +169,6 @@ func (x *placement) joined(p *seats.Pool, product string) (*seats.Pool, *fsmpb.R
 		next.MoreContracts = append(next.MoreContracts, x.contract.Key())
 		x.limitJoined(p, next)
 	}
-	// This comes first, because tidying would drop a contract that counts its seats differently.
 	if refusal := x.CountingRefusal(p, next); refusal != nil {
 		return nil, refusal
 	}
