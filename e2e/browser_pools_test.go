@@ -56,6 +56,9 @@ func renewal(t *testing.T, w *week) {
 		click("Confirm: Load the contract")
 	b.click("Pools").sees("flow-lyon No seats more seats are in use than the contract grants",
 		"flow-spare No seats all seats are allocated to other pools")
+	// The only instance has grown with its contract (I9). With a smaller allocation, the console offers to raise it.
+	b.click("Overview").sees("Area staff of wiki has room for 2")
+	b.must(w.http.ResizeInstance(t.Context(), wiki.Value.Serial, apiv1.Quantities{"staff": 2}))
 	b.click("Overview").sees("flow-lyon No seats").
 		click("Allocate more and activate waiting users: wiki, staff").
 		sees("2 users will be activated: zoe, cid", "1 person will still be waiting")
