@@ -110,13 +110,13 @@ var mutations = []mutation{
 	}},
 	{name: "a pool has a seat more than it has", edits: []edit{
 		{"fsm/seats/fit.go", "case total.Used+who.count > size:", "case total.Used+who.count > size+1:"},
-		{"fsm/seats/fit.go", "case total.Used+who.count+total.unused-own > size:", "case total.Used+who.count+total.unused-own > size+1:"},
+		{"fsm/seats/fit.go", "taken+who.count > size", "taken+who.count > size+1"},
 		{"fsm/seats/fit.go", "case u.Used+who.count > most:", "case u.Used+who.count > most+1:"},
-		{"fsm/seats/fit.go", "case u.Used+who.count+u.unused-own > most:", "case u.Used+who.count+u.unused-own > most+1:"},
+		{"fsm/seats/fit.go", "taken+who.count > most", "taken+who.count > most+1"},
 	}},
 	{name: "a cap is not looked at", edits: []edit{
 		{"fsm/seats/fit.go", "case u.Used+who.count > most:", "case u.Used+who.count > most+p.Size:"},
-		{"fsm/seats/fit.go", "case u.Used+who.count+u.unused-own > most:", "case u.Used+who.count+u.unused-own > most+p.Size:"},
+		{"fsm/seats/fit.go", "taken+who.count > most", "taken+who.count > most+p.Size"},
 	}},
 	{name: "a lease that ends frees its seats twice", edits: []edit{
 		{
