@@ -1469,6 +1469,9 @@ type Checkout struct {
 	// Move Moves the user's oldest borrowed seat from another machine to this one, which counts as an early return (rule K13). Requires `fingerprint`.
 	Move bool `json:"move,omitempty"`
 
+	// MoveFrom The host name of the machine that gives up its seat. Implies `move`.
+	MoveFrom string `json:"move_from,omitempty"`
+
 	// Pool The pool to check out from. If you omit it, licet chooses among the pools that the token and the user may use (rule K8). During an upgrade, omitting it fails with `unsupported` until the upgrade is finalised.
 	Pool string `json:"pool,omitempty"`
 

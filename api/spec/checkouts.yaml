@@ -191,6 +191,9 @@ schemas:
         description: >-
           Moves the user's oldest borrowed seat from another machine to this one, which counts as an early return
           (rule K13). Requires `fingerprint`.
+      move_from:
+        type: string
+        description: The host name of the machine that gives up its seat. Implies `move`.
       queue: {type: boolean, default: false,
         description: "Queues the request if no seats are free, instead of denying it (rule Q1)."}
       head_start:
