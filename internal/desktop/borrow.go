@@ -36,6 +36,8 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 	defer discard(file)
 	done := s.awaitTurn(ctx)
 	defer done()
+	allowCheckouts := s.awaitCheckouts(ctx, r)
+	defer allowCheckouts()
 	if err := s.identify(&r); err != nil {
 		return apiv1.Lease{}, notStored(err)
 	}

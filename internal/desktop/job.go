@@ -29,6 +29,10 @@ var errBusy = errors.New("another job is using it")
 // Seat is the seat of a job or an application.
 type Seat struct {
 	*client.Seat
+	// From is the client that has checked the seat out. It is nil for a seat from the store.
+	From *client.Client
+	// endTurn is set if borrows wait for the seat's lease to be stored.
+	endTurn func()
 	// rigs are the shared resources of a borrow that the job or the application has to itself.
 	rigs  []apiv1.LentSeat
 	locks []*flock.Flock
@@ -49,8 +53,15 @@ func (s *Seat) Lease() apiv1.Lease {
 	return l
 }
 
+func (s *Seat) allowBorrows() {
+	if s.endTurn != nil {
+		s.endTurn()
+	}
+}
+
 // Close also lets the next job have the seats of a borrow.
 func (s *Seat) Close() error {
+	defer s.allowBorrows()
 	for _, lock := range s.locks {
 		_ = os.Remove(inUse(lock)) // else the next job starts later
 	}

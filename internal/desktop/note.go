@@ -37,14 +37,9 @@ func (s Store) Follow(seat *Seat, r Request) *Note {
 			}
 		}
 	}
-	seat.BeforeLoss(func(ctx context.Context) {
-		s.awaitTurn(ctx)()
-		n.mu.Lock()
-		n.files = nil // a borrow that was full may have room by now
-		n.mu.Unlock()
-		n.look()
-	})
+	seat.BeforeLoss(n.findBorrow)
 	n.look()
+	seat.allowBorrows()
 	go func() {
 		for {
 			select {
@@ -56,6 +51,23 @@ func (s Store) Follow(seat *Seat, r Request) *Note {
 		}
 	}()
 	return n
+}
+
+// findBorrow looks for a borrow that has replaced the seat's lease. If it finds one, ctx ends.
+func (n *Note) findBorrow(ctx context.Context) {
+	n.store.awaitTurn(ctx)()
+	n.mu.Lock()
+	n.files = nil // a borrow that was full may have room by now
+	follows := n.entry.Follows
+	n.mu.Unlock()
+	n.look()
+	if !follows || n.seat.From == nil || len(n.store.borrows(n.r)) > 0 {
+		return
+	}
+	// The process that borrowed may have died, or lost the response.
+	if recovered, _ := n.store.recoverBorrow(ctx, n.seat.From, n.r, n.seat.Lease().ID); recovered {
+		n.look()
+	}
 }
 
 // GivenBack reports whether the seat's borrow was returned, and no other has taken its place.
@@ -82,7 +94,8 @@ func (n *Note) look() {
 	if n.stopped {
 		return
 	}
-	if lease := n.seat.Lease(); !n.entry.Lease.Borrow && lease.ID != n.entry.Lease.ID {
+	// After a restore, a new lease may have the number of the old one.
+	if lease := n.seat.Lease(); !n.entry.Lease.Borrow && n.store.pathOf(lease) != n.store.pathOf(n.entry.Lease) {
 		n.entry.Remove()
 		for _, e := range n.store.borrows(n.r) {
 			// By the cluster's clock it is over, so errors need not speak of it any more.

@@ -114,6 +114,9 @@ func (s Store) entries(ending string) []Entry {
 			continue
 		}
 		switch saved, err := text.ReadFile(e.path); {
+		case errors.Is(err, os.ErrNotExist) && !slices.Contains(s.files(), file.Name()):
+			// A borrow may just have been extended, and the list lacks its successor.
+			return s.entries(ending)
 		case err != nil || json.Unmarshal(saved, &e) != nil:
 		case !e.Lease.Borrow && time.Since(e.Lease.Ends) > stale, e.isReturned() && e.hasExpired():
 			e.Remove()

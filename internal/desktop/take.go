@@ -20,6 +20,7 @@ const glance = 2 * time.Second
 const askEvery = 30 * time.Second
 
 // Take gives a job or an application a borrowed seat if there is one, and otherwise asks the cluster.
+// The caller passes the seat to Follow at once.
 func (s Store) Take(ctx context.Context, c *client.Client, r Request, onTicket ...func(apiv1.Ticket)) (*Seat, error) {
 	if len(s.borrows(r)) == 0 {
 		return s.takeOrRecover(ctx, c, r, onTicket...)
@@ -29,6 +30,7 @@ func (s Store) Take(ctx context.Context, c *client.Client, r Request, onTicket .
 
 func (s Store) take(ctx context.Context, c *client.Client, r Request, onTicket ...func(apiv1.Ticket)) (*Seat, error) {
 	for asked := (time.Time{}); ; {
+		known := s.borrows(r)
 		borrowed, unusable := s.borrowed(ctx, c, r)
 		if s.resetMarks(ctx, c, r, unusable) {
 			borrowed, unusable = s.borrowed(ctx, c, r)
@@ -40,11 +42,12 @@ func (s Store) take(ctx context.Context, c *client.Client, r Request, onTicket .
 		waits, now := r.Waits != nil && r.Ask.Queue && errors.Is(unusable, errBusy), r
 		now.Ask.Queue = r.Ask.Queue && !waits
 		if !waits || time.Since(asked) > askEvery {
-			seat, err := s.checkout(ctx, c, now, onTicket...)
-			if err == nil {
-				return &Seat{Seat: seat}, nil
-			}
-			if e := (*client.Error)(nil); !waits || !Unanswered(err) && (!errors.As(err, &e) || e.Status != http.StatusConflict) {
+			switch seat, err := s.checkoutInTurn(ctx, c, now, known, onTicket...); {
+			case err == nil:
+				return seat, nil
+			case errors.Is(err, errNewBorrow):
+				continue
+			case !waits || !mayPass(err):
 				return nil, WithBorrow(err, unusable)
 			}
 			asked = time.Now()
@@ -54,6 +57,12 @@ func (s Store) take(ctx context.Context, c *client.Client, r Request, onTicket .
 			return nil, ctx.Err()
 		}
 	}
+}
+
+// mayPass reports whether a checkout that has failed is worth repeating later.
+func mayPass(err error) bool {
+	var e *client.Error
+	return Unanswered(err) || errors.As(err, &e) && e.Status == http.StatusConflict
 }
 
 // resetMarks gives the request's borrows the cluster's time as the latest that they have seen, if it still has them. A
@@ -93,12 +102,19 @@ func (s Store) Hold(ctx context.Context, r Request) (*Seat, error) {
 // BorrowedFrom returns the pool of a borrow that serves the request, even if it is in use, or "".
 func (s Store) BorrowedFrom(ctx context.Context, r Request) string {
 	for _, e := range s.borrows(r) {
-		if seat, err := r.verifier(e).Hold(ctx, r.Ask, e.text()); err == nil {
-			_ = seat.Close() // the borrow stays
+		if r.isCoveredBy(ctx, e) {
 			return e.Lease.Pool
 		}
 	}
 	return ""
+}
+
+func (r Request) isCoveredBy(ctx context.Context, e Entry) bool {
+	seat, err := r.verifier(e).Hold(ctx, r.Ask, e.text())
+	if err == nil {
+		_ = seat.Close() // the borrow stays
+	}
+	return err == nil
 }
 
 // hold uses the first borrow that serves. No other program gets the shared resources that it returns. c may be nil.
@@ -194,7 +210,8 @@ func inDoubt(err error) bool { return Unanswered(err) || client.CodeOf(err) == a
 
 // isGone reports whether a lease has ended, or its number is now another's.
 func isGone(err error) bool {
-	return slices.Contains([]apiv1.Code{apiv1.CodeLeaseEnded, apiv1.CodeLeaseNotFound, apiv1.CodeForbidden}, client.CodeOf(err))
+	gone := []apiv1.Code{apiv1.CodeLeaseEnded, apiv1.CodeLeaseNotFound, apiv1.CodeNotHolder, apiv1.CodeForbidden}
+	return slices.Contains(gone, client.CodeOf(err))
 }
 
 // checkout asks the cluster for a seat. If a process of the user's has died here with such a seat,

@@ -110,7 +110,7 @@ func (k *keeper) take(ctx context.Context, old *holding) (*holding, error) {
 		// To give the lease back and ask again would let the queue have it.
 		var resumed *client.Seat
 		if resumed, err = c.Resume(ctx, k.Ask, old.Lease()); err == nil {
-			seat = &desktop.Seat{Seat: resumed}
+			seat = &desktop.Seat{Seat: resumed, From: c}
 		}
 		// Other refusals may pass: a node that has just started knows no tokens yet.
 		old.kept = err != nil && !endedOnPurpose(err) && client.CodeOf(err) != apiv1.CodeLeaseNotFound

@@ -1,0 +1,109 @@
+package desktop
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/gofrs/flock"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+)
+
+// A borrow replaces the lease that it finds in the store, and a program uses the borrow that it finds there. Neither
+// finds a seat that the cluster has granted but that is not stored yet, and would ask for a second one. So checkouts
+// share a lock until their leases are stored, and a borrow has that lock to itself. A program that starts on a stored
+// seat never needs the lock.
+
+// turnWithin bounds the wait for a product's lock, whose holder may be suspended.
+const turnWithin = client.DefaultTimeout
+
+// errNewBorrow means that a checkout was given up, because the user has borrowed a seat meanwhile.
+var errNewBorrow = errors.New("the user has borrowed a seat")
+
+// productLock names a lock for each product, so that one vendor's outage doesn't delay another's programs.
+func (s Store) productLock(r Request) string {
+	sum := sha256.Sum256([]byte(r.Ask.Product))
+	return filepath.Join(s.dir, fmt.Sprintf("product-%x.lock", sum[:6]))
+}
+
+// awaitCheckouts waits until the product's checkouts are stored, and holds up further ones until the result is called.
+func (s Store) awaitCheckouts(ctx context.Context, r Request) func() {
+	return awaitLock(ctx, s.productLock(r), turnWithin)
+}
+
+// awaitBorrows waits until the product's borrow is stored, and holds up further ones until the result is called.
+func (s Store) awaitBorrows(ctx context.Context, r Request) func() {
+	if s.makeDirectory() != nil {
+		return func() {} // nobody can borrow either
+	}
+	ctx, cancel := context.WithTimeout(ctx, turnWithin)
+	defer cancel()
+	lock := flock.New(s.productLock(r))
+	_, _ = lock.TryRLockContext(ctx, 50*time.Millisecond) // a checkout out of turn is better than none
+	return func() { _ = lock.Close() }
+}
+
+// checkoutInTurn asks the cluster for a seat, whose turn lasts until Follow has stored it. It fails with errNewBorrow
+// if a borrow appears that is not among the known ones.
+func (s Store) checkoutInTurn(
+	ctx context.Context, c *client.Client, r Request, known []Entry, onTicket ...func(apiv1.Ticket),
+) (*Seat, error) {
+	endTurn := s.awaitBorrows(ctx, r)
+	if s.hasNewBorrow(ctx, r, known) {
+		endTurn()
+		return nil, errNewBorrow
+	}
+	asking, giveUp := context.WithCancelCause(ctx)
+	stopWatching := s.onChange(func() {
+		// In the queue, the program might wait for the end of its own borrow.
+		if s.hasNewBorrow(ctx, r, known) {
+			giveUp(errNewBorrow)
+		}
+	})
+	queued := []func(apiv1.Ticket){func(apiv1.Ticket) { endTurn() }}
+	seat, err := s.checkout(asking, c, r, slices.Concat(queued, onTicket)...)
+	stopWatching()
+	if ctx.Err() == nil && asking.Err() != nil {
+		err = errNewBorrow // a seat that came just now has ended with its context
+	}
+	if err != nil {
+		giveUp(err)
+		endTurn()
+		return nil, err
+	}
+	return &Seat{Seat: seat, From: c, endTurn: endTurn}, nil
+}
+
+// hasNewBorrow reports whether a borrow other than the known ones covers the request.
+func (s Store) hasNewBorrow(ctx context.Context, r Request, known []Entry) bool {
+	return slices.ContainsFunc(s.borrows(r), func(e Entry) bool {
+		isKnown := slices.ContainsFunc(known, func(x Entry) bool { return x.path == e.path })
+		return !isKnown && r.isCoveredBy(ctx, e)
+	})
+}
+
+// onChange calls f whenever the store may have a new entry. f is not running any more once stop has returned.
+func (s Store) onChange(f func()) (stop func()) {
+	stopped := make(chan struct{})
+	go func() {
+		var seen []string
+		for {
+			select {
+			case <-stopped:
+				return
+			case <-time.After(lookEvery):
+			}
+			if files := s.files(); !slices.Equal(files, seen) {
+				seen = files
+				f()
+			}
+		}
+	}()
+	return func() { stopped <- struct{}{} }
+}
