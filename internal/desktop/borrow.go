@@ -178,6 +178,9 @@ func (s Store) borrowsAt(ctx context.Context, c *client.Client, r *Request) ([]E
 	if err != nil {
 		return nil, err
 	}
+	if r.extends && len(found) == 0 {
+		return nil, r.notBorrowed()
+	}
 	return found, r.oneVendor(ctx, c, found)
 }
 

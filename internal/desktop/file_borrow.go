@@ -46,7 +46,7 @@ func (s Store) WriteRequest(ctx context.Context, r Request) ([]byte, error) {
 		ask = r.inPlaceOf(own[0])
 		ask.Pool, ask.Vendor = r.Ask.Pool, r.Ask.Vendor
 	}
-	return pack(requestFormat, request{ask, r.UserUnsaid})
+	return pack(requestFormat, request{ask, r.Child || r.UserUnsaid})
 }
 
 // running returns the request's borrows that have not expired. If the request names no user, it fills one in.

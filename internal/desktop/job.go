@@ -33,6 +33,8 @@ type Seat struct {
 	From *client.Client
 	// endTurn is set if borrows wait for the seat's lease to be stored.
 	endTurn func()
+	// justBorrowed is true if Activate has borrowed the seat, which then needs no extension yet.
+	justBorrowed bool
 	// rigs are the shared resources of a borrow that the job or the application has to itself.
 	rigs  []apiv1.LentSeat
 	locks []*flock.Flock
@@ -66,6 +68,7 @@ func (s *Seat) Close() error {
 		_ = os.Remove(inUse(lock)) // else the next job starts later
 	}
 	unlock(s.locks)
+	s.locks = nil // a second call must leave the next job's files alone
 	s.place.Swap(nil).leave()
 	return s.Seat.Close()
 }

@@ -2,11 +2,11 @@ package desktop
 
 import (
 	"context"
+	"errors"
 	"os"
 	"reflect"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 )
 
@@ -15,10 +15,10 @@ const lookEvery = 500 * time.Millisecond
 
 // Note keeps a seat that is held in the store, and moves the seat on to the user's next borrow.
 type Note struct {
-	store     Store
-	r         Request
-	seat      *Seat
-	givenBack atomic.Bool
+	store Store
+	r     Request
+	seat  *Seat
+	gone  chan struct{}
 
 	mu      sync.Mutex
 	entry   Entry
@@ -28,7 +28,7 @@ type Note struct {
 
 // Follow makes the Note of a seat. r is the request that got it.
 func (s Store) Follow(seat *Seat, r Request) *Note {
-	n := &Note{store: s, r: r, seat: seat}
+	n := &Note{store: s, r: r, seat: seat, gone: make(chan struct{})}
 	if lease := seat.Lease(); lease.Borrow {
 		n.entry.Lease = lease
 		for _, e := range s.borrows(r) {
@@ -70,8 +70,21 @@ func (n *Note) findBorrow(ctx context.Context) {
 	}
 }
 
-// GivenBack reports whether the seat's borrow was returned, and no other has taken its place.
-func (n *Note) GivenBack() bool { return n.givenBack.Load() }
+// ErrGivenBack is why a program must stop using a borrow that has left the store.
+var ErrGivenBack = errors.New("the seat was returned, moved or ended")
+
+// Gone returns a channel that is closed when the seat's borrow was returned, and no other has taken its place.
+func (n *Note) Gone() <-chan struct{} { return n.gone }
+
+// GivenBack reports whether Gone is closed.
+func (n *Note) GivenBack() bool {
+	select {
+	case <-n.gone:
+		return true
+	default:
+		return false
+	}
+}
 
 // Stop takes the seat's lease out of the store. A borrow stays. So does a lease that the cluster may still have, as if
 // its process had died: kept is the error that its return or its last renewal ended with. Further calls do nothing.
@@ -91,7 +104,7 @@ func (n *Note) Stop(kept error) {
 func (n *Note) look() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.stopped {
+	if n.stopped || n.GivenBack() {
 		return
 	}
 	// After a restore, a new lease may have the number of the old one.
@@ -117,7 +130,9 @@ func (n *Note) look() {
 	gone := n.entry.Lease.Borrow && !n.entry.Exists()
 	if files := n.store.files(); gone || !slices.Equal(files, n.files) {
 		n.files = files
-		n.givenBack.Store(!n.move(gone) && gone)
+		if !n.move(gone) && gone {
+			close(n.gone)
+		}
 	}
 }
 

@@ -27,6 +27,8 @@ type Request struct {
 	Offline bool
 	// Waits is called when a job waits for a borrowed seat that another job has. Without it, the job asks the cluster.
 	Waits func()
+	// extends says that a borrow may only extend a stored one, because the user may have returned theirs meanwhile.
+	extends bool
 }
 
 func (e Entry) text() string { return client.BorrowText(e.Lease) }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
@@ -26,7 +27,10 @@ func (s Store) Return(ctx context.Context, c *client.Client, r Request) (returne
 	if err != nil {
 		return nil, err
 	}
-	if recovered {
+	// A running program may be extending the borrow.
+	done := s.awaitTurn(ctx)
+	defer done()
+	if recovered || slices.ContainsFunc(found, func(e Entry) bool { return !e.Exists() }) {
 		found = s.borrows(r)
 	}
 	if len(found) == 0 {

@@ -1,6 +1,7 @@
 package desktop
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -178,6 +179,27 @@ func WithBorrow(err, unusable error) error {
 		next = "Try again when that job has finished."
 	}
 	return &client.Error{Code: CodeBorrowUnusable, Status: http.StatusServiceUnavailable, Detail: "Your " + why, Next: next}
+}
+
+// BorrowEnded explains to a user why their program can't go on with its borrow.
+func BorrowEnded(why error) error {
+	return &client.Error{
+		Code: apiv1.CodeLeaseEnded, Detail: "The borrowed seat can't be used any more: " + why.Error() + ".",
+		Next: cmp.Or(AfterLicense(why), "Connect to the license server."),
+	}
+}
+
+// CodeNoConnection means that the connection file is missing or invalid.
+const CodeNoConnection apiv1.Code = "no_connection"
+
+// NoConnection explains to a user why an application has no client.
+func NoConnection(why error) error {
+	return &client.Error{
+		Code: CodeNoConnection,
+		Detail: "The connection to the license server is not set up: " +
+			strings.ReplaceAll(why.Error(), "\n", "; ") + ".",
+		Next: "Ask your license administrator for a connection file.",
+	}
 }
 
 // AfterLicense returns the advice for a seat that has ended with its license, or "" if it has ended otherwise.

@@ -77,7 +77,7 @@ func (k *keeper) serve(ctx context.Context, stop func(), protocol string, in io.
 	}
 	go func() {
 		// A borrow or a return goes on when the input ends, so that a script can pipe one line in.
-		if closed := k.listen(lines); closed || k.word == "take" {
+		if closed := k.listen(lines); closed || k.holds() {
 			stop()
 		}
 	}()
@@ -110,8 +110,18 @@ func (k *keeper) listen(lines *bufio.Scanner) bool {
 }
 
 func (k *keeper) answer(ctx context.Context) (line, error) {
-	if k.word == "take" {
+	switch k.word {
+	case "take", "activate":
 		return line{"closed"}, k.keep(ctx)
+	case "write_request":
+		return line{"written"}, k.store.SaveRequest(ctx, k.Request, k.file)
+	case "write_return":
+		return line{"written"}, k.store.SaveReturn(ctx, k.Request, k.file)
+	case "load_response":
+		lease, err := k.store.LoadResponse(ctx, k.Request, k.file, k.newClient)
+		return append(line{"borrowed"}, about(lease)...), err
+	case "move":
+		k.Request = k.Longest()
 	}
 	c, err := k.connect()
 	if err != nil {

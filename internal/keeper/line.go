@@ -20,7 +20,7 @@ func (l line) word() string { return l[0] }
 
 // isLast reports whether the program ends after this line.
 func (l line) isLast() bool {
-	return slices.Contains([]string{"borrowed", "returned", "error", "closed"}, l.word())
+	return slices.Contains([]string{"borrowed", "returned", "written", "error", "closed"}, l.word())
 }
 
 func (l line) String() string {

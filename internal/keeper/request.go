@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -14,16 +15,21 @@ import (
 	"github.com/licet/licet/internal/noun"
 )
 
-// CodeNoConnection means that the connection file is missing or invalid.
-const CodeNoConnection apiv1.Code = "no_connection"
+// words are those with which a request can begin.
+var words = []string{"take", "borrow", "return", "activate", "move", "write_request", "load_response", "write_return"}
 
 // request is the first line of the application.
 type request struct {
 	desktop.Request
 	word string
-	// file is a connection file or string, and vendor chooses one in the usual places.
-	file, vendor string
+	// connection is a connection file or string, and vendor chooses one in the usual places.
+	connection, vendor string
+	// file is the path of a request, response or return file.
+	file string
 }
+
+// holds reports whether the request lasts until the application closes its seat.
+func (r *request) holds() bool { return r.word == "take" || r.word == "activate" }
 
 func badRequest(err error) error {
 	return &client.Error{
@@ -34,8 +40,9 @@ func badRequest(err error) error {
 func readRequest(text string) (request, error) {
 	l, err := parse(text)
 	r := request{word: l.word()}
-	if r.word != "take" && r.word != "borrow" && r.word != "return" {
-		return r, fmt.Errorf("%.40q is not take, borrow or return", r.word)
+	if !slices.Contains(words, r.word) {
+		// The libraries recognise a licet-seat that is too old by the beginning of this text.
+		return r, fmt.Errorf("%.40q is not %s", r.word, strings.Join(words, " or "))
 	}
 	for i := 1; i < len(l) && err == nil; i += 2 {
 		if err = r.set(l[i], l[i+1]); err != nil {
@@ -45,6 +52,7 @@ func readRequest(text string) (request, error) {
 	if err := cmp.Or(err, r.checkFields()); err != nil {
 		return r, err
 	}
+	r.Ask.Move = r.Ask.Move || r.Ask.MoveFrom != "" || r.word == "move"
 	if r.Ask.User == "" {
 		r.Ask.User = desktop.Login()
 	}
@@ -54,15 +62,23 @@ func readRequest(text string) (request, error) {
 
 // checkFields refuses the fields that don't suit the request's word.
 func (r *request) checkFields() error {
-	switch {
-	case r.word == "borrow" && r.Ask.BorrowDays == 0:
-		return errors.New("days: the value is missing")
-	case r.word != "borrow" && r.Ask.BorrowDays != 0:
-		return errors.New("days: allowed only with borrow")
-	case r.word != "borrow" && r.Ask.Move:
-		return errors.New("move: allowed only with borrow")
-	case r.word != "take" && r.Ask.Queue:
-		return errors.New("wait: allowed only with take")
+	for _, field := range []struct {
+		name            string
+		given, required bool
+		words           []string
+	}{
+		{"days", r.Ask.BorrowDays != 0, true, []string{"borrow"}},
+		{"file", r.file != "", true, []string{"write_request", "load_response", "write_return"}},
+		{"move", r.Ask.Move, false, []string{"borrow", "write_request"}},
+		{"move_from", r.Ask.MoveFrom != "", false, []string{"borrow", "move", "write_request"}},
+		{"wait", r.Ask.Queue, false, []string{"take"}},
+	} {
+		switch suits := slices.Contains(field.words, r.word); {
+		case suits && field.required && !field.given:
+			return fmt.Errorf("%s: the value is missing", field.name)
+		case !suits && field.given:
+			return fmt.Errorf("%s: allowed only with %s", field.name, strings.Join(field.words, " or "))
+		}
 	}
 	return nil
 }
@@ -71,7 +87,8 @@ func (r *request) set(name, value string) (err error) {
 	ask := &r.Ask
 	texts := map[string]*string{
 		"product": &ask.Product, "pool": &ask.Pool, "user": &ask.User, "client": &ask.Client, "project": &ask.Project,
-		"cost_centre": &ask.CostCentre, "seat": &ask.Seat, "job": &ask.Job, "connection": &r.file, "vendor": &r.vendor,
+		"cost_centre": &ask.CostCentre, "seat": &ask.Seat, "job": &ask.Job, "move_from": &ask.MoveFrom,
+		"connection": &r.connection, "vendor": &r.vendor, "file": &r.file,
 	}
 	switch name {
 	case "vendor_key":
@@ -125,13 +142,22 @@ func (r *request) trust(key string) error {
 	return nil
 }
 
-// connect reads the connection file. It does so for every attempt, so that a new file helps an
-// application that runs.
+// connect is like newClient, and narrows the request to that cluster's seats.
 func (r *request) connect() (*client.Client, error) {
+	c, err := r.newClient()
+	if err == nil {
+		r.Endpoints = c.Endpoints()
+	}
+	return c, err
+}
+
+// newClient reads the connection file. It does so for every attempt, so that a new file helps an
+// application that runs.
+func (r *request) newClient() (*client.Client, error) {
 	var o client.Options
 	var err error
-	if r.file != "" {
-		o, err = client.FromFile(r.file)
+	if r.connection != "" {
+		o, err = client.FromFile(r.connection)
 	} else {
 		o, err = client.ForVendor(r.vendor)
 	}
@@ -141,13 +167,7 @@ func (r *request) connect() (*client.Client, error) {
 		c, err = client.New(o)
 	}
 	if err != nil {
-		return nil, &client.Error{
-			Code: CodeNoConnection,
-			Detail: "The connection to the license server is not set up: " +
-				strings.ReplaceAll(err.Error(), "\n", "; ") + ".",
-			Next: "Ask your license administrator for a connection file.",
-		}
+		return nil, desktop.NoConnection(err)
 	}
-	r.Endpoints = c.Endpoints()
 	return c, nil
 }

@@ -58,8 +58,14 @@ func (k *keeper) wanted() desktop.Request {
 }
 
 // checkout gets a seat from the store or the cluster.
-func (k *keeper) checkout(ctx context.Context, c *client.Client) (*desktop.Seat, error) {
-	r := k.wanted()
+func (k *keeper) checkout(ctx context.Context, c *client.Client, r desktop.Request) (*desktop.Seat, error) {
+	if k.activates {
+		seat, err := k.store.Activate(ctx, c, r)
+		// A program that is running goes on with an ordinary seat if it may no longer borrow.
+		if err == nil || !k.started || desktop.Unanswered(err) {
+			return k.onlySame(seat, err)
+		}
+	}
 	seat, err := k.store.Take(ctx, c, r, k.sayTicket)
 	if r.Ask.Seat != k.Ask.Seat && rig.CannotName(client.CodeOf(err)) {
 		r.Ask.Seat = k.Ask.Seat

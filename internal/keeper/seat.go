@@ -1,7 +1,6 @@
 package keeper
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -27,6 +26,9 @@ const (
 	borrowAhead = 30 * time.Second
 	// maxPause is the longest pause between two attempts to get a lost seat back.
 	maxPause = 30 * time.Second
+	// quietFor is how long the end of a borrow goes unreported while the keeper gets another seat. The libraries
+	// wait as long for a confirmation.
+	quietFor = 2 * time.Second
 )
 
 type keeper struct {
@@ -37,6 +39,8 @@ type keeper struct {
 	again chan struct{}
 	// began is the application's first lease if that had shared resources, and otherwise nil.
 	began atomic.Pointer[apiv1.Lease]
+	// activates is true while the keeper borrows and extends its seat. started is true once it has had a seat.
+	activates, started bool
 
 	mu sync.Mutex
 	// state makes the line that says how things stand. It is nil before the first answer.
@@ -77,12 +81,16 @@ type holding struct {
 	note   *desktop.Note
 	// kept is true while the cluster may have kept the lease of a lost seat.
 	kept bool
+	// stopExtending is nil unless the seat is activated.
+	stopExtending func()
 }
 
 // keep takes a seat and keeps it until ctx ends. It fails earlier only in the first attempt.
 func (k *keeper) keep(ctx context.Context) error {
-	h, err := k.take(ctx, &holding{})
+	k.activates = k.word == "activate"
+	h, err := k.take(ctx, k.wanted(), &holding{})
 	if err == nil {
+		k.started = true
 		k.begin(h.Lease())
 	}
 	for err == nil {
@@ -96,16 +104,44 @@ func (k *keeper) keep(ctx context.Context) error {
 		case <-k.again: // that was for an earlier loss
 		default:
 		}
-		h, err = k.regain(ctx, h, why)
+		if h.Lease().Borrow {
+			h, err = k.replaceBorrow(ctx, h, why)
+		} else {
+			h, err = k.regain(ctx, h, why)
+		}
 	}
 	return err
 }
 
+// replaceBorrow is like regain, but the application hears of no loss if another seat is free.
+func (k *keeper) replaceBorrow(ctx context.Context, old *holding, why error) (*holding, error) {
+	if errors.Is(why, desktop.ErrGivenBack) {
+		k.activates = false // to activate again unasked would undo the return
+	}
+	why = desktop.BorrowEnded(why)
+	reported := make(chan struct{})
+	late := time.AfterFunc(quietFor, func() {
+		defer close(reported)
+		k.sayLost(why, true)
+	})
+	old.release(ctx)
+	r := k.wanted()
+	r.Ask.Queue = false
+	h, err := k.take(ctx, r, old)
+	if !late.Stop() {
+		<-reported
+	}
+	if err != nil {
+		return k.regain(ctx, old, why)
+	}
+	return h, nil
+}
+
 // take uses a borrowed seat if there is one, and otherwise asks the cluster. old is the seat that was
 // lost, if any.
-func (k *keeper) take(ctx context.Context, old *holding) (*holding, error) {
+func (k *keeper) take(ctx context.Context, r desktop.Request, old *holding) (*holding, error) {
 	c, err := k.connect()
-	seat, unusable := k.onlySame(k.store.Hold(ctx, k.wanted()))
+	seat, unusable := k.onlySame(k.store.Hold(ctx, r))
 	if seat == nil && err == nil && old.kept {
 		// To give the lease back and ask again would let the queue have it.
 		var resumed *client.Seat
@@ -123,16 +159,24 @@ func (k *keeper) take(ctx context.Context, old *holding) (*holding, error) {
 	}
 	if seat == nil && err == nil {
 		// Its error says why a borrow doesn't serve.
-		seat, err = k.checkout(ctx, c)
+		seat, err = k.checkout(ctx, c, r)
 		unusable = nil
 	}
 	if seat != nil {
-		return &holding{Seat: seat, client: c, note: k.store.Follow(seat, k.Request)}, nil
+		return k.hold(seat, c), nil
 	}
 	if c != nil {
 		c.Close()
 	}
 	return nil, desktop.WithBorrow(err, unusable)
+}
+
+func (k *keeper) hold(seat *desktop.Seat, c *client.Client) *holding {
+	h := &holding{Seat: seat, client: c, note: k.store.Follow(seat, k.Request)}
+	if k.activates {
+		h.stopExtending = k.store.Extend(seat, k.Request, k.newClient)
+	}
+	return h
 }
 
 func (k *keeper) sayTicket(t apiv1.Ticket) {
@@ -192,10 +236,12 @@ func (k *keeper) watch(ctx context.Context, h *holding) error {
 	defer tick.Stop()
 	k.follow(h.Seat.Seat)
 	var reportedEnd time.Time
+	var reportedLease uint64
 	for {
 		// After a sleep no time is left, and nothing is reported until the seat is back or lost.
-		if left, until := h.deadline(); left > 0 && until.Sub(reportedEnd).Abs() > drift {
-			reportedEnd = until
+		left, until := h.deadline()
+		if lease := h.Lease().ID; left > 0 && (lease != reportedLease || until.Sub(reportedEnd).Abs() > drift) {
+			reportedEnd, reportedLease = until, lease
 			k.sayHeld(h)
 		}
 		select {
@@ -212,10 +258,9 @@ func (k *keeper) watch(ctx context.Context, h *holding) error {
 			if !h.Held() {
 				k.active()
 			}
+		case <-h.note.Gone():
+			return desktop.ErrGivenBack
 		case <-tick.C:
-			if h.note.GivenBack() {
-				return errors.New("the seat was returned")
-			}
 		}
 	}
 }
@@ -227,6 +272,9 @@ func (h *holding) release(ctx context.Context) {
 		_, err = h.client.Return(ctx, lease.ID, lease.Handle)
 	}
 	h.note.Stop(err)
+	if h.stopExtending != nil {
+		h.stopExtending()
+	}
 	if h.client != nil {
 		h.client.Close()
 	}
@@ -234,10 +282,7 @@ func (h *holding) release(ctx context.Context) {
 
 // regain reports a loss and gets a seat again. It fails only when ctx ends.
 func (k *keeper) regain(ctx context.Context, old *holding, why error) (*holding, error) {
-	retry := !endedOnPurpose(why) && !k.resourcesGone(why)
-	if old.Lease().Borrow {
-		why = borrowEnded(why)
-	}
+	retry := old.Lease().Borrow || !endedOnPurpose(why) && !k.resourcesGone(why)
 	if k.releasesAtLoss(old) {
 		old.release(ctx)
 	}
@@ -259,7 +304,7 @@ func (k *keeper) regain(ctx context.Context, old *holding, why error) (*holding,
 			old.release(context.WithoutCancel(ctx))
 			return nil, ctx.Err()
 		}
-		h, err := k.take(ctx, old)
+		h, err := k.take(ctx, k.wanted(), old)
 		if err == nil {
 			go old.release(ctx)
 			return h, nil
@@ -277,17 +322,10 @@ func (k *keeper) regain(ctx context.Context, old *holding, why error) (*holding,
 	}
 }
 
-func borrowEnded(why error) error {
-	return &client.Error{
-		Code: apiv1.CodeLeaseEnded, Detail: "The borrowed seat can't be used any more: " + why.Error() + ".",
-		Next: cmp.Or(desktop.AfterLicense(why), "Connect to the license server."),
-	}
-}
-
 // releasesAtLoss reports whether a lost lease is returned at once. A lease of shared resources stays
 // until the application closes its seat, or has the resources again.
 func (k *keeper) releasesAtLoss(old *holding) bool {
-	return !old.kept && (!k.hasResources() || old.Lease().Borrow)
+	return !old.kept && !k.hasResources()
 }
 
 // retryTimer fires within the pause, or never if there is no retry. The time is random, so that

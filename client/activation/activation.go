@@ -1,0 +1,190 @@
+// Package activation activates a machine for a node-locked license or a trial (rules K4, K11 to K13).
+//
+// An activated seat is borrowed for the longest period, locked to the machine, and stored in the user's directory,
+// where licet-seat and the libraries for other languages find it too.
+//
+// Errors are of type *client.Error. All functions are safe for concurrent use, also by several processes.
+package activation
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/desktop"
+)
+
+// Request says which seat is meant.
+type Request struct {
+	// Options say where the cluster is, and whose contracts count (VendorKeys). A computer without a network needs
+	// no endpoints.
+	Options client.Options
+	// Checkout needs only a Product. User and Client default to the login and the host name. BorrowDays, Queue,
+	// Move and MoveFrom are ignored.
+	Checkout apiv1.Checkout
+}
+
+// Seat is an activated seat. It is lost if its period ends before it can be extended, or if it is returned, moved
+// or revoked.
+type Seat struct {
+	*client.Seat
+	// released is closed once err is the result of releasing the seat.
+	released chan struct{}
+	err      error
+}
+
+// Close lets another program use the seat. The machine stays activated. Further calls return the same result.
+func (s *Seat) Close() error {
+	_ = s.Seat.Close() // err has the same result
+	<-s.released
+	return s.err
+}
+
+// Activate activates this machine, and holds its seat until the Seat is closed or ctx is done. Only the first call
+// needs the cluster. Later ones return at once with the stored seat, which is then extended in the background.
+func Activate(ctx context.Context, r Request) (*Seat, error) {
+	store, ask, err := r.open()
+	if err != nil {
+		return nil, err
+	}
+	ctx, end := context.WithCancelCause(ctx)
+	held, err := r.take(ctx, store, &ask)
+	if err != nil {
+		end(err)
+		return nil, err
+	}
+	note := store.Follow(held, ask)
+	stopExtending := store.Extend(held, ask, r.connect)
+	seat := &Seat{Seat: held.Seat, released: make(chan struct{})}
+	go func() {
+		defer close(seat.released)
+		select {
+		case <-note.Gone():
+			end(fmt.Errorf("%w: %w", client.ErrLost, desktop.BorrowEnded(desktop.ErrGivenBack)))
+		case <-held.Lost():
+			end(held.Err())
+		}
+		seat.err = held.Close()
+		if errors.Is(held.Err(), client.ErrLost) {
+			note.Stop(held.Err())
+		} else {
+			note.Stop(seat.err)
+		}
+		stopExtending()
+	}()
+	return seat, nil
+}
+
+func (r Request) take(ctx context.Context, store desktop.Store, ask *desktop.Request) (*desktop.Seat, error) {
+	c, err := r.connect()
+	if err != nil {
+		seat, unusable := store.Hold(ctx, *ask)
+		if seat != nil {
+			return seat, nil
+		}
+		return nil, desktop.WithBorrow(err, unusable)
+	}
+	defer c.Close()
+	ask.Endpoints = c.Endpoints()
+	return store.Activate(ctx, c, *ask)
+}
+
+// Move activates this machine with the seat that the user has on another one, and returns the end of its period.
+// from is that machine's host name. It may be empty if the user has only one. Call Activate afterwards.
+func Move(ctx context.Context, r Request, from string) (ends time.Time, err error) {
+	err = r.online(func(store desktop.Store, c *client.Client, ask desktop.Request) error {
+		ask.Ask.Move, ask.Ask.MoveFrom = true, from
+		lease, err := store.Borrow(ctx, c, ask.Longest())
+		ends = lease.Ends
+		return err
+	})
+	return ends, err
+}
+
+// Return gives this machine's seat back, so that another machine can be activated.
+func Return(ctx context.Context, r Request) error {
+	return r.online(func(store desktop.Store, c *client.Client, ask desktop.Request) error {
+		_, err := store.Return(ctx, c, ask)
+		return err
+	})
+}
+
+// WriteRequest writes a request file, to activate a computer without a network or to extend its period. On a
+// connected machine, `licet-seat borrow --for FILE --out RESPONSE` turns it into a response file. If moveFrom is
+// not empty, the user's seat moves here from the machine with that host name.
+func WriteRequest(ctx context.Context, r Request, path, moveFrom string) error {
+	store, ask, err := r.open()
+	if err != nil {
+		return err
+	}
+	ask.Ask.Move, ask.Ask.MoveFrom = moveFrom != "", moveFrom
+	return store.SaveRequest(ctx, ask, path)
+}
+
+// LoadResponse stores the seat in a response file, and returns the end of its period. Call Activate afterwards.
+func LoadResponse(ctx context.Context, r Request, path string) (time.Time, error) {
+	store, ask, err := r.open()
+	if err != nil {
+		return time.Time{}, err
+	}
+	lease, err := store.LoadResponse(ctx, ask, path, r.connect)
+	return lease.Ends, err
+}
+
+// WriteReturn gives up this machine's seat, and writes a return file. On a connected machine,
+// `licet-seat return --for FILE` then frees the seat.
+func WriteReturn(ctx context.Context, r Request, path string) error {
+	store, ask, err := r.open()
+	if err != nil {
+		return err
+	}
+	return store.SaveReturn(ctx, ask, path)
+}
+
+// open checks the request, and fills in its defaults.
+func (r Request) open() (desktop.Store, desktop.Request, error) {
+	ask := r.Checkout
+	ask.User = cmp.Or(ask.User, desktop.Login())
+	ask.Client = cmp.Or(ask.Client, desktop.Host())
+	ask.BorrowDays, ask.Queue = 0, false
+	ask.Move, ask.MoveFrom = false, ""
+	keys := r.Options.VendorKeys
+	err := signed.CheckName("product", ask.Product)
+	if err == nil && keys != nil {
+		_, err = client.ParsePublicKeys(keys)
+	}
+	if err != nil {
+		err = &client.Error{
+			Code: apiv1.CodeBadRequest, Detail: err.Error(), Next: "Correct the request; nothing was sent.",
+		}
+	}
+	return desktop.Open(os.Getenv), desktop.Request{Ask: ask, VendorKeys: keys, Child: true}, err
+}
+
+func (r Request) online(step func(desktop.Store, *client.Client, desktop.Request) error) error {
+	store, ask, err := r.open()
+	if err != nil {
+		return err
+	}
+	c, err := r.connect()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	ask.Endpoints = c.Endpoints()
+	return step(store, c, ask)
+}
+
+func (r Request) connect() (*client.Client, error) {
+	c, err := client.New(r.Options)
+	if err != nil {
+		return nil, desktop.NoConnection(err)
+	}
+	return c, nil
+}

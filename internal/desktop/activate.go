@@ -1,0 +1,160 @@
+package desktop
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+)
+
+// An activated seat is a borrow for the longest period, which the programs that use it extend.
+
+const (
+	// extendEvery is how often a running program extends its borrow. A trial asks more often, to learn of a purchase.
+	extendEvery      = day
+	extendTrialEvery = time.Hour
+	// extendRetry is the pause after an attempt that has failed.
+	extendRetry = 10 * time.Minute
+	// A program that ends at once must still extend its borrow, but must not be slow without a network. So it waits
+	// until reachWithin after its start for a first response, and only after one for the extension.
+	reachWithin  = 500 * time.Millisecond
+	finishWithin = 3 * time.Second
+)
+
+// Connect returns a new client, which the caller closes.
+type Connect func() (*client.Client, error)
+
+// Longest returns the request for the borrow that activates this machine.
+func (r Request) Longest() Request {
+	r.Ask.BorrowDays = client.Longest
+	r.Ask.TTL = 0
+	r.Ask.Queue = false
+	return r
+}
+
+// Activate is like Take, but first borrows for the longest period if no stored borrow covers the request.
+func (s Store) Activate(ctx context.Context, c *client.Client, r Request) (*Seat, error) {
+	seat, unusable := s.Hold(ctx, r)
+	switch {
+	case seat != nil:
+		return seat, nil
+	case errors.Is(unusable, errBusy):
+		return s.Take(ctx, c, r)
+	}
+	if _, err := s.Borrow(ctx, c, r.Longest()); err != nil {
+		return nil, WithBorrow(err, unusable)
+	}
+	seat, err := s.Take(ctx, c, r)
+	if err == nil {
+		seat.justBorrowed = true
+	}
+	return seat, err
+}
+
+// extender extends the borrow of a running program. The program's Note then moves its seat on to the new borrow.
+type extender struct {
+	store   Store
+	r       Request
+	seat    *Seat
+	connect Connect
+	// begun is true once the cluster has decided the activation that the program has asked for.
+	begun bool
+	// reached is true while an attempt is under way to which the cluster has responded.
+	reached atomic.Bool
+}
+
+// Extend extends a seat's borrow in the background, now and from time to time, until stop is called.
+func (s Store) Extend(seat *Seat, r Request, connect Connect) (stop func()) {
+	x := &extender{store: s, r: r.Longest(), seat: seat, connect: connect, begun: seat.justBorrowed}
+	x.r.extends = true
+	x.r.Ask.Count = max(r.Ask.Count, 1) // the user's other programs must not enlarge the borrow
+	ctx, cancel := context.WithCancel(context.WithoutCancel(seat.Context()))
+	running, end := context.WithCancel(seat.Context())
+	finished, finish := context.WithCancel(ctx)
+	started := time.Now()
+	go func() {
+		defer finish()
+		x.run(ctx, running)
+	}()
+	return func() {
+		defer cancel()
+		end()
+		if pause(finished, reachWithin-time.Since(started)) && x.reached.Load() {
+			pause(finished, finishWithin)
+		}
+	}
+}
+
+// run makes attempts until running ends. ctx may last a little longer, for the last attempt.
+func (x *extender) run(ctx, running context.Context) {
+	var err error
+	if !x.begun {
+		err = x.attempt(ctx)
+	}
+	// Timers stop while a laptop sleeps, so this reads the wall clock.
+	for last := time.Now().Round(0); pause(running, time.Second); {
+		if time.Since(last).Abs() >= extendAfter(x.seat.Lease(), last, err != nil) {
+			err = x.attempt(ctx)
+			last = time.Now().Round(0)
+		}
+	}
+}
+
+// extendAfter returns the pause after an attempt. It shrinks towards the borrow's end, so that a late purchase or
+// a short time online still keeps the program running.
+func extendAfter(l apiv1.Lease, attempt time.Time, failed bool) time.Duration {
+	usual := extendEvery
+	switch {
+	case failed:
+		usual = extendRetry
+	case l.Validity != nil && l.Validity.Trial:
+		usual = extendTrialEvery
+	}
+	return min(usual, l.Ends.Sub(attempt)/2)
+}
+
+func (x *extender) attempt(ctx context.Context) error {
+	if !x.seat.Lease().Borrow {
+		return nil // another program uses the borrow
+	}
+	c, err := x.connect()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	// Borrow holds up the user's other requests, so it begins only if the cluster responds.
+	if _, err := c.Keys(ctx); err != nil {
+		return err
+	}
+	x.reached.Store(true)
+	defer x.reached.Store(false)
+	r := x.r
+	r.Endpoints = c.Endpoints()
+	if x.begun {
+		if err := x.store.dropEnded(ctx, c, r); err != nil {
+			return err
+		}
+	}
+	_, err = x.store.Borrow(ctx, c, r)
+	x.begun = x.begun || !inDoubt(err)
+	return err
+}
+
+// dropEnded removes the borrows that were revoked or moved. To borrow again unasked would undo that.
+func (s Store) dropEnded(ctx context.Context, c *client.Client, r Request) error {
+	for _, e := range slices.DeleteFunc(s.running(&r), Entry.isLockedElsewhere) {
+		if !e.Of(c.Endpoints()) || !e.hasEnded(ctx, c) {
+			continue
+		}
+		// It has also ended if the response to its extension was lost.
+		if _, err := s.recoverSuccessor(ctx, c, r, e); err != nil {
+			return err
+		}
+		e.Remove()
+	}
+	return nil
+}

@@ -1,0 +1,85 @@
+package desktop
+
+import (
+	"context"
+	"fmt"
+	"os"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/text"
+)
+
+// These are the steps of activation by file as applications take them: with a path, and for their own product.
+
+// SaveRequest writes the request file that activates this machine.
+func (s Store) SaveRequest(ctx context.Context, r Request, path string) error {
+	// The machine that sends the request doesn't know which vendor's seat the application accepts.
+	keys, _ := client.ParsePublicKeys(r.VendorKeys) // without keys, any vendor's will do
+	for _, key := range keys {
+		r.Ask.VendorKeys = append(r.Ask.VendorKeys, signed.KeyID(key))
+	}
+	file, err := s.WriteRequest(ctx, r.Longest())
+	if err != nil {
+		return err
+	}
+	return saveFile(path, file)
+}
+
+// LoadResponse stores the borrow in a response file, unless the application could not use it.
+func (s Store) LoadResponse(ctx context.Context, r Request, path string, connect Connect) (apiv1.Lease, error) {
+	file, err := text.ReadFile(path)
+	if err != nil {
+		return apiv1.Lease{}, badFile("Choose the response file again.", "The response file can't be read: %v.", err)
+	}
+	var x response
+	if err := unpack(responseFormat, file, &x); err != nil {
+		return apiv1.Lease{}, err
+	}
+	if err := s.checkUsable(r, x.Entry); err != nil {
+		return apiv1.Lease{}, err
+	}
+	var endpoints []string
+	if c, err := connect(); err == nil { // the computer needs no connection file
+		endpoints = c.Endpoints()
+		c.Close()
+	}
+	return s.Load(ctx, file, endpoints)
+}
+
+// checkUsable refuses another product's, vendor's or user's borrow. Load checks the machine and the time.
+func (s Store) checkUsable(r Request, e Entry) error {
+	const next = "Load the response to this application's request, or write a new request."
+	e.path = s.pathOf(e.Lease)
+	v := r.verifier(e)
+	v.Mark = noMark{}
+	e.signed, _ = v.VerifyBorrow(e.text())
+	switch {
+	case e.Lease.Product != r.Ask.Product:
+		return badFile(next, "The response file is for %.60s, not for %s.", e.Lease.Product, r.Ask.Product)
+	case e.signed == nil:
+		return badFile(next, "The response file contains no seat from a contract of this application's vendor.")
+	case e.isLockedHere() && !r.means(e):
+		return badFile(next, "The response file is for %s in pool %s, which the application has not asked for.",
+			e.signed.User, e.signed.Pool)
+	}
+	return nil
+}
+
+// SaveReturn ends the request's borrows on this machine, and writes their return file.
+func (s Store) SaveReturn(ctx context.Context, r Request, path string) error {
+	_, err := s.WriteReturn(ctx, r, func(file []byte) error { return saveFile(path, file) })
+	return err
+}
+
+// saveFile keeps the file from other users, because its token can return a seat.
+func saveFile(path string, content []byte) error {
+	if err := os.WriteFile(path, content, 0o600); err != nil {
+		return &client.Error{
+			Code: CodeStorage, Detail: fmt.Sprintf("The file can't be written: %v. Nothing was changed.", err),
+			Next: "Choose a directory that you can write to.",
+		}
+	}
+	return nil
+}
