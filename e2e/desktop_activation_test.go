@@ -25,6 +25,11 @@ type shop struct {
 func openShop(t *testing.T, borrow string) *shop {
 	t.Helper()
 	t.Parallel()
+	return newShop(t, borrow)
+}
+
+func newShop(t *testing.T, borrow string) *shop {
+	t.Helper()
 	s := &shop{startCluster(t, setup{nodes: sites[:1]}), seatProgram(t)}
 	terms := "products:\n  cad: {model: floating, quantity: 1, borrow: " + borrow + "}\n"
 	s.fails(0, "contract", "apply", s.write("acme.contract", s.sign(contractYAML("acme", 1, 1)+terms)))

@@ -30,6 +30,10 @@ import (
 //	take, wait, cancel  take a seat; queue for it; queue, and cancel at the first callback
 //	check, value, cut, active, close, borrow, return
 //	activate, contract  borrow for as long as is allowed; say whether it is a trial, and its end
+//	start               activate, and hold the seat
+//	move                move the seat here; the next line names the other host, or is empty
+//	write-request       activate by file; the next lines are the file, and a host as for move
+//	load-response, write-return  the other steps; the next line is the file
 //	spawn               start another program, which lives on
 //	catch               survive Ctrl-C
 //	fork                fork a process that checks its seat, closes it and ends

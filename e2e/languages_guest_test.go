@@ -100,7 +100,8 @@ var guestTrials = slices.Concat([]trial{
 		}
 	}},
 },
-	retold("asyncio", "python", withAsyncio, "seat", "queue", "cancel", "missing-child", "idle", "cut-off"),
+	retold("asyncio", "python", withAsyncio, "seat", "queue", "cancel", "missing-child", "idle", "cut-off",
+		"activation", "move", "by-file"),
 	retold("callbacks-of-c", "cpp", func(a *application) { a.runs(a.trial[0], "plainly") }, "queue", "cancel", "idle", "cut-off"),
 )
 

@@ -37,6 +37,8 @@ type trial struct {
 	// rigs: its pool has shared resources, which need today's licet-seat. todaysLibrary: no release's application
 	// can pass it.
 	rigs, todaysLibrary bool
+	// olderChild: it is for today's applications with a release's licet-seat.
+	olderChild bool
 	// only names the languages that it is for, if not all.
 	only string
 	run  func(a *application)
@@ -47,6 +49,7 @@ type trial struct {
 func (tr trial) suits(l *language) bool {
 	return (!tr.forks || l.forks) && (!tr.newLibrary || !l.firstLibrary) && (!tr.newChild || !l.firstChild) &&
 		(!tr.rigs || l.olderChild == "") && (!tr.todaysLibrary || l.name == l.kind) &&
+		(!tr.olderChild || l.olderChild != "") &&
 		(tr.ttl == 0 || !l.rebuilt) && (tr.only == "" || slices.Contains(strings.Fields(tr.only), l.kind))
 }
 
@@ -272,6 +275,10 @@ var trials = []trial{
 		a.do("check", "held")
 	}},
 	{name: "laptop", newLibrary: true, run: (*application).activatesOnce},
+	{name: "activation", todaysLibrary: true, run: (*application).activatesAndHolds},
+	{name: "move", todaysLibrary: true, run: (*application).moves},
+	{name: "by-file", todaysLibrary: true, run: (*application).activatesByFile},
+	{name: "too-old", olderChild: true, run: (*application).findsItsChildTooOld},
 	{name: "borrow", alone: true, run: func(a *application) {
 		a.do("borrow")
 		end, err := time.Parse(time.RFC3339, a.expect("borrowed "))

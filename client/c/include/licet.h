@@ -65,7 +65,7 @@ typedef struct licet_request {
     unsigned count;            /* the number of seats; by default 1 */
     unsigned ttl;              /* the lease time in seconds; by default the pool's */
 
-    /* Whether to wait in the queue if no seat is free. licet_borrow never waits. */
+    /* Whether to wait in the queue if no seat is free. Only licet_take waits. */
     bool wait;
     /* Called by licet_take about ten times a second while the request is queued. Return false to
      * stop waiting; licet_take then fails with the code "cancelled". */
@@ -100,6 +100,11 @@ typedef struct licet_seat licet_seat;
 /* Checks out a seat, or uses a borrowed one, and holds it until licet_close. Returns NULL on
  * failure. */
 licet_seat *licet_take(const licet_request *request, licet_error *error);
+
+/* Activates this machine, and holds its seat like licet_take. Only the first call needs the license
+ * server. Later ones return at once with the stored seat, which is then extended in the background.
+ * licet_close leaves the machine activated. */
+licet_seat *licet_activate(const licet_request *request, licet_error *error);
 
 /* Returns whether the seat may be used now. It normally returns immediately, but waits up to two
  * seconds if a confirmation from licet-seat is overdue, for example after the computer has
@@ -145,8 +150,27 @@ void licet_close(licet_seat *seat);
  * for LICET_TIME_SIZE bytes. */
 bool licet_borrow(const licet_request *request, unsigned days, char *expires, licet_error *error);
 
-/* Returns a borrowed seat before it expires. The result is false on failure. */
+/* Returns a borrowed or activated seat before it expires. The result is false on failure. */
 bool licet_return_borrow(const licet_request *request, licet_error *error);
+
+/* The following functions return false on failure, and fill expires as licet_borrow does. */
+
+/* Moves the user's activated seat to this machine. from is the host name of the machine that gives
+ * up its seat, and may be NULL if the user has only one. Call licet_activate afterwards. */
+bool licet_move(const licet_request *request, const char *from, char *expires, licet_error *error);
+
+/* Writes a request file, to activate a computer without a network or to extend its period. On a
+ * connected machine, `licet-seat borrow --for FILE --out RESPONSE` writes the response. Unless
+ * move_from is NULL, the user's seat moves here from the machine with that host name. */
+bool licet_write_request(const licet_request *request, const char *file, const char *move_from,
+                         licet_error *error);
+
+/* Stores the seat in a response file. Call licet_activate afterwards. */
+bool licet_load_response(const licet_request *request, const char *file, char *expires,
+                         licet_error *error);
+
+/* Gives up this machine's seat, and writes the file for `licet-seat return --for FILE`. */
+bool licet_write_return(const licet_request *request, const char *file, licet_error *error);
 
 #ifdef __cplusplus
 }

@@ -57,12 +57,12 @@ struct callbacks {
 class seat {
 public:
     // Checks out a seat, or uses a borrowed one. Throws licet::error on failure.
-    explicit seat(licet_request wanted, callbacks tell = {}) : state_(new state(wanted, std::move(tell))) {
-        state_->connect(wanted);
-        licet_error e;
-        state_->handle.reset(licet_take(&wanted, &e));
-        if (state_->thrown) std::rethrow_exception(state_->thrown);
-        if (!state_->handle) throw error(e);
+    explicit seat(const licet_request &wanted, callbacks tell = {})
+        : seat(licet_take, wanted, std::move(tell)) {}
+
+    // Activates this machine, and holds its seat; see licet_activate. Throws licet::error on failure.
+    static seat activate(const licet_request &wanted, callbacks tell = {}) {
+        return seat(licet_activate, wanted, std::move(tell));
     }
 
     // Returns whether the seat may be used now; see licet_held.
@@ -98,6 +98,17 @@ public:
     void close() noexcept { state_.reset(); }
 
 private:
+    using taker = licet_seat *(*)(const licet_request *, licet_error *);
+
+    seat(taker take, licet_request wanted, callbacks tell)
+        : state_(new state(wanted, std::move(tell))) {
+        state_->connect(wanted);
+        licet_error e;
+        state_->handle.reset(take(&wanted, &e));
+        if (state_->thrown) std::rethrow_exception(state_->thrown);
+        if (!state_->handle) throw error(e);
+    }
+
     // It lives on the heap, so that the callbacks find it after the seat was moved.
     struct state {
         state(const licet_request &r, callbacks c)
@@ -170,6 +181,37 @@ inline std::string borrow(const licet_request &wanted, unsigned days) {
 inline void return_borrow(const licet_request &wanted) {
     licet_error e;
     if (!licet_return_borrow(&wanted, &e)) throw error(e);
+}
+
+// Moves the user's activated seat to this machine; see licet_move. Returns the expiry time
+// (RFC 3339). Throws licet::error on failure.
+inline std::string move_seat(const licet_request &wanted, const std::string &from = "") {
+    licet_error e;
+    char expires[LICET_TIME_SIZE];
+    if (!licet_move(&wanted, from.c_str(), expires, &e)) throw error(e);
+    return expires;
+}
+
+// Writes a request file; see licet_write_request. Throws licet::error on failure.
+inline void write_request(const licet_request &wanted, const std::string &file,
+                          const std::string &move_from = "") {
+    licet_error e;
+    if (!licet_write_request(&wanted, file.c_str(), move_from.c_str(), &e)) throw error(e);
+}
+
+// Stores the seat in a response file. Returns the expiry time (RFC 3339). Throws licet::error on
+// failure.
+inline std::string load_response(const licet_request &wanted, const std::string &file) {
+    licet_error e;
+    char expires[LICET_TIME_SIZE];
+    if (!licet_load_response(&wanted, file.c_str(), expires, &e)) throw error(e);
+    return expires;
+}
+
+// Gives up this machine's seat, and writes a return file. Throws licet::error on failure.
+inline void write_return(const licet_request &wanted, const std::string &file) {
+    licet_error e;
+    if (!licet_write_return(&wanted, file.c_str(), &e)) throw error(e);
 }
 
 } // namespace licet

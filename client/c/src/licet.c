@@ -119,7 +119,8 @@ static bool confirmed(const licet_seat *s) {
 }
 
 static void hear(licet_seat *s, const char *line) {
-    if (begins(line, "held") || begins(line, "borrowed") || begins(line, "returned")) {
+    if (begins(line, "held") || begins(line, "borrowed") || begins(line, "returned") ||
+        begins(line, "written")) {
         memcpy(s->grant, line, strlen(line) + 1);
         s->granted = true;
         s->loss.code[0] = 0;
@@ -182,6 +183,12 @@ static void lock_and_read(licet_seat *s) {
 
 /* Writing the request */
 
+/* What a function of the interface adds to the application's request. */
+typedef struct {
+    const char *verb, *file, *move_from;
+    unsigned days;
+} call;
+
 typedef struct {
     char text[LINE_SIZE];
     /* It counts on when the text is full. */
@@ -213,9 +220,10 @@ static void put_number(request_line *line, const char *name, unsigned value) {
     if (value) put_field(line, name, text);
 }
 
-static void put_request(request_line *line, const char *verb, const licet_request *r,
-                        unsigned days) {
-    put(line, verb);
+static void put_request(request_line *line, const call *c, const licet_request *r) {
+    put(line, c->verb);
+    put_field(line, "file", c->file);
+    put_field(line, "move_from", c->move_from);
     put_field(line, "product", r->product);
     put_field(line, "vendor_key", r->vendor_key);
     put_field(line, "vendor", r->vendor);
@@ -231,8 +239,8 @@ static void put_request(request_line *line, const char *verb, const licet_reques
     for (const char *const *g = r->groups; g && *g; g++) put_field(line, "group", *g);
     put_number(line, "count", r->count);
     put_number(line, "ttl", r->ttl);
-    put_number(line, "days", days);
-    put_number(line, "wait", r->wait && strcmp(verb, "take") == 0);
+    put_number(line, "days", c->days);
+    put_number(line, "wait", r->wait && strcmp(c->verb, "take") == 0);
     put(line, "\n");
 }
 
@@ -287,8 +295,7 @@ static bool start_program(child *c, const licet_request *r, licet_error *error) 
     return !why || fail_program(error, "no_program", path, why);
 }
 
-static licet_seat *start(const char *verb, const licet_request *r, unsigned days,
-                         licet_error *error) {
+static licet_seat *start(const call *c, const licet_request *r, licet_error *error) {
     static const char correct[] = "Correct the request; nothing was sent.";
     if (!r) {
         fail(error, "bad_request", "There is no request.", correct);
@@ -297,7 +304,7 @@ static licet_seat *start(const char *verb, const licet_request *r, unsigned days
     licet_seat *s = shared_new(sizeof *s);
     request_line *line = calloc(1, sizeof *line);
     bool ok = s && line;
-    if (ok) put_request(line, verb, r, days);
+    if (ok) put_request(line, c, r);
     if (!ok) {
         fail(error, "no_memory", "There is not enough memory.", "Close other programs.");
     } else if (line->length >= sizeof line->text) {
@@ -311,10 +318,18 @@ static licet_seat *start(const char *verb, const licet_request *r, unsigned days
     return ok ? s : NULL;
 }
 
+/* Rewords the error with which every release rejects a word that it doesn't know. */
+static void explain_too_old(licet_error *error, const char *verb) {
+    char unknown[64];
+    snprintf(unknown, sizeof unknown, ": \"%s\" is n", verb);
+    if (!strstr(error->message, unknown)) return;
+    fail(error, "unsupported", "The license helper licet-seat is too old for this call.",
+         "Install the licet-seat that came with the application.");
+}
+
 /* Starts a child, and waits until it grants the request. */
-static licet_seat *ask(const char *verb, const licet_request *r, unsigned days,
-                       licet_error *error) {
-    licet_seat *s = start(verb, r, days, error);
+static licet_seat *ask(const call *c, const licet_request *r, licet_error *error) {
+    licet_seat *s = start(c, r, error);
     if (!s) return NULL;
     for (;;) {
         child_await(&s->child, 100);
@@ -327,6 +342,7 @@ static licet_seat *ask(const char *verb, const licet_request *r, unsigned days,
         }
         if (!check_pipe(s, &s->loss) || s->loss.code[0]) break;
     }
+    explain_too_old(&s->loss, c->verb);
     if (error) *error = s->loss;
     licet_close(s);
     return NULL;
@@ -359,10 +375,18 @@ static void watch(licet_seat *s) {
     }
 }
 
-/* The interface */
+/* Makes a request that holds no seat. */
+static bool perform(const call *c, const licet_request *r, char *expires, licet_error *error) {
+    licet_seat *s = ask(c, r, error);
+    if (!s) return false;
+    if (expires) licet_detail(s, "expires", expires, LICET_TIME_SIZE);
+    licet_close(s);
+    return true;
+}
 
-licet_seat *licet_take(const licet_request *request, licet_error *error) {
-    licet_seat *s = ask("take", request, 0, error);
+static licet_seat *hold(const char *verb, const licet_request *request, licet_error *error) {
+    const call c = {.verb = verb};
+    licet_seat *s = ask(&c, request, error);
     if (!s) return NULL;
     if (!(request->on_lost || request->on_regained || request->on_idle || request->on_notice)) {
         return s;
@@ -372,6 +396,16 @@ licet_seat *licet_take(const licet_request *request, licet_error *error) {
     licet_close(s);
     fail(error, "no_memory", "A thread can't be started.", "Close other programs.");
     return NULL;
+}
+
+/* The interface */
+
+licet_seat *licet_take(const licet_request *request, licet_error *error) {
+    return hold("take", request, error);
+}
+
+licet_seat *licet_activate(const licet_request *request, licet_error *error) {
+    return hold("activate", request, error);
 }
 
 bool licet_held(licet_seat *seat, licet_error *error) {
@@ -439,16 +473,33 @@ void licet_close(licet_seat *seat) {
 }
 
 bool licet_borrow(const licet_request *request, unsigned days, char *expires, licet_error *error) {
-    licet_seat *s = ask("borrow", request, days, error);
-    if (!s) return false;
-    if (expires) licet_detail(s, "expires", expires, LICET_TIME_SIZE);
-    licet_close(s);
-    return true;
+    const call c = {.verb = "borrow", .days = days};
+    return perform(&c, request, expires, error);
 }
 
 bool licet_return_borrow(const licet_request *request, licet_error *error) {
-    licet_seat *s = ask("return", request, 0, error);
-    if (!s) return false;
-    licet_close(s);
-    return true;
+    const call c = {.verb = "return"};
+    return perform(&c, request, NULL, error);
+}
+
+bool licet_move(const licet_request *request, const char *from, char *expires, licet_error *error) {
+    const call c = {.verb = "move", .move_from = from};
+    return perform(&c, request, expires, error);
+}
+
+bool licet_write_request(const licet_request *request, const char *file, const char *move_from,
+                         licet_error *error) {
+    const call c = {.verb = "write_request", .file = file, .move_from = move_from};
+    return perform(&c, request, NULL, error);
+}
+
+bool licet_load_response(const licet_request *request, const char *file, char *expires,
+                         licet_error *error) {
+    const call c = {.verb = "load_response", .file = file};
+    return perform(&c, request, expires, error);
+}
+
+bool licet_write_return(const licet_request *request, const char *file, licet_error *error) {
+    const call c = {.verb = "write_return", .file = file};
+    return perform(&c, request, NULL, error);
 }

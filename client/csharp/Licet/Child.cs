@@ -52,7 +52,7 @@ namespace Licet
         public bool Closed => Volatile.Read(ref closed);
 
         /// <summary>Starts a child, and waits until it grants the request.</summary>
-        public static Child Ask(string verb, Request request, int? days,
+        public static Child Ask(Call call, Request request,
             IProgress<Place> progress, CancellationToken cancellation)
         {
             if (request == null)
@@ -61,11 +61,11 @@ namespace Licet
             }
 
             cancellation.ThrowIfCancellationRequested();
-            byte[] line = request.Encode(verb, days);
+            byte[] line = request.Encode(call);
             var child = new Child(Launcher.Start(request), line);
             try
             {
-                child.AwaitGrant(progress, cancellation);
+                child.AwaitGrant(call, progress, cancellation);
                 return child;
             }
             catch
@@ -165,7 +165,8 @@ namespace Licet
         private static LicetException Returned() =>
             new LicetException("closed", "The seat was released.", "Check out a new seat.");
 
-        private void AwaitGrant(IProgress<Place> progress, CancellationToken cancellation)
+        private void AwaitGrant(
+            Call call, IProgress<Place> progress, CancellationToken cancellation)
         {
             for (Place told = null; ; progress?.Report(told))
             {
@@ -184,7 +185,7 @@ namespace Licet
 
                     if (loss != null)
                     {
-                        throw Verdict();
+                        throw call.ExplainTooOld(Verdict());
                     }
 
                     told = place;
@@ -262,6 +263,7 @@ namespace Licet
                     case "held":
                     case "borrowed":
                     case "returned":
+                    case "written":
                         grant = line;
                         loss = null;
                         deadline = Steady.ElapsedMilliseconds + line.Number("for");

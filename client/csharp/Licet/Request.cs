@@ -89,14 +89,16 @@ namespace Licet
         public TimeSpan? Ttl { get; set; }
 
         /// <summary>
-        /// Whether to wait in the queue if no seat is free. Borrowing never waits.
+        /// Whether to wait in the queue if no seat is free. Borrowing and activating never wait.
         /// </summary>
         public bool Wait { get; set; }
 
-        internal byte[] Encode(string verb, int? days)
+        internal byte[] Encode(Call call)
         {
             CultureInfo plain = CultureInfo.InvariantCulture;
-            var line = new StringBuilder(verb);
+            var line = new StringBuilder(call.Verb);
+            Put(line, "file", call.File);
+            Put(line, "move_from", call.MoveFrom);
             Put(line, "product", Product);
             Put(line, "vendor_key", VendorKey);
             Put(line, "vendor", Vendor);
@@ -111,8 +113,8 @@ namespace Licet
             Put(line, "released", Released?.ToString("yyyy-MM-dd", plain));
             Put(line, "count", Count?.ToString(plain));
             Put(line, "ttl", Ttl?.TotalSeconds.ToString("F0", plain));
-            Put(line, "days", days?.ToString(plain));
-            Put(line, "wait", Wait && verb == "take" ? "1" : null);
+            Put(line, "days", call.Days?.ToString(plain));
+            Put(line, "wait", Wait && call.Verb == "take" ? "1" : null);
             foreach (string group in Groups)
             {
                 Put(line, "group", group);

@@ -148,7 +148,7 @@ namespace Licet
         public static Seat Take(Request request, IProgress<Place> progress = null,
             CancellationToken cancellation = default(CancellationToken))
         {
-            return new Seat(Child.Ask("take", request, null, progress, cancellation));
+            return new Seat(Child.Ask(new Call("take"), request, progress, cancellation));
         }
 
         /// <summary>The asynchronous version of <see cref="Take"/>.</summary>
@@ -166,17 +166,60 @@ namespace Licet
         /// <returns>When the borrowed seat expires.</returns>
         public static DateTimeOffset Borrow(Request request, int days)
         {
-            using (Child done = Child.Ask("borrow", request, days, null, CancellationToken.None))
-            {
-                return done.Grant.Moment("expires").Value;
-            }
+            return Perform(new Call("borrow") { Days = days }, request).Value;
         }
 
-        /// <summary>Returns a borrowed seat before it expires.</summary>
-        public static void ReturnBorrow(Request request)
+        /// <summary>Returns a borrowed or activated seat before it expires.</summary>
+        public static void ReturnBorrow(Request request) => Perform(new Call("return"), request);
+
+        /// <summary>
+        /// Activates this machine, and holds its seat. Only the first call needs the license
+        /// server. Later ones return at once with the stored seat, which is then extended in the
+        /// background. Disposing of the seat leaves the machine activated.
+        /// </summary>
+        /// <exception cref="LicetException">The machine could not be activated.</exception>
+        public static Seat Activate(Request request,
+            CancellationToken cancellation = default(CancellationToken))
         {
-            Child.Ask("return", request, null, null, CancellationToken.None).Dispose();
+            return new Seat(Child.Ask(new Call("activate"), request, null, cancellation));
         }
+
+        /// <summary>The asynchronous version of <see cref="Activate"/>.</summary>
+        public static Task<Seat> ActivateAsync(Request request,
+            CancellationToken cancellation = default(CancellationToken))
+        {
+            return Task.Factory.StartNew(() => Activate(request, cancellation),
+                cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        }
+
+        /// <summary>
+        /// Moves the user's activated seat here from the machine with the given host name, which
+        /// may be null if the user has only one. Call <see cref="Activate"/> afterwards.
+        /// </summary>
+        /// <returns>When the seat expires.</returns>
+        public static DateTimeOffset Move(Request request, string from = null) =>
+            Perform(new Call("move") { MoveFrom = from }, request).Value;
+
+        /// <summary>
+        /// Writes a request file, to activate a computer without a network or to extend its period.
+        /// On a connected machine, <c>licet-seat borrow --for FILE --out RESPONSE</c> writes the
+        /// response. With moveFrom, the user's seat moves here from the machine of that name.
+        /// </summary>
+        public static void WriteRequest(Request request, string file, string moveFrom = null) =>
+            Perform(new Call("write_request") { File = file, MoveFrom = moveFrom }, request);
+
+        /// <summary>
+        /// Stores the seat in a response file. Call <see cref="Activate"/> afterwards.
+        /// </summary>
+        /// <returns>When the seat expires.</returns>
+        public static DateTimeOffset LoadResponse(Request request, string file) =>
+            Perform(new Call("load_response") { File = file }, request).Value;
+
+        /// <summary>
+        /// Gives up this machine's seat, and writes the file for <c>licet-seat return --for</c>.
+        /// </summary>
+        public static void WriteReturn(Request request, string file) =>
+            Perform(new Call("write_return") { File = file }, request);
 
         /// <summary>Throws <see cref="LicetException"/> unless the seat is held.</summary>
         public void Check()
@@ -198,6 +241,15 @@ namespace Licet
         /// Releases the seat, which takes at most five seconds. Further calls do nothing.
         /// </summary>
         public void Dispose() => child.Dispose();
+
+        // Makes a request that holds no seat, and returns the expiry time if it has borrowed one.
+        private static DateTimeOffset? Perform(Call call, Request request)
+        {
+            using (Child done = Child.Ask(call, request, null, CancellationToken.None))
+            {
+                return done.Grant.Moment("expires");
+            }
+        }
 
         private void Watch()
         {

@@ -10,8 +10,12 @@ license server and renews the seat.
 """
 
 from ._protocol import Error, Place, Request, Resource
-from ._seat import LONGEST, Seat, borrow, return_borrow, seat
+from ._seat import (
+    LONGEST, Seat, activate, borrow, load_response, move, return_borrow, seat, write_request,
+    write_return,
+)
 
 __all__ = [
-    "LONGEST", "Error", "Place", "Request", "Resource", "Seat", "borrow", "return_borrow", "seat",
+    "LONGEST", "Error", "Place", "Request", "Resource", "Seat", "activate", "borrow",
+    "load_response", "move", "return_borrow", "seat", "write_request", "write_return",
 ]

@@ -28,6 +28,7 @@ class Child:
 
     def __init__(self, verb: str, request: Request, **more: object) -> None:
         line = _protocol.encode(verb, {**request, **more})
+        self._verb = verb
         self.changed = threading.Condition()
         #: The fields of the last line that granted something.
         self.grant: dict[str, str] | None = None
@@ -160,13 +161,12 @@ class Child:
                 self._process.wait()
 
     def _hear(self, word: str, fields: dict[str, str]) -> None:
-        if word in ("held", "borrowed", "returned"):
+        if word in ("held", "borrowed", "returned", "written"):
             self.grant, self.loss = fields, None
             self._deadline = time.monotonic() + int(fields.get("for", 0)) / 1000
             self._confirmed()
         elif word in ("lost", "error"):
-            self.loss = Error(fields.get("code", ""), fields.get("message", ""),
-                              fields.get("advice", ""), fields.get("retry") == "1")
+            self.loss = _protocol.error_in(fields, self._verb)
         elif word == "waiting":
             estimate = int(fields["estimate"]) if "estimate" in fields else None
             self.place = Place(int(fields["position"]), int(fields["ahead"]), estimate)

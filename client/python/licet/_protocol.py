@@ -130,6 +130,17 @@ def decode(line: bytes) -> tuple[str, dict[str, str]]:
     return word, {unquote(name): unquote(value) for name, _, value in pairs}
 
 
+def error_in(fields: Mapping[str, str], verb: str) -> Error:
+    """Read the error in a line. `verb` is the word of the request."""
+    message = fields.get("message", "")
+    # This is how every release rejects a word that it doesn't know.
+    if f': "{verb}" is n' in message:
+        return Error("unsupported", "The license helper licet-seat is too old for this call.",
+                     "Install the licet-seat that came with the application.")
+    return Error(fields.get("code", ""), message, fields.get("advice", ""),
+                 fields.get("retry") == "1")
+
+
 def _find(name: str) -> Path:
     """Look beside this package and the host program, and in each macOS bundle around them."""
     for file in filter(None, (__file__, sys.executable)):

@@ -5,6 +5,7 @@ from __future__ import annotations
 import datetime
 import inspect
 import logging
+import os
 import re
 import threading
 import time
@@ -139,11 +140,95 @@ def seat(
     show to the user: a network outage has begun or is over, or the seat or its license is about to
     expire. Without `on_notice`, the message is logged as a warning to the logger "licet".
     """
-    if any(map(inspect.iscoroutinefunction, (on_wait, on_lost, on_regained, on_idle, on_notice))):
-        raise TypeError("licet.seat can't await a callback. Use licet.aio.seat.")
+    _reject_coroutines("seat", on_wait, on_lost, on_regained, on_idle, on_notice)
     child = Child("take", request, product=product, wait=1 if wait else None)
     _await_grant(child, timeout, cancel, on_wait)
+    return _watched(child, on_lost, on_regained, on_idle, on_notice)
 
+
+def activate(
+    product: str,
+    *,
+    timeout: float | None = None,
+    cancel: threading.Event | None = None,
+    on_lost: Callable[[Error], object] | None = None,
+    on_regained: Callable[[], object] | None = None,
+    on_idle: Callable[[int], object] | None = None,
+    on_notice: Callable[[str], object] | None = None,
+    **request: Unpack[Request],
+) -> Seat:
+    """Activate this machine, and hold its seat. Raise Error on failure.
+
+    Only the first call needs the license server. Later ones return at once with the stored seat,
+    which is then extended in the background. Closing the seat leaves the machine activated. The
+    arguments are those of `seat`.
+    """
+    _reject_coroutines("activate", on_lost, on_regained, on_idle, on_notice)
+    child = Child("activate", request, product=product)
+    _await_grant(child, timeout, cancel)
+    return _watched(child, on_lost, on_regained, on_idle, on_notice)
+
+
+def borrow(product: str, days: int, **request: Unpack[Request]) -> datetime.datetime:
+    """Borrow a seat for `days` days, during which `seat` works offline. Return the expiry time."""
+    return _moment(_ask("borrow", request, product=product, days=days)["expires"])
+
+
+def return_borrow(product: str, **request: Unpack[Request]) -> None:
+    """Return a borrowed or activated seat before it expires."""
+    _ask("return", request, product=product)
+
+
+def move(product: str, move_from: str | None = None,
+         **request: Unpack[Request]) -> datetime.datetime:
+    """Move the user's activated seat to this machine. Return the expiry time.
+
+    `move_from` is the host name of the machine that gives up its seat. You can omit it if the user
+    has only one. Call `activate` afterwards.
+    """
+    return _moment(_ask("move", request, product=product, move_from=move_from)["expires"])
+
+
+def write_request(product: str, file: str | os.PathLike[str], move_from: str | None = None,
+                  **request: Unpack[Request]) -> None:
+    """Write a request file, to activate a computer without a network or to extend its period.
+
+    On a connected machine, `licet-seat borrow --for FILE --out RESPONSE` writes the response. With
+    `move_from`, the user's seat moves here from the machine with that host name.
+    """
+    _ask("write_request", request, product=product, file=file, move_from=move_from)
+
+
+def load_response(product: str, file: str | os.PathLike[str],
+                  **request: Unpack[Request]) -> datetime.datetime:
+    """Store the seat in a response file. Return the expiry time. Call `activate` afterwards."""
+    return _moment(_ask("load_response", request, product=product, file=file)["expires"])
+
+
+def write_return(product: str, file: str | os.PathLike[str], **request: Unpack[Request]) -> None:
+    """Give up this machine's seat, and write the file for `licet-seat return --for FILE`."""
+    _ask("write_return", request, product=product, file=file)
+
+
+def _ask(verb: str, request: Request, **more: object) -> dict[str, str]:
+    child = Child(verb, request, **more)
+    grant = _await_grant(child)
+    child.close()
+    return grant
+
+
+def _reject_coroutines(call: str, *callbacks: object) -> None:
+    if any(map(inspect.iscoroutinefunction, callbacks)):
+        raise TypeError(f"licet.{call} can't await a callback. Use licet.aio.{call}.")
+
+
+def _watched(
+    child: Child,
+    on_lost: Callable[[Error], object] | None,
+    on_regained: Callable[[], object] | None,
+    on_idle: Callable[[int], object] | None,
+    on_notice: Callable[[str], object] | None,
+) -> Seat:
     def start_watching() -> None:
         tell = on_notice or logging.getLogger("licet").warning
         threading.Thread(target=_watch, args=(child, on_lost, on_regained, on_idle, tell),
@@ -152,21 +237,6 @@ def seat(
     child.on_inherit = start_watching
     start_watching()
     return Seat(child)
-
-
-def borrow(product: str, days: int, **request: Unpack[Request]) -> datetime.datetime:
-    """Borrow a seat for `days` days, during which `seat` works offline. Return the expiry time."""
-    child = Child("borrow", request, product=product, days=days)
-    grant = _await_grant(child)
-    child.close()
-    return _moment(grant["expires"])
-
-
-def return_borrow(product: str, **request: Unpack[Request]) -> None:
-    """Return a borrowed seat before it expires."""
-    child = Child("return", request, product=product)
-    _await_grant(child)
-    child.close()
 
 
 def _under(prefix: str, fields: dict[str, str]) -> dict[str, str]:

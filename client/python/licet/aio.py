@@ -12,6 +12,7 @@ import datetime
 import functools
 import inspect
 import logging
+import os
 import threading
 from collections.abc import AsyncIterator, Callable
 from concurrent.futures import Future
@@ -23,7 +24,10 @@ from ._protocol import Error, Place, Request
 if TYPE_CHECKING:
     from typing_extensions import Unpack
 
-__all__ = ["Seat", "borrow", "return_borrow", "seat"]
+__all__ = [
+    "Seat", "activate", "borrow", "load_response", "move", "return_borrow", "seat",
+    "write_request", "write_return",
+]
 
 
 class Seat(_seat.SeatBase):
@@ -61,17 +65,40 @@ async def seat(
     The callbacks run on the event loop, and may be coroutine functions. Their exceptions are logged
     to the logger "licet".
     """
-    loop, cancel = asyncio.get_running_loop(), threading.Event()
+    start = functools.partial(_seat.seat, product, wait=wait, timeout=timeout, **request)
+    async with _hold(start, on_wait=on_wait, on_lost=on_lost, on_regained=on_regained,
+                     on_idle=on_idle, on_notice=on_notice) as held:
+        yield held
 
-    def on_loop(callback: Callable[..., object] | None) -> Callable[..., object] | None:
-        return None if callback is None else functools.partial(_post, loop, callback)
+
+@contextlib.asynccontextmanager
+async def activate(
+    product: str,
+    *,
+    timeout: float | None = None,
+    on_lost: Callable[[Error], object] | None = None,
+    on_regained: Callable[[], object] | None = None,
+    on_idle: Callable[[int], object] | None = None,
+    on_notice: Callable[[str], object] | None = None,
+    **request: Unpack[Request],
+) -> AsyncIterator[Seat]:
+    """Activate this machine and hold its seat, like `licet.activate`. See `seat` for callbacks."""
+    start = functools.partial(_seat.activate, product, timeout=timeout, **request)
+    async with _hold(start, on_lost=on_lost, on_regained=on_regained, on_idle=on_idle,
+                     on_notice=on_notice) as held:
+        yield held
+
+
+@contextlib.asynccontextmanager
+async def _hold(start: Callable[..., _seat.Seat],
+                **callbacks: Callable[..., object] | None) -> AsyncIterator[Seat]:
+    loop, cancel = asyncio.get_running_loop(), threading.Event()
+    on_loop = {name: functools.partial(_post, loop, callback)
+               for name, callback in callbacks.items() if callback is not None}
 
     def take() -> None:
         try:
-            taking.set_result(_seat.seat(
-                product, wait=wait, timeout=timeout, cancel=cancel, on_wait=on_loop(on_wait),
-                on_lost=on_loop(on_lost), on_regained=on_loop(on_regained),
-                on_idle=on_loop(on_idle), on_notice=on_loop(on_notice), **request))
+            taking.set_result(start(cancel=cancel, **on_loop))
         except Exception as error:
             taking.set_exception(error)
 
@@ -99,6 +126,30 @@ async def borrow(product: str, days: int, **request: Unpack[Request]) -> datetim
 async def return_borrow(product: str, **request: Unpack[Request]) -> None:
     """Return a borrowed seat before it expires."""
     await asyncio.to_thread(lambda: _seat.return_borrow(product, **request))
+
+
+async def move(product: str, move_from: str | None = None,
+               **request: Unpack[Request]) -> datetime.datetime:
+    """Move a seat here, like `licet.move`. Cancelling the task does not cancel the request."""
+    return await asyncio.to_thread(lambda: _seat.move(product, move_from, **request))
+
+
+async def write_request(product: str, file: str | os.PathLike[str], move_from: str | None = None,
+                        **request: Unpack[Request]) -> None:
+    """Write a request file, like `licet.write_request`."""
+    await asyncio.to_thread(lambda: _seat.write_request(product, file, move_from, **request))
+
+
+async def load_response(product: str, file: str | os.PathLike[str],
+                        **request: Unpack[Request]) -> datetime.datetime:
+    """Store the seat in a response file, like `licet.load_response`."""
+    return await asyncio.to_thread(lambda: _seat.load_response(product, file, **request))
+
+
+async def write_return(product: str, file: str | os.PathLike[str],
+                       **request: Unpack[Request]) -> None:
+    """Give up this machine's seat and write a return file, like `licet.write_return`."""
+    await asyncio.to_thread(lambda: _seat.write_return(product, file, **request))
 
 
 def _post(loop: asyncio.AbstractEventLoop, callback: Callable[..., object], *args: object) -> None:

@@ -102,6 +102,25 @@ internal sealed class Trial : IProgress<Place>
                 Seat.ReturnBorrow(request);
                 Console.WriteLine("returned");
                 break;
+            case "start":
+                seat = Seat.ActivateAsync(request).GetAwaiter().GetResult();
+                seat.Lost += (sender, e) => Tell("lost", e);
+                Console.WriteLine("held");
+                break;
+            case "move":
+                Console.WriteLine("borrowed " + Seat.Move(request, Setting()).ToString("o"));
+                break;
+            case "write-request":
+                Seat.WriteRequest(request, Setting(), Setting());
+                Console.WriteLine("written");
+                break;
+            case "load-response":
+                Console.WriteLine("borrowed " + Seat.LoadResponse(request, Setting()).ToString("o"));
+                break;
+            case "write-return":
+                Seat.WriteReturn(request, Setting());
+                Console.WriteLine("written");
+                break;
             case "spawn":
                 Process.Start(new ProcessStartInfo("sleep", "600") { UseShellExecute = false });
                 Console.WriteLine("spawned");

@@ -66,6 +66,19 @@ final class Trial {
     } else if (command.equals("return")) {
       request.returnBorrow();
       say("returned");
+    } else if (command.equals("start")) {
+      seat = request.activate();
+      say("held");
+    } else if (command.equals("move")) {
+      say("borrowed " + request.move(setting()));
+    } else if (command.equals("write-request")) {
+      request.writeRequest(path(), setting());
+      say("written");
+    } else if (command.equals("load-response")) {
+      say("borrowed " + request.loadResponse(path()));
+    } else if (command.equals("write-return")) {
+      request.writeReturn(path());
+      say("written");
     } else if (command.equals("spawn")) {
       new ProcessBuilder("sleep", "600").start();
       say("spawned");

@@ -84,6 +84,22 @@ static void resources(void) {
     say("resources", all);
 }
 
+static void activation(const licet_request *request, const char *command) {
+    char file[1024], host[1024], expires[LICET_TIME_SIZE];
+    if (!strcmp(command, "start")) {
+        seat = licet_activate(request, &error);
+        answer(seat != NULL, "held", "");
+    } else if (!strcmp(command, "move") && next(host)) {
+        answer(licet_move(request, *host ? host : NULL, expires, &error), "borrowed", expires);
+    } else if (!strcmp(command, "write-request") && next(file) && next(host)) {
+        answer(licet_write_request(request, file, *host ? host : NULL, &error), "written", "");
+    } else if (!strcmp(command, "load-response") && next(file)) {
+        answer(licet_load_response(request, file, expires, &error), "borrowed", expires);
+    } else if (!strcmp(command, "write-return") && next(file)) {
+        answer(licet_write_return(request, file, &error), "written", "");
+    }
+}
+
 #ifndef _WIN32
 static void interrupted(int number) { (void)number; }
 
@@ -175,6 +191,7 @@ int main(void) {
             seat = NULL;
             say("closed", "");
         }
+        activation(&request, command);
 #ifndef _WIN32
         posix(command);
 #endif

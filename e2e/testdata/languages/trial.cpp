@@ -56,6 +56,7 @@ static licet::seat take(licet::request request, const std::string &command) {
     callbacks.on_idle = [](int seconds) { say(seconds > 0 ? "idle soon" : "idle never"); };
     callbacks.on_notice = [](const std::string &message) { say("notice " + message); };
     request.wait = command != "take";
+    if (command == "start") return licet::seat::activate(request, callbacks);
     return licet::seat(request, callbacks);
 }
 
@@ -67,6 +68,12 @@ static std::string resources(const licet::seat &seat) {
         all += seat.detail(prefix + "number") + "/" + seat.detail(prefix + "name") + "/" +
                seat.detail(prefix + "value.address") + ";";
     }
+}
+
+static std::string argument() {
+    std::string line;
+    std::getline(std::cin, line);
+    return line;
 }
 
 int main(int argc, char **) {
@@ -82,7 +89,7 @@ int main(int argc, char **) {
     std::vector<licet::seat> seats;
     for (std::string command; std::getline(std::cin, command);) {
         try {
-            if (command == "take" || command == "wait" || command == "cancel") {
+            if (command == "take" || command == "wait" || command == "cancel" || command == "start") {
                 seats.push_back(argc > 1 ? take_plainly(request, command) : take(request, command));
                 say("held");
             } else if (command == "check") {
@@ -105,6 +112,17 @@ int main(int argc, char **) {
             } else if (command == "return") {
                 licet::return_borrow(request);
                 say("returned");
+            } else if (command == "move") {
+                say("borrowed " + licet::move_seat(request, argument()));
+            } else if (command == "write-request") {
+                const std::string file = argument();
+                licet::write_request(request, file, argument());
+                say("written");
+            } else if (command == "load-response") {
+                say("borrowed " + licet::load_response(request, argument()));
+            } else if (command == "write-return") {
+                licet::write_return(request, argument());
+                say("written");
             } else if (command == "spawn") {
                 say(std::system("sleep 600 &") == 0 ? "spawned" : "spawned nothing");
             } else if (command == "reopen") {

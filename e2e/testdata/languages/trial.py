@@ -133,6 +133,19 @@ def main() -> None:
                 say(f"borrowed {licet.borrow('cad', 2, **request).isoformat()}")
             elif command == "activate":
                 say(f"borrowed {licet.borrow('cad', licet.LONGEST, **request).isoformat()}")
+            elif command == "start":
+                seat = licet.activate("cad", on_lost=lambda e: tell("lost", e), **request)
+                say("held")
+            elif command == "move":
+                say(f"borrowed {licet.move('cad', input() or None, **request).isoformat()}")
+            elif command == "write-request":
+                licet.write_request("cad", input(), input() or None, **request)
+                say("written")
+            elif command == "load-response":
+                say(f"borrowed {licet.load_response('cad', input(), **request).isoformat()}")
+            elif command == "write-return":
+                licet.write_return("cad", input(), **request)
+                say("written")
             elif command == "return":
                 licet.return_borrow("cad", **request)
                 say("returned")

@@ -38,6 +38,8 @@ async def use(seat: licet.aio.Seat, command: str) -> None:
         await say("held" if seat.held else "error not held")
     elif command == "cut":
         await say(f"cut {seat.cut_until.isoformat() if seat.cut_until else 'none'}")
+    elif command == "contract":
+        await say("trial" if seat.trial else "bought")
     elif command == "value":
         await say(f"value {seat.values.get('edition')}")
     elif command == "active":
@@ -59,6 +61,20 @@ async def main() -> None:
                 await say("closed")
             elif command == "borrow":
                 await say(f"borrowed {await licet.aio.borrow('cad', 2, **request)}")
+            elif command == "start":
+                seat = await stack.enter_async_context(
+                    licet.aio.activate("cad", on_lost=lambda e: tell("lost", e), **request))
+                await say("held")
+            elif command == "move":
+                await say(f"borrowed {await licet.aio.move('cad', input() or None, **request)}")
+            elif command == "write-request":
+                await licet.aio.write_request("cad", input(), input() or None, **request)
+                await say("written")
+            elif command == "load-response":
+                await say(f"borrowed {await licet.aio.load_response('cad', input(), **request)}")
+            elif command == "write-return":
+                await licet.aio.write_return("cad", input(), **request)
+                await say("written")
             elif command == "return":
                 await licet.aio.return_borrow("cad", **request)
                 await say("returned")

@@ -182,6 +182,7 @@ final class Child {
       case "held":
       case "borrowed":
       case "returned":
+      case "written":
         grant = fields;
         loss = null;
         until = Long.parseLong(fields.getOrDefault("until", "0"));

@@ -30,18 +30,36 @@ final class Protocol {
 
   static byte[] encode(String verb, Map<String, List<String>> fields) throws LicetException {
     StringBuilder line = new StringBuilder(verb);
-    fields.forEach((name, values) -> values.forEach(value -> {
-      line.append('\t').append(name).append('=');
-      for (char c : value.toCharArray()) {
-        line.append(c < ' ' || c == '%' ? String.format("%%%02X", (int) c) : c);
-      }
-    }));
+    fields.forEach((name, values) -> values.forEach(value -> line.append(field(name, value))));
     byte[] bytes = line.append('\n').toString().getBytes(UTF_8);
     if (bytes.length > LONGEST_LINE) {
       throw new LicetException("bad_request", "The request is longer than 65,536 bytes.",
           "Correct the request; nothing was sent.");
     }
     return bytes;
+  }
+
+  /** Returns a field with the tab before it, or "" if the value is null. */
+  static String field(String name, Object value) {
+    if (value == null) {
+      return "";
+    }
+    StringBuilder text = new StringBuilder("\t").append(name).append('=');
+    for (char c : value.toString().toCharArray()) {
+      text.append(c < ' ' || c == '%' ? String.format("%%%02X", (int) c) : c);
+    }
+    return text.toString();
+  }
+
+  /** Rewords the error with which every release rejects a word that it doesn't know. */
+  static LicetException explainTooOld(LicetException failure, String request) {
+    String unknown = ": \"" + request.split("\t")[0] + "\" is n";
+    if (!String.valueOf(failure.getMessage()).contains(unknown)) {
+      return failure;
+    }
+    return new LicetException("unsupported",
+        "The license helper licet-seat is too old for this call.",
+        "Install the licet-seat that came with the application.");
   }
 
   /** Returns a line's fields, and its word under the name "". */

@@ -189,14 +189,62 @@ public final class Request {
    * the time at which the borrowed seat expires.
    */
   public Instant borrow(int days) throws LicetException, InterruptedException {
-    Child child = ask("borrow\tdays=" + days, place -> { });
-    child.close();
-    return OffsetDateTime.parse(child.grant().get("expires")).toInstant();
+    return expiryOf(perform("borrow\tdays=" + days));
   }
 
-  /** Returns a borrowed seat before it expires. */
+  /** Returns a borrowed or activated seat before it expires. */
   public void returnBorrow() throws LicetException, InterruptedException {
-    ask("return", place -> { }).close();
+    perform("return");
+  }
+
+  /**
+   * Activates this machine, and holds its seat. Only the first call needs the license server. Later
+   * ones return at once with the stored seat, which is then extended in the background. Closing the
+   * seat leaves the machine activated.
+   */
+  public Seat activate() throws LicetException, InterruptedException {
+    return new Seat(ask("activate", place -> { }), onLost, onRegained, onIdle, onNotice);
+  }
+
+  /**
+   * Moves the user's activated seat here from the machine with the given host name, which may be
+   * null if the user has only one. Returns the expiry time. Call {@link #activate} afterwards.
+   */
+  public Instant move(String from) throws LicetException, InterruptedException {
+    return expiryOf(perform("move" + Protocol.field("move_from", from)));
+  }
+
+  /**
+   * Writes a request file, to activate a computer without a network or to extend its period. On a
+   * connected machine, {@code licet-seat borrow --for FILE --out RESPONSE} writes the response.
+   * Unless moveFrom is null, the user's seat moves here from the machine with that host name.
+   */
+  public void writeRequest(Path file, String moveFrom) throws LicetException, InterruptedException {
+    perform("write_request" + Protocol.field("file", file) + Protocol.field("move_from", moveFrom));
+  }
+
+  /**
+   * Stores the seat in a response file. Returns the expiry time. Call {@link #activate} afterwards.
+   */
+  public Instant loadResponse(Path file) throws LicetException, InterruptedException {
+    return expiryOf(perform("load_response" + Protocol.field("file", file)));
+  }
+
+  /**
+   * Gives up this machine's seat, and writes the file for {@code licet-seat return --for FILE}.
+   */
+  public void writeReturn(Path file) throws LicetException, InterruptedException {
+    perform("write_return" + Protocol.field("file", file));
+  }
+
+  private static Instant expiryOf(Map<String, String> grant) {
+    return OffsetDateTime.parse(grant.get("expires")).toInstant();
+  }
+
+  private Map<String, String> perform(String verb) throws LicetException, InterruptedException {
+    Child child = ask(verb, place -> { });
+    child.close();
+    return child.grant();
   }
 
   private Request set(String name, Object value) {
@@ -211,6 +259,9 @@ public final class Request {
     try {
       child.awaitGrant(listener);
       return child;
+    } catch (LicetException failure) {
+      child.close();
+      throw Protocol.explainTooOld(failure, verb);
     } catch (Throwable failure) {
       child.close();
       throw failure;

@@ -1,0 +1,74 @@
+package e2e
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/client/activation"
+)
+
+// K4, K12, K13: Go activates as the other languages do. The store is found through the environment, so this test
+// can't run in parallel.
+func TestActivationInGo(t *testing.T) {
+	s, ctx := newShop(t, "{days: 30, moves: 5}"), t.Context()
+	t.Setenv("HOME", s.path("ann"))
+	t.Setenv("XDG_CONFIG_HOME", s.path("ann"))
+	wants := func(code apiv1.Code, err error) {
+		t.Helper()
+		if client.CodeOf(err) != code || code == "" && err != nil {
+			t.Fatalf("got the code %q (%v), want %q", client.CodeOf(err), err, code)
+		}
+	}
+	options, err := client.FromFile(s.path("desk.licet"))
+	wants("", err)
+	offline := activation.Request{Checkout: apiv1.Checkout{Product: "cad", User: "ann"}}
+	online := activation.Request{Checkout: offline.Checkout, Options: options}
+	start := func(r activation.Request, code apiv1.Code) *activation.Seat {
+		t.Helper()
+		seat, err := activation.Activate(ctx, r)
+		wants(code, err)
+		return seat
+	}
+
+	start(offline, "no_connection")
+	seat := start(online, "")
+	start(online, apiv1.CodePoolFull)
+	start(offline, "borrow_unusable")
+	wants("", seat.Close())
+	first := seat.Lease().ID
+	seat = start(online, "")
+	eventually(t, "the running program has an extended seat", func() error {
+		if seat.Lease().ID == first {
+			return errors.New("it has the first lease")
+		}
+		return seat.Err()
+	})
+	wants("", activation.Return(ctx, online))
+	select {
+	case <-seat.Lost():
+	case <-time.After(patience):
+	}
+	wants(apiv1.CodeLeaseEnded, seat.Err())
+	wants("", seat.Close())
+
+	wants("", activation.WriteRequest(ctx, offline, s.path("request"), ""))
+	s.wants(s.online("bob"), 0, "has borrowed", "borrow --for @request --out @response")
+	for _, other := range []apiv1.Checkout{{Product: "cam", User: "ann"}, {Product: "cad", User: "bob"}} {
+		_, err = activation.LoadResponse(ctx, activation.Request{Checkout: other}, s.path("response"))
+		wants("bad_file", err)
+	}
+	_, err = activation.LoadResponse(ctx, offline, s.path("response"))
+	wants("", err)
+	wants("", start(offline, "").Close())
+	wants("", activation.WriteReturn(ctx, offline, s.path("return")))
+	s.wants(s.online("bob"), 0, "You have returned", "return --for @return")
+
+	s.wants(s.online("old"), 0, "has borrowed", "borrow cad --days 30 --user ann --client old")
+	start(online, apiv1.CodeBorrowLowWater)
+	_, err = activation.Move(ctx, online, "old")
+	wants("", err)
+	wants("", start(offline, "").Close())
+}
