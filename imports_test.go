@@ -44,7 +44,7 @@ var rules = []struct {
 	},
 	{packages: "fsm/signed", only: pure, why: "applications verify documents with it and the standard library alone"},
 	{
-		packages: "client api/apiv1 examples/...",
+		packages: "client/... api/apiv1 examples/...",
 		never:    server + " fsm fsm/base fsm/fsmpb config google.golang.org/... github.com/hashicorp/...",
 		why:      "third parties build on the client, so it brings no server with it",
 	},
