@@ -94,12 +94,14 @@ func (s *service) identify(c *call) (roles.Principal, error) {
 		return s.byLicenseKey(token)
 	}
 	p, err := s.byFile(token)
-	// A JSON Web Token has two dots (RFC 7515, section 7.1).
-	if err != nil && s.Issued != nil && strings.Count(token, ".") == 2 {
+	if err != nil && s.Issued != nil && isJWT(token) {
 		return s.byIssuer(c, token)
 	}
 	return p, err
 }
+
+// isJWT reports whether a token has the two dots of a JSON Web Token (RFC 7515, section 7.1).
+func isJWT(token string) bool { return strings.Count(token, ".") == 2 }
 
 // byLicenseKey authenticates an instance by its license key. It accepts any revision of the key, so
 // that an application can fetch the current one itself (rule I4).
@@ -126,6 +128,7 @@ func (s *service) byIssuer(c *call, token string) (roles.Principal, error) {
 	p, err := s.Issued(c.ctx, token)
 	if given := s.givenRole(c, p); given != nil {
 		p.Role, p.Scope, p.ExpiryMs = given.Role, given.Scope, given.ExpiryMs
+		c.roleToken = given.ID
 		s.uses.note(s, given)
 		return p, nil
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/lazy"
 )
@@ -21,7 +22,16 @@ func holder(handle string) []byte {
 
 // newHandle derives the handle for the lease or ticket that one item of the request creates.
 func (s *service) newHandle(c *call, item int) (string, error) {
-	return s.Node.Handle(c.actor, c.requestKey, item)
+	handle, err := s.Node.Handle(c.actor, c.requestKey, item)
+	if err != nil || c.principal.Kind != roles.ByIssuer {
+		return handle, err
+	}
+	// A retry through a node of an earlier release must get the same handle.
+	adopted, err := s.adopted(c, rules.HandlesOutlastSignIns)
+	if !adopted {
+		return handle, err
+	}
+	return s.newSignInHandle(c, handle)
 }
 
 // visibleHandle hides the handle in a dry run, because the real request would get the same one.

@@ -64,6 +64,8 @@ type route struct {
 	right roles.Right
 	// personal routes serve any person. If they name a right, they also serve those who have it.
 	personal bool
+	// held routes keep or release a seat, for which its handle can stand in for a company sign-in (rule K6).
+	held bool
 	// scopeParam is the path parameter that is checked against the caller's scope.
 	scopeParam string
 	// takesIfMatch means that the route accepts the If-Match header (rule E4).
@@ -145,6 +147,8 @@ type call struct {
 	// principal is the caller, and actor is the caller's name in the audit trail.
 	principal roles.Principal
 	actor     string
+	// roleToken is the id of the API token that gives a company account its role, or 0.
+	roleToken uint64
 	// customer is the customer that the request is about: the caller's own, or the one that the query
 	// names. The request's views list nothing of other customers.
 	customer string
@@ -298,7 +302,7 @@ func (s *service) checkCaller(c *call, rt *route) (err error) {
 	if err := s.checkCluster(known); err != nil {
 		return err
 	}
-	if c.principal, err = s.rateUnknown(c); err != nil {
+	if c.principal, err = s.callerOf(c, rt); err != nil {
 		return err
 	}
 	c.actor = c.principal.Actor()

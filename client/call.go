@@ -127,8 +127,7 @@ func (c *Client) do(parent context.Context, r *request) (*reply, *Error) {
 			return nil, h.verdict(parent, r, c)
 		}
 		h.attempts++
-		got, f := c.try(ctx, s.endpoint, r)
-		f = c.dismissStranger(s.endpoint, f)
+		got, f := c.tryRefreshing(ctx, s.endpoint, r)
 		if f == nil || f.Raw != nil {
 			c.answered.Store(true)
 		}

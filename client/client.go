@@ -2,6 +2,7 @@ package client
 
 import (
 	"cmp"
+	"context"
 	"crypto/ed25519"
 	"crypto/tls"
 	"crypto/x509"
@@ -52,6 +53,11 @@ type Options struct {
 	// client calls CurrentToken before each request, possibly from several goroutines at once. It
 	// may be nil.
 	CurrentToken func() string
+	// Reauthenticate, if set, is called when a node rejects the token, possibly from several goroutines
+	// at once. It returns nil once CurrentToken has a new token, and the client then repeats the request.
+	// Any other result fails the call with CodeUnreachable, which Hold treats as an outage, unless the
+	// error wraps an *Error with a code of its own.
+	Reauthenticate func(context.Context) error
 	// Timeout limits each call, including all its attempts and waits. A context may set a shorter
 	// limit. Zero means DefaultTimeout.
 	Timeout time.Duration
@@ -101,7 +107,8 @@ type Client struct {
 	http      *http.Client
 	waiting   func(string, time.Duration)
 	// currentToken is Options.CurrentToken, or reads the token file.
-	currentToken func() string
+	currentToken   func() string
+	reauthenticate func(context.Context) error
 	// discovery is nil if the client stays with its endpoints. known and startedOver are set only in
 	// the copy for one call; see current.
 	discovery   *discovery
@@ -155,6 +162,7 @@ func New(o Options) (*Client, error) {
 		http: hc, waiting: o.Waiting, clock: newClock(), vendors: vendors, provable: o.ProvableSeats,
 		seen: new(atomic.Uint64), setBack: o.SetBack, older: new(olderTickets), currentToken: currentToken,
 		answered: new(atomic.Bool), preferred: new(atomic.Pointer[string]), discovery: newDiscovery(o, endpoints),
+		reauthenticate: o.Reauthenticate,
 	}, nil
 }
 

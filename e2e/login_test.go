@@ -1,12 +1,8 @@
 package e2e
 
 import (
-	"crypto/sha256"
-	"encoding/base64"
 	"encoding/json"
 	"fmt"
-	"net/http"
-	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -48,67 +44,6 @@ func (u user) logIn(part string, args ...string) {
 	}
 }
 
-// terminalClient is the side of a provider that `licet login` talks to. It rotates refresh tokens.
-type terminalClient struct {
-	t *testing.T
-	p *openID
-
-	mu sync.Mutex
-	// lifetime is that of the next ID token.
-	lifetime  time.Duration
-	refreshes int
-	// session is the only refresh token that works.
-	session string
-}
-
-func (x *terminalClient) set(lifetime time.Duration, ended bool) (refreshes int) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	x.lifetime = lifetime
-	if ended {
-		x.session = "ended"
-	}
-	return x.refreshes
-}
-
-func (x *terminalClient) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	w.Header().Set("Content-Type", "application/json")
-	refuse := func(code string) {
-		w.WriteHeader(http.StatusBadRequest)
-		fmt.Fprintf(w, `{"error":%q}`, code)
-	}
-	sum := sha256.Sum256([]byte(r.FormValue("code_verifier")))
-	switch grant := r.FormValue("grant_type"); {
-	case r.FormValue("client_id") != "licet-cli":
-		refuse("invalid_client")
-	// It lists this scope, but refuses it, as Keycloak does.
-	case r.URL.Path == "/device" && strings.Contains(r.FormValue("scope"), "groups"):
-		refuse("invalid_scope")
-	case r.URL.Path == "/device":
-		fmt.Fprintf(w,
-			`{"device_code":%q,"user_code":"WDJB-MJHT","verification_uri":"%s/activate","interval":1,"expires_in":600}`,
-			r.FormValue("code_challenge"), x.p.URL)
-	case r.URL.Path == "/auth":
-		back := url.Values{"state": {r.FormValue("state")}, "code": {r.FormValue("code_challenge")}}
-		http.Redirect(w, r, r.FormValue("redirect_uri")+"?"+back.Encode(), http.StatusFound)
-	case grant == "refresh_token" && r.FormValue("refresh_token") != x.session:
-		refuse("invalid_grant")
-	case grant != "refresh_token" && r.FormValue("code")+r.FormValue("device_code") != base64.RawURLEncoding.EncodeToString(sum[:]):
-		refuse("invalid_grant")
-	default:
-		if grant == "refresh_token" {
-			x.refreshes++
-		}
-		x.session = fmt.Sprint("refresh-", x.refreshes)
-		token := x.p.token(x.t, "ann", "ops", map[string]any{
-			"aud": "licet-cli", "exp": time.Now().Add(x.lifetime).Unix(), "jti": x.session,
-		})
-		fmt.Fprintf(w, `{"access_token":"unused","token_type":"Bearer","id_token":%q,"refresh_token":%q}`, token, x.session)
-	}
-}
-
 // expire makes the saved token look as if its time were up.
 func (u user) expire() {
 	u.t.Helper()
@@ -131,9 +66,8 @@ func (u user) expire() {
 
 func TestLogin(t *testing.T) {
 	t.Parallel()
-	p := startOpenID(t)
-	provider := &terminalClient{t: t, p: p, lifetime: time.Hour}
-	p.browsers.Store(new(http.HandlerFunc(provider.ServeHTTP)))
+	p := startLoginProvider(t, time.Hour)
+	p.set(providerSettings{lifetime: time.Hour, lacks: "groups"})
 	with := p.setup()
 	with.set["oidc.login_client_id"] = "licet-cli"
 	c := startCluster(t, with)
@@ -159,14 +93,15 @@ func TestLogin(t *testing.T) {
 		u.want(6, "can't use the OpenID Connect provider", "login", all)
 		u.logIn("enter the code WDJB-MJHT", all, "--ca", c.path("id-ca.pem"))
 		u.want(0, "operator", "token", "self")
-		before := provider.set(time.Hour, false)
+		before := p.refreshed()
 		u.expire()
 		var commands sync.WaitGroup
 		for range 3 {
 			commands.Go(func() { u.want(0, "operator", "token", "self") })
 		}
 		commands.Wait()
-		n := provider.set(time.Hour, true) - before
+		p.endSessions()
+		n := p.refreshed() - before
 		if n != 1 || before != 0 {
 			t.Errorf("%d refreshes of a valid token, and %d of an expired one", before, n)
 		}
@@ -178,7 +113,8 @@ func TestLogin(t *testing.T) {
 	t.Run("browser, and a command that outlives its token", func(t *testing.T) {
 		u, link := newUser(t), filepath.Join(t.TempDir(), "link")
 		browser := "BROWSER=echo >" + link
-		before := provider.set(30*time.Second, false)
+		p.set(providerSettings{lifetime: 30 * time.Second})
+		before := p.refreshed()
 		var login sync.WaitGroup
 		login.Go(func() {
 			u.with(browser).want(0, "with the role operator", "login", all, "--ca", c.path("id-ca.pem"))
@@ -197,7 +133,7 @@ func TestLogin(t *testing.T) {
 		}
 		watching := startLicet(t, u.env, "pool", "list", "--watch", "--every", "1s")
 		eventually(t, "the running command has refreshed its token", func() error {
-			n := provider.set(30*time.Second, false) - before
+			n := p.refreshed() - before
 			if n < 2 || !watching.alive() {
 				return fmt.Errorf("%d refreshes", n)
 			}

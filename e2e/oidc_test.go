@@ -25,6 +25,8 @@ type openID struct {
 	*httptest.Server
 	key  *ecdsa.PrivateKey
 	down atomic.Bool
+	// hanging holds requests until it is cleared, and then drops them.
+	hanging atomic.Bool
 	// browsers answers those who sign in.
 	browsers atomic.Pointer[http.HandlerFunc]
 }
@@ -42,19 +44,24 @@ func startOpenID(t *testing.T) *openID {
 	}
 	p := &openID{key: key}
 	p.Server = httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if p.down.Load() {
+		hung := p.hanging.Load()
+		for p.hanging.Load() && t.Context().Err() == nil {
+			time.Sleep(20 * time.Millisecond)
+		}
+		if hung || p.down.Load() {
 			panic(http.ErrAbortHandler)
 		}
 		switch r.URL.Path {
-		case "/auth", "/token", "/device":
+		case "/auth", "/token", "/device", "/userinfo", "/revoke":
 			p.browsers.Load().ServeHTTP(w, r)
 		case "/.well-known/openid-configuration":
 			// The library's provider has no device flow.
 			plain := httptest.NewRecorder()
 			says.ServeHTTP(plain, r)
-			more := fmt.Sprintf(`{"device_authorization_endpoint":"%s/device","scopes_supported":["offline_access","groups"],`, p.URL)
+			more := fmt.Sprintf(`,"device_authorization_endpoint":"%[1]s/device","userinfo_endpoint":"%[1]s/userinfo",`+
+				`"revocation_endpoint":"%[1]s/revoke","scopes_supported":["offline_access","groups"]}`, p.URL)
 			w.Header().Set("Content-Type", "application/json")
-			fmt.Fprint(w, strings.Replace(plain.Body.String(), "{", more, 1))
+			fmt.Fprint(w, strings.Replace(plain.Body.String(), "}", more, 1))
 		default:
 			says.ServeHTTP(w, r)
 		}

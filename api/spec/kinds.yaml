@@ -45,6 +45,7 @@ kinds:
   # The first parameter of the path is checked against the caller's scope.
   scoped: {serve: ["scopeParam: FIRST"]}
   personal: {serve: ["personal: true"]}
+  held: {serve: ["held: true"]}
   waits: {serve: ["waits: true"]}
   streams: {serve: ["streams: true"]}
   whileDraining: {serve: ["whileDraining: true"]}

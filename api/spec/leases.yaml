@@ -79,7 +79,7 @@ routes:
 
   - route: POST /v1/leases/{lease}/renew
     operationId: renewLease
-    kinds: [write, MayHaveSeats, scoped]
+    kinds: [write, MayHaveSeats, scoped, held]
     summary: Renews a lease, so that it doesn't expire (rule K2).
     description: >-
       You can't renew a lease that has ended. Renewing with a shorter TTL never moves the expiry earlier. If a node that
@@ -93,7 +93,7 @@ routes:
 
   - route: POST /v1/leases/{lease}/return
     operationId: returnLease
-    kinds: [write, MayHaveSeats, scoped]
+    kinds: [write, MayHaveSeats, scoped, held]
     summary: Checks in a lease, which releases its seats (rule K3).
     description: >-
       The request also succeeds if the lease has already ended, and the response then has `already` set. Checking in a

@@ -21,7 +21,7 @@ routes:
 
   - route: GET /v1/tickets/{ticket}
     operationId: getTicket
-    kinds: [read, MayReadSeats, scoped, waits]
+    kinds: [read, MayReadSeats, scoped, held, waits]
     summary: Returns a ticket, or waits until it changes (rule Q3).
     description: >-
       With `wait`, the request is a long poll. The node responds as soon as seats are offered, when the number of
@@ -46,7 +46,7 @@ routes:
 
   - route: POST /v1/tickets/{ticket}/keep
     operationId: keepTicket
-    kinds: [write, MayHaveSeats, scoped]
+    kinds: [write, MayHaveSeats, scoped, held]
     summary: Keeps a ticket alive, so that it stays in the queue (rule Q3).
     description: >-
       A ticket is dropped unless you keep it alive within the pool's `ticket_ttl`. This request doesn't extend an offer.
@@ -74,7 +74,7 @@ routes:
 
   - route: POST /v1/tickets/{ticket}/leave
     operationId: leaveQueue
-    kinds: [write, MayHaveSeats, scoped]
+    kinds: [write, MayHaveSeats, scoped, held]
     summary: Cancels a queued request, or declines its offer (rule Q2).
     description: The request also succeeds if the ticket is already gone, and the response then has `already` set.
     parameters: [TicketID]

@@ -250,6 +250,8 @@ const (
 	RestoresKeepContracts Change = OfEntitlements
 	// BorrowsSurviveReductions lets as many borrowed seats be extended as a reduced contract still grants (C4).
 	BorrowsSurviveReductions Change = OfEntitlements
+	// HandlesOutlastSignIns gives the seats of a company sign-in a handle that is enough to keep them (K6).
+	HandlesOutlastSignIns Change = OfEntitlements
 	// PoolsChangeTogether adds the command PutPools (P12).
 	PoolsChangeTogether Change = OfEntitlements
 	// SuspensionsHaveTimes ignores a suspension or resumption that a later one has overtaken (M8).

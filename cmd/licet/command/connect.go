@@ -96,8 +96,8 @@ func (s *Session) ClientOptions() (o client.Options, err error) {
 	case err != nil, o.Token != "":
 	case o.Certificate == nil && strings.HasPrefix(s.LicenseKey, signed.LicenseKeyKind):
 		o.Token = s.LicenseKey
-	case saved.Fresh != nil:
-		o.CurrentToken, err = saved.Fresh()
+	case saved.Attach != nil:
+		saved.Attach(&o)
 	default:
 		o.Token = saved.Token
 	}

@@ -4,6 +4,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/licet/licet/client"
 	"github.com/licet/licet/internal/connection"
 )
 
@@ -13,9 +14,8 @@ type Login struct {
 	// ClientCert and ClientKey name files, if the nodes want a client certificate.
 	ClientCert string `json:"client_cert,omitempty"`
 	ClientKey  string `json:"client_key,omitempty"`
-	// Fresh is set for a token that expires. It refreshes the token if necessary, and returns a
-	// function that keeps doing so.
-	Fresh func() (current func() string, err error) `json:"-"`
+	// Attach is set for a token that expires. It makes a client use the token, and keep it fresh.
+	Attach func(*client.Options) `json:"-"`
 }
 
 // login returns the saved login if it applies. Otherwise it returns a Login with only the connection file.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"strings"
+	"sync"
 
 	"github.com/urfave/cli/v2"
 
@@ -45,6 +46,8 @@ type Session struct {
 	Vendor string
 	// interactive is true if the output goes to a terminal, even if it is collected in memory first.
 	interactive bool
+	// background is read-locked by each task of Background.
+	background *sync.RWMutex
 }
 
 // sessionKey is where the library keeps the part of a session that is known before the arguments are read.
@@ -65,6 +68,8 @@ func (v Verb) Command() *cli.Command {
 			if err := v.check(&s); err != nil {
 				return err
 			}
+			s.background = new(sync.RWMutex)
+			defer s.background.Lock()
 			if s.Program.Show == nil {
 				return v.Run(&s)
 			}
@@ -132,6 +137,19 @@ func (s *Session) Name() string { return strings.TrimPrefix(s.Command.HelpName, 
 
 // Ctx is the context of the run.
 func (s *Session) Ctx() context.Context { return s.Context.Context }
+
+// Background starts a short task, for which the verb waits before it ends. It returns false, and starts nothing, if
+// the verb is already ending.
+func (s *Session) Background(task func()) bool {
+	if !s.background.TryRLock() {
+		return false
+	}
+	go func() {
+		defer s.background.RUnlock()
+		task()
+	}()
+	return true
+}
 
 // Within is the same session with another context, a client that stays, and an output in memory.
 func (s *Session) Within(ctx context.Context, c *client.Client, out, errs io.Writer) *Session {

@@ -123,11 +123,8 @@ func (x *saved) withClient(ctx context.Context) context.Context {
 // take keeps the ID token of an answer. It reads only when the token expires: the cluster verifies it.
 func (x *saved) take(answer *oauth2.Token) error {
 	token, _ := answer.Extra("id_token").(string)
-	_, rest, _ := strings.Cut(token, ".")
-	payload, _, _ := strings.Cut(rest, ".")
-	text, _ := base64.RawURLEncoding.DecodeString(payload) // what is left of it is no JSON
-	var claims jwt.Claims
-	if json.Unmarshal(text, &claims) != nil || claims.Expiry == nil {
+	claims := claimsOf(token)
+	if claims.Expiry == nil {
 		return command.Usagef("Run `licet login` again. If that doesn't help, "+
 			"ask an operator to allow the scope openid for licet's client at the identity provider.",
 			"the response from %s contains no ID token", x.Provider.Issuer)
@@ -138,9 +135,8 @@ func (x *saved) take(answer *oauth2.Token) error {
 }
 
 func (x *saved) refresh(ctx context.Context) error {
-	const next = "Run `licet login` again."
 	if x.Provider.RefreshToken == "" {
-		return command.Usagef(next, "your login expired at %s", noun.When(x.Provider.Expires))
+		return loginNeeded("your login expired at %s", noun.When(x.Provider.Expires))
 	}
 	config := oauth2.Config{
 		ClientID: x.Provider.ClientID,
@@ -148,7 +144,7 @@ func (x *saved) refresh(ctx context.Context) error {
 	}
 	answer, err := config.TokenSource(x.withClient(ctx), &oauth2.Token{RefreshToken: x.Provider.RefreshToken}).Token()
 	if errorCode(err) != "" {
-		return command.Usagef(next, "your login has expired, and %s did not refresh it: %s", x.Provider.Issuer, reason(err))
+		return loginNeeded("your login has expired, and %s did not refresh it: %s", x.Provider.Issuer, reason(err))
 	}
 	if err != nil {
 		return command.Failf(command.ExitUnreachable, "Try again later.",
@@ -187,4 +183,13 @@ func signInFailed(err error, next string) error {
 		return command.Failf(command.ExitUnreachable, "Run the command again.", "the sign-in timed out")
 	}
 	return command.Failf(command.ExitRefused, next, "the sign-in failed: %s", reason(err))
+}
+
+// claimsOf reads a token's claims without verifying them, which the cluster does. A malformed token has none.
+func claimsOf(token string) (claims jwt.Claims) {
+	_, rest, _ := strings.Cut(token, ".")
+	payload, _, _ := strings.Cut(rest, ".")
+	text, _ := base64.RawURLEncoding.DecodeString(payload)
+	_ = json.Unmarshal(text, &claims)
+	return claims
 }

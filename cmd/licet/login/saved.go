@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"sync"
 	"syscall"
 	"time"
 
@@ -82,73 +81,8 @@ func Saved(s *command.Session) (*command.Login, error) {
 		return nil, err
 	}
 	if x.Provider != nil {
-		r := &refresher{s: s, login: *x}
-		x.Fresh = r.begin
+		r := &refresher{s: s, login: x}
+		x.Attach = r.attach
 	}
 	return &x.Login, nil
-}
-
-const (
-	// refreshEarly is how long before its end a token is refreshed. It allows for clocks that differ.
-	refreshEarly = time.Minute
-	// refreshPause is the time between two attempts of a running command.
-	refreshPause = 5 * time.Second
-	refreshTime  = 10 * time.Second
-)
-
-// refresher keeps the token of one command fresh. It is safe for concurrent use.
-type refresher struct {
-	s *command.Session
-
-	mu    sync.Mutex
-	login saved
-	tried time.Time
-}
-
-// begin fails only if the token has expired and can't be refreshed.
-func (r *refresher) begin() (func() string, error) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if err := r.refresh(); err != nil && time.Now().After(r.login.Provider.Expires) {
-		return nil, err
-	}
-	return r.current, nil
-}
-
-func (r *refresher) current() string {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if time.Since(r.tried) >= refreshPause {
-		_ = r.refresh() // the old token may still work, and otherwise the cluster says so
-	}
-	return r.login.Token
-}
-
-func (r *refresher) refresh() error {
-	if time.Until(r.login.Provider.Expires) > refreshEarly {
-		return nil
-	}
-	defer func() { r.tried = time.Now() }()
-	// A job returns its seat after Ctrl-C, too.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.s.Ctx()), refreshTime)
-	defer cancel()
-	l, err := lock(ctx, r.login.Path)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = l.Close() }() // the lock ends with the process anyway
-	// Another command may have refreshed the token, or the user may have logged out or in elsewhere.
-	latest, _ := load(r.s)
-	if latest == nil || latest.Provider == nil || latest.Provider.Session != r.login.Provider.Session {
-		return command.Usagef("Run `licet login` again.",
-			"the saved login was removed or replaced while this command was running")
-	}
-	if latest.Token == r.login.Token || time.Until(latest.Provider.Expires) <= refreshEarly {
-		if err := latest.refresh(ctx); err != nil {
-			return err
-		}
-		err = latest.save(ctx, latest.Path)
-	}
-	r.login = *latest
-	return err
 }

@@ -1,0 +1,140 @@
+package api
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/subtle"
+	"encoding/json"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/lazy"
+	"github.com/licet/licet/internal/text"
+)
+
+// signInHandle matches the handle of a lease or ticket that was obtained with a company sign-in. Such a handle
+// stands in for the sign-in on the routes that keep or release the seat (rule K6). The state has the hash of the
+// whole handle, so nobody can turn an API token's handle into one.
+//
+// Its parts are the id of the API token that gave the person their role (or 0), a pseudonym of the person, an
+// ordinary handle, and a MAC of all these.
+var signInHandle = lazy.Regexp(`^(oidc_(\d+)_([\w-]{12})[\w-]{32})([\w-]{22})$`)
+
+// maxHeldBody is how many bytes of a body are searched for a handle before the caller is known.
+const maxHeldBody = 1 << 10
+
+// newSignInHandle turns an ordinary handle into one that matches signInHandle.
+func (s *service) newSignInHandle(c *call, handle string) (string, error) {
+	// No actor's name has a space, so these values are nobody's handle.
+	pseudonym, err := s.Node.Handle("holder pseudonym", c.actor, 0)
+	if err != nil {
+		return "", err
+	}
+	content := fmt.Sprintf("oidc_%d_%.12s%s", c.roleToken, pseudonym, handle)
+	mac, err := s.handleMAC(content)
+	return content + mac, err
+}
+
+func (s *service) handleMAC(content string) (string, error) {
+	mac, err := s.Node.Handle("holder mac", content, 0)
+	return fmt.Sprintf("%.22s", mac), err
+}
+
+// callerOf authenticates the caller of a route. The holder of a sign-in's seat never waits for the identity
+// provider, and doesn't count as an unknown caller.
+func (s *service) callerOf(c *call, rt *route) (roles.Principal, error) {
+	if !rt.held || !isJWT(c.Header.Get("Authorization")) {
+		return s.rateUnknown(c)
+	}
+	// The handler rejects an id that is not a number.
+	seat := fsm.Reach{Right: rt.right}
+	seat.Lease, _ = strconv.ParseUint(c.PathValue("lease"), 10, 64)
+	seat.Ticket, _ = strconv.ParseUint(c.PathValue("ticket"), 10, 64)
+	anonymous, ok := s.byHandle(c.peekHandle(rt), seat)
+	if !ok {
+		return s.rateUnknown(c)
+	}
+	// While the sign-in is valid, the audit trail names the person.
+	p, err := s.authenticateAtOnce(*c)
+	if err == nil && p.Kind == roles.ByIssuer && s.Node.View().MayReach(p, seat) {
+		return p, nil
+	}
+	return anonymous, nil
+}
+
+func (s *service) authenticateAtOnce(c call) (roles.Principal, error) {
+	ctx, cancel := context.WithCancel(c.Context())
+	cancel()
+	c.ctx = ctx
+	return s.authenticate(&c)
+}
+
+// peekHandle returns the request's handle, or "". It leaves the body for checkBody, which reports its faults.
+func (c *call) peekHandle(rt *route) string {
+	if rt.body == noBody {
+		return c.Header.Get(handleHeader)
+	}
+	start, _ := io.ReadAll(io.LimitReader(c.Body, maxHeldBody))
+	c.Body = struct {
+		io.Reader
+		io.Closer
+	}{io.MultiReader(bytes.NewReader(start), c.Body), c.Body}
+	var held apiv1.Held
+	_ = json.Unmarshal(text.Decode(start), &held)
+	return strings.TrimSpace(held.Handle)
+}
+
+// byHandle returns the principal for whoever presents a genuine signInHandle. The state machine still checks that
+// the handle belongs to the seat.
+func (s *service) byHandle(handle string, seat fsm.Reach) (p roles.Principal, ok bool) {
+	parts := signInHandle().FindStringSubmatch(handle)
+	if parts == nil {
+		return p, false
+	}
+	content, roleToken, pseudonym, mac := parts[1], parts[2], parts[3], parts[4]
+	v := s.Node.View()
+	stored := v.HandleHash(seat.Lease, seat.Ticket)
+	switch {
+	case subtle.ConstantTimeCompare(holder(handle), stored) == 1:
+		// The stored hash outlasts a change of the cluster's keys.
+	case stored != nil && seat.Right == roles.MayReadSeats:
+		return p, false
+	default:
+		// The MAC outlasts the seat, whose holder must learn why it has ended.
+		wanted, err := s.handleMAC(content)
+		if err != nil || subtle.ConstantTimeCompare([]byte(mac), []byte(wanted)) != 1 {
+			return p, false
+		}
+	}
+	p = roles.Principal{Kind: roles.ByIssuer, ID: "licet#holder-" + pseudonym, Role: roles.Client}
+	// A seat can move to another pool. A hosted customer's quotas and privacy still apply (rules M6, M7).
+	p.Scope.Pools = []string{roles.AllPools}
+	p.Scope.Customer = v.CallerQuotaCustomer(roles.Scope{Pools: []string{poolOfSeat(v, seat)}})
+	id, _ := strconv.ParseUint(roleToken, 10, 64) // a node wrote it
+	if id == 0 {
+		return p, true
+	}
+	given := v.Token(id)
+	if given == nil || given.Expired(s.Node.Wall().UnixMilli()) {
+		return p, false
+	}
+	p.Scope.Customer = cmp.Or(given.Scope.Customer, p.Scope.Customer)
+	return p, true
+}
+
+// poolOfSeat returns the pool of a lease or ticket, or a wildcard if this node doesn't have the seat.
+func poolOfSeat(v *fsm.View, seat fsm.Reach) string {
+	if x, gone := v.Lease(seat.Lease); gone == nil {
+		return x.Lease.Pool
+	}
+	if x, gone := v.Ticket(seat.Ticket); gone == nil {
+		return x.Ticket.Ask.Pool
+	}
+	return roles.AllPools
+}

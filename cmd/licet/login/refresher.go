@@ -1,0 +1,169 @@
+package login
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+)
+
+const (
+	// refreshEarly is how long before its end a token is refreshed. It allows for clocks that differ.
+	refreshEarly = time.Minute
+	// refreshPause is the time between two attempts of a running command.
+	refreshPause = 5 * time.Second
+	refreshTime  = 10 * time.Second
+	// startWait is how long a command waits for a refresh before its first request, which may need no valid token.
+	startWait = 2 * time.Second
+)
+
+// refresher keeps the token of one command fresh. It works in the background, so that a provider that hangs
+// doesn't delay the renewal of a lease. It is safe for concurrent use.
+type refresher struct {
+	s *command.Session
+
+	mu    sync.Mutex
+	login *saved
+	// running is closed when the current attempt ends. It is nil between attempts.
+	running chan struct{}
+	// tried is when the last attempt ended, and failure is its error.
+	tried   time.Time
+	failure error
+}
+
+// attach is [command.Login.Attach].
+func (r *refresher) attach(o *client.Options) {
+	o.CurrentToken, o.Reauthenticate = r.current, r.await
+	if r.latest().isDue() {
+		ctx, cancel := context.WithTimeout(r.s.Ctx(), startWait)
+		defer cancel()
+		_ = r.await(ctx) // a request that needs a new token gets the error
+	}
+}
+
+func (x *saved) isDue() bool { return time.Until(x.Provider.Expires) <= refreshEarly }
+
+func (r *refresher) latest() *saved {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.login
+}
+
+func (r *refresher) current() string {
+	x := r.latest()
+	if x.isDue() {
+		r.start()
+	}
+	return x.Token
+}
+
+// await refreshes the token, unless that has just been tried.
+func (r *refresher) await(ctx context.Context) error {
+	if running := r.start(); running != nil {
+		select {
+		case <-running:
+		case <-ctx.Done():
+			return r.latest().unreachable(ctx.Err())
+		}
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.failure
+}
+
+// start returns the channel of the running attempt, or nil during a pause.
+func (r *refresher) start() <-chan struct{} {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	// The pause ends early if the user has just logged in again.
+	wanted := r.running == nil && (r.pauseIsOver() || r.hasNewerLogin())
+	// A command that exited during the attempt would lose the provider's new refresh token.
+	if wanted && r.s.Background(r.attempt) {
+		r.running = make(chan struct{})
+	}
+	return r.running
+}
+
+func (r *refresher) pauseIsOver() bool {
+	expires := r.login.Provider.Expires
+	expiredMeanwhile := r.tried.Before(expires) && time.Now().After(expires)
+	return expiredMeanwhile || time.Since(r.tried) >= refreshPause
+}
+
+func (r *refresher) hasNewerLogin() bool {
+	stored, _ := load(r.s)
+	return r.login.isReplacedBy(stored)
+}
+
+func (r *refresher) attempt() {
+	next, err := r.latest().successor(r.s)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if next != nil {
+		r.login, err = next, nil
+	}
+	r.tried, r.failure = time.Now(), err
+	close(r.running)
+	r.running = nil
+}
+
+// successor returns the login with a newer token. Another command may have saved one already. A login that comes
+// with an error works, but could not be saved.
+func (x *saved) successor(s *command.Session) (*saved, error) {
+	// A job returns its seat after Ctrl-C, too.
+	ctx := context.WithoutCancel(s.Ctx())
+	waiting, cancel := context.WithTimeout(ctx, refreshTime)
+	defer cancel()
+	l, err := lock(waiting, x.Path)
+	if errors.Is(err, context.DeadlineExceeded) {
+		return nil, x.unreachable(err)
+	}
+	if err != nil {
+		return nil, loginNeeded("the saved login can't be refreshed: %v", err)
+	}
+	defer func() { _ = l.Close() }() // the lock ends with the process anyway
+	stored, _ := load(s)
+	switch {
+	case !x.hasAccountOf(stored):
+		return nil, loginNeeded("you have logged out, or logged in with another account, since this command started")
+	case x.isReplacedBy(stored):
+		return stored, nil
+	}
+	if err := stored.refresh(ctx); err != nil {
+		return nil, err
+	}
+	return stored, stored.save(ctx, stored.Path)
+}
+
+// hasAccountOf reports whether both logins are the same person's, for the same client. other may be nil.
+func (x *saved) hasAccountOf(other *saved) bool {
+	if other == nil || other.Provider == nil {
+		return false
+	}
+	a, b := x.Provider, other.Provider
+	sameClient := a.Issuer == b.Issuer && a.ClientID == b.ClientID
+	return a.Session == b.Session || sameClient && claimsOf(x.Token).Subject == claimsOf(other.Token).Subject
+}
+
+func (x *saved) isReplacedBy(other *saved) bool {
+	return x.hasAccountOf(other) && other.Token != x.Token && time.Until(other.Provider.Expires) > time.Second
+}
+
+// unreachable returns an error that the client treats as temporary.
+func (x *saved) unreachable(cause error) error {
+	return command.Failf(command.ExitUnreachable, "Try again later.",
+		"your token has expired, and %s can't be reached to refresh it: %.300v", x.Provider.Issuer, cause)
+}
+
+// loginNeeded returns an error that the client treats as final.
+func loginNeeded(format string, args ...any) error {
+	e := &client.Error{
+		Code: apiv1.CodeUnauthorized, Detail: fmt.Sprintf(format, args...), Next: "Run `licet login` again.",
+	}
+	return &command.Failure{Exit: command.ExitUsage, Code: "usage", Detail: e.Detail, Next: e.Next, Cause: e}
+}

@@ -1,0 +1,150 @@
+package e2e
+
+import (
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/base64"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+)
+
+// loginProvider is an identity provider for `licet login`. It signs everybody in as Ann, of the group ops, and each
+// of its refresh tokens works once.
+type loginProvider struct {
+	*openID
+	t *testing.T
+
+	mu sync.Mutex
+	providerSettings
+	refreshes int
+	// grants has the request that each unused code or refresh token goes back to.
+	grants map[string]url.Values
+}
+
+// providerSettings are the ways in which real providers differ.
+type providerSettings struct {
+	// lifetime is that of the next ID token.
+	lifetime time.Duration
+	// lacks is a scope that the provider lists, but doesn't allow this client.
+	lacks string
+	// secret is the client secret that the provider demands.
+	secret string
+	// userInfo keeps the groups out of the ID token.
+	userInfo            bool
+	noOffline, noDevice bool
+}
+
+func startLoginProvider(t *testing.T, lifetime time.Duration) *loginProvider {
+	t.Helper()
+	p := &loginProvider{openID: startOpenID(t), t: t, grants: map[string]url.Values{}}
+	p.lifetime = lifetime
+	p.browsers.Store(new(http.HandlerFunc(p.serve)))
+	return p
+}
+
+// signIn returns a user who has run `licet login` at a cluster that has p.setup().
+func (p *loginProvider) signIn(c *Cluster) user {
+	p.t.Helper()
+	u := newUser(p.t)
+	u.logIn("with the role operator", strings.Join(c.Endpoints(), ","), "--ca", c.path("id-ca.pem"))
+	return u
+}
+
+func (p *loginProvider) set(x providerSettings) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.providerSettings = x
+}
+
+func (p *loginProvider) refreshed() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.refreshes
+}
+
+// endSessions revokes all refresh tokens, and returns how many there were.
+func (p *loginProvider) endSessions() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	defer clear(p.grants)
+	return len(p.grants)
+}
+
+func (p *loginProvider) grant(asked url.Values) string {
+	code := rand.Text()
+	p.grants[code] = asked
+	return code
+}
+
+func hasScope(asked url.Values, scope string) bool {
+	return slices.Contains(strings.Fields(asked.Get("scope")), scope)
+}
+
+func oauthError(w http.ResponseWriter, code string) {
+	w.WriteHeader(http.StatusBadRequest)
+	fmt.Fprintf(w, `{"error":%q}`, code)
+}
+
+func (p *loginProvider) serve(w http.ResponseWriter, r *http.Request) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	w.Header().Set("Content-Type", "application/json")
+	secret := r.FormValue("client_secret")
+	switch path := r.URL.Path; {
+	case path == "/auth":
+		back := url.Values{"error": {"invalid_scope"}}
+		if !hasScope(r.Form, p.lacks) {
+			back = url.Values{"code": {p.grant(r.Form)}}
+		}
+		back.Set("state", r.FormValue("state"))
+		http.Redirect(w, r, r.FormValue("redirect_uri")+"?"+back.Encode(), http.StatusFound)
+	case path == "/userinfo" && strings.Contains(r.Header.Get("Authorization"), "groups"):
+		fmt.Fprint(w, `{"sub":"ann","groups":["ops"]}`)
+	case path == "/userinfo":
+		fmt.Fprint(w, `{"sub":"ann"}`)
+	case secret != p.secret:
+		oauthError(w, "invalid_client")
+	case path == "/revoke":
+		delete(p.grants, r.FormValue("token"))
+	case path == "/token":
+		p.issue(w, r)
+	case p.noDevice:
+		oauthError(w, "unauthorized_client")
+	case hasScope(r.Form, p.lacks):
+		oauthError(w, "invalid_scope")
+	default:
+		fmt.Fprintf(w,
+			`{"device_code":%q,"user_code":"WDJB-MJHT","verification_uri":"%s/activate","interval":1,"expires_in":600}`,
+			p.grant(r.Form), p.URL)
+	}
+}
+
+func (p *loginProvider) issue(w http.ResponseWriter, r *http.Request) {
+	code := r.FormValue("code") + r.FormValue("device_code") + r.FormValue("refresh_token")
+	asked := p.grants[code]
+	delete(p.grants, code)
+	sum := sha256.Sum256([]byte(r.FormValue("code_verifier")))
+	refresh := r.FormValue("grant_type") == "refresh_token"
+	switch {
+	case asked == nil, !refresh && asked.Get("code_challenge") != base64.RawURLEncoding.EncodeToString(sum[:]):
+		oauthError(w, "invalid_grant")
+		return
+	case p.noOffline && hasScope(asked, "offline_access"):
+		oauthError(w, "not_allowed")
+		return
+	case refresh:
+		p.refreshes++
+	}
+	claims := map[string]any{"aud": asked.Get("client_id"), "exp": time.Now().Add(p.lifetime).Unix(), "jti": code}
+	if p.userInfo {
+		claims["groups"] = nil
+	}
+	fmt.Fprintf(w, `{"access_token":%q,"token_type":"Bearer","id_token":%q,"refresh_token":%q}`,
+		url.QueryEscape(asked.Get("scope")), p.token(p.t, "ann", "ops", claims), p.grant(asked))
+}
