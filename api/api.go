@@ -63,6 +63,8 @@ type Options struct {
 	Authority func() []byte
 	// LoginProvider tells `licet login` where to get such a token.
 	LoginProvider apiv1.LoginProvider
+	// SignIns serves `licet login`. It is nil if no issuer is configured.
+	SignIns SignIns
 	// Meter receives request metrics. It may be nil.
 	Meter Meter
 	// Tracer records a span for each authenticated request. It may be nil.

@@ -135,6 +135,11 @@ func (s *service) byIssuer(c *call, token string) (roles.Principal, error) {
 	if err == nil || c.personal && p.Person != "" {
 		return p, nil
 	}
+	return roles.Principal{}, withChallenge(err)
+}
+
+// withChallenge returns the problem for an error about an OpenID Connect token.
+func withChallenge(err error) *problem {
 	refused := problemOf(err)
 	switch refused.code {
 	case apiv1.CodeUnauthorized:
@@ -142,7 +147,7 @@ func (s *service) byIssuer(c *call, token string) (roles.Principal, error) {
 	case apiv1.CodeForbidden:
 		refused.challenge = challengeScope
 	}
-	return roles.Principal{}, refused
+	return refused
 }
 
 // givenRole returns the token through which an operator has assigned a role to the person, or nil. That
@@ -343,5 +348,3 @@ func forbidden(p roles.Principal, reason string) *problem {
 	}
 	return out
 }
-
-func (s *service) getLoginProvider(*call) (*answer, error) { return ok(s.LoginProvider), nil }

@@ -4691,6 +4691,74 @@ paths:
               schema: {$ref: "#/components/schemas/LoginProvider"}
         "400": {$ref: "#/components/responses/BadRequest"}
         "500": {$ref: "#/components/responses/Internal"}
+  /v1/login/token:
+    post:
+      operationId: completeLogin
+      tags: [node]
+      summary: Exchanges the identity provider's tokens for a bearer token with the same role as in the console.
+      description: If the ID token lacks the user's groups or name, the node gets them from the provider's UserInfo endpoint, and returns a token that every node accepts until the ID token expires. Otherwise it returns the ID token.
+      security: []
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "413": [body_too_large]
+        "415": [unsupported_media_type]
+        "500": [internal]
+        "503": [not_ready]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/ProviderTokens"}
+      responses:
+        "200":
+          description: The bearer token.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/CompletedLogin"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/MediaType"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+  /v1/login/relay:
+    post:
+      operationId: relayLogin
+      tags: [node]
+      summary: Adds the client's secret to a request of `licet login`, and sends it to the identity provider.
+      description: The node relays only the device flow, authorization codes for `http://127.0.0.1:PORT/callback`, refreshes and revocations, and only if `GET /v1/login` returns `relays`. Other requests get the OAuth error `invalid_request`.
+      security: []
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "413": [body_too_large]
+        "415": [unsupported_media_type]
+        "500": [internal]
+        "503": [not_ready]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/ProviderRequest"}
+      responses:
+        "200":
+          description: The provider's response, which may be an error.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/ProviderResponse"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/MediaType"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
   /metrics:
     get:
       operationId: getMetrics
@@ -10156,8 +10224,42 @@ components:
       additionalProperties: false
       properties:
         issuer: {type: string, description: The issuer URL of the identity provider., x-go-type-skip-optional-pointer: true}
-        client_id: {type: string, description: The id of the public client to sign in with. You can use its ID tokens as bearer tokens for this API., x-go-type-skip-optional-pointer: true}
+        client_id: {type: string, description: The id of the client to sign in with. You can use its ID tokens as bearer tokens for this API., x-go-type-skip-optional-pointer: true}
+        relays: {type: boolean, description: "True if the client has a secret, which `POST /v1/login/relay` adds.", x-go-type-skip-optional-pointer: true}
       example: {issuer: https://id.acme.example/realms/acme, client_id: licet}
+    ProviderTokens:
+      type: object
+      additionalProperties: false
+      description: The tokens from one response of the identity provider's token endpoint.
+      required: [id_token, access_token]
+      properties:
+        id_token: {type: string, minLength: 1, maxLength: 262144}
+        access_token: {type: string, minLength: 1, maxLength: 262144}
+      example: {id_token: an.id.token, access_token: an-access-token}
+    CompletedLogin:
+      type: object
+      additionalProperties: false
+      required: [token]
+      properties:
+        token: {type: string, description: The bearer token.}
+        warning: {type: string, description: Why the token may lack a role that the user has in the console., x-go-type-skip-optional-pointer: true}
+      example: {token: a.bearer.token}
+    ProviderRequest:
+      type: object
+      additionalProperties: false
+      required: [endpoint, form]
+      properties:
+        endpoint: {type: string, minLength: 1, maxLength: 64, description: "`token_endpoint`, `device_authorization_endpoint` or `revocation_endpoint`."}
+        form: {type: string, minLength: 1, maxLength: 262144, description: The URL-encoded body of the request.}
+      example: {endpoint: device_authorization_endpoint, form: scope=openid}
+    ProviderResponse:
+      type: object
+      additionalProperties: false
+      required: [status, body]
+      properties:
+        status: {type: integer, description: The HTTP status.}
+        body: {type: string}
+      example: {status: 400, body: "{\"error\":\"invalid_scope\"}"}
     Health:
       type: object
       additionalProperties: false

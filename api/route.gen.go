@@ -108,6 +108,8 @@ var routes = []route{
 	{method: "GET", path: "/readyz", open: true, handle: (*service).getReadiness},
 	{method: "GET", path: "/v1/openapi.yaml", whileDraining: true, open: true, handle: (*service).getDocument},
 	{method: "GET", path: "/v1/login", open: true, handle: (*service).getLoginProvider},
+	{method: "POST", path: "/v1/login/token", open: true, body: requiredBody, handle: (*service).completeLogin},
+	{method: "POST", path: "/v1/login/relay", open: true, body: requiredBody, handle: (*service).relayLogin},
 	{method: "GET", path: "/metrics", right: roles.MayMeasure, whileDraining: true, handle: (*service).getMetrics},
 	{method: "GET", path: "/debug/pprof/{profile}", right: roles.MayAdminister, waits: true, params: []string{"seconds"}, handle: (*service).getProfile},
 	{method: "GET", path: "/v1/status", right: roles.MaySelf, whileDraining: true, handle: (*service).getStatus},

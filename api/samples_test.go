@@ -17,9 +17,15 @@ import (
 // samples has one valid request for each operation id. The generic tests vary them. Each succeeds
 // on a server from newSampleFixture.
 var samples = map[string]request{
-	"getHealth":          {method: "GET", path: "/healthz", anonymous: true},
-	"getReadiness":       {method: "GET", path: "/readyz", anonymous: true},
-	"getLoginProvider":   {method: "GET", path: "/v1/login", anonymous: true},
+	"getHealth":        {method: "GET", path: "/healthz", anonymous: true},
+	"getReadiness":     {method: "GET", path: "/readyz", anonymous: true},
+	"getLoginProvider": {method: "GET", path: "/v1/login", anonymous: true},
+	"completeLogin": {
+		method: "POST", path: "/v1/login/token", anonymous: true, body: `{"id_token":"an.id.token","access_token":"a"}`,
+	},
+	"relayLogin": {
+		method: "POST", path: "/v1/login/relay", anonymous: true, body: `{"endpoint":"token_endpoint","form":"code=c"}`,
+	},
 	"getDocument":        {method: "GET", path: "/v1/openapi.yaml", anonymous: true},
 	"getMetrics":         {method: "GET", path: "/metrics"},
 	"getProfile":         {method: "GET", path: "/debug/pprof/heap"},

@@ -97,6 +97,8 @@ const (
 	routeGetReadiness       route = "GET /readyz"
 	routeGetDocument        route = "GET /v1/openapi.yaml"
 	routeGetLoginProvider   route = "GET /v1/login"
+	routeCompleteLogin      route = "POST /v1/login/token"
+	routeRelayLogin         route = "POST /v1/login/relay"
 	routeGetMetrics         route = "GET /metrics"
 	routeGetProfile         route = "GET /debug/pprof/{profile}"
 	routeGetStatus          route = "GET /v1/status"

@@ -134,6 +134,8 @@ func TestEveryRoute(t *testing.T) {
 		second(c.Tokens(ctx, client.NumberPage{After: 3, Limit: 7}, read...)), second(c.Token(ctx, 7, read...)),
 		second(c.Principal(ctx, read...)), second(c.RevokeToken(ctx, 7)),
 		second(c.LoginProvider(ctx)),
+		second(c.CompleteLogin(ctx, apiv1.ProviderTokens{IDToken: "i", AccessToken: "a"})),
+		second(c.RelayLogin(ctx, apiv1.ProviderRequest{Endpoint: "token_endpoint", Form: "code=c"})),
 		second(c.RevokedTokens(ctx, client.NumberPage{})),
 		second(c.LimitToken(ctx, 7, apiv1.TokenLimits{MaxLeases: &n})), second(c.Lease(ctx, 7, client.WithHandle("h"))),
 		second(c.Groups(ctx, client.GroupPage{After: "a", Limit: 1}, read...)), second(c.Group(ctx, "g", read...)),

@@ -52,14 +52,14 @@ var serviceKeys = []key{
 	},
 	{
 		name: "oidc.client_secret_file",
-		doc: "File with the client secret for signing in to the console. The client's id is oidc.audience. " +
+		doc: "File with the client secret for signing in. The client's id is oidc.audience. " +
 			"Leave it empty for a public client.",
 		kind: fileName(func(c *Config) *string { return &c.OIDC.ClientSecretFile }, secretFile, true),
 	},
 	{
 		name: "oidc.login_client_id",
-		doc: "Client id of a public client for `licet login`. You only need it if the client in oidc.audience has a " +
-			"secret. Nodes then also accept tokens for this client.",
+		doc: "Client id of a separate, public client for `licet login`. If empty, `licet login` uses the client in " +
+			"oidc.audience. Nodes accept tokens for both clients.",
 		kind: claimText(func(c *Config) *string { return &c.OIDC.LoginClientID }, true),
 	},
 	{

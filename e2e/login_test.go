@@ -152,3 +152,43 @@ func startLicet(t *testing.T, env []string, args ...string) *process {
 	t.Cleanup(p.kill)
 	return p
 }
+
+// Whatever the provider's settings, a login has the role of the user's groups, also after a refresh and on other nodes.
+func TestLoginAtProviders(t *testing.T) {
+	t.Parallel()
+	p := startLoginProvider(t, time.Hour)
+	with := p.setup()
+	with.set["oidc.client_secret_file"] = "oidc-secret"
+	prepare := with.prepare
+	with.prepare = func(n *Node) {
+		prepare(n)
+		n.c.write("oidc-secret", "made-up")
+	}
+	c := startCluster(t, with)
+	ca := c.path("id-ca.pem")
+	browser := "BROWSER=curl -sL -o /dev/null --cacert " + ca
+	for name, x := range map[string]providerSettings{
+		"no offline scope":        {lacks: "offline_access"},
+		"no profile scope":        {lacks: "profile"},
+		"no offline role, secret": {noOffline: true, secret: "made-up"},
+	} {
+		x.lifetime, x.userInfo = time.Hour, true
+		p.set(x)
+		for flow, env := range map[string]string{"browser": browser, "device": "BROWSER="} {
+			t.Run(name+", "+flow, func(t *testing.T) {
+				u := newUser(t).with(env)
+				u.logIn("with the role operator", strings.Join(c.Endpoints(), ","), "--ca", ca)
+				u.expire()
+				for _, endpoint := range c.Endpoints() {
+					u.want(0, "operator", "token", "self", "--endpoints", endpoint)
+				}
+				u.want(0, "Logged out", "logout")
+				if n := p.endSessions(); n != 0 {
+					t.Errorf("%d refresh tokens work after the logout, want none", n)
+				}
+			})
+		}
+	}
+	p.set(providerSettings{noDevice: true, secret: "made-up"})
+	newUser(t).want(3, "Omit --device", "login", c.Endpoints()[0], "--ca", ca, "--device")
+}

@@ -1588,6 +1588,15 @@ type ClockStatus struct {
 // Code The error codes that this version knows. Codes are stable, but newer versions may add more.
 type Code string
 
+// CompletedLogin Example: {"token":"a.bearer.token"}
+type CompletedLogin struct {
+	// Token The bearer token.
+	Token string `json:"token"`
+
+	// Warning Why the token may lack a role that the user has in the console.
+	Warning string `json:"warning,omitempty"`
+}
+
 // Condition One condition that a checkout must meet.
 type Condition struct {
 	// Code If the condition fails, the error code of the denial.
@@ -2891,11 +2900,14 @@ type Login struct {
 
 // LoginProvider Example: {"client_id":"licet","issuer":"https://id.acme.example/realms/acme"}
 type LoginProvider struct {
-	// ClientID The id of the public client to sign in with. You can use its ID tokens as bearer tokens for this API.
+	// ClientID The id of the client to sign in with. You can use its ID tokens as bearer tokens for this API.
 	ClientID string `json:"client_id,omitempty"`
 
 	// Issuer The issuer URL of the identity provider.
 	Issuer string `json:"issuer,omitempty"`
+
+	// Relays True if the client has a secret, which `POST /v1/login/relay` adds.
+	Relays bool `json:"relays,omitempty"`
 }
 
 // LoginQuestion Example: {"name":"ann@acme.example"}
@@ -4190,6 +4202,31 @@ type ProjectList struct {
 	// Next The value of `after` for the next page. Omitted on the last page.
 	Next     string    `json:"next,omitempty"`
 	Projects []Project `json:"projects"`
+}
+
+// ProviderRequest Example: {"endpoint":"device_authorization_endpoint","form":"scope=openid"}
+type ProviderRequest struct {
+	// Endpoint `token_endpoint`, `device_authorization_endpoint` or `revocation_endpoint`.
+	Endpoint string `json:"endpoint"`
+
+	// Form The URL-encoded body of the request.
+	Form string `json:"form"`
+}
+
+// ProviderResponse Example: {"body":"{\"error\":\"invalid_scope\"}","status":400}
+type ProviderResponse struct {
+	Body string `json:"body"`
+
+	// Status The HTTP status.
+	Status int `json:"status"`
+}
+
+// ProviderTokens The tokens from one response of the identity provider's token endpoint.
+//
+// Example: {"access_token":"an-access-token","id_token":"an.id.token"}
+type ProviderTokens struct {
+	AccessToken string `json:"access_token"`
+	IDToken     string `json:"id_token"`
 }
 
 // PublicKey defines model for PublicKey.
@@ -8177,6 +8214,12 @@ type RenewLeaseJSONRequestBody = Renewal
 
 // ReturnLeaseJSONRequestBody defines body for ReturnLease for application/json ContentType.
 type ReturnLeaseJSONRequestBody = Held
+
+// RelayLoginJSONRequestBody defines body for RelayLogin for application/json ContentType.
+type RelayLoginJSONRequestBody = ProviderRequest
+
+// CompleteLoginJSONRequestBody defines body for CompleteLogin for application/json ContentType.
+type CompleteLoginJSONRequestBody = ProviderTokens
 
 // TestNoticeJSONRequestBody defines body for TestNotice for application/json ContentType.
 type TestNoticeJSONRequestBody = NoticeTest

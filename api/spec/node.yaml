@@ -33,6 +33,30 @@ routes:
       // LoginProvider names the OpenID Connect provider whose tokens the node accepts. It needs no token.
       LoginProvider()
 
+  - route: POST /v1/login/token
+    operationId: completeLogin
+    kinds: [open]
+    summary: Exchanges the identity provider's tokens for a bearer token with the same role as in the console.
+    description: >-
+      If the ID token lacks the user's groups or name, the node gets them from the provider's UserInfo endpoint, and
+      returns a token that every node accepts until the ID token expires. Otherwise it returns the ID token.
+    body: {schema: ProviderTokens}
+    responses:
+      200: {description: The bearer token., schema: CompletedLogin}
+    problems: [unauthorized, not_ready]
+
+  - route: POST /v1/login/relay
+    operationId: relayLogin
+    kinds: [open]
+    summary: Adds the client's secret to a request of `licet login`, and sends it to the identity provider.
+    description: >-
+      The node relays only the device flow, authorization codes for `http://127.0.0.1:PORT/callback`, refreshes and
+      revocations, and only if `GET /v1/login` returns `relays`. Other requests get the OAuth error `invalid_request`.
+    body: {schema: ProviderRequest}
+    responses:
+      200: {description: "The provider's response, which may be an error.", schema: ProviderResponse}
+    problems: [unauthorized, not_ready]
+
   - route: GET /metrics
     operationId: getMetrics
     kinds: [local, MayMeasure, whileDraining]
@@ -84,8 +108,39 @@ schemas:
     properties:
       issuer: {type: string, description: The issuer URL of the identity provider.}
       client_id: {type: string,
-        description: The id of the public client to sign in with. You can use its ID tokens as bearer tokens for this API.}
+        description: The id of the client to sign in with. You can use its ID tokens as bearer tokens for this API.}
+      relays: {type: boolean, description: "True if the client has a secret, which `POST /v1/login/relay` adds."}
     example: {issuer: "https://id.acme.example/realms/acme", client_id: licet}
+
+  ProviderTokens:
+    description: The tokens from one response of the identity provider's token endpoint.
+    required: [id_token, access_token]
+    properties:
+      id_token: {type: string, minLength: 1, maxLength: 262144}
+      access_token: {type: string, minLength: 1, maxLength: 262144}
+    example: {id_token: an.id.token, access_token: an-access-token}
+
+  CompletedLogin:
+    required: [token]
+    properties:
+      token: {type: string, description: The bearer token.}
+      warning: {type: string, description: Why the token may lack a role that the user has in the console.}
+    example: {token: a.bearer.token}
+
+  ProviderRequest:
+    required: [endpoint, form]
+    properties:
+      endpoint: {type: string, minLength: 1, maxLength: 64,
+        description: "`token_endpoint`, `device_authorization_endpoint` or `revocation_endpoint`."}
+      form: {type: string, minLength: 1, maxLength: 262144, description: The URL-encoded body of the request.}
+    example: {endpoint: device_authorization_endpoint, form: scope=openid}
+
+  ProviderResponse:
+    required: [status, body]
+    properties:
+      status: {type: integer, description: The HTTP status.}
+      body: {type: string}
+    example: {status: 400, body: '{"error":"invalid_scope"}'}
 
   Health:
     required: [status]

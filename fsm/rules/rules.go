@@ -252,6 +252,8 @@ const (
 	BorrowsSurviveReductions Change = OfEntitlements
 	// HandlesOutlastSignIns gives the seats of a company sign-in a handle that is enough to keep them (K6).
 	HandlesOutlastSignIns Change = OfEntitlements
+	// LoginsUseUserInfo gives `licet login` a token of the cluster's own, if the ID token lacks claims.
+	LoginsUseUserInfo Change = OfEntitlements
 	// PoolsChangeTogether adds the command PutPools (P12).
 	PoolsChangeTogether Change = OfEntitlements
 	// SuspensionsHaveTimes ignores a suspension or resumption that a later one has overtaken (M8).

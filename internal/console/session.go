@@ -187,7 +187,7 @@ func toIssuer(v *visit) (*page, error) {
 }
 
 func (v *visit) sendToIssuer(a attempt) (*page, error) {
-	a.State, a.Nonce, a.Verifier = rand.Text(), rand.Text(), rand.Text()+rand.Text()
+	a.Randomise()
 	to, err := v.Issuer.SignInURL(v.ctx, a.Attempt)
 	if err == nil {
 		err = v.keep(attemptCookie, a, attemptTime)
@@ -207,7 +207,7 @@ func fromIssuer(v *visit) (*page, error) {
 		return v.signInFailed(refuse(http.StatusUnauthorized, "This sign-in "+
 			"wasn't started in this browser at this address, or took more than 15 minutes. Sign in again."))
 	}
-	if fewer, ok := a.Retry(v.query.Get("error")); ok {
+	if fewer, ok := v.Issuer.Retry(v.ctx, a.Attempt, v.query.Get("error")); ok {
 		return v.sendToIssuer(attempt{fewer, a.Next})
 	}
 	v.forget(attemptCookie)

@@ -2,7 +2,6 @@ package console
 
 import (
 	"context"
-	"errors"
 	"sync"
 	"time"
 
@@ -83,8 +82,7 @@ func (v *visit) renew(s session) session {
 		return v.signedIn(s, next)
 	}
 	s.Refresh, s.Due = next.Refresh, v.Issuer.Now().Add(retryTime).Unix()
-	fault, ok := errors.AsType[*oidc.Error](err)
-	if ok && fault.RetryAfter() > 0 {
+	if oidc.IsTemporary(err) {
 		v.Log.Warn("can't reach the identity provider to renew a console session", "reason", err)
 		return s
 	}

@@ -234,6 +234,7 @@ func TestSignInAtProviders(t *testing.T) {
 		"UserInfo is not needed":   {provider{id: admins}, "somebody · operator"},
 		"a scope of another realm": {provider{id: admins, lacks: []string{"groups"}}, "operator"},
 		"only openid":              {provider{id: admins, lacks: []string{"email"}}, "operator"},
+		"a client without profile": {provider{id: admins, lacks: []string{"profile"}}, "operator"},
 		"the secret in the form":   {provider{id: admins, refusals: []string{`{"error":"invalid_client"}`}}, "operator"},
 	} {
 		t.Run(name, func(t *testing.T) { startCompany(t, x.provider).browse(signInPath, nil, x.want) })

@@ -59,13 +59,23 @@ func (i *Issuer) identify(ctx context.Context, token string) (*Identity, *Error)
 // caller returns the identity of the context if it is still good, or else that of the token.
 func (i *Issuer) caller(ctx context.Context, token string) (*Identity, *Error) {
 	who, _ := ctx.Value(identityKey{}).(*Identity)
-	if who == nil {
-		if len(token) > MaxToken {
-			return nil, refuse(anotherToken, "The token is too long: %d bytes, and the limit is %d.",
-				len(token), MaxToken)
-		}
+	switch {
+	case who != nil:
+		return i.stillValid(ctx, who)
+	case len(token) > MaxToken:
+		return nil, refuse(anotherToken, "The token is too long: %d bytes, and the limit is %d.", len(token), MaxToken)
+	case !IsLoginToken(token):
 		return i.identify(ctx, token)
 	}
+	who, fault := i.openLogin(token)
+	if fault != nil {
+		return nil, fault
+	}
+	return i.stillValid(ctx, who)
+}
+
+// stillValid checks that an identity has not expired, and that the issuer still lists its key.
+func (i *Issuer) stillValid(ctx context.Context, who *Identity) (*Identity, *Error) {
 	if ends := time.Unix(who.Ends, 0); i.options.Now().After(ends) {
 		return nil, ended(ends)
 	}
@@ -85,6 +95,10 @@ func (i *Issuer) caller(ctx context.Context, token string) (*Identity, *Error) {
 // reduced drops the claims that decide nothing.
 func (i *Issuer) reduced(who *Identity) *Identity {
 	var groups []any
+	if find(who.Claims, i.options.Claim) != nil {
+		// The error for a person without a role says whether the claim was missing.
+		groups = []any{}
+	}
 	names := []string{i.options.UserClaim, verifiedClaim}
 	for _, r := range i.rolesOf(who.Claims) {
 		groups, names = append(groups, r.Group), append(names, r.UserClaim)

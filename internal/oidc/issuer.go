@@ -1,5 +1,5 @@
-// Package oidc takes tokens of an issuer of OpenID Connect for principals: it verifies them with the issuer's keys, and
-// finds in their claims which role they have.
+// Package oidc implements OpenID Connect. A [Client] signs people in, for the console and for `licet login`. An
+// [Issuer] verifies their tokens with the provider's keys, and finds their role in the claims.
 //
 // The issuer is asked for its keys when there is a token to verify, never before, by one request at a time, for a bounded time, and
 // not again before a pause. So an issuer that is down, slow or hostile holds up nobody but who comes with its tokens.
@@ -7,7 +7,6 @@ package oidc
 
 import (
 	"context"
-	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
@@ -45,6 +44,8 @@ type Options struct {
 	Claim string
 	// Roles say which group has which role. The first that fits counts.
 	Roles []Role
+	// LoginKey returns the key of login tokens, which is the same on every node.
+	LoginKey func() ([]byte, error)
 	// Log receives a message when the issuer becomes unreachable, and when it is back. It may be nil.
 	Log hclog.Logger
 	// Now is the clock; nil means time.Now.
@@ -58,6 +59,8 @@ type Issuer struct {
 	// trust is what is known of the issuer; nil until it was asked.
 	trust   atomic.Pointer[trust]
 	waiting atomic.Int32
+	// loggingIn counts the requests of `licet login` that are waiting for the issuer.
+	loggingIn atomic.Int32
 
 	mu sync.Mutex
 	// asking is closed when the issuer has answered, or has not; nil while nobody asks.
@@ -80,22 +83,15 @@ func New(o Options) (*Issuer, error) {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	transport := &http.Transport{
-		Proxy:           http.ProxyFromEnvironment,
-		TLSClientConfig: &tls.Config{RootCAs: o.Authorities, MinVersion: tls.VersionTLS12},
-		// One connection an attempt: there are few, and an idle one would be all that is known of an issuer that has moved.
-		DisableKeepAlives: true,
-	}
-	return &Issuer{options: o, client: &http.Client{
-		Transport:     bounded{transport},
-		CheckRedirect: func(*http.Request, []*http.Request) error { return errors.New("redirects are not followed") },
-	}}, nil
+	return &Issuer{options: o, client: HTTPClient(o.Authorities)}, nil
 }
 
 // Error is why a token is not taken for anybody. It holds nothing of the token but what its verified claims say.
 type Error struct {
 	code, text, next string
 	retry            time.Duration
+	// oauthCode is the provider's own code, if it has refused a request.
+	oauthCode string
 	// cause may repeat unverified parts of a token, or name hosts of the node's network.
 	cause error
 }

@@ -1,11 +1,8 @@
 package oidc
 
 import (
-	"cmp"
 	"context"
 	"time"
-
-	"golang.org/x/oauth2"
 )
 
 // CheckEvery is how long a sign-in with a refresh token goes on before the issuer is asked again,
@@ -25,22 +22,19 @@ func (i *Issuer) Renew(ctx context.Context, old SignIn) (SignIn, error) {
 	if fault != nil {
 		return old, fault
 	}
-	refresh := func(ctx context.Context, c *oauth2.Config) (*oauth2.Token, error) {
-		return c.TokenSource(ctx, &oauth2.Token{RefreshToken: old.Refresh}).Token()
+	answer, err := i.consoleClient(known).Refresh(ctx, old.Refresh)
+	if err != nil {
+		return old, err
 	}
-	answer, fault := i.exchange(ctx, i.oauth(known, Attempt{}), refresh)
-	if fault != nil {
-		return old, fault
-	}
-	old.Refresh = cmp.Or(answer.RefreshToken, old.Refresh)
+	old.Refresh = answer.Refresh
 	// The answer need not have an ID token (OpenID Connect Core 1.0, section 12.2).
-	if idTokenOf(answer) == "" {
+	if answer.ID == "" {
 		who := *old.Identity
 		who.Ends = i.Now().Add(CheckEvery).Unix()
 		old.Identity = &who
 		return old, nil
 	}
-	next, fault := i.accept(ctx, known, answer, func(who *Identity) bool { return who.Subject == old.Identity.Subject })
+	next, fault := i.accept(ctx, answer, func(who *Identity) bool { return who.Subject == old.Identity.Subject })
 	if fault != nil {
 		return old, fault
 	}

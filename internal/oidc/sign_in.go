@@ -1,33 +1,15 @@
 package oidc
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"net/url"
-	"slices"
 	"strings"
-	"time"
 
 	gooidc "github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
 )
-
-// exchangeTime bounds the issuer's answer to a code.
-const exchangeTime = 10 * time.Second
-
-// Attempt is one sign-in with a browser, by authorization code with PKCE. Nobody must be able to guess its values.
-type Attempt struct {
-	State, Nonce, Verifier string
-	// Return is where the issuer sends the browser afterwards.
-	Return string
-	// Anew makes the issuer ask who is there, even if it knows the browser.
-	Anew bool
-	// Dropped is how many scopes are left out, from the end, because the issuer refused them.
-	Dropped int
-}
 
 // SignInURL is where a browser signs in. Errors are *Error.
 func (i *Issuer) SignInURL(ctx context.Context, a Attempt) (string, error) {
@@ -35,18 +17,16 @@ func (i *Issuer) SignInURL(ctx context.Context, a Attempt) (string, error) {
 	if fault != nil {
 		return "", fault
 	}
-	options := []oauth2.AuthCodeOption{gooidc.Nonce(a.Nonce), oauth2.S256ChallengeOption(a.Verifier)}
-	if a.Anew {
-		options = append(options, oauth2.SetAuthURLParam("prompt", "login"))
-	}
-	return i.oauth(known, a).AuthCodeURL(a.State, options...), nil
+	return i.consoleClient(known).SignInURL(a), nil
 }
 
-// Retry returns the attempt with one scope fewer, if that can fix the error with which the browser came
-// back. Keycloak lists the scopes of the whole realm, and refuses those that the client lacks.
-func (a Attempt) Retry(code string) (Attempt, bool) {
-	a.Dropped++
-	return a, code == "invalid_scope" && a.Dropped < len(scopes)
+// Retry is [Client.Retry] for the console.
+func (i *Issuer) Retry(ctx context.Context, a Attempt, code string) (Attempt, bool) {
+	known, fault := i.current(ctx)
+	if fault != nil {
+		return a, false
+	}
+	return i.consoleClient(known).Retry(a, code)
 }
 
 // SignIn is what the issuer gives for a person who has signed in.
@@ -63,30 +43,20 @@ func (i *Issuer) Redeem(ctx context.Context, a Attempt, code string) (SignIn, er
 	if fault != nil {
 		return SignIn{}, fault
 	}
-	redeem := func(ctx context.Context, c *oauth2.Config) (*oauth2.Token, error) {
-		return c.Exchange(ctx, code, oauth2.VerifierOption(a.Verifier))
+	answer, err := i.consoleClient(known).Redeem(ctx, a, code)
+	if err != nil {
+		return SignIn{}, err
 	}
-	answer, fault := i.exchange(ctx, i.oauth(known, a), redeem)
-	if fault != nil {
-		return SignIn{}, fault
-	}
-	in, fault := i.accept(ctx, known, answer, func(who *Identity) bool { return who.Claims["nonce"] == a.Nonce })
+	in, fault := i.accept(ctx, answer, func(who *Identity) bool { return who.Claims["nonce"] == a.Nonce })
 	if fault != nil {
 		return SignIn{}, fault
 	}
 	return in, nil
 }
 
-func idTokenOf(answer *oauth2.Token) string {
-	token, _ := answer.Extra("id_token").(string)
-	return token
-}
-
 // accept verifies an answer of the token endpoint. belongs checks that it is for this sign-in.
-func (i *Issuer) accept(
-	ctx context.Context, known *trust, answer *oauth2.Token, belongs func(*Identity) bool,
-) (SignIn, *Error) {
-	token := idTokenOf(answer)
+func (i *Issuer) accept(ctx context.Context, answer Tokens, belongs func(*Identity) bool) (SignIn, *Error) {
+	token := answer.ID
 	if token == "" {
 		return SignIn{}, refuse("Ask an operator to allow the openid scope for this client at the identity provider.",
 			"The identity provider's response has no ID token.")
@@ -99,57 +69,14 @@ func (i *Issuer) accept(
 		return SignIn{}, refuse("Try again.", "The identity provider's token belongs to another sign-in.")
 	}
 	// The token alone may be enough, so this failure does not end the sign-in.
-	missed := i.addUserInfo(ctx, known, answer, who)
-	if missed != nil {
-		i.options.Log.Warn("the identity provider's UserInfo endpoint can't be used", "reason", clip(missed))
-	}
+	missed := i.complete(ctx, answer, who)
 	if p, fault := i.principal(who); fault != nil && p.Person == "" {
 		if missed != nil {
 			fault.text += " The identity provider's UserInfo endpoint can't be used: " + clip(missed) + "."
 		}
 		return SignIn{}, fault
 	}
-	return SignIn{Identity: i.reduced(who), Token: token, Refresh: answer.RefreshToken}, nil
-}
-
-// exchange sends the client's secret in the header, and then in the form: issuers differ in which
-// they take. The library would do that too, but it reports only the second error, and a code that
-// was used up by the first request hides the real cause.
-func (i *Issuer) exchange(
-	ctx context.Context, c *oauth2.Config, ask func(context.Context, *oauth2.Config) (*oauth2.Token, error),
-) (*oauth2.Token, *Error) {
-	ctx, cancel := context.WithTimeout(gooidc.ClientContext(ctx, i.client), exchangeTime)
-	defer cancel()
-	styles := []oauth2.AuthStyle{oauth2.AuthStyleInHeader, oauth2.AuthStyleInParams}
-	if c.ClientSecret == "" {
-		styles = styles[1:]
-	}
-	var reasons []string
-	busy := false
-	for _, style := range styles {
-		c.Endpoint.AuthStyle = style
-		answer, err := ask(ctx, c)
-		if err == nil {
-			return answer, nil
-		}
-		refused, ok := errors.AsType[*oauth2.RetrieveError](err)
-		if !ok {
-			fault := refuse("Try again.", "The identity provider's token endpoint gave no usable response: %s.",
-				clip(err))
-			fault.retry = firstPause
-			return nil, fault
-		}
-		status := refused.Response.StatusCode
-		busy = busy || status >= http.StatusInternalServerError || status == http.StatusTooManyRequests
-		reasons = append(reasons, Explanation(cmp.Or(refused.ErrorCode, refused.Response.Status), refused.ErrorDescription))
-	}
-	fault := refuse("Try again. If the problem persists, "+
-		"ask an operator to check oidc.audience and oidc.client_secret_file.",
-		"The identity provider rejected the sign-in: %s.", strings.Join(slices.Compact(reasons), "; then "))
-	if busy {
-		fault.retry = firstPause
-	}
-	return nil, fault
+	return SignIn{Identity: i.reduced(who), Token: token, Refresh: answer.Refresh}, nil
 }
 
 // Explanation puts an issuer's error code and description on one line of bounded length.
@@ -161,17 +88,26 @@ func Explanation(code, description string) string {
 	return fmt.Sprintf("%.400s (%.60s)", strings.TrimSuffix(description, "."), code)
 }
 
-// addUserInfo adds claims that the token lacks. Okta returns groups and email_verified only from its
-// userinfo endpoint.
-func (i *Issuer) addUserInfo(ctx context.Context, known *trust, answer *oauth2.Token, who *Identity) error {
+// complete adds claims that the verified ID token lacks, and logs a failure. Okta returns groups and email_verified
+// only from its UserInfo endpoint.
+func (i *Issuer) complete(ctx context.Context, answer Tokens, who *Identity) error {
+	known := i.trust.Load()
 	p, fault := i.principal(who)
 	complete := p.Person != "" && (fault == nil || find(who.Claims, i.options.Claim) != nil)
 	if complete || !strings.HasPrefix(known.provider.UserInfoEndpoint(), "https://") {
 		return nil
 	}
+	err := i.addUserInfo(ctx, known, answer, who)
+	if err != nil {
+		i.options.Log.Warn("the identity provider's UserInfo endpoint can't be used", "reason", clip(err))
+	}
+	return err
+}
+
+func (i *Issuer) addUserInfo(ctx context.Context, known *trust, answer Tokens, who *Identity) error {
 	ctx, cancel := context.WithTimeout(gooidc.ClientContext(ctx, i.client), askTime)
 	defer cancel()
-	info, err := known.provider.UserInfo(ctx, oauth2.StaticTokenSource(answer))
+	info, err := known.provider.UserInfo(ctx, oauth2.StaticTokenSource(&oauth2.Token{AccessToken: answer.Access}))
 	if err != nil {
 		return err
 	}
@@ -225,28 +161,13 @@ func (i *Issuer) forBrowsers(ctx context.Context) (*trust, *Error) {
 	if fault != nil {
 		return nil, fault.explained()
 	}
-	if at := known.provider.Endpoint(); !strings.HasPrefix(at.AuthURL, "https://") || !strings.HasPrefix(at.TokenURL, "https://") {
+	if !known.discovery.signsIn() {
 		return nil, refuse("Sign in with a token.", "The identity provider %s lists no HTTPS endpoints for signing in.",
 			i.options.Name)
 	}
 	return known, nil
 }
 
-// scopes are in the order in which they are needed.
-var scopes = []string{gooidc.ScopeOpenID, "email", "profile", "groups"}
-
-// wantedScopes has groups only if the issuer lists that scope. Dex and Okta need it to send groups.
-func (t *trust) wantedScopes() []string {
-	if slices.Contains(t.scopes, "groups") {
-		return scopes
-	}
-	return scopes[:len(scopes)-1]
-}
-
-func (i *Issuer) oauth(known *trust, a Attempt) *oauth2.Config {
-	wanted := known.wantedScopes()
-	return &oauth2.Config{
-		ClientID: i.options.Audience, ClientSecret: i.options.Secret, Endpoint: known.provider.Endpoint(),
-		RedirectURL: a.Return, Scopes: wanted[:max(1, len(wanted)-a.Dropped)],
-	}
+func (i *Issuer) consoleClient(known *trust) *Client {
+	return &Client{Discovery: known.discovery, ID: i.options.Audience, Secret: i.options.Secret, HTTP: i.client}
 }

@@ -50,10 +50,10 @@ type trust struct {
 	keys       []jose.JSONWebKey
 	algorithms []jose.SignatureAlgorithm
 	since      time.Time
-	// provider, scopes and signOut are for browsers.
-	provider *gooidc.Provider
-	scopes   []string
-	signOut  string
+	// provider, discovery and signOut are for browsers.
+	provider  *gooidc.Provider
+	discovery Discovery
+	signOut   string
 }
 
 // fetch asks the issuer for its discovery document and its keys.
@@ -66,7 +66,6 @@ func (i *Issuer) fetch(ctx context.Context) (*trust, error) {
 	var document struct {
 		Keys       string                    `json:"jwks_uri"`
 		SignOut    any                       `json:"end_session_endpoint"`
-		Scopes     any                       `json:"scopes_supported"`
 		Algorithms []jose.SignatureAlgorithm `json:"id_token_signing_alg_values_supported"`
 	}
 	if err := provider.Claims(&document); err != nil {
@@ -80,7 +79,7 @@ func (i *Issuer) fetch(ctx context.Context) (*trust, error) {
 	if len(t.algorithms) == 0 {
 		return nil, fmt.Errorf("the identity provider supports none of the signing algorithms %v", algorithms)
 	}
-	t.provider, t.scopes = provider, texts(document.Scopes)
+	t.provider, t.discovery = provider, discoveryOf(provider)
 	t.signOut, _ = document.SignOut.(string)
 	t.keys, err = i.fetchKeys(ctx, document.Keys)
 	return t, err

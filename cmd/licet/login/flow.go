@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -13,57 +14,140 @@ import (
 	"strconv"
 	"time"
 
-	"golang.org/x/oauth2"
-
+	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/internal/oidc"
 )
 
 // callbackAddress is tried first, for providers that want the port of a redirect URI registered.
 const callbackAddress = "127.0.0.1:7250"
 
-// deviceFlow lets the user sign in on any device (RFC 8628).
-func deviceFlow(ctx context.Context, s *command.Session, config *oauth2.Config) (*oauth2.Token, error) {
-	// Keycloak wants PKCE here too, if the client requires it.
-	verifier := oauth2.GenerateVerifier()
-	code, err := config.DeviceAuth(ctx, oauth2.S256ChallengeOption(verifier))
-	if err != nil {
-		return nil, err
+// signInTime is how long a user has to sign in.
+const signInTime = 10 * time.Minute
+
+// errNoDeviceFlow means that the provider doesn't offer the device flow, or not to this client.
+var errNoDeviceFlow = errors.New("the device flow is not available")
+
+// signIn gets a token from the cluster's provider.
+func (x *saved) signIn(s *command.Session, named apiv1.LoginProvider) error {
+	ctx, cancel := context.WithTimeout(s.Ctx(), signInTime)
+	defer cancel()
+	x.Provider = &provider{Issuer: named.Issuer, ClientID: named.ClientID, Session: rand.Text()}
+	c := x.providerClient(s)
+	if named.Relays {
+		c.Relay = x.relay(s)
 	}
-	fmt.Fprintf(s.Err, "To sign in, open %s and enter the code %s\n", command.Clean(code.VerificationURI), command.Clean(code.UserCode))
-	return config.DeviceAccessToken(ctx, code, oauth2.VerifierOption(verifier))
+	if err := c.Discover(ctx, named.Issuer); err != nil {
+		return command.Failf(command.ExitUnreachable,
+			"Try again later, or log in with a token. "+
+				"If the provider uses a private CA, add the CA certificate to the --ca file.",
+			"can't use the OpenID Connect provider %s: %.300v", named.Issuer, err)
+	}
+	t, err := runFlows(ctx, s, c)
+	if err != nil {
+		return signInFailed(cmp.Or(ctx.Err(), err), named)
+	}
+	if err := x.checkIDToken(t); err != nil {
+		return err
+	}
+	x.Provider.TokenURL = c.URLs[oidc.TokenEndpoint]
+	x.Provider.RefreshToken = t.Refresh
+	x.Provider.Relayed = c.Relayed
+	if t.Refresh == "" {
+		s.Note("the identity provider issued no refresh token, " +
+			"so you will have to log in again when this token expires")
+	}
+	token, err := x.bearerFor(ctx, s, t)
+	if err != nil {
+		s.Note("you may lack a role that you have in the console. %v", err)
+	}
+	x.setToken(token)
+	return nil
+}
+
+// runFlows tries flows and scopes until the provider accepts one, or none is left.
+func runFlows(ctx context.Context, s *command.Session, c *oidc.Client) (oidc.Tokens, error) {
+	flow := browserFlow
+	if s.Bool("device") || browserOf(s) == "" {
+		flow = deviceFlow
+	}
+	for a := (oidc.Attempt{}); ; {
+		a.Randomise()
+		t, err := flow(ctx, s, c, a)
+		next, again := c.Retry(a, oidc.OAuthCode(err))
+		switch {
+		case again:
+			s.Note("trying again with other scopes. %v", err)
+			a = next
+		case errors.Is(err, errNoDeviceFlow) && !s.Bool("device"):
+			s.Note("%v To use the browser of your own computer, connect with `ssh -L 7250:%s`", err, callbackAddress)
+			flow = browserFlow
+		default:
+			return t, err
+		}
+	}
+}
+
+func signInFailed(err error, named apiv1.LoginProvider) error {
+	exit := command.ExitRefused
+	next := "Try again. If it keeps failing, ask an operator to check the identity provider's client " +
+		named.ClientID + ", oidc.client_secret_file and oidc.login_client_id (docs/sign-in.md)."
+	switch {
+	case errors.Is(err, context.Canceled):
+		return command.Failf(command.ExitInternal, "", "the sign-in was interrupted")
+	case errors.Is(err, context.DeadlineExceeded):
+		return command.Failf(command.ExitUnreachable, "Run the command again.", "the sign-in timed out")
+	case errors.Is(err, errNoDeviceFlow):
+		next = "Omit --device to sign in with a browser, " +
+			"or ask an operator to allow the device flow for the client " + named.ClientID + "."
+		if oidc.OAuthCode(err) == "" {
+			exit = command.ExitUsage
+		}
+	}
+	return command.Failf(exit, next, "the sign-in failed: %v", err)
+}
+
+// deviceFlow lets the user sign in on any device (RFC 8628).
+func deviceFlow(ctx context.Context, s *command.Session, c *oidc.Client, a oidc.Attempt) (oidc.Tokens, error) {
+	code, err := c.StartDevice(ctx, a)
+	switch {
+	case oidc.IsTemporary(err), oidc.OAuthCode(err) == "invalid_scope":
+		return oidc.Tokens{}, err
+	case err != nil:
+		return oidc.Tokens{}, fmt.Errorf("%w. %w", errNoDeviceFlow, err)
+	}
+	fmt.Fprintf(s.Err, "To sign in, open %s and enter the code %s\n",
+		command.Clean(code.VerificationURI), command.Clean(code.UserCode))
+	return c.AwaitDevice(ctx, a, code)
 }
 
 // browserFlow lets the user sign in with a browser on this machine (RFC 8252).
-func browserFlow(ctx context.Context, s *command.Session, config *oauth2.Config) (*oauth2.Token, error) {
+func browserFlow(ctx context.Context, s *command.Session, c *oidc.Client, a oidc.Attempt) (oidc.Tokens, error) {
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", callbackAddress)
 	if err != nil {
 		listener, err = new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	}
 	if err != nil {
-		return nil, err
+		return oidc.Tokens{}, err
 	}
-	state, verifier := rand.Text(), oauth2.GenerateVerifier()
 	returned := make(chan url.Values, 1)
-	server := &http.Server{Handler: callback(state, returned), ReadHeaderTimeout: time.Second}
+	server := &http.Server{Handler: callback(a.State, returned), ReadHeaderTimeout: time.Second}
 	go func() { _ = server.Serve(listener) }() // it ends with Close
 	defer func() { _ = server.Close() }()
 
-	config.RedirectURL = "http://" + listener.Addr().String() + "/callback"
-	link := config.AuthCodeURL(state, oauth2.S256ChallengeOption(verifier))
+	a.Return = "http://" + listener.Addr().String() + "/callback"
+	link := c.SignInURL(a)
 	fmt.Fprintf(s.Err, "Sign in with a browser on this machine. If no browser opens, use this link:\n  %s\n",
 		command.Clean(link))
 	openBrowser(ctx, s, link)
 	select {
 	case <-ctx.Done():
-		return nil, ctx.Err()
+		return oidc.Tokens{}, ctx.Err()
 	case query := <-returned:
 		if query.Has("error") {
-			return nil, &oauth2.RetrieveError{
-				ErrorCode:        cmp.Or(query.Get("error"), "error"),
-				ErrorDescription: query.Get("error_description"),
-			}
+			return oidc.Tokens{}, oidc.Rejection(cmp.Or(query.Get("error"), "error"), query.Get("error_description"))
 		}
-		return config.Exchange(ctx, query.Get("code"), oauth2.VerifierOption(verifier))
+		return c.Redeem(ctx, a, query.Get("code"))
 	}
 }
 

@@ -36,7 +36,8 @@ func Login() *cli.Command {
 func Logout() *cli.Command {
 	return command.Verb{
 		Name: "logout", Usage: "delete the saved address and credentials", Run: logout, New: true,
-		About: "The token itself stays valid. To revoke it, run `licet token revoke`.",
+		About: "If you signed in with your company account, licet also revokes the refresh token at the identity\n" +
+			"provider. Running jobs keep their seats. An API token stays valid until `licet token revoke`.",
 	}.Command()
 }
 
@@ -251,9 +252,13 @@ func logout(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	err = os.Remove(path)
+	x, err := remove(s, path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return command.PathError(err)
+	}
+	if err := x.revoke(s); err != nil {
+		s.Note("the refresh token was deleted, but not revoked. If somebody may have a copy, "+
+			"end your sessions at %s. Cause: %.300v", x.Provider.Issuer, err)
 	}
 	return s.PrintOwn(map[string]bool{"logged_out": err == nil}, func(p *command.Page) {
 		if err == nil {

@@ -134,7 +134,7 @@ func (x *saved) successor(s *command.Session) (*saved, error) {
 	case x.isReplacedBy(stored):
 		return stored, nil
 	}
-	if err := stored.refresh(ctx); err != nil {
+	if err := stored.refresh(ctx, s); err != nil {
 		return nil, err
 	}
 	return stored, stored.save(ctx, stored.Path)

@@ -74,6 +74,19 @@ func (x *saved) saveLocked(s *command.Session, path string) error {
 	return errors.Join(x.save(s.Ctx(), path), l.Close())
 }
 
+// remove deletes the saved login, and returns it unless it was damaged.
+func remove(s *command.Session, path string) (*saved, error) {
+	if _, err := os.Lstat(path); err != nil {
+		return nil, err
+	}
+	// A refresh that is under way would save the login again, with another refresh token.
+	if l, err := lock(s.Ctx(), path); err == nil {
+		defer func() { _ = l.Close() }() // the lock ends with the process anyway
+	}
+	x, _ := load(s)
+	return x, os.Remove(path)
+}
+
 // Saved is [command.Program.Login].
 func Saved(s *command.Session) (*command.Login, error) {
 	x, err := load(s)

@@ -1,7 +1,6 @@
 package server
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net/url"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/licet/licet/api"
 	"github.com/licet/licet/cmd/licet/role"
 	"github.com/licet/licet/config"
 	"github.com/licet/licet/fsm/roles"
@@ -17,7 +17,7 @@ import (
 )
 
 // newIssuer verifies tokens of the issuer that the configuration names; nil if it names none. It does not ask the issuer.
-func newIssuer(c config.OIDC, log hclog.Logger) (*oidc.Issuer, error) {
+func newIssuer(c config.OIDC, loginKey func() ([]byte, error), log hclog.Logger) (*oidc.Issuer, error) {
 	if c.Issuer == "" {
 		return nil, nil
 	}
@@ -25,16 +25,18 @@ func newIssuer(c config.OIDC, log hclog.Logger) (*oidc.Issuer, error) {
 	if err != nil {
 		return nil, err
 	}
-	o.Log = log
+	o.Log, o.LoginKey = log, loginKey
 	return oidc.New(o)
 }
 
-// issuedBy is how the API asks an issuer, if there is one.
-func issuedBy(i *oidc.Issuer) func(context.Context, string) (roles.Principal, error) {
-	if i == nil {
-		return nil
+// withIssuer lets the API use an issuer, if there is one.
+func withIssuer(o api.Options, i *oidc.Issuer) api.Options {
+	if i != nil {
+		o.Issued = i.Principal
+		o.SignIns = i
+		o.LoginProvider.Relays = i.Relays()
 	}
-	return i.Principal
+	return o
 }
 
 // issuerOptions reads what the configuration only names, and what it does not understand.

@@ -22,7 +22,6 @@ import (
 	"github.com/licet/licet/cmd/licet/dev/line"
 	"github.com/licet/licet/config"
 	"github.com/licet/licet/internal/metrics"
-	"github.com/licet/licet/internal/oidc"
 	"github.com/licet/licet/transport"
 )
 
@@ -67,7 +66,10 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 	if err != nil {
 		return err
 	}
-	signsIn, err := newIssuer(c.OIDC, log.Named("oidc"))
+	// The node runs before the first request arrives.
+	var running *cluster.Node
+	loginKey := func() ([]byte, error) { return running.TokenSecret("login tokens", "v1") }
+	signsIn, err := newIssuer(c.OIDC, loginKey, log.Named("oidc"))
 	if err != nil {
 		return err
 	}
@@ -91,7 +93,7 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 	}
 	all := []reload{{"certificate of the node", certificates}, {"certificate of the API", served}}
 	backups, shared := newBackups(c, log.Named("backup")), &secrets{config: c, certificates: certificates, log: log}
-	running, err := p.startNode(ctx, c, certificates, log, func(o *cluster.Options) {
+	running, err = p.startNode(ctx, c, certificates, log, func(o *cluster.Options) {
 		o.Metrics = measured
 		o.Tracer = traces.tracer()
 		o.Safeguards = backups.safeguards
@@ -109,7 +111,7 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 	defer stopCopies()
 	serving := Node{Node: running, Left: left, APICertificate: served.NotAfter, Copies: copies, backups: backups}
 	measured.Watch(serving.Sample)
-	handler, err := api.New(apiOptions(c, serving, tokens, signsIn, measured, traces.tracer(), log))
+	handler, err := api.New(withIssuer(apiOptions(c, serving, tokens, measured, traces.tracer(), log), signsIn))
 	if err != nil {
 		return errors.Join(err, listener.Close(), running.Stop(ctx))
 	}
@@ -273,14 +275,13 @@ func (p Process) newLog(c config.Config) (hclog.Logger, *levels) {
 }
 
 func apiOptions(
-	c config.Config, serving Node, tokens []api.Token, signsIn *oidc.Issuer,
+	c config.Config, serving Node, tokens []api.Token,
 	measured *metrics.Metrics, tracer trace.Tracer, log hclog.Logger,
 ) api.Options {
 	return api.Options{
 		Node:           serving,
 		Tokens:         tokens,
 		Certified:      certified,
-		Issued:         issuedBy(signsIn),
 		Meter:          measured,
 		Tracer:         tracer,
 		Authority:      func() []byte { return apiAuthority(c) },

@@ -1,0 +1,68 @@
+package api
+
+import (
+	"context"
+	"net/url"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/internal/oidc"
+)
+
+// SignIns is the part of an [oidc.Issuer] that serves `licet login`.
+type SignIns interface {
+	Relay(context.Context, oidc.Endpoint, url.Values) (oidc.Reply, error)
+	LoginToken(context.Context, oidc.Tokens, func(group string) bool) (token string, complete bool, err error)
+}
+
+// maxProviderText is the maximum length of a provider's token, or of a form with one, in bytes.
+const maxProviderText = 256 << 10
+
+func (s *service) getLoginProvider(*call) (*answer, error) { return ok(s.LoginProvider), nil }
+
+func (s *service) checkSignIn(c *call) error {
+	if err := c.form.done(); err != nil || s.SignIns != nil {
+		return err
+	}
+	p := unauthorized(challengeNone, "This node has no identity provider.")
+	p.next = "Log in with an API token, or ask an operator to set oidc.issuer on every node."
+	return p
+}
+
+func (s *service) relayLogin(c *call) (*answer, error) {
+	to := oidc.Endpoint(c.form.text("endpoint", 64))
+	form, err := url.ParseQuery(c.form.text("form", maxProviderText))
+	if err != nil {
+		c.form.fault("form", "it must be URL-encoded")
+	}
+	if err := s.checkSignIn(c); err != nil {
+		return nil, err
+	}
+	reply, err := s.SignIns.Relay(c.ctx, to, form)
+	if err != nil {
+		return nil, err
+	}
+	return ok(apiv1.ProviderResponse{Status: reply.Status, Body: reply.Body}), nil
+}
+
+func (s *service) completeLogin(c *call) (*answer, error) {
+	t := oidc.Tokens{ID: c.form.text("id_token", maxProviderText), Access: c.form.text("access_token", maxProviderText)}
+	if err := s.checkSignIn(c); err != nil {
+		return nil, err
+	}
+	v := s.Node.View()
+	token, complete, err := s.SignIns.LoginToken(c.ctx, t, v.GroupIsNamed)
+	if err != nil {
+		return nil, withChallenge(err)
+	}
+	out := apiv1.CompletedLogin{Token: token}
+	switch {
+	case token != t.ID && !v.Follows(rules.LoginsUseUserInfo):
+		// Nodes of earlier releases would reject the token.
+		out.Token = t.ID
+		out.Warning = "Only the claims in the ID token count until the cluster's upgrade is finalised."
+	case !complete:
+		out.Warning = "Node " + s.Node.ID() + " can't use the identity provider's UserInfo endpoint. Its log says why."
+	}
+	return ok(out), nil
+}

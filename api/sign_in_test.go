@@ -1,0 +1,44 @@
+package api_test
+
+import (
+	"context"
+	"net/url"
+	"testing"
+
+	"github.com/licet/licet/api"
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/internal/oidc"
+)
+
+// fakeSignIns fails whenever the fixture's node does.
+type fakeSignIns struct{ f *fixture }
+
+func (x fakeSignIns) Relay(ctx context.Context, _ oidc.Endpoint, _ url.Values) (oidc.Reply, error) {
+	return oidc.Reply{Status: 200, Body: "{}"}, x.f.node.fault(ctx, "relay")
+}
+
+func (x fakeSignIns) LoginToken(ctx context.Context, _ oidc.Tokens, _ func(string) bool) (string, bool, error) {
+	return "a.login.token", true, x.f.node.fault(ctx, "login token")
+}
+
+// Nodes of earlier releases accept only the ID token.
+func TestLoginTokenAwaitsUpgrade(t *testing.T) {
+	_, all := newSampleFixture(t)
+	for revision, want := range map[uint32]string{rules.OfActivation: "an.id.token", rules.Newest: "a.login.token"} {
+		got := into[apiv1.CompletedLogin](newFixtureWith(t, revision).do(all["completeLogin"]).want(200))
+		if got.Token != want {
+			t.Errorf("revision %d: got %+v, want the token %s", revision, got, want)
+		}
+	}
+}
+
+func TestLoginWithoutProvider(t *testing.T) {
+	f, all := newSampleFixture(t)
+	var err error
+	if f.handler, err = api.New(api.Options{Node: f.node}); err != nil {
+		t.Fatal(err)
+	}
+	f.do(all["completeLogin"]).refused(apiv1.CodeUnauthorized)
+	f.do(all["relayLogin"]).refused(apiv1.CodeUnauthorized)
+}

@@ -1,0 +1,159 @@
+package oidc
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	gooidc "github.com/coreos/go-oidc/v3/oidc"
+	"golang.org/x/oauth2"
+)
+
+// Client signs people in at a provider, for the console and for `licet login`. It verifies nothing, which is the
+// job of an [Issuer]. It is not safe for concurrent use.
+type Client struct {
+	Discovery
+	// ID is the client's id at the provider. Secret is empty for a public client.
+	ID, Secret string
+	HTTP       *http.Client
+	// Offline asks for a refresh token that outlasts the browser's session at the provider.
+	Offline bool
+	// Relay sends a request through a node, which adds the client's secret. It may be nil.
+	Relay Sender
+	// Relayed is set once the provider has accepted a relayed request. Relay is then tried first.
+	Relayed bool
+}
+
+// Tokens is a response of the token endpoint. Any of the tokens can be missing.
+type Tokens struct {
+	ID      string `json:"id_token"`
+	Access  string `json:"access_token"`
+	Refresh string `json:"refresh_token"`
+}
+
+// Attempt is one try to sign in, with PKCE.
+type Attempt struct {
+	State, Nonce, Verifier string
+	// Return is where the issuer sends the browser afterwards.
+	Return string
+	// Anew makes the issuer ask who is there, even if it knows the browser.
+	Anew bool
+	// Dropped has a bit for each optional scope that is left out, because the issuer refused an earlier attempt.
+	Dropped int
+}
+
+// Randomise gives the attempt new values that nobody can guess.
+func (a *Attempt) Randomise() {
+	a.State, a.Nonce, a.Verifier = rand.Text(), rand.Text(), oauth2.GenerateVerifier()
+}
+
+// optionalScopes begins with the scopes that providers refuse most often. Dex and Okta need groups to send groups.
+func (c *Client) optionalScopes() (list []string) {
+	if c.Offline && slices.Contains(c.scopes, gooidc.ScopeOfflineAccess) {
+		list = append(list, gooidc.ScopeOfflineAccess)
+	}
+	if slices.Contains(c.scopes, "groups") {
+		list = append(list, "groups")
+	}
+	return append(list, "profile", "email")
+}
+
+func (c *Client) scopesOf(a Attempt) []string {
+	list := []string{gooidc.ScopeOpenID}
+	for bit, scope := range slices.Backward(c.optionalScopes()) {
+		if a.Dropped&(1<<bit) == 0 {
+			list = append(list, scope)
+		}
+	}
+	return list
+}
+
+// Retry returns an attempt with other scopes, if that can fix an error with this OAuth code.
+//
+// Keycloak lists the scopes of the whole realm, and refuses those that the client lacks without saying which.
+// Counting through the combinations arrives first at the one that leaves out only those. Keycloak also refuses
+// offline_access, with not_allowed, to a user who lacks the role of that name.
+func (c *Client) Retry(a Attempt, code string) (Attempt, bool) {
+	offline := code == "not_allowed" && slices.Contains(c.scopesOf(a), gooidc.ScopeOfflineAccess)
+	a.Dropped++
+	return a, (offline || code == "invalid_scope") && a.Dropped < 1<<len(c.optionalScopes())
+}
+
+// SignInURL is where a browser signs in.
+func (c *Client) SignInURL(a Attempt) string {
+	options := []oauth2.AuthCodeOption{gooidc.Nonce(a.Nonce), oauth2.S256ChallengeOption(a.Verifier)}
+	if a.Anew {
+		options = append(options, oauth2.SetAuthURLParam("prompt", "login"))
+	}
+	config := oauth2.Config{ClientID: c.ID, RedirectURL: a.Return, Scopes: c.scopesOf(a)}
+	config.Endpoint.AuthURL = c.URLs[authEndpoint]
+	return config.AuthCodeURL(a.State, options...)
+}
+
+// The grant types with which a person signs in.
+const (
+	codeGrant    = "authorization_code"
+	refreshGrant = "refresh_token"
+	deviceGrant  = "urn:ietf:params:oauth:grant-type:device_code"
+)
+
+// Redeem exchanges the code that a browser brought back. Errors are *Error.
+func (c *Client) Redeem(ctx context.Context, a Attempt, code string) (Tokens, error) {
+	return request[Tokens](ctx, c, TokenEndpoint, url.Values{
+		"grant_type": {codeGrant}, "code": {code}, "redirect_uri": {a.Return}, "code_verifier": {a.Verifier},
+	})
+}
+
+// Refresh exchanges a refresh token. Even with an error, the result has the refresh token to use next time. Errors
+// are *Error, whose RetryAfter is 0 if the provider has refused.
+func (c *Client) Refresh(ctx context.Context, token string) (Tokens, error) {
+	t, err := request[Tokens](ctx, c, TokenEndpoint, url.Values{"grant_type": {refreshGrant}, "refresh_token": {token}})
+	if err == nil && t == (Tokens{}) {
+		err = noResponse(errors.New("it contains no token"))
+	}
+	t.Refresh = cmp.Or(t.Refresh, token)
+	return t, err
+}
+
+// Revoke makes a refresh token invalid (RFC 7009). Errors are *Error.
+func (c *Client) Revoke(ctx context.Context, token string) error {
+	_, err := c.send(ctx, RevocationEndpoint, url.Values{"token": {token}, "token_type_hint": {"refresh_token"}})
+	return err
+}
+
+// StartDevice returns the code with which a user signs in on any device (RFC 8628). Errors are *Error.
+func (c *Client) StartDevice(ctx context.Context, a Attempt) (oauth2.DeviceAuthResponse, error) {
+	// Keycloak wants PKCE here too, if the client requires it.
+	return request[oauth2.DeviceAuthResponse](ctx, c, DeviceEndpoint, url.Values{
+		"scope":                 {strings.Join(c.scopesOf(a), " ")},
+		"code_challenge":        {oauth2.S256ChallengeFromVerifier(a.Verifier)},
+		"code_challenge_method": {"S256"},
+	})
+}
+
+// AwaitDevice polls until the user has signed in, the provider refuses, or ctx ends.
+func (c *Client) AwaitDevice(ctx context.Context, a Attempt, code oauth2.DeviceAuthResponse) (Tokens, error) {
+	const usual = 5 // seconds (RFC 8628, section 3.5)
+	interval := cmp.Or(min(max(code.Interval, 0), 60), usual)
+	form := url.Values{"grant_type": {deviceGrant}, "device_code": {code.DeviceCode}, "code_verifier": {a.Verifier}}
+	for {
+		select {
+		case <-ctx.Done():
+			return Tokens{}, ctx.Err()
+		case <-time.After(time.Duration(interval) * time.Second):
+		}
+		t, err := request[Tokens](ctx, c, TokenEndpoint, form)
+		if !IsTemporary(err) {
+			return t, err
+		}
+		if OAuthCode(err) == "slow_down" {
+			interval += usual
+		}
+	}
+}

@@ -1,0 +1,102 @@
+package oidc
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/json"
+	"reflect"
+	"slices"
+	"strings"
+)
+
+// A login token is to `licet login` what the session cookie is to the console: an Identity that a node has
+// verified, and that every node accepts until the ID token expires. It is a JSON Web Token with this header.
+var loginHeader = base64.RawURLEncoding.EncodeToString([]byte(`{"alg":"HS256","typ":"licet-login-v1"}`)) + "."
+
+// maxLoginClaims keeps a login token within the 8 KB that nginx allows a header by default.
+const maxLoginClaims = 5000
+
+type loginClaims struct {
+	Issuer   string   `json:"iss"`
+	Subject  string   `json:"sub"`
+	Expiry   int64    `json:"exp"`
+	Identity Identity `json:"identity"`
+}
+
+// IsLoginToken reports whether a token claims to come from [Issuer.LoginToken], and not from the provider.
+func IsLoginToken(token string) bool { return strings.HasPrefix(token, loginHeader) }
+
+// LoginToken returns a bearer token that has the same role as a console session with these tokens. If the ID token
+// is enough for that, it is the result. isNamed reports whether a pool names a group. complete is false if the
+// UserInfo endpoint failed, so that the token may lack a role. Errors are *Error.
+func (i *Issuer) LoginToken(
+	ctx context.Context, t Tokens, isNamed func(group string) bool,
+) (token string, complete bool, err error) {
+	who, fault := i.identify(ctx, t.ID)
+	if fault != nil {
+		return "", false, fault
+	}
+	defer i.loggingIn.Add(-1)
+	if i.loggingIn.Add(1) > maxWaiting {
+		return "", false, i.unavailable(firstPause)
+	}
+	alone := i.reduced(who)
+	complete = i.belongTogether(ctx, t) && i.complete(ctx, t, who) == nil
+	who = i.reduced(who)
+	if reflect.DeepEqual(who, alone) && len(t.ID) <= MaxToken {
+		return t.ID, complete, nil
+	}
+	claims := loginClaims{i.options.Name, who.Subject, who.Ends, *who}
+	text, _ := json.Marshal(claims) // all of it came from JSON
+	if len(text) > maxLoginClaims {
+		claims.Identity.Groups = slices.DeleteFunc(who.Groups, func(name string) bool { return !isNamed(name) })
+		text, _ = json.Marshal(claims)
+	}
+	token, fault = i.signLogin(base64.RawURLEncoding.EncodeToString(text))
+	if fault != nil {
+		return "", false, fault
+	}
+	return token, complete, nil
+}
+
+// belongTogether checks the access token against its hash in the ID token, if there is one. The person's access
+// token for another application could bring other groups.
+func (i *Issuer) belongTogether(ctx context.Context, t Tokens) bool {
+	id, fault := i.verified(ctx, t.ID)
+	if fault != nil || id.AccessTokenHash != "" && id.VerifyAccessToken(t.Access) != nil {
+		i.options.Log.Warn("the access token of a login doesn't match the at_hash claim of its ID token")
+		return false
+	}
+	return true
+}
+
+func (i *Issuer) signLogin(payload string) (string, *Error) {
+	key, err := i.options.LoginKey()
+	if err != nil {
+		return "", &Error{
+			code: "not_ready", text: "This node doesn't have the cluster's keys yet.",
+			next: "Try again, or use another node.", retry: firstPause,
+		}
+	}
+	mac := hmac.New(sha256.New, key)
+	mac.Write([]byte(loginHeader + payload))
+	return loginHeader + payload + "." + base64.RawURLEncoding.EncodeToString(mac.Sum(nil)), nil
+}
+
+// openLogin returns the identity in a genuine login token, which may have expired.
+func (i *Issuer) openLogin(token string) (*Identity, *Error) {
+	payload, _, _ := strings.Cut(strings.TrimPrefix(token, loginHeader), ".")
+	genuine, fault := i.signLogin(payload)
+	if fault != nil {
+		return nil, fault
+	}
+	var claims loginClaims
+	text, _ := base64.RawURLEncoding.DecodeString(payload) // what is left of it is no JSON
+	valid := hmac.Equal([]byte(token), []byte(genuine)) && json.Unmarshal(text, &claims) == nil
+	if !valid || claims.Issuer != i.options.Name {
+		return nil, refuse("Run `licet login` again.", "The token is not a login of this cluster.")
+	}
+	return &claims.Identity, nil
+}
