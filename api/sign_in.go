@@ -3,9 +3,12 @@ package api
 import (
 	"context"
 	"net/url"
+	"strings"
+	"unicode"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/oidc"
 )
 
@@ -17,6 +20,14 @@ type SignIns interface {
 
 // maxProviderText is the maximum length of a provider's token, or of a form with one, in bytes.
 const maxProviderText = 256 << 10
+
+func (f *form) providerText(name string) string {
+	text := f.text(name, maxProviderText)
+	if strings.ContainsFunc(text, unicode.IsControl) {
+		f.fault(name, "it must not contain control characters")
+	}
+	return text
+}
 
 func (s *service) getLoginProvider(*call) (*answer, error) { return ok(s.LoginProvider), nil }
 
@@ -30,8 +41,8 @@ func (s *service) checkSignIn(c *call) error {
 }
 
 func (s *service) relayLogin(c *call) (*answer, error) {
-	to := oidc.Endpoint(c.form.text("endpoint", 64))
-	form, err := url.ParseQuery(c.form.text("form", maxProviderText))
+	to := oidc.Endpoint(c.form.checked("endpoint", signed.CheckName))
+	form, err := url.ParseQuery(c.form.providerText("form"))
 	if err != nil {
 		c.form.fault("form", "it must be URL-encoded")
 	}
@@ -46,7 +57,7 @@ func (s *service) relayLogin(c *call) (*answer, error) {
 }
 
 func (s *service) completeLogin(c *call) (*answer, error) {
-	t := oidc.Tokens{ID: c.form.text("id_token", maxProviderText), Access: c.form.text("access_token", maxProviderText)}
+	t := oidc.Tokens{ID: c.form.providerText("id_token"), Access: c.form.providerText("access_token")}
 	if err := s.checkSignIn(c); err != nil {
 		return nil, err
 	}

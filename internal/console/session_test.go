@@ -114,6 +114,10 @@ func startCompany(t *testing.T, p provider) *company {
 	t.Cleanup(c.console.Close)
 	jar, _ := cookiejar.New(nil)
 	c.browser = &http.Client{Transport: c.issuer.Client().Transport, Jar: jar}
+	c.browser.CheckRedirect = func(_ *http.Request, via []*http.Request) error {
+		// Browsers follow more redirects than Go does.
+		return either(len(via) > 16, http.ErrUseLastResponse, nil)
+	}
 	return c
 }
 

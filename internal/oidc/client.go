@@ -81,8 +81,13 @@ func (c *Client) scopesOf(a Attempt) []string {
 // offline_access, with not_allowed, to a user who lacks the role of that name.
 func (c *Client) Retry(a Attempt, code string) (Attempt, bool) {
 	offline := code == "not_allowed" && slices.Contains(c.scopesOf(a), gooidc.ScopeOfflineAccess)
+	combinations := 1 << len(c.optionalScopes())
 	a.Dropped++
-	return a, (offline || code == "invalid_scope") && a.Dropped < 1<<len(c.optionalScopes())
+	if a.Dropped >= combinations/2 {
+		// Browsers follow only 16 to 20 redirects, so an attempt without email goes without profile too.
+		a.Dropped |= combinations / 4
+	}
+	return a, (offline || code == "invalid_scope") && a.Dropped < combinations
 }
 
 // SignInURL is where a browser signs in.
