@@ -105,6 +105,10 @@ func (w *waiting) step(ctx context.Context) error {
 // arrives in time.
 func (w *waiting) learn(ctx context.Context) error {
 	pool, err := w.c.Pool(ctx, w.ticket.Pool)
+	if e, ok := errors.AsType[*Error](err); ok && e.Meta.Endpoint != "" && isTemporary(err) {
+		// Reading the pool needs a valid sign-in, but keeping the ticket doesn't (rule K6).
+		_, _ = w.c.KeepTicket(ctx, w.ticket.ID, w.ticket.Handle)
+	}
 	if err != nil {
 		return err
 	}
