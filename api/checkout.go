@@ -52,6 +52,10 @@ func (f *form) checkout() *fsmpb.Checkout {
 func (f *form) replaced() (x *fsmpb.Replaced) {
 	f.inner("replaces", func(inner *form) {
 		x = &fsmpb.Replaced{Lease: inner.requiredNumber("lease", maxSerial), Holder: inner.holder()}
+		inner.items("seat_numbers", seats.MaxListedSeats, func(path string, value any) {
+			n := inner.whole("seat_numbers", path, value, 1, seats.MaxOwnSeats)
+			x.SeatNumbers = append(x.SeatNumbers, uint32(n)) //nolint:gosec // G115: at most MaxOwnSeats
+		})
 	})
 	return x
 }
@@ -103,8 +107,11 @@ var laterFields = []struct {
 	{"a job name", "job names", rules.OwnSeatsHaveNames, isSet((*fsmpb.Checkout).GetJob)},
 	{"a priority", "priorities", rules.TicketsHaveHeadStarts, isSet((*fsmpb.Checkout).GetHeadStart)},
 	{"a lease to replace", "checkouts that replace a lease", rules.CheckoutsReplaceLeases, isSet((*fsmpb.Checkout).GetReplaces)},
+	{"seat_numbers", "requests for several specific resources", rules.HoldersLearnOfRestores, namesNumbers},
 	{"a fingerprint", "locking or moving borrowed seats", rules.BorrowsHaveLocks, namesMachine},
 }
+
+func namesNumbers(ask *fsmpb.Checkout) bool { return len(ask.GetReplaces().GetSeatNumbers()) > 0 }
 
 func namesMachine(ask *fsmpb.Checkout) bool {
 	return ask.GetFingerprint() != "" || ask.GetPortable() || ask.GetMove()

@@ -8713,6 +8713,11 @@ components:
       properties:
         lease: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991}
         handle: {$ref: "#/components/schemas/Handle"}
+        seat_numbers:
+          type: array
+          maxItems: 1000
+          items: {type: integer, format: uint32, minimum: 1}
+          description: The shared resources that the lease had. If it has ended, the new lease gets those that are free.
       example: {lease: 42, handle: bm90LXNlY3JldC1qdXN0LWFuLWV4}
     User: {description: "The user who gets the seats. Differences in case and similar variations of the name don't matter (rule N1). Use an e-mail address if the pool's restrictions or reservations list domains or addresses.", type: string, minLength: 1, maxLength: 254, x-go-type: string}
     ClientName: {description: The host or device on which the seats are used., type: string, minLength: 1, maxLength: 254, x-go-type: string}

@@ -65,6 +65,7 @@ type Seat struct {
 	cut      riding
 	sleeps   sleeping
 	license  licenseWatch
+	again    replacing
 
 	// Only the keep goroutine uses the remaining fields. Their times are on the client's clock.
 
@@ -161,6 +162,7 @@ func (c *Client) takeOrWait(
 		w := waiting{c: c, ticket: *a.Value.Ticket, wanted: seatsOf(ask), onTicket: onTicket}
 		if a, err = w.wait(ctx); err != nil {
 			w.leave(ctx)
+			w.letHoldersGoFirst(ctx, err)
 		}
 		sent = w.sent
 	}
@@ -249,7 +251,7 @@ func seconds(n uint32) time.Duration { return time.Duration(n) * time.Second }
 
 // Lease returns the lease as it was checked out, with its handle. The lease's ID is its fencing
 // number: a later lease always has a higher one (rule K6). The lease changes when the Seat checks
-// out again after the machine has slept or the program was idle, and after UseBorrow.
+// out again after sleep, idleness or a restore of the cluster, and after UseBorrow.
 func (s *Seat) Lease() apiv1.Lease { return *s.lease.Load() }
 
 // Values returns the custom values that the contract sets for the product, such as its edition, or
@@ -302,6 +304,9 @@ func (s *Seat) Context() context.Context { return s.ctx }
 // still unreachable a minute after the machine woke. A suspended process counts as asleep. A Seat
 // for a shared resource is also lost if it can't get the same resource again.
 //
+// If a restore or a recovery has lost the lease, the Seat also checks out again, while the program
+// keeps working. So does a Seat that named no pool when its license ends.
+//
 // A seat in a monitored pool comes from the other license server. It is lost only if an operator
 // revokes its lease.
 func (s *Seat) Lost() <-chan struct{} { return s.ctx.Done() }
@@ -330,6 +335,11 @@ func (s *Seat) Confirm(ctx context.Context) error {
 	idle := uint32(min(s.idleTime(), maxIdle) / time.Second) //nolint:gosec // G115: at most maxIdle
 	// A lease that has run out meanwhile is taken again.
 	_, err := s.c.RenewWith(ctx, lease.ID, apiv1.Renewal{Handle: lease.Handle, Idle: idle})
+	if IsForgotten(err) {
+		s.cut.moves.Store(true)
+		s.poke()
+		return nil
+	}
 	if ended(err) && !s.outlasts(err) && s.Left() > 0 && s.Lease().ID == lease.ID {
 		return fmt.Errorf("%w: %w", ErrLost, err)
 	}
@@ -365,6 +375,11 @@ func (s *Seat) drop(lease apiv1.Lease) {
 type renewal struct {
 	answer *Answer[apiv1.Renewed]
 	err    error
+	// lease is the new lease if the old one had to be replaced, and sent is when its checkout was sent.
+	lease *apiv1.Lease
+	sent  time.Duration
+	// denied is true if err is the denial of such a checkout.
+	denied bool
 }
 
 // keep holds the seat, and then returns it unless it was lost.
@@ -405,7 +420,7 @@ func (s *Seat) keepLease() {
 				s.lapse()
 			}
 			if asking {
-				s.whileAwake(func() { <-heard })
+				s.whileAwake(func() { s.discard(<-heard) })
 				asking = false
 			}
 			s.whileAwake(again)
@@ -434,7 +449,7 @@ func (s *Seat) keepLease() {
 		}
 	}
 	if asking {
-		<-heard
+		s.discard(<-heard)
 	}
 }
 
@@ -481,15 +496,27 @@ func (s *Seat) renew(ctx context.Context, patient bool) renewal {
 	}
 	ask := apiv1.Renewal{Handle: lease.Handle, Idle: idle}
 	a, err := s.c.renew(ctx, lease.ID, ask, patient)
+	r := renewal{answer: a, err: err}
 	if err == nil && a.Value.CutOff != "" {
-		return s.preferCluster(ctx, renewal{a, nil}, ask)
+		r = s.preferCluster(ctx, r, ask)
 	}
-	return renewal{a, err}
+	if s.mayReplace(r.err) {
+		return s.replace(ctx, r.err)
+	}
+	return r
 }
 
 // hear updates the seat with the result of a renewal.
 func (s *Seat) hear(r renewal) {
 	defer s.followSuspension(r.err)
+	if r.lease != nil {
+		s.adopt(r.sent, r.lease)
+		return
+	}
+	if r.denied {
+		s.giveWay(r.err)
+		return
+	}
 	if r.err == nil {
 		s.renewed(s.sent, r.answer.Value)
 		return

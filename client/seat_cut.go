@@ -29,8 +29,8 @@ type riding struct {
 	// followed is true once the program has asked for the Seat's events.
 	followed atomic.Bool
 
-	// home is the nearest endpoint, or nil if it is not known. moves is true until
-	// the seat is renewed there.
+	// home is the nearest endpoint, or nil if it is not known. moves asks for a renewal at once,
+	// such as the first one there.
 	home  atomic.Pointer[string]
 	moves atomic.Bool
 
@@ -152,7 +152,7 @@ func (s *Seat) preferCluster(ctx context.Context, extended renewal, ask apiv1.Re
 	a, err := others.RenewWith(ctx, s.Lease().ID, ask)
 	if ended(err) || err == nil && a.Value.CutOff == "" {
 		s.c.preferred.Store(&others.endpoints[others.first()])
-		return renewal{a, err}
+		return renewal{answer: a, err: err}
 	}
 	return extended
 }

@@ -1,14 +1,10 @@
 package client
 
 import (
-	"context"
 	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/internal/rig"
 )
 
 const (
@@ -49,6 +45,7 @@ func (s *Seat) justWoke() (now time.Duration, _ bool) {
 // WaitAfterSleep makes the Seat wait in the queue if its lease expired while the process was asleep
 // or suspended, and no seat is free. By default, the seat is lost in that case. The program must
 // read Events or check Held. It receives SeatLapsed, possibly SeatWaiting, and then SeatRegained.
+// The same applies if a restore has lost the lease of a vendor's seat, and no seat is free.
 func (s *Seat) WaitAfterSleep() { s.sleeps.waits.Store(true) }
 
 func (s *Seat) lapse() {
@@ -91,7 +88,7 @@ func (s *Seat) takeAgain() {
 		case lease.SeatNumbers != nil && causeOf(err) == "revoked":
 			// An operator wanted the job off its rig.
 		case s.sleeps.lapsed.Load():
-			s.queueUp(func() bool { return s.leased.Err() == nil })
+			s.queueUp(s.isLeased)
 			return
 		default:
 			err = s.retake(s.leased)
@@ -107,26 +104,4 @@ func (s *Seat) takeAgain() {
 		}
 		sleep(s.leased, backOff(failed))
 	}
-}
-
-// retake checks out a new lease. It queues only if the caller passes an onTicket function. A program that
-// held shared resources is using those particular ones, so no others will do.
-func (s *Seat) retake(ctx context.Context, onTicket ...func(apiv1.Ticket)) error {
-	ask, old := s.ask, s.Lease()
-	ask.Queue = len(onTicket) > 0
-	named := rig.Again(ask, old)
-	lease, sent, err := s.c.obtain(ctx, named, onTicket)
-	if named.Seat != ask.Seat && rig.CannotName(CodeOf(err)) {
-		named.Seat = ask.Seat
-		lease, sent, err = s.c.obtain(ctx, named, onTicket)
-	}
-	if err != nil {
-		return err
-	}
-	if err := rig.CheckSame(old, *lease); err != nil {
-		s.drop(*lease)
-		return err
-	}
-	s.adopt(sent, lease)
-	return nil
 }

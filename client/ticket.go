@@ -34,6 +34,8 @@ type waiting struct {
 	// each is the time between keep-alives. kept is when the last one was sent, on the client's
 	// clock.
 	each, kept time.Duration
+	// leaseTime is the pool's default lease time.
+	leaseTime time.Duration
 	// claim is the request id of the pending claim. sent is when it was first sent, on the client's
 	// clock.
 	claim string
@@ -113,6 +115,7 @@ func (w *waiting) learn(ctx context.Context) error {
 		return err
 	}
 	w.each = max(seconds(pool.Value.Definition.TicketTTL)/3, time.Second)
+	w.leaseTime = seconds(pool.Value.Definition.TTLDefault)
 	own := *w.c
 	own.attempt = min(own.attempt, w.each/2)
 	w.c = &own
@@ -163,6 +166,17 @@ func (w *waiting) leave(ctx context.Context) {
 	}
 	if w.ticket.Handle != "" {
 		_, _ = w.c.LeaveQueue(ctx, w.ticket.ID, w.ticket.Handle)
+	}
+}
+
+// letHoldersGoFirst pauses if a restore has lost the ticket. The seats that it waited for look free until their
+// programs have checked out again, which they do with their next renewal (rule K14). Tickets further back pause a
+// little longer, so that the queue keeps its order.
+func (w *waiting) letHoldersGoFirst(ctx context.Context, err error) {
+	const perTicket, longest = 200 * time.Millisecond, 20 * time.Minute
+	if e, ok := errors.AsType[*Error](err); ok && e.Facts["cause"] == apiv1.Text("forgotten") {
+		ahead := time.Duration(min(w.ticket.Ahead, 300)) * perTicket
+		sleep(ctx, min(w.leaseTime/renewals, longest)+election+ahead)
 	}
 }
 

@@ -124,6 +124,7 @@ func (s *State) completeRestoration(c *fsmpb.Command, cmd *fsmpb.CompleteRestora
 //   - The wall clock continues, and a backup with a later time is set back to it (rule D5). The
 //     lease clock resumes from the backup, so leases keep their remaining time (rule D2). Monitored
 //     pools are stale.
+//   - Later leases are forgotten, and those that have ended since the backup stay ended (rule K14).
 //   - New serial numbers, lease ids and other ids are higher than any issued since the backup
 //     (rules I3, K6). For another cluster's backup these are unknown, so the counters skip more ids
 //     than that cluster could have issued.
@@ -134,6 +135,7 @@ func (s *State) completeRestoration(c *fsmpb.Command, cmd *fsmpb.CompleteRestora
 func (s *State) TakeOverFrom(present *View, r Restoration) error {
 	foreign := s.Meta.ClusterID != present.Meta.ClusterID
 	before := s.Now
+	lastLease := s.Counters.LastLease
 	now := max(present.Now.WallMs, r.NowMs)
 	var back *fsmpb.ClockSetback
 	// After a setback, no version that would decide otherwise can be a member.
@@ -173,6 +175,10 @@ func (s *State) TakeOverFrom(present *View, r Restoration) error {
 	}
 	s.continueTrail(present)
 	s.followContracts()
+	s.seats().NoteForgotten(lastLease)
+	if !foreign {
+		s.seats().KeepEnds(&present.Tables)
+	}
 	s.forgetAgain(present, backupRow)
 	if back != nil {
 		s.base().RecordClockSetback(back)
@@ -189,6 +195,7 @@ func (s *State) TakeOverFrom(present *View, r Restoration) error {
 func (s *State) mergeIdentity(present *View, signing ed25519.PublicKey) error {
 	m := store.Edit(present.Meta)
 	m.Settings, m.Prices = s.Meta.Settings, s.Meta.Prices
+	m.Forgotten = s.Meta.Forgotten
 	if m.ClusterID == s.Meta.ClusterID {
 		// The present audit trail continues, so its privacy settings stay too.
 		m.Settings.RetentionDays = present.Meta.Settings.RetentionDays
@@ -316,4 +323,8 @@ func (s *State) continueTrail(present *View) {
 
 // Recovered prepares the state of a node that continues without the other nodes. It skips the ids
 // that they may have issued in the meantime. nowMs is the current time, in Unix milliseconds.
-func (s *State) Recovered(nowMs int64) { s.skipIDs(nowMs - s.Now.WallMs) }
+func (s *State) Recovered(nowMs int64) {
+	lastLease := s.Counters.LastLease
+	s.skipIDs(nowMs - s.Now.WallMs)
+	s.seats().NoteForgotten(lastLease)
+}

@@ -62,9 +62,8 @@ func TestRestoredContentsFollowOnThePresent(t *testing.T) {
 		t.Errorf("index %d, term %d", v.Index(), v.Term())
 	}
 	r.s = s
-	// The lease keeps its remaining time, however old the backup is.
-	if o := r.do2(renewalBody(lease, holder(1))); o.Refusal != nil {
-		t.Errorf("the lease of the backup: %s", refusals.Detail(o.Refusal))
+	if o := r.do2(renewalBody(lease, holder(1))); o.Refusal.GetCode() != string(refusals.LeaseEnded) {
+		t.Errorf("the backup's lease has expired since, but its renewal got %v; want lease_ended", o)
 	}
 	if o := r.do2(renewalBody(later, holder(2))); o.Refusal.GetCode() != string(refusals.LeaseEnded) {
 		t.Errorf("a lease that came after the backup: %v", o.Refusal)

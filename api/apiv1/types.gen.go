@@ -4324,6 +4324,9 @@ type Replaced struct {
 	// Handle The secret that was returned with a lease or ticket, and proves that you hold it (rule K6).
 	Handle Handle `json:"handle"`
 	Lease  uint64 `json:"lease"`
+
+	// SeatNumbers The shared resources that the lease had. If it has ended, the new lease gets those that are free.
+	SeatNumbers *[]uint32 `json:"seat_numbers,omitempty"`
 }
 
 // RequestID A request id.

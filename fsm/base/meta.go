@@ -34,6 +34,8 @@ type Meta struct {
 	Erasure *fsmpb.Erasure
 	// ClockSetbacks lists the most recent setbacks of the wall clock.
 	ClockSetbacks ClockSetbacks
+	// Forgotten is nil until a restore or a recovery has lost leases or tickets (rule K14).
+	Forgotten *fsmpb.Forgotten
 	store.Hashed
 }
 
@@ -52,6 +54,7 @@ func (m *Meta) Message(*store.Encoder) (store.RecordKind, store.Message) {
 		DetailedMs:         m.DetailedMs,
 		Erasure:            m.Erasure,
 		ClockSetbacks:      m.ClockSetbacks,
+		Forgotten:          m.Forgotten,
 	}
 	r.Settings.Prices = m.Prices.Proto()
 	m.VendorKeys.writeTo(r)
@@ -74,6 +77,7 @@ func MetaFromRecord(r *fsmpb.MetaRecord) (*Meta, error) {
 		DetailedMs:    r.DetailedMs,
 		Erasure:       r.Erasure,
 		ClockSetbacks: r.ClockSetbacks,
+		Forgotten:     r.Forgotten,
 	}
 	var err error
 	if m.VendorKeys, err = VendorKeysFromRecord(r); err != nil {

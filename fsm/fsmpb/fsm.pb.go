@@ -4558,6 +4558,8 @@ type MetaRecord struct {
 	Erasure *Erasure `protobuf:"bytes,11,opt,name=erasure,proto3" json:"erasure,omitempty"`
 	// The most recent setbacks of the wall clock, oldest first.
 	ClockSetbacks []*ClockSetback `protobuf:"bytes,100,rep,name=clock_setbacks,json=clockSetbacks,proto3" json:"clock_setbacks,omitempty"`
+	// Absent until the cluster is restored or recovered under revision 7.
+	Forgotten     *Forgotten `protobuf:"bytes,102,opt,name=forgotten,proto3" json:"forgotten,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4683,6 +4685,121 @@ func (x *MetaRecord) GetClockSetbacks() []*ClockSetback {
 	return nil
 }
 
+func (x *MetaRecord) GetForgotten() *Forgotten {
+	if x != nil {
+		return x.Forgotten
+	}
+	return nil
+}
+
+// Forgotten says what restores and recoveries have lost (rule K14).
+type Forgotten struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// One range for each of them, oldest first.
+	Leases []*LeaseRange `protobuf:"bytes,1,rep,name=leases,proto3" json:"leases,omitempty"`
+	// The last ticket that was issued before the latest of them.
+	LastTicket    uint64 `protobuf:"varint,2,opt,name=last_ticket,json=lastTicket,proto3" json:"last_ticket,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Forgotten) Reset() {
+	*x = Forgotten{}
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Forgotten) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Forgotten) ProtoMessage() {}
+
+func (x *Forgotten) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Forgotten.ProtoReflect.Descriptor instead.
+func (*Forgotten) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *Forgotten) GetLeases() []*LeaseRange {
+	if x != nil {
+		return x.Leases
+	}
+	return nil
+}
+
+func (x *Forgotten) GetLastTicket() uint64 {
+	if x != nil {
+		return x.LastTicket
+	}
+	return 0
+}
+
+// LeaseRange stands for the lease ids above after, up to and including last.
+type LeaseRange struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	After         uint64                 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"`
+	Last          uint64                 `protobuf:"varint,2,opt,name=last,proto3" json:"last,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LeaseRange) Reset() {
+	*x = LeaseRange{}
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LeaseRange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LeaseRange) ProtoMessage() {}
+
+func (x *LeaseRange) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LeaseRange.ProtoReflect.Descriptor instead.
+func (*LeaseRange) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *LeaseRange) GetAfter() uint64 {
+	if x != nil {
+		return x.After
+	}
+	return 0
+}
+
+func (x *LeaseRange) GetLast() uint64 {
+	if x != nil {
+		return x.Last
+	}
+	return 0
+}
+
 // Setback records that a client saw the cluster continue from an older copy of its data.
 type Setback struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -4696,7 +4813,7 @@ type Setback struct {
 
 func (x *Setback) Reset() {
 	*x = Setback{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[29]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4708,7 +4825,7 @@ func (x *Setback) String() string {
 func (*Setback) ProtoMessage() {}
 
 func (x *Setback) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[29]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4721,7 +4838,7 @@ func (x *Setback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Setback.ProtoReflect.Descriptor instead.
 func (*Setback) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{29}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Setback) GetSeen() uint64 {
@@ -4775,7 +4892,7 @@ type CountersRecord struct {
 
 func (x *CountersRecord) Reset() {
 	*x = CountersRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[30]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4787,7 +4904,7 @@ func (x *CountersRecord) String() string {
 func (*CountersRecord) ProtoMessage() {}
 
 func (x *CountersRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[30]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4800,7 +4917,7 @@ func (x *CountersRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountersRecord.ProtoReflect.Descriptor instead.
 func (*CountersRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{30}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *CountersRecord) GetLastSerial() uint64 {
@@ -4956,7 +5073,7 @@ type ContractRecord struct {
 
 func (x *ContractRecord) Reset() {
 	*x = ContractRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[31]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4968,7 +5085,7 @@ func (x *ContractRecord) String() string {
 func (*ContractRecord) ProtoMessage() {}
 
 func (x *ContractRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[31]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4981,7 +5098,7 @@ func (x *ContractRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContractRecord.ProtoReflect.Descriptor instead.
 func (*ContractRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{31}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ContractRecord) GetDocument() string {
@@ -5150,7 +5267,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[32]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5162,7 +5279,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[32]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5175,7 +5292,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{32}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Backlog) GetFloor() uint64 {
@@ -5226,7 +5343,7 @@ type LoadedRevision struct {
 
 func (x *LoadedRevision) Reset() {
 	*x = LoadedRevision{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[33]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5238,7 +5355,7 @@ func (x *LoadedRevision) String() string {
 func (*LoadedRevision) ProtoMessage() {}
 
 func (x *LoadedRevision) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[33]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5251,7 +5368,7 @@ func (x *LoadedRevision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoadedRevision.ProtoReflect.Descriptor instead.
 func (*LoadedRevision) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{33}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *LoadedRevision) GetRevision() uint64 {
@@ -5303,7 +5420,7 @@ type UserGrant struct {
 
 func (x *UserGrant) Reset() {
 	*x = UserGrant{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[34]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5315,7 +5432,7 @@ func (x *UserGrant) String() string {
 func (*UserGrant) ProtoMessage() {}
 
 func (x *UserGrant) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[34]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5328,7 +5445,7 @@ func (x *UserGrant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UserGrant.ProtoReflect.Descriptor instead.
 func (*UserGrant) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{34}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *UserGrant) GetGroup() string {
@@ -5413,7 +5530,7 @@ type InstanceRecord struct {
 
 func (x *InstanceRecord) Reset() {
 	*x = InstanceRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[35]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5425,7 +5542,7 @@ func (x *InstanceRecord) String() string {
 func (*InstanceRecord) ProtoMessage() {}
 
 func (x *InstanceRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[35]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5438,7 +5555,7 @@ func (x *InstanceRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstanceRecord.ProtoReflect.Descriptor instead.
 func (*InstanceRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{35}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *InstanceRecord) GetSerial() uint64 {
@@ -5597,7 +5714,7 @@ type WriteRecord struct {
 
 func (x *WriteRecord) Reset() {
 	*x = WriteRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[36]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5609,7 +5726,7 @@ func (x *WriteRecord) String() string {
 func (*WriteRecord) ProtoMessage() {}
 
 func (x *WriteRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[36]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5622,7 +5739,7 @@ func (x *WriteRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteRecord.ProtoReflect.Descriptor instead.
 func (*WriteRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{36}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *WriteRecord) GetSeq() uint64 {
@@ -5738,7 +5855,7 @@ type SnapshotHeader struct {
 
 func (x *SnapshotHeader) Reset() {
 	*x = SnapshotHeader{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[37]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5750,7 +5867,7 @@ func (x *SnapshotHeader) String() string {
 func (*SnapshotHeader) ProtoMessage() {}
 
 func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[37]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5763,7 +5880,7 @@ func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotHeader.ProtoReflect.Descriptor instead.
 func (*SnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{37}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *SnapshotHeader) GetIndex() uint64 {
@@ -6159,7 +6276,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x06vendor\x18\xb4\x01 \x01(\v2\x1a.licet.fsm.v1.VendorRecordH\x00R\x06vendor\x12J\n" +
 	"\x10shelved_contract\x18\xb5\x01 \x01(\v2\x1c.licet.fsm.v1.ContractRecordH\x00R\x0fshelvedContract\x12;\n" +
 	"\bcustomer\x18\xbe\x01 \x01(\v2\x1c.licet.fsm.v1.CustomerRecordH\x00R\bcustomerB\x06\n" +
-	"\x04kind\"\xbf\x04\n" +
+	"\x04kind\"\xf6\x04\n" +
 	"\n" +
 	"MetaRecord\x12\x1d\n" +
 	"\n" +
@@ -6181,7 +6298,16 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\vdetailed_ms\x18e \x01(\x03R\n" +
 	"detailedMs\x12/\n" +
 	"\aerasure\x18\v \x01(\v2\x15.licet.fsm.v1.ErasureR\aerasure\x12A\n" +
-	"\x0eclock_setbacks\x18d \x03(\v2\x1a.licet.fsm.v1.ClockSetbackR\rclockSetbacks\"H\n" +
+	"\x0eclock_setbacks\x18d \x03(\v2\x1a.licet.fsm.v1.ClockSetbackR\rclockSetbacks\x125\n" +
+	"\tforgotten\x18f \x01(\v2\x17.licet.fsm.v1.ForgottenR\tforgotten\"^\n" +
+	"\tForgotten\x120\n" +
+	"\x06leases\x18\x01 \x03(\v2\x18.licet.fsm.v1.LeaseRangeR\x06leases\x12\x1f\n" +
+	"\vlast_ticket\x18\x02 \x01(\x04R\n" +
+	"lastTicket\"6\n" +
+	"\n" +
+	"LeaseRange\x12\x14\n" +
+	"\x05after\x18\x01 \x01(\x04R\x05after\x12\x12\n" +
+	"\x04last\x18\x02 \x01(\x04R\x04last\"H\n" +
 	"\aSetback\x12\x12\n" +
 	"\x04seen\x18\x01 \x01(\x04R\x04seen\x12\x10\n" +
 	"\x03met\x18\x02 \x01(\x04R\x03met\x12\x17\n" +
@@ -6318,7 +6444,7 @@ func file_fsm_fsmpb_fsm_proto_rawDescGZIP() []byte {
 	return file_fsm_fsmpb_fsm_proto_rawDescData
 }
 
-var file_fsm_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
+var file_fsm_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
 var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*Entry)(nil),                 // 0: licet.fsm.v1.Entry
 	(*Command)(nil),               // 1: licet.fsm.v1.Command
@@ -6349,128 +6475,130 @@ var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*Expired)(nil),               // 26: licet.fsm.v1.Expired
 	(*Record)(nil),                // 27: licet.fsm.v1.Record
 	(*MetaRecord)(nil),            // 28: licet.fsm.v1.MetaRecord
-	(*Setback)(nil),               // 29: licet.fsm.v1.Setback
-	(*CountersRecord)(nil),        // 30: licet.fsm.v1.CountersRecord
-	(*ContractRecord)(nil),        // 31: licet.fsm.v1.ContractRecord
-	(*Backlog)(nil),               // 32: licet.fsm.v1.Backlog
-	(*LoadedRevision)(nil),        // 33: licet.fsm.v1.LoadedRevision
-	(*UserGrant)(nil),             // 34: licet.fsm.v1.UserGrant
-	(*InstanceRecord)(nil),        // 35: licet.fsm.v1.InstanceRecord
-	(*WriteRecord)(nil),           // 36: licet.fsm.v1.WriteRecord
-	(*SnapshotHeader)(nil),        // 37: licet.fsm.v1.SnapshotHeader
-	(*CreateAccount)(nil),         // 38: licet.fsm.v1.CreateAccount
-	(*BlockAccount)(nil),          // 39: licet.fsm.v1.BlockAccount
-	(*UnblockAccount)(nil),        // 40: licet.fsm.v1.UnblockAccount
-	(*MoveAccount)(nil),           // 41: licet.fsm.v1.MoveAccount
-	(*DeleteAccount)(nil),         // 42: licet.fsm.v1.DeleteAccount
-	(*ImportAccounts)(nil),        // 43: licet.fsm.v1.ImportAccounts
-	(*StageAccounts)(nil),         // 44: licet.fsm.v1.StageAccounts
-	(*SyncAccounts)(nil),          // 45: licet.fsm.v1.SyncAccounts
-	(*OpenLicenseRequest)(nil),    // 46: licet.fsm.v1.OpenLicenseRequest
-	(*CloseLicenseRequest)(nil),   // 47: licet.fsm.v1.CloseLicenseRequest
-	(*SetResponsible)(nil),        // 48: licet.fsm.v1.SetResponsible
-	(*PutProfile)(nil),            // 49: licet.fsm.v1.PutProfile
-	(*RenameAccount)(nil),         // 50: licet.fsm.v1.RenameAccount
-	(*NoteLogin)(nil),             // 51: licet.fsm.v1.NoteLogin
-	(*DropStaged)(nil),            // 52: licet.fsm.v1.DropStaged
-	(*PutPool)(nil),               // 53: licet.fsm.v1.PutPool
-	(*ActivatePool)(nil),          // 54: licet.fsm.v1.ActivatePool
-	(*DeletePool)(nil),            // 55: licet.fsm.v1.DeletePool
-	(*Checkout)(nil),              // 56: licet.fsm.v1.Checkout
-	(*Renew)(nil),                 // 57: licet.fsm.v1.Renew
-	(*CheckIn)(nil),               // 58: licet.fsm.v1.CheckIn
-	(*ReturnBorrow)(nil),          // 59: licet.fsm.v1.ReturnBorrow
-	(*Revoke)(nil),                // 60: licet.fsm.v1.Revoke
-	(*ConvertProject)(nil),        // 61: licet.fsm.v1.ConvertProject
-	(*KeepTicket)(nil),            // 62: licet.fsm.v1.KeepTicket
-	(*ClaimOffer)(nil),            // 63: licet.fsm.v1.ClaimOffer
-	(*LeaveQueue)(nil),            // 64: licet.fsm.v1.LeaveQueue
-	(*MoveSeats)(nil),             // 65: licet.fsm.v1.MoveSeats
-	(*Observe)(nil),               // 66: licet.fsm.v1.Observe
-	(*PutPools)(nil),              // 67: licet.fsm.v1.PutPools
-	(*ChangeGroup)(nil),           // 68: licet.fsm.v1.ChangeGroup
-	(*DeclareDark)(nil),           // 69: licet.fsm.v1.DeclareDark
-	(*CreateToken)(nil),           // 70: licet.fsm.v1.CreateToken
-	(*RevokeToken)(nil),           // 71: licet.fsm.v1.RevokeToken
-	(*NoteTokenUses)(nil),         // 72: licet.fsm.v1.NoteTokenUses
-	(*ChangeVendorKeys)(nil),      // 73: licet.fsm.v1.ChangeVendorKeys
-	(*AddSigningKey)(nil),         // 74: licet.fsm.v1.AddSigningKey
-	(*RetireSigningKey)(nil),      // 75: licet.fsm.v1.RetireSigningKey
-	(*ExportSigningKey)(nil),      // 76: licet.fsm.v1.ExportSigningKey
-	(*PostNotices)(nil),           // 77: licet.fsm.v1.PostNotices
-	(*NoteDelivery)(nil),          // 78: licet.fsm.v1.NoteDelivery
-	(*ResendDelivery)(nil),        // 79: licet.fsm.v1.ResendDelivery
-	(*PutWebhook)(nil),            // 80: licet.fsm.v1.PutWebhook
-	(*DeleteWebhook)(nil),         // 81: licet.fsm.v1.DeleteWebhook
-	(*TestNotice)(nil),            // 82: licet.fsm.v1.TestNotice
-	(*StageRestoration)(nil),      // 83: licet.fsm.v1.StageRestoration
-	(*CompleteRestoration)(nil),   // 84: licet.fsm.v1.CompleteRestoration
-	(*PutShare)(nil),              // 85: licet.fsm.v1.PutShare
-	(*LimitToken)(nil),            // 86: licet.fsm.v1.LimitToken
-	(*NoteAccess)(nil),            // 87: licet.fsm.v1.NoteAccess
-	(*ForgetPerson)(nil),          // 88: licet.fsm.v1.ForgetPerson
-	(*SetClock)(nil),              // 89: licet.fsm.v1.SetClock
-	(*BlockDormant)(nil),          // 90: licet.fsm.v1.BlockDormant
-	(*PutDormancyRule)(nil),       // 91: licet.fsm.v1.PutDormancyRule
-	(*ExemptAccount)(nil),         // 92: licet.fsm.v1.ExemptAccount
-	(*AdmitVendor)(nil),           // 93: licet.fsm.v1.AdmitVendor
-	(*RenameVendor)(nil),          // 94: licet.fsm.v1.RenameVendor
-	(*RemoveVendor)(nil),          // 95: licet.fsm.v1.RemoveVendor
-	(*ChangeCustomer)(nil),        // 96: licet.fsm.v1.ChangeCustomer
-	(*Confirmation)(nil),          // 97: licet.fsm.v1.Confirmation
-	(*Order)(nil),                 // 98: licet.fsm.v1.Order
-	(*Quantity)(nil),              // 99: licet.fsm.v1.Quantity
-	(*SeatChange)(nil),            // 100: licet.fsm.v1.SeatChange
-	(*PoolRecord)(nil),            // 101: licet.fsm.v1.PoolRecord
-	(*AccountStatus)(nil),         // 102: licet.fsm.v1.AccountStatus
-	(*ImportDone)(nil),            // 103: licet.fsm.v1.ImportDone
-	(*StageDone)(nil),             // 104: licet.fsm.v1.StageDone
-	(*SyncDone)(nil),              // 105: licet.fsm.v1.SyncDone
-	(*LicenseRequestRecord)(nil),  // 106: licet.fsm.v1.LicenseRequestRecord
-	(*ResponsibleStatus)(nil),     // 107: licet.fsm.v1.ResponsibleStatus
-	(*PoolChanged)(nil),           // 108: licet.fsm.v1.PoolChanged
-	(*LeaseStatus)(nil),           // 109: licet.fsm.v1.LeaseStatus
-	(*LeaseEnded)(nil),            // 110: licet.fsm.v1.LeaseEnded
-	(*TicketStatus)(nil),          // 111: licet.fsm.v1.TicketStatus
-	(*ProjectStatus)(nil),         // 112: licet.fsm.v1.ProjectStatus
-	(*Observed)(nil),              // 113: licet.fsm.v1.Observed
-	(*GroupChanged)(nil),          // 114: licet.fsm.v1.GroupChanged
-	(*DarkSite)(nil),              // 115: licet.fsm.v1.DarkSite
-	(*TokenRecord)(nil),           // 116: licet.fsm.v1.TokenRecord
-	(*VendorKeysChanged)(nil),     // 117: licet.fsm.v1.VendorKeysChanged
-	(*SigningKeyStatus)(nil),      // 118: licet.fsm.v1.SigningKeyStatus
-	(*DeliveryRecord)(nil),        // 119: licet.fsm.v1.DeliveryRecord
-	(*WebhookRecord)(nil),         // 120: licet.fsm.v1.WebhookRecord
-	(*NoticeRecord)(nil),          // 121: licet.fsm.v1.NoticeRecord
-	(*ShareRecord)(nil),           // 122: licet.fsm.v1.ShareRecord
-	(*PersonForgotten)(nil),       // 123: licet.fsm.v1.PersonForgotten
-	(*ClockSet)(nil),              // 124: licet.fsm.v1.ClockSet
-	(*DormantAccounts)(nil),       // 125: licet.fsm.v1.DormantAccounts
-	(*VendorStatus)(nil),          // 126: licet.fsm.v1.VendorStatus
-	(*CustomerRecord)(nil),        // 127: licet.fsm.v1.CustomerRecord
-	(*AccountRecord)(nil),         // 128: licet.fsm.v1.AccountRecord
-	(*StageRecord)(nil),           // 129: licet.fsm.v1.StageRecord
-	(*ResponsibleRecord)(nil),     // 130: licet.fsm.v1.ResponsibleRecord
-	(*EpisodeRecord)(nil),         // 131: licet.fsm.v1.EpisodeRecord
-	(*LeaseRecord)(nil),           // 132: licet.fsm.v1.LeaseRecord
-	(*ProjectRecord)(nil),         // 133: licet.fsm.v1.ProjectRecord
-	(*TicketRecord)(nil),          // 134: licet.fsm.v1.TicketRecord
-	(*UsageRecord)(nil),           // 135: licet.fsm.v1.UsageRecord
-	(*PaceRecord)(nil),            // 136: licet.fsm.v1.PaceRecord
-	(*MeterRecord)(nil),           // 137: licet.fsm.v1.MeterRecord
-	(*EndingRecord)(nil),          // 138: licet.fsm.v1.EndingRecord
-	(*SightingRecord)(nil),        // 139: licet.fsm.v1.SightingRecord
-	(*FormerPoolRecord)(nil),      // 140: licet.fsm.v1.FormerPoolRecord
-	(*ToldRecord)(nil),            // 141: licet.fsm.v1.ToldRecord
-	(*RestorationPartRecord)(nil), // 142: licet.fsm.v1.RestorationPartRecord
-	(*GroupRecord)(nil),           // 143: licet.fsm.v1.GroupRecord
-	(*BackupRecord)(nil),          // 144: licet.fsm.v1.BackupRecord
-	(*ForgottenRecord)(nil),       // 145: licet.fsm.v1.ForgottenRecord
-	(*VendorRecord)(nil),          // 146: licet.fsm.v1.VendorRecord
-	(*VendorKeyRecord)(nil),       // 147: licet.fsm.v1.VendorKeyRecord
-	(*Erasure)(nil),               // 148: licet.fsm.v1.Erasure
-	(*ClockSetback)(nil),          // 149: licet.fsm.v1.ClockSetback
-	(*OwnSeats)(nil),              // 150: licet.fsm.v1.OwnSeats
+	(*Forgotten)(nil),             // 29: licet.fsm.v1.Forgotten
+	(*LeaseRange)(nil),            // 30: licet.fsm.v1.LeaseRange
+	(*Setback)(nil),               // 31: licet.fsm.v1.Setback
+	(*CountersRecord)(nil),        // 32: licet.fsm.v1.CountersRecord
+	(*ContractRecord)(nil),        // 33: licet.fsm.v1.ContractRecord
+	(*Backlog)(nil),               // 34: licet.fsm.v1.Backlog
+	(*LoadedRevision)(nil),        // 35: licet.fsm.v1.LoadedRevision
+	(*UserGrant)(nil),             // 36: licet.fsm.v1.UserGrant
+	(*InstanceRecord)(nil),        // 37: licet.fsm.v1.InstanceRecord
+	(*WriteRecord)(nil),           // 38: licet.fsm.v1.WriteRecord
+	(*SnapshotHeader)(nil),        // 39: licet.fsm.v1.SnapshotHeader
+	(*CreateAccount)(nil),         // 40: licet.fsm.v1.CreateAccount
+	(*BlockAccount)(nil),          // 41: licet.fsm.v1.BlockAccount
+	(*UnblockAccount)(nil),        // 42: licet.fsm.v1.UnblockAccount
+	(*MoveAccount)(nil),           // 43: licet.fsm.v1.MoveAccount
+	(*DeleteAccount)(nil),         // 44: licet.fsm.v1.DeleteAccount
+	(*ImportAccounts)(nil),        // 45: licet.fsm.v1.ImportAccounts
+	(*StageAccounts)(nil),         // 46: licet.fsm.v1.StageAccounts
+	(*SyncAccounts)(nil),          // 47: licet.fsm.v1.SyncAccounts
+	(*OpenLicenseRequest)(nil),    // 48: licet.fsm.v1.OpenLicenseRequest
+	(*CloseLicenseRequest)(nil),   // 49: licet.fsm.v1.CloseLicenseRequest
+	(*SetResponsible)(nil),        // 50: licet.fsm.v1.SetResponsible
+	(*PutProfile)(nil),            // 51: licet.fsm.v1.PutProfile
+	(*RenameAccount)(nil),         // 52: licet.fsm.v1.RenameAccount
+	(*NoteLogin)(nil),             // 53: licet.fsm.v1.NoteLogin
+	(*DropStaged)(nil),            // 54: licet.fsm.v1.DropStaged
+	(*PutPool)(nil),               // 55: licet.fsm.v1.PutPool
+	(*ActivatePool)(nil),          // 56: licet.fsm.v1.ActivatePool
+	(*DeletePool)(nil),            // 57: licet.fsm.v1.DeletePool
+	(*Checkout)(nil),              // 58: licet.fsm.v1.Checkout
+	(*Renew)(nil),                 // 59: licet.fsm.v1.Renew
+	(*CheckIn)(nil),               // 60: licet.fsm.v1.CheckIn
+	(*ReturnBorrow)(nil),          // 61: licet.fsm.v1.ReturnBorrow
+	(*Revoke)(nil),                // 62: licet.fsm.v1.Revoke
+	(*ConvertProject)(nil),        // 63: licet.fsm.v1.ConvertProject
+	(*KeepTicket)(nil),            // 64: licet.fsm.v1.KeepTicket
+	(*ClaimOffer)(nil),            // 65: licet.fsm.v1.ClaimOffer
+	(*LeaveQueue)(nil),            // 66: licet.fsm.v1.LeaveQueue
+	(*MoveSeats)(nil),             // 67: licet.fsm.v1.MoveSeats
+	(*Observe)(nil),               // 68: licet.fsm.v1.Observe
+	(*PutPools)(nil),              // 69: licet.fsm.v1.PutPools
+	(*ChangeGroup)(nil),           // 70: licet.fsm.v1.ChangeGroup
+	(*DeclareDark)(nil),           // 71: licet.fsm.v1.DeclareDark
+	(*CreateToken)(nil),           // 72: licet.fsm.v1.CreateToken
+	(*RevokeToken)(nil),           // 73: licet.fsm.v1.RevokeToken
+	(*NoteTokenUses)(nil),         // 74: licet.fsm.v1.NoteTokenUses
+	(*ChangeVendorKeys)(nil),      // 75: licet.fsm.v1.ChangeVendorKeys
+	(*AddSigningKey)(nil),         // 76: licet.fsm.v1.AddSigningKey
+	(*RetireSigningKey)(nil),      // 77: licet.fsm.v1.RetireSigningKey
+	(*ExportSigningKey)(nil),      // 78: licet.fsm.v1.ExportSigningKey
+	(*PostNotices)(nil),           // 79: licet.fsm.v1.PostNotices
+	(*NoteDelivery)(nil),          // 80: licet.fsm.v1.NoteDelivery
+	(*ResendDelivery)(nil),        // 81: licet.fsm.v1.ResendDelivery
+	(*PutWebhook)(nil),            // 82: licet.fsm.v1.PutWebhook
+	(*DeleteWebhook)(nil),         // 83: licet.fsm.v1.DeleteWebhook
+	(*TestNotice)(nil),            // 84: licet.fsm.v1.TestNotice
+	(*StageRestoration)(nil),      // 85: licet.fsm.v1.StageRestoration
+	(*CompleteRestoration)(nil),   // 86: licet.fsm.v1.CompleteRestoration
+	(*PutShare)(nil),              // 87: licet.fsm.v1.PutShare
+	(*LimitToken)(nil),            // 88: licet.fsm.v1.LimitToken
+	(*NoteAccess)(nil),            // 89: licet.fsm.v1.NoteAccess
+	(*ForgetPerson)(nil),          // 90: licet.fsm.v1.ForgetPerson
+	(*SetClock)(nil),              // 91: licet.fsm.v1.SetClock
+	(*BlockDormant)(nil),          // 92: licet.fsm.v1.BlockDormant
+	(*PutDormancyRule)(nil),       // 93: licet.fsm.v1.PutDormancyRule
+	(*ExemptAccount)(nil),         // 94: licet.fsm.v1.ExemptAccount
+	(*AdmitVendor)(nil),           // 95: licet.fsm.v1.AdmitVendor
+	(*RenameVendor)(nil),          // 96: licet.fsm.v1.RenameVendor
+	(*RemoveVendor)(nil),          // 97: licet.fsm.v1.RemoveVendor
+	(*ChangeCustomer)(nil),        // 98: licet.fsm.v1.ChangeCustomer
+	(*Confirmation)(nil),          // 99: licet.fsm.v1.Confirmation
+	(*Order)(nil),                 // 100: licet.fsm.v1.Order
+	(*Quantity)(nil),              // 101: licet.fsm.v1.Quantity
+	(*SeatChange)(nil),            // 102: licet.fsm.v1.SeatChange
+	(*PoolRecord)(nil),            // 103: licet.fsm.v1.PoolRecord
+	(*AccountStatus)(nil),         // 104: licet.fsm.v1.AccountStatus
+	(*ImportDone)(nil),            // 105: licet.fsm.v1.ImportDone
+	(*StageDone)(nil),             // 106: licet.fsm.v1.StageDone
+	(*SyncDone)(nil),              // 107: licet.fsm.v1.SyncDone
+	(*LicenseRequestRecord)(nil),  // 108: licet.fsm.v1.LicenseRequestRecord
+	(*ResponsibleStatus)(nil),     // 109: licet.fsm.v1.ResponsibleStatus
+	(*PoolChanged)(nil),           // 110: licet.fsm.v1.PoolChanged
+	(*LeaseStatus)(nil),           // 111: licet.fsm.v1.LeaseStatus
+	(*LeaseEnded)(nil),            // 112: licet.fsm.v1.LeaseEnded
+	(*TicketStatus)(nil),          // 113: licet.fsm.v1.TicketStatus
+	(*ProjectStatus)(nil),         // 114: licet.fsm.v1.ProjectStatus
+	(*Observed)(nil),              // 115: licet.fsm.v1.Observed
+	(*GroupChanged)(nil),          // 116: licet.fsm.v1.GroupChanged
+	(*DarkSite)(nil),              // 117: licet.fsm.v1.DarkSite
+	(*TokenRecord)(nil),           // 118: licet.fsm.v1.TokenRecord
+	(*VendorKeysChanged)(nil),     // 119: licet.fsm.v1.VendorKeysChanged
+	(*SigningKeyStatus)(nil),      // 120: licet.fsm.v1.SigningKeyStatus
+	(*DeliveryRecord)(nil),        // 121: licet.fsm.v1.DeliveryRecord
+	(*WebhookRecord)(nil),         // 122: licet.fsm.v1.WebhookRecord
+	(*NoticeRecord)(nil),          // 123: licet.fsm.v1.NoticeRecord
+	(*ShareRecord)(nil),           // 124: licet.fsm.v1.ShareRecord
+	(*PersonForgotten)(nil),       // 125: licet.fsm.v1.PersonForgotten
+	(*ClockSet)(nil),              // 126: licet.fsm.v1.ClockSet
+	(*DormantAccounts)(nil),       // 127: licet.fsm.v1.DormantAccounts
+	(*VendorStatus)(nil),          // 128: licet.fsm.v1.VendorStatus
+	(*CustomerRecord)(nil),        // 129: licet.fsm.v1.CustomerRecord
+	(*AccountRecord)(nil),         // 130: licet.fsm.v1.AccountRecord
+	(*StageRecord)(nil),           // 131: licet.fsm.v1.StageRecord
+	(*ResponsibleRecord)(nil),     // 132: licet.fsm.v1.ResponsibleRecord
+	(*EpisodeRecord)(nil),         // 133: licet.fsm.v1.EpisodeRecord
+	(*LeaseRecord)(nil),           // 134: licet.fsm.v1.LeaseRecord
+	(*ProjectRecord)(nil),         // 135: licet.fsm.v1.ProjectRecord
+	(*TicketRecord)(nil),          // 136: licet.fsm.v1.TicketRecord
+	(*UsageRecord)(nil),           // 137: licet.fsm.v1.UsageRecord
+	(*PaceRecord)(nil),            // 138: licet.fsm.v1.PaceRecord
+	(*MeterRecord)(nil),           // 139: licet.fsm.v1.MeterRecord
+	(*EndingRecord)(nil),          // 140: licet.fsm.v1.EndingRecord
+	(*SightingRecord)(nil),        // 141: licet.fsm.v1.SightingRecord
+	(*FormerPoolRecord)(nil),      // 142: licet.fsm.v1.FormerPoolRecord
+	(*ToldRecord)(nil),            // 143: licet.fsm.v1.ToldRecord
+	(*RestorationPartRecord)(nil), // 144: licet.fsm.v1.RestorationPartRecord
+	(*GroupRecord)(nil),           // 145: licet.fsm.v1.GroupRecord
+	(*BackupRecord)(nil),          // 146: licet.fsm.v1.BackupRecord
+	(*ForgottenRecord)(nil),       // 147: licet.fsm.v1.ForgottenRecord
+	(*VendorRecord)(nil),          // 148: licet.fsm.v1.VendorRecord
+	(*VendorKeyRecord)(nil),       // 149: licet.fsm.v1.VendorKeyRecord
+	(*Erasure)(nil),               // 150: licet.fsm.v1.Erasure
+	(*ClockSetback)(nil),          // 151: licet.fsm.v1.ClockSetback
+	(*OwnSeats)(nil),              // 152: licet.fsm.v1.OwnSeats
 }
 var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	1,   // 0: licet.fsm.v1.Entry.commands:type_name -> licet.fsm.v1.Command
@@ -6484,193 +6612,195 @@ var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	14,  // 8: licet.fsm.v1.Body.activate_instance:type_name -> licet.fsm.v1.ActivateInstance
 	15,  // 9: licet.fsm.v1.Body.add_reported:type_name -> licet.fsm.v1.AddReported
 	16,  // 10: licet.fsm.v1.Body.forget_report:type_name -> licet.fsm.v1.ForgetReport
-	38,  // 11: licet.fsm.v1.Body.create_account:type_name -> licet.fsm.v1.CreateAccount
-	39,  // 12: licet.fsm.v1.Body.block_account:type_name -> licet.fsm.v1.BlockAccount
-	40,  // 13: licet.fsm.v1.Body.unblock_account:type_name -> licet.fsm.v1.UnblockAccount
-	41,  // 14: licet.fsm.v1.Body.move_account:type_name -> licet.fsm.v1.MoveAccount
-	42,  // 15: licet.fsm.v1.Body.delete_account:type_name -> licet.fsm.v1.DeleteAccount
-	43,  // 16: licet.fsm.v1.Body.import_accounts:type_name -> licet.fsm.v1.ImportAccounts
-	44,  // 17: licet.fsm.v1.Body.stage_accounts:type_name -> licet.fsm.v1.StageAccounts
-	45,  // 18: licet.fsm.v1.Body.sync_accounts:type_name -> licet.fsm.v1.SyncAccounts
-	46,  // 19: licet.fsm.v1.Body.open_license_request:type_name -> licet.fsm.v1.OpenLicenseRequest
-	47,  // 20: licet.fsm.v1.Body.close_license_request:type_name -> licet.fsm.v1.CloseLicenseRequest
-	48,  // 21: licet.fsm.v1.Body.set_responsible:type_name -> licet.fsm.v1.SetResponsible
-	49,  // 22: licet.fsm.v1.Body.put_profile:type_name -> licet.fsm.v1.PutProfile
-	50,  // 23: licet.fsm.v1.Body.rename_account:type_name -> licet.fsm.v1.RenameAccount
-	51,  // 24: licet.fsm.v1.Body.note_login:type_name -> licet.fsm.v1.NoteLogin
-	52,  // 25: licet.fsm.v1.Body.drop_staged:type_name -> licet.fsm.v1.DropStaged
-	53,  // 26: licet.fsm.v1.Body.put_pool:type_name -> licet.fsm.v1.PutPool
-	54,  // 27: licet.fsm.v1.Body.activate_pool:type_name -> licet.fsm.v1.ActivatePool
-	55,  // 28: licet.fsm.v1.Body.delete_pool:type_name -> licet.fsm.v1.DeletePool
-	56,  // 29: licet.fsm.v1.Body.checkout:type_name -> licet.fsm.v1.Checkout
-	57,  // 30: licet.fsm.v1.Body.renew:type_name -> licet.fsm.v1.Renew
-	58,  // 31: licet.fsm.v1.Body.check_in:type_name -> licet.fsm.v1.CheckIn
-	59,  // 32: licet.fsm.v1.Body.return_borrow:type_name -> licet.fsm.v1.ReturnBorrow
-	60,  // 33: licet.fsm.v1.Body.revoke:type_name -> licet.fsm.v1.Revoke
-	61,  // 34: licet.fsm.v1.Body.convert_project:type_name -> licet.fsm.v1.ConvertProject
-	62,  // 35: licet.fsm.v1.Body.keep_ticket:type_name -> licet.fsm.v1.KeepTicket
-	63,  // 36: licet.fsm.v1.Body.claim_offer:type_name -> licet.fsm.v1.ClaimOffer
-	64,  // 37: licet.fsm.v1.Body.leave_queue:type_name -> licet.fsm.v1.LeaveQueue
+	40,  // 11: licet.fsm.v1.Body.create_account:type_name -> licet.fsm.v1.CreateAccount
+	41,  // 12: licet.fsm.v1.Body.block_account:type_name -> licet.fsm.v1.BlockAccount
+	42,  // 13: licet.fsm.v1.Body.unblock_account:type_name -> licet.fsm.v1.UnblockAccount
+	43,  // 14: licet.fsm.v1.Body.move_account:type_name -> licet.fsm.v1.MoveAccount
+	44,  // 15: licet.fsm.v1.Body.delete_account:type_name -> licet.fsm.v1.DeleteAccount
+	45,  // 16: licet.fsm.v1.Body.import_accounts:type_name -> licet.fsm.v1.ImportAccounts
+	46,  // 17: licet.fsm.v1.Body.stage_accounts:type_name -> licet.fsm.v1.StageAccounts
+	47,  // 18: licet.fsm.v1.Body.sync_accounts:type_name -> licet.fsm.v1.SyncAccounts
+	48,  // 19: licet.fsm.v1.Body.open_license_request:type_name -> licet.fsm.v1.OpenLicenseRequest
+	49,  // 20: licet.fsm.v1.Body.close_license_request:type_name -> licet.fsm.v1.CloseLicenseRequest
+	50,  // 21: licet.fsm.v1.Body.set_responsible:type_name -> licet.fsm.v1.SetResponsible
+	51,  // 22: licet.fsm.v1.Body.put_profile:type_name -> licet.fsm.v1.PutProfile
+	52,  // 23: licet.fsm.v1.Body.rename_account:type_name -> licet.fsm.v1.RenameAccount
+	53,  // 24: licet.fsm.v1.Body.note_login:type_name -> licet.fsm.v1.NoteLogin
+	54,  // 25: licet.fsm.v1.Body.drop_staged:type_name -> licet.fsm.v1.DropStaged
+	55,  // 26: licet.fsm.v1.Body.put_pool:type_name -> licet.fsm.v1.PutPool
+	56,  // 27: licet.fsm.v1.Body.activate_pool:type_name -> licet.fsm.v1.ActivatePool
+	57,  // 28: licet.fsm.v1.Body.delete_pool:type_name -> licet.fsm.v1.DeletePool
+	58,  // 29: licet.fsm.v1.Body.checkout:type_name -> licet.fsm.v1.Checkout
+	59,  // 30: licet.fsm.v1.Body.renew:type_name -> licet.fsm.v1.Renew
+	60,  // 31: licet.fsm.v1.Body.check_in:type_name -> licet.fsm.v1.CheckIn
+	61,  // 32: licet.fsm.v1.Body.return_borrow:type_name -> licet.fsm.v1.ReturnBorrow
+	62,  // 33: licet.fsm.v1.Body.revoke:type_name -> licet.fsm.v1.Revoke
+	63,  // 34: licet.fsm.v1.Body.convert_project:type_name -> licet.fsm.v1.ConvertProject
+	64,  // 35: licet.fsm.v1.Body.keep_ticket:type_name -> licet.fsm.v1.KeepTicket
+	65,  // 36: licet.fsm.v1.Body.claim_offer:type_name -> licet.fsm.v1.ClaimOffer
+	66,  // 37: licet.fsm.v1.Body.leave_queue:type_name -> licet.fsm.v1.LeaveQueue
 	3,   // 38: licet.fsm.v1.Body.bulk:type_name -> licet.fsm.v1.Bulk
-	65,  // 39: licet.fsm.v1.Body.move_seats:type_name -> licet.fsm.v1.MoveSeats
-	66,  // 40: licet.fsm.v1.Body.observe:type_name -> licet.fsm.v1.Observe
-	67,  // 41: licet.fsm.v1.Body.put_pools:type_name -> licet.fsm.v1.PutPools
-	68,  // 42: licet.fsm.v1.Body.change_group:type_name -> licet.fsm.v1.ChangeGroup
-	69,  // 43: licet.fsm.v1.Body.declare_dark:type_name -> licet.fsm.v1.DeclareDark
-	70,  // 44: licet.fsm.v1.Body.create_token:type_name -> licet.fsm.v1.CreateToken
-	71,  // 45: licet.fsm.v1.Body.revoke_token:type_name -> licet.fsm.v1.RevokeToken
-	72,  // 46: licet.fsm.v1.Body.note_token_uses:type_name -> licet.fsm.v1.NoteTokenUses
-	73,  // 47: licet.fsm.v1.Body.change_vendor_keys:type_name -> licet.fsm.v1.ChangeVendorKeys
-	74,  // 48: licet.fsm.v1.Body.add_signing_key:type_name -> licet.fsm.v1.AddSigningKey
-	75,  // 49: licet.fsm.v1.Body.retire_signing_key:type_name -> licet.fsm.v1.RetireSigningKey
-	76,  // 50: licet.fsm.v1.Body.export_signing_key:type_name -> licet.fsm.v1.ExportSigningKey
-	77,  // 51: licet.fsm.v1.Body.post_notices:type_name -> licet.fsm.v1.PostNotices
-	78,  // 52: licet.fsm.v1.Body.note_delivery:type_name -> licet.fsm.v1.NoteDelivery
-	79,  // 53: licet.fsm.v1.Body.resend_delivery:type_name -> licet.fsm.v1.ResendDelivery
-	80,  // 54: licet.fsm.v1.Body.put_webhook:type_name -> licet.fsm.v1.PutWebhook
-	81,  // 55: licet.fsm.v1.Body.delete_webhook:type_name -> licet.fsm.v1.DeleteWebhook
-	82,  // 56: licet.fsm.v1.Body.test_notice:type_name -> licet.fsm.v1.TestNotice
-	83,  // 57: licet.fsm.v1.Body.stage_restoration:type_name -> licet.fsm.v1.StageRestoration
-	84,  // 58: licet.fsm.v1.Body.complete_restoration:type_name -> licet.fsm.v1.CompleteRestoration
+	67,  // 39: licet.fsm.v1.Body.move_seats:type_name -> licet.fsm.v1.MoveSeats
+	68,  // 40: licet.fsm.v1.Body.observe:type_name -> licet.fsm.v1.Observe
+	69,  // 41: licet.fsm.v1.Body.put_pools:type_name -> licet.fsm.v1.PutPools
+	70,  // 42: licet.fsm.v1.Body.change_group:type_name -> licet.fsm.v1.ChangeGroup
+	71,  // 43: licet.fsm.v1.Body.declare_dark:type_name -> licet.fsm.v1.DeclareDark
+	72,  // 44: licet.fsm.v1.Body.create_token:type_name -> licet.fsm.v1.CreateToken
+	73,  // 45: licet.fsm.v1.Body.revoke_token:type_name -> licet.fsm.v1.RevokeToken
+	74,  // 46: licet.fsm.v1.Body.note_token_uses:type_name -> licet.fsm.v1.NoteTokenUses
+	75,  // 47: licet.fsm.v1.Body.change_vendor_keys:type_name -> licet.fsm.v1.ChangeVendorKeys
+	76,  // 48: licet.fsm.v1.Body.add_signing_key:type_name -> licet.fsm.v1.AddSigningKey
+	77,  // 49: licet.fsm.v1.Body.retire_signing_key:type_name -> licet.fsm.v1.RetireSigningKey
+	78,  // 50: licet.fsm.v1.Body.export_signing_key:type_name -> licet.fsm.v1.ExportSigningKey
+	79,  // 51: licet.fsm.v1.Body.post_notices:type_name -> licet.fsm.v1.PostNotices
+	80,  // 52: licet.fsm.v1.Body.note_delivery:type_name -> licet.fsm.v1.NoteDelivery
+	81,  // 53: licet.fsm.v1.Body.resend_delivery:type_name -> licet.fsm.v1.ResendDelivery
+	82,  // 54: licet.fsm.v1.Body.put_webhook:type_name -> licet.fsm.v1.PutWebhook
+	83,  // 55: licet.fsm.v1.Body.delete_webhook:type_name -> licet.fsm.v1.DeleteWebhook
+	84,  // 56: licet.fsm.v1.Body.test_notice:type_name -> licet.fsm.v1.TestNotice
+	85,  // 57: licet.fsm.v1.Body.stage_restoration:type_name -> licet.fsm.v1.StageRestoration
+	86,  // 58: licet.fsm.v1.Body.complete_restoration:type_name -> licet.fsm.v1.CompleteRestoration
 	5,   // 59: licet.fsm.v1.Body.adopt_rules:type_name -> licet.fsm.v1.AdoptRules
 	7,   // 60: licet.fsm.v1.Body.note_setback:type_name -> licet.fsm.v1.NoteSetback
 	6,   // 61: licet.fsm.v1.Body.recount:type_name -> licet.fsm.v1.Recount
-	85,  // 62: licet.fsm.v1.Body.put_share:type_name -> licet.fsm.v1.PutShare
-	86,  // 63: licet.fsm.v1.Body.limit_token:type_name -> licet.fsm.v1.LimitToken
-	87,  // 64: licet.fsm.v1.Body.note_access:type_name -> licet.fsm.v1.NoteAccess
-	88,  // 65: licet.fsm.v1.Body.forget_person:type_name -> licet.fsm.v1.ForgetPerson
-	89,  // 66: licet.fsm.v1.Body.set_clock:type_name -> licet.fsm.v1.SetClock
-	90,  // 67: licet.fsm.v1.Body.block_dormant:type_name -> licet.fsm.v1.BlockDormant
-	91,  // 68: licet.fsm.v1.Body.put_dormancy_rule:type_name -> licet.fsm.v1.PutDormancyRule
-	92,  // 69: licet.fsm.v1.Body.exempt_account:type_name -> licet.fsm.v1.ExemptAccount
-	93,  // 70: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
-	94,  // 71: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
-	95,  // 72: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
-	96,  // 73: licet.fsm.v1.Body.change_customer:type_name -> licet.fsm.v1.ChangeCustomer
+	87,  // 62: licet.fsm.v1.Body.put_share:type_name -> licet.fsm.v1.PutShare
+	88,  // 63: licet.fsm.v1.Body.limit_token:type_name -> licet.fsm.v1.LimitToken
+	89,  // 64: licet.fsm.v1.Body.note_access:type_name -> licet.fsm.v1.NoteAccess
+	90,  // 65: licet.fsm.v1.Body.forget_person:type_name -> licet.fsm.v1.ForgetPerson
+	91,  // 66: licet.fsm.v1.Body.set_clock:type_name -> licet.fsm.v1.SetClock
+	92,  // 67: licet.fsm.v1.Body.block_dormant:type_name -> licet.fsm.v1.BlockDormant
+	93,  // 68: licet.fsm.v1.Body.put_dormancy_rule:type_name -> licet.fsm.v1.PutDormancyRule
+	94,  // 69: licet.fsm.v1.Body.exempt_account:type_name -> licet.fsm.v1.ExemptAccount
+	95,  // 70: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
+	96,  // 71: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
+	97,  // 72: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
+	98,  // 73: licet.fsm.v1.Body.change_customer:type_name -> licet.fsm.v1.ChangeCustomer
 	2,   // 74: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
-	97,  // 75: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
+	99,  // 75: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
 	17,  // 76: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
-	98,  // 77: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
-	99,  // 78: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	99,  // 79: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	99,  // 80: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
-	99,  // 81: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
+	100, // 77: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
+	101, // 78: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	101, // 79: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	101, // 80: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
+	101, // 81: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
 	22,  // 82: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
-	100, // 83: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
-	56,  // 84: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
+	102, // 83: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
+	58,  // 84: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
 	19,  // 85: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
 	19,  // 86: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
-	101, // 87: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
-	101, // 88: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
+	103, // 87: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
+	103, // 88: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
 	24,  // 89: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
 	25,  // 90: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
 	17,  // 91: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
 	26,  // 92: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
 	21,  // 93: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
-	102, // 94: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
-	103, // 95: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
-	104, // 96: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
-	105, // 97: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
-	106, // 98: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	107, // 99: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	108, // 100: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
-	109, // 101: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
-	110, // 102: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
-	111, // 103: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
-	112, // 104: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
-	113, // 105: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
-	114, // 106: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
-	115, // 107: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
-	116, // 108: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
-	117, // 109: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
-	118, // 110: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
-	119, // 111: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	120, // 112: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	121, // 113: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
-	122, // 114: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
-	123, // 115: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
-	124, // 116: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
-	125, // 117: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	126, // 118: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
-	127, // 119: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
-	101, // 120: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
-	35,  // 121: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
-	128, // 122: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
+	104, // 94: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
+	105, // 95: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
+	106, // 96: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
+	107, // 97: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
+	108, // 98: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	109, // 99: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	110, // 100: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
+	111, // 101: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
+	112, // 102: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
+	113, // 103: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
+	114, // 104: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
+	115, // 105: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
+	116, // 106: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
+	117, // 107: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
+	118, // 108: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
+	119, // 109: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
+	120, // 110: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
+	121, // 111: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	122, // 112: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	123, // 113: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
+	124, // 114: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
+	125, // 115: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
+	126, // 116: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
+	127, // 117: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	128, // 118: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
+	129, // 119: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
+	103, // 120: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
+	37,  // 121: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
+	130, // 122: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
 	17,  // 123: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
 	20,  // 124: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
-	107, // 125: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	122, // 126: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
-	116, // 127: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
-	120, // 128: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	99,  // 129: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
-	99,  // 130: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
+	109, // 125: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	124, // 126: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
+	118, // 127: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
+	122, // 128: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	101, // 129: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
+	101, // 130: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
 	18,  // 131: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
 	23,  // 132: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
-	99,  // 133: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
-	35,  // 134: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
-	99,  // 135: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
-	99,  // 136: licet.fsm.v1.InstanceStatus.limits:type_name -> licet.fsm.v1.Quantity
-	99,  // 137: licet.fsm.v1.InstanceStatus.key_limits:type_name -> licet.fsm.v1.Quantity
-	125, // 138: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	125, // 139: licet.fsm.v1.Expired.waiting:type_name -> licet.fsm.v1.DormantAccounts
+	101, // 133: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
+	37,  // 134: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
+	101, // 135: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
+	101, // 136: licet.fsm.v1.InstanceStatus.limits:type_name -> licet.fsm.v1.Quantity
+	101, // 137: licet.fsm.v1.InstanceStatus.key_limits:type_name -> licet.fsm.v1.Quantity
+	127, // 138: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	127, // 139: licet.fsm.v1.Expired.waiting:type_name -> licet.fsm.v1.DormantAccounts
 	28,  // 140: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
-	31,  // 141: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
-	35,  // 142: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
-	36,  // 143: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
-	30,  // 144: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
-	128, // 145: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
-	129, // 146: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
-	106, // 147: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	130, // 148: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
-	131, // 149: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
-	121, // 150: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
-	101, // 151: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
-	132, // 152: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
-	133, // 153: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
-	134, // 154: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
-	135, // 155: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
-	136, // 156: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
-	137, // 157: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
-	138, // 158: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
-	139, // 159: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
-	140, // 160: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
-	116, // 161: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
-	119, // 162: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	120, // 163: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	141, // 164: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
-	142, // 165: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
-	122, // 166: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
-	116, // 167: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
-	143, // 168: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
-	144, // 169: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
-	145, // 170: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
-	146, // 171: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
-	31,  // 172: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
-	127, // 173: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
+	33,  // 141: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
+	37,  // 142: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
+	38,  // 143: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
+	32,  // 144: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
+	130, // 145: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
+	131, // 146: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
+	108, // 147: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	132, // 148: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
+	133, // 149: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
+	123, // 150: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
+	103, // 151: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
+	134, // 152: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
+	135, // 153: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
+	136, // 154: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
+	137, // 155: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
+	138, // 156: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
+	139, // 157: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
+	140, // 158: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
+	141, // 159: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
+	142, // 160: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
+	118, // 161: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
+	121, // 162: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	122, // 163: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	143, // 164: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
+	144, // 165: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
+	124, // 166: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
+	118, // 167: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
+	145, // 168: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
+	146, // 169: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
+	147, // 170: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
+	148, // 171: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
+	33,  // 172: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
+	129, // 173: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
 	17,  // 174: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
-	147, // 175: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
-	29,  // 176: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
-	148, // 177: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
-	149, // 178: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
-	31,  // 179: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
-	150, // 180: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
-	34,  // 181: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
-	31,  // 182: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
-	32,  // 183: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
-	99,  // 184: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
-	98,  // 185: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
-	33,  // 186: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
-	33,  // 187: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
-	99,  // 188: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
-	99,  // 189: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
-	99,  // 190: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
-	99,  // 191: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
-	99,  // 192: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
-	193, // [193:193] is the sub-list for method output_type
-	193, // [193:193] is the sub-list for method input_type
-	193, // [193:193] is the sub-list for extension type_name
-	193, // [193:193] is the sub-list for extension extendee
-	0,   // [0:193] is the sub-list for field type_name
+	149, // 175: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
+	31,  // 176: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
+	150, // 177: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
+	151, // 178: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
+	29,  // 179: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
+	30,  // 180: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
+	33,  // 181: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
+	152, // 182: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
+	36,  // 183: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
+	33,  // 184: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
+	34,  // 185: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
+	101, // 186: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
+	100, // 187: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
+	35,  // 188: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
+	35,  // 189: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
+	101, // 190: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
+	101, // 191: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
+	101, // 192: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
+	101, // 193: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
+	101, // 194: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
+	195, // [195:195] is the sub-list for method output_type
+	195, // [195:195] is the sub-list for method input_type
+	195, // [195:195] is the sub-list for extension type_name
+	195, // [195:195] is the sub-list for extension extendee
+	0,   // [0:195] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_fsm_proto_init() }
@@ -6862,7 +6992,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_fsm_proto_rawDesc), len(file_fsm_fsmpb_fsm_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   38,
+			NumMessages:   40,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -316,9 +316,11 @@ func (x *Checkout) GetApart() bool {
 }
 
 type Replaced struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Lease         uint64                 `protobuf:"varint,1,opt,name=lease,proto3" json:"lease,omitempty"`
-	Holder        []byte                 `protobuf:"bytes,2,opt,name=holder,proto3" json:"holder,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Lease  uint64                 `protobuf:"varint,1,opt,name=lease,proto3" json:"lease,omitempty"`
+	Holder []byte                 `protobuf:"bytes,2,opt,name=holder,proto3" json:"holder,omitempty"`
+	// The shared resources that the lease had, in case the state no longer has it (rule K14).
+	SeatNumbers   []uint32 `protobuf:"varint,3,rep,packed,name=seat_numbers,json=seatNumbers,proto3" json:"seat_numbers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -363,6 +365,13 @@ func (x *Replaced) GetLease() uint64 {
 func (x *Replaced) GetHolder() []byte {
 	if x != nil {
 		return x.Holder
+	}
+	return nil
+}
+
+func (x *Replaced) GetSeatNumbers() []uint32 {
+	if x != nil {
+		return x.SeatNumbers
 	}
 	return nil
 }
@@ -1670,10 +1679,11 @@ const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\x05proof\x18? \x01(\bR\x05proof\x12!\n" +
 	"\ftrusted_keys\x18A \x03(\tR\vtrustedKeys\x12\x16\n" +
 	"\x06logins\x18> \x01(\bR\x06logins\x12\x14\n" +
-	"\x05apart\x18@ \x01(\bR\x05apart\"8\n" +
+	"\x05apart\x18@ \x01(\bR\x05apart\"[\n" +
 	"\bReplaced\x12\x14\n" +
 	"\x05lease\x18\x01 \x01(\x04R\x05lease\x12\x16\n" +
-	"\x06holder\x18\x02 \x01(\fR\x06holder\"\x97\x01\n" +
+	"\x06holder\x18\x02 \x01(\fR\x06holder\x12!\n" +
+	"\fseat_numbers\x18\x03 \x03(\rR\vseatNumbers\"\x97\x01\n" +
 	"\x06Choice\x12\x14\n" +
 	"\x05pools\x18\x01 \x03(\tR\x05pools\x12\x12\n" +
 	"\x04site\x18\x02 \x01(\tR\x04site\x12\x1a\n" +

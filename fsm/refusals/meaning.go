@@ -103,6 +103,8 @@ func endedDetail(r *fsmpb.Refusal) string {
 		return ""
 	case endedWithLicense(r):
 		return "Lease {lease} has ended because the license has expired"
+	case Fact(r, "cause").GetText() == "forgotten":
+		return "The license server was restored to a time before lease {lease}, and no longer knows it"
 	case Fact(r, "idle") != nil:
 		idle := formatSeconds(Fact(r, "idle").GetNumber())
 		return "Lease {lease} was reclaimed because the program had been idle for " + idle

@@ -260,5 +260,9 @@ const (
 	SuspensionsHaveTimes Change = OfEntitlements
 )
 
+// HoldersLearnOfRestores tells a lease that a restore or a recovery has lost from one that has ended, and keeps ended
+// leases from coming back with a backup. A checkout can ask for the shared resources that it had (K14).
+const HoldersLearnOfRestores Change = OfEntitlements
+
 // In reports whether a revision of the rules includes the change.
 func (c Change) In(revision uint32) bool { return revision >= uint32(c) }

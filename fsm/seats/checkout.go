@@ -33,6 +33,7 @@ func NormaliseCheckout(ask *fsmpb.Checkout) (*fsmpb.Checkout, error) {
 		plain.CheckLine("client", x.Client),
 		plain.CheckRange("count", x.Count, 1, signed.MaxQuantity),
 		plain.CheckRange("number of groups", uint64(len(x.Groups)), 0, roles.MaxGroupsAsked),
+		plain.CheckRange("number of seat_numbers", uint64(len(x.Replaces.GetSeatNumbers())), 0, MaxListedSeats),
 		checkHolder(x.Holder),
 		plain.CheckOptional(plain.CheckLine, "project", x.Project),
 		plain.CheckOptional(plain.CheckLine, "machine", x.Machine),

@@ -61,31 +61,36 @@ func (s *State) reclaimIdle(l *Lease) {
 	s.noteEnding(l, causeIdle, "")
 }
 
-// noteEnding remembers why a lease was taken from its holder. At a limit, it forgets the oldest ending: the
-// customer's own if they have used up their quota, and otherwise the cluster's.
+// noteEnding remembers why a lease was taken from its holder.
 func (s *State) noteEnding(l *Lease, cause fsmpb.SeatCause, reason string) {
 	// Nobody renews a borrow or a lingering lease, so nobody would ask why it has ended.
 	if !s.Follows(rules.HoldersLearnWhy) || l.Borrow || l.Lingering {
-		return
-	}
-	if _, known := s.EndingTable.Get(l.ID); known {
-		// A withdrawn lease can be revoked again.
 		return
 	}
 	customer := s.CallerQuotaCustomer(roles.Scope{Pools: []string{l.Pool}})
 	r := &fsmpb.EndingRecord{
 		Lease: l.ID, Holder: l.Holder[:], EndedMs: s.Now.LeaseMs(), Reason: reason, Customer: customer,
 	}
-	from, to := customerEnding{customer: customer}, customerEnding{customer: customer + "\x00"}
+	if cause == causeIdle {
+		r.Idle = l.Idleness().seconds
+	}
+	r.LicenseEnded = cause == CausePoolEnded
+	s.addEnding(r)
+}
+
+// addEnding stores a lease's first ending. At a limit, it forgets the oldest ending: the customer's own if they have
+// used up their quota, and otherwise the cluster's.
+func (s *State) addEnding(r *fsmpb.EndingRecord) {
+	if _, known := s.EndingTable.Get(r.Lease); known {
+		// A withdrawn lease can be revoked again.
+		return
+	}
+	from, to := customerEnding{customer: r.Customer}, customerEnding{customer: r.Customer + "\x00"}
 	if own, full := contracts.OldestBetween(s.endingsOf, from, to, contracts.CustomerEndings); full {
 		s.dropEnding(own.age.TaggedID)
 	} else if oldest, _ := s.endingAge.Keys.Min(); s.EndingTable.Len() >= MaxEndings {
 		s.dropEnding(oldest.TaggedID)
 	}
-	if cause == causeIdle {
-		r.Idle = l.Idleness().seconds
-	}
-	r.LicenseEnded = cause == CausePoolEnded
 	s.SetEnding(r)
 }
 

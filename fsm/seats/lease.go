@@ -281,12 +281,14 @@ func (s *State) EndLease(l *Lease, cause fsmpb.SeatCause) {
 	s.WakePool(p)
 }
 
-// FindLease finds a lease that is in force. A missing lease with an issued id must have ended.
+// FindLease finds a lease that is in force. A missing lease with an issued id has ended or was forgotten.
 func (t *Tables) FindLease(id uint64) (*Lease, *fsmpb.Refusal) {
 	l, ok := t.LeaseTable.Get(id)
 	switch {
 	case ok && !l.Lingering && !t.LeaseHasEnded(l):
 		return l, nil
+	case !ok && t.Forgot(id):
+		return nil, refusals.New(refusals.LeaseEnded, "lease", id, "cause", "forgotten")
 	case ok || id != 0 && id <= t.Counters.LastLease:
 		return nil, refusals.New(refusals.LeaseEnded, "lease", id)
 	}
@@ -313,7 +315,7 @@ func (t *Tables) leaseOfHolder(id uint64, holder []byte) (*Lease, *fsmpb.Refusal
 	switch {
 	case refusal == nil && (l.IsExternal() || !bytes.Equal(l.Holder[:], holder)):
 		return nil, refusals.New(refusals.NotHolder, "lease", id)
-	case refusal.GetCode() == string(refusals.LeaseEnded):
+	case refusal.GetCode() == string(refusals.LeaseEnded) && !t.Forgot(id):
 		return nil, t.whyEnded(id, holder)
 	}
 	return l, refusal

@@ -63,6 +63,9 @@ func (t *Tables) assignNumbers(r *Request, l *Lease) {
 			takeIfFree(p.seatNumbered(n))
 		}
 	}
+	for _, n := range r.Ask.Replaces.GetSeatNumbers() {
+		takeIfFree(p.seatNumbered(n))
+	}
 	for i := 0; i < len(p.Seats) && needsMore(); i++ {
 		takeIfFree(p.Seats[i])
 	}

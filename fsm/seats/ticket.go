@@ -275,6 +275,9 @@ func (t *Tables) FindTicket(id uint64) (*Ticket, *fsmpb.Refusal) {
 	if ok && !t.ticketExpired(x) {
 		return x, nil
 	}
+	if !ok && id != 0 && id <= t.Meta.Forgotten.GetLastTicket() {
+		return nil, refusals.New(refusals.TicketGone, "ticket", id, "cause", "forgotten")
+	}
 	if id != 0 && id <= t.Counters.LastTicket {
 		return nil, refusals.New(refusals.TicketGone, "ticket", id)
 	}

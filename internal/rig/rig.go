@@ -55,11 +55,7 @@ func CheckSame(old, next apiv1.Lease) error {
 	if had == nil || slices.EqualFunc(had, got, same) {
 		return nil
 	}
-	why := ""
-	if len(had) > 1 {
-		why = ", because a request for several seats can't name them"
-	}
-	return fmt.Errorf("the program had %s of %s, and would now get %s%s", words(had), old.Product, words(got), why)
+	return fmt.Errorf("the program had %s of %s, and would now get %s", words(had), old.Product, words(got))
 }
 
 func words(seats []apiv1.LentSeat) string {

@@ -1,0 +1,108 @@
+package seats
+
+import (
+	"slices"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/store"
+)
+
+// A restore or a recovery loses the leases that were granted after the state that it continues from. Nobody has
+// ended them, so their holders are told to check out again (rule K14).
+
+// MaxForgottenRanges is how many restores and recoveries the state tells apart.
+const MaxForgottenRanges = 64
+
+// Forgot reports whether a restore or a recovery has lost a lease, and the state knows of no end to it.
+func (t *Tables) Forgot(lease uint64) bool {
+	if _, ended := t.EndingTable.Get(lease); ended {
+		return false
+	}
+	covers := func(r *fsmpb.LeaseRange) bool { return r.After < lease && lease <= r.Last }
+	return slices.ContainsFunc(t.Meta.Forgotten.GetLeases(), covers)
+}
+
+// NoteForgotten records that the state lacks the leases after lastKnown, up to the last id that has been issued.
+func (s *State) NoteForgotten(lastKnown uint64) {
+	if !s.Follows(rules.HoldersLearnOfRestores) {
+		return
+	}
+	ranges := slices.Clone(s.Meta.Forgotten.GetLeases())
+	if lastKnown < s.Counters.LastLease {
+		ranges = append(ranges, &fsmpb.LeaseRange{After: lastKnown, Last: s.Counters.LastLease})
+	}
+	ranges = ranges[max(len(ranges)-MaxForgottenRanges, 0):]
+	m := store.Edit(s.Meta)
+	m.Forgotten = &fsmpb.Forgotten{Leases: ranges, LastTicket: s.Counters.LastTicket}
+	s.BaseState(s.Current).SetMeta(m)
+}
+
+// KeepEnds ends the leases and tickets of the cluster's own backup that have ended since the backup was taken.
+// Otherwise a restore would undo revocations, and last night's jobs would have the seats of today's programs.
+func (s *State) KeepEnds(present *Tables) {
+	if !s.Follows(rules.HoldersLearnOfRestores) {
+		return
+	}
+	for _, x := range present.EndingTable.Rows.Values() {
+		// The restore may bring a license back.
+		if !x.LicenseEnded {
+			r := store.Clone(x.EndingRecord)
+			r.EndedMs = min(r.EndedMs, s.Now.LeaseMs())
+			s.addEnding(r)
+		}
+	}
+	for _, l := range s.LeaseTable.Rows.Values() {
+		s.updateRestoredLease(l.ID, present)
+	}
+	s.dropOvertakenTickets(present)
+	s.ServeQueues()
+}
+
+// updateRestoredLease ends a lease of the backup if it has ended since, and otherwise keeps the time that its holder
+// was last promised.
+func (s *State) updateRestoredLease(id uint64, present *Tables) {
+	l, ok := s.LeaseTable.Get(id)
+	if !ok || l.Borrow || l.IsExternal() {
+		return
+	}
+	now, stored := present.LeaseTable.Get(id)
+	_, recorded := s.EndingTable.Get(id)
+	switch {
+	case !recorded && (present.Forgot(id) || !present.hasLivePool(l.PoolID)):
+		// Its program may still be running, and the restore is what saves it.
+	case !stored || now.Lingering && !l.Lingering:
+		s.EndLease(l, CauseReturned)
+	case now.Withdrawn():
+		if cause := fsmpb.SeatCause(now.Anchorage.Cause); !s.withdrawLease(l, cause) {
+			s.EndLease(l, cause)
+		}
+	case now.Renewals > l.Renewals:
+		next := store.Edit(l)
+		next.EndsMs = max(l.EndsMs, s.Now.LeaseMs()+now.EndsMs-present.Now.LeaseMs())
+		s.ReplaceLease(l, next)
+	}
+}
+
+// hasLivePool reports whether a pool exists and has not ended.
+func (t *Tables) hasLivePool(id uint64) bool {
+	u, ok := t.PoolUses.Get(id)
+	return ok && !t.PoolHasEnded(u.Pool)
+}
+
+// dropOvertakenTickets drops the backup's tickets that have left the queue since. It also drops those in a pool with
+// forgotten leases, because they would be offered the seats of running programs.
+func (s *State) dropOvertakenTickets(present *Tables) {
+	hasForgotten := map[uint64]bool{}
+	for _, l := range present.LeaseTable.Rows.Values() {
+		if _, known := s.LeaseTable.Get(l.ID); !known && !l.Borrow {
+			hasForgotten[l.PoolID] = true
+		}
+	}
+	for _, t := range s.TicketTable.Rows.Values() {
+		_, waits := present.TicketTable.Get(t.ID)
+		if hasForgotten[t.PoolID] || !waits && present.hasLivePool(t.PoolID) {
+			s.DropTicket(s.PoolByID(t.PoolID), t, CauseReturned)
+		}
+	}
+}
