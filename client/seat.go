@@ -142,7 +142,7 @@ func (c *Client) obtain(
 		case errors.Is(err, errOlderTicket) && !again:
 			// The cluster may have been upgraded during the wait. A new ticket will have its proof.
 			again = true
-		case !expired(err):
+		case !ask.Queue || !expired(err):
 			return nil, 0, err
 		}
 	}
