@@ -3,6 +3,7 @@ package keeper
 import (
 	"bufio"
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -61,10 +62,10 @@ func (n *node) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprint(w, `{}`)
 	case code != nil && *code == "cut":
 		fmt.Fprint(w, `{"ttl":3,"cut_off":"lyon","ride_for":20}`)
-	case code != nil && *code == "revoked":
+	case code != nil && (*code == "revoked" || *code == "forgotten"):
 		w.Header().Set("Content-Type", "application/problem+json")
 		w.WriteHeader(http.StatusGone)
-		fmt.Fprint(w, `{"code":"lease_ended","detail":"No.","facts":{"cause":"revoked"}}`)
+		fmt.Fprintf(w, `{"code":"lease_ended","detail":"No.","facts":{"cause":%q}}`, *code)
 	case code != nil:
 		w.Header().Set("Content-Type", "application/problem+json")
 		w.WriteHeader(map[string]int{
@@ -90,8 +91,8 @@ func (n *node) checkout(w http.ResponseWriter, ask apiv1.Checkout) {
 	n.refusal.Store(nil)
 	id := n.leases.Add(1)
 	_ = json.NewEncoder(w).Encode(apiv1.CheckoutDone{Lease: &apiv1.Lease{
-		ID: uint64(id), Pool: "p", Product: "cad", Count: 1, TTL: 3, IdleAfter: 1, Handle: fmt.Sprint("h", id),
-		Values: &map[string]string{"tier": "a\tb"}, SeatNumbers: n.numbers.Load(),
+		ID: uint64(id), Pool: "p", Product: "cad", Count: 1, TTL: 3, IdleAfter: 1, Handle: rand.Text(),
+		Values: &map[string]string{"tier": "a\tb"}, SeatNumbers: n.numbers.Load(), Ends: time.Now().Add(3 * time.Second),
 	}})
 }
 
@@ -256,6 +257,9 @@ func TestFaultyRequestsTakeNothing(t *testing.T) {
 		"take\tproduct=cad\treleased=soon":  "released: ",
 		"take\tproduct=cad\tvendor_key=":    "not a public key",
 		"take\tproduct=cad\tdays=1":         "only with borrow",
+		"activate\tproduct=cad\tmove=1":     "move: allowed only",
+		"take\tproduct=cad\tmove_from=a":    "move_from: allowed only",
+		"write_return\tproduct=cad":         "file: the value is missing",
 		"borrow\tproduct=cad":               "days: ",
 		"borrow\tproduct=cad\tdays=3651":    "days: ",
 		"take\t" + strings.Repeat("x", 1e5): "longer than 65536 bytes",

@@ -57,6 +57,14 @@ func (k *keeper) wanted() desktop.Request {
 	return r
 }
 
+// sameResources asks for the resources of a forgotten lease that had several. A single one is asked for by name.
+func sameResources(l apiv1.Lease) *apiv1.Replaced {
+	if len(rig.Of(l)) < 2 {
+		return nil
+	}
+	return &apiv1.Replaced{Lease: l.ID, Handle: l.Handle, SeatNumbers: l.SeatNumbers}
+}
+
 // checkout gets a seat from the store or the cluster.
 func (k *keeper) checkout(ctx context.Context, c *client.Client, r desktop.Request) (*desktop.Seat, error) {
 	if k.activates {
@@ -67,8 +75,8 @@ func (k *keeper) checkout(ctx context.Context, c *client.Client, r desktop.Reque
 		}
 	}
 	seat, err := k.store.Take(ctx, c, r, k.sayTicket)
-	if r.Ask.Seat != k.Ask.Seat && rig.CannotName(client.CodeOf(err)) {
-		r.Ask.Seat = k.Ask.Seat
+	if (r.Ask.Seat != k.Ask.Seat || r.Ask.Replaces != nil) && rig.CannotName(client.CodeOf(err)) {
+		r.Ask.Seat, r.Ask.Replaces = k.Ask.Seat, nil
 		seat, err = k.store.Take(ctx, c, r, k.sayTicket)
 	}
 	return k.onlySame(seat, err)
@@ -92,9 +100,10 @@ func (k *keeper) onlySame(seat *desktop.Seat, err error) (*desktop.Seat, error) 
 }
 
 // resourcesGone reports whether an error means that the application's shared resources won't come back by waiting.
+// A missing pool may, because an operator may still be repeating what a restore has undone.
 func (k *keeper) resourcesGone(err error) bool {
-	gone := []apiv1.Code{apiv1.CodeLeaseEnded, apiv1.CodeSeatNotFound, apiv1.CodePoolNotFound, apiv1.CodePoolEnded}
-	return k.hasResources() && slices.Contains(gone, client.CodeOf(err))
+	gone := []apiv1.Code{apiv1.CodeSeatNotFound, apiv1.CodePoolEnded}
+	return k.hasResources() && (endedOnPurpose(err) || slices.Contains(gone, client.CodeOf(err)))
 }
 
 // resourcesRevoked reports whether an error means that an operator has taken the application's shared resources.

@@ -81,6 +81,8 @@ type holding struct {
 	note   *desktop.Note
 	// kept is true while the cluster may have kept the lease of a lost seat.
 	kept bool
+	// forgotten is true if the cluster has no record of that lease (rule K14).
+	forgotten bool
 	// stopExtending is nil unless the seat is activated.
 	stopExtending func()
 }
@@ -143,19 +145,10 @@ func (k *keeper) take(ctx context.Context, r desktop.Request, old *holding) (*ho
 	c, err := k.connect()
 	seat, unusable := k.onlySame(k.store.Hold(ctx, r))
 	if seat == nil && err == nil && old.kept {
-		// To give the lease back and ask again would let the queue have it.
-		var resumed *client.Seat
-		if resumed, err = c.Resume(ctx, k.Ask, old.Lease()); err == nil {
-			seat = &desktop.Seat{Seat: resumed, From: c}
-		}
-		// Other refusals may pass: a node that has just started knows no tokens yet.
-		old.kept = err != nil && !endedOnPurpose(err) && client.CodeOf(err) != apiv1.CodeLeaseNotFound
-		if !old.kept {
-			old.note.Stop(nil)
-		}
-		if !desktop.Unanswered(err) && !k.resourcesRevoked(err) {
-			err = nil
-		}
+		seat, err = k.resume(ctx, c, old)
+	}
+	if old.forgotten {
+		r.Ask.Replaces = sameResources(old.Lease())
 	}
 	if seat == nil && err == nil {
 		// Its error says why a borrow doesn't serve.
@@ -169,6 +162,25 @@ func (k *keeper) take(ctx context.Context, r desktop.Request, old *holding) (*ho
 		c.Close()
 	}
 	return nil, desktop.WithBorrow(err, unusable)
+}
+
+// resume renews a lost lease, because to give it back and ask again would let the queue have it. It returns neither
+// a seat nor an error if a checkout is worth trying.
+func (k *keeper) resume(ctx context.Context, c *client.Client, old *holding) (*desktop.Seat, error) {
+	resumed, err := c.Resume(ctx, k.Ask, old.Lease())
+	old.forgotten = client.IsForgotten(err)
+	// Other refusals may pass: a node that has just started knows no tokens yet.
+	old.kept = err != nil && !endedOnPurpose(err) && !old.forgotten
+	if !old.kept {
+		old.note.Stop(nil)
+	}
+	switch {
+	case err == nil:
+		return &desktop.Seat{Seat: resumed, From: c}, nil
+	case desktop.Unanswered(err) || k.resourcesRevoked(err):
+		return nil, err
+	}
+	return nil, nil
 }
 
 func (k *keeper) hold(seat *desktop.Seat, c *client.Client) *holding {
@@ -347,6 +359,5 @@ func (k *keeper) waited() bool {
 // endedOnPurpose reports whether the cluster ended a lease that was renewed in time. To take the
 // seat again unasked would undo what an operator did.
 func endedOnPurpose(why error) bool {
-	code := client.CodeOf(why)
-	return code == apiv1.CodeLeaseEnded || code == apiv1.CodeNotHolder
+	return client.CodeOf(why) == apiv1.CodeLeaseEnded && !client.IsForgotten(why)
 }
