@@ -4,9 +4,11 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/signed"
 )
 
 const annAsks = `{"pool":"one","product":"cad","user":"ann","client":"ws","queue":true}`
@@ -52,7 +54,8 @@ func TestHandleOutlastsSignIn(t *testing.T) {
 		f.holds(stale, "leases/%d/renew", bob.ID, x.Handle[:19]+bob.Handle+x.Handle[51:]).want(status)
 		f.holds(stale, "leases/%d/return", bob.ID, x.Handle).refused(apiv1.CodeNotHolder)
 		both := fmt.Sprintf(`{"handle":%q,"Handle":%q}`, bob.Handle, x.Handle)
-		f.do(request{method: "POST", path: fmt.Sprintf("/v1/leases/%d/renew", bob.ID), body: both, usual: stale}.bad()).want(400)
+		renewal := request{method: "POST", path: fmt.Sprintf("/v1/leases/%d/renew", bob.ID), body: both, usual: stale}
+		f.do(renewal.bad()).want(400)
 		f.returned(other).want(200)
 
 		f.holds(stale, "tickets/%d/claim", x.ID, x.Handle).want(status)
@@ -82,4 +85,19 @@ func TestHandleEndsWithRoleToken(t *testing.T) {
 	f.do(request{method: "DELETE", path: fmt.Sprint("/v1/tokens/", given.ID)}).want(200)
 	f.holds("expired.id.token", "leases/%d/renew", l.ID, l.Handle).want(401)
 	f.holds(ann, "leases/%d/renew", l.ID, l.Handle).want(403)
+}
+
+// K6, S2: an isolated home node can reach neither the leader nor the identity provider.
+func TestHandleAtIsolatedNode(t *testing.T) {
+	f := newFixture(t)
+	f.sell(t, signed.Terms{})
+	f.pool(`{"name":"one","contract":"sold","size":1,"ride_out":3600,"products":{"cad":{}}}`)
+	r := request{method: "POST", path: "/v1/checkouts", body: annAsks}.with(rideOut, "true")
+	r.usual = f.issue("ann", roles.Operator, roles.Scope{})
+	l := into[apiv1.CheckoutDone](f.do(r).want(201)).Lease
+	f.node.fail = aloneError{codedError{"no_leader", "Isolated.", time.Second}}
+	r.path, r.body, r.usual = "/v1/leases/1/renew", `{"handle":"`+l.Handle+`"}`, "down.id.token"
+	if x := into[apiv1.Renewed](f.do(r).want(200)); x.CutOff != "lyon" {
+		t.Errorf("want an extension by lyon, got %+v", x)
+	}
 }

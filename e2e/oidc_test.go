@@ -45,8 +45,8 @@ func startOpenID(t *testing.T) *openID {
 	p := &openID{key: key}
 	p.Server = httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		hung := p.hanging.Load()
-		for p.hanging.Load() && t.Context().Err() == nil {
-			time.Sleep(20 * time.Millisecond)
+		for poll := time.Tick(20 * time.Millisecond); p.hanging.Load() && t.Context().Err() == nil; {
+			<-poll
 		}
 		if hung || p.down.Load() {
 			panic(http.ErrAbortHandler)
