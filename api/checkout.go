@@ -45,7 +45,8 @@ func (f *form) checkout() *fsmpb.Checkout {
 		Replaces:    f.replaced(),
 		Fingerprint: f.optional("fingerprint", signed.CheckFingerprint),
 		Portable:    f.flag("portable"),
-		Move:        f.flag("move"),
+		Move:        f.flag("move") || f.has("move_from"),
+		MoveFrom:    names.Machine(f.optional("move_from", checkMachine)),
 	}
 }
 
@@ -84,12 +85,13 @@ func (s *service) checkout(c *call) (*answer, error) {
 	c.setMayRevoke(ask)
 	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: ask}})
 	if err != nil {
-		return nil, s.withQueueAdvice(err)
+		return nil, s.withMachines(c, ask, s.withQueueAdvice(err))
 	}
 	done, err := s.granted(c, cluster, sent, handle, o)
 	if err != nil {
 		return nil, err
 	}
+	s.describeMove(c, ask, o, done.Lease)
 	if err := s.addSeatValues(c, o.Index, done.Lease); err != nil {
 		return nil, err
 	}
@@ -109,6 +111,7 @@ var laterFields = []struct {
 	{"a lease to replace", "checkouts that replace a lease", rules.CheckoutsReplaceLeases, isSet((*fsmpb.Checkout).GetReplaces)},
 	{"seat_numbers", "requests for several specific resources", rules.HoldersLearnOfRestores, namesNumbers},
 	{"a fingerprint", "locking or moving borrowed seats", rules.BorrowsHaveLocks, namesMachine},
+	{"a host to move from", "moves from a named host", rules.MovesNameMachines, isSet((*fsmpb.Checkout).GetMoveFrom)},
 }
 
 func namesNumbers(ask *fsmpb.Checkout) bool { return len(ask.GetReplaces().GetSeatNumbers()) > 0 }

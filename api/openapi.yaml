@@ -4607,6 +4607,53 @@ paths:
         "500": {$ref: "#/components/responses/Internal"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/borrows/confirm:
+    post:
+      operationId: confirmBorrow
+      tags: [leases]
+      summary: Reports the state of a borrowed seat, and counts the seat again if a restore has lost it (rule K15).
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "413": [body_too_large]
+        "415": [unsupported_media_type]
+        "422": [borrow_token_invalid, idempotency_mismatch, invalid]
+        "500": [internal]
+        "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down, superseded]
+        "504": [outcome_unknown, timeout]
+      parameters:
+        - {$ref: "#/components/parameters/DryRun"}
+        - {$ref: "#/components/parameters/IdempotencyKey"}
+        - {$ref: "#/components/parameters/Timeout"}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/BorrowConfirmation"}
+      responses:
+        "200":
+          description: The state of the borrowed seat.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
+            Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/BorrowStatus"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/MediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
   /healthz:
     get:
       operationId: getHealth
@@ -8700,7 +8747,7 @@ components:
         fingerprint: {type: string, minLength: 64, maxLength: 64, pattern: "^[0-9a-f]{64}$", description: "A hash that identifies this machine. The borrowed seat is locked to the machine, and replaces a seat that the user has already borrowed on it (rules K11, K12). During an upgrade, this field fails with `unsupported` until the upgrade is finalised.", x-go-type-skip-optional-pointer: true}
         portable: {type: boolean, default: false, description: Set to true if the borrowed seat is for a different machine than the one in `fingerprint`. The seat is then locked only if the contract requires a lock., x-go-type-skip-optional-pointer: true}
         move: {type: boolean, default: false, description: "Moves the user's oldest borrowed seat from another machine to this one, which counts as an early return (rule K13). Requires `fingerprint`.", x-go-type-skip-optional-pointer: true}
-        move_from: {type: string, description: The host name of the machine that gives up its seat. Implies `move`., x-go-type-skip-optional-pointer: true}
+        move_from: {type: string, minLength: 1, maxLength: 254, description: "The host name of the machine that gives up its seat. Implies `move`. During an upgrade, this field fails with `unsupported` until the upgrade is finalised.", x-go-type-skip-optional-pointer: true}
         queue: {type: boolean, default: false, description: "Queues the request if no seats are free, instead of denying it (rule Q1).", x-go-type-skip-optional-pointer: true}
         head_start: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: "The request's priority, in seconds. The request is queued as if it had arrived this much earlier. The `max_head_start` of the pool or the token must allow it (rule Q8).", x-go-type-skip-optional-pointer: true}
         released: {type: string, format: date-time, description: The release date of the program. licet checks it if the contract covers only releases up to a certain date (rule C7)., minLength: 20, maxLength: 35}
@@ -10069,6 +10116,9 @@ components:
         locked: {type: boolean, description: True if the borrowed seat works only on the machine that borrowed it (rule K12)., x-go-type-skip-optional-pointer: true}
         replaced: {type: integer, format: uint64, minimum: 1, description: "The id of an earlier borrowed seat that this lease replaced without its handle (rules K11, K13). Only returned by the checkout.", x-go-type-skip-optional-pointer: true}
         moved: {type: boolean, description: True if the lease in `replaced` was on another machine., x-go-type-skip-optional-pointer: true}
+        moved_from: {type: string, description: The host name of the machine that gave up its seat., x-go-type-skip-optional-pointer: true}
+        other_machines: {type: string, description: "After a move, the user's other machines with a seat that could be moved, separated by commas.", x-go-type-skip-optional-pointer: true}
+        all_logins: {type: boolean, description: True if a new borrowed seat is shared by all logins of its machine (rule K11)., x-go-type-skip-optional-pointer: true}
       example: {id: 42, pool: design, product: cad, user: ann@acme.example, client: ws-17, count: 1, ttl: 300, since: "2026-09-01T08:00:00Z", ends: "2026-09-01T08:05:00Z", borrow: false, lingering: false, renewals: 0}
     Validity:
       type: object
@@ -10151,6 +10201,37 @@ components:
         ends_by: {type: string, format: date-time, description: "If `waits_for` is set, the latest time at which the seats are freed."}
         held_until: {type: string, format: date-time, description: "The shared resources stay in use until the holder checks them in, or until this time (rule V8)."}
       example: {lease: 42, already: false}
+    BorrowConfirmation:
+      type: object
+      additionalProperties: false
+      description: A borrowed seat, with the parts of its checkout that its token doesn't state.
+      required: [token, handle]
+      properties:
+        token: {type: string, minLength: 1, maxLength: 262144, description: "The lease's `token` and `signed_validity`, separated by white space."}
+        handle: {$ref: "#/components/schemas/Handle"}
+        fingerprint: {type: string, minLength: 64, maxLength: 64, pattern: "^[0-9a-f]{64}$", description: The fingerprint from the checkout. Ignored if the seat is locked., x-go-type-skip-optional-pointer: true}
+        groups:
+          type: array
+          maxItems: 64
+          items: {$ref: "#/components/schemas/NameOfGroup"}
+          x-go-type: "[]string"
+          description: The groups from the checkout.
+          x-go-type-skip-optional-pointer: true
+        cost_centre: {type: string, minLength: 1, maxLength: 64, description: The cost centre from the checkout., x-go-type-skip-optional-pointer: true}
+        seat: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The name or number of the borrowed resource, in a resource pool.", x-go-type-skip-optional-pointer: true}
+      example: {token: licet-borrow-v1.9f86d081884c7d65.eyJjbHVzdGVyIjoiIn0.c2lnbmF0dXJl, handle: bm90LXNlY3JldC1qdXN0LWFuLWV4}
+    BorrowState:
+      description: "`counted`: the cluster has the lease. `extended`: the machine has a later lease instead. `uncounted`: the cluster has lost the lease and can't count it again, but the token is still valid. `ended`: delete the token."
+      type: string
+      enum: [counted, extended, uncounted, ended]
+    BorrowStatus:
+      type: object
+      additionalProperties: false
+      required: [lease, state]
+      properties:
+        lease: {type: integer, format: uint64, minimum: 1, description: The lease of the token.}
+        state: {$ref: "#/components/schemas/BorrowState"}
+      example: {lease: 42, state: counted}
     BorrowReturn:
       type: object
       additionalProperties: false

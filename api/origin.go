@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"net/netip"
@@ -78,7 +79,7 @@ func (c *call) vouchedGroups(v *fsm.View, asks ...*fsmpb.Checkout) []string {
 func (s *service) addOrigin(c *call, command *fsmpb.Command, body *fsmpb.Body) {
 	var asks []*fsmpb.Checkout
 	for _, item := range append([]*fsmpb.Body{body}, body.GetBulk().GetItems()...) {
-		if ask := item.GetCheckout(); ask != nil {
+		if ask := cmp.Or(item.GetCheckout(), item.GetConfirmBorrow().GetAsk()); ask != nil {
 			asks = append(asks, ask)
 		}
 	}

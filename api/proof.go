@@ -175,6 +175,7 @@ func (s *service) signBorrow(c *call, o *fsmpb.Outcome, b *signed.Borrow, lease 
 	lock := v.BorrowLock(record)
 	if lock != nil {
 		b.RequireLock()
+		lease.AllLogins = v.LoginsShare(b.Pool, b.Product)
 	}
 	if _, origin := v.Origin(contract); origin != nil && len(grant.Values) > 0 {
 		b.RequireGrant()

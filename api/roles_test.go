@@ -85,7 +85,7 @@ var access = map[string]string{
 	"createPool": "osu", "moveSeats": "osu", "replacePool": "osu", "deletePool": "osu", "activatePool": "osu",
 	"deactivatePool": "osu", "applyPools": "osu", "revokeLease": "osuh",
 	"checkout": "osuc", "explainCheckout": "osuhac", "renewLease": "osuc", "returnLease": "osuc",
-	"returnBorrow": "osuc", "bulk": "osuc", "convertProject": "osuc",
+	"returnBorrow": "osuc", "confirmBorrow": "osuc", "bulk": "osuc", "convertProject": "osuc",
 	"find": "osuhwparicv", "getPerson": "osuha",
 	// No role grants these operations. The caller must be a person.
 	"getMySeats": "", "listMyPools": "", "returnMyLease": "", "leaveMyTicket": "",

@@ -104,6 +104,7 @@ var routes = []route{
 	{method: "POST", path: "/v1/leases/{lease}/renew", kind: write, right: roles.MayHaveSeats, scopeParam: "lease", held: true, body: requiredBody, proves: true, params: []string{"dry_run"}, handle: (*service).renewLease},
 	{method: "POST", path: "/v1/leases/{lease}/return", kind: write, right: roles.MayHaveSeats, scopeParam: "lease", held: true, body: requiredBody, params: []string{"dry_run"}, handle: (*service).returnLease},
 	{method: "POST", path: "/v1/borrows/return", kind: write, right: roles.MayHaveSeats, body: requiredBody, params: []string{"dry_run"}, handle: (*service).returnBorrow},
+	{method: "POST", path: "/v1/borrows/confirm", kind: write, right: roles.MayHaveSeats, body: requiredBody, params: []string{"dry_run"}, handle: (*service).confirmBorrow},
 	{method: "GET", path: "/healthz", whileDraining: true, open: true, handle: (*service).getHealth},
 	{method: "GET", path: "/readyz", open: true, handle: (*service).getReadiness},
 	{method: "GET", path: "/v1/openapi.yaml", whileDraining: true, open: true, handle: (*service).getDocument},

@@ -282,6 +282,15 @@ func TestBorrow(t *testing.T) {
 	f.send("POST", at+"/renew", apiv1.Renewal{Handle: x.Handle}).want(409).refused(apiv1.CodeBorrowNotRenewable)
 	f.send("POST", at+"/return", apiv1.Held{Handle: x.Handle}).want(409).refused(apiv1.CodeBorrowTokenNeeded)
 	f.send("POST", "/v1/borrows/return", apiv1.BorrowReturn{Token: x.Token + "x"}).want(422).refused(apiv1.CodeBorrowTokenInvalid)
+	// K15: without its lock, a copy of a token could bring the seat to another machine.
+	locked := *b
+	locked.RequireLock()
+	stripped, err := locked.Sign(clusterKey)
+	if err != nil {
+		t.Fatal(err)
+	}
+	confirmation := apiv1.BorrowConfirmation{Token: stripped, Handle: x.Handle}
+	f.send("POST", "/v1/borrows/confirm", confirmation).want(422).refused(apiv1.CodeBorrowTokenInvalid)
 	b.Lease = 99
 	unknown, err := b.Sign(clusterKey)
 	if err != nil {

@@ -153,21 +153,36 @@ func (s *Seat) leaveLease() borrowed {
 
 // keepBorrow verifies the seat's borrow again and again, until the seat ends.
 func (s *Seat) keepBorrow(b borrowed) {
+	// A running program can measure the time that is left, so a wrong clock or a full disk needn't stop it.
+	deadline := time.Now().Add(b.left())
 	for s.ctx.Err() == nil {
 		s.lease.Store(b.lease)
-		if _, err := b.v.VerifyBorrow(b.lease.Token); err != nil {
+		content, err := b.v.VerifyBorrow(b.lease.Token)
+		switch {
+		case err == nil:
+			deadline = time.Now().Add(b.left())
+		case content == nil || errors.Is(err, ErrBorrowEnded):
 			s.end(fmt.Errorf("%w: %w", ErrLost, err))
 			return
+		case !time.Now().Before(deadline):
+			s.end(fmt.Errorf("%w: %w, and %w", ErrLost, ErrBorrowEnded, err))
+			return
 		}
-		now := time.Now
-		if b.v.Now != nil {
-			now = b.v.Now
-		}
-		s.warnOfLicense(now())
+		s.warnOfLicense(b.now())
 		select {
 		case b = <-s.borrows:
-		case <-time.After(min(borrowEvery, max(b.lease.Ends.Sub(now()), time.Second))):
+			deadline = time.Now().Add(b.left())
+		case <-time.After(min(borrowEvery, max(time.Until(deadline), time.Second))):
 		case <-s.ctx.Done():
 		}
 	}
 }
+
+func (b borrowed) now() time.Time {
+	if b.v.Now != nil {
+		return b.v.Now()
+	}
+	return time.Now()
+}
+
+func (b borrowed) left() time.Duration { return b.lease.Ends.Sub(b.now()) }

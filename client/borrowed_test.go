@@ -3,6 +3,8 @@ package client_test
 import (
 	"context"
 	"errors"
+	"os"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -100,5 +102,32 @@ func TestSeatMovesToABorrow(t *testing.T) {
 		if !errors.Is(s.Err(), client.ErrBorrowEnded) {
 			t.Error(s.Err())
 		}
+	})
+}
+
+// K4: a failing disk and a clock that is turned back neither stop a running program nor give it more time.
+func TestBorrowOutlastsClockAndDisk(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		keys, err := client.ParsePublicKeys(vendorPEM(t))
+		if err != nil {
+			t.Fatal(err)
+		}
+		var offset atomic.Int64
+		dir, now := t.TempDir(), time.Now().UTC().Truncate(time.Second)
+		v := &client.Verifier{Keys: keys, User: "ann", Client: "ws", Mark: client.FileMark(dir + "/mark")}
+		v.Now = func() time.Time { return time.Now().Add(time.Duration(offset.Load())) }
+		s, err := v.Hold(t.Context(), askAnn, sign(t, &signed.Borrow{
+			Cluster: "c1", Lease: 41, Pool: "design", Product: "cad", User: "ann", Client: "ws", Count: 1,
+			Issued: now, Expiry: now.Add(time.Hour),
+		}, seeded(1)))
+		if err := errors.Join(err, os.RemoveAll(dir)); err != nil {
+			t.Fatal(err)
+		}
+		pass(10 * time.Minute)
+		mustHeld(t, s, "without a disk")
+		offset.Store(int64(-24 * time.Hour))
+		pass(49 * time.Minute)
+		mustHeld(t, s, "with a wrong clock")
+		mustLose(t, s, 2*time.Minute)
 	})
 }

@@ -67,6 +67,8 @@ func (c *Client) undo(ctx context.Context, ask apiv1.Checkout, err error) {
 // putBack returns a checkout's lease or borrow, or gives up its ticket.
 func (c *Client) putBack(ctx context.Context, done apiv1.CheckoutDone) {
 	switch {
+	case done.Lease != nil && done.Lease.Replaced != 0:
+		// The user had the seat before, and the machine gets it back by borrowing again (rule K11).
 	case done.Lease != nil && done.Lease.Token != "":
 		_, _ = c.ReturnBorrow(ctx, done.Lease.Token)
 	case done.Lease != nil:

@@ -93,6 +93,7 @@ const (
 	routeRenewLease         route = "POST /v1/leases/{lease}/renew"
 	routeReturnLease        route = "POST /v1/leases/{lease}/return"
 	routeReturnBorrow       route = "POST /v1/borrows/return"
+	routeConfirmBorrow      route = "POST /v1/borrows/confirm"
 	routeGetHealth          route = "GET /healthz"
 	routeGetReadiness       route = "GET /readyz"
 	routeGetDocument        route = "GET /v1/openapi.yaml"
@@ -404,6 +405,11 @@ func (c *Client) Lease(ctx context.Context, id uint64, options ...ReadOption) (*
 // ReturnBorrow returns a borrowed seat early, using its token (rule K4).
 func (c *Client) ReturnBorrow(ctx context.Context, token string) (*Answer[apiv1.LeaseEnded], error) {
 	return call[apiv1.LeaseEnded](ctx, c, routeReturnBorrow.write(ctx).with(apiv1.BorrowReturn{Token: token}))
+}
+
+// ConfirmBorrow reports the state of a borrowed seat, and counts the seat again if a restore has lost it (rule K15).
+func (c *Client) ConfirmBorrow(ctx context.Context, borrow apiv1.BorrowConfirmation) (*Answer[apiv1.BorrowStatus], error) {
+	return call[apiv1.BorrowStatus](ctx, c, routeConfirmBorrow.write(ctx).with(borrow))
 }
 
 // LoginProvider names the OpenID Connect provider whose tokens the node accepts. It needs no token.

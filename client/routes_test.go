@@ -210,6 +210,7 @@ func TestEveryRoute(t *testing.T) {
 		second(c.Leases(ctx, client.LeasePage{Pool: "design", User: "u", Project: "p", After: 3, Limit: 7}, read...)),
 		second(c.Renew(ctx, 7, "h", 0)), second(c.Renew(dry, 7, "h", 60)), second(c.Return(ctx, 7, "h")),
 		second(c.Revoke(ctx, 7, "")), second(c.Revoke(ctx, 7, "left us")),
+		second(c.ConfirmBorrow(ctx, apiv1.BorrowConfirmation{Token: "token", Handle: "handle"})),
 		second(c.ReturnBorrow(ctx, "token")), second(c.Ticket(ctx, 7, read...)),
 		second(c.WaitTicket(ctx, 7, time.Hour)), second(c.Tickets(ctx, "design", 3, 7, read...)),
 		second(c.KeepTicket(ctx, 7, "h")), second(c.ClaimOffer(ctx, 7, "h")), second(c.LeaveQueue(ctx, 7, "h")),

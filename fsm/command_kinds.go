@@ -33,6 +33,8 @@ func init() {
 	register((*body).GetLeaveQueue, (*seats.State).LeaveQueue).requires(roles.MayHaveSeats, heldTicketTarget)
 	register((*body).GetConvertProject, (*seats.State).ConvertProject).requires(roles.MayHaveSeats, projectTarget)
 	register((*body).GetReturnBorrow, (*seats.State).ReturnBorrow).requires(roles.MayHaveSeats, borrowTarget)
+	register((*body).GetConfirmBorrow, (*seats.State).ConfirmBorrow).
+		requires(roles.MayHaveSeats, borrowTarget).minRules(rules.OfEntitlements)
 	register((*body).GetRevoke, (*seats.State).Revoke).requires(roles.MayEndSeats, leaseTarget)
 
 	// Accounts.

@@ -149,10 +149,14 @@ func heldTicketTarget[C interface{ GetTicket() uint64 }](_ *View, cmd C) target 
 	return target{ticket: cmd.GetTicket(), needsHandle: true}
 }
 
-func borrowTarget(v *View, cmd *fsmpb.ReturnBorrow) target {
+func borrowTarget[C interface{ GetToken() string }](v *View, cmd C) target {
 	b, err := signed.VerifyBorrow(cmd.GetToken(), v.Meta.SigningKeys)
 	if err != nil {
 		return target{right: roles.MaySelf}
+	}
+	if v.PoolDefinition(b.Pool) == nil {
+		// No scope covers a pool that was deleted, or that a restore has lost.
+		return target{needsHandle: true}
 	}
 	return target{pool: b.Pool, user: b.User}
 }

@@ -5,6 +5,7 @@ import (
 	"crypto/ed25519"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -89,6 +90,10 @@ func (x *mixedStep) laptopFor(l *fsmpb.LeaseRecord) *laptop {
 	name := fmt.Sprint(seats.LoginOf(l.User), " ", l.Client)
 	for _, c := range x.outcome.SeatChanges {
 		i := slices.IndexFunc(x.laptops, func(old *laptop) bool { return old.lease() == c.Lease })
+		if i >= 0 && x.laptops[i].lock != "" && x.now.LoginsShare(l.Pool, l.Product) {
+			_, host, _ := strings.Cut(x.laptops[i].name, " ")
+			x.laptops[i].name = seats.LoginOf(l.User) + " " + host
+		}
 		if i >= 0 && c.Cause == seats.CauseReplaced && x.laptops[i].name == name &&
 			(x.laptops[i].lock == "" || l.Locked && l.Fingerprint == x.laptops[i].lock) {
 			x.reached("borrowed again without the handle", x.body.GetCheckout().Replaces == nil)

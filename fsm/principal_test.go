@@ -39,7 +39,7 @@ var mayPropose = map[string]string{
 	"note_setback": "osaicv", "note_access": "osaicv", "put_share": "o", "limit_token": "o", "forget_person": "o",
 	"change_group": "o", "declare_dark": "o", "set_clock": "o", "block_dormant": "osi", "put_dormancy_rule": "osi", "exempt_account": "osi",
 	// Judge lets an invalid license key or borrow token pass, because the state machine refuses it.
-	"activate_instance": "osaicv", "return_borrow": "osaicv",
+	"activate_instance": "osaicv", "return_borrow": "osaicv", "confirm_borrow": "osaicv",
 }
 
 // judged returns a state with an instance and a pool at a site, and others without a site. The

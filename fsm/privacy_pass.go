@@ -96,6 +96,7 @@ func (f *erasurePass) run() {
 	f.inAccounts()
 	f.inPools()
 	f.inSeatDetails()
+	f.inOtherLogins()
 	f.inGroups()
 	f.inEndings()
 	f.inTokens()
@@ -390,5 +391,17 @@ func (f *erasurePass) inCustomers() {
 			next.Contact = ""
 			f.contracts().SetCustomer(next)
 		})
+	}
+}
+
+// inOtherLogins erases the names from the borrows that they share with a machine's other logins.
+func (f *erasurePass) inOtherLogins() {
+	for _, l := range f.LeaseTable.Rows.Values() {
+		// The record leaves out the others' names, because it is shown as the person's data.
+		for _, name := range l.OtherLogins() {
+			erase(f.enterPool(l.PoolID), &fsmpb.LeaseRecord{Id: l.ID, User: name}, func(*fsmpb.LeaseRecord) {
+				f.seats().DropLogin(l.ID, name)
+			})
+		}
 	}
 }

@@ -74,6 +74,30 @@ func (e AuditSource) Valid() bool {
 	}
 }
 
+// Defines values for BorrowState.
+const (
+	BorrowStateCounted   BorrowState = "counted"
+	BorrowStateEnded     BorrowState = "ended"
+	BorrowStateExtended  BorrowState = "extended"
+	BorrowStateUncounted BorrowState = "uncounted"
+)
+
+// Valid indicates whether the value is a known member of the BorrowState enum.
+func (e BorrowState) Valid() bool {
+	switch e {
+	case BorrowStateCounted:
+		return true
+	case BorrowStateEnded:
+		return true
+	case BorrowStateExtended:
+		return true
+	case BorrowStateUncounted:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for Code.
 const (
 	CodeAccountExists          Code = "account_exists"
@@ -1383,10 +1407,45 @@ type AuditSeat struct {
 // AuditSource Where an audit entry was read from: the replicated `state`, or a `file` on the responding node.
 type AuditSource string
 
+// BorrowConfirmation A borrowed seat, with the parts of its checkout that its token doesn't state.
+//
+// Example: {"handle":"bm90LXNlY3JldC1qdXN0LWFuLWV4","token":"licet-borrow-v1.9f86d081884c7d65.eyJjbHVzdGVyIjoiIn0.c2lnbmF0dXJl"}
+type BorrowConfirmation struct {
+	// CostCentre The cost centre from the checkout.
+	CostCentre string `json:"cost_centre,omitempty"`
+
+	// Fingerprint The fingerprint from the checkout. Ignored if the seat is locked.
+	Fingerprint string `json:"fingerprint,omitempty"`
+
+	// Groups The groups from the checkout.
+	Groups []string `json:"groups,omitempty"`
+
+	// Handle The secret that was returned with a lease or ticket, and proves that you hold it (rule K6).
+	Handle Handle `json:"handle"`
+
+	// Seat The name or number of the borrowed resource, in a resource pool.
+	Seat string `json:"seat,omitempty"`
+
+	// Token The lease's `token` and `signed_validity`, separated by white space.
+	Token string `json:"token"`
+}
+
 // BorrowReturn Example: {"token":"licet-borrow-v1.9f86d081884c7d65.eyJjbHVzdGVyIjoiIn0.c2lnbmF0dXJl"}
 type BorrowReturn struct {
 	// Token The signed token of the borrowed seat.
 	Token string `json:"token"`
+}
+
+// BorrowState `counted`: the cluster has the lease. `extended`: the machine has a later lease instead. `uncounted`: the cluster has lost the lease and can't count it again, but the token is still valid. `ended`: delete the token.
+type BorrowState string
+
+// BorrowStatus Example: {"lease":42,"state":"counted"}
+type BorrowStatus struct {
+	// Lease The lease of the token.
+	Lease uint64 `json:"lease"`
+
+	// State `counted`: the cluster has the lease. `extended`: the machine has a later lease instead. `uncounted`: the cluster has lost the lease and can't count it again, but the token is still valid. `ended`: delete the token.
+	State BorrowState `json:"state"`
 }
 
 // Bulk Example: {"items":[{"check_in":{"handle":"bm90LXNlY3JldC1qdXN0LWFuLWV4","lease":41}},{"checkout":{"client":"ws-17","pool":"design","product":"cad","user":"ann@acme.example"}}]}
@@ -1469,7 +1528,7 @@ type Checkout struct {
 	// Move Moves the user's oldest borrowed seat from another machine to this one, which counts as an early return (rule K13). Requires `fingerprint`.
 	Move bool `json:"move,omitempty"`
 
-	// MoveFrom The host name of the machine that gives up its seat. Implies `move`.
+	// MoveFrom The host name of the machine that gives up its seat. Implies `move`. During an upgrade, this field fails with `unsupported` until the upgrade is finalised.
 	MoveFrom string `json:"move_from,omitempty"`
 
 	// Pool The pool to check out from. If you omit it, licet chooses among the pools that the token and the user may use (rule K8). During an upgrade, omitting it fails with `unsupported` until the upgrade is finalised.
@@ -2577,6 +2636,9 @@ type Keys struct {
 //
 // Example: {"borrow":false,"client":"ws-17","count":1,"ends":"2026-09-01T08:05:00Z","id":42,"lingering":false,"pool":"design","product":"cad","renewals":0,"since":"2026-09-01T08:00:00Z","ttl":300,"user":"ann@acme.example"}
 type Lease struct {
+	// AllLogins True if a new borrowed seat is shared by all logins of its machine (rule K11).
+	AllLogins bool `json:"all_logins,omitempty"`
+
 	// Anchor The site of the lease's home node, which can extend the lease during a network partition (rule S1).
 	Anchor string `json:"anchor,omitempty"`
 
@@ -2621,6 +2683,12 @@ type Lease struct {
 
 	// Moved True if the lease in `replaced` was on another machine.
 	Moved bool `json:"moved,omitempty"`
+
+	// MovedFrom The host name of the machine that gave up its seat.
+	MovedFrom string `json:"moved_from,omitempty"`
+
+	// OtherMachines After a move, the user's other machines with a seat that could be moved, separated by commas.
+	OtherMachines string `json:"other_machines,omitempty"`
 
 	// Outside True for an external lease, which represents a checkout on a monitored server. It lasts until an observation no longer reports that checkout (rule O2).
 	Outside bool `json:"outside,omitempty"`
@@ -6166,6 +6234,18 @@ type GetBackupParams struct {
 // GetBackupParamsSigningKey defines parameters for GetBackup.
 type GetBackupParamsSigningKey string
 
+// ConfirmBorrowParams defines parameters for ConfirmBorrow.
+type ConfirmBorrowParams struct {
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
+	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
+
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
 // ReturnBorrowParams defines parameters for ReturnBorrow.
 type ReturnBorrowParams struct {
 	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
@@ -8127,6 +8207,9 @@ type ReplaceScimUserApplicationScimPlusJSONRequestBody = ScimUserRequest
 
 // ActivateJSONRequestBody defines body for Activate for application/json ContentType.
 type ActivateJSONRequestBody = Activation
+
+// ConfirmBorrowJSONRequestBody defines body for ConfirmBorrow for application/json ContentType.
+type ConfirmBorrowJSONRequestBody = BorrowConfirmation
 
 // ReturnBorrowJSONRequestBody defines body for ReturnBorrow for application/json ContentType.
 type ReturnBorrowJSONRequestBody = BorrowReturn

@@ -193,7 +193,11 @@ schemas:
           (rule K13). Requires `fingerprint`.
       move_from:
         type: string
-        description: The host name of the machine that gives up its seat. Implies `move`.
+        minLength: 1
+        maxLength: 254
+        description: >-
+          The host name of the machine that gives up its seat. Implies `move`. During an upgrade, this field fails with
+          `unsupported` until the upgrade is finalised.
       queue: {type: boolean, default: false,
         description: "Queues the request if no seats are free, instead of denying it (rule Q1)."}
       head_start:

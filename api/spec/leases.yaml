@@ -114,6 +114,16 @@ routes:
     problems: [lease_not_found, borrow_not_returnable, borrow_token_invalid]
     client: ReturnBorrow(token string)
 
+  - route: POST /v1/borrows/confirm
+    operationId: confirmBorrow
+    kinds: [write, MayHaveSeats]
+    summary: Reports the state of a borrowed seat, and counts the seat again if a restore has lost it (rule K15).
+    body: {schema: BorrowConfirmation}
+    responses:
+      200: {description: The state of the borrowed seat., schema: BorrowStatus}
+    problems: [borrow_token_invalid]
+    client: ConfirmBorrow(borrow apiv1.BorrowConfirmation)
+
 parameters:
   MayWait:
     name: Licet-May-Wait
@@ -275,6 +285,11 @@ schemas:
           The id of an earlier borrowed seat that this lease replaced without its handle (rules K11, K13). Only returned
           by the checkout.
       moved: {type: boolean, description: "True if the lease in `replaced` was on another machine."}
+      moved_from: {type: string, description: The host name of the machine that gave up its seat.}
+      other_machines: {type: string,
+        description: "After a move, the user's other machines with a seat that could be moved, separated by commas."}
+      all_logins: {type: boolean,
+        description: True if a new borrowed seat is shared by all logins of its machine (rule K11).}
     example: {id: 42, pool: design, product: cad, user: ann@acme.example, client: ws-17, count: 1, ttl: 300, since: "2026-09-01T08:00:00Z", ends: "2026-09-01T08:05:00Z", borrow: false, lingering: false, renewals: 0}
 
   Validity:
@@ -389,6 +404,38 @@ schemas:
       held_until: {type: string, format: date-time,
         description: "The shared resources stay in use until the holder checks them in, or until this time (rule V8)."}
     example: {lease: 42, already: false}
+
+  BorrowConfirmation:
+    description: A borrowed seat, with the parts of its checkout that its token doesn't state.
+    required: [token, handle]
+    properties:
+      token: {type: string, minLength: 1, maxLength: 262144,
+        description: "The lease's `token` and `signed_validity`, separated by white space."}
+      handle: Handle
+      fingerprint: {type: string, minLength: 64, maxLength: 64, pattern: "^[0-9a-f]{64}$",
+        description: The fingerprint from the checkout. Ignored if the seat is locked.}
+      groups: {type: array, maxItems: 64, items: NameOfGroup, x-go-type: "[]string",
+        description: The groups from the checkout.}
+      cost_centre: {type: string, minLength: 1, maxLength: 64, description: The cost centre from the checkout.}
+      seat: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$",
+        description: "The name or number of the borrowed resource, in a resource pool."}
+    example:
+      token: "licet-borrow-v1.9f86d081884c7d65.eyJjbHVzdGVyIjoiIn0.c2lnbmF0dXJl"
+      handle: bm90LXNlY3JldC1qdXN0LWFuLWV4
+
+  BorrowState:
+    description: >-
+      `counted`: the cluster has the lease. `extended`: the machine has a later lease instead. `uncounted`: the cluster
+      has lost the lease and can't count it again, but the token is still valid. `ended`: delete the token.
+    type: string
+    enum: [counted, extended, uncounted, ended]
+
+  BorrowStatus:
+    required: [lease, state]
+    properties:
+      lease: {type: integer, format: uint64, minimum: 1, description: The lease of the token.}
+      state: BorrowState
+    example: {lease: 42, state: counted}
 
   BorrowReturn:
     required: [token]

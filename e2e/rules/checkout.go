@@ -20,7 +20,7 @@ type Ask struct {
 	Count                                uint64
 	TTL, Days                            uint32
 	Released                             *time.Time
-	Replaces                             string
+	Replaces, MoveFrom                   string
 	HeadStart                            uint32
 	Queue, Move                          bool
 	// Fingerprint is that of the machine that the script names.
@@ -36,12 +36,13 @@ func Checkout(ts *testscript.TestScript, args []string) Ask {
 	}
 	login := ""
 	texts := map[string]*string{
-		"user":     &ask.User,
-		"login":    &login,
-		"client":   &ask.Client,
-		"replaces": &ask.Replaces,
-		"project":  &ask.Project,
-		"seat":     &ask.Seat,
+		"user":      &ask.User,
+		"login":     &login,
+		"client":    &ask.Client,
+		"replaces":  &ask.Replaces,
+		"move-from": &ask.MoveFrom,
+		"project":   &ask.Project,
+		"seat":      &ask.Seat,
 	}
 	for name, value := range Pairs(ts, args[3:]) {
 		switch name {

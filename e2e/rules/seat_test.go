@@ -71,7 +71,7 @@ func (p *player) ask(x rules.Ask) apiv1.Checkout {
 	return apiv1.Checkout{
 		Pool: x.Pool, Product: x.Product, User: x.User, Client: x.Client, Project: x.Project, Groups: x.Groups,
 		Count: x.Count, TTL: x.TTL, BorrowDays: x.Days, Released: x.Released, Queue: x.Queue, Seat: x.Seat, HeadStart: x.HeadStart,
-		Fingerprint: x.Fingerprint, Move: x.Move,
+		Fingerprint: x.Fingerprint, Move: x.Move, MoveFrom: x.MoveFrom,
 	}
 }
 

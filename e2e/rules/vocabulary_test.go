@@ -139,7 +139,7 @@ func vocabulary() []word {
 		sends("group delete GROUP", "delete it", changeGroup("delete")),
 
 		// Seats. An OPTION is one of user= login= client= count= ttl= head-start= replaces=WHO groups= project= seat= queue=yes
-		// days=7 (to borrow) machine=NAME (its fingerprint) move=yes.
+		// days=7 (to borrow) machine=NAME (its fingerprint) move=yes move-from=HOST.
 		// With as=NAME a request shows that seat's handle, or an invalid one.
 		sends("checkout WHO POOL PRODUCT [OPTION...]", "take seats, or connect to a project", (*p).checkout),
 		does("crowd PREFIX N POOL PRODUCT [OPTION...]", "users PREFIX1 to PREFIXN do so", (*p).cmdCrowd),

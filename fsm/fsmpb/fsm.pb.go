@@ -313,6 +313,7 @@ type Body struct {
 	//	*Body_MoveSeats
 	//	*Body_Observe
 	//	*Body_PutPools
+	//	*Body_ConfirmBorrow
 	//	*Body_ChangeGroup
 	//	*Body_DeclareDark
 	//	*Body_CreateToken
@@ -751,6 +752,15 @@ func (x *Body) GetPutPools() *PutPools {
 	if x != nil {
 		if x, ok := x.Kind.(*Body_PutPools); ok {
 			return x.PutPools
+		}
+	}
+	return nil
+}
+
+func (x *Body) GetConfirmBorrow() *ConfirmBorrow {
+	if x != nil {
+		if x, ok := x.Kind.(*Body_ConfirmBorrow); ok {
+			return x.ConfirmBorrow
 		}
 	}
 	return nil
@@ -1212,6 +1222,10 @@ type Body_PutPools struct {
 	PutPools *PutPools `protobuf:"bytes,55,opt,name=put_pools,json=putPools,proto3,oneof"`
 }
 
+type Body_ConfirmBorrow struct {
+	ConfirmBorrow *ConfirmBorrow `protobuf:"bytes,56,opt,name=confirm_borrow,json=confirmBorrow,proto3,oneof"`
+}
+
 type Body_ChangeGroup struct {
 	ChangeGroup *ChangeGroup `protobuf:"bytes,160,opt,name=change_group,json=changeGroup,proto3,oneof"`
 }
@@ -1421,6 +1435,8 @@ func (*Body_MoveSeats) isBody_Kind() {}
 func (*Body_Observe) isBody_Kind() {}
 
 func (*Body_PutPools) isBody_Kind() {}
+
+func (*Body_ConfirmBorrow) isBody_Kind() {}
 
 func (*Body_ChangeGroup) isBody_Kind() {}
 
@@ -2521,6 +2537,7 @@ type Outcome struct {
 	//	*Outcome_Ticket
 	//	*Outcome_Project
 	//	*Outcome_Observed
+	//	*Outcome_Borrow
 	//	*Outcome_Group
 	//	*Outcome_Dark
 	//	*Outcome_Token
@@ -2828,6 +2845,15 @@ func (x *Outcome) GetObserved() *Observed {
 	return nil
 }
 
+func (x *Outcome) GetBorrow() *BorrowStatus {
+	if x != nil {
+		if x, ok := x.Result.(*Outcome_Borrow); ok {
+			return x.Borrow
+		}
+	}
+	return nil
+}
+
 func (x *Outcome) GetGroup() *GroupChanged {
 	if x != nil {
 		if x, ok := x.Result.(*Outcome_Group); ok {
@@ -3026,6 +3052,10 @@ type Outcome_Observed struct {
 	Observed *Observed `protobuf:"bytes,45,opt,name=observed,proto3,oneof"`
 }
 
+type Outcome_Borrow struct {
+	Borrow *BorrowStatus `protobuf:"bytes,46,opt,name=borrow,proto3,oneof"`
+}
+
 type Outcome_Group struct {
 	Group *GroupChanged `protobuf:"bytes,160,opt,name=group,proto3,oneof"`
 }
@@ -3115,6 +3145,8 @@ func (*Outcome_Ticket) isOutcome_Result() {}
 func (*Outcome_Project) isOutcome_Result() {}
 
 func (*Outcome_Observed) isOutcome_Result() {}
+
+func (*Outcome_Borrow) isOutcome_Result() {}
 
 func (*Outcome_Group) isOutcome_Result() {}
 
@@ -5952,7 +5984,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x04away\x18\n" +
 	" \x01(\bR\x04away\x12\x1a\n" +
 	"\bcustomer\x18\v \x01(\tR\bcustomer\x12\x12\n" +
-	"\x04site\x18\f \x01(\tR\x04site\"\xde%\n" +
+	"\x04site\x18\f \x01(\tR\x04site\"\xa4&\n" +
 	"\x04Body\x12:\n" +
 	"\n" +
 	"initialise\x18\x01 \x01(\v2\x18.licet.fsm.v1.InitialiseH\x00R\n" +
@@ -6005,7 +6037,8 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\n" +
 	"move_seats\x185 \x01(\v2\x17.licet.fsm.v1.MoveSeatsH\x00R\tmoveSeats\x121\n" +
 	"\aobserve\x186 \x01(\v2\x15.licet.fsm.v1.ObserveH\x00R\aobserve\x125\n" +
-	"\tput_pools\x187 \x01(\v2\x16.licet.fsm.v1.PutPoolsH\x00R\bputPools\x12?\n" +
+	"\tput_pools\x187 \x01(\v2\x16.licet.fsm.v1.PutPoolsH\x00R\bputPools\x12D\n" +
+	"\x0econfirm_borrow\x188 \x01(\v2\x1b.licet.fsm.v1.ConfirmBorrowH\x00R\rconfirmBorrow\x12?\n" +
 	"\fchange_group\x18\xa0\x01 \x01(\v2\x19.licet.fsm.v1.ChangeGroupH\x00R\vchangeGroup\x12?\n" +
 	"\fdeclare_dark\x18\x8c\x01 \x01(\v2\x19.licet.fsm.v1.DeclareDarkH\x00R\vdeclareDark\x12>\n" +
 	"\fcreate_token\x18< \x01(\v2\x19.licet.fsm.v1.CreateTokenH\x00R\vcreateToken\x12>\n" +
@@ -6127,7 +6160,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x0f_pseudonym_daysB\x16\n" +
 	"\x14_missed_per_thousandB\x13\n" +
 	"\x11_job_wait_minutesB\v\n" +
-	"\t_currency\"\xaa\x12\n" +
+	"\t_currency\"\xe0\x12\n" +
 	"\aOutcome\x12/\n" +
 	"\arefusal\x18\x01 \x01(\v2\x15.licet.fsm.v1.RefusalR\arefusal\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x1a\n" +
@@ -6162,7 +6195,8 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"leaseEnded\x124\n" +
 	"\x06ticket\x18+ \x01(\v2\x1a.licet.fsm.v1.TicketStatusH\x00R\x06ticket\x127\n" +
 	"\aproject\x18, \x01(\v2\x1b.licet.fsm.v1.ProjectStatusH\x00R\aproject\x124\n" +
-	"\bobserved\x18- \x01(\v2\x16.licet.fsm.v1.ObservedH\x00R\bobserved\x123\n" +
+	"\bobserved\x18- \x01(\v2\x16.licet.fsm.v1.ObservedH\x00R\bobserved\x124\n" +
+	"\x06borrow\x18. \x01(\v2\x1a.licet.fsm.v1.BorrowStatusH\x00R\x06borrow\x123\n" +
 	"\x05group\x18\xa0\x01 \x01(\v2\x1a.licet.fsm.v1.GroupChangedH\x00R\x05group\x12-\n" +
 	"\x04dark\x18\x8c\x01 \x01(\v2\x16.licet.fsm.v1.DarkSiteH\x00R\x04dark\x121\n" +
 	"\x05token\x18< \x01(\v2\x19.licet.fsm.v1.TokenRecordH\x00R\x05token\x12B\n" +
@@ -6516,89 +6550,91 @@ var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*MoveSeats)(nil),             // 67: licet.fsm.v1.MoveSeats
 	(*Observe)(nil),               // 68: licet.fsm.v1.Observe
 	(*PutPools)(nil),              // 69: licet.fsm.v1.PutPools
-	(*ChangeGroup)(nil),           // 70: licet.fsm.v1.ChangeGroup
-	(*DeclareDark)(nil),           // 71: licet.fsm.v1.DeclareDark
-	(*CreateToken)(nil),           // 72: licet.fsm.v1.CreateToken
-	(*RevokeToken)(nil),           // 73: licet.fsm.v1.RevokeToken
-	(*NoteTokenUses)(nil),         // 74: licet.fsm.v1.NoteTokenUses
-	(*ChangeVendorKeys)(nil),      // 75: licet.fsm.v1.ChangeVendorKeys
-	(*AddSigningKey)(nil),         // 76: licet.fsm.v1.AddSigningKey
-	(*RetireSigningKey)(nil),      // 77: licet.fsm.v1.RetireSigningKey
-	(*ExportSigningKey)(nil),      // 78: licet.fsm.v1.ExportSigningKey
-	(*PostNotices)(nil),           // 79: licet.fsm.v1.PostNotices
-	(*NoteDelivery)(nil),          // 80: licet.fsm.v1.NoteDelivery
-	(*ResendDelivery)(nil),        // 81: licet.fsm.v1.ResendDelivery
-	(*PutWebhook)(nil),            // 82: licet.fsm.v1.PutWebhook
-	(*DeleteWebhook)(nil),         // 83: licet.fsm.v1.DeleteWebhook
-	(*TestNotice)(nil),            // 84: licet.fsm.v1.TestNotice
-	(*StageRestoration)(nil),      // 85: licet.fsm.v1.StageRestoration
-	(*CompleteRestoration)(nil),   // 86: licet.fsm.v1.CompleteRestoration
-	(*PutShare)(nil),              // 87: licet.fsm.v1.PutShare
-	(*LimitToken)(nil),            // 88: licet.fsm.v1.LimitToken
-	(*NoteAccess)(nil),            // 89: licet.fsm.v1.NoteAccess
-	(*ForgetPerson)(nil),          // 90: licet.fsm.v1.ForgetPerson
-	(*SetClock)(nil),              // 91: licet.fsm.v1.SetClock
-	(*BlockDormant)(nil),          // 92: licet.fsm.v1.BlockDormant
-	(*PutDormancyRule)(nil),       // 93: licet.fsm.v1.PutDormancyRule
-	(*ExemptAccount)(nil),         // 94: licet.fsm.v1.ExemptAccount
-	(*AdmitVendor)(nil),           // 95: licet.fsm.v1.AdmitVendor
-	(*RenameVendor)(nil),          // 96: licet.fsm.v1.RenameVendor
-	(*RemoveVendor)(nil),          // 97: licet.fsm.v1.RemoveVendor
-	(*ChangeCustomer)(nil),        // 98: licet.fsm.v1.ChangeCustomer
-	(*Confirmation)(nil),          // 99: licet.fsm.v1.Confirmation
-	(*Order)(nil),                 // 100: licet.fsm.v1.Order
-	(*Quantity)(nil),              // 101: licet.fsm.v1.Quantity
-	(*SeatChange)(nil),            // 102: licet.fsm.v1.SeatChange
-	(*PoolRecord)(nil),            // 103: licet.fsm.v1.PoolRecord
-	(*AccountStatus)(nil),         // 104: licet.fsm.v1.AccountStatus
-	(*ImportDone)(nil),            // 105: licet.fsm.v1.ImportDone
-	(*StageDone)(nil),             // 106: licet.fsm.v1.StageDone
-	(*SyncDone)(nil),              // 107: licet.fsm.v1.SyncDone
-	(*LicenseRequestRecord)(nil),  // 108: licet.fsm.v1.LicenseRequestRecord
-	(*ResponsibleStatus)(nil),     // 109: licet.fsm.v1.ResponsibleStatus
-	(*PoolChanged)(nil),           // 110: licet.fsm.v1.PoolChanged
-	(*LeaseStatus)(nil),           // 111: licet.fsm.v1.LeaseStatus
-	(*LeaseEnded)(nil),            // 112: licet.fsm.v1.LeaseEnded
-	(*TicketStatus)(nil),          // 113: licet.fsm.v1.TicketStatus
-	(*ProjectStatus)(nil),         // 114: licet.fsm.v1.ProjectStatus
-	(*Observed)(nil),              // 115: licet.fsm.v1.Observed
-	(*GroupChanged)(nil),          // 116: licet.fsm.v1.GroupChanged
-	(*DarkSite)(nil),              // 117: licet.fsm.v1.DarkSite
-	(*TokenRecord)(nil),           // 118: licet.fsm.v1.TokenRecord
-	(*VendorKeysChanged)(nil),     // 119: licet.fsm.v1.VendorKeysChanged
-	(*SigningKeyStatus)(nil),      // 120: licet.fsm.v1.SigningKeyStatus
-	(*DeliveryRecord)(nil),        // 121: licet.fsm.v1.DeliveryRecord
-	(*WebhookRecord)(nil),         // 122: licet.fsm.v1.WebhookRecord
-	(*NoticeRecord)(nil),          // 123: licet.fsm.v1.NoticeRecord
-	(*ShareRecord)(nil),           // 124: licet.fsm.v1.ShareRecord
-	(*PersonForgotten)(nil),       // 125: licet.fsm.v1.PersonForgotten
-	(*ClockSet)(nil),              // 126: licet.fsm.v1.ClockSet
-	(*DormantAccounts)(nil),       // 127: licet.fsm.v1.DormantAccounts
-	(*VendorStatus)(nil),          // 128: licet.fsm.v1.VendorStatus
-	(*CustomerRecord)(nil),        // 129: licet.fsm.v1.CustomerRecord
-	(*AccountRecord)(nil),         // 130: licet.fsm.v1.AccountRecord
-	(*StageRecord)(nil),           // 131: licet.fsm.v1.StageRecord
-	(*ResponsibleRecord)(nil),     // 132: licet.fsm.v1.ResponsibleRecord
-	(*EpisodeRecord)(nil),         // 133: licet.fsm.v1.EpisodeRecord
-	(*LeaseRecord)(nil),           // 134: licet.fsm.v1.LeaseRecord
-	(*ProjectRecord)(nil),         // 135: licet.fsm.v1.ProjectRecord
-	(*TicketRecord)(nil),          // 136: licet.fsm.v1.TicketRecord
-	(*UsageRecord)(nil),           // 137: licet.fsm.v1.UsageRecord
-	(*PaceRecord)(nil),            // 138: licet.fsm.v1.PaceRecord
-	(*MeterRecord)(nil),           // 139: licet.fsm.v1.MeterRecord
-	(*EndingRecord)(nil),          // 140: licet.fsm.v1.EndingRecord
-	(*SightingRecord)(nil),        // 141: licet.fsm.v1.SightingRecord
-	(*FormerPoolRecord)(nil),      // 142: licet.fsm.v1.FormerPoolRecord
-	(*ToldRecord)(nil),            // 143: licet.fsm.v1.ToldRecord
-	(*RestorationPartRecord)(nil), // 144: licet.fsm.v1.RestorationPartRecord
-	(*GroupRecord)(nil),           // 145: licet.fsm.v1.GroupRecord
-	(*BackupRecord)(nil),          // 146: licet.fsm.v1.BackupRecord
-	(*ForgottenRecord)(nil),       // 147: licet.fsm.v1.ForgottenRecord
-	(*VendorRecord)(nil),          // 148: licet.fsm.v1.VendorRecord
-	(*VendorKeyRecord)(nil),       // 149: licet.fsm.v1.VendorKeyRecord
-	(*Erasure)(nil),               // 150: licet.fsm.v1.Erasure
-	(*ClockSetback)(nil),          // 151: licet.fsm.v1.ClockSetback
-	(*OwnSeats)(nil),              // 152: licet.fsm.v1.OwnSeats
+	(*ConfirmBorrow)(nil),         // 70: licet.fsm.v1.ConfirmBorrow
+	(*ChangeGroup)(nil),           // 71: licet.fsm.v1.ChangeGroup
+	(*DeclareDark)(nil),           // 72: licet.fsm.v1.DeclareDark
+	(*CreateToken)(nil),           // 73: licet.fsm.v1.CreateToken
+	(*RevokeToken)(nil),           // 74: licet.fsm.v1.RevokeToken
+	(*NoteTokenUses)(nil),         // 75: licet.fsm.v1.NoteTokenUses
+	(*ChangeVendorKeys)(nil),      // 76: licet.fsm.v1.ChangeVendorKeys
+	(*AddSigningKey)(nil),         // 77: licet.fsm.v1.AddSigningKey
+	(*RetireSigningKey)(nil),      // 78: licet.fsm.v1.RetireSigningKey
+	(*ExportSigningKey)(nil),      // 79: licet.fsm.v1.ExportSigningKey
+	(*PostNotices)(nil),           // 80: licet.fsm.v1.PostNotices
+	(*NoteDelivery)(nil),          // 81: licet.fsm.v1.NoteDelivery
+	(*ResendDelivery)(nil),        // 82: licet.fsm.v1.ResendDelivery
+	(*PutWebhook)(nil),            // 83: licet.fsm.v1.PutWebhook
+	(*DeleteWebhook)(nil),         // 84: licet.fsm.v1.DeleteWebhook
+	(*TestNotice)(nil),            // 85: licet.fsm.v1.TestNotice
+	(*StageRestoration)(nil),      // 86: licet.fsm.v1.StageRestoration
+	(*CompleteRestoration)(nil),   // 87: licet.fsm.v1.CompleteRestoration
+	(*PutShare)(nil),              // 88: licet.fsm.v1.PutShare
+	(*LimitToken)(nil),            // 89: licet.fsm.v1.LimitToken
+	(*NoteAccess)(nil),            // 90: licet.fsm.v1.NoteAccess
+	(*ForgetPerson)(nil),          // 91: licet.fsm.v1.ForgetPerson
+	(*SetClock)(nil),              // 92: licet.fsm.v1.SetClock
+	(*BlockDormant)(nil),          // 93: licet.fsm.v1.BlockDormant
+	(*PutDormancyRule)(nil),       // 94: licet.fsm.v1.PutDormancyRule
+	(*ExemptAccount)(nil),         // 95: licet.fsm.v1.ExemptAccount
+	(*AdmitVendor)(nil),           // 96: licet.fsm.v1.AdmitVendor
+	(*RenameVendor)(nil),          // 97: licet.fsm.v1.RenameVendor
+	(*RemoveVendor)(nil),          // 98: licet.fsm.v1.RemoveVendor
+	(*ChangeCustomer)(nil),        // 99: licet.fsm.v1.ChangeCustomer
+	(*Confirmation)(nil),          // 100: licet.fsm.v1.Confirmation
+	(*Order)(nil),                 // 101: licet.fsm.v1.Order
+	(*Quantity)(nil),              // 102: licet.fsm.v1.Quantity
+	(*SeatChange)(nil),            // 103: licet.fsm.v1.SeatChange
+	(*PoolRecord)(nil),            // 104: licet.fsm.v1.PoolRecord
+	(*AccountStatus)(nil),         // 105: licet.fsm.v1.AccountStatus
+	(*ImportDone)(nil),            // 106: licet.fsm.v1.ImportDone
+	(*StageDone)(nil),             // 107: licet.fsm.v1.StageDone
+	(*SyncDone)(nil),              // 108: licet.fsm.v1.SyncDone
+	(*LicenseRequestRecord)(nil),  // 109: licet.fsm.v1.LicenseRequestRecord
+	(*ResponsibleStatus)(nil),     // 110: licet.fsm.v1.ResponsibleStatus
+	(*PoolChanged)(nil),           // 111: licet.fsm.v1.PoolChanged
+	(*LeaseStatus)(nil),           // 112: licet.fsm.v1.LeaseStatus
+	(*LeaseEnded)(nil),            // 113: licet.fsm.v1.LeaseEnded
+	(*TicketStatus)(nil),          // 114: licet.fsm.v1.TicketStatus
+	(*ProjectStatus)(nil),         // 115: licet.fsm.v1.ProjectStatus
+	(*Observed)(nil),              // 116: licet.fsm.v1.Observed
+	(*BorrowStatus)(nil),          // 117: licet.fsm.v1.BorrowStatus
+	(*GroupChanged)(nil),          // 118: licet.fsm.v1.GroupChanged
+	(*DarkSite)(nil),              // 119: licet.fsm.v1.DarkSite
+	(*TokenRecord)(nil),           // 120: licet.fsm.v1.TokenRecord
+	(*VendorKeysChanged)(nil),     // 121: licet.fsm.v1.VendorKeysChanged
+	(*SigningKeyStatus)(nil),      // 122: licet.fsm.v1.SigningKeyStatus
+	(*DeliveryRecord)(nil),        // 123: licet.fsm.v1.DeliveryRecord
+	(*WebhookRecord)(nil),         // 124: licet.fsm.v1.WebhookRecord
+	(*NoticeRecord)(nil),          // 125: licet.fsm.v1.NoticeRecord
+	(*ShareRecord)(nil),           // 126: licet.fsm.v1.ShareRecord
+	(*PersonForgotten)(nil),       // 127: licet.fsm.v1.PersonForgotten
+	(*ClockSet)(nil),              // 128: licet.fsm.v1.ClockSet
+	(*DormantAccounts)(nil),       // 129: licet.fsm.v1.DormantAccounts
+	(*VendorStatus)(nil),          // 130: licet.fsm.v1.VendorStatus
+	(*CustomerRecord)(nil),        // 131: licet.fsm.v1.CustomerRecord
+	(*AccountRecord)(nil),         // 132: licet.fsm.v1.AccountRecord
+	(*StageRecord)(nil),           // 133: licet.fsm.v1.StageRecord
+	(*ResponsibleRecord)(nil),     // 134: licet.fsm.v1.ResponsibleRecord
+	(*EpisodeRecord)(nil),         // 135: licet.fsm.v1.EpisodeRecord
+	(*LeaseRecord)(nil),           // 136: licet.fsm.v1.LeaseRecord
+	(*ProjectRecord)(nil),         // 137: licet.fsm.v1.ProjectRecord
+	(*TicketRecord)(nil),          // 138: licet.fsm.v1.TicketRecord
+	(*UsageRecord)(nil),           // 139: licet.fsm.v1.UsageRecord
+	(*PaceRecord)(nil),            // 140: licet.fsm.v1.PaceRecord
+	(*MeterRecord)(nil),           // 141: licet.fsm.v1.MeterRecord
+	(*EndingRecord)(nil),          // 142: licet.fsm.v1.EndingRecord
+	(*SightingRecord)(nil),        // 143: licet.fsm.v1.SightingRecord
+	(*FormerPoolRecord)(nil),      // 144: licet.fsm.v1.FormerPoolRecord
+	(*ToldRecord)(nil),            // 145: licet.fsm.v1.ToldRecord
+	(*RestorationPartRecord)(nil), // 146: licet.fsm.v1.RestorationPartRecord
+	(*GroupRecord)(nil),           // 147: licet.fsm.v1.GroupRecord
+	(*BackupRecord)(nil),          // 148: licet.fsm.v1.BackupRecord
+	(*ForgottenRecord)(nil),       // 149: licet.fsm.v1.ForgottenRecord
+	(*VendorRecord)(nil),          // 150: licet.fsm.v1.VendorRecord
+	(*VendorKeyRecord)(nil),       // 151: licet.fsm.v1.VendorKeyRecord
+	(*Erasure)(nil),               // 152: licet.fsm.v1.Erasure
+	(*ClockSetback)(nil),          // 153: licet.fsm.v1.ClockSetback
+	(*OwnSeats)(nil),              // 154: licet.fsm.v1.OwnSeats
 }
 var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	1,   // 0: licet.fsm.v1.Entry.commands:type_name -> licet.fsm.v1.Command
@@ -6643,164 +6679,166 @@ var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	67,  // 39: licet.fsm.v1.Body.move_seats:type_name -> licet.fsm.v1.MoveSeats
 	68,  // 40: licet.fsm.v1.Body.observe:type_name -> licet.fsm.v1.Observe
 	69,  // 41: licet.fsm.v1.Body.put_pools:type_name -> licet.fsm.v1.PutPools
-	70,  // 42: licet.fsm.v1.Body.change_group:type_name -> licet.fsm.v1.ChangeGroup
-	71,  // 43: licet.fsm.v1.Body.declare_dark:type_name -> licet.fsm.v1.DeclareDark
-	72,  // 44: licet.fsm.v1.Body.create_token:type_name -> licet.fsm.v1.CreateToken
-	73,  // 45: licet.fsm.v1.Body.revoke_token:type_name -> licet.fsm.v1.RevokeToken
-	74,  // 46: licet.fsm.v1.Body.note_token_uses:type_name -> licet.fsm.v1.NoteTokenUses
-	75,  // 47: licet.fsm.v1.Body.change_vendor_keys:type_name -> licet.fsm.v1.ChangeVendorKeys
-	76,  // 48: licet.fsm.v1.Body.add_signing_key:type_name -> licet.fsm.v1.AddSigningKey
-	77,  // 49: licet.fsm.v1.Body.retire_signing_key:type_name -> licet.fsm.v1.RetireSigningKey
-	78,  // 50: licet.fsm.v1.Body.export_signing_key:type_name -> licet.fsm.v1.ExportSigningKey
-	79,  // 51: licet.fsm.v1.Body.post_notices:type_name -> licet.fsm.v1.PostNotices
-	80,  // 52: licet.fsm.v1.Body.note_delivery:type_name -> licet.fsm.v1.NoteDelivery
-	81,  // 53: licet.fsm.v1.Body.resend_delivery:type_name -> licet.fsm.v1.ResendDelivery
-	82,  // 54: licet.fsm.v1.Body.put_webhook:type_name -> licet.fsm.v1.PutWebhook
-	83,  // 55: licet.fsm.v1.Body.delete_webhook:type_name -> licet.fsm.v1.DeleteWebhook
-	84,  // 56: licet.fsm.v1.Body.test_notice:type_name -> licet.fsm.v1.TestNotice
-	85,  // 57: licet.fsm.v1.Body.stage_restoration:type_name -> licet.fsm.v1.StageRestoration
-	86,  // 58: licet.fsm.v1.Body.complete_restoration:type_name -> licet.fsm.v1.CompleteRestoration
-	5,   // 59: licet.fsm.v1.Body.adopt_rules:type_name -> licet.fsm.v1.AdoptRules
-	7,   // 60: licet.fsm.v1.Body.note_setback:type_name -> licet.fsm.v1.NoteSetback
-	6,   // 61: licet.fsm.v1.Body.recount:type_name -> licet.fsm.v1.Recount
-	87,  // 62: licet.fsm.v1.Body.put_share:type_name -> licet.fsm.v1.PutShare
-	88,  // 63: licet.fsm.v1.Body.limit_token:type_name -> licet.fsm.v1.LimitToken
-	89,  // 64: licet.fsm.v1.Body.note_access:type_name -> licet.fsm.v1.NoteAccess
-	90,  // 65: licet.fsm.v1.Body.forget_person:type_name -> licet.fsm.v1.ForgetPerson
-	91,  // 66: licet.fsm.v1.Body.set_clock:type_name -> licet.fsm.v1.SetClock
-	92,  // 67: licet.fsm.v1.Body.block_dormant:type_name -> licet.fsm.v1.BlockDormant
-	93,  // 68: licet.fsm.v1.Body.put_dormancy_rule:type_name -> licet.fsm.v1.PutDormancyRule
-	94,  // 69: licet.fsm.v1.Body.exempt_account:type_name -> licet.fsm.v1.ExemptAccount
-	95,  // 70: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
-	96,  // 71: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
-	97,  // 72: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
-	98,  // 73: licet.fsm.v1.Body.change_customer:type_name -> licet.fsm.v1.ChangeCustomer
-	2,   // 74: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
-	99,  // 75: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
-	17,  // 76: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
-	100, // 77: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
-	101, // 78: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	101, // 79: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	101, // 80: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
-	101, // 81: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
-	22,  // 82: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
-	102, // 83: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
-	58,  // 84: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
-	19,  // 85: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
-	19,  // 86: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
-	103, // 87: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
-	103, // 88: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
-	24,  // 89: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
-	25,  // 90: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
-	17,  // 91: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
-	26,  // 92: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
-	21,  // 93: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
-	104, // 94: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
-	105, // 95: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
-	106, // 96: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
-	107, // 97: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
-	108, // 98: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	109, // 99: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	110, // 100: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
-	111, // 101: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
-	112, // 102: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
-	113, // 103: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
-	114, // 104: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
-	115, // 105: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
-	116, // 106: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
-	117, // 107: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
-	118, // 108: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
-	119, // 109: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
-	120, // 110: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
-	121, // 111: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	122, // 112: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	123, // 113: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
-	124, // 114: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
-	125, // 115: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
-	126, // 116: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
-	127, // 117: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	128, // 118: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
-	129, // 119: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
-	103, // 120: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
-	37,  // 121: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
-	130, // 122: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
-	17,  // 123: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
-	20,  // 124: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
-	109, // 125: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	124, // 126: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
-	118, // 127: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
-	122, // 128: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	101, // 129: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
-	101, // 130: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
-	18,  // 131: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
-	23,  // 132: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
-	101, // 133: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
-	37,  // 134: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
-	101, // 135: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
-	101, // 136: licet.fsm.v1.InstanceStatus.limits:type_name -> licet.fsm.v1.Quantity
-	101, // 137: licet.fsm.v1.InstanceStatus.key_limits:type_name -> licet.fsm.v1.Quantity
-	127, // 138: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	127, // 139: licet.fsm.v1.Expired.waiting:type_name -> licet.fsm.v1.DormantAccounts
-	28,  // 140: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
-	33,  // 141: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
-	37,  // 142: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
-	38,  // 143: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
-	32,  // 144: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
-	130, // 145: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
-	131, // 146: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
-	108, // 147: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	132, // 148: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
-	133, // 149: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
-	123, // 150: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
-	103, // 151: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
-	134, // 152: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
-	135, // 153: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
-	136, // 154: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
-	137, // 155: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
-	138, // 156: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
-	139, // 157: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
-	140, // 158: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
-	141, // 159: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
-	142, // 160: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
-	118, // 161: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
-	121, // 162: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	122, // 163: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	143, // 164: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
-	144, // 165: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
-	124, // 166: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
-	118, // 167: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
-	145, // 168: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
-	146, // 169: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
-	147, // 170: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
-	148, // 171: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
-	33,  // 172: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
-	129, // 173: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
-	17,  // 174: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
-	149, // 175: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
-	31,  // 176: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
-	150, // 177: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
-	151, // 178: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
-	29,  // 179: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
-	30,  // 180: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
-	33,  // 181: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
-	152, // 182: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
-	36,  // 183: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
-	33,  // 184: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
-	34,  // 185: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
-	101, // 186: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
-	100, // 187: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
-	35,  // 188: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
-	35,  // 189: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
-	101, // 190: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
-	101, // 191: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
-	101, // 192: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
-	101, // 193: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
-	101, // 194: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
-	195, // [195:195] is the sub-list for method output_type
-	195, // [195:195] is the sub-list for method input_type
-	195, // [195:195] is the sub-list for extension type_name
-	195, // [195:195] is the sub-list for extension extendee
-	0,   // [0:195] is the sub-list for field type_name
+	70,  // 42: licet.fsm.v1.Body.confirm_borrow:type_name -> licet.fsm.v1.ConfirmBorrow
+	71,  // 43: licet.fsm.v1.Body.change_group:type_name -> licet.fsm.v1.ChangeGroup
+	72,  // 44: licet.fsm.v1.Body.declare_dark:type_name -> licet.fsm.v1.DeclareDark
+	73,  // 45: licet.fsm.v1.Body.create_token:type_name -> licet.fsm.v1.CreateToken
+	74,  // 46: licet.fsm.v1.Body.revoke_token:type_name -> licet.fsm.v1.RevokeToken
+	75,  // 47: licet.fsm.v1.Body.note_token_uses:type_name -> licet.fsm.v1.NoteTokenUses
+	76,  // 48: licet.fsm.v1.Body.change_vendor_keys:type_name -> licet.fsm.v1.ChangeVendorKeys
+	77,  // 49: licet.fsm.v1.Body.add_signing_key:type_name -> licet.fsm.v1.AddSigningKey
+	78,  // 50: licet.fsm.v1.Body.retire_signing_key:type_name -> licet.fsm.v1.RetireSigningKey
+	79,  // 51: licet.fsm.v1.Body.export_signing_key:type_name -> licet.fsm.v1.ExportSigningKey
+	80,  // 52: licet.fsm.v1.Body.post_notices:type_name -> licet.fsm.v1.PostNotices
+	81,  // 53: licet.fsm.v1.Body.note_delivery:type_name -> licet.fsm.v1.NoteDelivery
+	82,  // 54: licet.fsm.v1.Body.resend_delivery:type_name -> licet.fsm.v1.ResendDelivery
+	83,  // 55: licet.fsm.v1.Body.put_webhook:type_name -> licet.fsm.v1.PutWebhook
+	84,  // 56: licet.fsm.v1.Body.delete_webhook:type_name -> licet.fsm.v1.DeleteWebhook
+	85,  // 57: licet.fsm.v1.Body.test_notice:type_name -> licet.fsm.v1.TestNotice
+	86,  // 58: licet.fsm.v1.Body.stage_restoration:type_name -> licet.fsm.v1.StageRestoration
+	87,  // 59: licet.fsm.v1.Body.complete_restoration:type_name -> licet.fsm.v1.CompleteRestoration
+	5,   // 60: licet.fsm.v1.Body.adopt_rules:type_name -> licet.fsm.v1.AdoptRules
+	7,   // 61: licet.fsm.v1.Body.note_setback:type_name -> licet.fsm.v1.NoteSetback
+	6,   // 62: licet.fsm.v1.Body.recount:type_name -> licet.fsm.v1.Recount
+	88,  // 63: licet.fsm.v1.Body.put_share:type_name -> licet.fsm.v1.PutShare
+	89,  // 64: licet.fsm.v1.Body.limit_token:type_name -> licet.fsm.v1.LimitToken
+	90,  // 65: licet.fsm.v1.Body.note_access:type_name -> licet.fsm.v1.NoteAccess
+	91,  // 66: licet.fsm.v1.Body.forget_person:type_name -> licet.fsm.v1.ForgetPerson
+	92,  // 67: licet.fsm.v1.Body.set_clock:type_name -> licet.fsm.v1.SetClock
+	93,  // 68: licet.fsm.v1.Body.block_dormant:type_name -> licet.fsm.v1.BlockDormant
+	94,  // 69: licet.fsm.v1.Body.put_dormancy_rule:type_name -> licet.fsm.v1.PutDormancyRule
+	95,  // 70: licet.fsm.v1.Body.exempt_account:type_name -> licet.fsm.v1.ExemptAccount
+	96,  // 71: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
+	97,  // 72: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
+	98,  // 73: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
+	99,  // 74: licet.fsm.v1.Body.change_customer:type_name -> licet.fsm.v1.ChangeCustomer
+	2,   // 75: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
+	100, // 76: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
+	17,  // 77: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
+	101, // 78: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
+	102, // 79: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	102, // 80: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	102, // 81: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
+	102, // 82: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
+	22,  // 83: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
+	103, // 84: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
+	58,  // 85: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
+	19,  // 86: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
+	19,  // 87: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
+	104, // 88: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
+	104, // 89: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
+	24,  // 90: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
+	25,  // 91: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
+	17,  // 92: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
+	26,  // 93: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
+	21,  // 94: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
+	105, // 95: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
+	106, // 96: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
+	107, // 97: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
+	108, // 98: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
+	109, // 99: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	110, // 100: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	111, // 101: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
+	112, // 102: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
+	113, // 103: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
+	114, // 104: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
+	115, // 105: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
+	116, // 106: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
+	117, // 107: licet.fsm.v1.Outcome.borrow:type_name -> licet.fsm.v1.BorrowStatus
+	118, // 108: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
+	119, // 109: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
+	120, // 110: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
+	121, // 111: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
+	122, // 112: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
+	123, // 113: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	124, // 114: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	125, // 115: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
+	126, // 116: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
+	127, // 117: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
+	128, // 118: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
+	129, // 119: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	130, // 120: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
+	131, // 121: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
+	104, // 122: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
+	37,  // 123: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
+	132, // 124: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
+	17,  // 125: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
+	20,  // 126: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
+	110, // 127: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	126, // 128: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
+	120, // 129: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
+	124, // 130: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	102, // 131: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
+	102, // 132: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
+	18,  // 133: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
+	23,  // 134: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
+	102, // 135: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
+	37,  // 136: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
+	102, // 137: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
+	102, // 138: licet.fsm.v1.InstanceStatus.limits:type_name -> licet.fsm.v1.Quantity
+	102, // 139: licet.fsm.v1.InstanceStatus.key_limits:type_name -> licet.fsm.v1.Quantity
+	129, // 140: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	129, // 141: licet.fsm.v1.Expired.waiting:type_name -> licet.fsm.v1.DormantAccounts
+	28,  // 142: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
+	33,  // 143: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
+	37,  // 144: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
+	38,  // 145: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
+	32,  // 146: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
+	132, // 147: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
+	133, // 148: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
+	109, // 149: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	134, // 150: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
+	135, // 151: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
+	125, // 152: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
+	104, // 153: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
+	136, // 154: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
+	137, // 155: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
+	138, // 156: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
+	139, // 157: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
+	140, // 158: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
+	141, // 159: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
+	142, // 160: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
+	143, // 161: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
+	144, // 162: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
+	120, // 163: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
+	123, // 164: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	124, // 165: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	145, // 166: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
+	146, // 167: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
+	126, // 168: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
+	120, // 169: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
+	147, // 170: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
+	148, // 171: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
+	149, // 172: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
+	150, // 173: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
+	33,  // 174: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
+	131, // 175: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
+	17,  // 176: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
+	151, // 177: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
+	31,  // 178: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
+	152, // 179: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
+	153, // 180: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
+	29,  // 181: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
+	30,  // 182: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
+	33,  // 183: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
+	154, // 184: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
+	36,  // 185: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
+	33,  // 186: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
+	34,  // 187: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
+	102, // 188: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
+	101, // 189: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
+	35,  // 190: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
+	35,  // 191: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
+	102, // 192: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
+	102, // 193: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
+	102, // 194: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
+	102, // 195: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
+	102, // 196: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
+	197, // [197:197] is the sub-list for method output_type
+	197, // [197:197] is the sub-list for method input_type
+	197, // [197:197] is the sub-list for extension type_name
+	197, // [197:197] is the sub-list for extension extendee
+	0,   // [0:197] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_fsm_proto_init() }
@@ -6867,6 +6905,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Body_MoveSeats)(nil),
 		(*Body_Observe)(nil),
 		(*Body_PutPools)(nil),
+		(*Body_ConfirmBorrow)(nil),
 		(*Body_ChangeGroup)(nil),
 		(*Body_DeclareDark)(nil),
 		(*Body_CreateToken)(nil),
@@ -6920,6 +6959,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Outcome_Ticket)(nil),
 		(*Outcome_Project)(nil),
 		(*Outcome_Observed)(nil),
+		(*Outcome_Borrow)(nil),
 		(*Outcome_Group)(nil),
 		(*Outcome_Dark)(nil),
 		(*Outcome_Token)(nil),

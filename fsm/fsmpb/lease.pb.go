@@ -63,6 +63,8 @@ type Checkout struct {
 	// caller may revoke that user's leases.
 	Move      bool `protobuf:"varint,214,opt,name=move,proto3" json:"move,omitempty"`
 	MayRevoke bool `protobuf:"varint,215,opt,name=may_revoke,json=mayRevoke,proto3" json:"may_revoke,omitempty"`
+	// The host that gives up its seat, in its one spelling. It needs move.
+	MoveFrom string `protobuf:"bytes,216,opt,name=move_from,json=moveFrom,proto3" json:"move_from,omitempty"`
 	// Set in place of pool, if licet is to choose one (rule K8).
 	Choice *Choice `protobuf:"bytes,40,opt,name=choice,proto3" json:"choice,omitempty"`
 	// The one spelling of the client (rule N1). It is empty if that is the client in lower case.
@@ -257,6 +259,13 @@ func (x *Checkout) GetMayRevoke() bool {
 		return x.MayRevoke
 	}
 	return false
+}
+
+func (x *Checkout) GetMoveFrom() string {
+	if x != nil {
+		return x.MoveFrom
+	}
+	return ""
 }
 
 func (x *Checkout) GetChoice() *Choice {
@@ -633,6 +642,123 @@ func (x *ReturnBorrow) GetToken() string {
 	return ""
 }
 
+// ConfirmBorrow asks what has become of a borrow, and counts it again if it was forgotten (rule K15). The result is
+// then a LeaseStatus, and otherwise a BorrowStatus.
+type ConfirmBorrow struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A borrow token, and its lock if it has one.
+	Token string `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"`
+	Lock  string `protobuf:"bytes,2,opt,name=lock,proto3" json:"lock,omitempty"`
+	// What the token doesn't state of the borrow's checkout, and the node's spellings of its user and machine.
+	Ask           *Checkout `protobuf:"bytes,3,opt,name=ask,proto3" json:"ask,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ConfirmBorrow) Reset() {
+	*x = ConfirmBorrow{}
+	mi := &file_fsm_fsmpb_lease_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ConfirmBorrow) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ConfirmBorrow) ProtoMessage() {}
+
+func (x *ConfirmBorrow) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_lease_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ConfirmBorrow.ProtoReflect.Descriptor instead.
+func (*ConfirmBorrow) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_lease_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *ConfirmBorrow) GetToken() string {
+	if x != nil {
+		return x.Token
+	}
+	return ""
+}
+
+func (x *ConfirmBorrow) GetLock() string {
+	if x != nil {
+		return x.Lock
+	}
+	return ""
+}
+
+func (x *ConfirmBorrow) GetAsk() *Checkout {
+	if x != nil {
+		return x.Ask
+	}
+	return nil
+}
+
+type BorrowStatus struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Lease uint64                 `protobuf:"varint,1,opt,name=lease,proto3" json:"lease,omitempty"`
+	// "counted", "uncounted", "extended" or "ended".
+	State         string `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BorrowStatus) Reset() {
+	*x = BorrowStatus{}
+	mi := &file_fsm_fsmpb_lease_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BorrowStatus) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BorrowStatus) ProtoMessage() {}
+
+func (x *BorrowStatus) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_lease_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BorrowStatus.ProtoReflect.Descriptor instead.
+func (*BorrowStatus) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_lease_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *BorrowStatus) GetLease() uint64 {
+	if x != nil {
+		return x.Lease
+	}
+	return 0
+}
+
+func (x *BorrowStatus) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
+}
+
 // Revoke ends a lease without its handle.
 type Revoke struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -646,7 +772,7 @@ type Revoke struct {
 
 func (x *Revoke) Reset() {
 	*x = Revoke{}
-	mi := &file_fsm_fsmpb_lease_proto_msgTypes[6]
+	mi := &file_fsm_fsmpb_lease_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -658,7 +784,7 @@ func (x *Revoke) String() string {
 func (*Revoke) ProtoMessage() {}
 
 func (x *Revoke) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_lease_proto_msgTypes[6]
+	mi := &file_fsm_fsmpb_lease_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -671,7 +797,7 @@ func (x *Revoke) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Revoke.ProtoReflect.Descriptor instead.
 func (*Revoke) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_lease_proto_rawDescGZIP(), []int{6}
+	return file_fsm_fsmpb_lease_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Revoke) GetLease() uint64 {
@@ -710,7 +836,7 @@ type ConvertProject struct {
 
 func (x *ConvertProject) Reset() {
 	*x = ConvertProject{}
-	mi := &file_fsm_fsmpb_lease_proto_msgTypes[7]
+	mi := &file_fsm_fsmpb_lease_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -722,7 +848,7 @@ func (x *ConvertProject) String() string {
 func (*ConvertProject) ProtoMessage() {}
 
 func (x *ConvertProject) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_lease_proto_msgTypes[7]
+	mi := &file_fsm_fsmpb_lease_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -735,7 +861,7 @@ func (x *ConvertProject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConvertProject.ProtoReflect.Descriptor instead.
 func (*ConvertProject) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_lease_proto_rawDescGZIP(), []int{7}
+	return file_fsm_fsmpb_lease_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ConvertProject) GetPool() string {
@@ -800,7 +926,7 @@ type LeaseStatus struct {
 
 func (x *LeaseStatus) Reset() {
 	*x = LeaseStatus{}
-	mi := &file_fsm_fsmpb_lease_proto_msgTypes[8]
+	mi := &file_fsm_fsmpb_lease_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -812,7 +938,7 @@ func (x *LeaseStatus) String() string {
 func (*LeaseStatus) ProtoMessage() {}
 
 func (x *LeaseStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_lease_proto_msgTypes[8]
+	mi := &file_fsm_fsmpb_lease_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -825,7 +951,7 @@ func (x *LeaseStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseStatus.ProtoReflect.Descriptor instead.
 func (*LeaseStatus) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_lease_proto_rawDescGZIP(), []int{8}
+	return file_fsm_fsmpb_lease_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *LeaseStatus) GetLease() *LeaseRecord {
@@ -909,7 +1035,7 @@ type LeaseEnded struct {
 
 func (x *LeaseEnded) Reset() {
 	*x = LeaseEnded{}
-	mi := &file_fsm_fsmpb_lease_proto_msgTypes[9]
+	mi := &file_fsm_fsmpb_lease_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -921,7 +1047,7 @@ func (x *LeaseEnded) String() string {
 func (*LeaseEnded) ProtoMessage() {}
 
 func (x *LeaseEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_lease_proto_msgTypes[9]
+	mi := &file_fsm_fsmpb_lease_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -934,7 +1060,7 @@ func (x *LeaseEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseEnded.ProtoReflect.Descriptor instead.
 func (*LeaseEnded) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_lease_proto_rawDescGZIP(), []int{9}
+	return file_fsm_fsmpb_lease_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *LeaseEnded) GetLease() uint64 {
@@ -1011,6 +1137,8 @@ type LeaseRecord struct {
 	// As in the checkout. A locked borrow works only on that machine (rule K12).
 	Fingerprint string `protobuf:"bytes,22,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`
 	Locked      bool   `protobuf:"varint,23,opt,name=locked,proto3" json:"locked,omitempty"`
+	// The machine's other logins that have a token for this borrow (rule K11). Outcomes don't have them.
+	OtherLogins []string `protobuf:"bytes,24,rep,name=other_logins,json=otherLogins,proto3" json:"other_logins,omitempty"`
 	// Which of a pool's own seats the lease has, in rising order (rule V5).
 	SeatNumbers []uint32 `protobuf:"varint,180,rep,packed,name=seat_numbers,json=seatNumbers,proto3" json:"seat_numbers,omitempty"`
 	// What counts as one seat, if the lease shares the count of seats with other sessions (rule H1). The
@@ -1048,7 +1176,7 @@ type LeaseRecord struct {
 
 func (x *LeaseRecord) Reset() {
 	*x = LeaseRecord{}
-	mi := &file_fsm_fsmpb_lease_proto_msgTypes[10]
+	mi := &file_fsm_fsmpb_lease_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1060,7 +1188,7 @@ func (x *LeaseRecord) String() string {
 func (*LeaseRecord) ProtoMessage() {}
 
 func (x *LeaseRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_lease_proto_msgTypes[10]
+	mi := &file_fsm_fsmpb_lease_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1073,7 +1201,7 @@ func (x *LeaseRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseRecord.ProtoReflect.Descriptor instead.
 func (*LeaseRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_lease_proto_rawDescGZIP(), []int{10}
+	return file_fsm_fsmpb_lease_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *LeaseRecord) GetId() uint64 {
@@ -1237,6 +1365,13 @@ func (x *LeaseRecord) GetLocked() bool {
 	return false
 }
 
+func (x *LeaseRecord) GetOtherLogins() []string {
+	if x != nil {
+		return x.OtherLogins
+	}
+	return nil
+}
+
 func (x *LeaseRecord) GetSeatNumbers() []uint32 {
 	if x != nil {
 		return x.SeatNumbers
@@ -1386,7 +1521,7 @@ type ProjectRecord struct {
 
 func (x *ProjectRecord) Reset() {
 	*x = ProjectRecord{}
-	mi := &file_fsm_fsmpb_lease_proto_msgTypes[11]
+	mi := &file_fsm_fsmpb_lease_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1398,7 +1533,7 @@ func (x *ProjectRecord) String() string {
 func (*ProjectRecord) ProtoMessage() {}
 
 func (x *ProjectRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_lease_proto_msgTypes[11]
+	mi := &file_fsm_fsmpb_lease_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1411,7 +1546,7 @@ func (x *ProjectRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProjectRecord.ProtoReflect.Descriptor instead.
 func (*ProjectRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_lease_proto_rawDescGZIP(), []int{11}
+	return file_fsm_fsmpb_lease_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ProjectRecord) GetPool() string {
@@ -1507,7 +1642,7 @@ type ProjectStatus struct {
 
 func (x *ProjectStatus) Reset() {
 	*x = ProjectStatus{}
-	mi := &file_fsm_fsmpb_lease_proto_msgTypes[12]
+	mi := &file_fsm_fsmpb_lease_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1519,7 +1654,7 @@ func (x *ProjectStatus) String() string {
 func (*ProjectStatus) ProtoMessage() {}
 
 func (x *ProjectStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_lease_proto_msgTypes[12]
+	mi := &file_fsm_fsmpb_lease_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1532,7 +1667,7 @@ func (x *ProjectStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProjectStatus.ProtoReflect.Descriptor instead.
 func (*ProjectStatus) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_lease_proto_rawDescGZIP(), []int{12}
+	return file_fsm_fsmpb_lease_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ProjectStatus) GetProject() *ProjectRecord {
@@ -1555,14 +1690,16 @@ type EndingRecord struct {
 	// The hosted customer whose share it counts for, if any.
 	Customer string `protobuf:"bytes,6,opt,name=customer,proto3" json:"customer,omitempty"`
 	// The lease ended with its pool or contract, and was not revoked.
-	LicenseEnded  bool `protobuf:"varint,7,opt,name=license_ended,json=licenseEnded,proto3" json:"license_ended,omitempty"`
+	LicenseEnded bool `protobuf:"varint,7,opt,name=license_ended,json=licenseEnded,proto3" json:"license_ended,omitempty"`
+	// For a borrow, a hash of its pool, product, machine and user. It also ends their earlier tokens (rule K15).
+	Borrower      uint64 `protobuf:"varint,20,opt,name=borrower,proto3" json:"borrower,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *EndingRecord) Reset() {
 	*x = EndingRecord{}
-	mi := &file_fsm_fsmpb_lease_proto_msgTypes[13]
+	mi := &file_fsm_fsmpb_lease_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1574,7 +1711,7 @@ func (x *EndingRecord) String() string {
 func (*EndingRecord) ProtoMessage() {}
 
 func (x *EndingRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_lease_proto_msgTypes[13]
+	mi := &file_fsm_fsmpb_lease_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1587,7 +1724,7 @@ func (x *EndingRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndingRecord.ProtoReflect.Descriptor instead.
 func (*EndingRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_lease_proto_rawDescGZIP(), []int{13}
+	return file_fsm_fsmpb_lease_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *EndingRecord) GetLease() uint64 {
@@ -1639,11 +1776,18 @@ func (x *EndingRecord) GetLicenseEnded() bool {
 	return false
 }
 
+func (x *EndingRecord) GetBorrower() uint64 {
+	if x != nil {
+		return x.Borrower
+	}
+	return 0
+}
+
 var File_fsm_fsmpb_lease_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\n" +
-	"\x15fsm/fsmpb/lease.proto\x12\flicet.fsm.v1\x1a\x16fsm/fsmpb/anchor.proto\x1a\x15fsm/fsmpb/stock.proto\x1a\x15fsm/fsmpb/watch.proto\"\xa5\x06\n" +
+	"\x15fsm/fsmpb/lease.proto\x12\flicet.fsm.v1\x1a\x16fsm/fsmpb/anchor.proto\x1a\x15fsm/fsmpb/stock.proto\x1a\x15fsm/fsmpb/watch.proto\"\xc3\x06\n" +
 	"\bCheckout\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x18\n" +
 	"\aproduct\x18\x02 \x01(\tR\aproduct\x12\x12\n" +
@@ -1671,7 +1815,8 @@ const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\bportable\x18\xd5\x01 \x01(\bR\bportable\x12\x13\n" +
 	"\x04move\x18\xd6\x01 \x01(\bR\x04move\x12\x1e\n" +
 	"\n" +
-	"may_revoke\x18\xd7\x01 \x01(\bR\tmayRevoke\x12,\n" +
+	"may_revoke\x18\xd7\x01 \x01(\bR\tmayRevoke\x12\x1c\n" +
+	"\tmove_from\x18\xd8\x01 \x01(\tR\bmoveFrom\x12,\n" +
 	"\x06choice\x18( \x01(\v2\x14.licet.fsm.v1.ChoiceR\x06choice\x12\x18\n" +
 	"\amachine\x18- \x01(\tR\amachine\x12\x0e\n" +
 	"\x02ip\x18< \x01(\tR\x02ip\x12%\n" +
@@ -1702,7 +1847,14 @@ const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\x06holder\x18\x02 \x01(\fR\x06holder\x12\x1b\n" +
 	"\tby_person\x18\x03 \x01(\bR\bbyPerson\"$\n" +
 	"\fReturnBorrow\x12\x14\n" +
-	"\x05token\x18\x01 \x01(\tR\x05token\"L\n" +
+	"\x05token\x18\x01 \x01(\tR\x05token\"c\n" +
+	"\rConfirmBorrow\x12\x14\n" +
+	"\x05token\x18\x01 \x01(\tR\x05token\x12\x12\n" +
+	"\x04lock\x18\x02 \x01(\tR\x04lock\x12(\n" +
+	"\x03ask\x18\x03 \x01(\v2\x16.licet.fsm.v1.CheckoutR\x03ask\":\n" +
+	"\fBorrowStatus\x12\x14\n" +
+	"\x05lease\x18\x01 \x01(\x04R\x05lease\x12\x14\n" +
+	"\x05state\x18\x02 \x01(\tR\x05state\"L\n" +
 	"\x06Revoke\x12\x14\n" +
 	"\x05lease\x18\x01 \x01(\x04R\x05lease\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x14\n" +
@@ -1732,7 +1884,7 @@ const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\aalready\x18\x02 \x01(\bR\aalready\x12\"\n" +
 	"\rheld_until_ms\x18\x03 \x01(\x03R\vheldUntilMs\x12\x12\n" +
 	"\x04kept\x18( \x01(\bR\x04kept\x122\n" +
-	"\x06anchor\x18F \x01(\v2\x1a.licet.fsm.v1.AnchorStatusR\x06anchor\"\x87\t\n" +
+	"\x06anchor\x18F \x01(\v2\x1a.licet.fsm.v1.AnchorStatusR\x06anchor\"\xaa\t\n" +
 	"\vLeaseRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04pool\x18\x02 \x01(\tR\x04pool\x12\x18\n" +
@@ -1758,7 +1910,8 @@ const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\bheard_ms\x18\x14 \x01(\x03R\aheardMs\x12\x10\n" +
 	"\x03job\x18\x15 \x01(\tR\x03job\x12 \n" +
 	"\vfingerprint\x18\x16 \x01(\tR\vfingerprint\x12\x16\n" +
-	"\x06locked\x18\x17 \x01(\bR\x06locked\x12\"\n" +
+	"\x06locked\x18\x17 \x01(\bR\x06locked\x12!\n" +
+	"\fother_logins\x18\x18 \x03(\tR\votherLogins\x12\"\n" +
 	"\fseat_numbers\x18\xb4\x01 \x03(\rR\vseatNumbers\x12\x12\n" +
 	"\x04seat\x18( \x01(\tR\x04seat\x12\x1a\n" +
 	"\bsessions\x18) \x01(\rR\bsessions\x12\x18\n" +
@@ -1792,7 +1945,7 @@ const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\x06number\x18+ \x01(\x04R\x06number\x12,\n" +
 	"\x06charge\x182 \x01(\v2\x14.licet.fsm.v1.ChargeR\x06charge\"F\n" +
 	"\rProjectStatus\x125\n" +
-	"\aproject\x18\x01 \x01(\v2\x1b.licet.fsm.v1.ProjectRecordR\aproject\"\xc4\x01\n" +
+	"\aproject\x18\x01 \x01(\v2\x1b.licet.fsm.v1.ProjectRecordR\aproject\"\xe0\x01\n" +
 	"\fEndingRecord\x12\x14\n" +
 	"\x05lease\x18\x01 \x01(\x04R\x05lease\x12\x16\n" +
 	"\x06holder\x18\x02 \x01(\fR\x06holder\x12\x19\n" +
@@ -1800,7 +1953,8 @@ const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\x04idle\x18\x04 \x01(\rR\x04idle\x12\x16\n" +
 	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x1a\n" +
 	"\bcustomer\x18\x06 \x01(\tR\bcustomer\x12#\n" +
-	"\rlicense_ended\x18\a \x01(\bR\flicenseEndedB\"Z github.com/licet/licet/fsm/fsmpbb\x06proto3"
+	"\rlicense_ended\x18\a \x01(\bR\flicenseEnded\x12\x1a\n" +
+	"\bborrower\x18\x14 \x01(\x04R\bborrowerB\"Z github.com/licet/licet/fsm/fsmpbb\x06proto3"
 
 var (
 	file_fsm_fsmpb_lease_proto_rawDescOnce sync.Once
@@ -1814,7 +1968,7 @@ func file_fsm_fsmpb_lease_proto_rawDescGZIP() []byte {
 	return file_fsm_fsmpb_lease_proto_rawDescData
 }
 
-var file_fsm_fsmpb_lease_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+var file_fsm_fsmpb_lease_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_fsm_fsmpb_lease_proto_goTypes = []any{
 	(*Checkout)(nil),       // 0: licet.fsm.v1.Checkout
 	(*Replaced)(nil),       // 1: licet.fsm.v1.Replaced
@@ -1822,35 +1976,38 @@ var file_fsm_fsmpb_lease_proto_goTypes = []any{
 	(*Renew)(nil),          // 3: licet.fsm.v1.Renew
 	(*CheckIn)(nil),        // 4: licet.fsm.v1.CheckIn
 	(*ReturnBorrow)(nil),   // 5: licet.fsm.v1.ReturnBorrow
-	(*Revoke)(nil),         // 6: licet.fsm.v1.Revoke
-	(*ConvertProject)(nil), // 7: licet.fsm.v1.ConvertProject
-	(*LeaseStatus)(nil),    // 8: licet.fsm.v1.LeaseStatus
-	(*LeaseEnded)(nil),     // 9: licet.fsm.v1.LeaseEnded
-	(*LeaseRecord)(nil),    // 10: licet.fsm.v1.LeaseRecord
-	(*ProjectRecord)(nil),  // 11: licet.fsm.v1.ProjectRecord
-	(*ProjectStatus)(nil),  // 12: licet.fsm.v1.ProjectStatus
-	(*EndingRecord)(nil),   // 13: licet.fsm.v1.EndingRecord
-	(*AnchorStatus)(nil),   // 14: licet.fsm.v1.AnchorStatus
-	(*Charge)(nil),         // 15: licet.fsm.v1.Charge
-	(*Anchorage)(nil),      // 16: licet.fsm.v1.Anchorage
-	(*LineSeats)(nil),      // 17: licet.fsm.v1.LineSeats
+	(*ConfirmBorrow)(nil),  // 6: licet.fsm.v1.ConfirmBorrow
+	(*BorrowStatus)(nil),   // 7: licet.fsm.v1.BorrowStatus
+	(*Revoke)(nil),         // 8: licet.fsm.v1.Revoke
+	(*ConvertProject)(nil), // 9: licet.fsm.v1.ConvertProject
+	(*LeaseStatus)(nil),    // 10: licet.fsm.v1.LeaseStatus
+	(*LeaseEnded)(nil),     // 11: licet.fsm.v1.LeaseEnded
+	(*LeaseRecord)(nil),    // 12: licet.fsm.v1.LeaseRecord
+	(*ProjectRecord)(nil),  // 13: licet.fsm.v1.ProjectRecord
+	(*ProjectStatus)(nil),  // 14: licet.fsm.v1.ProjectStatus
+	(*EndingRecord)(nil),   // 15: licet.fsm.v1.EndingRecord
+	(*AnchorStatus)(nil),   // 16: licet.fsm.v1.AnchorStatus
+	(*Charge)(nil),         // 17: licet.fsm.v1.Charge
+	(*Anchorage)(nil),      // 18: licet.fsm.v1.Anchorage
+	(*LineSeats)(nil),      // 19: licet.fsm.v1.LineSeats
 }
 var file_fsm_fsmpb_lease_proto_depIdxs = []int32{
 	1,  // 0: licet.fsm.v1.Checkout.replaces:type_name -> licet.fsm.v1.Replaced
 	2,  // 1: licet.fsm.v1.Checkout.choice:type_name -> licet.fsm.v1.Choice
-	10, // 2: licet.fsm.v1.LeaseStatus.lease:type_name -> licet.fsm.v1.LeaseRecord
-	14, // 3: licet.fsm.v1.LeaseStatus.anchor:type_name -> licet.fsm.v1.AnchorStatus
-	14, // 4: licet.fsm.v1.LeaseEnded.anchor:type_name -> licet.fsm.v1.AnchorStatus
-	15, // 5: licet.fsm.v1.LeaseRecord.charge:type_name -> licet.fsm.v1.Charge
-	16, // 6: licet.fsm.v1.LeaseRecord.anchorage:type_name -> licet.fsm.v1.Anchorage
-	17, // 7: licet.fsm.v1.LeaseRecord.lines:type_name -> licet.fsm.v1.LineSeats
-	15, // 8: licet.fsm.v1.ProjectRecord.charge:type_name -> licet.fsm.v1.Charge
-	11, // 9: licet.fsm.v1.ProjectStatus.project:type_name -> licet.fsm.v1.ProjectRecord
-	10, // [10:10] is the sub-list for method output_type
-	10, // [10:10] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	0,  // 2: licet.fsm.v1.ConfirmBorrow.ask:type_name -> licet.fsm.v1.Checkout
+	12, // 3: licet.fsm.v1.LeaseStatus.lease:type_name -> licet.fsm.v1.LeaseRecord
+	16, // 4: licet.fsm.v1.LeaseStatus.anchor:type_name -> licet.fsm.v1.AnchorStatus
+	16, // 5: licet.fsm.v1.LeaseEnded.anchor:type_name -> licet.fsm.v1.AnchorStatus
+	17, // 6: licet.fsm.v1.LeaseRecord.charge:type_name -> licet.fsm.v1.Charge
+	18, // 7: licet.fsm.v1.LeaseRecord.anchorage:type_name -> licet.fsm.v1.Anchorage
+	19, // 8: licet.fsm.v1.LeaseRecord.lines:type_name -> licet.fsm.v1.LineSeats
+	17, // 9: licet.fsm.v1.ProjectRecord.charge:type_name -> licet.fsm.v1.Charge
+	13, // 10: licet.fsm.v1.ProjectStatus.project:type_name -> licet.fsm.v1.ProjectRecord
+	11, // [11:11] is the sub-list for method output_type
+	11, // [11:11] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_lease_proto_init() }
@@ -1868,7 +2025,7 @@ func file_fsm_fsmpb_lease_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_lease_proto_rawDesc), len(file_fsm_fsmpb_lease_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   14,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -88,6 +88,9 @@ func (m definition) forBorrow(r *fsmpb.Refusal) definition {
 	case Code(r.Code) == BorrowNotMovable && Fact(r, "user") != nil:
 		m.Detail = "Lease {lease} can't be moved with a shared API token, because its contract does not set `moves`."
 		m.Next = "Return it on the other machine, ask an operator to revoke it, or use a personal token."
+	case Code(r.Code) == BorrowNotMovable && Fact(r, "field") != nil:
+		m.Detail = "You have no borrowed seat of {product} on the machine that you named."
+		m.Next = "Check the host name. If that machine's seat has expired or was revoked, borrow without a move."
 	case Fact(r, "movable") != nil:
 		m.Next = "If you no longer need it there, move it: `licet-seat borrow {product} --days longest --move`."
 	case Fact(r, "own_lease") != nil:

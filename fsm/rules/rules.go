@@ -254,6 +254,12 @@ const (
 	HandlesOutlastSignIns Change = OfEntitlements
 	// LoginsUseUserInfo gives `licet login` a token of the cluster's own, if the ID token lacks claims.
 	LoginsUseUserInfo Change = OfEntitlements
+	// MovesNameMachines lets a move say which machine gives up its seat (K13).
+	MovesNameMachines Change = OfEntitlements
+	// LoginsShareBorrows lets all logins of a machine use its borrow, if the contract counts machines (K11).
+	LoginsShareBorrows Change = OfEntitlements
+	// BorrowsSurviveRestores records the early ends of borrows, and adds the command ConfirmBorrow (K15).
+	BorrowsSurviveRestores Change = OfEntitlements
 	// PoolsChangeTogether adds the command PutPools (P12).
 	PoolsChangeTogether Change = OfEntitlements
 	// SuspensionsHaveTimes ignores a suspension or resumption that a later one has overtaken (M8).

@@ -2,6 +2,7 @@ package seats
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 	"time"
 
@@ -9,7 +10,6 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/plain"
-	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
@@ -19,6 +19,7 @@ import (
 func checkLocking(ask *fsmpb.Checkout) error {
 	return cmp.Or(
 		plain.CheckOptional(signed.CheckFingerprint, "fingerprint", ask.Fingerprint),
+		plain.CheckOptional(plain.CheckLine, "move_from", ask.MoveFrom),
 		plain.ErrorIf(ask.Fingerprint != "" && ask.BorrowDays == 0, "fingerprint: it is only allowed when borrowing"),
 		plain.ErrorIf(ask.Fingerprint == "" && (ask.Move || ask.Portable), "fingerprint: move and portable require it"))
 }
@@ -93,34 +94,72 @@ func borrowerKey(pool uint64, user, product, machine string, id uint64) PoolKey 
 	return PoolKey{pool, loginHash(user) ^ store.Hash64(product+" "+machine), id}
 }
 
+// hostName returns the canonical name of a lease's machine (rule N1).
+func (l *Lease) hostName() string {
+	if l.Details == nil || l.Details.machine == "" {
+		return plain.Lower(l.Client)
+	}
+	return l.Details.machine
+}
+
+// machineKey identifies the machine of a borrow. It is "" for a borrow without a fingerprint.
+func (l *Lease) machineKey() string {
+	switch {
+	case l.Details == nil || l.Details.fingerprint == "":
+		return ""
+	case l.Details.locked:
+		return lockedKey(l.hostName(), l.Details.fingerprint)
+	}
+	return namedKey(l.Client, l.Details.fingerprint)
+}
+
 func (t *Tables) indexBorrow(d store.Direction, l *Lease) {
 	store.UpdateIndex(&t.borrows, d, borrowKey(l.PoolID, l.EndsMs, l.ID))
-	indexUnder := func(machine string) {
-		store.UpdateIndex(&t.Borrowers, d, borrowerKey(l.PoolID, l.User, l.Product, machine, l.ID))
+	indexUnder := func(user, machine string) {
+		store.UpdateIndex(&t.Borrowers, d, borrowerKey(l.PoolID, user, l.Product, machine, l.ID))
 	}
-	indexUnder(anyMachine)
-	details := cmp.Or(l.Details, new(LeaseDetails))
-	switch {
-	case details.locked:
-		machine := cmp.Or(details.machine, plain.Lower(l.Client))
-		indexUnder(lockedKey(machine, details.fingerprint))
-	case details.fingerprint != "" || l.Withdrawn():
+	for _, user := range l.logins() {
+		indexUnder(user, anyMachine)
+		indexUnder(user, hostKey(l.hostName()))
+	}
+	machine := l.machineKey()
+	if machine != "" || l.Withdrawn() {
 		// Without a fingerprint, a request with the same names is for a second seat, unless the first was withdrawn.
-		indexUnder(namedKey(l.Client, details.fingerprint))
+		indexUnder(l.User, cmp.Or(machine, namedKey(l.Client, "")))
+	}
+	if l.lockedTo() != "" {
+		indexUnder(anyLogin, machine)
 	}
 }
 
-// borrowOn returns the user's oldest borrow of the request's pool and product on a machine, or nil.
-func (r *Request) borrowOn(machine string) *Lease {
+// borrowsOf yields a user's borrows of the request's pool and product on a machine, the oldest first.
+func (r *Request) borrowsOf(user, machine string) iter.Seq[*Lease] {
 	t := r.Tables
-	from := borrowerKey(r.pool.ID, r.Ask.User, r.Ask.Product, machine, 0)
+	from := borrowerKey(r.pool.ID, user, r.Ask.Product, machine, 0)
 	grouped := store.RowsBy(t.LeaseTable, t.Borrowers, from, func(k PoolKey) (uint64, bool) {
 		return k.ID, k.Pool == from.Pool && k.group == from.group
 	})
-	user := t.personIn(r.pool, r.Ask.User)
-	return lists.First(lists.Where(grouped, func(l *Lease) bool {
-		return t.isLiveBorrow(l) && l.Product == r.Ask.Product && t.personIn(r.pool, l.User) == user
-	}))
+	isUser := func(name string) bool {
+		return user == anyLogin || t.personIn(r.pool, name) == t.personIn(r.pool, user)
+	}
+	return lists.Where(grouped, func(l *Lease) bool {
+		return t.isLiveBorrow(l) && l.Product == r.Ask.Product && slices.ContainsFunc(l.logins(), isUser)
+	})
+}
+
+// borrowOn returns the oldest borrow of the request's user on a machine, or nil.
+func (r *Request) borrowOn(machine string) *Lease {
+	return lists.First(r.borrowsOf(r.Ask.User, machine))
+}
+
+// ownBorrow returns the borrow that the request's machine already has in the pool, or nil.
+func (r *Request) ownBorrow() *Lease {
+	ask := r.Ask
+	return cmp.Or(
+		r.borrowOn(lockedKey(machineOf(ask), ask.Fingerprint)),
+		r.borrowOn(namedKey(ask.Client, ask.Fingerprint)),
+		r.borrowOn(namedKey(ask.Client, "")),
+		r.machineBorrow())
 }
 
 // findOwnBorrow makes a request to borrow replace the borrow that its machine already has in the pool. If there is
@@ -129,11 +168,7 @@ func (r *Request) findOwnBorrow() *fsmpb.Refusal {
 	if r.Ask.BorrowDays == 0 || r.skipResume {
 		return nil
 	}
-	ask := r.Ask
-	l := cmp.Or(
-		r.borrowOn(lockedKey(machineOf(ask), ask.Fingerprint)),
-		r.borrowOn(namedKey(ask.Client, ask.Fingerprint)),
-		r.borrowOn(namedKey(ask.Client, "")))
+	l := r.ownBorrow()
 	if l == nil {
 		return r.findBorrowToMove()
 	}
@@ -149,50 +184,6 @@ func (r *Request) findOwnBorrow() *fsmpb.Refusal {
 func (r *Request) continuesBorrow() bool {
 	replacesBorrow := len(r.replaced) > 0 && r.replaced[0].Borrow
 	return r.resumes || r.Ask.Fingerprint != "" && replacesBorrow && !r.moves
-}
-
-// findBorrowToMove makes the request replace the user's borrow on another machine, if it asks for a move.
-func (r *Request) findBorrowToMove() *fsmpb.Refusal {
-	if !r.Ask.Move {
-		return nil
-	}
-	l := r.borrowOn(anyMachine)
-	if l == nil {
-		return nil
-	}
-	if refusal := r.moveRefusal(l); refusal != nil {
-		return refusal
-	}
-	r.moves = true
-	return r.planReplacement(l)
-}
-
-// moveRefusal refuses to move a borrow that can't be returned. With a shared API token anybody can claim any user
-// name, so a caller who may not revoke leases can move a borrow only if the vendor limits the moves.
-func (r *Request) moveRefusal(l *Lease) *fsmpb.Refusal {
-	if refusal := r.Tables.returnRefusal(l); refusal != nil {
-		refusal.Code = string(refusals.BorrowNotMovable)
-		return refusal
-	}
-	if !r.Ask.MayRevoke && r.Tables.returnPolicyOf(l) == contracts.ReturnsFree {
-		return refusals.New(refusals.BorrowNotMovable, "lease", l.ID, "until", l.endText(), "user", r.Ask.User)
-	}
-	return nil
-}
-
-// mentionOwnBorrow adds to a denial for lack of seats that the user has a borrow on another machine.
-func (r *Request) mentionOwnBorrow(refusal *fsmpb.Refusal) {
-	scarce := LacksSeats(refusal) || refusals.Code(refusal.Code) == refusals.BorrowLowWater
-	if !scarce || r.Ask.Fingerprint == "" || r.replaced != nil {
-		return
-	}
-	if l := r.borrowOn(anyMachine); l != nil {
-		facts := []any{"own_lease", l.ID, "own_until", l.endText()}
-		if r.moveRefusal(l) == nil {
-			facts = append(facts, "movable", l.ID)
-		}
-		refusal.Facts = append(refusal.Facts, refusals.New("", facts...).Facts...)
-	}
 }
 
 // endText returns the end of a borrow in RFC 3339 format.

@@ -9,6 +9,7 @@ import (
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/signed"
 )
 
 // After an early return, a copy of the borrow token still works while somebody else has the seats. So the vendor
@@ -16,6 +17,33 @@ import (
 
 // MoveMonths is the number of calendar months, including the current one, to which a contract's limit on moves applies.
 const MoveMonths = 12
+
+// ReturnBorrow ends a borrow early. The caller must present its token (rule K4).
+func (s *State) ReturnBorrow(cmd *fsmpb.ReturnBorrow) (fsmpb.Result, *fsmpb.Refusal) {
+	token, err := signed.VerifyBorrow(cmd.Token, s.Meta.SigningKeys)
+	if err != nil {
+		return nil, contracts.RefuseDocument(refusals.TokenInvalid, err)
+	}
+	_, refusal := s.FindLease(token.Lease)
+	l, stored := s.LeaseTable.Get(token.Lease)
+	switch {
+	case !stored && s.Forgot(token.Lease):
+		return s.returnForgotten(token)
+	case stored && s.Follows(rules.BorrowsSurviveRestores) && !s.isLeaseOf(token, l):
+		return endedAlready(token.Lease), nil
+	case refusal == nil || stored && s.isLiveBorrow(l):
+		refusal = s.returnRefusal(l)
+	}
+	switch {
+	case refusal.GetCode() == string(refusals.LeaseEnded):
+		return endedAlready(token.Lease), nil
+	case refusal != nil:
+		return nil, refusal
+	}
+	s.noteEnding(l, CauseReturned, "")
+	s.EndLease(l, CauseReturned)
+	return &fsmpb.Outcome_LeaseEnded{LeaseEnded: &fsmpb.LeaseEnded{Lease: l.ID}}, nil
+}
 
 // returnPolicyOf returns the strictest rule on early returns among the contracts of a borrow.
 func (t *Tables) returnPolicyOf(l *Lease) contracts.ReturnPolicy {

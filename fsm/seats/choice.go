@@ -187,6 +187,9 @@ func (r *Request) probe() answer {
 		if r.checkProduct() != nil || r.checkRestriction() != nil {
 			a.merit = personExcluded
 		}
+	case refusals.Fact(refusal, "field").GetText() == "move_from":
+		// The pool that has the machine's borrow gives a better answer.
+		a.merit = poolClosed
 	default:
 		a.limit = refusals.Fact(refusal, "max").GetNumber()
 	}

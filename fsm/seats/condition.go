@@ -45,6 +45,8 @@ type Request struct {
 	resumes, skipResume bool
 	// moves is true if the replaced borrow is on another machine, and so counts as returned (rule K13).
 	moves bool
+	// recounts is the id of the forgotten borrow that the request counts again, or 0 (rule K15).
+	recounts uint64
 	// endsMs is when a borrow would end.
 	endsMs int64
 	// regains is true if a monitored server still counts the seats of ownLease for this job. The job then gets them

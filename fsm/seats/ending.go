@@ -43,6 +43,9 @@ func (s *State) SetEnding(r *fsmpb.EndingRecord) {
 	x := &ending{EndingRecord: r}
 	s.EndingTable.Set(&s.Checksum, r.Lease, x)
 	s.endingAge.Keys.Set(x.age())
+	if r.Borrower != 0 {
+		s.endedBorrows.Keys.Set(PoolKey{group: r.Borrower, ID: r.Lease})
+	}
 	if r.Customer != "" {
 		s.endingsOf.Keys.Set(customerEnding{r.Customer, x.age()})
 	}
@@ -52,6 +55,7 @@ func (s *State) dropEnding(lease uint64) {
 	x, _ := s.EndingTable.Get(lease)
 	s.EndingTable.Delete(&s.Checksum, lease)
 	s.endingAge.Keys.Delete(x.age())
+	s.endedBorrows.Keys.Delete(PoolKey{group: x.Borrower, ID: lease})
 	s.endingsOf.Keys.Delete(customerEnding{x.Customer, x.age()})
 }
 
@@ -63,8 +67,12 @@ func (s *State) reclaimIdle(l *Lease) {
 
 // noteEnding remembers why a lease was taken from its holder.
 func (s *State) noteEnding(l *Lease, cause fsmpb.SeatCause, reason string) {
-	// Nobody renews a borrow or a lingering lease, so nobody would ask why it has ended.
-	if !s.Follows(rules.HoldersLearnWhy) || l.Borrow || l.Lingering {
+	// Nobody renews a lingering lease, so nobody would ask why it has ended.
+	if !s.Follows(rules.HoldersLearnWhy) || l.Lingering {
+		return
+	}
+	// A borrow stays stored when its license ends (rule K10).
+	if l.Borrow && (cause == CausePoolEnded || !s.Follows(rules.BorrowsSurviveRestores)) {
 		return
 	}
 	customer := s.CallerQuotaCustomer(roles.Scope{Pools: []string{l.Pool}})
@@ -73,6 +81,10 @@ func (s *State) noteEnding(l *Lease, cause fsmpb.SeatCause, reason string) {
 	}
 	if cause == causeIdle {
 		r.Idle = l.Idleness().seconds
+	}
+	if l.Borrow {
+		// Its machine asks with the token, and not with the handle (rule K15).
+		r.Holder, r.Reason, r.Borrower = make([]byte, HolderSize), "", l.borrower()
 	}
 	r.LicenseEnded = cause == CausePoolEnded
 	s.addEnding(r)

@@ -53,7 +53,11 @@ func (s *State) KeepEnds(present *Tables) {
 		}
 	}
 	for _, l := range s.LeaseTable.Rows.Values() {
-		s.updateRestoredLease(l.ID, present)
+		if l.Borrow {
+			s.updateRestoredBorrow(l, present)
+		} else {
+			s.updateRestoredLease(l.ID, present)
+		}
 	}
 	s.dropOvertakenTickets(present)
 	s.ServeQueues()
@@ -63,7 +67,7 @@ func (s *State) KeepEnds(present *Tables) {
 // was last promised.
 func (s *State) updateRestoredLease(id uint64, present *Tables) {
 	l, ok := s.LeaseTable.Get(id)
-	if !ok || l.Borrow || l.IsExternal() {
+	if !ok || l.IsExternal() {
 		return
 	}
 	now, stored := present.LeaseTable.Get(id)

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/base"
-	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
@@ -71,6 +70,8 @@ type LeaseDetails struct {
 	// fingerprint is that of the machine that asked for a borrow. A locked one works only there (rule K12).
 	fingerprint string
 	locked      bool
+	// otherLogins have earlier tokens for the borrow of their machine (rule K11).
+	otherLogins []string
 }
 
 // NewLeaseDetails returns a pointer to a copy of x, or nil if x has nothing worth storing.
@@ -117,7 +118,7 @@ func (l *Lease) Record(into *fsmpb.LeaseRecord) *fsmpb.LeaseRecord {
 		into.SeatNumbers = d.numbers
 		into.ReleasedMs, into.Proof, into.TrustedKeys = d.releasedMs, d.proof, d.trusted
 		into.Outside, into.Lines = d.outside, d.lines
-		into.Fingerprint, into.Locked = d.fingerprint, d.locked
+		into.Fingerprint, into.Locked, into.OtherLogins = d.fingerprint, d.locked, d.otherLogins
 	}
 	if l.session != nil {
 		l.session.fillRecord(into)
@@ -152,7 +153,7 @@ func leaseFromProto(r *fsmpb.LeaseRecord, p *Pool) *Lease {
 			numbers:    r.SeatNumbers,
 			releasedMs: r.ReleasedMs, proof: r.Proof, trusted: r.TrustedKeys,
 			outside: r.Outside, lines: r.Lines,
-			fingerprint: r.Fingerprint, locked: r.Locked,
+			fingerprint: r.Fingerprint, locked: r.Locked, otherLogins: r.OtherLogins,
 		}),
 	}
 	copy(l.Holder[:], r.Holder)
@@ -185,9 +186,11 @@ func (l *Lease) deadline() base.LeaseDeadline {
 
 // newLease builds the lease for a request without storing it.
 func (s *State) newLease(r *Request, held SeatCount) *Lease {
-	s.Counters.LastLease++
+	if r.recounts == 0 {
+		s.Counters.LastLease++
+	}
 	l := &Lease{
-		ID:       s.Counters.LastLease,
+		ID:       cmp.Or(r.recounts, s.Counters.LastLease),
 		Pool:     r.pool.Name,
 		PoolID:   r.pool.ID,
 		Product:  r.product.Name,
@@ -436,27 +439,6 @@ func (s *State) releaseLease(l *Lease) {
 		s.markHoldingOf(p, l, 0)
 		s.WakePool(p)
 	}
-}
-
-// ReturnBorrow ends a borrow early. The caller must present its token (rule K4).
-func (s *State) ReturnBorrow(cmd *fsmpb.ReturnBorrow) (fsmpb.Result, *fsmpb.Refusal) {
-	token, err := signed.VerifyBorrow(cmd.Token, s.Meta.SigningKeys)
-	if err != nil {
-		return nil, contracts.RefuseDocument(refusals.TokenInvalid, err)
-	}
-	_, refusal := s.FindLease(token.Lease)
-	l, stored := s.LeaseTable.Get(token.Lease)
-	if refusal == nil || stored && s.isLiveBorrow(l) {
-		refusal = s.returnRefusal(l)
-	}
-	switch {
-	case refusal.GetCode() == string(refusals.LeaseEnded):
-		return endedAlready(token.Lease), nil
-	case refusal != nil:
-		return nil, refusal
-	}
-	s.EndLease(l, CauseReturned)
-	return &fsmpb.Outcome_LeaseEnded{LeaseEnded: &fsmpb.LeaseEnded{Lease: l.ID}}, nil
 }
 
 // Revoke ends a lease without its handle (rule K6).

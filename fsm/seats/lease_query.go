@@ -71,8 +71,8 @@ func (t *Tables) leaseStatus(p *Pool, l *Lease) *fsmpb.LeaseStatus {
 			x.SeatNames = append(x.SeatNames, p.seatNumbered(n).GetName())
 		}
 	}
-	// Only the state machine needs the handle's hash and the lines.
-	x.lease.Holder, x.lease.Lines = nil, nil
+	// Only the state machine needs the handle's hash, the lines and the other logins.
+	x.lease.Holder, x.lease.Lines, x.lease.OtherLogins = nil, nil, nil
 	x.lease.Charge = t.chargeOf(p, l)
 	return &x.LeaseStatus
 }

@@ -37,6 +37,10 @@ func (r *Request) findReplaced() *fsmpb.Refusal {
 	} else if refusal != nil {
 		return notReplaced(named.Lease, "the handle is not that lease's")
 	}
+	if !l.Borrow && (r.Ask.MoveFrom != "" || r.machineBorrow() != nil) {
+		// The program will switch to the borrow, and check its lease in.
+		return r.findOwnBorrow()
+	}
 	return r.planReplacement(l)
 }
 
@@ -95,7 +99,7 @@ func (r *Request) whyNotReplace(l *Lease) string {
 	p := r.Tables.PoolByID(l.PoolID)
 	removed := func(n uint32) bool { return p.seatNumbered(n) == nil }
 	switch {
-	case r.isForeign(l) && !r.moves,
+	case r.isForeign(l) && !r.moves && l != r.machineBorrow(),
 		l.Product != r.Ask.Product,
 		contracts.VendorOf(p.Contract) != contracts.VendorOf(r.pool.Contract):
 		return "it is for another user, machine or product"
@@ -152,6 +156,9 @@ func (s *State) grantReplacing(r *Request) *Lease {
 	}
 	end := func() {
 		for _, l := range r.replaced {
+			if l.Borrow && (r.moves || l.PoolID != r.pool.ID) {
+				s.noteEnding(l, CauseReturned, "")
+			}
 			s.EndLease(l, cause)
 		}
 	}

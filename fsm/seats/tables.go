@@ -62,6 +62,8 @@ type Tables struct {
 	ExtraQueueEntries int
 	// endingsOf orders the endings of each customer by their time.
 	endingsOf store.Index[customerEnding]
+	// endedBorrows groups the endings of borrows by their borrowers.
+	endedBorrows store.Index[PoolKey]
 	// LeaseDue orders leases and tickets by their ends on the lease clock. Borrows are in Deadlines instead.
 	LeaseDue     store.Index[base.LeaseDeadline]
 	leasesByPool store.Index[PoolKey]
@@ -140,6 +142,7 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.Keys("members", &t.members, member.less))
 	visit(store.Keys("idlers", &t.idlers, PoolKey.less))
 	visit(store.Keys("borrows", &t.borrows, PoolKey.less))
+	visit(store.Keys("endedBorrows", &t.endedBorrows, PoolKey.less))
 	visit(store.Keys("borrowers", &t.Borrowers, PoolKey.less))
 	visit(store.Keys("anchored", &t.anchored, anchorKey.less))
 	visit(store.Keys("endingAge", &t.endingAge, base.LeaseDeadline.Less))

@@ -81,5 +81,6 @@ func leaseDetailsOf(r *Request) *LeaseDetails {
 		x.releasedMs = r.Ask.ReleasedMs
 	}
 	x.fingerprint, x.locked = r.leaseLock()
+	x.otherLogins = r.otherLogins()
 	return NewLeaseDetails(x)
 }

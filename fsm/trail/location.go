@@ -170,7 +170,7 @@ func (loc *Location) ofPart(part proto.Message) *Location {
 // seatKinds lists the commands that users send for their seats. These commands don't name the sender's customer.
 var seatKinds = []string{
 	"checkout", "renew", "check_in", "bulk", "keep_ticket", "claim_offer", "leave_queue",
-	"convert_project", "return_borrow",
+	"convert_project", "return_borrow", "confirm_borrow",
 }
 
 // ofSender returns the location of a row's actor. It can differ from the row's own, because the vendor's staff also

@@ -34,6 +34,7 @@ const (
 var personalFields = map[string]personalKind{
 	"user":                  asPerson,
 	"users":                 asPerson,
+	"other_logins":          asPerson,
 	"include_users":         asPerson,
 	"exclude_users":         asPerson,
 	"include_emails":        asPerson,
@@ -91,7 +92,7 @@ var personalFields = map[string]personalKind{
 // companionFields lists the fields that could still identify a person after the name in the same message is
 // erased.
 var companionFields = []protoreflect.Name{
-	"client", "machine", "external_id", "id", "ip", "spelled_client", "job", "fingerprint",
+	"client", "machine", "external_id", "id", "ip", "spelled_client", "job", "fingerprint", "move_from",
 }
 
 // personalKindOf looks a field up in personalFields. The text of a refusal's fact is listed under the fact's name.

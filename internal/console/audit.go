@@ -26,7 +26,7 @@ const (
 // programs cause all day.
 const (
 	bookkeeping = "note_token_uses,note_login,post_notices,note_delivery,stage_accounts,drop_staged,stage_restoration"
-	seatTraffic = "checkout,check_in,return_borrow,claim_offer,leave_queue,bulk,expire,renew,keep_ticket"
+	seatTraffic = "checkout,check_in,return_borrow,confirm_borrow,claim_offer,leave_queue,bulk,expire,renew,keep_ticket"
 )
 
 // auditSearch is what the visitor wants to see of the trail.

@@ -150,6 +150,7 @@ var deeds = []deed{
 	},
 	{kind: "renew", verb: "renewed/renew", what: "{seat:lease}"},
 	{kind: "check_in", verb: "checked/check", what: "in {seat:lease}"},
+	{kind: "confirm_borrow", verb: "presented/present", what: "a borrowed seat"},
 	{kind: "return_borrow", verb: "returned/return", what: "a borrowed seat"},
 	{kind: "revoke", when: "force", verb: "revoked/revoke", what: "{seat:lease} by force[, with the note “{reason}”]"},
 	{kind: "revoke", verb: "revoked/revoke", what: "{seat:lease}[, with the note “{reason}”]"},

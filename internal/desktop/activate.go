@@ -147,12 +147,16 @@ func (x *extender) attempt(ctx context.Context) error {
 // dropEnded removes the borrows that were revoked or moved. To borrow again unasked would undo that.
 func (s Store) dropEnded(ctx context.Context, c *client.Client, r Request) error {
 	for _, e := range slices.DeleteFunc(s.running(&r), Entry.isLockedElsewhere) {
-		if !e.Of(c.Endpoints()) || !e.hasEnded(ctx, c) {
+		state := e.Confirm(ctx, c)
+		if state != apiv1.BorrowStateEnded && state != stateMissing {
 			continue
 		}
-		// It has also ended if the response to its extension was lost.
-		if _, err := s.recoverSuccessor(ctx, c, r, e); err != nil {
+		// The cluster still has a seat for this machine if a response was lost, or the license was restored.
+		switch recovered, err := s.recoverBorrow(ctx, c, r.about(e), e.Lease.ID-1); {
+		case err != nil:
 			return err
+		case state == stateMissing && !recovered:
+			return errors.New("the cluster is too old to say why it lacks the borrow")
 		}
 		e.Remove()
 	}

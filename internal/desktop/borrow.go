@@ -49,8 +49,7 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 	if len(earlier) > 0 {
 		r.Ask.Count = cmp.Or(r.Ask.Count, s.inUse(r))
 	}
-	enough, ended := r.survey(ctx, c, earlier)
-	if enough != nil {
+	if enough := r.survey(ctx, c, earlier); enough != nil {
 		return *enough, nil
 	}
 	running, err := r.ofVendor(ctx, c, s.leases(r))
@@ -67,48 +66,24 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 	// A checkout that is cancelled gives its seats back, and with them those that it has replaced.
 	lease, old, err := r.replace(context.WithoutCancel(ctx), c, slices.Concat(earlier, running))
 	if err != nil {
-		if !inDoubt(err) {
-			// Their seats may have moved to another machine. After a lost response, they may be all that the user has.
-			removeAll(ended)
-			reportRemoved(err, ended)
-		}
+		removeEnded(err, earlier)
 		return apiv1.Lease{}, err
 	}
 	e := r.entryOf(*lease, old, c.Endpoints(), keys.Value.SigningKeys)
+	superseded := slices.DeleteFunc(slices.Clone(earlier), func(x Entry) bool { return !e.supersedes(x) })
+	e.inherit(append(superseded, old))
 	if err := s.commit(file, &e); err != nil {
-		if len(earlier) == 0 {
-			// Otherwise the earlier token goes on working, and needs the seat.
+		if len(earlier) == 0 && lease.Replaced == 0 {
+			// Otherwise an earlier token goes on working, and needs the seat.
 			_, _ = c.ReturnBorrow(context.WithoutCancel(ctx), e.Lease.Token) // else it ends by itself
 		}
 		return apiv1.Lease{}, notStored(err)
 	}
-	removeAll(ended)
-	e.succeed(ctx, c, old, found)
+	removeAll(superseded)
+	elsewhere := slices.DeleteFunc(found, func(x Entry) bool { return !x.isLockedElsewhere() })
+	e.succeed(ctx, c, old, slices.Concat(earlier, elsewhere))
 	s.learnVendor(ctx, c, r, e)
 	return *lease, nil
-}
-
-// survey returns the first of the user's borrows that meets the request, or else those that the cluster has ended.
-func (r Request) survey(ctx context.Context, c *client.Client, earlier []Entry) (enough *apiv1.Lease, ended []Entry) {
-	for _, e := range earlier {
-		// Another cluster of the vendor may have had a lease of the same number.
-		if e.Of(c.Endpoints()) && e.hasEnded(ctx, c) {
-			ended = append(ended, e)
-		} else if r.isMetBy(e) {
-			return &e.Lease, nil
-		}
-	}
-	return nil, ended
-}
-
-// reportRemoved adds to a denial that a borrow which still worked is gone.
-func reportRemoved(err error, removed []Entry) {
-	var e *client.Error
-	if len(removed) == 0 || removed[0].hasExpired() || !errors.As(err, &e) {
-		return
-	}
-	e.Detail += fmt.Sprintf(" The borrowed seat on this computer (lease %d) was moved or ended, and no longer works.",
-		removed[0].Lease.ID)
 }
 
 func removeAll(entries []Entry) {
@@ -126,7 +101,7 @@ func (e Entry) succeed(ctx context.Context, c *client.Client, old Entry, earlier
 	}
 	for _, x := range earlier {
 		switch {
-		case x.path == old.path || x.Lease.Pool != e.Lease.Pool:
+		case x.path == old.path || x.Lease.Pool != e.Lease.Pool || x.isLacking():
 		case x.Lease.ID == e.Lease.Replaced && x.Of(e.Endpoints):
 			x.Remove()
 		case !x.isLockedElsewhere():
@@ -213,7 +188,7 @@ func (r Request) IsLongEnough(lasts time.Duration) bool {
 func (r Request) replace(ctx context.Context, c *client.Client, own []Entry) (*apiv1.Lease, Entry, error) {
 	for i, old := range own {
 		l := old.Lease
-		if r.isTooSmallFor(old) {
+		if r.isTooSmallFor(old) || old.isLacking() {
 			continue
 		}
 		if _, err := c.Lease(ctx, l.ID, client.WithHandle(l.Handle)); isGone(err) {
@@ -300,10 +275,13 @@ func (r Request) inPlaceOf(old Entry) apiv1.Checkout {
 	return ask
 }
 
-// namedAs gives a request the user and the client of an entry, and its cost centre and groups unless it has its own.
+// namedAs gives a request the user and machine of an entry, and its cost centre and groups unless it has its own.
 func namedAs(ask apiv1.Checkout, old Entry) apiv1.Checkout {
 	ask.User, ask.Client = old.Lease.User, old.Lease.Client
 	ask.CostCentre = cmp.Or(ask.CostCentre, old.Lease.CostCentre)
+	if old.isLockedHere() {
+		ask.Fingerprint = old.signed.Lock.Fingerprint
+	}
 	if ask.Groups == nil {
 		ask.Groups = old.Groups
 	}
@@ -341,7 +319,7 @@ func checkout(ctx context.Context, c *client.Client, ask apiv1.Checkout) (*apiv1
 	switch {
 	case !isTooOld(err):
 		return lease, err
-	case ask.Move:
+	case asksToMove(ask):
 		return nil, explainTooOld(err)
 	}
 	ask.Fingerprint, ask.Portable = "", false
@@ -351,7 +329,14 @@ func checkout(ctx context.Context, c *client.Client, ask apiv1.Checkout) (*apiv1
 // explainTooOld rewords the refusal of a cluster that knows no fingerprints, for a request that needs one.
 func explainTooOld(err error) error {
 	var e *client.Error
-	if !errors.As(err, &e) || e.Code != apiv1.CodeUnsupported && !strings.Contains(e.Detail, `"fingerprint"`) {
+	if errors.As(err, &e) && (strings.Contains(e.Detail, `"move_from"`) || strings.Contains(e.Detail, "named host")) {
+		return &client.Error{
+			Code: apiv1.CodeUnsupported, Status: e.Status,
+			Detail: "The license server is too old to move a seat from a named computer. Nothing was borrowed.",
+			Next:   "Ask your license administrator to revoke that computer's seat, and then borrow without a move.",
+		}
+	}
+	if e == nil || e.Code != apiv1.CodeUnsupported && !strings.Contains(e.Detail, `"fingerprint"`) {
 		return err
 	}
 	return &client.Error{

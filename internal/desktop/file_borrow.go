@@ -20,6 +20,8 @@ type request struct {
 	Checkout apiv1.Checkout `json:"checkout"`
 	// Own is as in Entry.
 	Own bool `json:"own,omitempty"`
+	// Has is the borrow that the computer has, in case the cluster has forgotten it.
+	Has *apiv1.BorrowConfirmation `json:"has,omitempty"`
 }
 
 // response is the content of a response file.
@@ -41,12 +43,13 @@ func (s Store) WriteRequest(ctx context.Context, r Request) ([]byte, error) {
 	}
 	// The request is for this machine, whatever it calls itself.
 	r.Ask.Portable = false
-	ask := r.Ask
+	x := request{Checkout: r.Ask, Own: r.Child || r.UserUnsaid}
 	if own := slices.DeleteFunc(s.running(&r), Entry.isLockedElsewhere); len(own) > 0 {
-		ask = r.inPlaceOf(own[0])
-		ask.Pool, ask.Vendor = r.Ask.Pool, r.Ask.Vendor
+		x.Checkout = r.inPlaceOf(own[0])
+		x.Checkout.Pool, x.Checkout.Vendor = r.Ask.Pool, r.Ask.Vendor
+		x.Has = new(own[0].confirmation())
 	}
-	return pack(requestFormat, request{ask, r.Child || r.UserUnsaid})
+	return pack(requestFormat, x)
 }
 
 // running returns the request's borrows that have not expired. If the request names no user, it fills one in.
@@ -72,6 +75,9 @@ func Respond(ctx context.Context, c *client.Client, file []byte) (apiv1.Lease, [
 	keys, err := c.Keys(ctx)
 	if err != nil {
 		return apiv1.Lease{}, nil, err
+	}
+	if x.Has != nil {
+		_, _ = c.ConfirmBorrow(ctx, *x.Has) // the checkout reports what is wrong
 	}
 	// A checkout that is cancelled gives its seats back, and with them those that it has replaced.
 	lease, err := checkoutAsIs(context.WithoutCancel(ctx), c, x.Checkout)
@@ -107,6 +113,7 @@ func (s Store) Load(ctx context.Context, file []byte, endpoints []string) (apiv1
 	if err != nil {
 		return apiv1.Lease{}, err
 	}
+	e.inherit(replaced)
 	if err := s.save(&e, false); err != nil {
 		return apiv1.Lease{}, notStored(err)
 	}

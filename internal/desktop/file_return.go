@@ -83,6 +83,10 @@ func SendReturn(ctx context.Context, c *client.Client, file []byte) (returned, e
 		return nil, nil, err
 	}
 	for _, l := range x.Leases {
+		if (Entry{Lease: l}).Confirm(ctx, c) == apiv1.BorrowStateExtended {
+			ended = append(ended, l)
+			continue
+		}
 		switch a, failed := c.ReturnBorrow(ctx, l.Token); {
 		case client.CodeOf(failed) == apiv1.CodeBorrowNotReturnable:
 			again := "To use it on that computer again, start over with a new request file."

@@ -21,33 +21,54 @@ var systemID = sync.OnceValue(func() string {
 	return ""
 })
 
-// idPath names the file with the id of a machine whose system has none. A container's volume is then its identity.
+// usesVolume reports whether the store's directory identifies the machine, because the system has no lasting id.
+func usesVolume() bool { return systemID() == "" || idIsOfImage() }
+
+// idPath names the file with the id of such a machine.
 func (s Store) idPath() string { return filepath.Join(s.dir, "machine-id") }
 
-func (s Store) id() string {
-	if id := systemID(); id != "" {
-		return id
+func (s Store) volumeID() string {
+	if !usesVolume() {
+		return ""
 	}
 	saved, _ := text.ReadFile(s.idPath()) // without an id, no lock matches
 	return strings.TrimSpace(string(saved))
 }
 
+func (s Store) id() string { return cmp.Or(s.volumeID(), systemID()) }
+
 // fingerprint identifies this machine for a product (rule K12).
 func (s Store) fingerprint(product string) string { return client.Fingerprint(s.id(), product) }
 
-// identify adds this machine's fingerprint to the request for a borrow. The caller must have its turn.
+// identify gives the volume an id if it needs one, and then calls addFingerprint. The caller must have its turn.
 func (s Store) identify(r *Request) error {
-	if s.id() == "" {
+	if usesVolume() && s.volumeID() == "" {
 		file, err := s.begin()
 		if err != nil {
 			return err
 		}
-		if err := finish(file, []byte(rand.Text()+"\n"), s.idPath(), true); err != nil {
+		// With the image's id, a container keeps the seat of an earlier release, and gets it back without its volume.
+		id := cmp.Or(systemID(), rand.Text())
+		if err := finish(file, []byte(id+"\n"), s.idPath(), true); err != nil {
 			return err
 		}
 	}
-	r.Ask.Fingerprint, r.Ask.Portable = s.fingerprint(r.Ask.Product), !r.IsForHere()
+	s.addFingerprint(r)
 	return nil
+}
+
+// addFingerprint adds this machine's fingerprint to the request for a borrow.
+func (s Store) addFingerprint(r *Request) {
+	r.Ask.Fingerprint, r.Ask.Portable = s.fingerprint(r.Ask.Product), !r.IsForHere()
+}
+
+// fingerprint returns this machine's fingerprint for an entry. Earlier releases locked a seat to the image's id even
+// if the volume had another.
+func (e Entry) fingerprint(product string) string {
+	if id := systemID(); id != "" && e.isLocked() && e.signed.Lock.Fingerprint == client.Fingerprint(id, product) {
+		return e.signed.Lock.Fingerprint
+	}
+	return e.store().fingerprint(product)
 }
 
 // IsForHere reports whether the request's client is this machine.
@@ -59,7 +80,7 @@ func (e Entry) store() Store { return Store{filepath.Dir(e.path)} }
 func (e Entry) isLocked() bool { return e.signed != nil && e.signed.Lock != nil }
 
 func (e Entry) isLockedHere() bool {
-	return e.isLocked() && e.signed.Lock.Fingerprint == e.store().fingerprint(e.signed.Product)
+	return e.isLocked() && e.signed.Lock.Fingerprint == e.fingerprint(e.signed.Product)
 }
 
 func (e Entry) isLockedElsewhere() bool { return e.isLocked() && !e.isLockedHere() }

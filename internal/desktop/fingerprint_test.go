@@ -4,7 +4,9 @@ import (
 	"crypto/ed25519"
 	"errors"
 	"os"
+	"strings"
 	"testing"
+	"testing/fstest"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
@@ -14,8 +16,9 @@ import (
 
 // beOn has the test go on as if on a machine with an id and a host name. It returns ann's request there.
 func beOn(t *testing.T, id, host string) Request {
-	ownID, ownHost := systemID, Host
-	t.Cleanup(func() { systemID, Host = ownID, ownHost })
+	ownID, ownHost, ownImage := systemID, Host, idIsOfImage
+	t.Cleanup(func() { systemID, Host, idIsOfImage = ownID, ownHost, ownImage })
+	idIsOfImage = func() bool { return strings.HasPrefix(id, "image") }
 	systemID, Host = func() string { return id }, func() string { return host }
 	return Request{Ask: apiv1.Checkout{Product: "cad", User: "ann", Client: host}}
 }
@@ -113,4 +116,67 @@ func TestProgramsShareABorrow(t *testing.T) {
 		t.Fatal(err)
 	}
 	holds(t, s, r, nil)
+}
+
+// K12: a container's seat follows its volume, and a laptop's doesn't.
+func TestVolumeOutlastsItsImage(t *testing.T) {
+	volume, _ := activated(t, beOn(t, "image-1", "3f2a9c"))
+	if got, want := volume.fingerprint("cad"), client.Fingerprint("image-1", "cad"); got != want {
+		t.Errorf("the fingerprint is %s, want that of earlier releases, %s", got, want)
+	}
+	holds(t, volume, beOn(t, "image-2", "8be04c"), nil)
+	holds(t, volume, beOn(t, "laptop", "3f2a9c"), client.ErrOtherClient)
+
+	home, _ := activated(t, beOn(t, "laptop", "ws"))
+	r := beOn(t, "image-1", "ws")
+	responseFor(t, home, r)
+	holds(t, home, r, client.ErrOtherClient)
+	holds(t, home, beOn(t, "laptop", "ws"), nil)
+}
+
+func TestContainersAreRecognised(t *testing.T) {
+	for _, x := range []struct {
+		name, mark, mounts string
+		want               bool
+	}{
+		{"a laptop", "none", "/ /home", false},
+		{"a laptop with a separate /etc", "none", "/ /etc", false},
+		{"a machine that was installed from an image", ".dockerenv", "/", false},
+		{"Docker", ".dockerenv", "/ /etc/hosts", true},
+		{"Podman", "run/.containerenv", "/ /etc/hosts", true},
+		{"containerd", "none", "/ /etc/hostname", true},
+		{"Toolbx", "run/.containerenv", "/ /etc/hostname /etc/machine-id", false},
+	} {
+		table := new(fstest.MapFile)
+		for at := range strings.FieldsSeq(x.mounts) {
+			table.Data = append(table.Data, "27 1 254:0 / "+at+" rw - ext4 /dev/vda rw\n"...)
+		}
+		root := fstest.MapFS{x.mark: {}, "proc/self/mountinfo": table}
+		if got := hasImageID(root, func(string) string { return "" }); got != x.want {
+			t.Errorf("%s has an image's id: %t, want %t", x.name, got, x.want)
+		}
+	}
+}
+
+// A missing file stops a program only if its borrow was given back.
+func TestOnlyAReturnStopsAProgram(t *testing.T) {
+	r := beOn(t, "one", "laptop")
+	s, _ := activated(t, r)
+	old := s.borrows(r)[0]
+	next := Entry{Lease: apiv1.Lease{ID: 2, Pool: "other", Borrow: true}}
+	next.inherit([]Entry{old})
+	if err := s.save(&next, false); err != nil {
+		t.Fatal(err)
+	}
+	old.Remove()
+	if s.wasGivenBack(old) {
+		t.Error("a borrow that was extended in another pool counts as given back")
+	}
+	next.Remove()
+	if !s.wasGivenBack(old) {
+		t.Error("the borrow goes on after its successor was returned")
+	}
+	if err := os.RemoveAll(s.dir); err != nil || s.wasGivenBack(old) {
+		t.Errorf("a borrow whose directory is out of reach counts as given back (%v)", err)
+	}
 }

@@ -159,9 +159,13 @@ func (e Entry) inService(ctx context.Context, c *client.Client, rigs []apiv1.Len
 	}
 	ctx, cancel := context.WithTimeout(ctx, glance)
 	defer cancel()
-	if e.hasEnded(ctx, c) {
+	switch e.Confirm(ctx, c) {
+	case apiv1.BorrowStateEnded, stateMissing:
 		e.Remove()
 		return nil, errors.New("it is no longer valid on the license server")
+	case apiv1.BorrowStateUncounted:
+		return nil, errors.New("the license server has no record of it, and may have granted it to somebody else")
+	default:
 	}
 	if a, err := c.Pool(ctx, e.Lease.Pool); err == nil {
 		for _, x := range a.Value.Definition.Seats {

@@ -130,7 +130,8 @@ func (n *Note) look() {
 	gone := n.entry.Lease.Borrow && !n.entry.Exists()
 	if files := n.store.files(); gone || !slices.Equal(files, n.files) {
 		n.files = files
-		if !n.move(gone) && gone {
+		givenBack := gone && n.store.wasGivenBack(n.entry)
+		if !n.move(gone) && givenBack {
 			close(n.gone)
 		}
 	}

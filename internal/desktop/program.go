@@ -1,12 +1,15 @@
 package desktop
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -50,6 +53,49 @@ func (e fullError) Error() string {
 
 func (fullError) Is(target error) bool { return target == errBusy }
 
+// placeKey returns what the places on a verified borrow are named after.
+func (e Entry) placeKey() string {
+	b := e.signed
+	prefix, owner := "", fmt.Appendln(nil, b.Cluster, b.Pool, b.Product, names.Key(b.User), b.Client)
+	if e.Lease.AllLogins && e.isLocked() {
+		prefix, owner = "licet.", fmt.Appendln(nil, b.Cluster, b.Pool, b.Lock.Fingerprint)
+	}
+	sum := sha256.Sum256(owner)
+	return fmt.Sprintf("%s%x", prefix, sum[:8])
+}
+
+// placeKeys adds the keys of the borrows that the entry has replaced.
+func (e Entry) placeKeys() []string { return append([]string{e.placeKey()}, e.Continues...) }
+
+// inherit makes the programs on replaced borrows count for a new one.
+func (e *Entry) inherit(replaced []Entry) {
+	for _, old := range replaced {
+		if old.signed != nil {
+			e.Continues = append(e.Continues, old.placeKeys()...)
+		}
+	}
+	slices.Sort(e.Continues)
+	e.Continues = slices.Compact(e.Continues)
+}
+
+// wasGivenBack reports whether a borrow whose file is missing has ended. It hasn't if another borrow has replaced it,
+// even one that its programs can't switch to, or if the whole directory is out of reach.
+func (s Store) wasGivenBack(e Entry) bool {
+	if _, err := os.ReadDir(s.dir); err != nil || isHeld(filepath.Join(s.dir, "borrow.lock")) {
+		return false
+	}
+	continues := func(x Entry) bool { return slices.Contains(x.Continues, e.placeKey()) }
+	return e.signed == nil || !slices.ContainsFunc(s.All(), continues)
+}
+
+// machineDirectory returns a directory in which all logins can create files. TMPDIR may be different for each.
+func machineDirectory() string {
+	if runtime.GOOS == "windows" {
+		return cmp.Or(os.Getenv("PUBLIC"), os.TempDir())
+	}
+	return "/tmp"
+}
+
 // admit gives a program with count seats its place on a borrow, or nil if the borrow has no limit. from is the entry
 // that the program has used so far, if any, and has is its place on that.
 func (e Entry) admit(ctx context.Context, count uint64, from Entry, has *place) (*place, error) {
@@ -57,23 +103,28 @@ func (e Entry) admit(ctx context.Context, count uint64, from Entry, has *place) 
 		return nil, nil
 	}
 	b, count := e.signed, max(count, 1)
-	sum := sha256.Sum256(fmt.Appendln(nil, b.Cluster, b.Pool, b.Product, names.Key(b.User), b.Client))
-	p, dir := &place{of: fmt.Sprintf("%x", sum[:8])}, filepath.Join(e.store().dir, "programs")
-	if has != nil && has.of == p.of {
+	p, dir := &place{of: e.placeKey()}, filepath.Join(e.store().dir, "programs")
+	if has != nil && slices.Contains(e.placeKeys(), has.of) {
 		return has, nil
 	}
 	_ = os.Mkdir(dir, 0o700) // as for rigs, all places count as free if the file system has no locks
 	done := awaitLock(ctx, filepath.Join(dir, "turn.lock"), 5*time.Second)
 	defer done()
 	// The predecessor takes its place before it lets go of its lock, so this order never misses it.
-	used := e.keptFor(from) + usedIn(dir, p.of)
+	used := e.keptFor(from) + usedIn(dir, e.placeKeys())
+	if e.Lease.AllLogins {
+		dir = machineDirectory()
+		used += usedIn(dir, e.placeKeys())
+	}
 	if room := b.Count * uint64(b.Lock.Sessions); used+count > room {
 		return nil, fullError{room}
 	}
 	p.lock = flock.New(filepath.Join(dir, fmt.Sprintf("%s-%d-%s.lock", p.of, count, rand.Text())))
 	// The name is new, so only the file system can make this fail. The program then runs without being counted,
 	// which is better than denying a valid borrowed seat while offline.
-	_, _ = p.lock.TryLock()
+	if locked, _ := p.lock.TryLock(); locked && e.Lease.AllLogins {
+		_ = os.Chmod(p.lock.Path(), 0o666) //nolint:gosec // G302: the file is empty, and other logins probe its lock
+	}
 	return p, nil
 }
 
@@ -87,14 +138,14 @@ func (e Entry) keptFor(asker Entry) uint64 {
 }
 
 // usedIn adds up the seats of the programs on a borrow. It removes the files of programs that have died.
-func usedIn(dir, borrow string) (used uint64) {
+func usedIn(dir string, keys []string) (used uint64) {
 	files, _ := os.ReadDir(dir) // without a directory there are no programs
 	for _, file := range files {
 		switch parts, path := strings.Split(file.Name(), "-"), filepath.Join(dir, file.Name()); {
-		case len(parts) != 3:
+		case len(parts) != 3 || !slices.Contains(keys, parts[0]):
 		case !isHeld(path):
 			_ = os.Remove(path) // the next call tries again
-		case parts[0] == borrow:
+		default:
 			n, _ := strconv.ParseUint(parts[1], 10, 32) // a file that admit didn't create counts as 0
 			used += n
 		}

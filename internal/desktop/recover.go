@@ -5,6 +5,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/signed"
 )
 
 // The cluster may have a borrow for this machine that the store lacks, because a response was lost or the user's
@@ -21,9 +22,7 @@ func (s Store) recoverBorrow(ctx context.Context, c *client.Client, r Request, k
 	if s.id() == "" {
 		return false, nil // a machine without an id has no locked borrow
 	}
-	if err := s.identify(&r); err != nil {
-		return false, notStored(err)
-	}
+	s.addFingerprint(&r)
 	brief, cancel := context.WithTimeout(ctx, glance)
 	defer cancel()
 	next, err := checkoutAsIs(client.WithDryRun(brief), c, r.Ask)
@@ -41,12 +40,17 @@ func (s Store) recoverBorrow(ctx context.Context, c *client.Client, r Request, k
 
 // recoverSuccessor is like recoverBorrow, for the borrow that has prolonged an entry's.
 func (s Store) recoverSuccessor(ctx context.Context, c *client.Client, r Request, e Entry) (bool, error) {
-	if !e.isLockedHere() || !e.hasEnded(ctx, c) {
+	if e.Confirm(ctx, c) == apiv1.BorrowStateCounted || !e.isLockedHere() {
 		return false, nil
 	}
+	return s.recoverBorrow(ctx, c, r.about(e), e.Lease.ID)
+}
+
+// about returns the request with an entry's pool and names.
+func (r Request) about(e Entry) Request {
 	r.Ask = namedAs(r.Ask, e)
 	r.Ask.Pool = e.Lease.Pool
-	return s.recoverBorrow(ctx, c, r, e.Lease.ID)
+	return r
 }
 
 // takeOrRecover is like take. If no seat is free, the user's own lost borrow may be in the way. It then gets that
@@ -75,6 +79,12 @@ func (s Store) takeOrRecover(
 		}
 	})
 	if err == nil && !recovered {
+		if l := seat.Lease(); l.Seat == string(signed.SeatMachine) {
+			// Another login may have activated the machine, which must not count twice.
+			seat.allowBorrows()
+			r.Ask.Pool = l.Pool
+			try() // Follow then switches to the borrow
+		}
 		return seat, nil // it is held for as long as its context lasts
 	}
 	leaveQueue()

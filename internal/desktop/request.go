@@ -43,7 +43,7 @@ func (r Request) verifier(e Entry) *client.Verifier {
 	if r.isMine(e) {
 		v.User, v.Client = e.Lease.User, e.Lease.Client
 	}
-	v.Fingerprint = e.store().fingerprint(r.Ask.Product)
+	v.Fingerprint = e.fingerprint(r.Ask.Product)
 	return v
 }
 

@@ -46,6 +46,20 @@ func (s Store) Return(ctx context.Context, c *client.Client, r Request) (returne
 	return returned, err
 }
 
+// Newest returns the entry whose token frees a stored borrow's seats. That is another one if the borrow was extended
+// by another login, or if the response was lost.
+func (s Store) Newest(ctx context.Context, c *client.Client, e Entry) (Entry, error) {
+	l := e.Lease
+	ask := apiv1.Checkout{Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client}
+	r := Request{Ask: ask, Endpoints: c.Endpoints()}
+	e.signed, _ = r.verifier(e).VerifyBorrow(e.text()) // the cluster rejects an invalid token
+	recovered, err := s.recoverSuccessor(ctx, c, r, e)
+	if found := s.borrows(r); recovered && len(found) > 0 {
+		return found[0], nil
+	}
+	return e, err
+}
+
 func (r Request) notBorrowed() error {
 	return &client.Error{
 		Code: CodeNotBorrowed, Next: "There is nothing to return.",

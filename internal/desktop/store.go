@@ -58,11 +58,15 @@ type Entry struct {
 	Own bool `json:"own,omitempty"`
 	// Predecessor is set if the borrow has replaced the lease of a running program.
 	Predecessor *Predecessor `json:"predecessor,omitempty"`
+	// Continues has the place keys of the borrows that this one has replaced, whose programs may still be running.
+	Continues []string `json:"continues,omitempty"`
 
 	path string
 	lock *flock.Flock
 	// signed is the content of a borrow's token, once ofProduct has verified it.
 	signed *signed.Borrow
+	// state is what the cluster has said of a borrow, once survey has asked.
+	state apiv1.BorrowState
 }
 
 // Of reports whether the seat is from the cluster with these addresses.

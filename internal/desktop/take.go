@@ -23,7 +23,7 @@ const askEvery = 30 * time.Second
 // Take gives a job or an application a borrowed seat if there is one, and otherwise asks the cluster.
 // The caller passes the seat to Follow at once.
 func (s Store) Take(ctx context.Context, c *client.Client, r Request, onTicket ...func(apiv1.Ticket)) (*Seat, error) {
-	if len(s.borrows(r)) == 0 {
+	if len(slices.DeleteFunc(s.borrows(r), Entry.hasExpired)) == 0 {
 		return s.takeOrRecover(ctx, c, r, onTicket...)
 	}
 	return s.take(ctx, c, r, onTicket...)
@@ -66,7 +66,7 @@ func mayPass(err error) bool {
 	return Unanswered(err) || errors.As(err, &e) && e.Status == http.StatusConflict
 }
 
-// resetMarks gives the request's borrows the cluster's time as the latest that they have seen, if it still has them. A
+// resetMarks gives the request's borrows the cluster's time as the latest that they have seen, if they are valid. A
 // clock that was once ahead would otherwise block them until that time comes. It reports whether it has reset any.
 func (s Store) resetMarks(ctx context.Context, c *client.Client, r Request, unusable error) (some bool) {
 	if !errors.Is(unusable, client.ErrClockTurnedBack) && !errors.Is(unusable, client.ErrMarkUnreadable) {
@@ -75,7 +75,10 @@ func (s Store) resetMarks(ctx context.Context, c *client.Client, r Request, unus
 	ctx, cancel := context.WithTimeout(ctx, glance)
 	defer cancel()
 	for _, e := range s.borrows(r) {
-		a, err := c.Lease(ctx, e.Lease.ID, client.WithHandle(e.Lease.Handle))
+		if slices.Contains([]apiv1.BorrowState{stateUnknown, stateMissing, apiv1.BorrowStateEnded}, e.Confirm(ctx, c)) {
+			continue
+		}
+		a, err := c.Keys(ctx)
 		if err == nil && !a.Date.IsZero() && r.verifier(e).Trust(a.Date) == nil {
 			some = true
 		}
@@ -291,12 +294,4 @@ func (e Entry) isAbandoned() bool {
 	dead := e.tryLock(0)
 	e.unlock()
 	return dead
-}
-
-// hasEnded asks the cluster briefly whether it has ended an entry's lease.
-func (e Entry) hasEnded(ctx context.Context, c *client.Client) bool {
-	ctx, cancel := context.WithTimeout(ctx, glance)
-	defer cancel()
-	_, err := c.Lease(ctx, e.Lease.ID, client.WithHandle(e.Lease.Handle))
-	return client.CodeOf(err) == apiv1.CodeLeaseEnded
 }

@@ -58,7 +58,7 @@ func (s *Session) Output() string {
 // Short reports whether tables show only the columns that most people need.
 func (s *Session) Short() bool {
 	form, _ := s.Setting("output", "LICET_OUTPUT")
-	return form == outputShort || s.interactive && s.Output() == OutputTable && form != outputWide
+	return form == outputShort || s.Interactive() && form != outputWide
 }
 
 // Brief reports whether a change is confirmed in a sentence, instead of printing the whole object.
@@ -221,3 +221,6 @@ func WatchFlags(more ...cli.Flag) []cli.Flag {
 
 // ViewFlags are those of verbs that show the state.
 func ViewFlags(more ...cli.Flag) []cli.Flag { return ReadFlags(WatchFlags(more...)...) }
+
+// Interactive reports whether a person reads the output at a terminal.
+func (s *Session) Interactive() bool { return s.interactive && s.Output() == OutputTable }

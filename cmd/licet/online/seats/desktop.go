@@ -3,8 +3,10 @@ package seats
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -51,6 +53,7 @@ func DesktopBorrow() *cli.Command {
 			&cli.BoolFlag{
 				Name: "move", Usage: "move your borrowed seat here from another machine (counts as an early return)",
 			},
+			&cli.StringFlag{Name: "move-from", Usage: "like --move, and take the seat from the machine `HOST`"},
 			&cli.StringFlag{Name: "request", Usage: "on the offline computer: write a request to `FILE`"},
 			&cli.StringFlag{Name: "for", Usage: "on a connected computer: send the request in `FILE`"},
 			&cli.StringFlag{Name: "out", Usage: "with --for: write the response to `FILE`"},
@@ -133,7 +136,10 @@ func borrowOf(s *command.Session) (desktop.Request, error) {
 	if r.Ask.BorrowDays, err = seatrequest.ParseBorrowDays(s.String("days")); err != nil {
 		return r, s.Usagef("--days: %v", err)
 	}
-	r.Ask.Move = s.Bool("move")
+	r.Ask.Move, r.Ask.MoveFrom = s.Bool("move"), s.String("move-from")
+	if s.IsSet("move-from") && r.Ask.MoveFrom == "" {
+		return r, s.Usagef("--move-from: the host name is empty")
+	}
 	if s.IsSet("count") {
 		if r.Ask.Count, err = noun.Whole(s.String("count"), 1, signed.MaxQuantity); err != nil {
 			return r, s.Usagef("--count: %v", err)
@@ -162,9 +168,12 @@ func desktopBorrow(s *command.Session) error {
 	}
 	defer c.Close()
 	r.Endpoints = c.Endpoints()
+	if err := checkMoveIsClear(s, c, r); err != nil {
+		return err
+	}
 	lease, err := desktop.Open(s.Getenv).Borrow(s.Ctx(), c, r)
 	if err != nil {
-		return adviseMove(seatrequest.ForEndUser(err), "add --move to this command.")
+		return adviseMove(seatrequest.ForEndUser(err), "add %s to this command.")
 	}
 	if days := r.Ask.BorrowDays; days != client.Longest && !r.IsLongEnough(lease.Ends.Sub(lease.Since)) {
 		s.Note("the seat is borrowed for less than the %s that you asked for, because its pool, its contract or the "+
@@ -178,17 +187,41 @@ func desktopBorrow(s *command.Session) error {
 	return printBorrow(s, lease, "")
 }
 
+// checkMoveIsClear has a user at a terminal choose among several machines. Scripts get the oldest seat, as released.
+func checkMoveIsClear(s *command.Session, c *client.Client, r desktop.Request) error {
+	if !r.Ask.Move || r.Ask.MoveFrom != "" || !s.Interactive() {
+		return nil
+	}
+	hosts := desktop.Open(s.Getenv).MoveChoices(s.Ctx(), c, r)
+	if hosts == "" {
+		return nil
+	}
+	return command.Usagef("Name the machine that gives up its seat with --move-from HOST.",
+		"You have borrowed %s on several machines: %s. Nothing was moved", r.Ask.Product, hosts)
+}
+
 // adviseMove replaces the cluster's advice to move a borrow, whose command lacks the flags that the user gave.
 func adviseMove(err error, how string) error {
 	var e *client.Error
-	if errors.As(err, &e) && e.Facts["movable"] != (apiv1.Fact{}) {
-		e.Next = "If you no longer need it there, " + how
+	switch {
+	case !errors.As(err, &e) || e.Facts["movable"] == (apiv1.Fact{}):
+	case strings.Contains(e.Facts["machines"].String(), ", "):
+		e.Next = "If one of them no longer needs its seat, " + fmt.Sprintf(how, "--move-from HOST")
+	default:
+		e.Next = "If you no longer need it there, " + fmt.Sprintf(how, "--move")
 	}
 	return err
 }
 
 // printBorrow describes a new borrow. next says what to do with it, or is empty.
 func printBorrow(s *command.Session, lease apiv1.Lease, next string) error {
+	if lease.MovedFrom != "" {
+		s.Note("%s has given up its seat", lease.MovedFrom)
+	}
+	if lease.OtherMachines != "" && !s.IsSet("move-from") {
+		s.Note("you also have a seat on: %s. If you meant one of those, borrow again on %s with --move-from HOST",
+			lease.OtherMachines, lease.MovedFrom)
+	}
 	return s.PrintOwn(withoutSecrets(lease), func(p *command.Page) {
 		p.Line("%s has borrowed %s of %s on %s until %s, from pool %s.",
 			lease.User, noun.Count(lease.Count, "seat"), lease.Product, lease.Client, noun.When(lease.Ends), lease.Pool)
@@ -267,6 +300,9 @@ func desktopMine(s *command.Session) error {
 		who, err = c.Principal(ctx)
 	}
 	entries := desktop.Open(s.Getenv).All()
+	if err == nil {
+		confirmBorrows(ctx, s, c, entries)
+	}
 	switch {
 	case err == nil && seatrequest.IsPerson(who.Value), s.IsSet("leave"):
 		return seatrequest.ForEndUser(mine(s))
@@ -280,6 +316,24 @@ func desktopMine(s *command.Session) error {
 		c = nil
 	}
 	return listEntries(ctx, s, c, entries)
+}
+
+// confirmBorrows lets the cluster count forgotten borrows again, and reports those that it doesn't have.
+func confirmBorrows(ctx context.Context, s *command.Session, c *client.Client, entries []desktop.Entry) {
+	for _, e := range entries {
+		l := e.Lease
+		if !l.Borrow || !e.Of(c.Endpoints()) || time.Now().After(l.Ends) {
+			continue
+		}
+		switch e.Confirm(ctx, c) {
+		case apiv1.BorrowStateEnded:
+			s.Note("your borrowed seat of %s (lease %d) was moved or ended. Borrow it again", l.Product, l.ID)
+		case apiv1.BorrowStateUncounted:
+			s.Note("the license server has no record of your borrowed seat of %s (lease %d), which works until %s",
+				l.Product, l.ID, noun.When(l.Ends))
+		default:
+		}
+	}
 }
 
 // listEntries shows the seats on this machine. With a client, it drops those that have ended.
@@ -322,7 +376,9 @@ func returnEntry(s *command.Session, c *client.Client, entries []desktop.Entry) 
 	var a *client.Answer[apiv1.LeaseEnded]
 	var err error
 	if l := entries[at].Lease; l.Borrow {
-		a, err = entries[at].ReturnBorrow(s.Ctx(), c)
+		if entries[at], err = desktop.Open(s.Getenv).Newest(s.Ctx(), c, entries[at]); err == nil {
+			a, err = entries[at].ReturnBorrow(s.Ctx(), c)
+		}
 	} else {
 		a, err = c.Return(s.Ctx(), l.ID, l.Handle)
 	}

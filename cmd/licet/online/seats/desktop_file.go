@@ -22,7 +22,8 @@ func readStep(s *command.Session, flag string, allowed ...string) ([]byte, error
 		return nil, s.Usagef("omit %.60q: the --%s file already names the product", s.Args[0], flag)
 	}
 	for _, name := range []string{
-		"days", "count", "groups", "cost-centre", "move", "pool", "user", "client", "request", "for", "load", "out",
+		"days", "count", "groups", "cost-centre", "move", "move-from", "pool", "user", "client",
+		"request", "for", "load", "out",
 	} {
 		if s.IsSet(name) && name != flag && !slices.Contains(allowed, name) {
 			return nil, s.Usagef("--%s can't be used with --%s", name, flag)
@@ -78,7 +79,7 @@ func respond(s *command.Session) error {
 	defer out.Discard()
 	lease, response, err := desktop.Respond(s.Ctx(), c, request)
 	if err != nil {
-		return adviseMove(aboutFile(err), "write the request again, with --move added to that command.")
+		return adviseMove(aboutFile(err), "write the request again, with %s added to that command.")
 	}
 	if err := out.All(name, response); err != nil {
 		return err

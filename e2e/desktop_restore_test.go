@@ -1,0 +1,106 @@
+package e2e
+
+import (
+	"os"
+	"slices"
+	"testing"
+
+	"github.com/licet/licet/client"
+)
+
+// backUp takes a backup, and returns the function that restores it.
+func (s *shop) backUp() (restore func()) {
+	s.t.Helper()
+	file, keys := s.path("night.backup"), s.path("cluster.pub")
+	s.fails(0, "cluster", "backup", file)
+	s.fails(0, "cluster", "keys", "--out", keys)
+	a, err := s.http.Keys(s.t.Context())
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return func() { s.fails(0, "cluster", "restore", file, "--into", a.Value.Cluster, "--public-key", keys) }
+}
+
+func (s *shop) wantsLeases(want ...uint64) {
+	s.t.Helper()
+	page, err := s.http.Leases(s.t.Context(), client.LeasePage{})
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	var got []uint64
+	for _, l := range page.Value.Leases {
+		got = append(got, l.ID)
+	}
+	if !slices.Equal(got, want) {
+		s.t.Fatalf("the cluster has the leases %v, want %v", got, want)
+	}
+}
+
+// K15: a forgotten borrow counts again if its seat is free, and works in any case.
+func TestActivationSurvivesARestore(t *testing.T) {
+	s := openShop(t, "{days: 30, moves: 2}")
+	ann, bob := s.online("ann"), s.online("bob")
+	restore := s.backUp()
+	s.wants(ann, 0, "has borrowed", "borrow cad --days 30")
+	restore()
+	s.wants(ann, 0, "has borrowed", "borrow cad --days 1")
+	s.wantsLeases(1)
+	restore()
+	s.wants(ann, 3, "30", "borrow cad --days 31")
+	s.wantsLeases(1)
+
+	restore()
+	s.wants(bob, 0, "has borrowed", "borrow cad --days 30 --user bob")
+	s.wants(ann, 3, "still works until", "borrow cad --days longest")
+	s.wants(ann, 0, "has no record", "mine")
+	s.wants(s.offline("ann"), 0, "", "run cad --wait 0 -- true")
+	s.wants(bob, 0, "You have returned", "return cad --user bob")
+	s.wants(ann, 0, "cad", "mine")
+	s.wantsLeases(1)
+
+	// Only the two returns have used a move.
+	restore()
+	s.wants(ann, 0, "You have returned", "return cad")
+	s.wants(ann, 0, "has borrowed", "borrow cad --days 30")
+	s.wants(ann, 3, "2 already used", "return cad")
+}
+
+// K15: a move stays in force across a restore, for every token that the old machine had.
+func TestActivationStaysMovedAfterARestore(t *testing.T) {
+	s := openShop(t, "{days: 30, moves: 2}")
+	before, after := s.online("before"), s.online("after")
+	s.wants(before, 0, "has borrowed", "borrow cad --days 1 --client old")
+	restore := s.backUp()
+	s.wants(before, 0, "has borrowed", "borrow cad --days 2 --client old")
+	restore()
+	s.wants(before, 0, "cad", "mine")
+	s.wantsLeases(2)
+	if err := os.CopyFS(s.path("copy"), os.DirFS(s.path("before"))); err != nil {
+		t.Fatal(err)
+	}
+	s.wants(before, 0, "has borrowed", "borrow cad --days 3 --client old")
+	s.wants(after, 3, "move a seat from: old", "borrow cad --days 30 --move-from odd")
+	s.wants(after, 0, "old has given up its seat", "borrow cad --days 30 --move-from old")
+
+	restore()
+	s.wants(s.online("copy"), 0, "was moved or ended", "mine")
+	s.wantsLeases()
+	s.wants(after, 0, "has borrowed", "borrow cad --days 1")
+	s.wantsLeases(4)
+	s.wants(before, 3, "no longer works", "borrow cad --days 1 --client old")
+	s.wants(after, 0, "You have returned", "return cad")
+}
+
+// K11, K12: a machine's logins share its seat and its sessions.
+func TestActivationServesAllLogins(t *testing.T) {
+	s := openShop(t, "{days: 30, moves: 1}, seat: machine, sessions: 1")
+	ann, bob := s.online("ann"), s.online("bob")
+	s.wants(ann, 0, "has borrowed", "borrow cad --days 30")
+	s.wants(bob, 0, "", "run cad --user bob --wait 0 -- true")
+	s.wants(ann, 3, "still works until", "borrow cad --days 31")
+	s.wants(ann, 3, "covers 1 program",
+		"run cad -- /usr/bin/env XDG_CONFIG_HOME=@bob SEAT run cad --user bob --wait 0 -- true")
+	s.wants(ann, 0, "", "mine --return 1")
+	s.wantsLeases()
+	s.wants(bob, 3, "no longer works", "borrow cad --days 31 --user bob")
+}

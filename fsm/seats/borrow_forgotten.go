@@ -1,0 +1,204 @@
+package seats
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/store"
+)
+
+// A borrow's token works offline even if a restore or a recovery has lost its lease. So the state records the early
+// ends of borrows, and counts a forgotten borrow again when its machine presents the token (rule K15).
+
+// The states of a borrow whose token is presented.
+const (
+	borrowCounted   = "counted"
+	borrowUncounted = "uncounted"
+	borrowExtended  = "extended"
+	borrowEnded     = "ended"
+)
+
+// borrowerOf hashes what a borrow has in common with those that extend it, so that one ending covers all their tokens.
+// It uses the pool's name, because a restore may lose the pool.
+func borrowerOf(pool, product, user, machine string) uint64 {
+	return loginHash(user) ^ store.Hash64(pool+" "+product+" "+machine)
+}
+
+// borrower returns the hash under which a lease's end is recorded, or 0 if its machine is unknown.
+func (l *Lease) borrower() uint64 {
+	switch machine := l.machineKey(); {
+	case machine == "":
+		return 0
+	case len(l.OtherLogins()) > 0:
+		return borrowerOf(l.Pool, l.Product, anyLogin, machine)
+	default:
+		return borrowerOf(l.Pool, l.Product, l.User, machine)
+	}
+}
+
+// endIsRecorded reports whether the state has an ending for a borrow, or for a later one that has extended it.
+func (t *Tables) endIsRecorded(l *Lease) bool {
+	_, recorded := t.EndingTable.Get(l.ID)
+	for _, user := range []string{l.User, anyLogin} {
+		from := PoolKey{group: borrowerOf(l.Pool, l.Product, user, l.machineKey()), ID: l.ID}
+		t.endedBorrows.Keys.Ascend(from, func(k PoolKey) bool {
+			recorded = recorded || k.group == from.group
+			return false
+		})
+	}
+	return recorded
+}
+
+// issuedHere reports whether a token is this cluster's. A rebuilt cluster also has the keys of its predecessor, whose
+// lease ids it may have used again.
+func (t *Tables) issuedHere(token *signed.Borrow) bool {
+	unmarked := *token
+	unmarked.Attach(nil)
+	unmarked.AttachLock(nil)
+	return unmarked.Cluster == t.Meta.ClusterID
+}
+
+// isLeaseOf reports whether the stored lease with a token's id is that token's.
+func (t *Tables) isLeaseOf(token *signed.Borrow, l *Lease) bool {
+	sameTime := l.SinceMs/1000 == token.Issued.Unix() || l.EndsMs/1000 == token.Expiry.Unix()
+	return t.issuedHere(token) || l.Borrow && l.Pool == token.Pool && sameTime
+}
+
+// ConfirmBorrow says what has become of a borrow, and counts it again if it was forgotten and its seats are free.
+func (s *State) ConfirmBorrow(cmd *fsmpb.ConfirmBorrow) (fsmpb.Result, *fsmpb.Refusal) {
+	token, err := s.verifyWithLock(cmd)
+	if err != nil {
+		return nil, contracts.RefuseDocument(refusals.TokenInvalid, err)
+	}
+	ask, err := NormaliseCheckout(s.askOfToken(token, cmd.Ask))
+	if err != nil {
+		return nil, refusals.BadInput(err)
+	}
+	s.AddObservedOrigin(ask)
+	r := &Request{Tables: s.Tables, Ask: ask, token: s.TokenWithLimits(s.Actor), recounts: token.Lease}
+	state := r.stateOf(token)
+	if state == borrowUncounted && r.fitsAgain(token) {
+		s.recordRequest(ask)
+		return r.grantResult(s.grant(r)), nil
+	}
+	return &fsmpb.Outcome_Borrow{Borrow: &fsmpb.BorrowStatus{Lease: token.Lease, State: state}}, nil
+}
+
+// verifyWithLock insists on the token's lock, so that a copy of the token can't bring the seat to another machine.
+func (t *Tables) verifyWithLock(cmd *fsmpb.ConfirmBorrow) (*signed.Borrow, error) {
+	token, err := signed.VerifyBorrow(cmd.Token, t.Meta.SigningKeys)
+	if err != nil {
+		return nil, err
+	}
+	var lock *signed.Lock
+	if cmd.Lock != "" {
+		if lock, err = signed.VerifyLock(cmd.Lock, t.Meta.SigningKeys, cmd.Token); err != nil {
+			return nil, err
+		}
+	}
+	token.Attach(nil)
+	if !token.AttachLock(lock) {
+		return nil, fmt.Errorf("%w: the token's machine lock is missing", signed.ErrMalformed)
+	}
+	return token, nil
+}
+
+// askOfToken returns a request for the rest of a token's borrow. given adds what the token doesn't state.
+func (t *Tables) askOfToken(token *signed.Borrow, given *fsmpb.Checkout) *fsmpb.Checkout {
+	days := (token.Expiry.UnixMilli() - t.Now.WallMs + base.DayMs - 1) / base.DayMs
+	ask := &fsmpb.Checkout{
+		Pool: token.Pool, Product: token.Product, Client: token.Client, Count: token.Count,
+		User: cmp.Or(given.GetUser(), token.User), Machine: given.GetMachine(), Holder: given.GetHolder(),
+		Groups: given.GetGroups(), CostCentre: given.GetCostCentre(), Seat: given.GetSeat(),
+		Fingerprint: given.GetFingerprint(), Portable: given.GetFingerprint() != "",
+		BorrowDays: uint32(min(max(days, 1), MaxCheckoutDays)), //nolint:gosec // G115: it is bounded
+	}
+	if token.Lock != nil {
+		ask.Fingerprint, ask.Portable = token.Lock.Fingerprint, false
+	}
+	return ask
+}
+
+// stateOf returns the state of the borrow whose token the request stands for.
+func (r *Request) stateOf(token *signed.Borrow) string {
+	t, ask := r.Tables, r.Ask
+	unlessEnded := func(l *Lease, state string) string {
+		if t.LeaseHasEnded(l) {
+			return borrowEnded
+		}
+		return state
+	}
+	if l, ok := t.LeaseTable.Get(token.Lease); ok && t.isLeaseOf(token, l) {
+		return unlessEnded(l, borrowCounted)
+	}
+	presented := &Lease{
+		ID: token.Lease, Pool: ask.Pool, Product: ask.Product, User: ask.User, Client: ask.Client,
+		Details: &LeaseDetails{machine: ask.Machine, fingerprint: ask.Fingerprint, locked: token.Lock != nil},
+	}
+	if t.endIsRecorded(presented) || t.Now.WallMs >= token.Expiry.UnixMilli() {
+		return borrowEnded
+	}
+	if r.checkPool() == nil {
+		if l := r.ownBorrow(); l != nil && l.ID > token.Lease {
+			return unlessEnded(l, borrowExtended)
+		}
+	}
+	if t.Forgot(token.Lease) || token.Lease > t.Counters.LastLease || !t.issuedHere(token) {
+		return borrowUncounted
+	}
+	return borrowEnded
+}
+
+// fitsAgain finds seats for a forgotten borrow until its token expires. They are in use anyway, so the queue and the
+// pool's rules on who may borrow don't apply. The backup's borrow of the same machine makes way.
+func (r *Request) fitsAgain(token *signed.Borrow) bool {
+	_, taken := r.Tables.LeaseTable.Get(token.Lease)
+	if taken || !r.Tables.Forgot(token.Lease) {
+		return false
+	}
+	refusal := r.firstRefusal(
+		(*Request).checkPool,
+		(*Request).checkEnd,
+		(*Request).checkProduct,
+		(*Request).checkModel,
+		(*Request).findOwnBorrow,
+		(*Request).checkCount)
+	// The token doesn't say which shared resources the machine is using.
+	if refusal != nil || r.pool.Watch != nil || r.contract.Own != nil && r.Ask.Seat == "" {
+		return false
+	}
+	r.unlimited = true
+	if r.findSeats(nil) != nil || r.endsMs < token.Expiry.UnixMilli() {
+		return false
+	}
+	r.endsMs = token.Expiry.UnixMilli()
+	return r.checkReplacedBorrow() == nil
+}
+
+// returnForgotten records the return of a borrow that isn't counted. That frees no seat, and so uses no move.
+func (s *State) returnForgotten(token *signed.Borrow) (fsmpb.Result, *fsmpb.Refusal) {
+	if s.Now.WallMs >= token.Expiry.UnixMilli() {
+		return endedAlready(token.Lease), nil
+	}
+	r := &Request{Tables: s.Tables, Ask: s.askOfToken(token, nil)}
+	if r.checkPool() == nil && r.contract.ReturnPolicy(token.Product) == contracts.ReturnsNever {
+		return nil, refusals.New(refusals.BorrowNotReturnable, "lease", token.Lease,
+			"until", token.Expiry.Format(time.RFC3339), "contract", r.contract.Key(), "product", token.Product)
+	}
+	s.noteEnding(&Lease{ID: token.Lease, Pool: token.Pool, Borrow: true}, CauseReturned, "")
+	return &fsmpb.Outcome_LeaseEnded{LeaseEnded: &fsmpb.LeaseEnded{Lease: token.Lease}}, nil
+}
+
+// updateRestoredBorrow ends a borrow of the backup that was revoked, moved or returned since.
+func (s *State) updateRestoredBorrow(l *Lease, present *Tables) {
+	if _, stored := present.LeaseTable.Get(l.ID); !stored && s.endIsRecorded(l) {
+		// Any other cause would count a move, which the present meters already have.
+		s.EndLease(l, CauseReplaced)
+	}
+}

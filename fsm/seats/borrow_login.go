@@ -1,0 +1,69 @@
+package seats
+
+import (
+	"slices"
+
+	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/store"
+)
+
+// If a contract counts machines, all logins of a machine share its borrow (rule K11). Each of them gets a token by
+// extending the borrow, which never ends before the tokens of the others.
+
+// anyLogin stands for all users of a machine in the index of borrowers.
+const anyLogin = ""
+
+// maxOtherLogins is how many logins a borrow remembers beside its user. Further ones can use it, but not move it.
+const maxOtherLogins = 16
+
+// LoginsShare reports whether the locked borrows of a product serve all logins of their machines.
+func (t *Tables) LoginsShare(pool, product string) bool {
+	p := t.PoolDefinition(pool)
+	return p != nil && t.Follows(rules.LoginsShareBorrows) && t.sharingOf(p, product).kind == signed.SeatMachine
+}
+
+// machineBorrow returns the borrow that the request's machine has for all its logins, or nil.
+func (r *Request) machineBorrow() *Lease {
+	if r.Ask.Fingerprint == "" || !r.Tables.LoginsShare(r.pool.Name, r.Ask.Product) {
+		return nil
+	}
+	machine := lockedKey(machineOf(r.Ask), r.Ask.Fingerprint)
+	isHere := func(l *Lease) bool { return l.machineKey() == machine }
+	return lists.First(lists.Where(r.borrowsOf(anyLogin, machine), isHere))
+}
+
+// OtherLogins returns the other users who have a token for a borrow. The caller must not change the list.
+func (l *Lease) OtherLogins() []string {
+	if l.Details == nil {
+		return nil
+	}
+	return l.Details.otherLogins
+}
+
+// logins returns a new list of all users of a borrow, the earliest first.
+func (l *Lease) logins() []string { return append(slices.Clone(l.OtherLogins()), l.User) }
+
+// otherLogins returns the other logins of the request's lease.
+func (r *Request) otherLogins() (others []string) {
+	t := r.Tables
+	if len(r.replaced) == 0 || r.moves || r.replaced[0].lockedTo() == "" || !t.LoginsShare(r.pool.Name, r.Ask.Product) {
+		return nil
+	}
+	for _, name := range r.replaced[0].logins() {
+		if len(others) < maxOtherLogins && t.personIn(r.pool, name) != t.personIn(r.pool, r.Ask.User) {
+			others = append(others, name)
+		}
+	}
+	return others
+}
+
+// DropLogin takes a name off the other logins of a stored borrow.
+func (s *State) DropLogin(lease uint64, name string) {
+	l, _ := s.LeaseTable.Get(lease)
+	next := store.Edit(l)
+	next.Details = store.Edit(l.Details)
+	next.Details.otherLogins = slices.DeleteFunc(slices.Clone(l.OtherLogins()), func(x string) bool { return x == name })
+	s.ReplaceLease(l, next)
+}

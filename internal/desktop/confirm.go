@@ -1,0 +1,119 @@
+package desktop
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/rig"
+)
+
+// A cluster that lacks a borrow may have lost it in a restore. So the machine presents the token, and deletes it only
+// if the cluster says that the borrow has ended (rule K15).
+
+const (
+	// stateUnknown means that the cluster didn't answer, or is not the one that granted the borrow.
+	stateUnknown apiv1.BorrowState = ""
+	// stateMissing means that the cluster lacks the borrow, and is too old to say why.
+	stateMissing apiv1.BorrowState = "missing"
+)
+
+// Confirm asks the cluster briefly what has become of the entry's borrow. A cluster that has forgotten the borrow
+// counts it again if it can.
+func (e Entry) Confirm(ctx context.Context, c *client.Client) apiv1.BorrowState {
+	brief, cancel := context.WithTimeout(ctx, glance)
+	defer cancel()
+	// A read is enough for nearly all borrows, and leaves no audit entry.
+	a, read := c.Lease(brief, e.Lease.ID, client.WithHandle(e.Lease.Handle))
+	switch {
+	case read == nil && a.Value.Since.Equal(e.Lease.Since):
+		return apiv1.BorrowStateCounted
+	case inDoubt(read):
+		return stateUnknown
+	}
+	status, err := c.ConfirmBorrow(ctx, e.confirmation())
+	switch {
+	case err == nil:
+		return status.Value.State
+	// Another cluster of the vendor may have had a lease of the same number.
+	case client.CodeOf(read) != apiv1.CodeLeaseEnded || !e.Of(c.Endpoints()):
+		return stateUnknown
+	case lacksRoute(err):
+		return stateMissing
+	}
+	return apiv1.BorrowStateUncounted
+}
+
+func lacksRoute(err error) bool {
+	e, ok := errors.AsType[*client.Error](err)
+	return ok && (e.Status == http.StatusNotFound || e.Code == apiv1.CodeUnsupported)
+}
+
+func (e Entry) confirmation() apiv1.BorrowConfirmation {
+	l := e.Lease
+	x := apiv1.BorrowConfirmation{Token: e.text(), Handle: l.Handle, Groups: e.Groups, CostCentre: l.CostCentre}
+	if e.path != "" {
+		x.Fingerprint = e.store().fingerprint(l.Product)
+	}
+	if rigs := rig.Of(l); len(rigs) == 1 {
+		x.Seat = fmt.Sprint(rigs[0].Number)
+	}
+	return x
+}
+
+// survey confirms the user's borrows, and notes their states. It returns the first that meets the request, or nil.
+func (r Request) survey(ctx context.Context, c *client.Client, earlier []Entry) *apiv1.Lease {
+	usable := []apiv1.BorrowState{apiv1.BorrowStateCounted, stateUnknown}
+	if !asksToMove(r.Ask) {
+		usable = append(usable, apiv1.BorrowStateUncounted)
+	}
+	for i := range earlier {
+		e := &earlier[i]
+		e.state = e.Confirm(ctx, c)
+		if slices.Contains(usable, e.state) && r.isMetBy(*e) {
+			return &e.Lease
+		}
+	}
+	return nil
+}
+
+// isLacking reports whether the survey has found that the cluster doesn't have the entry's own lease.
+func (e Entry) isLacking() bool {
+	return e.state != apiv1.BorrowStateCounted && e.state != stateUnknown
+}
+
+// removeEnded deletes the surveyed borrows that have ended, after a request to borrow has failed. It adds to the
+// error what has become of the newest.
+func removeEnded(err error, earlier []Entry) {
+	denial, ok := errors.AsType[*client.Error](err)
+	if !ok || inDoubt(err) {
+		return // after a lost response, they may be all that the user has
+	}
+	// An older cluster records no ends, but its denial shows if the seat has gone to others or the license has ended.
+	gone := isScarce(err) || slices.Contains([]apiv1.Code{
+		apiv1.CodeBorrowLowWater, apiv1.CodeContractEnded, apiv1.CodePoolEnded,
+	}, denial.Code)
+	for i, e := range earlier {
+		fate := "still works until " + noun.When(e.Lease.Ends)
+		if e.state == apiv1.BorrowStateEnded || e.state == stateMissing && gone {
+			e.Remove()
+			fate = "was moved or ended, and no longer works"
+		}
+		if i == 0 && e.isLacking() && !e.hasExpired() {
+			denial.Detail += fmt.Sprintf(" The borrowed seat on this computer (lease %d) %s.", e.Lease.ID, fate)
+		}
+	}
+}
+
+// supersedes reports whether a new borrow makes an entry needless whose lease the cluster lacks.
+func (e Entry) supersedes(old Entry) bool {
+	if old.state != apiv1.BorrowStateUncounted {
+		return old.isLacking()
+	}
+	return e.isOfCluster(old) && e.Lease.Count >= old.Lease.Count && !e.Lease.Ends.Before(old.Lease.Ends)
+}

@@ -1,0 +1,22 @@
+package desktop
+
+import (
+	"context"
+	"slices"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+)
+
+func asksToMove(ask apiv1.Checkout) bool { return ask.Move || ask.MoveFrom != "" }
+
+// MoveChoices names the machines among which a move would choose, or returns "" if there aren't several (rule K13).
+func (s Store) MoveChoices(ctx context.Context, c *client.Client, r Request) string {
+	own := slices.DeleteFunc(s.running(&r), Entry.isLockedElsewhere)
+	s.addFingerprint(&r)
+	lease, err := checkoutAsIs(client.WithDryRun(ctx), c, r.afresh(own))
+	if err != nil || lease.OtherMachines == "" {
+		return "" // the move itself reports what is wrong
+	}
+	return lease.MovedFrom + ", " + lease.OtherMachines
+}
