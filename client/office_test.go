@@ -1,6 +1,7 @@
 package client_test
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -41,6 +42,8 @@ type office struct {
 	// it has handled it.
 	full    bool
 	weather func(http.ResponseWriter, *http.Request) bool
+	// reauthenticate is an option of the office's clients.
+	reauthenticate func(context.Context) error
 }
 
 func newOffice(ttl time.Duration) *office {
@@ -192,7 +195,9 @@ func (o *office) open(t *testing.T) (c *client.Client, slept *atomic.Int64) {
 		script[host] = []step{o.serve}
 	}
 	n := newNetwork(t, script)
-	c = n.client(t, client.Options{Timeout: client.DefaultTimeout, Attempt: client.DefaultAttempt}, hosts...)
+	c = n.client(t, client.Options{
+		Timeout: client.DefaultTimeout, Attempt: client.DefaultAttempt, Reauthenticate: o.reauthenticate,
+	}, hosts...)
 	begin, slept := time.Now(), new(atomic.Int64)
 	c.SetClock(func() time.Duration { return time.Since(begin) + time.Duration(slept.Load()) })
 	return c, slept

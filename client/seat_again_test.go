@@ -1,6 +1,7 @@
 package client_test
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"strings"
@@ -136,4 +137,22 @@ func TestSeatFollowsItsLicenseToAnotherPool(t *testing.T) {
 			}
 		})
 	}
+}
+
+// K6: a paused program waits for its user to sign in again.
+func TestSeatWaitsForASignInAfterSleep(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o := newOffice(30 * time.Second)
+		o.reauthenticate = func(context.Context) error { return nil }
+		c, slept := o.open(t)
+		s := o.hold(t, c)
+		s.WaitAfterSleep()
+		o.respond(problem(410, "lease_ended"), problem(401, "unauthorized"))
+		slept.Add(int64(12 * time.Hour))
+		mustHear(t, s, client.SeatLapsed, 2*time.Second)
+		mustHear(t, s, client.SeatWaiting, time.Second)
+		pass(time.Hour)
+		o.respond(problem(410, "lease_ended"), nil)
+		mustHear(t, s, client.SeatRegained, 11*time.Second)
+	})
 }

@@ -271,7 +271,9 @@ func (s *Seat) mayPass(err error) bool {
 	if !errors.As(err, &e) || s.sleeps.lapsed.Load() && (e.Code == apiv1.CodeContractEnded || e.Code == apiv1.CodePoolEnded) {
 		return false
 	}
-	return isTemporary(err) || e.Status == http.StatusConflict
+	// A user whose sign-in has expired overnight can sign in again.
+	signedOut := e.Code == apiv1.CodeUnauthorized && s.c.reauthenticate != nil
+	return isTemporary(err) || e.Status == http.StatusConflict || signedOut
 }
 
 // back tells a program that had to stop that it may work again.
