@@ -4447,7 +4447,7 @@ paths:
       operationId: renewLease
       tags: [leases]
       summary: Renews a lease, so that it doesn't expire (rule K2).
-      description: You can't renew a lease that has ended. Renewing with a shorter TTL never moves the expiry earlier. If a node that is isolated by a network partition extends the lease on its own, the response contains `cut_off`, and its index and term are 0 (rule S2).
+      description: You can't renew a lease that has ended. Renewing with a shorter TTL never moves the expiry earlier. If a node that is isolated by a network partition extends the lease on its own, the response contains `cut_off`, and its index and term are 0 (rule S2). If `lease_ended` has the fact `cause` with the value `forgotten`, a restore or a recovery has lost the lease, and you should check out again (rule K14).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]

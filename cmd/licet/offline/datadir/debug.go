@@ -416,7 +416,7 @@ func showLoss(p *command.Page, d dataSummary) {
 	p.Line("- This node's last log entries are treated as committed, even if they never reached a quorum.")
 	showBroken(p, d, "- Entry %d (%s) triggers a bug in this version of licet and will be skipped.")
 	p.Line("- Seats that other nodes granted after that index count as free here. " +
-		"They may be in use twice until those leases and borrowed seats expire.")
+		"They may be in use twice until their programs and laptops reach this node.")
 	p.Line("- Don't start %s again before you have emptied their data directories. "+
 		"Then add each node back with `licet cluster replace`.", orNobody(others))
 }

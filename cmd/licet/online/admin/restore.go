@@ -37,9 +37,9 @@ func Restore() *cli.Command {
 			},
 			command.RequestIDFlag(),
 		},
-		About: "Contracts, instances, named users, pools, leases, tickets and settings return to their state in\n" +
-			"the backup. All later changes are lost. The cluster keeps its id, keys, clock and audit trail.\n" +
-			"No node needs a restart.\n" +
+		About: "Instances, named users, pools and settings return to their state in the backup, and later changes\n" +
+			"to them are lost. The cluster keeps its id, keys, clock, audit trail and later contracts.\n" +
+			"Programs that started later keep running, and check out again. No node needs a restart.\n" +
 			"FILE can be - for standard input, or a directory. From a directory, licet restores the cluster's\n" +
 			"newest intact backup; with --recovery-file, the newest one signed by a key in that file. It\n" +
 			"reports any newer backups that it skipped.\n" +
