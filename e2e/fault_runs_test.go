@@ -93,12 +93,13 @@ func (x *faultTally) String() string {
 // faultRun is a cluster under faults.
 type faultRun struct {
 	*lab
-	all   *faultTally
-	plan  *faultPlan
-	draw  *rand.Rand
-	load  *load
-	crowd *crowd
-	told  *clientHistory
+	all      *faultTally
+	plan     *faultPlan
+	draw     *rand.Rand
+	load     *load
+	crowd    *crowd
+	told     *clientHistory
+	programs *programs
 	// in are the members, spares the nodes that were never started.
 	in, spares []*Node
 	disks      map[*Node]string
@@ -198,6 +199,7 @@ func (r *faultRun) use() {
 	c := r.c
 	c.putContract("probe", 1_000_000)
 	c.openBusy()
+	r.programs = startPrograms(c)
 	r.load, r.crowd, r.told = c.startLoad("load", 4, false), c.startCrowd("busy", 3, 5), startHistory(c, 3)
 	r.load.waitAcknowledged(20)
 }
@@ -430,6 +432,7 @@ func (r *faultRun) serves() time.Duration {
 // check holds what clients were told against what the cluster has, nodes against each other, and their audit trails.
 func (r *faultRun) check() {
 	r.t.Helper()
+	r.programs.finish(r.programs.all...)
 	r.told.check()
 	r.crowd.stop()
 	r.crowd.all.Wait()

@@ -20,9 +20,10 @@ import (
 // seats are taken and returned, through all nodes; all that some clients are told of others is checked for an order.
 type underFaults struct {
 	*lab
-	load    *load
-	crowd   *crowd
-	history *clientHistory
+	load     *load
+	crowd    *crowd
+	history  *clientHistory
+	programs *programs
 	// before is what the nodes had open before they were used.
 	before map[*Node]holding
 }
@@ -57,6 +58,7 @@ func startUnderFaults(t *testing.T, s setup) *underFaults {
 	if u.before, err = c.holdings(); err != nil {
 		t.Fatal(err)
 	}
+	u.programs = startPrograms(c)
 	u.load, u.crowd, u.history = c.startLoad("load", 6, false), c.startCrowd("busy", 3, 6), startHistory(c, 3)
 	u.goesOn()
 	return u
@@ -81,6 +83,7 @@ func (u *underFaults) end() {
 	u.heal()
 	u.c.WaitReady()
 	u.goesOn()
+	u.programs.finish(u.programs.all...)
 	u.crowd.stop()
 	u.crowd.all.Wait()
 	if u.crowd.most > u.crowd.size {

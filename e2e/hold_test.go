@@ -112,3 +112,57 @@ func TestRunSleeps(t *testing.T) {
 		t.Errorf("the program has ended: %v, %s", err, h.stderr())
 	}
 }
+
+// backUp takes a backup, and returns a function that restores it.
+func (c *Cluster) backUp() (restore func()) {
+	c.t.Helper()
+	dir := c.t.TempDir()
+	c.fails(0, "cluster", "backup", dir+"/backup")
+	c.fails(0, "cluster", "keys", "--out", dir+"/keys")
+	keys, err := c.http.Keys(c.t.Context())
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	return func() {
+		c.t.Helper()
+		c.fails(0, "cluster", "restore", dir+"/backup", "--into", keys.Value.Cluster, "--public-key", dir+"/keys")
+	}
+}
+
+// TestSeatOutlastsARestore (K14): a job gets its own rigs back, although the backup has them taken and a lower one is
+// free.
+func TestSeatOutlastsARestore(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, setup{nodes: sites[:1]})
+	c.fails(0, "pool", "create", "rigs", "--resources", "3")
+	hold := func(user string, count uint64) *client.Seat {
+		seat, err := c.http.Hold(t.Context(), apiv1.Checkout{Product: "rigs", User: user, Client: "ws", Count: count})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return seat
+	}
+	first, nightly := hold("first", 1), hold("nightly", 2)
+	restore := c.backUp()
+	nightly.Close()
+	job := hold("ann", 2)
+	defer job.Close()
+	first.Close()
+	// The second backup is from before the first restore, and brings the job's first lease back.
+	for _, restore := range []func(){restore, c.backUp()} {
+		before := job.Lease().ID
+		restore()
+		if err := job.Confirm(t.Context()); err != nil {
+			t.Fatalf("want the seat to be held after the restore: %v", err)
+		}
+		eventually(t, "the job has a new lease", func() error {
+			if job.Lease().ID == before {
+				return errors.Join(errors.New("it has the old one"), job.Err())
+			}
+			return nil
+		})
+		if got := fmt.Sprint(*job.Lease().SeatNumbers); got != "[2 3]" || !job.Held() {
+			t.Fatalf("the job has the rigs %s (%v); want it to hold [2 3]", got, job.Err())
+		}
+	}
+}

@@ -1,0 +1,171 @@
+//go:build linux && faults
+
+package e2e
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// jobScript locks a file for its seat, so that the kernel and not licet says whether a seat is in use twice. A
+// vendor's seats have no numbers, so any of the two files will do. It runs until its file NAME.quit exists.
+const jobScript = `for seat in ${LICET_SEAT:-a b}; do
+	exec 9>"seat.$seat"
+	flock -n 9 || continue
+	touch "$0.started"
+	until [ -e "$0.quit" ]; do sleep 0.2 9>&-; done
+	exit 0
+done
+echo "the seat is in use twice" >&2
+exit 1`
+
+// programs are jobs under licet run, in the pools desks and rigs, which have two seats each. A job may be stopped
+// only for a reason that the manual lists, and that the test has given it.
+type programs struct {
+	c       *Cluster
+	env     []string
+	reasons []lossReason
+	all     []*runningJob
+}
+
+type runningJob struct {
+	*process
+	name    string
+	excuses []string
+}
+
+// lossReason is a row of the manual's table.
+type lossReason struct {
+	name    string
+	phrases []string
+}
+
+func readLossReasons(t testing.TB) (reasons []lossReason) {
+	page, err := os.ReadFile("../docs/reference/lost-seats.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, row := range regexp.MustCompile(`(?m)^\| (.+?) \|.*\| "(.+)" \|$`).FindAllStringSubmatch(string(page), -1) {
+		reasons = append(reasons, lossReason{row[1], strings.Split(row[2], `", "`)})
+	}
+	if len(reasons) == 0 {
+		t.Fatal("want a table of reasons in the manual")
+	}
+	return reasons
+}
+
+// newPrograms creates the pools, with a lease time of ttl seconds.
+func newPrograms(c *Cluster, ttl int) *programs {
+	c.t.Helper()
+	contract := c.sign(contractYAML("desks", 1, 1) + "products:\n  desks: {model: floating, quantity: 2}\n")
+	c.fails(0, "contract", "apply", c.write("desks.contract", contract))
+	for pool, contract := range map[string]string{"desks": "desks", "rigs": "own:rigs"} {
+		const file = "{name: %s, contract: '%s', size: 2, products: {%[1]s: {}}, queue_limit: 9, " +
+			"ttl_min: 10, ttl_default: %[3]d}"
+		c.fails(0, "pool", "apply", c.write(pool+".yaml", fmt.Sprintf(file, pool, contract, ttl)))
+		c.fails(0, "pool", "activate", pool)
+	}
+	env := []string{"LICET_ENDPOINTS=" + strings.Join(c.Endpoints(), ","), "LICET_TOKEN_FILE=" + c.path("token")}
+	return &programs{c: c, env: env, reasons: readLossReasons(c.t)}
+}
+
+// startPrograms fills both pools before nodes and links fail. Such faults can keep a lease from being renewed.
+func startPrograms(c *Cluster) *programs {
+	p := newPrograms(c, 10)
+	for _, pool := range []string{"desks", "desks", "rigs", "rigs"} {
+		p.awaitStart(p.start(pool, "Not renewed"))
+	}
+	p.start("rigs", "Not renewed")
+	return p
+}
+
+// start starts a job, which may have to wait for its seat.
+func (p *programs) start(pool string, excuses ...string) *runningJob {
+	t := p.c.t
+	t.Helper()
+	j := &runningJob{name: fmt.Sprint(pool, "-", len(p.all)), excuses: excuses}
+	errs, err := os.Create(p.c.path(j.name + ".err"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer errs.Close()
+	cmd := exec.CommandContext(t.Context(), program,
+		"run", pool, pool, "--user", j.name, "--", "sh", "-c", jobScript, j.name)
+	cmd.Dir = p.c.dir
+	cmd.Stderr = errs
+	j.process, err = start(j.name, cmd, p.env...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(j.kill)
+	p.all = append(p.all, j)
+	eventually(t, j.name+" runs or waits", func() error {
+		if strings.Contains(p.said(j), "waiting") {
+			return nil
+		}
+		return p.hasStarted(j)
+	})
+	return j
+}
+
+func (p *programs) said(j *runningJob) string {
+	text, err := os.ReadFile(p.c.path(j.name + ".err"))
+	if err != nil {
+		p.c.t.Fatal(err)
+	}
+	return string(text)
+}
+
+func (p *programs) hasStarted(j *runningJob) error {
+	_, err := os.Stat(p.c.path(j.name + ".started"))
+	if err != nil {
+		return fmt.Errorf("it has not started: %s", p.said(j))
+	}
+	return nil
+}
+
+func (p *programs) awaitStart(j *runningJob) {
+	p.c.t.Helper()
+	eventually(p.c.t, j.name+" starts", func() error { return p.hasStarted(j) })
+}
+
+// judge waits until a job has ended, and fails if it was stopped without an excuse.
+func (p *programs) judge(j *runningJob) {
+	t := p.c.t
+	t.Helper()
+	eventually(t, j.name+" ends", func() error {
+		if j.alive() {
+			return fmt.Errorf("it is still running: %s", p.said(j))
+		}
+		return nil
+	})
+	if j.exitCode() == 0 {
+		return
+	}
+	said := p.said(j)
+	at := slices.IndexFunc(p.reasons, func(r lossReason) bool {
+		return slices.ContainsFunc(r.phrases, func(phrase string) bool { return strings.Contains(said, phrase) })
+	})
+	switch {
+	case at < 0:
+		t.Fatalf("%s was stopped for a reason that the manual doesn't list:\n%s", j.name, said)
+	case !slices.Contains(j.excuses, p.reasons[at].name):
+		t.Fatalf("%s was stopped as %q; want only %q:\n%s", j.name, p.reasons[at].name, j.excuses, said)
+	}
+}
+
+// finish lets jobs come to their end, and judges them.
+func (p *programs) finish(jobs ...*runningJob) {
+	p.c.t.Helper()
+	for _, j := range jobs {
+		p.c.write(j.name+".quit", "")
+	}
+	for _, j := range jobs {
+		p.judge(j)
+	}
+}
