@@ -67,6 +67,7 @@ func (a *application) wantsDesktop(want bool, count int) {
 func (a *application) moves() {
 	a.activateOthers()
 	a.do("start", "error borrow_low_water")
+	a.do("move\n", "error move_ambiguous")
 	a.do("move\nlost-laptop", "borrowed 20")
 	a.wantsDesktop(true, 2)
 	a.do("start", "held")

@@ -99,8 +99,8 @@ func (r Request) take(ctx context.Context, store desktop.Store, ask *desktop.Req
 // from is that machine's host name. It may be empty if the user has only one. Call Activate afterwards.
 func Move(ctx context.Context, r Request, from string) (ends time.Time, err error) {
 	err = r.online(func(store desktop.Store, c *client.Client, ask desktop.Request) error {
-		ask.Ask.Move, ask.Ask.MoveFrom = true, from
-		lease, err := store.Borrow(ctx, c, ask.Longest())
+		ask.Ask.MoveFrom = from
+		lease, err := store.Move(ctx, c, ask)
 		ends = lease.Ends
 		return err
 	})
@@ -123,7 +123,7 @@ func WriteRequest(ctx context.Context, r Request, path, moveFrom string) error {
 	if err != nil {
 		return err
 	}
-	ask.Ask.Move, ask.Ask.MoveFrom = moveFrom != "", moveFrom
+	ask.Ask.MoveFrom = moveFrom
 	return store.SaveRequest(ctx, ask, path)
 }
 

@@ -28,8 +28,8 @@ const (
 // Connect returns a new client, which the caller closes.
 type Connect func() (*client.Client, error)
 
-// Longest returns the request for the borrow that activates this machine.
-func (r Request) Longest() Request {
+// longest returns the request for the borrow that activates this machine.
+func (r Request) longest() Request {
 	r.Ask.BorrowDays = client.Longest
 	r.Ask.TTL = 0
 	r.Ask.Queue = false
@@ -45,7 +45,11 @@ func (s Store) Activate(ctx context.Context, c *client.Client, r Request) (*Seat
 	case errors.Is(unusable, errBusy):
 		return s.Take(ctx, c, r)
 	}
-	if _, err := s.Borrow(ctx, c, r.Longest()); err != nil {
+	if _, err := s.Borrow(ctx, c, r.longest()); err != nil {
+		if e, ok := errors.AsType[*client.Error](err); ok && e.Facts["movable"] != (apiv1.Fact{}) {
+			// The cluster suggests a command, which would lack the application's user and connection.
+			e.Next = "If you no longer need the seat there, return it, or move it to this computer."
+		}
 		return nil, WithBorrow(err, unusable)
 	}
 	seat, err := s.Take(ctx, c, r)
@@ -53,6 +57,25 @@ func (s Store) Activate(ctx context.Context, c *client.Client, r Request) (*Seat
 		seat.justBorrowed = true
 	}
 	return seat, err
+}
+
+// CodeMoveAmbiguous means that a move names no machine, although the user has seats on several.
+const CodeMoveAmbiguous apiv1.Code = "move_ambiguous"
+
+// Move activates this machine with the user's seat from another one. It doesn't guess which, because moves are limited.
+func (s Store) Move(ctx context.Context, c *client.Client, r Request) (apiv1.Lease, error) {
+	r = r.longest()
+	r.Ask.Move = true
+	if r.Ask.MoveFrom == "" {
+		if hosts := s.MoveChoices(ctx, c, r); hosts != "" {
+			return apiv1.Lease{}, &client.Error{
+				Code: CodeMoveAmbiguous, Next: "Name the machine that gives up its seat.",
+				Detail: "You have activated " + r.Ask.Product + " on several machines: " + hosts +
+					". Nothing was moved.",
+			}
+		}
+	}
+	return s.Borrow(ctx, c, r)
 }
 
 // extender extends the borrow of a running program. The program's Note then moves its seat on to the new borrow.
@@ -69,7 +92,7 @@ type extender struct {
 
 // Extend extends a seat's borrow in the background, now and from time to time, until stop is called.
 func (s Store) Extend(seat *Seat, r Request, connect Connect) (stop func()) {
-	x := &extender{store: s, r: r.Longest(), seat: seat, connect: connect, begun: seat.justBorrowed}
+	x := &extender{store: s, r: r.longest(), seat: seat, connect: connect, begun: seat.justBorrowed}
 	x.r.extends = true
 	x.r.Ask.Count = max(r.Ask.Count, 1) // the user's other programs must not enlarge the borrow
 	ctx, cancel := context.WithCancel(context.WithoutCancel(seat.Context()))

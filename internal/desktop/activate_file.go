@@ -20,7 +20,7 @@ func (s Store) SaveRequest(ctx context.Context, r Request, path string) error {
 	for _, key := range keys {
 		r.Ask.VendorKeys = append(r.Ask.VendorKeys, signed.KeyID(key))
 	}
-	file, err := s.WriteRequest(ctx, r.Longest())
+	file, err := s.WriteRequest(ctx, r.longest())
 	if err != nil {
 		return err
 	}

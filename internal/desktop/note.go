@@ -61,7 +61,8 @@ func (n *Note) findBorrow(ctx context.Context) {
 	follows := n.entry.Follows
 	n.mu.Unlock()
 	n.look()
-	if !follows || n.seat.From == nil || len(n.store.borrows(n.r)) > 0 {
+	stored := slices.DeleteFunc(n.store.borrows(n.r), Entry.hasExpired)
+	if !follows || n.seat.From == nil || len(stored) > 0 {
 		return
 	}
 	// The process that borrowed may have died, or lost the response.

@@ -120,8 +120,6 @@ func (k *keeper) answer(ctx context.Context) (line, error) {
 	case "load_response":
 		lease, err := k.store.LoadResponse(ctx, k.Request, k.file, k.newClient)
 		return append(line{"borrowed"}, about(lease)...), err
-	case "move":
-		k.Request = k.Longest()
 	}
 	c, err := k.connect()
 	if err != nil {
@@ -132,7 +130,11 @@ func (k *keeper) answer(ctx context.Context) (line, error) {
 		_, err := k.store.Return(ctx, c, k.Request)
 		return line{"returned"}, err
 	}
-	lease, err := k.store.Borrow(ctx, c, k.Request)
+	borrow := k.store.Borrow
+	if k.word == "move" {
+		borrow = k.store.Move
+	}
+	lease, err := borrow(ctx, c, k.Request)
 	return append(line{"borrowed"}, about(lease)...), err
 }
 

@@ -52,7 +52,6 @@ func readRequest(text string) (request, error) {
 	if err := cmp.Or(err, r.checkFields()); err != nil {
 		return r, err
 	}
-	r.Ask.Move = r.Ask.Move || r.Ask.MoveFrom != "" || r.word == "move"
 	if r.Ask.User == "" {
 		r.Ask.User = desktop.Login()
 	}
