@@ -45,7 +45,7 @@ func (f *form) confirmation() *fsmpb.ConfirmBorrow {
 		Fingerprint: f.optional("fingerprint", signed.CheckFingerprint),
 		Groups:      f.texts("groups", maxGroups, checkGroup),
 		CostCentre:  f.optional("cost_centre", seats.CheckCostCentre),
-		Seat:        f.optional("seat", signed.CheckName),
+		Replaces:    &fsmpb.Replaced{SeatNumbers: f.seatNumbers()},
 	}}
 	if x.Token != "" {
 		// A damaged lock counts as missing.
@@ -99,5 +99,7 @@ func (s *service) describeMove(c *call, ask *fsmpb.Checkout, o *fsmpb.Outcome, l
 			lease.MovedFrom = change.Client
 		}
 	}
-	lease.OtherMachines = s.movableFrom(c, ask, *lease)
+	if ask.MoveFrom == "" {
+		lease.OtherMachines = s.movableFrom(c, ask, *lease)
+	}
 }

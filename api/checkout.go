@@ -53,12 +53,17 @@ func (f *form) checkout() *fsmpb.Checkout {
 func (f *form) replaced() (x *fsmpb.Replaced) {
 	f.inner("replaces", func(inner *form) {
 		x = &fsmpb.Replaced{Lease: inner.requiredNumber("lease", maxSerial), Holder: inner.holder()}
-		inner.items("seat_numbers", seats.MaxListedSeats, func(path string, value any) {
-			n := inner.whole("seat_numbers", path, value, 1, seats.MaxOwnSeats)
-			x.SeatNumbers = append(x.SeatNumbers, uint32(n)) //nolint:gosec // G115: at most MaxOwnSeats
-		})
+		x.SeatNumbers = inner.seatNumbers()
 	})
 	return x
+}
+
+func (f *form) seatNumbers() (numbers []uint32) {
+	f.items("seat_numbers", seats.MaxListedSeats, func(path string, value any) {
+		n := f.whole("seat_numbers", path, value, 1, seats.MaxOwnSeats)
+		numbers = append(numbers, uint32(n)) //nolint:gosec // G115: at most MaxOwnSeats
+	})
+	return numbers
 }
 
 func (s *service) checkout(c *call) (*answer, error) {

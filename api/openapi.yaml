@@ -8763,7 +8763,7 @@ components:
         seat_numbers:
           type: array
           maxItems: 1000
-          items: {type: integer, format: uint32, minimum: 1}
+          items: {type: integer, format: uint32, minimum: 1, maximum: 10000}
           description: The shared resources that the lease had. If it has ended, the new lease gets those that are free.
       example: {lease: 42, handle: bm90LXNlY3JldC1qdXN0LWFuLWV4}
     User: {description: "The user who gets the seats. Differences in case and similar variations of the name don't matter (rule N1). Use an e-mail address if the pool's restrictions or reservations list domains or addresses.", type: string, minLength: 1, maxLength: 254, x-go-type: string}
@@ -10117,7 +10117,7 @@ components:
         replaced: {type: integer, format: uint64, minimum: 1, description: "The id of an earlier borrowed seat that this lease replaced without its handle (rules K11, K13). Only returned by the checkout.", x-go-type-skip-optional-pointer: true}
         moved: {type: boolean, description: True if the lease in `replaced` was on another machine., x-go-type-skip-optional-pointer: true}
         moved_from: {type: string, description: The host name of the machine that gave up its seat., x-go-type-skip-optional-pointer: true}
-        other_machines: {type: string, description: "After a move, the user's other machines with a seat that could be moved, separated by commas.", x-go-type-skip-optional-pointer: true}
+        other_machines: {type: string, description: "The other machines that a move without `move_from` could have chosen, separated by commas.", x-go-type-skip-optional-pointer: true}
         all_logins: {type: boolean, description: True if a new borrowed seat is shared by all logins of its machine (rule K11)., x-go-type-skip-optional-pointer: true}
       example: {id: 42, pool: design, product: cad, user: ann@acme.example, client: ws-17, count: 1, ttl: 300, since: "2026-09-01T08:00:00Z", ends: "2026-09-01T08:05:00Z", borrow: false, lingering: false, renewals: 0}
     Validity:
@@ -10218,7 +10218,11 @@ components:
           description: The groups from the checkout.
           x-go-type-skip-optional-pointer: true
         cost_centre: {type: string, minLength: 1, maxLength: 64, description: The cost centre from the checkout., x-go-type-skip-optional-pointer: true}
-        seat: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The name or number of the borrowed resource, in a resource pool.", x-go-type-skip-optional-pointer: true}
+        seat_numbers:
+          type: array
+          maxItems: 1000
+          items: {type: integer, format: uint32, minimum: 1, maximum: 10000}
+          description: The lease's shared resources.
       example: {token: licet-borrow-v1.9f86d081884c7d65.eyJjbHVzdGVyIjoiIn0.c2lnbmF0dXJl, handle: bm90LXNlY3JldC1qdXN0LWFuLWV4}
     BorrowState:
       description: "`counted`: the cluster has the lease. `extended`: the machine has a later lease instead. `uncounted`: the cluster has lost the lease and can't count it again, but the token is still valid. `ended`: delete the token."

@@ -104,3 +104,22 @@ func TestActivationServesAllLogins(t *testing.T) {
 	s.wantsLeases()
 	s.wants(bob, 3, "no longer works", "borrow cad --days 31 --user bob")
 }
+
+// K15: a forgotten borrow gets its own rig back, and isn't used while somebody else has that rig.
+func TestBorrowedRigAfterARestore(t *testing.T) {
+	s := openShop(t, "{days: 30}")
+	pool := s.write("rigs.yaml", "{name: rigs, contract: 'own:rigs', size: 2, products: {rig: {max_checkout_days: 3}}}")
+	s.fails(0, "pool", "apply", "-f", pool)
+	ann := s.online("ann")
+	restore := s.backUp()
+	s.fails(0, "checkout", "rigs", "rig", "--user", "bob")
+	s.wants(ann, 0, "has borrowed", "borrow rig --days 1")
+	restore()
+	s.wants(ann, 0, "", "run rig --wait 0 -- true")
+	s.wantsLeases(2)
+	s.fails(0, "checkout", "rigs", "rig", "--user", "bob", "--seat", "1")
+
+	restore()
+	s.fails(0, "checkout", "rigs", "rig", "--user", "bob", "--seat", "2")
+	s.wants(ann, 3, "has no record", "run rig --seat 2 --wait 0 -- true")
+}

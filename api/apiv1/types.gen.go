@@ -1423,8 +1423,8 @@ type BorrowConfirmation struct {
 	// Handle The secret that was returned with a lease or ticket, and proves that you hold it (rule K6).
 	Handle Handle `json:"handle"`
 
-	// Seat The name or number of the borrowed resource, in a resource pool.
-	Seat string `json:"seat,omitempty"`
+	// SeatNumbers The lease's shared resources.
+	SeatNumbers *[]uint32 `json:"seat_numbers,omitempty"`
 
 	// Token The lease's `token` and `signed_validity`, separated by white space.
 	Token string `json:"token"`
@@ -2687,7 +2687,7 @@ type Lease struct {
 	// MovedFrom The host name of the machine that gave up its seat.
 	MovedFrom string `json:"moved_from,omitempty"`
 
-	// OtherMachines After a move, the user's other machines with a seat that could be moved, separated by commas.
+	// OtherMachines The other machines that a move without `move_from` could have chosen, separated by commas.
 	OtherMachines string `json:"other_machines,omitempty"`
 
 	// Outside True for an external lease, which represents a checkout on a monitored server. It lasts until an observation no longer reports that checkout (rule O2).

@@ -226,7 +226,8 @@ schemas:
     properties:
       lease: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991}
       handle: Handle
-      seat_numbers: {type: array, maxItems: 1000, items: {type: integer, format: uint32, minimum: 1}, pointer: true,
+      seat_numbers: {type: array, maxItems: 1000, items: {type: integer, format: uint32, minimum: 1, maximum: 10000},
+        pointer: true,
         description: "The shared resources that the lease had. If it has ended, the new lease gets those that are free."}
     example: {lease: 42, handle: bm90LXNlY3JldC1qdXN0LWFuLWV4}
 

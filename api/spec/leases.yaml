@@ -288,7 +288,7 @@ schemas:
       moved: {type: boolean, description: "True if the lease in `replaced` was on another machine."}
       moved_from: {type: string, description: The host name of the machine that gave up its seat.}
       other_machines: {type: string,
-        description: "After a move, the user's other machines with a seat that could be moved, separated by commas."}
+        description: "The other machines that a move without `move_from` could have chosen, separated by commas."}
       all_logins: {type: boolean,
         description: True if a new borrowed seat is shared by all logins of its machine (rule K11).}
     example: {id: 42, pool: design, product: cad, user: ann@acme.example, client: ws-17, count: 1, ttl: 300, since: "2026-09-01T08:00:00Z", ends: "2026-09-01T08:05:00Z", borrow: false, lingering: false, renewals: 0}
@@ -418,8 +418,8 @@ schemas:
       groups: {type: array, maxItems: 64, items: NameOfGroup, x-go-type: "[]string",
         description: The groups from the checkout.}
       cost_centre: {type: string, minLength: 1, maxLength: 64, description: The cost centre from the checkout.}
-      seat: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$",
-        description: "The name or number of the borrowed resource, in a resource pool."}
+      seat_numbers: {type: array, maxItems: 1000, items: {type: integer, format: uint32, minimum: 1, maximum: 10000},
+        pointer: true, description: The lease's shared resources.}
     example:
       token: "licet-borrow-v1.9f86d081884c7d65.eyJjbHVzdGVyIjoiIn0.c2lnbmF0dXJl"
       handle: bm90LXNlY3JldC1qdXN0LWFuLWV4

@@ -3,11 +3,13 @@ package seats
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
@@ -115,7 +117,7 @@ func (t *Tables) askOfToken(token *signed.Borrow, given *fsmpb.Checkout) *fsmpb.
 	ask := &fsmpb.Checkout{
 		Pool: token.Pool, Product: token.Product, Client: token.Client, Count: token.Count,
 		User: cmp.Or(given.GetUser(), token.User), Machine: given.GetMachine(), Holder: given.GetHolder(),
-		Groups: given.GetGroups(), CostCentre: given.GetCostCentre(), Seat: given.GetSeat(),
+		Groups: given.GetGroups(), CostCentre: given.GetCostCentre(), Replaces: given.GetReplaces(),
 		Fingerprint: given.GetFingerprint(), Portable: given.GetFingerprint() != "",
 		BorrowDays: uint32(min(max(days, 1), MaxCheckoutDays)), //nolint:gosec // G115: it is bounded
 	}
@@ -169,8 +171,7 @@ func (r *Request) fitsAgain(token *signed.Borrow) bool {
 		(*Request).checkModel,
 		(*Request).findOwnBorrow,
 		(*Request).checkCount)
-	// The token doesn't say which shared resources the machine is using.
-	if refusal != nil || r.pool.Watch != nil || r.contract.Own != nil && r.Ask.Seat == "" {
+	if refusal != nil || r.pool.Watch != nil || r.contract.Own != nil && !r.findsItsNumbers() {
 		return false
 	}
 	r.unlimited = true
@@ -179,6 +180,24 @@ func (r *Request) fitsAgain(token *signed.Borrow) bool {
 	}
 	r.endsMs = token.Expiry.UnixMilli()
 	return r.checkReplacedBorrow() == nil
+}
+
+// findsItsNumbers reports whether a forgotten borrow can have the very shared resources that its machine is using.
+func (r *Request) findsItsNumbers() bool {
+	numbers := lists.SortedSet(slices.Clone(r.Ask.Replaces.GetSeatNumbers()))
+	var own []uint32
+	if r.ownLease != nil {
+		own = r.ownLease.Numbers()
+	}
+	for _, n := range numbers {
+		seat := r.pool.seatNumbered(n)
+		_, taken := r.Tables.holderOfSeat(r.pool.ID, n)
+		if seat == nil || seat.OutOfService != nil || taken && !slices.Contains(own, n) {
+			return false
+		}
+	}
+	// The new lease gets the resources of the one that it replaces first.
+	return uint64(len(numbers)) == r.Ask.Count && slices.Equal(numbers, lists.SortedSet(slices.Concat(numbers, own)))
 }
 
 // returnForgotten records the return of a borrow that isn't counted. That frees no seat, and so uses no move.

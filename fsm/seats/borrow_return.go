@@ -40,7 +40,9 @@ func (s *State) ReturnBorrow(cmd *fsmpb.ReturnBorrow) (fsmpb.Result, *fsmpb.Refu
 	case refusal != nil:
 		return nil, refusal
 	}
-	s.noteEnding(l, CauseReturned, "")
+	if l.Borrow {
+		s.noteEnding(l, CauseReturned, "")
+	}
 	s.EndLease(l, CauseReturned)
 	return &fsmpb.Outcome_LeaseEnded{LeaseEnded: &fsmpb.LeaseEnded{Lease: l.ID}}, nil
 }

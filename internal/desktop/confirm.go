@@ -10,7 +10,6 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/internal/noun"
-	"github.com/licet/licet/internal/rig"
 )
 
 // A cluster that lacks a borrow may have lost it in a restore. So the machine presents the token, and deletes it only
@@ -31,7 +30,7 @@ func (e Entry) Confirm(ctx context.Context, c *client.Client) apiv1.BorrowState 
 	// A read is enough for nearly all borrows, and leaves no audit entry.
 	a, read := c.Lease(brief, e.Lease.ID, client.WithHandle(e.Lease.Handle))
 	switch {
-	case read == nil && a.Value.Since.Equal(e.Lease.Since):
+	case read == nil && a.Value.Ends.Unix() == e.Lease.Ends.Unix():
 		return apiv1.BorrowStateCounted
 	case inDoubt(read):
 		return stateUnknown
@@ -60,9 +59,7 @@ func (e Entry) confirmation() apiv1.BorrowConfirmation {
 	if e.path != "" {
 		x.Fingerprint = e.store().fingerprint(l.Product)
 	}
-	if rigs := rig.Of(l); len(rigs) == 1 {
-		x.Seat = fmt.Sprint(rigs[0].Number)
-	}
+	x.SeatNumbers = l.SeatNumbers
 	return x
 }
 

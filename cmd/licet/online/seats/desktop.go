@@ -218,7 +218,7 @@ func printBorrow(s *command.Session, lease apiv1.Lease, next string) error {
 	if lease.MovedFrom != "" {
 		s.Note("%s has given up its seat", lease.MovedFrom)
 	}
-	if lease.OtherMachines != "" && !s.IsSet("move-from") {
+	if lease.OtherMachines != "" {
 		s.Note("you also have a seat on: %s. If you meant one of those, borrow again on %s with --move-from HOST",
 			lease.OtherMachines, lease.MovedFrom)
 	}
