@@ -34,10 +34,10 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 		return apiv1.Lease{}, notStored(err)
 	}
 	defer discard(file)
-	done := s.awaitTurn(ctx)
-	defer done()
 	allowCheckouts := s.awaitCheckouts(ctx, r)
 	defer allowCheckouts()
+	done := s.awaitTurn(ctx)
+	defer done()
 	if err := s.identify(&r); err != nil {
 		return apiv1.Lease{}, notStored(err)
 	}

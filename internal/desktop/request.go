@@ -65,13 +65,17 @@ func (r Request) ofProduct(entries []Entry) (found []Entry) {
 	return found
 }
 
-func (r Request) means(e Entry) bool {
-	return (r.Ask.Pool == "" || e.Lease.Pool == r.Ask.Pool) && r.isMine(e)
-}
+func (r Request) means(e Entry) bool { return r.meansPool(e) && r.isMine(e) }
+
+func (r Request) meansPool(e Entry) bool { return r.Ask.Pool == "" || e.Lease.Pool == r.Ask.Pool }
 
 // borrows returns the borrows of the request's product, pool, user and machine.
-func (s Store) borrows(r Request) []Entry {
-	return slices.DeleteFunc(s.ofProduct(r), func(e Entry) bool { return !e.Lease.Borrow || !r.means(e) })
+func (s Store) borrows(r Request) []Entry { return r.borrowsIn(s.All()) }
+
+func (r Request) borrowsIn(entries []Entry) []Entry {
+	// Verifying is the slow part, so it comes last.
+	entries = slices.DeleteFunc(entries, func(e Entry) bool { return !e.Lease.Borrow || !r.meansPool(e) })
+	return slices.DeleteFunc(r.ofProduct(entries), func(e Entry) bool { return !r.isMine(e) })
 }
 
 // EndpointsOf returns the cluster's addresses from the request's newest borrow, even if that doesn't serve, or nil.

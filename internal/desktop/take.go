@@ -31,7 +31,7 @@ func (s Store) Take(ctx context.Context, c *client.Client, r Request, onTicket .
 
 func (s Store) take(ctx context.Context, c *client.Client, r Request, onTicket ...func(apiv1.Ticket)) (*Seat, error) {
 	for asked := (time.Time{}); ; {
-		known := s.borrows(r)
+		known := s.files()
 		borrowed, unusable := s.borrowed(ctx, c, r)
 		if s.resetMarks(ctx, c, r, unusable) {
 			borrowed, unusable = s.borrowed(ctx, c, r)

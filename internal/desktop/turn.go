@@ -50,9 +50,9 @@ func (s Store) awaitBorrows(ctx context.Context, r Request) func() {
 }
 
 // checkoutInTurn asks the cluster for a seat, whose turn lasts until Follow has stored it. It fails with errNewBorrow
-// if a borrow appears that is not among the known ones.
+// if a borrow appears that is not among the known files.
 func (s Store) checkoutInTurn(
-	ctx context.Context, c *client.Client, r Request, known []Entry, onTicket ...func(apiv1.Ticket),
+	ctx context.Context, c *client.Client, r Request, known []string, onTicket ...func(apiv1.Ticket),
 ) (*Seat, error) {
 	endTurn := s.awaitBorrows(ctx, r)
 	if s.hasNewBorrow(ctx, r, known) {
@@ -80,12 +80,10 @@ func (s Store) checkoutInTurn(
 	return &Seat{Seat: seat, From: c, endTurn: endTurn}, nil
 }
 
-// hasNewBorrow reports whether a borrow other than the known ones covers the request.
-func (s Store) hasNewBorrow(ctx context.Context, r Request, known []Entry) bool {
-	return slices.ContainsFunc(s.borrows(r), func(e Entry) bool {
-		isKnown := slices.ContainsFunc(known, func(x Entry) bool { return x.path == e.path })
-		return !isKnown && r.isCoveredBy(ctx, e)
-	})
+// hasNewBorrow reports whether a borrow outside the known files covers the request.
+func (s Store) hasNewBorrow(ctx context.Context, r Request, known []string) bool {
+	added := slices.DeleteFunc(s.All(), func(e Entry) bool { return slices.Contains(known, filepath.Base(e.path)) })
+	return slices.ContainsFunc(r.borrowsIn(added), func(e Entry) bool { return r.isCoveredBy(ctx, e) })
 }
 
 // onChange calls f whenever the store may have a new entry. f is not running any more once stop has returned.
