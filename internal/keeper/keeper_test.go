@@ -92,7 +92,8 @@ func (n *node) checkout(w http.ResponseWriter, ask apiv1.Checkout) {
 	id := n.leases.Add(1)
 	_ = json.NewEncoder(w).Encode(apiv1.CheckoutDone{Lease: &apiv1.Lease{
 		ID: uint64(id), Pool: "p", Product: "cad", Count: 1, TTL: 3, IdleAfter: 1, Handle: rand.Text(),
-		Values: &map[string]string{"tier": "a\tb"}, SeatNumbers: n.numbers.Load(), Ends: time.Now().Add(3 * time.Second),
+		Values: &map[string]string{"tier": "a\tb"}, SeatNumbers: n.numbers.Load(),
+		Ends: time.Now().Add(3 * time.Second),
 	}})
 }
 
