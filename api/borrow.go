@@ -25,7 +25,7 @@ func (s *service) confirmBorrow(c *call) (*answer, error) {
 	}
 	v, ask := s.Node.View(), command.Ask
 	// The state machine refuses an invalid token.
-	if b, err := signed.VerifyBorrow(command.Token, v.Meta.SigningKeys); err == nil {
+	if b, err := signed.VerifyBorrow(command.Token, v.SigningKeys()); err == nil {
 		ask.Pool, ask.Product, ask.User, ask.Client = b.Pool, b.Product, b.User, b.Client
 		spellAsk(v, ask)
 	}

@@ -119,7 +119,7 @@ func (t *Tables) askOfToken(token *signed.Borrow, given *fsmpb.Checkout) *fsmpb.
 		User: cmp.Or(given.GetUser(), token.User), Machine: given.GetMachine(), Holder: given.GetHolder(),
 		Groups: given.GetGroups(), CostCentre: given.GetCostCentre(), Replaces: given.GetReplaces(),
 		Fingerprint: given.GetFingerprint(), Portable: given.GetFingerprint() != "",
-		BorrowDays: uint32(min(max(days, 1), MaxCheckoutDays)), //nolint:gosec // G115: it is bounded
+		BorrowDays: uint32(min(max(days, 1), MaxCheckoutDays)),
 	}
 	if token.Lock != nil {
 		ask.Fingerprint, ask.Portable = token.Lock.Fingerprint, false

@@ -64,6 +64,7 @@ func (s *State) DropLogin(lease uint64, name string) {
 	l, _ := s.LeaseTable.Get(lease)
 	next := store.Edit(l)
 	next.Details = store.Edit(l.Details)
-	next.Details.otherLogins = slices.DeleteFunc(slices.Clone(l.OtherLogins()), func(x string) bool { return x == name })
+	isName := func(x string) bool { return x == name }
+	next.Details.otherLogins = slices.DeleteFunc(slices.Clone(l.OtherLogins()), isName)
 	s.ReplaceLease(l, next)
 }

@@ -182,14 +182,12 @@ func (r *Request) probe() answer {
 		a.merit = poolGone
 	case code.Is(refusals.NotForYou):
 		a.merit = personExcluded
-	case code.Is(refusals.NotYet):
+	// For a move, the pool that has the named machine's borrow gives a better answer.
+	case code.Is(refusals.NotYet), refusals.Fact(refusal, "field").GetText() == "move_from":
 		a.merit = poolClosed
 		if r.checkProduct() != nil || r.checkRestriction() != nil {
 			a.merit = personExcluded
 		}
-	case refusals.Fact(refusal, "field").GetText() == "move_from":
-		// The pool that has the machine's borrow gives a better answer.
-		a.merit = poolClosed
 	default:
 		a.limit = refusals.Fact(refusal, "max").GetNumber()
 	}
