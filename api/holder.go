@@ -86,7 +86,7 @@ func (c *call) peekHandle(rt *route) string {
 		io.Closer
 	}{io.MultiReader(bytes.NewReader(start), c.Body), c.Body}
 	var held apiv1.Held
-	_ = json.Unmarshal(text.Decode(start), &held)
+	_ = json.Unmarshal(text.Decode(start), &held) // a malformed body has no handle
 	return strings.TrimSpace(held.Handle)
 }
 

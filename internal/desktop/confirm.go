@@ -96,13 +96,13 @@ func removeEnded(err error, earlier []Entry) {
 		apiv1.CodeBorrowLowWater, apiv1.CodeContractEnded, apiv1.CodePoolEnded,
 	}, denial.Code)
 	for i, e := range earlier {
-		fate := "still works until " + noun.When(e.Lease.Ends)
+		result := "still works until " + noun.When(e.Lease.Ends)
 		if e.state == apiv1.BorrowStateEnded || e.state == stateMissing && gone {
 			e.Remove()
-			fate = "was moved or ended, and no longer works"
+			result = "was moved or ended, and no longer works"
 		}
 		if i == 0 && e.isLacking() && !e.hasExpired() {
-			denial.Detail += fmt.Sprintf(" The borrowed seat on this computer (lease %d) %s.", e.Lease.ID, fate)
+			denial.Detail += fmt.Sprintf(" The borrowed seat on this computer (lease %d) %s.", e.Lease.ID, result)
 		}
 	}
 }
