@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"bytes"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -204,4 +205,27 @@ func TestActivationByBadFiles(t *testing.T) {
 	s.wants(office, 3, "start over", "return --for @return")
 	activate("fourth")
 	s.wants(lab, 0, "", "run cad --wait 0 -- true")
+}
+
+// K4: a job outlasts its borrowed seat only if the license was extended.
+func TestJobOutlastsItsBorrow(t *testing.T) {
+	t.Parallel()
+	for _, extended := range []bool{false, true} {
+		t.Run(fmt.Sprint("extended ", extended), func(t *testing.T) {
+			s := openShop(t, "{days: 30}")
+			endIn := func(d time.Duration) {
+				s.fails(0, "pool", "update", "desk", "--valid-until", time.Now().Add(d).UTC().Format(time.RFC3339))
+			}
+			s.write("job", fmt.Sprintf("until env -i %s lease show 2 --endpoints %s --token-file %s; do sleep 1; done",
+				program, s.Endpoints()[0], s.path("token")))
+			endIn(16 * time.Second)
+			s.wants(s.online("ann"), 0, "has borrowed", "borrow cad --days longest")
+			if !extended {
+				s.wants(s.online("ann"), 9, "the borrowing period ended", "run cad -- sh @job")
+				return
+			}
+			endIn(time.Hour)
+			s.wants(s.online("ann"), 0, "", "run cad -- sh @job")
+		})
+	}
 }

@@ -66,10 +66,7 @@ func (x *seatSet) begin(ctx context.Context, k *seatKind) {
 			return
 		}
 		for x.hold(ctx, k, seat, log, send) {
-			// A user who returns a borrowed seat is back at the company, and doesn't mean to end the program.
-			ask.Queue = false
-			if seat, err = x.take(ctx, ask, log, send); err != nil {
-				err = fmt.Errorf("the borrowed seat was returned, and no other seat is available: %w", err)
+			if seat, err = x.followBorrow(ctx, seat, ask, log, send); err != nil {
 				send(seatNews{of: k, err: err})
 				return
 			}
@@ -77,8 +74,34 @@ func (x *seatSet) begin(ctx context.Context, k *seatKind) {
 	}()
 }
 
+// followBorrow gets an ordinary seat after a borrowed one. A user who returns that seat, or lets it expire within reach
+// of the cluster, doesn't mean to end the program.
+func (x *seatSet) followBorrow(
+	ctx context.Context, old *desktop.Seat, ask apiv1.Checkout, log *waitLog, send func(seatNews),
+) (*desktop.Seat, error) {
+	ask.Queue = false
+	if !errors.Is(old.Err(), client.ErrBorrowEnded) {
+		seat, err := x.take(ctx, ask, log, send)
+		if err != nil {
+			return nil, fmt.Errorf("the borrowed seat was returned, and no other seat is available: %w", err)
+		}
+		return seat, nil
+	}
+	// The new seat lasts as long as its context, so that can't have a deadline.
+	ctx, giveUp := context.WithCancelCause(ctx)
+	timer := time.AfterFunc(regainTimeout, func() { giveUp(old.Err()) })
+	defer timer.Stop()
+	// The cluster may count the expired seat for another moment.
+	for retries := time.Tick(pollInterval); ctx.Err() == nil; <-retries {
+		if seat, err := x.take(ctx, ask, log, send); err == nil {
+			return seat, nil
+		}
+	}
+	return nil, old.Err()
+}
+
 // hold forwards a seat's updates until it is stopped, and then releases the seat. It ends earlier, with true, if the
-// seat was borrowed and its user has returned it.
+// seat was borrowed, and was returned or has expired.
 func (x *seatSet) hold(ctx context.Context, k *seatKind, seat *desktop.Seat, log *waitLog, send func(seatNews)) bool {
 	var note *desktop.Note
 	var looks <-chan time.Time
@@ -113,6 +136,9 @@ func (x *seatSet) hold(ctx context.Context, k *seatKind, seat *desktop.Seat, log
 				return true
 			}
 		case <-seat.Lost():
+			if errors.Is(seat.Err(), client.ErrBorrowEnded) && seat.Lease().SeatNumbers == nil {
+				return true
+			}
 			send(seatNews{of: k, err: seat.Err()})
 			// Other jobs can get a lost seat once it is released, so wait until this job has ended.
 			<-ctx.Done()
