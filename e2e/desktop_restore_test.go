@@ -4,21 +4,23 @@ import (
 	"os"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/licet/licet/client"
 )
 
-// backUp takes a backup, and returns the function that restores it.
-func (s *shop) backUp() (restore func()) {
+// backUpAndForget is like backUp, but its restore loses a pool's later borrows, as a recovery would. It first restores
+// a backup in which the pool ends too soon for them.
+func (s *shop) backUpAndForget(pool string) (restore func()) {
 	s.t.Helper()
-	file, keys := s.path("night.backup"), s.path("cluster.pub")
-	s.fails(0, "cluster", "backup", file)
-	s.fails(0, "cluster", "keys", "--out", keys)
-	a, err := s.http.Keys(s.t.Context())
-	if err != nil {
-		s.t.Fatal(err)
+	right := s.backUp()
+	s.fails(0, "pool", "update", pool, "--valid-until", time.Now().Add(time.Hour).UTC().Format(time.RFC3339))
+	wrong := s.backUp()
+	right()
+	return func() {
+		wrong()
+		right()
 	}
-	return func() { s.fails(0, "cluster", "restore", file, "--into", a.Value.Cluster, "--public-key", keys) }
 }
 
 func (s *shop) wantsLeases(want ...uint64) {
@@ -40,7 +42,7 @@ func (s *shop) wantsLeases(want ...uint64) {
 func TestActivationSurvivesARestore(t *testing.T) {
 	s := openShop(t, "{days: 30, moves: 2}")
 	ann, bob := s.online("ann"), s.online("bob")
-	restore := s.backUp()
+	restore := s.backUpAndForget("desk")
 	s.wants(ann, 0, "has borrowed", "borrow cad --days 30")
 	restore()
 	s.wants(ann, 0, "has borrowed", "borrow cad --days 1")
@@ -84,10 +86,9 @@ func TestActivationStaysMovedAfterARestore(t *testing.T) {
 
 	restore()
 	s.wants(s.online("copy"), 0, "was moved or ended", "mine")
-	s.wantsLeases()
+	s.wants(before, 3, "no longer works", "borrow cad --days 1 --client old")
 	s.wants(after, 0, "has borrowed", "borrow cad --days 1")
 	s.wantsLeases(4)
-	s.wants(before, 3, "no longer works", "borrow cad --days 1 --client old")
 	s.wants(after, 0, "You have returned", "return cad")
 }
 
@@ -111,7 +112,7 @@ func TestBorrowedRigAfterARestore(t *testing.T) {
 	pool := s.write("rigs.yaml", "{name: rigs, contract: 'own:rigs', size: 2, products: {rig: {max_checkout_days: 3}}}")
 	s.fails(0, "pool", "apply", "-f", pool)
 	ann := s.online("ann")
-	restore := s.backUp()
+	restore := s.backUpAndForget("rigs")
 	s.fails(0, "checkout", "rigs", "rig", "--user", "bob")
 	s.wants(ann, 0, "has borrowed", "borrow rig --days 1")
 	restore()

@@ -175,9 +175,9 @@ func (s *State) TakeOverFrom(present *View, r Restoration) error {
 	}
 	s.continueTrail(present)
 	s.followContracts()
-	s.seats().NoteForgotten(lastLease)
+	s.seats().NoteForgotten(lastLease, wall)
 	if !foreign {
-		s.seats().KeepEnds(&present.Tables)
+		s.seats().CatchUpWith(&present.Tables)
 	}
 	s.forgetAgain(present, backupRow)
 	if back != nil {
@@ -326,5 +326,9 @@ func (s *State) continueTrail(present *View) {
 func (s *State) Recovered(nowMs int64) {
 	lastLease := s.Counters.LastLease
 	s.skipIDs(nowMs - s.Now.WallMs)
-	s.seats().NoteForgotten(lastLease)
+	s.seats().NoteForgotten(lastLease, nowMs)
+	if s.Follows(rules.HoldersLearnOfRestores) {
+		// The lost nodes will never confirm that a lease has ended (rule S5).
+		s.seats().DropAllAnchors()
+	}
 }

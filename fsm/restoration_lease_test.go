@@ -130,3 +130,63 @@ func TestRecoveriesForgetLeases(t *testing.T) {
 	old.s.Recovered(old.now.UnixMilli())
 	old.wantCause(1, 1, "")
 }
+
+// K14: after a recovery, a job takes its rig from a lease whose end was forgotten, but not from a running job.
+func TestForgottenLeaseSupersedesAnEarlierOne(t *testing.T) {
+	for _, renewed := range []bool{false, true} {
+		r := rigReplica(t, 1)
+		earlier := r.takeRig(1)
+		r.take("f", 3, 1)
+		r.now = r.now.Add(time.Second)
+		r.s.Recovered(r.now.UnixMilli())
+		again := checkoutBody(&fsmpb.Checkout{
+			Pool: "f", Product: "f", User: "bob", Client: "ci", Seat: "1", Holder: holder(4),
+			Replaces: &fsmpb.Replaced{Lease: earlier + 1, Holder: holder(2), SeatNumbers: []uint32{1}},
+		})
+		if renewed {
+			r.must(renewalBody(earlier, holder(1)))
+		} else {
+			r.must(again)
+			r.wantCause(earlier, 1, "")
+		}
+		r.refused(refusals.SeatInUse, again)
+		checkState(t, r.s)
+	}
+}
+
+// S5: after a recovery, an expired lease doesn't wait for its lost home node.
+func TestRecoveryRemovesHomeNodes(t *testing.T) {
+	r := rigReplica(t, 1)
+	pool := ownPoolBody("f", 1, false)
+	pool.GetPutPool().Pool.RideOut = 4 * 3600
+	r.must(pool)
+	ask := &fsmpb.Checkout{Pool: "f", Product: "f", User: "ann", Client: "ci", Holder: holder(1)}
+	if o := r.through("lyon", checkoutBody(ask)); o.GetLease().GetAnchor() == nil {
+		t.Fatalf("want a lease with a home node, got %v", o)
+	}
+	r.s.Recovered(r.now.UnixMilli())
+	r.after(time.Hour)
+	r.takeRig(2)
+}
+
+// K15: a restore keeps a later borrow as it was, in place of the one that it has extended.
+func TestRestoreKeepsLaterBorrows(t *testing.T) {
+	r := openLab(t)
+	empty := snapshotBytes(t, r.s.View())
+	r.activateLab("ann")
+	extended := snapshotBytes(t, r.s.View())
+	r.now = r.now.Add(time.Hour)
+	was, _ := r.activateLab("bob")
+	r.now = r.now.Add(time.Hour)
+	for _, backup := range [][]byte{extended, empty} {
+		r.restoreOwn(backup)
+		status, _ := r.s.View().Lease(was.Id)
+		got := status.GetLease()
+		if got.GetEndsMs() != was.EndsMs || !got.Locked || r.s.LeaseTable.Len() != 1 {
+			t.Fatalf("%d leases with %v; want only %v", r.s.LeaseTable.Len(), got, was)
+		}
+		if l, _ := r.s.LeaseTable.Get(was.Id); !slices.Equal(l.OtherLogins(), []string{"ann"}) {
+			t.Errorf("the other logins are %q; want ann", l.OtherLogins())
+		}
+	}
+}

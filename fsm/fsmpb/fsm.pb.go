@@ -4730,7 +4730,9 @@ type Forgotten struct {
 	// One range for each of them, oldest first.
 	Leases []*LeaseRange `protobuf:"bytes,1,rep,name=leases,proto3" json:"leases,omitempty"`
 	// The last ticket that was issued before the latest of them.
-	LastTicket    uint64 `protobuf:"varint,2,opt,name=last_ticket,json=lastTicket,proto3" json:"last_ticket,omitempty"`
+	LastTicket uint64 `protobuf:"varint,2,opt,name=last_ticket,json=lastTicket,proto3" json:"last_ticket,omitempty"`
+	// The time of the latest of them.
+	WallMs        int64 `protobuf:"varint,3,opt,name=wall_ms,json=wallMs,proto3" json:"wall_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4775,6 +4777,13 @@ func (x *Forgotten) GetLeases() []*LeaseRange {
 func (x *Forgotten) GetLastTicket() uint64 {
 	if x != nil {
 		return x.LastTicket
+	}
+	return 0
+}
+
+func (x *Forgotten) GetWallMs() int64 {
+	if x != nil {
+		return x.WallMs
 	}
 	return 0
 }
@@ -6333,11 +6342,12 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"detailedMs\x12/\n" +
 	"\aerasure\x18\v \x01(\v2\x15.licet.fsm.v1.ErasureR\aerasure\x12A\n" +
 	"\x0eclock_setbacks\x18d \x03(\v2\x1a.licet.fsm.v1.ClockSetbackR\rclockSetbacks\x125\n" +
-	"\tforgotten\x18f \x01(\v2\x17.licet.fsm.v1.ForgottenR\tforgotten\"^\n" +
+	"\tforgotten\x18f \x01(\v2\x17.licet.fsm.v1.ForgottenR\tforgotten\"w\n" +
 	"\tForgotten\x120\n" +
 	"\x06leases\x18\x01 \x03(\v2\x18.licet.fsm.v1.LeaseRangeR\x06leases\x12\x1f\n" +
 	"\vlast_ticket\x18\x02 \x01(\x04R\n" +
-	"lastTicket\"6\n" +
+	"lastTicket\x12\x17\n" +
+	"\awall_ms\x18\x03 \x01(\x03R\x06wallMs\"6\n" +
 	"\n" +
 	"LeaseRange\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\x04R\x05after\x12\x12\n" +

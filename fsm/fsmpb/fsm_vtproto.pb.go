@@ -7078,6 +7078,11 @@ func (m *Forgotten) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.WallMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.WallMs))
+		i--
+		dAtA[i] = 0x18
+	}
 	if m.LastTicket != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.LastTicket))
 		i--
@@ -11058,6 +11063,9 @@ func (m *Forgotten) SizeVT() (n int) {
 	}
 	if m.LastTicket != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.LastTicket))
+	}
+	if m.WallMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.WallMs))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -22981,6 +22989,25 @@ func (m *Forgotten) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.LastTicket |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 3:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field WallMs", wireType)
+			}
+			m.WallMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.WallMs |= int64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

@@ -196,7 +196,7 @@ func (r *Request) findsItsNumbers() bool {
 			return false
 		}
 	}
-	// The new lease gets the resources of the one that it replaces first.
+	// The token of the lease that it replaces still works for that lease's resources.
 	return uint64(len(numbers)) == r.Ask.Count && slices.Equal(numbers, lists.SortedSet(slices.Concat(numbers, own)))
 }
 
@@ -216,8 +216,34 @@ func (s *State) returnForgotten(token *signed.Borrow) (fsmpb.Result, *fsmpb.Refu
 
 // updateRestoredBorrow ends a borrow of the backup that was revoked, moved or returned since.
 func (s *State) updateRestoredBorrow(l *Lease, present *Tables) {
-	if _, stored := present.LeaseTable.Get(l.ID); !stored && s.endIsRecorded(l) {
+	_, stored := present.LeaseTable.Get(l.ID)
+	// Without a fingerprint, the borrow that has extended this one can't find it to take its place.
+	extended := l.machineKey() == "" && !present.Forgot(l.ID) && present.hasLivePool(l.PoolID)
+	if !stored && (extended || s.endIsRecorded(l)) {
 		// Any other cause would count a move, which the present meters already have.
 		s.EndLease(l, CauseReplaced)
+	}
+}
+
+// keepLaterBorrows counts the present borrows that the backup lacks, as if their machines had presented the tokens.
+// Otherwise each restore would let the same seats be borrowed once more.
+func (s *State) keepLaterBorrows(present *Tables) {
+	for _, l := range present.LeaseTable.Rows.Values() {
+		if !l.Borrow || present.LeaseHasEnded(l) {
+			continue
+		}
+		x := l.Record(new(fsmpb.LeaseRecord))
+		token := BorrowToken("", &fsmpb.LeaseStatus{Lease: x, EndsMs: l.EndsMs})
+		ask := s.askOfToken(token, &fsmpb.Checkout{
+			Machine: x.SpelledClient, Holder: x.Holder, Groups: x.Groups, CostCentre: x.CostCentre,
+			Fingerprint: x.Fingerprint, Replaces: &fsmpb.Replaced{SeatNumbers: x.SeatNumbers},
+		})
+		ask.Portable = ask.Portable && !x.Locked
+		ask.Ip, ask.VouchedGroups = x.Ip, x.VouchedGroups
+		ask.ReleasedMs, ask.Proof, ask.TrustedKeys = x.ReleasedMs, x.Proof, x.TrustedKeys
+		r := &Request{Tables: s.Tables, Ask: ask, recounts: l.ID, knownLogins: x.OtherLogins}
+		if r.fitsAgain(token) {
+			s.grant(r)
+		}
 	}
 }

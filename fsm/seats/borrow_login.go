@@ -47,6 +47,9 @@ func (l *Lease) logins() []string { return append(slices.Clone(l.OtherLogins()),
 
 // otherLogins returns the other logins of the request's lease.
 func (r *Request) otherLogins() (others []string) {
+	if r.knownLogins != nil {
+		return r.knownLogins
+	}
 	t := r.Tables
 	if len(r.replaced) == 0 || r.moves || r.replaced[0].lockedTo() == "" || !t.LoginsShare(r.pool.Name, r.Ask.Product) {
 		return nil

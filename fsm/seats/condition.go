@@ -47,6 +47,8 @@ type Request struct {
 	moves bool
 	// recounts is the id of the forgotten borrow that the request counts again, or 0 (rule K15).
 	recounts uint64
+	// knownLogins are the other logins of that borrow, if a restore still knows them.
+	knownLogins []string
 	// endsMs is when a borrow would end.
 	endsMs int64
 	// regains is true if a monitored server still counts the seats of ownLease for this job. The job then gets them

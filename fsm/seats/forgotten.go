@@ -23,8 +23,8 @@ func (t *Tables) Forgot(lease uint64) bool {
 	return slices.ContainsFunc(t.Meta.Forgotten.GetLeases(), covers)
 }
 
-// NoteForgotten records that the state lacks the leases after lastKnown, up to the last id that has been issued.
-func (s *State) NoteForgotten(lastKnown uint64) {
+// NoteForgotten records that the state lacks the leases after lastKnown, up to the last id issued by nowMs.
+func (s *State) NoteForgotten(lastKnown uint64, nowMs int64) {
 	if !s.Follows(rules.HoldersLearnOfRestores) {
 		return
 	}
@@ -34,13 +34,31 @@ func (s *State) NoteForgotten(lastKnown uint64) {
 	}
 	ranges = ranges[max(len(ranges)-MaxForgottenRanges, 0):]
 	m := store.Edit(s.Meta)
-	m.Forgotten = &fsmpb.Forgotten{Leases: ranges, LastTicket: s.Counters.LastTicket}
+	m.Forgotten = &fsmpb.Forgotten{Leases: ranges, LastTicket: s.Counters.LastTicket, WallMs: nowMs}
 	s.BaseState(s.Current).SetMeta(m)
 }
 
-// KeepEnds ends the leases and tickets of the cluster's own backup that have ended since the backup was taken.
-// Otherwise a restore would undo revocations, and last night's jobs would have the seats of today's programs.
-func (s *State) KeepEnds(present *Tables) {
+// supersededLease returns the lease that still has a shared resource only because its end was forgotten, or nil. The
+// request shows that: it had the resource under a later lease, and nobody has renewed the earlier one since.
+func (r *Request) supersededLease() *Lease {
+	t, named := r.Tables, r.Ask.Replaces
+	if !t.Forgot(named.Lease) || r.Ask.BorrowDays > 0 {
+		return nil
+	}
+	for _, n := range named.SeatNumbers {
+		id, _ := t.holderOfSeat(r.pool.ID, n)
+		l, taken := t.LeaseTable.Get(id)
+		if taken && id < named.Lease && !l.Borrow && t.lastHeard(l) < t.Meta.Forgotten.WallMs {
+			return l
+		}
+	}
+	return nil
+}
+
+// CatchUpWith ends the leases and tickets of the cluster's own backup that have ended since the backup was taken, and
+// adds the later borrows. Otherwise a restore would undo revocations, and last night's jobs would have the seats of
+// today's programs.
+func (s *State) CatchUpWith(present *Tables) {
 	if !s.Follows(rules.HoldersLearnOfRestores) {
 		return
 	}
@@ -60,6 +78,7 @@ func (s *State) KeepEnds(present *Tables) {
 		}
 	}
 	s.dropOvertakenTickets(present)
+	s.keepLaterBorrows(present)
 	s.ServeQueues()
 }
 
@@ -77,7 +96,7 @@ func (s *State) updateRestoredLease(id uint64, present *Tables) {
 		// Its program may still be running, and the restore is what saves it.
 	case !stored || now.Lingering && !l.Lingering:
 		s.EndLease(l, CauseReturned)
-	case now.Withdrawn():
+	case now.Withdrawn() && !l.Withdrawn():
 		if cause := fsmpb.SeatCause(now.Anchorage.Cause); !s.withdrawLease(l, cause) {
 			s.EndLease(l, cause)
 		}

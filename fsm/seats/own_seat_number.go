@@ -58,13 +58,13 @@ func (t *Tables) assignNumbers(r *Request, l *Lease) {
 		}
 	}
 	takeIfFree(p.findSeat(r.Ask.Seat))
+	for _, n := range r.Ask.Replaces.GetSeatNumbers() {
+		takeIfFree(p.seatNumbered(n))
+	}
 	if r.ownLease != nil && t.Follows(rules.OwnSeatsHaveNames) {
 		for _, n := range r.ownLease.Numbers() {
 			takeIfFree(p.seatNumbered(n))
 		}
-	}
-	for _, n := range r.Ask.Replaces.GetSeatNumbers() {
-		takeIfFree(p.seatNumbered(n))
 	}
 	for i := 0; i < len(p.Seats) && needsMore(); i++ {
 		takeIfFree(p.Seats[i])

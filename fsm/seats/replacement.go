@@ -26,6 +26,11 @@ func (r *Request) findReplaced() *fsmpb.Refusal {
 	}
 	l, refusal := t.leaseOfHolder(named.Lease, named.Holder)
 	if code := refusals.Code(refusal.GetCode()); code == refusals.LeaseEnded || code == refusals.LeaseNotFound {
+		if stale := r.supersededLease(); stale != nil {
+			r.replaced = []*Lease{stale}
+			r.ownLease = stale
+			return nil
+		}
 		l = r.leftBehind()
 		if l == nil {
 			return r.findOwnBorrow()
