@@ -34,6 +34,8 @@ func adviceOn(err error) string {
 	var alert *net.OpError
 	switch {
 	case err == nil:
+	case errors.Is(err, errOtherCluster):
+		return "If the cluster was rebuilt or replaced, ask your license administrator for a new connection file."
 	case unknownAuthority(err):
 		return adviceOnAuthority
 	case errors.As(err, &name):

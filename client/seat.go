@@ -411,7 +411,7 @@ func (s *Seat) keepLease() {
 	for s.leased.Err() == nil {
 		now, slept := s.justWoke()
 		s.outlastIfMonitored(now)
-		if now >= s.ends && (slept || s.idle.warned) {
+		if now >= s.ends && s.outlivesItsEnd(slept) {
 			again := s.takeAgain
 			if s.idle.warned {
 				s.release()

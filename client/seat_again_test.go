@@ -101,22 +101,31 @@ func TestForgottenLeaseIsReplacedOnce(t *testing.T) {
 	})
 }
 
-// K14: a program that can pause waits if its seat has gone to somebody else.
+// K14: a program that can pause waits if its seat has gone to somebody else, or its sign-in can't be checked in time.
 func TestSeatWaitsAfterARestore(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		o := newOffice(30 * time.Second)
-		c, _ := o.open(t)
-		s := o.hold(t, c)
-		s.WaitAfterSleep()
-		o.respond(leaseForgotten, problem(409, "pool_full"))
-		mustHear(t, s, client.SeatLapsed, 11*time.Second)
-		mustHear(t, s, client.SeatWaiting, time.Second)
-		if s.Held() || s.Left() != 0 {
-			t.Errorf("held %t for %s; want a pause", s.Held(), s.Left())
-		}
-		o.respond(leaseForgotten, nil)
-		mustHear(t, s, client.SeatRegained, 11*time.Second)
-	})
+	for pausedBy, checkout := range map[time.Duration]step{
+		101 * time.Second: problem(409, "pool_full"),
+		271 * time.Second: problem(503, "not_ready"),
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			o := newOffice(300 * time.Second)
+			c, _ := o.open(t)
+			s := o.hold(t, c)
+			s.WaitAfterSleep()
+			s.Events()
+			o.respond(leaseForgotten, checkout)
+			pass(pausedBy)
+			if s.Held() || s.Left() != 0 {
+				t.Errorf("held %t for %s; want a pause", s.Held(), s.Left())
+			}
+			pass(time.Hour)
+			o.respond(leaseForgotten, nil)
+			pass(time.Minute)
+			if !s.Held() {
+				t.Errorf("want the seat back, got %v", s.Err())
+			}
+		})
+	}
 }
 
 // K8: a program that named no pool continues in another one when its license ends.

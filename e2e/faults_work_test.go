@@ -161,15 +161,14 @@ func (w *workday) restoreWithNewcomer() {
 // recoverOutdatedNode continues with a node that has missed the latest checkouts.
 func (w *workday) recoverOutdatedNode() {
 	c := w.c
-	for _, jobs := range w.jobs {
-		w.finish(jobs[1:]...)
-	}
+	// A vendor's program would be paused until the lease of its finished predecessor has expired.
+	desks := w.jobs["desks"]
+	w.finish(desks[1:]...)
 	c.Settled()
 	survivor := c.Follower()
 	survivor.Stop()
-	for pool, jobs := range w.jobs {
-		w.jobs[pool] = []*runningJob{jobs[0], w.start(pool), w.start(pool)}
-	}
+	w.jobs["desks"] = []*runningJob{desks[0], w.start("desks"), w.start("desks")}
+	w.replace("rigs", 0)
 	lost := c.up()
 	c.Kill(lost...)
 	mustRun(c.t, "cluster", "recover", "--config", c.path(survivor.id+".yaml"), "--accept-loss")

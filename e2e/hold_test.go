@@ -149,7 +149,7 @@ func TestSeatOutlastsARestore(t *testing.T) {
 	defer job.Close()
 	first.Close()
 	// The second backup is from before the first restore, and brings the job's first lease back.
-	for _, restore := range []func(){restore, c.backUp()} {
+	for _, restore := range []func(){restore, restore, c.backUp()} {
 		before := job.Lease().ID
 		restore()
 		if err := job.Confirm(t.Context()); err != nil {

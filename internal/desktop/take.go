@@ -188,7 +188,7 @@ func WithBorrow(err, unusable error) error {
 func BorrowEnded(why error) error {
 	return &client.Error{
 		Code: apiv1.CodeLeaseEnded, Detail: "The borrowed seat can't be used any more: " + why.Error() + ".",
-		Next: cmp.Or(AfterLicense(why), "Connect to the license server."),
+		Next: cmp.Or(AfterLicense(why), "Borrow or activate again while you are connected to the license server."),
 	}
 }
 

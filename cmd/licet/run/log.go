@@ -156,6 +156,8 @@ func (w *waitLog) handleEvent(ctx context.Context, e client.SeatEvent) {
 	case e.Ticket != nil:
 		w.kind.queued.Store(&e.Ticket.Pool)
 		w.ticket(ctx, *e.Ticket)
+	case client.CodeOf(e.Err) == apiv1.CodeUnauthorized:
+		w.x.s.Note("waiting until you run `licet login` in another terminal: %v", e.Err)
 	default:
 		w.x.s.Note("waiting for %s: %v", w.wanted(w.kind.ask.Seat), e.Err)
 	}

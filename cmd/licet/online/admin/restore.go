@@ -82,6 +82,8 @@ func restore(s *command.Session) error {
 	if err != nil {
 		return err
 	}
+	s.Note("programs that started after the backup check out again at their next renewal. " +
+		"If they use pools that the backup lacks, create those now")
 	return command.PrintAnswer(s, a, func(p *command.Page, r apiv1.Restored) {
 		p.Line("Cluster %s was restored from the backup that node %s wrote at %s.", command.Clean(into),
 			command.Clean(r.Node), noun.When(r.Created))
