@@ -26,7 +26,7 @@ type route struct {
 // write tells whether the route takes a request id and a dry run.
 func (r route) write() bool {
 	return r.method != "GET" && !strings.HasPrefix(r.path, "/v1/cluster/") && r.path != "/v1/checkouts/explain" &&
-		r.path != "/v1/restore" && !strings.HasSuffix(r.path, "/logins")
+		r.path != "/v1/restore" && !strings.HasSuffix(r.path, "/logins") && !r.open
 }
 
 // routes are all of them; TestRoutesComplete holds that against the node's own document.
@@ -35,6 +35,8 @@ var routes = []route{
 	{"GET", "/readyz", "", true},
 	{"GET", "/v1/openapi.yaml", "", true},
 	{"GET", "/v1/login", "", true},
+	{"POST", "/v1/login/token", `{"id_token": "a.b.c", "access_token": "a"}`, true},
+	{"POST", "/v1/login/relay", `{"endpoint": "token_endpoint", "form": "scope=openid"}`, true},
 	{"GET", "/metrics", "", false},
 	{"GET", "/debug/pprof/heap", "", false},
 	{"GET", "/v1/status", "", false},
@@ -139,6 +141,7 @@ var routes = []route{
 	{"POST", "/v1/leases/1/renew", `{"handle": "h"}`, false},
 	{"POST", "/v1/leases/1/return", `{"handle": "h"}`, false},
 	{"POST", "/v1/borrows/return", `{"token": "licet-borrow-v1.a.b.c"}`, false},
+	{"POST", "/v1/borrows/confirm", `{"token": "licet-borrow-v1.a.b.c", "handle": "h"}`, false},
 	{"POST", "/v1/bulk", `{"items": [{"check_in": {"lease": 1, "handle": "h"}}]}`, false},
 	{"GET", "/v1/tickets/1", "", false},
 	{"POST", "/v1/tickets/1/keep", `{"handle": "h"}`, false},
