@@ -21,6 +21,8 @@ import (
 // out. After each step it checks the rules of mixedRules, that counts follow from the rows, and that a replica
 // which starts from snapshots decides like one which has the whole log.
 type mixedRun struct {
+	// backup is an earlier state, for tryRestore.
+	backup *View
 	*replica
 	// twin starts from a snapshot after every few steps.
 	twin *State
@@ -296,7 +298,31 @@ func (m *mixedRun) administer(t *rapid.T) {
 	}
 }
 
+// tryRestore restores an earlier state beside the run. Its counts must be right, and no lease that has ended in a
+// working pool may come back (K14).
+func (m *mixedRun) tryRestore(t *rapid.T) {
+	backup, present := m.backup, m.s.View()
+	m.backup = present
+	if backup == nil || !present.Follows(rules.HoldersLearnOfRestores) {
+		return
+	}
+	s := backup.Fork()
+	r := Restoration{Index: present.Index() + 1, NowMs: present.Now.WallMs, Actor: testActor, RequestID: "restore"}
+	if err := s.TakeOverFrom(present, r); err != nil {
+		t.Fatalf("want the cluster's own backup to be restored: %v", err)
+	}
+	checkRestored(t, s)
+	for _, l := range s.LeaseTable.Rows.Values() {
+		_, stored := present.LeaseTable.Get(l.ID)
+		use, exists := present.PoolUses.Get(l.PoolID)
+		if !stored && !l.Borrow && !l.IsExternal() && exists && !present.PoolHasEnded(use.Pool) {
+			t.Fatalf("the restore has brought lease %d back; want it to stay ended", l.ID)
+		}
+	}
+}
+
 func (m *mixedRun) wait(t *rapid.T) {
+	m.tryRestore(t)
 	m.now = m.now.Add(pick(t, "wait", 5*time.Second, 25*time.Second, 70*time.Second))
 	if !oneIn(t, 4, "the leader is late") {
 		body := expireBody()
