@@ -65,6 +65,12 @@ type application struct {
 	heard, log []string
 }
 
+// userEnv gives the application a user directory of its own. In a shared one, a hundred applications would verify each
+// other's seats after every change, and starve the nodes.
+func (a *application) userEnv() []string {
+	return append(slices.Clone(a.o.env), "XDG_CONFIG_HOME="+a.o.dir+"/config-"+a.pool)
+}
+
 // launch starts a program, and collects the lines that it prints.
 func (a *application) launch(command []string, env ...string) {
 	a.t.Helper()
@@ -78,7 +84,7 @@ func (a *application) launch(command []string, env ...string) {
 	defer stdout.Close()
 	cmd := exec.Command(command[0], command[1:]...)
 	cmd.Dir, cmd.Stdin, cmd.Stdout, cmd.Stderr = a.o.dir, stdin, stdout, stdout
-	p, err := start(a.pool, cmd, slices.Concat(a.o.env, env, []string{a.mark()})...)
+	p, err := start(a.pool, cmd, slices.Concat(a.userEnv(), env, []string{a.mark()})...)
 	if err != nil {
 		a.t.Fatal(err)
 	}

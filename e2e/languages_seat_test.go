@@ -4,7 +4,6 @@ package e2e
 
 import (
 	"errors"
-	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -49,7 +48,7 @@ var seatTrials = []trial{
 		if a.windows {
 			command[0] = wine
 		}
-		env := append(slices.Clone(a.o.env), "LICET_CONNECTION="+a.path(a.connection))
+		env := append(a.userEnv(), "LICET_CONNECTION="+a.path(a.connection))
 		code, _, errs := runBy(a.t, command[0], env, command[1], "borrow", "cad", "--pool", a.pool, "--user", a.user, "--days", "5")
 		if code != 0 {
 			a.t.Fatal(errs)
