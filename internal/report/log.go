@@ -79,6 +79,7 @@ type FeatureUsage struct {
 	Sentence string `json:"sentence"`
 	Sure     string `json:"sure,omitempty"`
 	Why      string `json:"why,omitempty"`
+	Caveats
 
 	// Points, Week and Pool are for charts. Pool has no Trial without a recommendation.
 	Points []Point     `json:"-"`

@@ -45,6 +45,7 @@ type Verdict struct {
 	// Sure is high, medium or low, and Why gives the reasons.
 	Sure string `json:"sure"`
 	Why  string `json:"why"`
+	Caveats
 	// Seats is how many the pools have at the end. Peak is the most that were in use at once.
 	Seats uint64 `json:"seats"`
 	Peak  uint64 `json:"peak"`
@@ -65,6 +66,12 @@ type Verdict struct {
 	Saving     float64 `json:"saving,omitempty"`
 	UnusedCost float64 `json:"unused_cost,omitempty"`
 	Currency   string  `json:"currency,omitempty"`
+}
+
+// Caveats say what else to know about a recommended number. The recommendation's sentences say the same.
+type Caveats struct {
+	// Range is nil unless the data is ambiguous.
+	Range *Range `json:"range,omitempty"`
 }
 
 // Transfer is a number of seats to move between two pools of a contract.
@@ -160,6 +167,8 @@ type poolUse struct {
 	// isFeature is true in a report on a server's log, whose reader knows of no pools. assumedSize is true if that
 	// report doesn't know the number of seats.
 	isFeature, assumedSize bool
+	alternatives           []alternative
+	doubts                 []doubt
 }
 
 // title is what sentences call the pool.

@@ -56,6 +56,7 @@ func (p *productUse) judge(v Verdict, until time.Time) Verdict {
 		j.distribute()
 		j.explain()
 		j.advise()
+		j.weighRange()
 	}
 	j.weighWatched()
 	j.Sure, j.Why = [...]string{"high", "medium", "low"}[j.doubt], strings.Join(j.reasons, " ")

@@ -69,3 +69,14 @@ func LogAim(t report.Target) string {
 		"would have gone without a seat for more than 10 minutes. The last 13 weeks must meet that target too.",
 		float64(t.MissedPerThousand)/10)
 }
+
+// LogNeed is how many seats a feature needs, such as "12" or "5 to 10". It is empty without a recommendation.
+func LogNeed(x feature) string {
+	switch {
+	case x.Needed == nil:
+		return ""
+	case x.Range != nil:
+		return x.Range.String()
+	}
+	return fmt.Sprint(*x.Needed)
+}
