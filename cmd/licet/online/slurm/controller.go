@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/licet/licet/cmd/licet/command"
@@ -150,7 +151,8 @@ func endsSoon(reservation record) bool {
 
 // job is a job that Slurm has started, with the count that it requested of one license.
 type job struct {
-	id, user  string
+	id, user string
+	// nodes has both the names that Slurm gives its nodes, and their host names.
 	nodes     []string
 	requested uint64
 }
@@ -161,12 +163,21 @@ func (c controller) jobs(license string) (jobs []job, err error) {
 	if err != nil {
 		return nil, err
 	}
+	details := sync.OnceValues(func() (map[string]record, error) { return c.show("jobs", "JobId") })
 	for line := range strings.Lines(out) {
 		fields := strings.SplitN(strings.TrimSpace(line), "|", 4)
 		if len(fields) != 4 {
 			return nil, unreadable("squeue", line)
 		}
 		j := job{id: fields[0], user: fields[1], requested: requested(fields[3], license)}
+		if j.requested > 0 && strings.Contains(fields[3], "|") {
+			// The job named alternatives, as in a:2|b:2, and Slurm has chosen one.
+			records, err := details()
+			if err != nil {
+				return nil, err
+			}
+			j.requested = requested(records[j.id]["LicensesAlloc"], license)
+		}
 		if j.requested == 0 {
 			continue
 		}
@@ -176,7 +187,23 @@ func (c controller) jobs(license string) (jobs []job, err error) {
 		}
 		jobs = append(jobs, j)
 	}
-	return jobs, nil
+	return jobs, c.addHostNames(jobs)
+}
+
+// addHostNames adds the names under which license servers know the jobs' nodes.
+func (c controller) addHostNames(jobs []job) error {
+	if len(jobs) == 0 {
+		return nil
+	}
+	nodes, err := c.show("nodes", "NodeName")
+	for i, j := range jobs {
+		for _, name := range j.nodes {
+			if host := nodes[name]["NodeHostName"]; host != "" && host != name {
+				jobs[i].nodes = append(jobs[i].nodes, host)
+			}
+		}
+	}
+	return err
 }
 
 // hostnames expands a list of nodes such as node[1-3],gpu7.
@@ -191,7 +218,7 @@ func (c controller) hostnames(list string) ([]string, error) {
 // requested returns the count of a license in a list such as "cad:2,solver". It skips an entry that it
 // can't read, so that the job's seats count as used outside Slurm, which is the safe side.
 func requested(list, license string) (sum uint64) {
-	for _, entry := range strings.FieldsFunc(list, func(r rune) bool { return r == ',' || r == ';' }) {
+	for _, entry := range strings.FieldsFunc(list, func(r rune) bool { return r == ',' || r == ';' || r == '|' }) {
 		name, text, counted := strings.Cut(entry, ":")
 		if !counted {
 			text = "1"

@@ -26,6 +26,8 @@ const (
 case "$*" in
 "--oneliner show licenses") echo "$LICENSES" ;;
 "--oneliner show reservations") echo "${RESERVATIONS:-No reservations in the system}" ;;
+"--oneliner show nodes") echo "NodeName=node1 NodeHostName=cn01.acme.example" ;;
+"--oneliner show jobs") echo "JobId=7 LicensesAlloc=cad:2"; echo "JobId=8 LicensesAlloc=cam:3" ;;
 "show hostnames node[1-2]") echo node1; echo node2 ;;
 *) [ -z "$REFUSE" ] || { echo "$REFUSE" >&2; exit 1; }; echo "$*" >>"$CHANGES" ;;
 esac
@@ -159,6 +161,13 @@ func TestSync(t *testing.T) {
 		"jobs without licet run hold each seat once": {
 			pool: list{pool(1, "")}, leases: list{lease(3, `,"user":"Ann","client":"NODE2.acme.example"`)},
 			environ: list{"JOBS=7|ann|node[1-2]|cad,cad\n8|ann|node2|cad:2\n"}, changes: resize(6),
+		},
+		"a node has another host name": {
+			pool: list{pool(2, "")}, leases: list{lease(2, `,"client":"cn01"`)}, environ: running, changes: resize(6),
+		},
+		"only the alternative that Slurm has chosen counts": {
+			pool: list{pool(1, "")}, leases: list{lease(9, `,"client":"node1"`)}, changes: resize(7),
+			environ: list{"JOBS=7|ann|node1|cam:1|cad:2\n8|ann|node1|cad:3|cam:3\n9|ann|node1|cad|cam\n"},
 		},
 		"a full pool passes a seat to the next job": {
 			pool: list{pool(0, "")}, leases: list{lease(2, job7)}, environ: running, changes: resize(8),
