@@ -95,6 +95,28 @@ func TestLogFillsTheTimeBetweenObservations(t *testing.T) {
 	x.want(again, "log_cursor_moved")
 }
 
+// O8
+func TestLoggedSessionsShareASeat(t *testing.T) {
+	t.Parallel()
+	x := newObserver(t)
+	two := []string{"out ann 1", "out ann 2", "in ann 3", "in ann 4"}
+	x.want(x.observation(""), "")
+	x.want(x.observation("", two...), "+ann1 -ann4")
+	x.want(x.observation("ann", two[:3]...), "+ann1 -ann2 +ann2")
+	x.want(x.observation("ann", two...), "")
+	x.want(x.observation("", two[1:]...), "-ann4")
+
+	// Once the server has counted two sessions of one holder, each counts, up to the server's three seats.
+	x.want(x.observation("bob bob"), "+bob60 +bob60")
+	x.want(x.observation("bob bob", two...), "+ann1 -ann4")
+	x.want(x.observation(""), "-bob60 -bob60")
+	x.do(observeBody("cae"))
+	x.want(x.observation("", two...), "+ann1 +ann2 -ann3 -ann4")
+	shared := x.observation("bob bob", two...)
+	shared.GetObserve().Features[0].InUse = 1
+	x.want(shared, "+ann1 -ann4 +bob60")
+}
+
 // O8: a job counts through its lease, also if that has ended before the observation.
 func TestLogDoesNotCountJobsTwice(t *testing.T) {
 	t.Parallel()

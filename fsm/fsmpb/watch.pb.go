@@ -713,9 +713,13 @@ type SightingRecord struct {
 	// The hashed logins of the jobs whose leases have ended since the observation, if the log is read.
 	Jobs []uint64 `protobuf:"varint,5,rep,packed,name=jobs,proto3" json:"jobs,omitempty"`
 	// Only one pool of each server has it.
-	Cursor        *LogCursor `protobuf:"bytes,6,opt,name=cursor,proto3" json:"cursor,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Cursor *LogCursor `protobuf:"bytes,6,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	// The cluster's newest lease at the observation. Later jobs can't own any of its lines.
+	LastLease uint64 `protobuf:"varint,7,opt,name=last_lease,json=lastLease,proto3" json:"last_lease,omitempty"`
+	// True if a status has shown that each of a user's sessions on one host takes its own seat.
+	CountsSessions bool `protobuf:"varint,8,opt,name=counts_sessions,json=countsSessions,proto3" json:"counts_sessions,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *SightingRecord) Reset() {
@@ -788,6 +792,20 @@ func (x *SightingRecord) GetCursor() *LogCursor {
 		return x.Cursor
 	}
 	return nil
+}
+
+func (x *SightingRecord) GetLastLease() uint64 {
+	if x != nil {
+		return x.LastLease
+	}
+	return 0
+}
+
+func (x *SightingRecord) GetCountsSessions() bool {
+	if x != nil {
+		return x.CountsSessions
+	}
+	return false
 }
 
 // LogCursor says how far a server's log has been read.
@@ -956,14 +974,17 @@ const file_fsm_fsmpb_watch_proto_rawDesc = "" +
 	"\bexpiries\x18\x05 \x03(\v2\x14.licet.fsm.v1.ExpiryR\bexpiries\x12\x16\n" +
 	"\x06logged\x18\x06 \x01(\bR\x06logged\x12\x18\n" +
 	"\aignored\x18\a \x01(\bR\aignored\x12\x17\n" +
-	"\ano_room\x18\b \x01(\bR\x06noRoom\"\xb3\x01\n" +
+	"\ano_room\x18\b \x01(\bR\x06noRoom\"\xfb\x01\n" +
 	"\x0eSightingRecord\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\x04R\x04pool\x12\x17\n" +
 	"\aseen_ms\x18\x02 \x01(\x03R\x06seenMs\x12\x19\n" +
 	"\buntil_ms\x18\x03 \x01(\x03R\auntilMs\x12\x14\n" +
 	"\x05lines\x18\x04 \x03(\x04R\x05lines\x12\x12\n" +
 	"\x04jobs\x18\x05 \x03(\x04R\x04jobs\x12/\n" +
-	"\x06cursor\x18\x06 \x01(\v2\x17.licet.fsm.v1.LogCursorR\x06cursor\":\n" +
+	"\x06cursor\x18\x06 \x01(\v2\x17.licet.fsm.v1.LogCursorR\x06cursor\x12\x1d\n" +
+	"\n" +
+	"last_lease\x18\a \x01(\x04R\tlastLease\x12'\n" +
+	"\x0fcounts_sessions\x18\b \x01(\bR\x0ecountsSessions\":\n" +
 	"\tLogCursor\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x19\n" +
 	"\bsince_ms\x18\x02 \x01(\x03R\asinceMs\"3\n" +

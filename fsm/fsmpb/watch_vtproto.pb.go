@@ -655,6 +655,21 @@ func (m *SightingRecord) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) 
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.CountsSessions {
+		i--
+		if m.CountsSessions {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x40
+	}
+	if m.LastLease != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.LastLease))
+		i--
+		dAtA[i] = 0x38
+	}
 	if m.Cursor != nil {
 		size, err := m.Cursor.MarshalToSizedBufferVTStrict(dAtA[:i])
 		if err != nil {
@@ -1095,6 +1110,12 @@ func (m *SightingRecord) SizeVT() (n int) {
 	if m.Cursor != nil {
 		l = m.Cursor.SizeVT()
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.LastLease != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.LastLease))
+	}
+	if m.CountsSessions {
+		n += 2
 	}
 	n += len(m.unknownFields)
 	return n
@@ -2991,6 +3012,45 @@ func (m *SightingRecord) UnmarshalVT(dAtA []byte) error {
 				return err
 			}
 			iNdEx = postIndex
+		case 7:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field LastLease", wireType)
+			}
+			m.LastLease = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.LastLease |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 8:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field CountsSessions", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.CountsSessions = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

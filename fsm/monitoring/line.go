@@ -57,7 +57,7 @@ func (s *State) matchLines(p *seats.Pool, f *fsmpb.ObservedFeature, log []*fsmpb
 	// Match the lines with licet's own leases.
 	fillFromKnownLines(slices.Concat(jobs, expired), known)
 	fillByUser(jobs, fresh)
-	s.fillFromLeftoverLines(jobs, all, external)
+	s.fillFromLeftoverLines(p, jobs, all, external)
 
 	// rest counts the seats that the server has in use, and that no lease accounts for yet.
 	rest := f.InUse
@@ -72,7 +72,7 @@ func (s *State) matchLines(p *seats.Pool, f *fsmpb.ObservedFeature, log []*fsmpb
 	// The rest becomes external leases. A last line takes the seats that no status line accounts for (rule O2).
 	unnamed := &statusLine{&fsmpb.ObservedLine{User: seats.UnnamedUser, Client: p.Watch.Server}, rest}
 	ending, beginning := diffExternalLeases(external, append(all, unnamed), rest)
-	s.replayLog(p, log, ending, beginning)
+	s.replayLog(p, f, log, ending, beginning)
 
 	for _, x := range f.Lines {
 		keys = append(keys, x.Key)
@@ -144,11 +144,15 @@ func fillFromKnownLines(jobs []*job, known map[uint64][]*statusLine) {
 
 // fillFromLeftoverLines corrects a wrong guess. Two jobs of one user that start together may get each other's
 // lines, or the first may get the only line so far. When one job ends, its line is left over, and can fill the
-// other job. Lines that belong to external leases stay there.
-func (s *State) fillFromLeftoverLines(jobs []*job, all []*statusLine, external []*seats.Lease) {
+// other job, unless that job is newer than the line. Lines that belong to external leases stay there.
+func (s *State) fillFromLeftoverLines(p *seats.Pool, jobs []*job, all []*statusLine, external []*seats.Lease) {
 	if !s.Follows(rules.ObservationsSayMore) {
 		keptItsLines := func(j *job) bool { return seats.SeatsOfLines(j.Lines()) <= j.filledSeats() }
 		jobs = slices.DeleteFunc(slices.Clone(jobs), keptItsLines)
+	}
+	if s.Follows(rules.OldLinesFillNoNewJobs) {
+		lastLease := s.SightingOf(p).GetLastLease()
+		jobs = slices.DeleteFunc(slices.Clone(jobs), func(j *job) bool { return j.ID > lastLease })
 	}
 	wasExternal := map[uint64]bool{}
 	for _, l := range external {

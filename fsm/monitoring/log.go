@@ -106,7 +106,7 @@ func (s *State) finishLog(cmd *fsmpb.Observe, logs featureLogs) {
 		}
 		p, exists := s.PoolTable.Get(seats.MonitoredPoolName(cmd.Server, e.Feature))
 		if exists && p.Watch.GetServer() == cmd.Server && !p.Watch.Ignored && !s.PoolHasEnded(p) {
-			s.replayLog(p, events, nil, nil)
+			s.replayLog(p, nil, events, nil, nil)
 		}
 	}
 	if _, p := s.FindLogCursor(cmd.Server); p != nil {
@@ -130,7 +130,10 @@ func (s *State) jobLogins(p *seats.Pool) map[uint64]bool {
 
 // replayLog ends and begins external leases in the order of a log, and records the log's denials and queue events.
 // Leases that are not in the log end first and begin last, so that a seat which changes hands causes no false peak.
-func (s *State) replayLog(p *seats.Pool, log []*fsmpb.LogEvent, ending []*seats.Lease, beginning []externalHolder) {
+// f is nil if the observation has no status for the pool.
+func (s *State) replayLog(
+	p *seats.Pool, f *fsmpb.ObservedFeature, log []*fsmpb.LogEvent, ending []*seats.Lease, beginning []externalHolder,
+) {
 	steps := make([]logStep, len(log))
 	ending, beginning = matchLeases(log, steps, ending, beginning)
 	if len(log) > 0 {
@@ -139,13 +142,14 @@ func (s *State) replayLog(p *seats.Pool, log []*fsmpb.LogEvent, ending []*seats.
 	for _, l := range ending {
 		s.RemoveLease(p, l, seats.CauseReturned)
 	}
+	open := s.newSessions(p, f, steps)
 	for i, e := range log {
 		step := steps[i]
 		switch {
 		case step.ends != nil:
-			s.EndExternalLease(p, step.ends, e.AtMs)
+			open.end(step.ends, e.AtMs)
 		case step.begins != nil:
-			l := s.beginExternalLease(p, *step.begins, e.AtMs)
+			l := open.begin(*step.begins, e.AtMs, step.checkIn != 0)
 			if step.checkIn != 0 {
 				steps[step.checkIn].ends = l
 			}

@@ -150,13 +150,18 @@ func (s *State) updatePool(p *seats.Pool, f *fsmpb.ObservedFeature, validFor uin
 		s.MarkPoolChanged(p)
 	}
 	lines := s.matchLines(p, f, log)
-	s.SetSighting(p, &fsmpb.SightingRecord{
+	next := &fsmpb.SightingRecord{
 		Pool:    p.ID,
 		SeenMs:  s.Now.WallMs,
 		UntilMs: s.Now.LeaseMs() + int64(validFor)*1000,
 		Lines:   lines,
 		Cursor:  s.SightingOf(p).GetCursor(),
-	})
+	}
+	if s.Follows(rules.OldLinesFillNoNewJobs) {
+		next.LastLease = s.Counters.LastLease
+	}
+	next.CountsSessions = s.Follows(rules.LoggedSessionsShareSeats) && s.countsSessions(p, f)
+	s.SetSighting(p, next)
 	if s.UseOf(p).Offered > 0 {
 		s.WithdrawOffersWithoutSeat(p)
 	}

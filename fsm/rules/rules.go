@@ -226,6 +226,14 @@ const GroupsHaveDirectoryNames Change = OfActivation
 // O3, O8 to O10).
 const ObservationsSayMore Change = OfActivation
 
+// These changes correct the counts of monitored pools.
+const (
+	// OldLinesFillNoNewJobs keeps a status line that outlasts its job from being matched with the next job (O3).
+	OldLinesFillNoNewJobs Change = OfEntitlements
+	// LoggedSessionsShareSeats counts a user's sessions on one host once, unless the server counts each (O8).
+	LoggedSessionsShareSeats Change = OfEntitlements
+)
+
 // CustomersHaveRecords gives each hosted customer a name, a contact address and a state, and lets a token be
 // limited to a shop's tasks (M1, M8 to M10).
 const CustomersHaveRecords Change = OfActivation

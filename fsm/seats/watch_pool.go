@@ -85,9 +85,9 @@ func (s *State) MarkPoolStale(p *Pool) {
 	if last.GetUntilMs() == 0 {
 		return
 	}
-	s.SetSighting(p, &fsmpb.SightingRecord{
-		Pool: p.ID, SeenMs: last.SeenMs, Lines: last.Lines, Jobs: last.Jobs, Cursor: last.Cursor,
-	})
+	next := store.Clone(last)
+	next.UntilMs = 0
+	s.SetSighting(p, next)
 	p = s.UpdateMonitoredPool(p, p.Size, &fsmpb.Watch{
 		Server: p.Watch.Server, Reserved: p.Watch.Reserved, Expiries: p.Watch.Expiries, Logged: p.Watch.Logged,
 		Stale: true,

@@ -1,0 +1,99 @@
+package monitoring
+
+import (
+	"math"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/seats"
+)
+
+// A log has a checkout for each session, even if the server lets a user's sessions on one host share a seat. So a
+// short checkout joins the lease that its holder already has, unless a status has shown that the server counts each
+// session (rule O8).
+
+type userOnHost struct{ user, host string }
+
+func holderAt(user, client string) userOnHost {
+	return userOnHost{plain.Lower(user), seats.ShortHostName(plain.Lower(client))}
+}
+
+// countsSessions reports whether the server gives each session its own seat. Only a status with several lines of one
+// holder shows that, so the answer is otherwise the same as last time.
+func (s *State) countsSessions(p *seats.Pool, f *fsmpb.ObservedFeature) bool {
+	holders, total := map[userOnHost]bool{}, uint64(0)
+	for _, x := range f.GetLines() {
+		holders[holderAt(x.User, x.Client)] = true
+		total += x.Seats
+	}
+	if len(holders) == len(f.GetLines()) {
+		return s.SightingOf(p).GetCountsSessions()
+	}
+	return total <= f.InUse
+}
+
+// sessions begins and ends the external leases of one pool while its log is replayed.
+type sessions struct {
+	*State
+	pool *seats.Pool
+	// counted is the result of countsSessions.
+	counted bool
+	// latest has each holder's newest lease. joined counts the further sessions on a lease.
+	latest map[userOnHost]*seats.Lease
+	joined map[uint64]int
+	// ending has the leases that the log will end.
+	ending map[uint64]bool
+}
+
+func (s *State) newSessions(p *seats.Pool, f *fsmpb.ObservedFeature, steps []logStep) *sessions {
+	if len(steps) == 0 {
+		return nil
+	}
+	x := &sessions{
+		State: s, pool: p, counted: s.countsSessions(p, f),
+		latest: map[userOnHost]*seats.Lease{}, joined: map[uint64]int{}, ending: map[uint64]bool{},
+	}
+	for _, l := range s.LeasesByAge(p) {
+		x.latest[holderAt(l.User, l.Client)] = l
+	}
+	for _, step := range steps {
+		if step.ends != nil {
+			x.ending[step.ends.ID] = true
+		}
+	}
+	return x
+}
+
+// begin returns the lease of a new session. A short session is one that the log ends too.
+func (x *sessions) begin(w externalHolder, atMs int64, short bool) *seats.Lease {
+	who := holderAt(w.user, w.client)
+	l := x.latest[who]
+	switch {
+	case l == nil || l.SinceMs > atMs || !x.Follows(rules.LoggedSessionsShareSeats):
+	case x.counted && x.UseOf(x.pool).Used+w.seats <= x.pool.Size:
+	case short && w.seats <= l.Held.Count:
+		x.joined[l.ID]++
+		return l
+	case !short && x.ending[l.ID]:
+		// The new lease takes over the seat, so the check-ins of the earlier sessions end nothing.
+		x.EndExternalLease(x.pool, l, atMs)
+		x.joined[l.ID] = math.MaxInt
+	}
+	l = x.beginExternalLease(x.pool, w, atMs)
+	x.latest[who] = l
+	x.ending[l.ID] = short
+	return l
+}
+
+// end ends a lease with its last session.
+func (x *sessions) end(l *seats.Lease, atMs int64) {
+	if x.joined[l.ID] > 0 {
+		x.joined[l.ID]--
+		return
+	}
+	x.EndExternalLease(x.pool, l, atMs)
+	if who := holderAt(l.User, l.Client); x.latest[who] != nil && x.latest[who].ID == l.ID {
+		delete(x.latest, who)
+	}
+}
