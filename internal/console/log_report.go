@@ -11,22 +11,23 @@ import (
 	"github.com/licet/licet/internal/report"
 )
 
-// LogReport returns the report on a license server's debug log as one file of HTML. It names no users or hosts, apart
-// from those in the lines that could not be read.
+// LogReport returns the report on a license server's log as one file of HTML. It names no users or hosts.
 func LogReport(a *report.LogReport) ([]byte, error) {
 	p := &page{
 		Title: "License usage from " + reportnoun.LogPeriod(a),
-		Lead:  fmt.Sprintf("From %s lines of the license server's debug log.", withCommas(fmt.Sprint(a.Lines))),
+		Lead:  fmt.Sprintf("From %s lines of the license server's log.", withCommas(fmt.Sprint(a.Lines))),
 	}
 	if slices.ContainsFunc(a.Features, func(x *report.FeatureUsage) bool { return x.Needed != nil }) {
 		p.Lead += " " + reportnoun.LogAim(a.Target)
 	}
-	logFigures(p, a.Features)
+	// A package's entry already covers its components.
+	features := slices.DeleteFunc(slices.Clone(a.Features), func(x *report.FeatureUsage) bool { return x.Package != "" })
+	logFigures(p, features)
 	for _, note := range a.Notes {
 		p.note("warn", nil, "%s", spokenDates(sentence(note)))
 	}
-	logTable(p, a.Features)
-	used := slices.DeleteFunc(slices.Clone(a.Features), func(x *report.FeatureUsage) bool { return x.Peak+x.Denials == 0 })
+	logTable(p, features)
+	used := slices.DeleteFunc(features, func(x *report.FeatureUsage) bool { return x.Peak+x.Denials == 0 })
 	if len(used) > mostDetailed {
 		p.Sections[0].Lead += fmt.Sprintf(" The first %d features that were used have charts below; "+
 			"choose others with --features.", mostDetailed)

@@ -57,6 +57,10 @@ type FeatureUsage struct {
 	// Feature begins with the name of its daemon if another daemon has the same feature.
 	Feature string `json:"feature"`
 	Daemon  string `json:"daemon"`
+	// Package is set for a component that has no recommendation, because its package has one.
+	Package string `json:"package,omitempty"`
+	// Expires is the last day of the licenses that end next, such as 2026-12-31.
+	Expires string `json:"expires,omitempty"`
 	// Checkouts, Denials and Queued count lines of the log. Substituted are the denials after which the program got
 	// another feature instead.
 	Checkouts   uint64 `json:"checkouts"`
@@ -104,8 +108,10 @@ func AnalyseLog(ctx context.Context, log *serverlog.Log, q LogQuestion) (*LogRep
 	zone := cmp.Or(q.Zone, time.UTC)
 	a.From, a.Until = a.From.In(zone), a.Until.In(zone)
 	features, daemons := featuresOf(log)
-	features, absent := withOwned(features, daemons, q.Owned)
-	features = slices.DeleteFunc(features, func(f *loggedFeature) bool { return !q.Wanted(f.name) })
+	licenses := log.Licenses(a.Until)
+	features, absent := withOwned(features, daemons, append(ownedIn(licenses), q.Owned...))
+	applyLicenses(features, licenses)
+	features = chosen(features, q.Wanted)
 	var work errgroup.Group
 	work.SetLimit(min(runtime.GOMAXPROCS(0), 4))
 	for _, f := range features {
@@ -118,6 +124,10 @@ func AnalyseLog(ctx context.Context, log *serverlog.Log, q LogQuestion) (*LogRep
 		return nil, err
 	}
 	for _, f := range features {
+		f.followBusiestComponent()
+	}
+	for _, f := range features {
+		f.describeLicense()
 		if !f.First.IsZero() || f.Seats > 0 {
 			a.Features = append(a.Features, &f.FeatureUsage)
 		}
@@ -127,9 +137,18 @@ func AnalyseLog(ctx context.Context, log *serverlog.Log, q LogQuestion) (*LogRep
 	return a, nil
 }
 
+// chosen returns the wanted features, together with their packages and the components of those.
+func chosen(features []*loggedFeature, wanted func(name string) bool) []*loggedFeature {
+	named := func(f *loggedFeature) bool { return wanted(f.name) }
+	needed := func(f *loggedFeature) bool { return named(f) || slices.ContainsFunc(f.components, named) }
+	return slices.DeleteFunc(features, func(f *loggedFeature) bool {
+		return !needed(f) && !slices.ContainsFunc(f.packages, needed)
+	})
+}
+
 // NeedsDecision reports whether the administrator should look at the feature before the others.
 func (x *FeatureUsage) NeedsDecision() bool {
-	return x.Scarce > 0 || x.Advice != "" && (&Verdict{Advice: x.Advice}).NeedsDecision()
+	return x.Scarce > 0 && x.Package == "" || x.Advice != "" && (&Verdict{Advice: x.Advice}).NeedsDecision()
 }
 
 func byUrgency(a, b *FeatureUsage) int {
@@ -146,17 +165,22 @@ func byUrgency(a, b *FeatureUsage) int {
 		}
 		return v
 	}
-	return cmp.Or(ByUrgency(verdict(a), verdict(b)), cmp.Compare(b.Scarce, a.Scarce), cmp.Compare(b.Peak, a.Peak),
-		cmp.Compare(a.Feature, b.Feature))
+	return cmp.Or(cmp.Compare(a.Package, b.Package), ByUrgency(verdict(a), verdict(b)), cmp.Compare(b.Scarce, a.Scarce),
+		cmp.Compare(b.Peak, a.Peak), cmp.Compare(a.Feature, b.Feature))
 }
 
 // loggedDaemon is what the log has of one vendor daemon.
 type loggedDaemon struct {
+	log     *serverlog.Log
 	name    string
 	periods []serverlog.Period
 	// starts has the indexes of its Started entries.
 	starts             []uint32
 	outs, ins, denials int
+	// parallel has the first few users who had several sessions on one host. licensed is true if the files give
+	// the seats of any of its features.
+	parallel []string
+	licensed bool
 }
 
 // featuresOf sorts a log's entries by feature.
@@ -164,7 +188,7 @@ func featuresOf(log *serverlog.Log) (list []*loggedFeature, daemons []*loggedDae
 	byName, all := map[string]*loggedDaemon{}, make([]*loggedFeature, len(log.Features))
 	for i, x := range log.Features {
 		if byName[x.Daemon] == nil {
-			byName[x.Daemon] = &loggedDaemon{name: x.Daemon, periods: log.Periods[x.Daemon]}
+			byName[x.Daemon] = &loggedDaemon{log: log, name: x.Daemon, periods: log.Periods[x.Daemon]}
 			daemons = append(daemons, byName[x.Daemon])
 		}
 		all[i] = &loggedFeature{log: log, name: x.Name, daemon: byName[x.Daemon]}
@@ -183,6 +207,9 @@ func featuresOf(log *serverlog.Log) (list []*loggedFeature, daemons []*loggedDae
 			f.daemon.denials++
 		}
 		f.entries = append(f.entries, index)
+	}
+	for _, f := range all {
+		f.findParallelUsers()
 	}
 	return slices.DeleteFunc(all, func(f *loggedFeature) bool { return len(f.entries) == 0 }), daemons
 }
@@ -209,7 +236,7 @@ func withOwned(list []*loggedFeature, daemons []*loggedDaemon, owned []Owned) (_
 		}
 		if i < 0 {
 			i = len(byName[name])
-			byName[name] = append(byName[name], &loggedFeature{name: x.Name, daemon: active[0]})
+			byName[name] = append(byName[name], &loggedFeature{log: active[0].log, name: x.Name, daemon: active[0]})
 			list = append(list, byName[name][i])
 		}
 		f := byName[name][i]
@@ -231,21 +258,26 @@ func logNotes(log *serverlog.Log, features []*loggedFeature, absent []string) (n
 			notes = append(notes, fmt.Sprintf(format, args...))
 		}
 	}
-	notef(log.Unreadable.Lines > 0, "%d of %s could not be read, and were left out: %s",
-		log.Unreadable.Lines, counted(log.Lines, "line"), strings.Join(log.Unreadable.Examples, "; "))
+	notef(log.Unreadable.Lines > 0, "%d of %s could not be read, and were left out",
+		log.Unreadable.Lines, counted(log.Lines, "line"))
+	notef(log.Replaced > 0, "licet left out the debug log of each ISV server that also has a report log")
 	notef(len(log.Truncated) > 0, "compressed data ends early, and the rest is missing: %s", someOf(log.Truncated))
 	notef(log.Repeated > 0, "the files overlap; licet counted %s only once", counted(log.Repeated, "repeated line"))
 	notef(len(log.Guessed) > 0, "the dates in %s are incomplete, so licet took the rest from the time at which the file "+
 		"was last written", someOf(log.Guessed))
-	var unmatched []string
+	var unmatched, unlicensed []string
 	seen := map[*loggedDaemon]bool{}
 	for _, f := range features {
-		if f.unmatched > 0 {
+		if f.unmatched > 0 && f.Package == "" {
 			unmatched = append(unmatched, f.Feature)
+		}
+		if f.daemon.licensed && f.Seats == 0 && f.Checkouts > 0 && f.Package == "" {
+			unlicensed = append(unlicensed, f.Feature)
 		}
 		if d := f.daemon; !seen[d] {
 			seen[d] = true
-			notef(d.denials == 0, "the log of %s has no denials; check that its options file doesn't have NOLOG DENIED", d.name)
+			notef(d.denials == 0 && !log.CountsSeats(d.name),
+				"the log of %s has no denials; check that its options file doesn't have NOLOG DENIED", d.name)
 			for i := 1; i < min(len(d.periods), maxNotes); i++ {
 				notef(true, "the log of %s has a gap from %s to %s, and the report leaves that time out", d.name,
 					dateOf(d.periods[i-1].Until), dateOf(d.periods[i].From))
@@ -254,6 +286,8 @@ func logNotes(log *serverlog.Log, features []*loggedFeature, absent []string) (n
 	}
 	notef(len(unmatched) > 0, "the log has check-ins without a checkout, as a rotated log does at its beginning, so the "+
 		"real peaks of %s may be higher", someOf(unmatched))
+	notef(len(unlicensed) > 0, "licet found no valid, counted license for %s; check that you have included all of this "+
+		"server's license files, and that they are current", someOf(unlicensed))
 	notef(len(absent) > 0, "the log has no lines about %s; check that they are this server's features, and whether "+
 		"their vendor daemon writes its own log", someOf(absent))
 	return notes

@@ -13,12 +13,14 @@ import (
 // logPlayer keeps track of who has a feature's seats, and passes its entries on as events.
 type logPlayer struct {
 	*loggedFeature
-	size  uint64
+	size uint64
+	// visit is nil if only the entries are wanted.
 	visit func(*Event)
-	// visitEntry, if set, is called before an entry's events, with the seats in use.
+	// visitEntry, if set, is called after an entry's events, with the seats in use.
 	visitEntry func(e serverlog.Entry, used uint64)
 
 	held      map[uint32]loggedHolding
+	groups    map[serverlog.Holder]sessionGroup
 	used      uint64
 	lastLease uint64
 	unmatched int
@@ -53,6 +55,7 @@ var noLeaseDetails = new(fsmpb.LeaseRecord)
 // play visits the events up to a time. The feature is stale during the gaps in its daemon's log.
 func (p *logPlayer) play(until time.Time) {
 	p.held, p.asks = map[uint32]loggedHolding{}, map[askKey]*fsmpb.Checkout{}
+	p.groups = map[serverlog.Holder]sessionGroup{}
 	indexes := p.entries
 	if len(indexes) > 0 && len(p.daemon.starts) > 0 {
 		indexes = slices.Concat(indexes, p.daemon.starts)
@@ -76,6 +79,9 @@ func (p *logPlayer) play(until time.Time) {
 }
 
 func (p *logPlayer) emit(at int64, e Event) {
+	if p.visit == nil {
+		return
+	}
 	p.event = e
 	p.event.At, p.event.Pool, p.event.Product = time.Unix(at, 0).UTC(), p.Feature, p.Feature
 	if e.ask != nil {
@@ -90,6 +96,9 @@ func (p *logPlayer) define(at int64, stale bool) {
 }
 
 func (p *logPlayer) askOf(holder uint32, seats uint64, queue bool) *fsmpb.Checkout {
+	if p.visit == nil {
+		return nil
+	}
 	key := askKey{holder, seats, queue}
 	if p.asks[key] == nil {
 		who := p.log.Holders[holder]
@@ -104,18 +113,20 @@ func (p *logPlayer) take(e serverlog.Entry) {
 		p.freeAll(e.At)
 		return
 	}
-	if p.visitEntry != nil {
-		p.visitEntry(e, p.used)
-	}
 	switch count := uint64(e.Seats); e.Kind {
 	case serverlog.Out, serverlog.Added:
-		p.checkOut(e.At, e.Holder, count)
+		holder, seats := p.share(e)
+		p.checkOut(e.At, holder, seats)
 	case serverlog.In:
-		p.checkIn(e.At, e.Holder, count)
+		holder, seats := p.share(e)
+		p.checkIn(e.At, holder, seats)
 	default:
 		seen, code := monitoring.LoggedRequest(e.Kind.Name())
 		kind := loggedKinds[seen]
 		p.emit(e.At, Event{Kind: kind, Code: code, ask: p.askOf(e.Holder, count, kind != Denied)})
+	}
+	if p.visitEntry != nil {
+		p.visitEntry(e, p.used)
 	}
 }
 
@@ -168,6 +179,7 @@ func (p *logPlayer) freeAll(at int64) {
 		}
 	}
 	clear(p.held)
+	clear(p.groups)
 }
 
 func (p *logPlayer) countStuck(at int64) {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/licet/licet/internal/serverlog"
@@ -20,6 +21,13 @@ type loggedFeature struct {
 	// entries has the indexes of its entries in the log.
 	entries  []uint32
 	reserved uint64
+	license  serverlog.License
+	// packages are those that contain the feature, and components are the features that it contains.
+	packages, components []*loggedFeature
+	// sharing is the rule by which its sessions are counted. exceeded is true if no rule that licet has tried
+	// keeps them within the server's seats.
+	sharing  serverlog.Sharing
+	exceeded bool
 	// inUse is true if the server's status shows a checkout.
 	inUse bool
 	// unmatched counts the check-ins for which the log has no checkout.
@@ -36,7 +44,7 @@ type loggedFeature struct {
 	lacked, withRoom int
 }
 
-// analyse plays the feature's entries twice: for its figures, and then for the recommendation.
+// analyse plays the feature's entries to choose its sharing rule, for its statistics, and then for the recommendation.
 func (f *loggedFeature) analyse(ctx context.Context, a *LogReport, zone *time.Location) error {
 	periods := f.daemon.periods
 	until := time.Unix(min(periods[len(periods)-1].Until, a.Until.Unix()), 0).UTC()
@@ -48,12 +56,24 @@ func (f *loggedFeature) analyse(ctx context.Context, a *LogReport, zone *time.Lo
 	// The last line is part of the report.
 	until = until.Add(time.Second)
 	f.year, f.use = Span{Pool: f.Feature, From: later(from, YearBefore(until))}, newPoolUse(f.Feature)
+	if rule := f.chooseSharing(until); rule != nil && f.Package == "" {
+		if err := f.considerSharing(ctx, *rule, a.Target, until); err != nil {
+			return err
+		}
+	}
 	if err := cmp.Or(ctx.Err(), f.measure(from, until, zone)); err != nil {
 		return err
 	}
 	f.Advice, f.Sentence = f.whyNoRecommendation()
-	if f.Sentence == "" {
+	if f.Sentence == "" && f.Package == "" {
+		if f.Seats > 0 && f.use.Peak > f.Seats {
+			f.use.doubts = append(f.use.doubts, doubt{level: medium, why: fmt.Sprintf(
+				"Up to %d seats were in use, so licet assumes that the server had more seats before.", f.use.Peak)})
+		}
 		f.recommend(ctx, a.Target, until)
+	}
+	if f.Needed != nil && f.Peak > 0 {
+		f.Why = strings.TrimSpace(f.sharingSentence() + " " + f.Why)
 	}
 	return ctx.Err()
 }
@@ -122,6 +142,7 @@ func (f *loggedFeature) countUsers(holders map[uint32]bool) int {
 	for holder := range holders {
 		users[lower(f.log.Holders[holder].User)] = true
 	}
+	delete(users, "")
 	return len(users)
 }
 
@@ -165,10 +186,9 @@ func (f *loggedFeature) whyNoRecommendation() (Advice, string) {
 	case f.stuck >= fewCheckouts && 20*f.stuck > f.Checkouts:
 		return Check, fmt.Sprintf("%d checkouts have no check-in after weeks, so the peak is probably too high. "+
 			"Add any missing files, and check the options file for NOLOG IN.", f.stuck)
-	case f.Seats > 0 && f.use.Peak > f.Seats:
-		return Check, fmt.Sprintf("The log shows %d seats in use, but the server has only %d. If it had more before, "+
-			"use --from. Otherwise checkouts share seats or check-ins are missing, and the log can't tell how many you need.",
-			f.use.Peak, f.Seats)
+	case f.exceeded && f.license.Sharing == nil:
+		return Check, fmt.Sprintf("The log shows up to %d seats in use, but the server has only %d. Add the vendor's "+
+			"license file, which says whether sessions share seats, and any missing log files.", f.use.Peak, f.Seats)
 	case f.use.Peak > 0:
 	case f.use.denials+f.use.Refusals > 0:
 		return "", "All requests were denied, so the log can't tell how many seats you need."

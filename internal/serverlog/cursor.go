@@ -1,9 +1,13 @@
 package serverlog
 
 import (
+	"bufio"
+	"bytes"
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/json"
+	"errors"
+	"io"
 	"slices"
 )
 
@@ -32,18 +36,47 @@ type position struct {
 	Offset int64  `json:"offset"`
 }
 
-func positionIn(head []byte, offset int64) position {
-	sum := sha256.Sum256(head[:min(offset, int64(len(head)))])
+// fileHead identifies a file by its first text. If a log is truncated while the server goes on writing at its old
+// offset, that text follows a hole of NULs.
+type fileHead struct {
+	hole int64
+	text []byte
+}
+
+// readHead leaves the reader at the end of the hole.
+func readHead(r *bufio.Reader) (head fileHead, err error) {
+	for {
+		text, err := r.Peek(headBytes)
+		nuls := len(text) - len(bytes.TrimLeft(text, "\x00"))
+		if nuls == 0 {
+			if errors.Is(err, io.EOF) {
+				err = nil
+			}
+			return fileHead{head.hole, bytes.Clone(text)}, err
+		}
+		_, _ = r.Discard(nuls) // they are in the buffer
+		head.hole += int64(nuls)
+	}
+}
+
+func positionIn(head fileHead, offset int64) position {
+	sum := sha256.Sum256(head.text[:min(offset-head.hole, int64(len(head.text)))])
 	return position{base64.RawURLEncoding.EncodeToString(sum[:9]), offset}
 }
 
 // isIn reports whether the position belongs to the file that begins with head.
-func (p position) isIn(head []byte) bool {
-	return p.Offset > 0 && int64(len(head)) >= min(p.Offset, headBytes) && positionIn(head, p.Offset) == p
+func (p position) isIn(head fileHead) bool {
+	if p.Offset <= head.hole || int64(len(head.text)) < min(p.Offset-head.hole, headBytes) {
+		return false
+	}
+	// Release 0.5.0 hashed the hole too.
+	withHole := append(make([]byte, min(head.hole, headBytes)), head.text...)
+	earlier := fileHead{text: withHole[:min(len(withHole), headBytes)]}
+	return positionIn(head, p.Offset) == p || positionIn(earlier, p.Offset) == p
 }
 
 // offsetIn returns how far a file has been read, or 0 if the cursor doesn't know it.
-func (c cursor) offsetIn(head []byte) (offset int64) {
+func (c cursor) offsetIn(head fileHead) (offset int64) {
 	for _, p := range c.Files {
 		if p.isIn(head) {
 			offset = max(offset, p.Offset)
@@ -53,8 +86,8 @@ func (c cursor) offsetIn(head []byte) (offset int64) {
 }
 
 // advanced returns the cursor after a file has been read up to an offset.
-func (c cursor) advanced(head []byte, offset int64) cursor {
-	if offset <= c.offsetIn(head) {
+func (c cursor) advanced(head fileHead, offset int64) cursor {
+	if offset <= max(c.offsetIn(head), head.hole) {
 		return c
 	}
 	others := slices.DeleteFunc(slices.Clone(c.Files), func(p position) bool { return p.isIn(head) })

@@ -1,7 +1,7 @@
-// Package serverlog reads the debug logs of FlexNet and RLM license servers. Read takes whole files, for a report on
-// the past. Follow takes the lines that a live log has gained.
+// Package serverlog reads the files of FlexNet and RLM license servers. Read takes whole debug logs, RLM report logs
+// and license files, for a report on the past. Follow takes the lines that a live debug log has gained.
 //
-// Neither format was made for this. FlexNet's lines have no date and RLM's have no year, so the package works the
+// Debug logs weren't made for this. FlexNet's lines have no date and RLM's have no year, so the package works the
 // dates out (clock.go). Rotated files can come in any order and can overlap, so it merges them by time (merge.go).
 package serverlog
 
@@ -26,7 +26,7 @@ const (
 	Started
 	Out
 	In
-	// Added means that a checkout has grown by some seats.
+	// Added means that a checkout has grown by some seats, or continues from the previous report log.
 	Added
 	Queued
 	Dequeued

@@ -25,10 +25,10 @@ type Damage struct {
 	Examples []string
 }
 
-func (d *Damage) add(place, raw string) {
+func (d *Damage) add(file, unit string, position int64, raw string) {
 	d.Lines++
 	if len(d.Examples) < MaxExamples {
-		d.Examples = append(d.Examples, fmt.Sprintf("%s: %.100q", place, printable(raw)))
+		d.Examples = append(d.Examples, fmt.Sprintf("%s, %s %d: %.100q", file, unit, position, printable(raw)))
 	}
 }
 
@@ -43,8 +43,8 @@ func unpacked(file io.Reader) (io.Reader, bool, error) {
 }
 
 // eachLine visits the lines of a text, with the offset after each. A last line without a line end may still be
-// growing, so it is only visited if the text is complete.
-func eachLine(r io.Reader, complete bool, visit func(raw string, end int64)) error {
+// growing, so it is only visited if the text is complete. It stops at the first error of visit.
+func eachLine(r io.Reader, complete bool, visit func(raw string, end int64) error) error {
 	buffered, end := bufio.NewReaderSize(r, maxLine), int64(0)
 	for {
 		raw, err := buffered.ReadSlice('\n')
@@ -56,7 +56,9 @@ func eachLine(r io.Reader, complete bool, visit func(raw string, end int64)) err
 		case err != nil && !errors.Is(err, io.EOF):
 			return err
 		case err == nil || complete && len(raw) > 0:
-			visit(strings.Trim(string(raw), "\x00 \t\r\n"), end)
+			if err := visit(strings.Trim(string(raw), "\x00 \t\r\n"), end); err != nil {
+				return err
+			}
 		}
 		if errors.Is(err, io.EOF) {
 			return nil
@@ -75,13 +77,16 @@ type parser struct {
 	stamped bool
 	// denial is the index after that of an RLM denial whose reason comes in the next line, or 0.
 	denial int
+	// suites, unless it is nil, collects the components of each suite. listing is the suite whose list is being read.
+	suites  map[Feature]map[string]bool
+	listing Feature
 }
 
 // take adds at most one entry for a line. It reports false if the line can't be read.
 func (p *parser) take(raw string) bool {
 	l, ok := splitLine(raw)
 	if !ok || p.recognised > 0 && (l.rlm != p.rlm || l.rlm && (l.date.year == 0) != p.yearless) {
-		return raw == ""
+		return raw == "" || strings.HasPrefix(raw, "Shut down FlexNet ")
 	}
 	p.recognised, p.rlm = p.recognised+1, l.rlm
 	if p.denial > 0 && strings.Contains(raw, "All licenses in use") {
@@ -106,6 +111,7 @@ func (p *parser) takeOther(l line) {
 		l.date = l.dateInText()
 	}
 	p.stamped = p.stamped || strings.HasPrefix(l.text, "TIMESTAMP ")
+	p.takeComponents(l)
 	e := Entry{At: p.advance(l.date, l.second)}
 	if l.startsDaemon() {
 		e.Kind = Started
@@ -114,6 +120,30 @@ func (p *parser) takeOther(l line) {
 	}
 	e.Feature = p.names.feature(l.daemon, "")
 	p.entries = append(p.entries, e)
+}
+
+// takeComponents reads the lists that FlexNet writes when it starts, as in "suite (consisting of: a b)". A list can
+// take several lines.
+func (p *parser) takeComponents(l line) {
+	before, text, begins := strings.Cut(l.text, " (consisting of:")
+	switch {
+	case p.suites == nil, !begins && (p.listing.Name == "" || p.listing.Daemon != l.daemon):
+		return
+	case begins:
+		p.listing = p.names.Features[p.names.feature(l.daemon, before[strings.LastIndexAny(before, " \t")+1:])]
+	default:
+		text = l.text
+	}
+	if p.suites[p.listing] == nil {
+		p.suites[p.listing] = map[string]bool{}
+	}
+	text, _, ends := strings.Cut(text, ")")
+	for name := range strings.FieldsSeq(text) {
+		p.suites[p.listing][p.names.Features[p.names.feature(l.daemon, name)].Folded().Name] = true
+	}
+	if ends {
+		p.listing = Feature{}
+	}
 }
 
 func (p *parser) takeRequest(l line, kind Kind, r request) {
@@ -142,8 +172,10 @@ func notALog(name, firstLine string) error {
 	case strings.HasPrefix(firstLine, "\xff\xfe"):
 		return fmt.Errorf("%s is in UTF-16, which only `licet report logs` can read; let the server write the log itself, "+
 			"instead of redirecting its output", name)
+	case beginsReportLog(firstLine):
+		what = "is a report log, which only `licet report logs` can read"
 	case strings.Contains(firstLine, "Report Log"), strings.Contains(firstLine, "REPORT_LOG"):
-		what = "is a report log, and licet reads only debug logs"
+		what = "is a report log of FlexNet, which is encrypted"
 	case strings.HasPrefix(firstLine, "lmutil"), strings.HasPrefix(firstLine, "rlmutil"):
 		what = "is a server's status, and not its debug log"
 	}

@@ -1,6 +1,7 @@
 package serverlog
 
 import (
+	"bufio"
 	"bytes"
 	"cmp"
 	"encoding/json"
@@ -44,7 +45,7 @@ type News struct {
 
 // stretch is the new part of one file. Its entries end before the index until.
 type stretch struct {
-	head  []byte
+	head  fileHead
 	end   int64
 	until int
 }
@@ -165,17 +166,17 @@ func (n *News) read(f logFile) error {
 	}
 	defer func() { _ = file.Close() }() // it was only read
 	content, packed, err := unpacked(file)
-	var head []byte
+	buffered := bufio.NewReaderSize(content, maxLine)
+	var head fileHead
 	if err == nil {
-		head, err = io.ReadAll(io.LimitReader(content, headBytes))
+		head, err = readHead(buffered)
 	}
 	start, wanted := n.startIn(f, head, packed)
 	switch {
 	case err != nil || !wanted:
 	case packed:
-		content = io.MultiReader(bytes.NewReader(head), content)
-		if _, err = io.CopyN(io.Discard, content, start); err == nil {
-			err = n.parse(f, content, head, start)
+		if _, err = io.CopyN(io.Discard, buffered, start-head.hole); err == nil {
+			err = n.parse(f, buffered, head, start)
 		}
 	default:
 		err = n.readFrom(f, file, head, start)
@@ -187,16 +188,16 @@ func (n *News) read(f logFile) error {
 }
 
 // startIn returns the offset of a file's first new line, and false if the file can't have any.
-func (n *News) startIn(f logFile, head []byte, packed bool) (int64, bool) {
+func (n *News) startIn(f logFile, head fileHead, packed bool) (int64, bool) {
 	if offset := n.after.offsetIn(head); offset > 0 {
 		return offset, true
 	}
 	olderCopy := n.before.offsetIn(head) > 0
 	ours := !f.rotated() || rotationSuffix().MatchString(f.suffix)
-	return 0, ours && !olderCopy && (!packed || !n.First && f.written.UnixNano() > n.before.Written)
+	return head.hole, ours && !olderCopy && (!packed || !n.First && f.written.UnixNano() > n.before.Written)
 }
 
-func (n *News) readFrom(f logFile, file *os.File, head []byte, start int64) error {
+func (n *News) readFrom(f logFile, file *os.File, head fileHead, start int64) error {
 	size, err := file.Seek(0, io.SeekEnd)
 	if err != nil {
 		return err
@@ -207,23 +208,24 @@ func (n *News) readFrom(f logFile, file *os.File, head []byte, start int64) erro
 	return n.parse(f, io.NewSectionReader(file, start, max(size-start, 0)), head, start)
 }
 
-func (n *News) parse(f logFile, content io.Reader, head []byte, start int64) error {
+func (n *News) parse(f logFile, content io.Reader, head fileHead, start int64) error {
 	p, end, lines := &parser{names: &n.Names}, start, 0
 	var starts []int64
-	err := eachLine(content, false, func(raw string, read int64) {
+	err := eachLine(content, false, func(raw string, read int64) error {
 		if !p.take(raw) && !n.First {
-			n.Unreadable.add(fmt.Sprintf("%s, at byte %d", f.name, end), raw)
+			n.Unreadable.add(f.name, "at byte", end, raw)
 		}
 		if len(p.entries) > len(starts) {
 			starts = append(starts, end)
 		}
 		end, lines = start+read, lines+1
+		return nil
 	})
 	if err != nil {
 		return err
 	}
 	if n.First && lines > 0 && p.recognised == 0 {
-		firstLine, _, _ := bytes.Cut(head, []byte("\n"))
+		firstLine, _, _ := bytes.Cut(head.text, []byte("\n"))
 		return notALog(f.name, string(bytes.TrimSpace(firstLine)))
 	}
 	for _, e := range p.entries {

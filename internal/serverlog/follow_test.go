@@ -120,6 +120,30 @@ func TestEachLineIsFollowedOnce(t *testing.T) {
 	}
 }
 
+// A server that doesn't append leaves a hole after each truncation, and starts at offset 0 after a restart.
+func TestLogsWithHolesAreToldApart(t *testing.T) {
+	l := &liveLog{T: t, dir: t.TempDir(), pattern: "log", now: written}
+	l.grow("log", 1)
+	l.follow(9)
+	for _, hole := range []int{3 * maxLine, maxLine - 10, headBytes, 10, 2 * maxLine} {
+		l.grow("log", 1)
+		l.write("log.1.gz", packed(l.text("log")))
+		l.write("log", strings.Repeat("\x00", hole))
+		l.grow("log", 2)
+		got := append(l.follow(2), l.follow(9)...)
+		if want := []int{l.lines - 2, l.lines - 1, l.lines}; fmt.Sprint(got) != fmt.Sprint(want) {
+			t.Errorf("after %d NULs: got %v, want %v", hole, got, want)
+		}
+	}
+	// This is the hash of 4,096 NULs, by which release 0.5.0 knew the file.
+	l.cursor = fmt.Sprintf(`{"written":%d,"files":[{"head":"rX-sslhvxulm","offset":%d}]}`,
+		l.now.UnixNano(), len(l.text("log")))
+	l.grow("log", 1)
+	if got := l.follow(9); len(got) != 1 {
+		t.Errorf("after an upgrade: got %v", got)
+	}
+}
+
 func TestAnotherServersLogIsNotFollowed(t *testing.T) {
 	l := &liveLog{T: t, dir: t.TempDir(), pattern: "log", now: written}
 	l.grow("log", 1)

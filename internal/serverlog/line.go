@@ -169,7 +169,7 @@ func (l *line) readRequest(text string) (r request, ok bool) {
 	}
 	r.feature, text = l.cutFeature(text)
 	at := strings.IndexByte(text, '@')
-	if at < 0 {
+	if at < 0 || strings.Contains(r.feature, "@") {
 		return r, false
 	}
 	// A user can have spaces and an @, and a host can't.
@@ -220,4 +220,23 @@ func count(text string) int {
 	}
 	n, _ := strconv.Atoi(text)
 	return min(n, maxSeats)
+}
+
+func seatCount(text string) uint32 { return uint32(count(text)) } //nolint:gosec // G115: at most maxSeats
+
+// quotedFields splits a text at the spaces outside double quotes. The fields keep their quotes.
+func quotedFields(text string) []string {
+	fields, start, quoted := make([]string, 0, 24), 0, false
+	for i := range len(text) + 1 {
+		switch {
+		case i == len(text) || text[i] == ' ' && !quoted:
+			if i > start {
+				fields = append(fields, text[start:i])
+			}
+			start = i + 1
+		case text[i] == '"':
+			quoted = !quoted
+		}
+	}
+	return fields
 }

@@ -97,7 +97,7 @@ func (r *Reader) periods() map[string][]Period {
 }
 
 // merge puts the entries of sorted pieces in order of time. It leaves out ticks, and what another piece has too.
-func merge(pieces [][]Entry) (entries []Entry, repeated int) {
+func merge(pieces [][]Entry, features []Feature) (entries []Entry, repeated int) {
 	total := 0
 	for _, piece := range pieces {
 		total += len(piece)
@@ -123,8 +123,39 @@ func merge(pieces [][]Entry) (entries []Entry, repeated int) {
 		return entries, 0
 	}
 	slices.SortStableFunc(entries, func(a, b Entry) int { return cmp.Compare(a.At, b.At) })
+	entries = withoutStandbyStarts(entries, features)
 	kept := withoutRepeats(entries)
 	return kept, len(entries) - len(kept)
+}
+
+// withoutStandbyStarts handles the logs of a triad, in which only one server grants seats. The start of another
+// server frees no seats until that server takes over, when the programs check out again.
+func withoutStandbyStarts(entries []Entry, features []Feature) []Entry {
+	type server struct {
+		daemon string
+		source uint16
+	}
+	lastRequest, standby := map[string]Entry{}, map[server]Entry{}
+	list := entries[:0]
+	for _, e := range entries {
+		from := server{features[e.Feature].Daemon, e.source}
+		last, served := lastRequest[from.daemon]
+		if e.Kind == Started && (!served || last.source != e.source) {
+			standby[from] = e
+			continue
+		}
+		if e.Kind != Started {
+			// A request in the same second as another source's comes from a copy of that log.
+			if start, waiting := standby[from]; waiting && last.At < e.At {
+				start.At = e.At
+				list = append(list, start)
+			}
+			delete(standby, from)
+			lastRequest[from.daemon] = e
+		}
+		list = append(list, e)
+	}
+	return list
 }
 
 // withoutRepeats keeps an entry as often as any one source has it.

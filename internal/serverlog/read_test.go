@@ -3,6 +3,7 @@ package serverlog
 import (
 	"bytes"
 	"compress/gzip"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -156,6 +157,47 @@ func TestFilesAreMerged(t *testing.T) {
 	}
 }
 
+func TestTriad(t *testing.T) {
+	const date = "8:00:00 3/2/2026"
+	master := flex(date, "9:00:00 a", "11:00:00 b", "12:00:00 start", "13:00:00 c")
+	for other, want := range map[string]string{
+		master:                       "a b start c",
+		flex(date, "10:00:00 start"): "a b start c",
+		flex(date, "12:00:00 start"): "a b start c",
+		flex(date, "10:00:00 start", "14:00:00 c"): "a b start c start c",
+	} {
+		for _, log := range []*Log{mustRead(t, master, other), mustRead(t, other, master)} {
+			var got []string
+			for _, e := range log.Entries {
+				got = append(got, map[Kind]string{Started: "start", Out: log.Holders[e.Holder].User}[e.Kind])
+			}
+			if strings.Join(slices.Compact(got), " ") != want {
+				t.Errorf("with %s: got %v, want %s", other, got, want)
+			}
+		}
+	}
+}
+
+func TestLimits(t *testing.T) {
+	log, license := flex("9:00:00 a", "9:00:01 b")+`9:00:02 (loom) IN: "b" a@ws`, "FEATURE a loom 1 permanent 1\n"
+	for i, lower := range []func(*limits){
+		func(*limits) {},
+		func(l *limits) { l.bytes-- },
+		func(l *limits) { l.lines-- },
+		func(l *limits) { l.holders-- },
+		func(l *limits) { l.features-- },
+		func(l *limits) { l.licenseBytes-- },
+	} {
+		r := Reader{most: limits{int64(len(log + license)), 4, 2, 2, len(license)}}
+		lower(&r.most)
+		err := errors.Join(r.Read("lic", strings.NewReader(license), written),
+			r.Read("log", strings.NewReader(packed(log)), written))
+		if errors.Is(err, ErrTooLarge) != (i > 0) {
+			t.Errorf("%+v: %v", r.most, err)
+		}
+	}
+}
+
 func TestGaps(t *testing.T) {
 	first, late := flex("8:00:00 3/2/2026", "9:00:00 a"), flex("8:00:00 3/12/2026", "9:00:00 b")
 	for name, c := range map[string]struct {
@@ -202,7 +244,7 @@ func TestDamage(t *testing.T) {
 	}
 	for text, want := range map[string]string{
 		"": "empty", "dear sir\n": `log.0 is not a debug log of FlexNet or RLM: line 1 is "dear sir"`,
-		"RLM Report Log Format 0\n": "is a report log", "\x1f\x8b no gzip header": "log.0 can't be read",
+		"FLEXlm Report Log\n": "is a report log", "\x1f\x8b no gzip header": "log.0 can't be read",
 		flex("8:00:00 3/2/1991", "9:00:00 3/2/2091"): "must be wrong",
 	} {
 		if _, err := readAll(text); err == nil || !strings.Contains(err.Error(), want) {
@@ -214,19 +256,23 @@ func TestDamage(t *testing.T) {
 func FuzzRead(f *testing.F) {
 	f.Add(flex("23:00:00 a", "1:00:00 3/2/2026", "2:00:00 start"), "03/02 09:05 (loom) DENIED: (2) a v1 to ann@ws-1\n")
 	f.Add(`2026-03-02 09:05:01 (loom) UPGRADE: "a" ann@ws  (5->7 licenses)`, packed(flex("9:00:00 a")))
-	f.Fuzz(func(t *testing.T, first, second string) {
-		log, err := readAll(first, second)
-		if err != nil {
-			return
+	f.Add("9:00:00 (loom) all (consisting of: a\n9:00:00 (loom) b)", flex("8:00:00 start", "9:30:00 a"))
+	f.Fuzz(checkEntries)
+}
+
+func checkEntries(t *testing.T, first, second string) {
+	t.Helper()
+	log, err := readAll(first, second)
+	if err != nil {
+		return
+	}
+	if !slices.IsSortedFunc(log.Entries, func(a, b Entry) int { return int(a.At - b.At) }) {
+		t.Fatalf("out of order: %v", log.Entries)
+	}
+	for _, e := range log.Entries {
+		covers := func(p Period) bool { return p.From <= e.At && e.At <= p.Until }
+		if e.Seats > maxSeats || !slices.ContainsFunc(log.Periods[log.Features[e.Feature].Daemon], covers) {
+			t.Fatalf("%+v is outside %v", e, log.Periods)
 		}
-		if !slices.IsSortedFunc(log.Entries, func(a, b Entry) int { return int(a.At - b.At) }) {
-			t.Fatalf("out of order: %v", log.Entries)
-		}
-		for _, e := range log.Entries {
-			covers := func(p Period) bool { return p.From <= e.At && e.At <= p.Until }
-			if e.Seats > maxSeats || !slices.ContainsFunc(log.Periods[log.Features[e.Feature].Daemon], covers) {
-				t.Fatalf("%+v is outside %v", e, log.Periods)
-			}
-		}
-	})
+	}
 }

@@ -5,24 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/licet/licet/internal/lazy"
+	"github.com/licet/licet/internal/serverlog"
 )
-
-var expiryDate = lazy.Regexp(`(?i)^(?:permanent|(\d\d?-[a-z]{3})-(\d{1,4})\b)`)
-
-// lastDay reads a date such as 31-dec-2026 at the start of a text. It returns the zero time for never.
-func lastDay(text string) (day time.Time, ok bool) {
-	m := expiryDate().FindStringSubmatch(text)
-	if m == nil {
-		return day, false
-	}
-	// Vendors write the year 0 or 1900 for never, or a year that nobody will see.
-	if year := number(m[2]); year < 1970 || year > 2199 {
-		return day, true
-	}
-	day, err := time.Parse("2-Jan-2006", m[0])
-	return day, err == nil
-}
 
 func (f *Feature) expire(day time.Time, seats int64) {
 	if f.Expiries == nil {
@@ -34,7 +18,7 @@ func (f *Feature) expire(day time.Time, seats int64) {
 // expireAfter notes the date that follows a label in a line, if there is one.
 func (f *Feature) expireAfter(label, line string, seats int64) {
 	_, rest, _ := strings.Cut(line, label)
-	if day, ok := lastDay(rest); ok {
+	if day, ok := serverlog.LicenseDate(rest); ok {
 		f.expire(day, seats)
 	}
 }
@@ -74,7 +58,7 @@ func (p *parser) tableLine(line string, torn bool) bool {
 		}
 		return ""
 	}
-	day, ok := lastDay(cell("Expires"))
+	day, ok := serverlog.LicenseDate(cell("Expires"))
 	if !ok || torn && day.IsZero() {
 		return false
 	}

@@ -43,6 +43,8 @@ var LoggedDetails = table([]column[feature]{
 // LogAdvice is the recommendation for a feature in a few words.
 func LogAdvice(x feature) string {
 	switch {
+	case x.Package != "":
+		return "part of " + x.Package
 	case x.Advice == report.TooEarly:
 		return "too little history"
 	case x.Needed == nil:

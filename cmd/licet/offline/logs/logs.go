@@ -25,7 +25,7 @@ import (
 // Command is the verb.
 func Command() *cli.Command {
 	return command.Verb{
-		Name: "logs", Usage: "show usage, denials and the seats to renew from a FlexNet or RLM debug log",
+		Name: "logs", Usage: "show usage, denials and the seats to renew from a FlexNet or RLM log",
 		Args: []string{"FILE..."}, Run: run, New: true,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "html", Usage: "also save the report with its charts as `PAGE`, one HTML file"},
@@ -36,12 +36,13 @@ func Command() *cli.Command {
 			&cli.StringFlag{Name: "to", Usage: "end with `DATE` (default: the last line)"},
 			&cli.StringFlag{Name: "zone", Usage: "the server's time `ZONE`, such as Europe/Paris, to allow for summer time"},
 		},
-		About: "This command needs no cluster. Give it all of a server's debug logs, in any order; they can be\n" +
-			"rotated, overlapping or compressed with gzip. Use - for standard input.\n\n" +
+		About: "This command needs no cluster. Give it the vendor's license file and all of a server's debug logs\n" +
+			"or RLM report logs, in any order. They can be rotated, overlapping or compressed with gzip, and\n" +
+			"can have 20 million lines or 4 GiB together. Use - for standard input.\n\n" +
 			"DENIALS counts the DENIED lines. TRUE DENIALS (TRUE in CSV) counts the requests that got no seat\n" +
 			"within 10 minutes, however often they were repeated. NEEDED is the number of seats that the last\n" +
-			"12 months called for, and needs three weeks of log. A log doesn't say how many seats you have, so\n" +
-			"add --status or --seats to see how many to buy or drop. See docs/server-logs.md for details.",
+			"12 months called for, and needs three weeks of log. Without the license file, add --status or\n" +
+			"--seats to see how many to buy or drop. See docs/server-logs.md for details.",
 	}.Command()
 }
 
@@ -71,6 +72,10 @@ func run(s *command.Session) error {
 		if err := s.Save(s.String("html"), page, command.PublicMode); err != nil {
 			return err
 		}
+	}
+	// These lines can name users, so they stay out of the page.
+	for _, line := range log.Unreadable.Examples {
+		a.Notes = append(a.Notes, "unreadable: "+line)
 	}
 	return show(s, a)
 }
@@ -215,6 +220,10 @@ func analyse(s *command.Session, log *serverlog.Log, q report.LogQuestion) (*rep
 func failure(s *command.Session, err error) error {
 	if s.Ctx().Err() != nil {
 		return command.Failf(command.ExitInternal, "", "the report was interrupted")
+	}
+	if errors.Is(err, serverlog.ErrTooLarge) {
+		return command.Failf(command.ExitRefused,
+			"Leave out the older files, or make a separate report for each vendor daemon.", "%v", err)
 	}
 	if fault, ok := errors.AsType[*report.Fault](err); ok {
 		return command.Failf(command.ExitNotFound, "Choose another period with --from and --to.", "%v", fault)

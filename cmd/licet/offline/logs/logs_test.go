@@ -86,7 +86,7 @@ func TestFigures(t *testing.T) {
 			"30,0,0,1,,1,renew 1",
 		},
 		"no check-ins": {[]string{ann}, "", "30,0,0,30,,,can't tell"},
-		"shared seats": {[]string{ann, ann, annIn, annIn}, "--seats a=1", "60,0,0,2,1,,can't tell"},
+		"shared seats": {[]string{ann, ann, annIn, annIn}, "--seats a=1", "60,0,0,1,1,1,renew 1"},
 	} {
 		got := licet(t, nil, append([]string{"report", "logs", month(t, c.lines...), "-o", "csv"}, strings.Fields(c.flags)...)...)
 		rows, err := csv.NewReader(strings.NewReader(got.Out)).ReadAll()
@@ -126,7 +126,7 @@ func TestStatusAndPage(t *testing.T) {
 	}
 	html, err := os.ReadFile(page)
 	if text := string(html); err != nil || !strings.Contains(text, "&lt;b&gt;: drop 2") || !strings.Contains(text, "<svg") ||
-		strings.Contains(text, "<b>") || strings.Contains(text, "src=") {
+		strings.Contains(text, "<b>") || strings.Contains(text, "src=") || strings.Contains(text, "OUT:") {
 		t.Errorf("%v\n%s", err, html)
 	}
 	licet.Want(t, command.ExitNotFound, "no feature in the log matches", "report", "logs", log, "--features", "x")

@@ -1,0 +1,223 @@
+package serverlog
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+)
+
+// reportLayout has the positions of a line's fields in an RLM report log, or 0 for those that the line lacks. The
+// host follows the user. The detailed format only appends fields to the standard one.
+type reportLayout struct {
+	keyword                                    string
+	kind                                       Kind
+	fields                                     int
+	product, user, seats, total, handle, share int
+}
+
+// reportLayouts has the longer layout of each keyword first.
+var reportLayouts = []reportLayout{
+	{keyword: "OUT", kind: Out, fields: 14, product: 1, user: 4, seats: 7, total: 8, handle: 10, share: 11},
+	{keyword: "OUT", kind: Out, fields: 10, product: 1, user: 3, seats: 6, handle: 7, share: 8},
+	{keyword: "IN", kind: In, fields: 13, product: 2, user: 4, seats: 7, handle: 10},
+	{keyword: "IN", kind: In, fields: 5, seats: 2, handle: 3},
+	{keyword: "INUSE", kind: Added, fields: 13, product: 1, user: 4, seats: 7, handle: 8, share: 9},
+	{keyword: "INUSE", kind: Added, fields: 12, product: 1, user: 4, seats: 7, handle: 8},
+	{keyword: "DENY", kind: Denied, fields: 11, product: 1, user: 3, seats: 6},
+	{keyword: "QUE", kind: Queued, fields: 9, product: 1, user: 3, seats: 6, handle: 7},
+	{keyword: "DEQUE", kind: Dequeued, fields: 11, product: 2, user: 4, seats: 7, handle: 8},
+	{keyword: "DEQUE", kind: Dequeued, fields: 5, seats: 2, handle: 3},
+}
+
+// reportParser turns the lines of an RLM report log into entries. Such a log says which sessions share a seat, so an
+// entry has only the seats that its session adds or frees.
+type reportParser struct {
+	names   *Names
+	entries []Entry
+	daemon  string
+	// now is zero until a line has had a full date.
+	now time.Time
+	// handles has the open checkouts and the queued requests.
+	handles map[string]*reportedSeat
+	// used has the seats in use of each feature.
+	used map[uint32]int64
+	// products has the seats that the server listed when it last read its license files.
+	products map[Feature]uint64
+}
+
+// reportedSeat is a checkout, with the number of sessions that share it.
+type reportedSeat struct {
+	Entry
+	sessions int
+}
+
+func beginsReportLog(line string) bool {
+	return strings.HasPrefix(line, "RLM Report Log Format") || strings.HasPrefix(line, "SWITCH from ")
+}
+
+func newReportParser(names *Names) *reportParser {
+	return &reportParser{
+		names: names, daemon: "rlm",
+		handles: map[string]*reportedSeat{}, used: map[uint32]int64{}, products: map[Feature]uint64{},
+	}
+}
+
+// take reports false if a line about a request can't be read. It ignores the lines that it doesn't know.
+func (p *reportParser) take(raw string) bool {
+	fields := quotedFields(raw)
+	known := false
+	for _, l := range reportLayouts {
+		if len(fields) > 0 && fields[0] == l.keyword {
+			if len(fields) >= l.fields {
+				return p.takeRequest(l, fields)
+			}
+			known = true
+		}
+	}
+	if !known && len(fields) > 1 && len(fields[1]) <= maxName {
+		p.takeOther(fields)
+	}
+	return !known
+}
+
+func (p *reportParser) takeOther(fields []string) {
+	kind := tick
+	switch fields[0] {
+	case "ISV:":
+		p.daemon = strings.TrimSuffix(fields[1], ",")
+	case "PRODUCT":
+		if len(fields) > 4 {
+			p.products[p.names.Features[p.names.feature(p.daemon, fields[1])]] += uint64(seatCount(fields[4]))
+		}
+	case "REREAD":
+		clear(p.products)
+	case "START":
+		// After a rotation, INUSE lines list the checkouts that continue.
+		kind = Started
+		clear(p.handles)
+		clear(p.used)
+		clear(p.products)
+	}
+	if len(fields) <= 5 && strings.Contains(fields[len(fields)-2], "/") && p.advance(fields[len(fields)-2:]) {
+		p.entries = append(p.entries, Entry{At: p.now.Unix(), Kind: kind, Feature: p.names.feature(p.daemon, "")})
+	}
+}
+
+// advance moves on to the first time among some fields. The field before it may have a date, with or without a year.
+func (p *reportParser) advance(fields []string) bool {
+	i := slices.IndexFunc(fields, func(field string) bool { return strings.Contains(field, ":") && field[0] != '"' })
+	if i < 1 {
+		return false
+	}
+	text, _, _ := strings.Cut(fields[i], ".")
+	clock, n := numbers(text, ':')
+	var l line
+	dated := l.readDate(fields[i-1])
+	if n < 2 || clock[0] > 23 || p.now.IsZero() && l.date.year == 0 || l.rlm != dated {
+		return false
+	}
+	year, month, today := p.now.Date()
+	at := time.Date(cmp.Or(l.date.year, year), cmp.Or(time.Month(l.date.month), month), cmp.Or(l.date.day, today),
+		clock[0], clock[1], clock[2], 0, time.UTC)
+	switch back := p.now.Unix() - at.Unix(); {
+	case !dated && back > maxStepBack:
+		at = at.AddDate(0, 0, 1)
+	case l.date.year == 0:
+		at = at.AddDate(int(back/(yearDays*day/2)), 0, 0)
+	}
+	p.now = at
+	return true
+}
+
+func (p *reportParser) takeRequest(l reportLayout, fields []string) bool {
+	product, user, host, handle := fields[l.product], fields[l.user], fields[l.user+1], fields[l.handle]
+	if max(len(product), len(user), len(host), len(handle)) > maxName || !p.advance(fields[l.seats:]) {
+		return false
+	}
+	e := Entry{At: p.now.Unix(), Kind: l.kind, Seats: seatCount(fields[l.seats])}
+	if l.product > 0 {
+		e.Feature = p.names.feature(p.daemon, product)
+		e.Holder = p.names.holder(strings.Trim(user, `"`), strings.Trim(host, `"`))
+	}
+	p.takeSession(e, l, fields)
+	return true
+}
+
+// takeSession completes an entry with what the earlier lines have said about its handle.
+func (p *reportParser) takeSession(e Entry, l reportLayout, fields []string) {
+	handle := fields[l.handle]
+	seat, ends := p.handles[handle], l.kind == In || l.kind == Dequeued
+	switch {
+	case l.kind == Denied:
+		e.Kind = reportedDenial(fields[l.seats+1], fields[l.seats+2])
+	case ends && seat != nil:
+		delete(p.handles, handle)
+		seat.leave(&e)
+	case l.product == 0, l.kind == Added && seat != nil:
+		return // the checkout is older than the file, or is listed again at the file's end
+	case !ends:
+		p.begin(&e, handle, fields[l.share])
+	case l.kind == In:
+		e.Holder = p.names.holder("", "")
+	}
+	p.add(e, int64(seatCount(fields[l.total])))
+}
+
+// add appends an entry. If the server's total is higher than the log explains, the rest was checked out before the
+// file begins, and counts for a holder without a name.
+func (p *reportParser) add(e Entry, total int64) {
+	used := p.used[e.Feature]
+	switch e.Kind {
+	case Out, Added:
+		used += int64(e.Seats)
+	case In:
+		used = max(used-int64(e.Seats), 0)
+	default:
+	}
+	p.entries = append(p.entries, e)
+	if total > used {
+		e.Kind, e.Holder = Added, p.names.holder("", "")
+		e.Seats = uint32(total - used) //nolint:gosec // G115: at most maxSeats
+		p.entries = append(p.entries, e)
+	}
+	p.used[e.Feature] = max(used, total)
+}
+
+// begin gives a session a new seat, or the one of the session that has the handle shared.
+func (p *reportParser) begin(e *Entry, handle, shared string) {
+	seat := p.handles[shared]
+	if seat == nil || shared == handle || seat.Feature != e.Feature || seat.Kind == Queued {
+		seat = &reportedSeat{Entry: *e}
+	} else if e.Seats > seat.Seats {
+		e.Holder = seat.Holder
+		e.Seats, seat.Seats = e.Seats-seat.Seats, e.Seats
+	} else {
+		e.Seats = 0
+	}
+	seat.sessions++
+	p.handles[strings.Clone(handle)] = seat
+}
+
+// leave completes the entry with which a session ends.
+func (s *reportedSeat) leave(e *Entry) {
+	e.Feature, e.Holder, e.Seats = s.Feature, s.Holder, s.Seats
+	s.sessions--
+	if s.sessions > 0 {
+		e.Seats = 0
+	}
+	if s.Kind == Queued {
+		e.Kind = Dequeued
+	}
+}
+
+func reportedDenial(status, lastAttempt string) Kind {
+	const allInUse = "-22"
+	switch {
+	case lastAttempt == "0":
+		return Substituted // the program went on to another server or license
+	case status == allInUse:
+		return NoSeat
+	}
+	return Denied
+}
