@@ -2,6 +2,8 @@ package contracts
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -10,26 +12,30 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/accountlist"
+	"github.com/licet/licet/internal/names"
 	"github.com/licet/licet/internal/noun"
 )
 
 // Account is `licet account`.
 func Account() *cli.Command {
 	one := []string{"INSTANCE", "NAME"}
+	several := []string{"INSTANCE", "NAME..."}
 	area := func() cli.Flag { return &cli.StringFlag{Name: "area", Usage: "the user's `AREA`"} }
 	return command.Group("account", "manage the named users of an instance",
 		command.Verb{
-			Name: "create", Usage: "add a named user to an instance", Args: one, Run: accountCreate,
+			Name: "create", Usage: "add named users to an instance", Args: several, Run: accountCreate,
 			Flags: command.WriteFlags(area(),
 				&cli.BoolFlag{Name: "blocked", Usage: "create the user as blocked, so that they take no seat"}),
 			About: "NAME is a user name or an e-mail address. Only active users take a seat, so if no seat is free,\n" +
-				"you can only create a blocked user.",
+				"you can only create a blocked user. With several names, licet creates all users or none.",
 		}.Command(),
 		command.Verb{
-			Name: "block", Usage: "block a user, which frees their seat", Args: one, Flags: command.ReplaceFlags(),
-			Run: accountState(apiv1.AccountStateBlocked),
+			Name: "block", Usage: "block users, which frees their seats", Args: several, Flags: command.ReplaceFlags(),
+			Run:   accountState(apiv1.AccountStateBlocked),
+			About: "If one of the names is unknown, licet blocks nobody.",
 		}.Command(),
 		command.Verb{
 			Name: "unblock", Usage: "activate a blocked user", Args: one, Flags: command.ReplaceFlags(),
@@ -119,6 +125,9 @@ func accountCreate(s *command.Session) error {
 	if err != nil {
 		return err
 	}
+	if len(s.Args) > 2 {
+		return createAccounts(s, serial, area)
+	}
 	creation := apiv1.AccountCreation{Name: s.Args[1], Area: area}
 	if s.Bool("blocked") {
 		state := apiv1.AccountStateBlocked
@@ -129,14 +138,67 @@ func accountCreate(s *command.Session) error {
 	})
 }
 
+// createAccounts imports the names of the command line, so that it creates all or none.
+func createAccounts(s *command.Session, serial uint64, area string) error {
+	var list []accountlist.Account
+	for i, name := range s.Args[1:] {
+		if err := accounts.CheckAccountName("NAME", names.Person(name)); err != nil {
+			return s.Usagef("%v", err)
+		}
+		// The list's first line has the headings.
+		list = append(list, accountlist.Account{Name: name, Area: area, Blocked: s.Bool("blocked"), Line: i + 2})
+	}
+	a, err := importAccounts(s, serial, list)
+	if e, ok := errors.AsType[*client.Error](err); ok && len(e.Rows) > 0 {
+		e.Detail = fmt.Sprintf("%d of the %d users can't be created, so nobody was:", len(e.Rows), len(list))
+		for _, row := range e.Rows {
+			e.Detail += "\n" + wrongWith(row, list)
+		}
+		e.Next = "Repeat the command without these names."
+	}
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, a, showImported)
+}
+
 func accountState(state apiv1.AccountState) func(*command.Session) error {
 	return func(s *command.Session) error {
 		serial, err := serialOf(s)
 		if err != nil {
 			return err
 		}
-		return updateAccount(s, serial, apiv1.AccountChange{State: &state})
+		users := s.Args[1:]
+		if len(users) > 1 {
+			if err := checkAccounts(s, serial, users); err != nil {
+				return err
+			}
+		}
+		for _, name := range users {
+			if err := updateAccount(s, serial, name, apiv1.AccountChange{State: &state}); err != nil {
+				return err
+			}
+		}
+		return nil
 	}
+}
+
+// checkAccounts finds a mistyped name before the first of several users is changed.
+func checkAccounts(s *command.Session, serial uint64, users []string) error {
+	if s.IsSet("request-id") || s.IsSet("if-revision") {
+		return s.Usagef("--request-id and --if-revision apply to one user; omit them, or name only one")
+	}
+	c, err := s.Client()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	for _, name := range users {
+		if _, err := c.Account(s.Ctx(), serial, name); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func accountMove(s *command.Session) error {
@@ -148,7 +210,7 @@ func accountMove(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	return updateAccount(s, serial, apiv1.AccountChange{Area: &area})
+	return updateAccount(s, serial, s.Args[1], apiv1.AccountChange{Area: &area})
 }
 
 func accountRename(s *command.Session) error {
@@ -156,7 +218,7 @@ func accountRename(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	return updateAccount(s, serial, apiv1.AccountChange{Name: &s.Args[2], Merge: s.Bool("merge")})
+	return updateAccount(s, serial, s.Args[1], apiv1.AccountChange{Name: &s.Args[2], Merge: s.Bool("merge")})
 }
 
 func accountDelete(s *command.Session) error {
@@ -184,16 +246,15 @@ func changeAccount(
 	}, showAccountChange))
 }
 
-// updateAccount changes the account that the second argument names.
-func updateAccount(s *command.Session, serial uint64, change apiv1.AccountChange) error {
+func updateAccount(s *command.Session, serial uint64, name string, change apiv1.AccountChange) error {
 	before, err := command.Before(s, func(c *client.Client) (*client.Answer[apiv1.Account], error) {
-		return c.Account(s.Ctx(), serial, s.Args[1])
+		return c.Account(s.Ctx(), serial, name)
 	})
 	if err != nil {
 		return err
 	}
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.AccountChanged], error) {
-		return c.ChangeAccount(ctx, serial, s.Args[1], change)
+		return c.ChangeAccount(ctx, serial, name, change)
 	})
 	if err != nil {
 		return err
@@ -341,9 +402,19 @@ func accountImport(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	list := file.Accounts
+	a, err := importAccounts(s, serial, file.Accounts)
+	if err != nil {
+		return withRows(err, file.Accounts)
+	}
+	a.Raw = withColumns(a.Raw, file)
+	return command.PrintAnswer(s, a, showImported)
+}
+
+func importAccounts(
+	s *command.Session, serial uint64, list []accountlist.Account,
+) (*client.Answer[apiv1.Imported], error) {
 	text := accountlist.Write(list)
-	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Imported], error) {
+	return command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Imported], error) {
 		if text != nil && len(text) <= maxWholeFile {
 			return c.ImportAccounts(ctx, serial, text)
 		}
@@ -351,11 +422,8 @@ func accountImport(s *command.Session) error {
 			return c.ImportStaged(ctx, serial, l)
 		})
 	})
-	if err != nil {
-		return withRows(err, list)
-	}
-	a.Raw = withColumns(a.Raw, file)
-	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Imported) {
-		p.Done("create", "%d active and %d blocked users", x.Active, x.Blocked)
-	})
+}
+
+func showImported(p *command.Page, x apiv1.Imported) {
+	p.Done("create", "%d active and %d blocked users", x.Active, x.Blocked)
 }

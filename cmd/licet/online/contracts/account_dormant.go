@@ -135,7 +135,7 @@ func dormantExempt(s *command.Session) error {
 		}
 		change.ExemptUntil = &until
 	}
-	return updateAccount(s, serial, change)
+	return updateAccount(s, serial, s.Args[1], change)
 }
 
 func showDormant(p *command.Page, x apiv1.DormantAccounts) {
