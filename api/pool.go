@@ -1,9 +1,9 @@
 package api
 
 import (
-	"fmt"
 	"net/http"
 	"reflect"
+	"slices"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
@@ -182,20 +182,9 @@ func (s *service) poolChangeOf(o *fsmpb.Outcome, put *fsmpb.PutPool) apiv1.PoolC
 		Tickets: append([]uint64{}, x.GetTickets()...), TicketsTotal: x.GetTicketsTotal(),
 		Leases: append([]uint64{}, x.GetLeases()...), LeasesTotal: x.GetLeasesTotal(),
 		Users: append([]string{}, x.GetUsers()...), UsersTotal: x.GetUsersTotal(),
-		Warnings: followWarnings(put.GetPool(), o),
+		Warnings: slices.Concat(followWarnings(put.GetPool(), o), domainWarnings(put.GetPool()), capWarnings(o)),
 		NoClient: put.GetCreate() && !s.Node.View().HasClient(x.GetPool().GetPool()),
 	}
-}
-
-// followWarnings says that a change has ended following, unless the given definition asked for that (rule P11).
-func followWarnings(given *fsmpb.Pool, o *fsmpb.Outcome) []string {
-	asked := given != nil && given.Follow != nil && !given.GetFollow()
-	p := o.GetPool().GetPool().GetPool()
-	if asked || p.GetFollow() || !o.GetBefore().GetPool().GetPool().GetFollow() {
-		return nil
-	}
-	return []string{fmt.Sprintf("With this change of its size, contracts or products, pool %[1]s no longer follows "+
-		"its contracts, so purchases won't enlarge it. To undo that, run `licet pool update %[1]s --follow`.", p.Name)}
 }
 
 func poolStatusOf(x seats.PoolStatus) apiv1.Pool {

@@ -248,7 +248,6 @@ var misuse = []struct {
 	{"borrow status", "`licet borrow return` is now `licet checkin`"},
 	{"pool own rigs", "it takes 2 arguments, not 1"},
 	{"pool create", "NAME is missing"},
-	{"pool create design", "--size is missing"},
 	{"pool create design.yaml --size 1 --product cad", "design.yaml: no such file"},
 	{"pool create rigs --resources 2 --size 3", "omit --size"},
 	{"pool update design", "nothing to change; pass a flag"},

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"slices"
+	"maps"
 	"strings"
 	"time"
 
@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/pooldef"
 )
 
 // poolInputs are the fields of a pool's form, which write into its definition.
@@ -28,6 +29,8 @@ type poolInputs struct {
 	size     *field
 	// follow is the state of the box that lets the pool follow its contracts, and followed its first state.
 	follow, followed bool
+	// sizeHasDefault is true for a new pool whose contract the visitor may read.
+	sizeHasDefault bool
 }
 
 type productInputs struct {
@@ -44,6 +47,10 @@ func (v *visit) poolFields(f *form, c *apiv1.Contract, d *apiv1.PoolDefinition) 
 		about(apiv1.CodeContractExhausted, apiv1.CodeQuantityReached, apiv1.CodeShareExceeded)
 	// A new pool's form shows only the essentials at first.
 	isNew := d.Name == ""
+	if isNew && c.Revision != 0 {
+		in.sizeHasDefault = true
+		in.size.hint("Leave this empty to get all of the contract's seats that no other pool has.")
+	}
 	if !isNew {
 		in.followField()
 	}
@@ -118,17 +125,11 @@ func (x *field) checked(of *noun.Field) *field {
 }
 
 func (in *poolInputs) chooseProducts() {
-	// Nobody runs the product that grants the units.
-	units := map[string]bool{}
-	for _, y := range in.c.Products {
-		if y.Terms != nil {
-			units[y.Terms.Uses] = true
-		}
-	}
-	for _, name := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(sorted(in.d.Products), sorted(in.c.Products))))) {
-		if old, has := in.d.Products[name]; has || !units[name] {
-			in.products = append(in.products, &productInputs{old, name, has})
-		}
+	offered := pooldef.Products(*in.c)
+	maps.Copy(offered, in.d.Products)
+	for _, name := range sorted(offered) {
+		old, has := in.d.Products[name]
+		in.products = append(in.products, &productInputs{old, name, has})
 	}
 	for _, x := range in.products {
 		x.lent = x.lent || len(in.d.Products) == 0 && (len(in.products) == 1 || x.name == in.query.Get("product"))
@@ -214,10 +215,10 @@ func (in *poolInputs) contradictions() error {
 	return errors.Join(all...)
 }
 
-// missingSize requires a size unless the pool follows its contracts.
+// missingSize requires a size unless the pool's contracts supply it.
 func (in *poolInputs) missingSize() error {
 	// A size that isn't a number already has its error.
-	if in.follow || in.d.Size != 0 || in.size.Error != "" {
+	if in.follow || in.sizeHasDefault || in.d.Size != 0 || in.size.Error != "" {
 		return nil
 	}
 	return wrong("size", "Enter a size, or let the pool follow its contracts.")

@@ -36,6 +36,10 @@ func createPool(v *visit) (*form, error) {
 			return nil
 		}
 		return in.mistakes(func(dry context.Context, d apiv1.PoolDefinition) error {
+			d, err := pooldef.Fit(v.ctx, v.api, d)
+			if err != nil {
+				return err
+			}
 			a, err := v.api.CreatePool(dry, d)
 			if err == nil {
 				losses = noun.Losses(a.Value.Losses)
@@ -45,7 +49,11 @@ func createPool(v *visit) (*form, error) {
 	}
 	f.try = func(context.Context) ([]string, error) { return losses, nil }
 	f.do = func(ctx context.Context) (string, error) {
-		a, err := pooldef.Create(ctx, v.api, *d)
+		fitted, err := pooldef.Fit(v.ctx, v.api, *d)
+		if err != nil {
+			return "", err
+		}
+		a, err := pooldef.Create(ctx, v.api, fitted)
 		f.next = address("pools", d.Name)
 		return "Pool " + d.Name + " was created." + withoutClient(a), err
 	}

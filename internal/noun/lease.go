@@ -18,8 +18,8 @@ var Leases = Table[lease]{
 	{"product", inBoth, "", func(x lease) any { return x.Product }},
 	{"user", inBoth, "", func(x lease) any { return x.User }},
 	{"client|host", inBoth, "Host", func(x lease) any { return x.Client }},
-	{"count", inDetails, "", func(x lease) any { return x.Count }},
-	{"count", inList, "", func(x lease) any { return withCost(Number(x.Count), x.Units) }},
+	{"count", inDetails, "", func(x lease) any { return SeatCount(x.Count) }},
+	{"count", inList, "", func(x lease) any { return withCost(Number(SeatCount(x.Count)), x.Units) }},
 	{"units", inDetails, "", func(x lease) any { return only(x.Units != 0, x.Units) }},
 	{"contracts", inDetails, "", func(x lease) any { return x.Contracts }},
 	{"seat number", inDetails, "", func(x lease) any { return SeatNumbers(x) }},
@@ -155,3 +155,7 @@ func leaseEnd(x lease) any {
 	}
 	return "when the program closes"
 }
+
+// SeatCount is the count that a lease or a ticket shows. The API has 0 for a connection to a project, which shares
+// that project's one token.
+func SeatCount(count uint64) uint64 { return max(count, 1) }

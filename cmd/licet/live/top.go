@@ -242,7 +242,7 @@ func (o *overview) showTickets(p *command.Page) {
 			x.Client,
 			x.Pool,
 			x.Product,
-			noun.Number(x.Count),
+			noun.Number(noun.SeatCount(x.Count)),
 			cmp.Or(noun.Position(x).Code, string(x.State)),
 			noun.Estimate(x),
 			noun.When(x.Since),

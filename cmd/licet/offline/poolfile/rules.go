@@ -32,23 +32,31 @@ func ruleFlags() []cli.Flag {
 			Usage: "add `USER` to the allow list; if the list has any entries, everybody else is denied",
 		},
 		&cli.StringSliceFlag{Name: "allow-group", Usage: "add `GROUP` to the allow list"},
+		&cli.StringSliceFlag{Name: "allow-domain", Usage: "add the e-mail `DOMAIN` to the allow list"},
 		&cli.StringSliceFlag{Name: "deny-user", Usage: "exclude `USER`"},
 		&cli.StringSliceFlag{Name: "deny-group", Usage: "exclude `GROUP`"},
+		&cli.StringSliceFlag{Name: "deny-domain", Usage: "exclude the e-mail `DOMAIN`"},
 		&cli.StringSliceFlag{Name: "clear-user", Usage: "remove `USER` from the allow and deny lists"},
 		&cli.StringSliceFlag{Name: "clear-group", Usage: "remove `GROUP` from the allow and deny lists"},
+		&cli.StringSliceFlag{Name: "clear-domain", Usage: "remove `DOMAIN` from the allow and deny lists"},
+		&cli.StringFlag{Name: "borrow-days", Usage: "let users borrow a seat for up to `N` days; 0 turns borrowing off"},
 		&cli.StringFlag{Name: "for-product", Usage: "apply the rules above to `PRODUCT` only"},
 	}
 }
 
-// party is the user or the group that a rule is about.
-type party struct {
-	name    string
-	isGroup bool
-}
+// party is the user, the group or the e-mail domain that a rule is about.
+type party struct{ name, kind string }
+
+// The kinds of party, as the flags name them.
+const (
+	user   = "user"
+	group  = "group"
+	domain = "domain"
+)
 
 func (p party) is(entry string) bool { return strings.EqualFold(entry, p.name) }
 
-// flagRules applies the flags that reserve, allow, deny and clear.
+// flagRules applies the flags that reserve, allow, deny and clear, and the one for borrowing.
 func flagRules(s *command.Session, d *apiv1.PoolDefinition) error {
 	if s.IsSet("for-product") {
 		if err := checkProduct(s, "--for-product", d, s.String("for-product")); err != nil {
@@ -57,24 +65,47 @@ func flagRules(s *command.Session, d *apiv1.PoolDefinition) error {
 	}
 	// Allowing comes before denying, so that one command can replace the last entry of an allow list.
 	for _, action := range []string{"allow", "deny", "clear", "reserve"} {
-		for _, kind := range []string{"user", "group"} {
+		for _, kind := range []string{user, group, domain} {
 			flag := action + "-" + kind
 			for _, text := range command.Items(s.StringSlice(flag)) {
-				if err := applyRule(d, s.String("for-product"), action, kind == "group", text); err != nil {
+				if err := applyRule(d, s.String("for-product"), action, kind, text); err != nil {
 					return s.Usagef("--%s: %v", flag, err)
 				}
 			}
 		}
 	}
+	return flagBorrowDays(s, d)
+}
+
+func flagBorrowDays(s *command.Session, d *apiv1.PoolDefinition) error {
+	if !s.IsSet("borrow-days") {
+		return nil
+	}
+	days, err := noun.Whole(s.String("borrow-days"), 0, noun.PoolProductFields.Named("max_checkout_days").Max)
+	if err != nil {
+		return s.Usagef("--borrow-days: %v", err)
+	}
+	for name, x := range d.Products {
+		if !s.IsSet("for-product") || name == s.String("for-product") {
+			x.MaxCheckoutDays = uint32(days) //nolint:gosec // G115: the field's maximum fits.
+			d.Products[name] = x
+		}
+	}
 	return nil
 }
 
-func applyRule(d *apiv1.PoolDefinition, product, action string, isGroup bool, text string) error {
+func applyRule(d *apiv1.PoolDefinition, product, action, kind, text string) error {
 	name, seats, hasSeats := strings.Cut(text, "=")
-	who := party{names.Person(strings.TrimSpace(name)), isGroup}
+	who := party{names.Person(strings.TrimSpace(name)), kind}
+	meant, isDomain := names.Domain(who.name)
+	if kind == domain && isDomain {
+		who.name = meant
+	}
 	switch {
 	case who.name == "":
 		return errors.New("the name is missing")
+	case kind == user && isDomain && (action == "allow" || action == "deny"):
+		return fmt.Errorf("%.80s is a domain, not a user; use --%s-domain %.80q", who.name, action, meant)
 	case action == "reserve" && !hasSeats:
 		return fmt.Errorf("the number of seats is missing; write it as in %.80s=2", name)
 	case action == "reserve":
@@ -90,15 +121,22 @@ func applyRule(d *apiv1.PoolDefinition, product, action string, isGroup bool, te
 	return err
 }
 
+// lists returns the lists of a restriction that can name the party.
+func (p party) lists(r *apiv1.Restriction) (allowed, denied []*[]string) {
+	switch p.kind {
+	case group:
+		return []*[]string{&r.IncludeGroups}, []*[]string{&r.ExcludeGroups}
+	case domain:
+		return []*[]string{&r.IncludeDomains}, []*[]string{&r.ExcludeDomains}
+	}
+	return []*[]string{&r.IncludeUsers, &r.IncludeEmails}, []*[]string{&r.ExcludeUsers, &r.ExcludeEmails}
+}
+
 // restrict takes a party off both lists, and then puts it on the one that the action names.
 func restrict(lists **apiv1.Restriction, action string, who party) error {
 	r := *cmp.Or(*lists, new(apiv1.Restriction))
 	hadAllowList := len(noun.Included(&r)) > 0
-	allowed := []*[]string{&r.IncludeUsers, &r.IncludeEmails}
-	denied := []*[]string{&r.ExcludeUsers, &r.ExcludeEmails}
-	if who.isGroup {
-		allowed, denied = []*[]string{&r.IncludeGroups}, []*[]string{&r.ExcludeGroups}
-	}
+	allowed, denied := who.lists(&r)
 	target := map[string][]*[]string{"allow": allowed, "deny": denied}[action]
 	has := func(list *[]string) bool { return slices.ContainsFunc(*list, who.is) }
 	if slices.ContainsFunc(target, has) {
@@ -146,7 +184,7 @@ func reserve(d *apiv1.PoolDefinition, product string, who party, typed string) e
 	case seats == 0:
 		return fmt.Errorf("no reservation is for %.80s alone; use `licet pool edit %s` to change other reservations",
 			who.name, d.Name)
-	case who.isGroup:
+	case who.kind == group:
 		list = append(list, apiv1.Reservation{Name: reservationName(who, list), Seats: seats, Groups: []string{who.name}})
 	default:
 		list = append(list, apiv1.Reservation{Name: reservationName(who, list), Seats: seats, Users: []string{who.name}})
@@ -158,7 +196,7 @@ func reserve(d *apiv1.PoolDefinition, product string, who party, typed string) e
 
 func (p party) isAloneIn(r apiv1.Reservation) bool {
 	own := r.Users
-	if p.isGroup {
+	if p.kind == group {
 		own = r.Groups
 	}
 	return len(slices.Concat(r.Users, r.Groups, r.Domains, r.Machines, r.Networks)) == 1 && slices.ContainsFunc(own, p.is)
@@ -169,7 +207,7 @@ func (p party) isAloneIn(r apiv1.Reservation) bool {
 func reservationName(who party, taken []apiv1.Reservation) string {
 	name := strings.ReplaceAll(who.name, " ", "-")
 	for n := 1; ; n++ {
-		if !who.isGroup || n > 1 || signed.CheckName("", name) != nil {
+		if who.kind != group || n > 1 || signed.CheckName("", name) != nil {
 			name = "reservation-" + strconv.Itoa(n)
 		}
 		if !slices.ContainsFunc(taken, func(r apiv1.Reservation) bool { return r.Name == name }) {

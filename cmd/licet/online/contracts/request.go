@@ -30,7 +30,8 @@ func requestGroup() *cli.Command {
 				&cli.StringFlag{Name: "from", Usage: "`AREA` to move the seats from"},
 				note(),
 			),
-			About: "The request stays open until a new contract revision answers it, or somebody rejects or withdraws it.",
+			About: "licet records the request, but sends no message. Give your vendor the request's number.\n" +
+				"The request stays open until a new contract revision answers it, or somebody rejects or withdraws it.",
 		}.Command(),
 		command.Verb{
 			Name: "list", Usage: "list the requests, oldest first", Run: requestList,

@@ -3,6 +3,7 @@ package seats
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"os"
 	"path/filepath"
@@ -28,7 +29,7 @@ func createVerb() *cli.Command {
 		Name:  "resources",
 		Usage: "create a resource pool of `RESOURCES` such as test rigs: a comma-separated list of names, or a count",
 	}
-	settings := withoutFlags(poolfile.Flags(), "clear-user", "clear-group")
+	settings := withoutFlags(poolfile.Flags(), "clear-user", "clear-group", "clear-domain")
 	return command.Verb{
 		Name:  "create",
 		Usage: "create a pool of a vendor's seats, or of shared resources such as test rigs",
@@ -36,8 +37,9 @@ func createVerb() *cli.Command {
 		Flags: command.WriteFlags(append([]cli.Flag{resources}, settings...)...),
 		Run:   poolCreate,
 		New:   true,
-		About: "For a vendor's seats, pass --size and --product. licet finds the contract itself if only one\n" +
-			"contract grants the product. With --follow instead of --size, the pool gets all that you buy.\n" +
+		About: "For a vendor's seats, pass --product, or --contract for all products of a contract. The size\n" +
+			"and the caps default to the contract's seats that no other pool has. With --follow, the pool\n" +
+			"also gets all that you buy later.\n" +
 			"For shared resources, pass only --resources. The product then has the same name as the pool.\n\n" +
 			"The pool is active immediately, and up to 1,000 requests can wait in its queue. If the cluster\n" +
 			"has several sites, programs keep their seats through a network partition of up to four hours.\n" +
@@ -78,9 +80,6 @@ func poolCreate(s *command.Session) error {
 		if err := readResources(s, &wanted); err != nil {
 			return err
 		}
-	} else if !s.IsSet("size") && !s.Bool("follow") {
-		return command.Usagef(resourcesHint(name),
-			"%s: --size is missing; it sets how many seats can be in use at once", s.Name())
 	}
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
 		d, err := newPool(s, c, wanted)
@@ -90,11 +89,23 @@ func poolCreate(s *command.Session) error {
 		noteUnknownGroups(s, c, wanted, d)
 		return pooldef.Create(ctx, c, d)
 	})
+	if s.IsSet("size") {
+		err = ifSeatsAreLeft(err, func(string, string) string { return "Omit --size to get all unallocated seats." })
+	}
 	return printPoolChange(s, "create", a, err)
 }
 
+// ifSeatsAreLeft replaces an error's next step if the contract has some seats of a product, but too few.
+func ifSeatsAreLeft(err error, next func(product, free string) string) error {
+	e, ok := errors.AsType[*client.Error](err)
+	if ok && e.Code == apiv1.CodeContractExhausted && e.Facts["free"].String() != "0" {
+		e.Next = next(e.Facts["product"].String(), e.Facts["free"].String())
+	}
+	return err
+}
+
 func resourcesHint(pool string) string {
-	return "For a vendor's seats, pass --size and --product. For shared resources such as test rigs, " +
+	return "For a vendor's seats, pass --product or --contract. For shared resources such as test rigs, " +
 		"use `licet pool create " + pool + " --resources rig-a,rig-b`."
 }
 
@@ -114,24 +125,31 @@ func newPool(s *command.Session, c *client.Client, d apiv1.PoolDefinition) (apiv
 		return d, err
 	}
 	d.QueueLimit, d.RideOut = defaults.QueueLimit, defaults.RideOut
-	return d, poolfile.FromFlags(s, &d)
+	if err := poolfile.FromFlags(s, &d); err != nil {
+		return d, err
+	}
+	d, err = pooldef.Fit(s.Ctx(), c, d)
+	if client.CodeOf(err) == apiv1.CodeForbidden {
+		return d, s.Usagef("--size is missing, and your role may not look it up in the contract")
+	}
+	return d, err
 }
 
-// findContract fills in the contract or the product, where there is only one choice.
+// findContract fills in the contract if there is only one choice, or else the contract's products.
 func findContract(s *command.Session, c *client.Client, d *apiv1.PoolDefinition) error {
 	if d.Contract != "" {
 		a, err := c.Contract(s.Ctx(), d.Contract)
 		if err != nil {
 			return err
 		}
-		products := slices.Sorted(maps.Keys(a.Value.Products))
+		d.Products = pooldef.Products(a.Value)
 		if _, has := a.Value.Products[d.Name]; has {
-			products = []string{d.Name}
+			d.Products = map[string]apiv1.PoolProduct{d.Name: {}}
 		}
-		if len(products) != 1 {
-			return s.Usagef("--product is missing; contract %s has %s", d.Contract, cmp.Or(noun.Some(products), "no products"))
+		if len(d.Products) == 0 {
+			return command.Usagef("For named users, use `licet instance create`.",
+				"%s: contract %s has no products", s.Name(), d.Contract)
 		}
-		d.Products = map[string]apiv1.PoolProduct{products[0]: {}}
 		return nil
 	}
 	all, err := command.Pages(func(after string) (*client.Answer[apiv1.ContractList], error) {

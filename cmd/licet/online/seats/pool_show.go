@@ -38,7 +38,13 @@ func noteNoClient(s *command.Session, x apiv1.PoolChange) {
 
 func showCreated(p *command.Page, x apiv1.PoolChange) {
 	d := x.Pool.Definition
-	products := noun.Some(slices.Sorted(maps.Keys(d.Products)))
+	names := slices.Sorted(maps.Keys(d.Products))
+	for i, name := range names {
+		if limit := d.Products[name].Cap; limit != 0 {
+			names[i] += " (cap " + noun.Number(limit) + ")"
+		}
+	}
+	products := noun.Some(names)
 	contracts := noun.Some(noun.ContractsOf(d))
 	what := noun.Count(d.Size, noun.Measure(x.Pool)) + " of " + products + " from contract " + contracts
 	if noun.HasOwnSeats(x.Pool) {

@@ -68,14 +68,21 @@ func poolUpdate(s *command.Session) error {
 		return s.Usagef("nothing to change; pass a flag, or run `licet pool edit %s` to open the pool in an editor",
 			pool)
 	}
+	needsCap := false
 	u, err := updatePool(s, pool, func(c *client.Client, x apiv1.Pool) (apiv1.PoolDefinition, error) {
 		before := deepCopy(x.Definition)
 		err := poolfile.FromFlags(s, &x.Definition)
 		if err == nil {
 			noteUnknownGroups(s, c, before, x.Definition)
 		}
+		needsCap = len(x.Definition.Products) > 1 && x.Units == ""
 		return x.Definition, err
 	})
+	if needsCap {
+		err = ifSeatsAreLeft(err, func(product, free string) string {
+			return "Cap the product with `--product " + product + "=" + free + "`, or ask the vendor for more."
+		})
+	}
 	return printUpdate(s, u, err, showPoolChange)
 }
 

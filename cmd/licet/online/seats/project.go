@@ -26,7 +26,8 @@ func Project() *cli.Command {
 			Name: "convert", Usage: "switch an open project to a product with another model (mono or team)",
 			Args: []string{"POOL", "PROJECT", "PRODUCT"}, Run: projectConvert,
 			Flags: command.WriteFlags(&cli.StringFlag{Name: "lease", Usage: "`LEASE` of a connection to the project"}, handleFlag()),
-			About: "A project with more than one connection can't switch to a mono product.",
+			About: "A project with more than one connection can't switch to a mono product.\n" +
+				"Unless you manage the pool, pass the lease and the handle of your own connection.",
 		}.Command(),
 	)
 }
@@ -54,15 +55,15 @@ func projectConvert(s *command.Session) error {
 	if err := signed.CheckName("PRODUCT", s.Args[2]); err != nil {
 		return s.Usagef("%v", err)
 	}
-	lease, err := noun.Whole(s.String("lease"), 1, noun.MaxExact)
-	if err != nil {
-		return s.Usagef("--lease: %v", err)
+	to := apiv1.Conversion{Project: s.Args[1], Product: s.Args[2]}
+	if s.IsSet("lease") || s.IsSet("handle-file") {
+		if to.Lease, err = noun.Whole(s.String("lease"), 1, noun.MaxExact); err != nil {
+			return s.Usagef("--lease: %v", err)
+		}
+		if to.Handle, err = handleOf(s); err != nil {
+			return err
+		}
 	}
-	handle, err := handleOf(s)
-	if err != nil {
-		return err
-	}
-	to := apiv1.Conversion{Project: s.Args[1], Product: s.Args[2], Lease: lease, Handle: handle}
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Project], error) {
 		return c.ConvertProject(ctx, pool, to)
 	}
