@@ -220,7 +220,7 @@ browser: suites ## use the console in a real browser; needs chromium
 languages: suites ## test the libraries for C, C++, Python, Java and C#, and the Windows builds under Wine; .ci/install brings what it needs
 	cd e2e && $(SUITE) -test.run '^Test(Languages|WindowsJob)$$' $(TESTFLAGS)
 
-console-picture: suites ## retake the README's screenshots, docs/console.png and docs/server-logs.png; needs chromium
+console-picture: suites ## retake the screenshots in docs; needs chromium
 	cd e2e && $(SUITE) -test.run '^TestBrowserWeek$$/^first_look$$' -readme ../docs/console.png
 	cd e2e && $(SUITE) -test.run '^TestBrowserLogReport$$' -readme ../docs/server-logs.png
 

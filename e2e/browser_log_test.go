@@ -30,8 +30,13 @@ func TestBrowserLogReport(t *testing.T) {
 		t.Error("the page has no chart")
 	}
 	if *readmePicture != "" {
-		const chartEnd = `Math.ceil(document.querySelector(".timeline").getBoundingClientRect().bottom) + 16`
-		inBrowser(b, chromedp.EmulateViewport(laptop, inBrowser(b, chromedp.Evaluate[int64](chartEnd))))
-		b.saveScreen(*readmePicture)
+		b.saveToFirstChart(*readmePicture)
 	}
+}
+
+// saveToFirstChart saves a screenshot that ends below the first chart of usage.
+func (b *browser) saveToFirstChart(file string) {
+	const chartEnd = `Math.ceil(document.querySelector(".timeline").getBoundingClientRect().bottom) + 16`
+	inBrowser(b, chromedp.EmulateViewport(laptop, inBrowser(b, chromedp.Evaluate[int64](chartEnd))))
+	b.saveScreen(file)
 }

@@ -78,10 +78,10 @@ func TestBrowserClaromentis(t *testing.T) {
 		sees("dan primary Active", "not bob primary")
 	b.types("Find a user", "zo").sees("Zoë", "not ann primary")
 
-	b.click("Request more: primary").fill("How many?", "4").click("Send the request").complains("How many?", "5")
-	b.fill("How many?", "5").click("Send the request").sees("5 more users in primary", "Open")
+	b.click("Request more: primary").fill("How many?", "4").click("Record the request").complains("How many?", "5")
+	b.fill("How many?", "5").click("Record the request").sees("5 more users in primary", "Open")
 	b.click("Request more").fill("What do you need?",
-		"users in primary", "How many?", "2", "Move them from another area?", "extranet").click("Send the request")
+		"users in primary", "How many?", "2", "Move them from another area?", "extranet").click("Record the request")
 	b.click("Withdraw: 2 users moved from extranet to primary", "Withdraw").sees("Withdrawn")
 	b.click("Contracts", "Load a contract").fill("Or paste its text", "Dear customer").click("Load the contract").
 		complains("Or paste its text", "signed document")

@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -44,6 +45,9 @@ func TestBrowserWeek(t *testing.T) {
 	w := &week{issuer: startOpenID(t), chromium: newBrowser(t), browsers: map[string]*browser{}}
 	s, now := w.issuer.setup(), time.Now()
 	s.nodes, s.set["oidc.roles"] = sites[:1], yamlList([]string{"operator ops", "site-operator?only=help-desk desk"})
+	if *readmePicture != "" {
+		s.nodes = sites
+	}
 	w.Cluster = startCluster(t, s)
 	w.fill(company.Options{Size: company.Small, From: historyBegins(now), Until: now, Busy: true})
 	w.startAll()
@@ -91,6 +95,8 @@ func firstLook(t *testing.T, w *week) {
 		height := inBrowser(b, chromedp.Evaluate[int64](`document.querySelector("footer").offsetTop - 16`))
 		inBrowser(b.hover("h1"), chromedp.EmulateViewport(laptop, height))
 		b.saveScreen(*readmePicture)
+		b.click("Products", "render").sees("Weekly pattern").hover("h1")
+		b.saveToFirstChart(filepath.Join(filepath.Dir(*readmePicture), "reports.png"))
 		return
 	}
 	size := inBrowser(b,

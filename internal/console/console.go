@@ -68,7 +68,7 @@ type console struct {
 	advised  *lru.Cache[string, *advice]
 	advising sync.Mutex
 	// charted has the overview's chart for each kind of visitor, and charting makes each only once at a time.
-	charted  *lru.Cache[string, recentHours]
+	charted  *lru.Cache[string, poolCharts]
 	charting singleflight.Group
 	// heavy has a place for the one report or restore that a node works on.
 	heavy chan struct{}
@@ -92,7 +92,7 @@ func New(o Options) http.Handler {
 	c.renewed, _ = lru.New[string, *renewal](maxRenewed)
 	c.shown, _ = lru.New[string, struct{}](maxShown)
 	c.advised, _ = lru.New[string, *advice](maxAdvised)
-	c.charted, _ = lru.New[string, recentHours](contracts.MaxCustomers)
+	c.charted, _ = lru.New[string, poolCharts](contracts.MaxCustomers)
 	for _, x := range routes {
 		handler := c.handle(func(v *visit) (*page, error) { return v.serve(x) })
 		c.rights[x.path] = x.right

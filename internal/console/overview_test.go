@@ -76,7 +76,7 @@ func troubledCompany(hosted ...string) map[string]http.HandlerFunc {
 		"/v1/pools/spare/tickets": answers(200, `{"tickets":[{"user":"ann","state":"waiting"}]}`),
 		"/v1/cluster/members": answers(200, `{"members":[{"id":"lyon","healthy":true,
 			"safeguards":{"backup_every_seconds":3600}},{"id":"paris"},{"id":"oslo"}]}`),
-		"/v1/reports/usage":   reportOf(`"points":[{"from":"` + now + `","peak":9,"size":15}]`),
+		"/v1/reports/usage":   reportOf(`"points":[{"pool":"spare","from":"` + now + `","peak":9,"size":15}]`),
 		"/v1/reports/verdict": reportOf(`"verdicts":[{"product":"cad","advice":"drop","drop":3,"saving":30}]`),
 	}
 }
@@ -105,7 +105,9 @@ func TestOverviewDoesNotWaitForItsChart(t *testing.T) {
 	paths, release := troubledCompany(), make(chan struct{})
 	usage, asked := paths["/v1/reports/usage"], new(atomic.Int32)
 	paths["/v1/reports/usage"] = func(w http.ResponseWriter, r *http.Request) {
-		asked.Add(1)
+		if r.URL.Query().Get("by") == "hour" {
+			asked.Add(1)
+		}
 		<-release
 		usage(w, r)
 	}

@@ -20,6 +20,8 @@ const (
 	chartAge, chartWait = time.Minute, 100 * time.Millisecond
 	// chartDays is how many days the charts of the overview and of a pool show.
 	chartDays = 30
+	// chartedPools is how many pools get a chart on the overview.
+	chartedPools = 2
 )
 
 // tiles adds the numbers of this moment.
@@ -37,42 +39,47 @@ func (s *survey) tiles(p *page) {
 	}
 	if len(s.pools) > 0 {
 		waiting := counted(waitingIn(s.pools), "request", "waiting", "/pools?full=true")
-		waiting.Level = either(waitingIn(s.own) > 0, "fail", "")
 		full := fmt.Sprint(len(fullPools(s.pools)), " of ", len(s.pools))
 		t.Figures = append(t.Figures, waiting, keyFigure{Value: full, Of: "pools full", To: "/pools"})
 	}
 	t.Figures = append(t.Figures, s.nodes...)
 }
 
-// recentHours is the use of all pools that one kind of visitor sees.
-type recentHours struct {
-	points []report.Point
+// poolChart is the recent usage of a pool, or of one of its products if that is tighter.
+type poolChart struct {
+	total   report.Point
+	hours   []report.Point
+	measure string
+}
+
+// poolCharts are the overview's charts for one kind of visitor.
+type poolCharts struct {
+	charts []poolChart
 	err    error
 	until  time.Time
 }
 
-// recentUsage adds the chart of all pools together.
+// recentUsage adds the charts of the tightest pools.
 func (v *visit) recentUsage(p *page, pools []apiv1.Pool) {
 	if len(pools) == 0 || !v.may(roles.MayReport) {
 		return
 	}
-	s := p.table(fmt.Sprintf("Usage of all pools in the last %d days", chartDays), "No usage has been recorded yet.")
-	hours, ready := v.recentHours()
-	if !ready {
-		s.Empty = "licet is drawing the chart."
+	kept, ready := v.keptCharts(pools)
+	if len(kept.charts) == 0 {
+		empty := either(ready, "No usage has been recorded yet.", "licet is drawing the charts.")
+		p.table("Tightest pools", empty).failed(kept.err)
 		return
-	}
-	if s.failed(hours.err) {
-		return
-	}
-	measure := noun.Measure(pools[0])
-	if slices.ContainsFunc(pools, func(x apiv1.Pool) bool { return noun.Measure(x) != measure }) {
-		measure, s.Lead = "seat", "Some pools count units. The chart counts each unit as a seat."
 	}
 	// The kept hours serve all time zones, so they begin a little early.
 	first := v.chartBegins()
-	shown := slices.DeleteFunc(slices.Clone(hours.points), func(x report.Point) bool { return x.From.Before(first) })
-	s.Figure = chart.Timeline(shown, v.zone, measure)
+	for i, x := range kept.charts {
+		name := noun.Joined(", product ", x.total.Pool, x.total.Product)
+		s := p.table(either(i == 0, "Tightest pool: ", "Next tightest: ")+name, "No usage has been recorded yet.")
+		s.Half = true
+		shown := slices.DeleteFunc(slices.Clone(x.hours), func(h report.Point) bool { return h.From.Before(first) })
+		s.Figure = chart.Timeline(shown, v.zone, x.measure)
+		s.Actions = []link{{Text: "Usage and denials", To: address("pools", x.total.Pool, "usage"), Of: name}}
+	}
 }
 
 // chartBegins is the visitor's midnight at the start of a chart.
@@ -81,33 +88,79 @@ func (v *visit) chartBegins() time.Time {
 	return time.Date(year, month, today-chartDays+1, 0, 0, 0, 0, v.zone).UTC()
 }
 
-// recentHours keeps the overview quick with thousands of pools: a slow report goes on when the visitor has left, and
+// keptCharts keeps the overview quick with thousands of pools: a slow report goes on when the visitor has left, and
 // the page shows the one before it meanwhile.
-func (v *visit) recentHours() (hours recentHours, ready bool) {
+func (v *visit) keptCharts(pools []apiv1.Pool) (kept poolCharts, ready bool) {
 	key := fmt.Sprintf("%q", []string{v.who.Role, v.who.Site, v.who.Customer, v.who.Only})
-	hours, ready = v.charted.Get(key)
-	if ready && v.now.Before(hours.until) {
-		return hours, true
+	kept, ready = v.charted.Get(key)
+	if ready && v.now.Before(kept.until) {
+		return kept, true
 	}
 	made := v.charting.DoChan(key, func() (any, error) {
 		ctx, cancel := v.untilStop(context.WithoutCancel(v.ctx), reportTime)
 		defer cancel()
-		q := report.Question{Kind: "usage", By: "hour", Per: string(report.Total)}
-		q.From = v.now.Add(-chartDays * day).Truncate(time.Hour)
-		a, err := remote.Ask(ctx, v.api, q, func(int) {}, local)
-		fresh := recentHours{until: time.Now().Add(max(chartAge, adviceRest*time.Since(v.now)))}
-		if fault, is := errors.AsType[*report.Fault](err); err == nil {
-			fresh.points = a.Points
-		} else if !is || fault.Code != report.NoRows {
-			fresh.err = err
-		}
+		var fresh poolCharts
+		fresh.charts, fresh.err = v.tightestPools(ctx, pools)
+		fresh.until = time.Now().Add(max(chartAge, adviceRest*time.Since(v.now)))
 		v.charted.Add(key, fresh)
 		return fresh, nil
 	})
 	select {
 	case x := <-made:
-		return x.Val.(recentHours), true
+		return x.Val.(poolCharts), true
 	case <-time.After(chartWait):
-		return hours, ready
+		return kept, ready
 	}
+}
+
+func (v *visit) tightestPools(ctx context.Context, pools []apiv1.Pool) (charts []poolChart, err error) {
+	uncharted := map[string]*apiv1.Pool{}
+	for i, x := range pools {
+		uncharted[x.Definition.Name] = &pools[i]
+	}
+	// A product can reach its cap in a pool that is half empty.
+	var totals []report.Point
+	for _, split := range []report.Split{report.ByPool, report.ByProduct} {
+		points, err := v.recentPoints(ctx, report.Question{By: "all", Per: string(split)})
+		if err != nil {
+			return nil, err
+		}
+		totals = append(totals, points...)
+	}
+	slices.SortStableFunc(totals, func(a, b report.Point) int { return slices.Compare(tightness(b), tightness(a)) })
+	for _, x := range totals {
+		pool := uncharted[x.Pool]
+		if pool == nil || len(charts) == chartedPools {
+			continue
+		}
+		delete(uncharted, x.Pool)
+		q := report.Question{By: "hour", Per: string(report.Total), Span: report.Span{Pool: x.Pool, Product: x.Product}}
+		hours, err := v.recentPoints(ctx, q)
+		if err != nil {
+			return nil, err
+		}
+		charts = append(charts, poolChart{x, hours, noun.Measure(*pool)})
+	}
+	return charts, nil
+}
+
+// tightness is a sort key. A pool that was full and denied requests is tighter than one that was only full.
+func tightness(x report.Point) []float64 {
+	short := either(x.FullDays > 0 && x.Denials > 0, 1.0, 0)
+	load := min(1, float64(x.Peak)/float64(max(x.Size, 1)))
+	return []float64{short, float64(x.FullDays), load, float64(x.Denials)}
+}
+
+// recentPoints returns a usage report for the charts' period.
+func (v *visit) recentPoints(ctx context.Context, q report.Question) ([]report.Point, error) {
+	q.Kind = "usage"
+	q.From = v.now.Add(-chartDays * day).Truncate(time.Hour)
+	a, err := remote.Ask(ctx, v.api, q, func(int) {}, local)
+	if fault, is := errors.AsType[*report.Fault](err); is && fault.Code == report.NoRows {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	return a.Points, nil
 }

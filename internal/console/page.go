@@ -105,6 +105,8 @@ type section struct {
 	Rows        [][]cell
 	// Ordered rows can't be sorted. Half sections stand side by side where there is room.
 	Ordered, Half bool
+	// Footnote follows the numbers, and says what they lack.
+	Footnote string
 	// Empty stands in for a table without rows.
 	Empty   string
 	Actions []link
@@ -268,7 +270,18 @@ func (s *section) fact(name, value string) {
 }
 
 // layout is parsed when it is needed, because the same program is the command line.
-var layout = sync.OnceValue(func() *template.Template { return template.Must(template.ParseFS(files, "*.html")) })
+var layout = sync.OnceValue(func() *template.Template {
+	funcs := template.FuncMap{"prose": prose}
+	return template.Must(template.New("").Funcs(funcs).ParseFS(files, "*.html"))
+})
+
+// prose marks the commands in a text that was also written for terminals. Other texts keep their backticks.
+func prose(text string) []link {
+	if strings.Contains(text, "`licet ") {
+		return withCommands(text)
+	}
+	return []link{{Text: text}}
+}
 
 // rankActions picks the main button, and puts the destructive ones last.
 func (p *page) rankActions() {

@@ -135,5 +135,9 @@ func (n *narrator) withPool(text, pool string) phrase {
 }
 
 func (v *visit) productLink(name string) link {
-	return link{Text: name, To: either(v.opens("/products/{product}"), address("products", name), "")}
+	return link{Text: name, To: either(v.seesProducts(), address("products", name), "")}
+}
+
+func (v *visit) seesProducts() bool {
+	return v.may(roles.MayList) || v.may(roles.MayReport) || v.may(roles.MayReadContracts)
 }

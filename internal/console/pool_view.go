@@ -68,7 +68,7 @@ func (v *visit) poolSeats(p *page, x *apiv1.Pool) error {
 	}
 	s := p.table("Products", "", noun.PoolProducts.Titles()...)
 	for _, product := range noun.ProductsOf(*x) {
-		v.add(s, noun.PoolProducts.Values(product)).To = address("products", product.Name)
+		v.add(s, noun.PoolProducts.Values(product)).To = v.productLink(product.Name).To
 	}
 	return nil
 }
@@ -102,7 +102,8 @@ func (v *visit) poolUsage(p *page, x *apiv1.Pool) error {
 	for _, hour := range a.Points {
 		peak, denials = max(peak, hour.Peak), denials+hour.Denials
 	}
-	s.Lead, s.Figure = noted(r.notes), chart.Timeline(a.Points, v.zone, noun.Measure(*x))
+	s.Footnote = noted(r.notes)
+	s.Figure = chart.Timeline(a.Points, v.zone, noun.Measure(*x))
 	s.Figures = []keyFigure{counted(peak, noun.Measure(*x), "at peak", ""), counted(denials, "denial", "", "")}
 	s = p.table("Weekly pattern", "No usage was recorded in this period.")
 	if a, err := r.ask(report.Question{Kind: "week", Zone: v.zone}); !s.failed(err) {

@@ -273,7 +273,7 @@ func (v *visit) productTable(p *page, all []*product) *section {
 func productPage(v *visit) (*page, error) {
 	name, vendor := v.r.PathValue("product"), v.query.Get("vendor")
 	p := &page{Title: name}
-	if !v.may(roles.MayList) && !v.may(roles.MayReport) && !v.may(roles.MayReadContracts) {
+	if !v.seesProducts() {
 		p.Lead = "Your role doesn't allow you to see this product's usage."
 		p.Actions = v.offer(roles.MayReadSeats, link{Text: "Would somebody get a seat?", To: "/choice" + asking("product", name)})
 		if v.who.Person != "" {

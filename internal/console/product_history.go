@@ -155,7 +155,8 @@ func (h *history) timeline() *section {
 			s.Actions = []link{{Text: "Show only " + short, To: h.with("pool", short)}}
 		}
 	}
-	s.Lead, s.Figure = noun.Joined(" ", s.Lead, h.caveats()), chart.Timeline(a.Points, h.zone, h.measure())
+	s.Footnote = h.caveats()
+	s.Figure = chart.Timeline(a.Points, h.zone, h.measure())
 	h.page.figure(fmt.Sprint(peak), noun.Joined(" ", "at peak", either(h.Pool == "", "", "in "+h.Pool), h.period.words))
 	return s
 }
@@ -245,8 +246,9 @@ func (h *history) refusals() (*section, error) {
 		s.add(h.reported(x.Of), x.True, x.Requests, noun.Joined(": see the pool's ", reason, noun.Spoken(x.Setting)))
 	}
 	if len(people) > 0 {
-		s.Lead = noun.Joined(" ", "True denials are requests that got no seat within ten minutes. "+
-			"Jobs are expected to wait, so they don't count.", noted(a.Notes))
+		s.Lead = "True denials are requests that got no seat within ten minutes. " +
+			"Jobs are expected to wait, so they don't count."
+		s.Footnote = noted(a.Notes)
 	}
 	if missed == 0 && h.polled() {
 		return s, nil
@@ -293,7 +295,8 @@ func (h *history) seatHours() (*section, error) {
 		s.add([]any{who, cell{Text: h.amount(sums[name]), Number: true}, share, cost}[:len(s.Head)]...)
 	}
 	if len(names) > 0 {
-		s.Lead = noun.Joined(" ", "Total for chargeback: "+h.amount(all)+" hours.", h.caveats())
+		s.Lead = "Total for chargeback: " + h.amount(all) + " hours."
+		s.Footnote = h.caveats()
 	}
 	return s, nil
 }

@@ -108,7 +108,7 @@ func (v *visit) renewal(p *page, of RenewalOf) error {
 			noun.FirstDay(a.From.Truncate(day)),
 			noun.FirstDay(a.Until.Truncate(day)), reportnoun.Aim(a.Verdicts[0].Target))
 	}
-	v.renewalTable(p, all, a.Currency).Lead = noted(r.notes)
+	v.renewalTable(p, all, a.Currency).Footnote = noted(r.notes)
 	v.renewalDetails(p, all, a.From, of.Server)
 	return nil
 }

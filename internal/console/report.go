@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/noun"
 	"github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/report/remote"
 )
@@ -52,7 +53,8 @@ func reportsPage(*visit) (*page, error) {
 	s := p.table("Choose a report", "", "Report", "Question")
 	s.Ordered = true
 	s.add(cell{Text: "Products", To: "/products"}, "Do we need to buy more, when is it busy, and who pays for what?")
-	s.add(cell{Text: "Renewal", To: "/reports/renewal"}, "What should we buy, move or drop? One page to print.")
+	s.add(cell{Text: "Renewal", To: "/reports/renewal"},
+		"What should we buy, move or drop? A summary and a section for each product, laid out for printing.")
 	for _, x := range reportKinds {
 		s.add(cell{Text: x.title, To: address("reports", x.path)}, x.question)
 	}
@@ -98,7 +100,7 @@ func reportPage(v *visit) (*page, error) {
 		p.Filter.blame(err)
 		return p, nil
 	}
-	s.Lead = noted(r.notes)
+	s.Footnote = noted(r.notes)
 	if v.query.Has("download") {
 		return v.spreadsheet(kind.path, s.sheetOf(kind.path))
 	}
@@ -110,10 +112,11 @@ func reportPage(v *visit) (*page, error) {
 
 // noted says what a report's numbers lack.
 func noted(notes []string) string {
-	if len(notes) == 0 {
-		return ""
+	var sentences []string
+	for _, note := range notes {
+		sentences = append(sentences, either(strings.HasPrefix(note, "licet "), note+".", sentence(note)))
 	}
-	return spokenDates("Note: " + strings.Join(notes, ". Note: ") + ".")
+	return spokenDates(strings.Join(sentences, " "))
 }
 
 // reported is a person as a report names them. A pseudonym leads nowhere.
@@ -193,8 +196,8 @@ func (s *section) texts() [][]string {
 		}
 		rows = append(rows, row)
 	}
-	if s.Lead != "" {
-		rows = append(rows, nil, []string{s.Lead})
+	if note := noun.Joined(" ", s.Lead, either(s.Footnote == "", "", "Note: "+s.Footnote)); note != "" {
+		rows = append(rows, nil, []string{note})
 	}
 	return rows
 }

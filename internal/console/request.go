@@ -95,10 +95,12 @@ func openRequest(v *visit) (*form, error) {
 	if v.query.Has("product") {
 		what, x.Seats = seats+v.query.Get("product"), v.after("seats")
 	}
+	delivery := either(v.hosted(), "Your vendor sees it in their console, but gets no message about it.",
+		"licet doesn't send it anywhere, so order from your vendor as usual, and give them the request's number.")
 	f := &form{
 		Title: "Request more from the vendor",
-		Lead:  "The request is for contract " + c.ID + ".",
-		Verb:  "Send the request",
+		Lead:  "The request is for contract " + c.ID + ". " + delivery,
+		Verb:  "Record the request",
 		Back:  "/requests",
 	}
 	f.choice("area", "What do you need?", &what, options...).required()
@@ -115,8 +117,11 @@ func openRequest(v *visit) (*form, error) {
 			x.Product = strings.TrimPrefix(what, seats)
 		}
 		x.From = strings.TrimPrefix(x.From, buy)
-		_, err := v.api.OpenRequest(ctx, x)
-		return "Your request is open. The vendor's answer will appear here.", err
+		a, err := v.api.OpenRequest(ctx, x)
+		if err != nil {
+			return "", err
+		}
+		return "Request " + noun.Number(a.Value.ID) + " is recorded. " + delivery, nil
 	}
 	return f, nil
 }
