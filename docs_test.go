@@ -125,13 +125,14 @@ func manualPages(t *testing.T) (pages []string) {
 }
 
 func TestEveryPageIsListed(t *testing.T) {
-	for _, index := range []string{"README.md", "mkdocs.yml"} {
+	for _, index := range []string{"docs/README.md", "mkdocs.yml"} {
 		text, err := os.ReadFile(index)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, page := range manualPages(t) {
-			if !strings.Contains(string(text), page) {
+			link := "(" + strings.TrimPrefix(page, "docs/") + ")"
+			if page != index && !strings.Contains(string(text), page) && !strings.Contains(string(text), link) {
 				t.Errorf("%s doesn't list %s", index, page)
 			}
 		}

@@ -21,6 +21,7 @@ nav:
       - docs/concepts.md
       - docs/console.md
       - docs/glossary.md
+      - docs/README.md
   - Use it today:
       - docs/server-logs.md
       - docs/flexnet-rlm.md
@@ -30,6 +31,7 @@ nav:
       - docs/pools.md
       - docs/access-rules.md
       - docs/desktops.md
+      - docs/projects.md
       - docs/reports.md
       - docs/named-users.md
       - docs/sign-in.md

@@ -62,6 +62,20 @@ acme_contract() {
 	licet contract apply acme-2026.contract
 }
 
+studio_contract() {
+	acme_contract
+	licet vendor sign - --key keys/vendor.key --out studio.contract <<-END
+		id: studio-2026
+		revision: 1
+		customer: Acme SA
+		email: licenses@acme.example
+		start: 2026-01-01
+		expiry: 2035-12-31
+		products: {studio-team: {model: team, quantity: 1}, studio-mono: {model: mono, quantity: 2}}
+	END
+	licet contract apply studio.contract
+}
+
 design_pool() {
 	acme_contract
 	licet pool create design --product cad --size 10
