@@ -8,6 +8,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/notices"
+	"github.com/licet/licet/internal/notify"
 )
 
 // deliveryStates maps the values of the "state" parameter to delivery states.
@@ -48,6 +49,7 @@ func deliveryOf(x *notices.Delivery, v *fsm.View) apiv1.Delivery {
 	}
 	if n := v.Notices(x.Notice-1, 1); len(n) == 1 {
 		out.Kind = string(n[0].Kind)
+		out.Subject = notify.Word(n[0]).Subject
 	}
 	if x.State == notices.DeliveryWaiting {
 		out.Next = momentOf(x.NextMs)

@@ -59,6 +59,8 @@ func noticeOf(x *notices.Notice) apiv1.Notice {
 		Token:      x.Token,
 		Server:     x.Server,
 		Customer:   x.Customer,
+		People:     x.People,
+		Reason:     x.Code,
 	}
 }
 

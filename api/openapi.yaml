@@ -5082,7 +5082,7 @@ paths:
       operationId: testNotice
       tags: [notices]
       summary: Sends a test notification to an e-mail address or a webhook.
-      description: The test is delivered like any other notification. To see whether it arrived, call `listDeliveries` with its id.
+      description: The test is sent at once, and is not retried. To see whether it arrived, call `listDeliveries` with its id.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -5458,6 +5458,50 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Found"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/denials:
+    get:
+      operationId: listDenials
+      tags: [people]
+      summary: Lists who was denied a seat in the last 24 hours, newest first (rule K16).
+      description: The list has one entry for each person, product and pool within your scope. If the setting `pseudonym_days` is 0, only callers who may read the audit trail get the fields that could identify other people.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "500": [internal]
+        "503": [no_leader, not_initialised, not_ready, overloaded, shutting_down]
+        "504": [index_timeout, timeout]
+      parameters:
+        - name: pool
+          in: query
+          description: Lists only the denials in this pool.
+          schema: {$ref: "#/components/schemas/Name"}
+        - name: unserved
+          in: query
+          description: Lists only the entries that `people_unserved` counts.
+          schema: {type: boolean}
+        - {$ref: "#/components/parameters/Limit"}
+        - {$ref: "#/components/parameters/Consistency"}
+        - {$ref: "#/components/parameters/MinIndex"}
+        - {$ref: "#/components/parameters/Timeout"}
+      responses:
+        "200":
+          description: The newest denials.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Age-Ms: {$ref: "#/components/headers/Licet-Age-Ms"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/DenialList"}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -10532,7 +10576,9 @@ components:
         node: {type: string, description: The node concerned., x-go-type-skip-optional-pointer: true}
         server: {type: string, description: The monitored server concerned., x-go-type-skip-optional-pointer: true}
         customer: {type: string, description: The id of the hosted customer concerned., x-go-type-skip-optional-pointer: true}
-        since: {type: string, format: date-time, description: When the node or the monitored server stopped responding.}
+        since: {type: string, format: date-time, description: "When the node or the monitored server stopped responding, or when the denials began."}
+        people: {type: integer, format: uint64, minimum: 0, description: The number of people who were denied a seat., x-go-type-skip-optional-pointer: true}
+        reason: {type: string, description: "The error code of the last denial, such as `pool_full`.", x-go-type-skip-optional-pointer: true}
         ticket: {type: integer, format: uint64, minimum: 0, description: The ticket that received an offer., x-go-type-skip-optional-pointer: true}
         token: {type: integer, format: uint64, minimum: 0, description: The id of the API token that is about to expire., x-go-type-skip-optional-pointer: true}
       example: {id: 1, time: "2026-09-01T08:01:00Z", kind: seat_limit_reached, subject: Instance bordeaux has no free license (primary), detail: A user could not be activated., next: Block users who no longer need a license., contract: acme-2026, address: licenses@acme.example, serial: 1, instance: bordeaux, area: primary, allocation: 15, active: 15}
@@ -10555,6 +10601,7 @@ components:
         id: {type: integer, format: uint64, minimum: 1, description: "The delivery's number. The id that recipients see ends with this number."}
         notice: {type: integer, format: uint64, minimum: 1, description: The id of the notification.}
         kind: {type: string, description: The kind of notification.}
+        subject: {type: string, description: "The notification's one-line summary.", x-go-type-skip-optional-pointer: true}
         address: {type: string, description: The e-mail address that the notification is sent to., x-go-type-skip-optional-pointer: true}
         webhook: {type: string, description: The webhook that the notification is sent to., x-go-type-skip-optional-pointer: true}
         state:
@@ -10796,6 +10843,47 @@ components:
         pools: []
         products: []
         more: false
+    DenialList:
+      type: object
+      additionalProperties: false
+      required: [denials, total, people_unserved, people_locked_out]
+      properties:
+        denials:
+          type: array
+          items: {$ref: "#/components/schemas/Denial"}
+        total: {type: integer, format: uint64, minimum: 0, description: "The number of entries, whatever the `limit`."}
+        people_unserved: {type: integer, format: uint64, minimum: 0, description: "The number of people who have neither got a seat nor joined a queue since their denial. It leaves out people whom an administrator has blocked. A mistake in a request, such as an unknown product, counts for an hour."}
+        people_locked_out: {type: integer, format: uint64, minimum: 0, description: "How many of these people were denied in the last hour, and not for a mistake in their request."}
+        unavailable: {type: boolean, description: True if the list is empty because an upgrade is not finalised yet., x-go-type-skip-optional-pointer: true}
+      example:
+        denials: []
+        total: 0
+        people_unserved: 0
+        people_locked_out: 0
+    Denial:
+      type: object
+      additionalProperties: false
+      description: One person's denials of a product in a pool. The host and the reason are those of the last denial.
+      required: [product, code, first, last, times]
+      properties:
+        user: {type: string, x-go-type-skip-optional-pointer: true}
+        client: {type: string, description: The host., x-go-type-skip-optional-pointer: true}
+        product: {type: string}
+        pool: {type: string, description: Omitted if the request found no pool., x-go-type-skip-optional-pointer: true}
+        code: {type: string, description: "The reason, such as `pool_full`."}
+        detail: {type: string, description: The reason as a sentence., x-go-type-skip-optional-pointer: true}
+        facts:
+          type: object
+          additionalProperties:
+            oneOf:
+              - {type: integer, format: int64}
+              - {type: string}
+          x-go-type-skip-optional-pointer: true
+        first: {type: string, format: date-time}
+        last: {type: string, format: date-time}
+        times: {type: integer, format: uint64, minimum: 1, description: The number of denials from `first` to `last`.}
+        served: {type: string, format: date-time, description: When the person got a seat of the product afterwards.}
+        queued: {type: boolean, description: True if the person joined a queue afterwards., x-go-type-skip-optional-pointer: true}
     FoundPerson:
       type: object
       additionalProperties: false

@@ -127,6 +127,7 @@ var routes = []route{
 	{method: "POST", path: "/v1/observations", kind: write, right: roles.MayObserve, body: requiredBody, params: []string{"dry_run"}, handle: (*service).observeServer},
 	{method: "GET", path: "/v1/observations/{name}/cursor", kind: read, right: roles.MayObserve, params: []string{"consistency", "min_index"}, handle: (*service).getLogCursor},
 	{method: "GET", path: "/v1/search", kind: read, right: roles.MaySelf, personal: true, params: []string{"q", "consistency", "min_index"}, handle: (*service).find},
+	{method: "GET", path: "/v1/denials", kind: read, right: roles.MayListSeats, params: []string{"pool", "unserved", "limit", "consistency", "min_index"}, handle: (*service).listDenials},
 	{method: "GET", path: "/v1/person", kind: read, right: roles.MayListSeats, personal: true, params: []string{"name", "product", "before", "consistency", "min_index"}, handle: (*service).getPerson},
 	{method: "GET", path: "/v1/pools", kind: read, right: roles.MayList, params: []string{"contract", "search", "full", "after", "limit", "consistency", "min_index"}, handle: (*service).listPools},
 	{method: "POST", path: "/v1/pools", kind: write, right: roles.MayManagePools, body: requiredBody, params: []string{"dry_run"}, handle: (*service).createPool},

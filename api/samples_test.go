@@ -164,6 +164,7 @@ var samples = map[string]request{
 	"listShares":   {method: "GET", path: "/v1/contracts/acme/shares"},
 	"putShare":     {method: "PUT", path: "/v1/contracts/acme/shares/lyon", body: `{"areas":{"primary":5},"products":{}}`},
 	"removeShare":  {method: "DELETE", path: "/v1/contracts/acme/shares/lyon"},
+	"listDenials":  {method: "GET", path: "/v1/denials"},
 	"find":         {method: "GET", path: "/v1/search?q=ann"},
 	"getPerson":    {method: "GET", path: "/v1/person?name=ann@acme.example&product=cad&before=1000"},
 	"showPerson":   {method: "POST", path: "/v1/people/search", body: `{"name":"ann@acme.example"}`},

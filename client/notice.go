@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"time"
 
 	"github.com/licet/licet/api/apiv1"
 )
@@ -26,4 +27,23 @@ func (c *Client) Deliveries(ctx context.Context, page DeliveryPage, options ...R
 	r.number("notice", page.Notice)
 	r.set("state", page.State)
 	return call[apiv1.DeliveryList](ctx, c, r)
+}
+
+// AwaitDelivery waits until a test notification is delivered or an attempt has failed, and returns a list with its
+// one delivery. If ctx ends first, it returns an error.
+func (c *Client) AwaitDelivery(ctx context.Context, notice uint64) (*Answer[apiv1.DeliveryList], error) {
+	for {
+		a, err := c.Deliveries(ctx, DeliveryPage{Notice: notice})
+		if err != nil {
+			return nil, err
+		}
+		if list := a.Value.Deliveries; len(list) == 1 && (list[0].State != "waiting" || list[0].Attempts > 0) {
+			return a, nil
+		}
+		select {
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		case <-time.After(250 * time.Millisecond):
+		}
+	}
 }

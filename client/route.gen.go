@@ -116,6 +116,7 @@ const (
 	routeObserveServer      route = "POST /v1/observations"
 	routeGetLogCursor       route = "GET /v1/observations/{name}/cursor"
 	routeFind               route = "GET /v1/search"
+	routeListDenials        route = "GET /v1/denials"
 	routeGetPerson          route = "GET /v1/person"
 	routeListPools          route = "GET /v1/pools"
 	routeCreatePool         route = "POST /v1/pools"

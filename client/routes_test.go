@@ -147,6 +147,7 @@ func TestEveryRoute(t *testing.T) {
 		second(c.Shares(ctx, "acme", read...)), second(c.PutShare(ctx, "acme", "lyon", apiv1.ShareChange{})),
 		second(c.RemoveShare(ctx, "acme", "lyon")),
 		second(c.Person(ctx, "ann", io.Discard, read...)), second(c.ForgetPerson(ctx, "ann")),
+		second(c.Denials(ctx, client.DenialQuery{Pool: "design", Unserved: true, Limit: 5}, read...)),
 		second(c.Find(ctx, "ann", read...)),
 		second(c.PersonSummary(ctx, client.PersonQuery{Name: "ann", Product: "cad", Before: 7}, read...)),
 		second(c.Report(ctx, client.ReportQuestion{

@@ -33,7 +33,7 @@ func administration(t *testing.T, w *week) {
 		fill("Name", "chat", "URL", "ftp://chat", "A node is unreachable", "on").
 		click("Add the webhook").complains("URL", "https://")
 	b.fill("URL", address).click("Add the webhook").sees("A node is unreachable.", "not secret")
-	b.click("Test: chat", "Send the test").sees("The test notification is queued", "chat")
+	b.click("Test: chat", "Send the test").sees("The test failed", "chat")
 	b.click("Webhooks", "Remove: chat", "Remove the webhook").sees("There are no webhooks yet")
 
 	b.open(w.url("/groups")).click("Create a group").fill("Name", "leavers", "Users", "leaver@acme.example").

@@ -238,8 +238,8 @@ func TestBrowserCluster(t *testing.T) {
 	b.click("Overview").sees("Nobody is blocked right now")
 	// These nodes have no mail server.
 	b.must(c.http.TestNotice(t.Context(), apiv1.NoticeTest{Address: "it@acme.example"}))
-	b.sees("A notification to it@acme.example couldn't be delivered").
-		click("View notifications", "Send again: notification 1", "Send again").sees("queued for delivery")
+	b.click("Cluster", "Notifications").sees("it@acme.example", "mail server").
+		click("Send again: notification 1", "Send again").sees("queued for delivery")
 
 	b.open(n.URL()).createInstance("Bordeaux", "15")
 	c.Kill(slices.DeleteFunc(c.up(), func(other *Node) bool { return other == n })...)

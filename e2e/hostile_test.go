@@ -68,6 +68,7 @@ var routes = []route{
 	{"GET", "/v1/contracts/nobody/shares", "", false},
 	{"PUT", "/v1/contracts/nobody/shares/lyon", `{"areas": {}, "products": {}}`, false},
 	{"DELETE", "/v1/contracts/nobody/shares/lyon", "", false},
+	{"GET", "/v1/denials", "", false},
 	{"GET", "/v1/search", "", false},
 	{"GET", "/v1/person", "", false},
 	{"POST", "/v1/people/search", `{"who": "nobody"}`, false},

@@ -219,7 +219,9 @@ func checkOutbox(t tb, s *State) {
 		case notices.DeliveryWaiting:
 			waiting = append(waiting, id)
 		case notices.DeliveryDead:
-			dead++
+			if n, _ := s.NoticeTable.Get(d.Notice); n.Kind != notices.NoticeTest {
+				dead++
+			}
 		}
 	}
 	equal(t, "dead deliveries", s.DeadDeliveries, dead)

@@ -134,7 +134,7 @@ func init() {
 		requires(roles.MayForget, personTarget).minRulesFunc(rulesForForgetting)
 
 	// Notifications.
-	register((*body).GetPutWebhook, (*notices.State).PutWebhook).
+	register((*body).GetPutWebhook, (*notices.State).PutWebhook).minRulesFunc(notices.RulesForWebhook).
 		requires(roles.MayAdminister, nil).checksRevision(replacedWebhook).recordsDiff(webhookVersion)
 	register((*body).GetDeleteWebhook, (*notices.State).DeleteWebhook).
 		requires(roles.MayAdminister, nil).checksRevision(replacedWebhook)

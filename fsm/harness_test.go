@@ -382,7 +382,8 @@ func licensing(s *State) store.Lanes { return licensingOf(&s.tables) }
 func licensingOf(t *tables) store.Lanes {
 	return recomputedDigest(t, func(r store.Row) bool {
 		switch r.(type) {
-		case *trail.Write, *seats.Usage, *accounts.Episode, *notices.Notice, *notices.Delivery:
+		case *trail.Write, *seats.Usage, *accounts.Episode, *notices.Notice, *notices.Delivery,
+			*seats.Denial, *seats.ProductShortage:
 			return false
 		}
 		return true

@@ -61,7 +61,7 @@ func (r *replica) post() (news []string) {
 // due returns the letters that are due, each as "ID RECEIVER".
 func (r *replica) due() (list []string) {
 	for _, l := range r.s.View().DueLetters(r.now.UnixMilli(), 100) {
-		list = append(list, fmt.Sprint(l.ID, " ", l.Receiver()))
+		list = append(list, fmt.Sprint(l.ID, " ", strings.TrimPrefix(l.Receiver(), "test of ")))
 	}
 	return list
 }
@@ -80,7 +80,7 @@ func TestDeliveriesAreInOrderForEachReceiver(t *testing.T) {
 	r.must(testNoticeBody("a@example.com", ""))
 	r.must(testNoticeBody("b@example.com", ""))
 	r.must(testNoticeBody("a@example.com", ""))
-	r.must(testNoticeBody("", "all"))
+	r.s.notices().AddNotice(&notices.Notice{Kind: notices.NodeLost, Webhook: "all"})
 	r.must(postBody(&fsmpb.PostNotices{Nodes: []*fsmpb.NodeSubject{{Node: "n2", LostMs: 1}}}))
 	// A test notice goes only to its own receiver. The lost node goes to both webhooks, but not by
 	// e-mail, because no operator address is set.
@@ -105,6 +105,22 @@ func TestDeliveriesAreInOrderForEachReceiver(t *testing.T) {
 		t.Error("an attempt at what does not wait changed something")
 	}
 	checkRestored(t, r.s)
+}
+
+// A6
+func TestTestsAndRealNotificationsDoNotWaitForEachOther(t *testing.T) {
+	r := claro(t)
+	r.must(webhookBody("ops", "https://a.example.com/x"))
+	r.must(testNoticeBody("", "ops"))
+	r.must(postBody(&fsmpb.PostNotices{Nodes: []*fsmpb.NodeSubject{{Node: "n2", LostMs: 1}}}))
+	r.restart()
+	told(t, "due", r.due(), "1 webhook ops", "2 webhook ops")
+	r.must(notices.Attempt{Reason: "403", Hopeless: true}.Command(1))
+	r.must(notices.Attempt{Reason: "403"}.Command(2))
+	r.must(testNoticeBody("", "ops"))
+	r.post()
+	told(t, "due while the real one pauses", r.due(), "3 webhook ops")
+	equal(t, "dead deliveries", r.s.DeadDeliveries, 0)
 }
 
 // A receiver gets the pause that it asks for, up to the end of the delivery time.

@@ -47,6 +47,7 @@ func (s *State) notifyAll(cmd *fsmpb.PostNotices) {
 		s.notify(s.checkPoolExpiry(name))
 		s.notify(s.checkPoolUsage(name))
 		s.notify(s.checkPoolShrinking(name))
+		s.seats().ReportShortages(name)
 	}
 	for _, x := range cmd.Areas {
 		s.notify(s.checkAreaExcess(x.Serial, x.Area))

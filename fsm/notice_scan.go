@@ -21,8 +21,8 @@ const scanBatch = 1000
 // is ready to use. It is not safe for concurrent use.
 type NoticeScan struct {
 	// Each field is the key at which the last batch of a table ended.
-	contract, pool, sentKey string
-	serial, token           uint64
+	contract, pool, shortage, sentKey string
+	serial, token                     uint64
 }
 
 // Next scans the next batch of rows at wall time nowMs. It returns a command with the subjects that
@@ -53,6 +53,7 @@ func (x *NoticeScan) Next(v *View, nowMs int64) *fsmpb.PostNotices {
 			t.findOffers(found, p)
 		}
 	})
+	x.shortage = walkBatch(t.ShortageTable, x.shortage, func(_ string, s *seats.ProductShortage) { t.findShortage(found, s) })
 	for _, server := range lists.SortedSet(servers) {
 		t.findServer(found, server)
 	}
@@ -74,6 +75,13 @@ func (x *NoticeScan) Next(v *View, nowMs int64) *fsmpb.PostNotices {
 		return len(found.Requests) < scanBatch
 	})
 	return limitSubjects(found)
+}
+
+// findShortage collects the pool of a shortage that needs a notification, or is over.
+func (t *tables) findShortage(found *fsmpb.PostNotices, x *seats.ProductShortage) {
+	if t.PoolDefinition(x.Pool) == nil || x.IsDue(t.Now.WallMs) || x.IsOver(t.Now.WallMs) {
+		lists.AddOnce(&found.Pools, x.Pool)
+	}
 }
 
 // findOffers collects a pool's tickets whose offers still need a notification.

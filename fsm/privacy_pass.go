@@ -107,6 +107,7 @@ func (f *erasurePass) run() {
 	f.inInstances()
 	f.inRequests()
 	f.inBackups()
+	f.inDenials()
 }
 
 // inInstances erases the names from the notes of instances.
@@ -276,6 +277,15 @@ func (f *erasurePass) inGroups() {
 	if f.Follows(rules.PoolsKnowWhoAsks) && len(f.found) > 0 {
 		f.seats().RematchGroups(f.ownPools(), new(fsmpb.PoolChanged))
 	}
+}
+
+// inDenials deletes the entries of the list of denials that contain a name.
+func (f *erasurePass) inDenials() {
+	f.seats().DropDenials(func(d *seats.Denial) (found bool) {
+		f.at = &trail.Location{Customer: d.Customer}
+		erase(f, d.DenialRecord, func(*fsmpb.DenialRecord) { found = true })
+		return found
+	})
 }
 
 // inEndings erases a name from the reasons of revocations.

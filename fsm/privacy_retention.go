@@ -4,6 +4,7 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/trail"
 )
@@ -94,10 +95,11 @@ func (s *State) replaceWrite(old, next *trail.Write) {
 	}
 }
 
-// dropOldRecords applies the retention period to notices, revoked tokens, closed requests and
+// dropOldRecords applies the retention period to denials, notices, revoked tokens, closed requests and
 // backups. These tables are bounded, so it scans them whole.
 func (s *State) dropOldRecords() {
 	from := s.RetainedFrom()
+	s.seats().DropDenials(func(d *seats.Denial) bool { return d.LastMs < from })
 	for _, x := range s.NoticeTable.Rows.Values() {
 		if x.WallMs < from {
 			s.notices().DropNotice(x.ID)

@@ -179,6 +179,7 @@ func (s *State) TakeOverFrom(present *View, r Restoration) error {
 	if !foreign {
 		s.seats().CatchUpWith(&present.Tables)
 	}
+	s.seats().KeepDenialsOf(&present.Tables)
 	s.forgetAgain(present, backupRow)
 	if back != nil {
 		s.base().RecordClockSetback(back)

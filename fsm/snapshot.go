@@ -208,6 +208,10 @@ func (s *State) load(r *fsmpb.Record) error {
 		return s.notices().LoadDelivery(k.Delivery)
 	case *fsmpb.Record_Told:
 		s.loadSentNotice(k.Told)
+	case *fsmpb.Record_Denial:
+		s.seats().SetDenial(k.Denial)
+	case *fsmpb.Record_Shortage:
+		s.seats().SetShortage(k.Shortage)
 	case *fsmpb.Record_RestorationPart:
 		s.setRestorationPart(k.RestorationPart)
 	case *fsmpb.Record_Sighting:

@@ -56,6 +56,8 @@ func (t *tables) stored() []store.Stored {
 		store.Rows(&t.WebhookTable),
 		store.Rows(&t.DeliveryTable),
 		store.Rows(&t.sentNotices),
+		store.Rows(&t.DenialTable),
+		store.Rows(&t.ShortageTable),
 		store.Rows(&t.ShareTable),
 		store.Rows(&t.RevokedTokenTable),
 		store.Rows(&t.BackupTable),

@@ -2150,6 +2150,9 @@ type Delivery struct {
 	// State `waiting`: not delivered yet. `delivered`: the recipient accepted it. `dead`: licet has stopped retrying.
 	State string `json:"state"`
 
+	// Subject The notification's one-line summary.
+	Subject string `json:"subject,omitempty"`
+
 	// Webhook The webhook that the notification is sent to.
 	Webhook string `json:"webhook,omitempty"`
 }
@@ -2160,6 +2163,52 @@ type DeliveryList struct {
 
 	// Next The value of `after` for the next page. Omitted on the last page.
 	Next uint64 `json:"next,omitempty"`
+}
+
+// Denial One person's denials of a product in a pool. The host and the reason are those of the last denial.
+type Denial struct {
+	// Client The host.
+	Client string `json:"client,omitempty"`
+
+	// Code The reason, such as `pool_full`.
+	Code string `json:"code"`
+
+	// Detail The reason as a sentence.
+	Detail string          `json:"detail,omitempty"`
+	Facts  map[string]Fact `json:"facts,omitempty"`
+	First  time.Time       `json:"first"`
+	Last   time.Time       `json:"last"`
+
+	// Pool Omitted if the request found no pool.
+	Pool    string `json:"pool,omitempty"`
+	Product string `json:"product"`
+
+	// Queued True if the person joined a queue afterwards.
+	Queued bool `json:"queued,omitempty"`
+
+	// Served When the person got a seat of the product afterwards.
+	Served *time.Time `json:"served,omitempty"`
+
+	// Times The number of denials from `first` to `last`.
+	Times uint64 `json:"times"`
+	User  string `json:"user,omitempty"`
+}
+
+// DenialList Example: {"denials":[],"people_locked_out":0,"people_unserved":0,"total":0}
+type DenialList struct {
+	Denials []Denial `json:"denials"`
+
+	// PeopleLockedOut How many of these people were denied in the last hour, and not for a mistake in their request.
+	PeopleLockedOut uint64 `json:"people_locked_out"`
+
+	// PeopleUnserved The number of people who have neither got a seat nor joined a queue since their denial. It leaves out people whom an administrator has blocked. A mistake in a request, such as an unknown product, counts for an hour.
+	PeopleUnserved uint64 `json:"people_unserved"`
+
+	// Total The number of entries, whatever the `limit`.
+	Total uint64 `json:"total"`
+
+	// Unavailable True if the list is empty because an upgrade is not finalised yet.
+	Unavailable bool `json:"unavailable,omitempty"`
 }
 
 // DiskSpace The space on the file system that holds the node's data. Omitted if it is unknown.
@@ -3290,6 +3339,9 @@ type Notice struct {
 	// Node The node concerned.
 	Node string `json:"node,omitempty"`
 
+	// People The number of people who were denied a seat.
+	People uint64 `json:"people,omitempty"`
+
 	// Percent The usage threshold that was reached, in percent.
 	Percent uint64 `json:"percent,omitempty"`
 
@@ -3298,6 +3350,9 @@ type Notice struct {
 
 	// Product The product concerned.
 	Product string `json:"product,omitempty"`
+
+	// Reason The error code of the last denial, such as `pool_full`.
+	Reason string `json:"reason,omitempty"`
 
 	// Request The number of the license request concerned.
 	Request uint64 `json:"request,omitempty"`
@@ -3308,7 +3363,7 @@ type Notice struct {
 	// Server The monitored server concerned.
 	Server string `json:"server,omitempty"`
 
-	// Since When the node or the monitored server stopped responding.
+	// Since When the node or the monitored server stopped responding, or when the denials began.
 	Since *time.Time `json:"since,omitempty"`
 
 	// Size The maximum number of seats that can be in use, the seats that a request asks for, the named users that remain after a contract's end, or the users who wait because a trial has ended.
@@ -6715,6 +6770,27 @@ type ResendDeliveryParams struct {
 
 	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
+// ListDenialsParams defines parameters for ListDenials.
+type ListDenialsParams struct {
+	// Pool Lists only the denials in this pool.
+	Pool *Name `form:"pool,omitempty" json:"pool,omitempty"`
+
+	// Unserved Lists only the entries that `people_unserved` counts.
+	Unserved *bool `form:"unserved,omitempty" json:"unserved,omitempty"`
+
+	// Limit The maximum number of items on a page.
+	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
+	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
+
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
+	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
 	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`

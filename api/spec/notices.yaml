@@ -48,7 +48,7 @@ routes:
     kinds: [write, MayAdminister]
     summary: Sends a test notification to an e-mail address or a webhook.
     description: >-
-      The test is delivered like any other notification. To see whether it arrived, call `listDeliveries` with its id.
+      The test is sent at once, and is not retried. To see whether it arrived, call `listDeliveries` with its id.
     body: {schema: NoticeTest}
     responses:
       200: {description: The notification., schema: Notice}
@@ -204,7 +204,10 @@ schemas:
       node: {type: string, description: The node concerned.}
       server: {type: string, description: The monitored server concerned.}
       customer: {type: string, description: The id of the hosted customer concerned.}
-      since: {type: string, format: date-time, description: When the node or the monitored server stopped responding.}
+      since: {type: string, format: date-time,
+        description: "When the node or the monitored server stopped responding, or when the denials began."}
+      people: {type: integer, format: uint64, minimum: 0, description: The number of people who were denied a seat.}
+      reason: {type: string, description: "The error code of the last denial, such as `pool_full`."}
       ticket: {type: integer, format: uint64, minimum: 0, description: The ticket that received an offer.}
       token: {type: integer, format: uint64, minimum: 0, description: The id of the API token that is about to expire.}
     example: {id: 1, time: "2026-09-01T08:01:00Z", kind: seat_limit_reached, subject: Instance bordeaux has no free license (primary), detail: "A user could not be activated.", next: "Block users who no longer need a license.", contract: acme-2026, address: licenses@acme.example, serial: 1, instance: bordeaux, area: primary, allocation: 15, active: 15}
@@ -226,6 +229,7 @@ schemas:
         description: "The delivery's number. The id that recipients see ends with this number."}
       notice: {type: integer, format: uint64, minimum: 1, description: The id of the notification.}
       kind: {type: string, description: The kind of notification.}
+      subject: {type: string, description: The notification's one-line summary.}
       address: {type: string, description: The e-mail address that the notification is sent to.}
       webhook: {type: string, description: The webhook that the notification is sent to.}
       state:

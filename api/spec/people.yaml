@@ -17,6 +17,26 @@ routes:
     responses:
       200: {description: The search results., schema: Found}
 
+  - route: GET /v1/denials
+    operationId: listDenials
+    kinds: [read, MayListSeats]
+    summary: Lists who was denied a seat in the last 24 hours, newest first (rule K16).
+    description: >-
+      The list has one entry for each person, product and pool within your scope. If the setting `pseudonym_days` is 0,
+      only callers who may read the audit trail get the fields that could identify other people.
+    parameters:
+      - name: pool
+        in: query
+        description: Lists only the denials in this pool.
+        schema: Name
+      - name: unserved
+        in: query
+        description: Lists only the entries that `people_unserved` counts.
+        schema: {type: boolean}
+      - Limit
+    responses:
+      200: {description: The newest denials., schema: DenialList}
+
   - route: GET /v1/person
     operationId: getPerson
     kinds: [read, MayListSeats, personal]
@@ -51,6 +71,43 @@ schemas:
       products: {type: array, items: {type: string}}
       more: {type: boolean, description: True if at least one list was truncated.}
     example: {people: [{name: ann@acme.example, leases: 1}], machines: [], pools: [], products: [], more: false}
+
+  DenialList:
+    required: [denials, total, people_unserved, people_locked_out]
+    properties:
+      denials: {type: array, items: Denial}
+      total: {type: integer, format: uint64, minimum: 0, description: "The number of entries, whatever the `limit`."}
+      people_unserved:
+        type: integer
+        format: uint64
+        minimum: 0
+        description: >-
+          The number of people who have neither got a seat nor joined a queue since their denial. It leaves out people
+          whom an administrator has blocked. A mistake in a request, such as an unknown product, counts for an hour.
+      people_locked_out:
+        type: integer
+        format: uint64
+        minimum: 0
+        description: How many of these people were denied in the last hour, and not for a mistake in their request.
+      unavailable: {type: boolean, description: True if the list is empty because an upgrade is not finalised yet.}
+    example: {denials: [], total: 0, people_unserved: 0, people_locked_out: 0}
+
+  Denial:
+    description: One person's denials of a product in a pool. The host and the reason are those of the last denial.
+    required: [product, code, first, last, times]
+    properties:
+      user: {type: string}
+      client: {type: string, description: The host.}
+      product: {type: string}
+      pool: {type: string, description: Omitted if the request found no pool.}
+      code: {type: string, description: "The reason, such as `pool_full`."}
+      detail: {type: string, description: The reason as a sentence.}
+      facts: {type: object, additionalProperties: {oneOf: [{type: integer, format: int64}, {type: string}]}, x-go-type: "map[string]Fact"}
+      first: {type: string, format: date-time}
+      last: {type: string, format: date-time}
+      times: {type: integer, format: uint64, minimum: 1, description: The number of denials from `first` to `last`.}
+      served: {type: string, format: date-time, description: When the person got a seat of the product afterwards.}
+      queued: {type: boolean, description: True if the person joined a queue afterwards.}
 
   FoundPerson:
     required: [name]

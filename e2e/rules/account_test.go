@@ -249,7 +249,7 @@ func (p *player) cmdNotice(ts *testscript.TestScript, args []string) {
 		"to": n.Address, "area": n.Area, "instance": n.Instance, "contract": n.Contract, "kind": n.Kind,
 		"active": fmt.Sprint(n.Active), "allocation": fmt.Sprint(n.Allocation), "blocked": fmt.Sprint(n.Blocked),
 		"pool": n.Pool, "product": n.Product, "used": fmt.Sprint(n.Used), "size": fmt.Sprint(n.Size), "percent": fmt.Sprint(n.Percent),
-		"days": fmt.Sprint(n.Days), "request": fmt.Sprint(n.Request), "state": n.State,
+		"days": fmt.Sprint(n.Days), "request": fmt.Sprint(n.Request), "state": n.State, "people": fmt.Sprint(n.People),
 	}
 	for name, want := range rules.Pairs(ts, args[1:]) {
 		rules.Expect(ts, name+" of the notice", fields[name], want)

@@ -41,6 +41,8 @@ const (
 	CustomerNotices = 500
 	CustomerRevoked = 200
 	CustomerEndings = 500
+	// CustomerDenials does the same for the list of recent denials.
+	CustomerDenials = 1000
 	// CustomersInUsage is how many customers it takes to fill Settings.UsageLimit.
 	CustomersInUsage = 20
 )

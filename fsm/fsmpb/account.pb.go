@@ -2738,7 +2738,10 @@ type NoticeRecord struct {
 	// The hosted customer whose share it counts for, if any.
 	Customer string `protobuf:"bytes,28,opt,name=customer,proto3" json:"customer,omitempty"`
 	// The monitored server that the notice is about.
-	Server        string `protobuf:"bytes,29,opt,name=server,proto3" json:"server,omitempty"`
+	Server string `protobuf:"bytes,29,opt,name=server,proto3" json:"server,omitempty"`
+	// The code of a denial, and the number of people who were denied.
+	Code          string `protobuf:"bytes,30,opt,name=code,proto3" json:"code,omitempty"`
+	People        uint64 `protobuf:"varint,31,opt,name=people,proto3" json:"people,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2976,6 +2979,20 @@ func (x *NoticeRecord) GetServer() string {
 	return ""
 }
 
+func (x *NoticeRecord) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+func (x *NoticeRecord) GetPeople() uint64 {
+	if x != nil {
+		return x.People
+	}
+	return 0
+}
+
 var File_fsm_fsmpb_account_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_account_proto_rawDesc = "" +
@@ -3180,7 +3197,7 @@ const file_fsm_fsmpb_account_proto_rawDesc = "" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x12\n" +
 	"\x04area\x18\x02 \x01(\tR\x04area\x12\x19\n" +
 	"\bsince_ms\x18\x03 \x01(\x03R\asinceMs\x12\x16\n" +
-	"\x06notice\x18\x04 \x01(\x04R\x06notice\"\xe4\x05\n" +
+	"\x06notice\x18\x04 \x01(\x04R\x06notice\"\x90\x06\n" +
 	"\fNoticeRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x17\n" +
 	"\awall_ms\x18\x02 \x01(\x03R\x06wallMs\x12\x1a\n" +
@@ -3214,7 +3231,9 @@ const file_fsm_fsmpb_account_proto_rawDesc = "" +
 	"\n" +
 	"token_name\x18\x1b \x01(\tR\ttokenName\x12\x1a\n" +
 	"\bcustomer\x18\x1c \x01(\tR\bcustomer\x12\x16\n" +
-	"\x06server\x18\x1d \x01(\tR\x06server*\x91\x01\n" +
+	"\x06server\x18\x1d \x01(\tR\x06server\x12\x12\n" +
+	"\x04code\x18\x1e \x01(\tR\x04code\x12\x16\n" +
+	"\x06people\x18\x1f \x01(\x04R\x06people*\x91\x01\n" +
 	"\vBlockReason\x12\x1c\n" +
 	"\x18BLOCK_REASON_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12BLOCK_REASON_ADMIN\x10\x01\x12\x16\n" +

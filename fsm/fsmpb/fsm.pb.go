@@ -3996,6 +3996,8 @@ type Record struct {
 	//	*Record_Delivery
 	//	*Record_Webhook
 	//	*Record_Told
+	//	*Record_Denial
+	//	*Record_Shortage
 	//	*Record_RestorationPart
 	//	*Record_Share
 	//	*Record_RevokedToken
@@ -4272,6 +4274,24 @@ func (x *Record) GetTold() *ToldRecord {
 	return nil
 }
 
+func (x *Record) GetDenial() *DenialRecord {
+	if x != nil {
+		if x, ok := x.Kind.(*Record_Denial); ok {
+			return x.Denial
+		}
+	}
+	return nil
+}
+
+func (x *Record) GetShortage() *ShortageRecord {
+	if x != nil {
+		if x, ok := x.Kind.(*Record_Shortage); ok {
+			return x.Shortage
+		}
+	}
+	return nil
+}
+
 func (x *Record) GetRestorationPart() *RestorationPartRecord {
 	if x != nil {
 		if x, ok := x.Kind.(*Record_RestorationPart); ok {
@@ -4457,6 +4477,14 @@ type Record_Told struct {
 	Told *ToldRecord `protobuf:"bytes,72,opt,name=told,proto3,oneof"`
 }
 
+type Record_Denial struct {
+	Denial *DenialRecord `protobuf:"bytes,74,opt,name=denial,proto3,oneof"`
+}
+
+type Record_Shortage struct {
+	Shortage *ShortageRecord `protobuf:"bytes,75,opt,name=shortage,proto3,oneof"`
+}
+
 type Record_RestorationPart struct {
 	RestorationPart *RestorationPartRecord `protobuf:"bytes,80,opt,name=restoration_part,json=restorationPart,proto3,oneof"`
 }
@@ -4543,6 +4571,10 @@ func (*Record_Delivery) isRecord_Kind() {}
 func (*Record_Webhook) isRecord_Kind() {}
 
 func (*Record_Told) isRecord_Kind() {}
+
+func (*Record_Denial) isRecord_Kind() {}
+
+func (*Record_Shortage) isRecord_Kind() {}
 
 func (*Record_RestorationPart) isRecord_Kind() {}
 
@@ -5966,6 +5998,155 @@ func (x *SnapshotHeader) GetRecords() uint64 {
 	return 0
 }
 
+// DenialRecord sums up one person's recent denials of one product in one pool.
+type DenialRecord struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Empty if the request found no pool.
+	Pool    string `protobuf:"bytes,1,opt,name=pool,proto3" json:"pool,omitempty"`
+	Product string `protobuf:"bytes,2,opt,name=product,proto3" json:"product,omitempty"`
+	User    string `protobuf:"bytes,3,opt,name=user,proto3" json:"user,omitempty"`
+	// True if the user is an address at the pool's login domain, and so the same person as its login.
+	AtLoginDomain bool `protobuf:"varint,4,opt,name=at_login_domain,json=atLoginDomain,proto3" json:"at_login_domain,omitempty"`
+	// The host and the reason of the last denial.
+	Client  string   `protobuf:"bytes,5,opt,name=client,proto3" json:"client,omitempty"`
+	Refusal *Refusal `protobuf:"bytes,6,opt,name=refusal,proto3" json:"refusal,omitempty"`
+	// The customer whose pool or token it was, if any.
+	Customer string `protobuf:"bytes,7,opt,name=customer,proto3" json:"customer,omitempty"`
+	// The first and the last denial in Unix milliseconds, and the number of denials.
+	FirstMs int64  `protobuf:"varint,8,opt,name=first_ms,json=firstMs,proto3" json:"first_ms,omitempty"`
+	LastMs  int64  `protobuf:"varint,9,opt,name=last_ms,json=lastMs,proto3" json:"last_ms,omitempty"`
+	Times   uint64 `protobuf:"varint,10,opt,name=times,proto3" json:"times,omitempty"`
+	// When the person got a seat afterwards, or 0.
+	ServedMs int64 `protobuf:"varint,11,opt,name=served_ms,json=servedMs,proto3" json:"served_ms,omitempty"`
+	// True if the person joined a queue afterwards.
+	Queued bool `protobuf:"varint,12,opt,name=queued,proto3" json:"queued,omitempty"`
+	// The since_ms of the ShortageRecord that counts the person, or 0.
+	EpisodeMs     int64 `protobuf:"varint,13,opt,name=episode_ms,json=episodeMs,proto3" json:"episode_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DenialRecord) Reset() {
+	*x = DenialRecord{}
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[40]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DenialRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DenialRecord) ProtoMessage() {}
+
+func (x *DenialRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[40]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DenialRecord.ProtoReflect.Descriptor instead.
+func (*DenialRecord) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{40}
+}
+
+func (x *DenialRecord) GetPool() string {
+	if x != nil {
+		return x.Pool
+	}
+	return ""
+}
+
+func (x *DenialRecord) GetProduct() string {
+	if x != nil {
+		return x.Product
+	}
+	return ""
+}
+
+func (x *DenialRecord) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *DenialRecord) GetAtLoginDomain() bool {
+	if x != nil {
+		return x.AtLoginDomain
+	}
+	return false
+}
+
+func (x *DenialRecord) GetClient() string {
+	if x != nil {
+		return x.Client
+	}
+	return ""
+}
+
+func (x *DenialRecord) GetRefusal() *Refusal {
+	if x != nil {
+		return x.Refusal
+	}
+	return nil
+}
+
+func (x *DenialRecord) GetCustomer() string {
+	if x != nil {
+		return x.Customer
+	}
+	return ""
+}
+
+func (x *DenialRecord) GetFirstMs() int64 {
+	if x != nil {
+		return x.FirstMs
+	}
+	return 0
+}
+
+func (x *DenialRecord) GetLastMs() int64 {
+	if x != nil {
+		return x.LastMs
+	}
+	return 0
+}
+
+func (x *DenialRecord) GetTimes() uint64 {
+	if x != nil {
+		return x.Times
+	}
+	return 0
+}
+
+func (x *DenialRecord) GetServedMs() int64 {
+	if x != nil {
+		return x.ServedMs
+	}
+	return 0
+}
+
+func (x *DenialRecord) GetQueued() bool {
+	if x != nil {
+		return x.Queued
+	}
+	return false
+}
+
+func (x *DenialRecord) GetEpisodeMs() int64 {
+	if x != nil {
+		return x.EpisodeMs
+	}
+	return 0
+}
+
 var File_fsm_fsmpb_fsm_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
@@ -6282,7 +6463,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\adormant\x18\t \x03(\v2\x1d.licet.fsm.v1.DormantAccountsR\adormant\x127\n" +
 	"\awaiting\x18\n" +
 	" \x03(\v2\x1d.licet.fsm.v1.DormantAccountsR\awaiting\x12\x14\n" +
-	"\x05moved\x182 \x01(\x04R\x05moved\"\xbb\x0f\n" +
+	"\x05moved\x182 \x01(\x04R\x05moved\"\xad\x10\n" +
 	"\x06Record\x12.\n" +
 	"\x04meta\x18\x01 \x01(\v2\x18.licet.fsm.v1.MetaRecordH\x00R\x04meta\x12:\n" +
 	"\bcontract\x18\x02 \x01(\v2\x1c.licet.fsm.v1.ContractRecordH\x00R\bcontract\x12:\n" +
@@ -6309,7 +6490,9 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x05token\x18< \x01(\v2\x19.licet.fsm.v1.TokenRecordH\x00R\x05token\x12:\n" +
 	"\bdelivery\x18F \x01(\v2\x1c.licet.fsm.v1.DeliveryRecordH\x00R\bdelivery\x127\n" +
 	"\awebhook\x18G \x01(\v2\x1b.licet.fsm.v1.WebhookRecordH\x00R\awebhook\x12.\n" +
-	"\x04told\x18H \x01(\v2\x18.licet.fsm.v1.ToldRecordH\x00R\x04told\x12P\n" +
+	"\x04told\x18H \x01(\v2\x18.licet.fsm.v1.ToldRecordH\x00R\x04told\x124\n" +
+	"\x06denial\x18J \x01(\v2\x1a.licet.fsm.v1.DenialRecordH\x00R\x06denial\x12:\n" +
+	"\bshortage\x18K \x01(\v2\x1c.licet.fsm.v1.ShortageRecordH\x00R\bshortage\x12P\n" +
 	"\x10restoration_part\x18P \x01(\v2#.licet.fsm.v1.RestorationPartRecordH\x00R\x0frestorationPart\x121\n" +
 	"\x05share\x18d \x01(\v2\x19.licet.fsm.v1.ShareRecordH\x00R\x05share\x12@\n" +
 	"\rrevoked_token\x18e \x01(\v2\x19.licet.fsm.v1.TokenRecordH\x00R\frevokedToken\x122\n" +
@@ -6474,7 +6657,23 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\awall_ms\x18\x03 \x01(\x03R\x06wallMs\x12\x19\n" +
 	"\bpause_ms\x18\x04 \x01(\x03R\apauseMs\x12\x16\n" +
 	"\x06digest\x18\x05 \x01(\fR\x06digest\x12\x18\n" +
-	"\arecords\x18\x06 \x01(\x04R\arecordsB\"Z github.com/licet/licet/fsm/fsmpbb\x06proto3"
+	"\arecords\x18\x06 \x01(\x04R\arecords\"\xfb\x02\n" +
+	"\fDenialRecord\x12\x12\n" +
+	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x18\n" +
+	"\aproduct\x18\x02 \x01(\tR\aproduct\x12\x12\n" +
+	"\x04user\x18\x03 \x01(\tR\x04user\x12&\n" +
+	"\x0fat_login_domain\x18\x04 \x01(\bR\ratLoginDomain\x12\x16\n" +
+	"\x06client\x18\x05 \x01(\tR\x06client\x12/\n" +
+	"\arefusal\x18\x06 \x01(\v2\x15.licet.fsm.v1.RefusalR\arefusal\x12\x1a\n" +
+	"\bcustomer\x18\a \x01(\tR\bcustomer\x12\x19\n" +
+	"\bfirst_ms\x18\b \x01(\x03R\afirstMs\x12\x17\n" +
+	"\alast_ms\x18\t \x01(\x03R\x06lastMs\x12\x14\n" +
+	"\x05times\x18\n" +
+	" \x01(\x04R\x05times\x12\x1b\n" +
+	"\tserved_ms\x18\v \x01(\x03R\bservedMs\x12\x16\n" +
+	"\x06queued\x18\f \x01(\bR\x06queued\x12\x1d\n" +
+	"\n" +
+	"episode_ms\x18\r \x01(\x03R\tepisodeMsB\"Z github.com/licet/licet/fsm/fsmpbb\x06proto3"
 
 var (
 	file_fsm_fsmpb_fsm_proto_rawDescOnce sync.Once
@@ -6488,7 +6687,7 @@ func file_fsm_fsmpb_fsm_proto_rawDescGZIP() []byte {
 	return file_fsm_fsmpb_fsm_proto_rawDescData
 }
 
-var file_fsm_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
+var file_fsm_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
 var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*Entry)(nil),                 // 0: licet.fsm.v1.Entry
 	(*Command)(nil),               // 1: licet.fsm.v1.Command
@@ -6530,121 +6729,123 @@ var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*InstanceRecord)(nil),        // 37: licet.fsm.v1.InstanceRecord
 	(*WriteRecord)(nil),           // 38: licet.fsm.v1.WriteRecord
 	(*SnapshotHeader)(nil),        // 39: licet.fsm.v1.SnapshotHeader
-	(*CreateAccount)(nil),         // 40: licet.fsm.v1.CreateAccount
-	(*BlockAccount)(nil),          // 41: licet.fsm.v1.BlockAccount
-	(*UnblockAccount)(nil),        // 42: licet.fsm.v1.UnblockAccount
-	(*MoveAccount)(nil),           // 43: licet.fsm.v1.MoveAccount
-	(*DeleteAccount)(nil),         // 44: licet.fsm.v1.DeleteAccount
-	(*ImportAccounts)(nil),        // 45: licet.fsm.v1.ImportAccounts
-	(*StageAccounts)(nil),         // 46: licet.fsm.v1.StageAccounts
-	(*SyncAccounts)(nil),          // 47: licet.fsm.v1.SyncAccounts
-	(*OpenLicenseRequest)(nil),    // 48: licet.fsm.v1.OpenLicenseRequest
-	(*CloseLicenseRequest)(nil),   // 49: licet.fsm.v1.CloseLicenseRequest
-	(*SetResponsible)(nil),        // 50: licet.fsm.v1.SetResponsible
-	(*PutProfile)(nil),            // 51: licet.fsm.v1.PutProfile
-	(*RenameAccount)(nil),         // 52: licet.fsm.v1.RenameAccount
-	(*NoteLogin)(nil),             // 53: licet.fsm.v1.NoteLogin
-	(*DropStaged)(nil),            // 54: licet.fsm.v1.DropStaged
-	(*PutPool)(nil),               // 55: licet.fsm.v1.PutPool
-	(*ActivatePool)(nil),          // 56: licet.fsm.v1.ActivatePool
-	(*DeletePool)(nil),            // 57: licet.fsm.v1.DeletePool
-	(*Checkout)(nil),              // 58: licet.fsm.v1.Checkout
-	(*Renew)(nil),                 // 59: licet.fsm.v1.Renew
-	(*CheckIn)(nil),               // 60: licet.fsm.v1.CheckIn
-	(*ReturnBorrow)(nil),          // 61: licet.fsm.v1.ReturnBorrow
-	(*Revoke)(nil),                // 62: licet.fsm.v1.Revoke
-	(*ConvertProject)(nil),        // 63: licet.fsm.v1.ConvertProject
-	(*KeepTicket)(nil),            // 64: licet.fsm.v1.KeepTicket
-	(*ClaimOffer)(nil),            // 65: licet.fsm.v1.ClaimOffer
-	(*LeaveQueue)(nil),            // 66: licet.fsm.v1.LeaveQueue
-	(*MoveSeats)(nil),             // 67: licet.fsm.v1.MoveSeats
-	(*Observe)(nil),               // 68: licet.fsm.v1.Observe
-	(*PutPools)(nil),              // 69: licet.fsm.v1.PutPools
-	(*ConfirmBorrow)(nil),         // 70: licet.fsm.v1.ConfirmBorrow
-	(*ChangeGroup)(nil),           // 71: licet.fsm.v1.ChangeGroup
-	(*DeclareDark)(nil),           // 72: licet.fsm.v1.DeclareDark
-	(*CreateToken)(nil),           // 73: licet.fsm.v1.CreateToken
-	(*RevokeToken)(nil),           // 74: licet.fsm.v1.RevokeToken
-	(*NoteTokenUses)(nil),         // 75: licet.fsm.v1.NoteTokenUses
-	(*ChangeVendorKeys)(nil),      // 76: licet.fsm.v1.ChangeVendorKeys
-	(*AddSigningKey)(nil),         // 77: licet.fsm.v1.AddSigningKey
-	(*RetireSigningKey)(nil),      // 78: licet.fsm.v1.RetireSigningKey
-	(*ExportSigningKey)(nil),      // 79: licet.fsm.v1.ExportSigningKey
-	(*PostNotices)(nil),           // 80: licet.fsm.v1.PostNotices
-	(*NoteDelivery)(nil),          // 81: licet.fsm.v1.NoteDelivery
-	(*ResendDelivery)(nil),        // 82: licet.fsm.v1.ResendDelivery
-	(*PutWebhook)(nil),            // 83: licet.fsm.v1.PutWebhook
-	(*DeleteWebhook)(nil),         // 84: licet.fsm.v1.DeleteWebhook
-	(*TestNotice)(nil),            // 85: licet.fsm.v1.TestNotice
-	(*StageRestoration)(nil),      // 86: licet.fsm.v1.StageRestoration
-	(*CompleteRestoration)(nil),   // 87: licet.fsm.v1.CompleteRestoration
-	(*PutShare)(nil),              // 88: licet.fsm.v1.PutShare
-	(*LimitToken)(nil),            // 89: licet.fsm.v1.LimitToken
-	(*NoteAccess)(nil),            // 90: licet.fsm.v1.NoteAccess
-	(*ForgetPerson)(nil),          // 91: licet.fsm.v1.ForgetPerson
-	(*SetClock)(nil),              // 92: licet.fsm.v1.SetClock
-	(*BlockDormant)(nil),          // 93: licet.fsm.v1.BlockDormant
-	(*PutDormancyRule)(nil),       // 94: licet.fsm.v1.PutDormancyRule
-	(*ExemptAccount)(nil),         // 95: licet.fsm.v1.ExemptAccount
-	(*AdmitVendor)(nil),           // 96: licet.fsm.v1.AdmitVendor
-	(*RenameVendor)(nil),          // 97: licet.fsm.v1.RenameVendor
-	(*RemoveVendor)(nil),          // 98: licet.fsm.v1.RemoveVendor
-	(*ChangeCustomer)(nil),        // 99: licet.fsm.v1.ChangeCustomer
-	(*Confirmation)(nil),          // 100: licet.fsm.v1.Confirmation
-	(*Order)(nil),                 // 101: licet.fsm.v1.Order
-	(*Quantity)(nil),              // 102: licet.fsm.v1.Quantity
-	(*SeatChange)(nil),            // 103: licet.fsm.v1.SeatChange
-	(*PoolRecord)(nil),            // 104: licet.fsm.v1.PoolRecord
-	(*AccountStatus)(nil),         // 105: licet.fsm.v1.AccountStatus
-	(*ImportDone)(nil),            // 106: licet.fsm.v1.ImportDone
-	(*StageDone)(nil),             // 107: licet.fsm.v1.StageDone
-	(*SyncDone)(nil),              // 108: licet.fsm.v1.SyncDone
-	(*LicenseRequestRecord)(nil),  // 109: licet.fsm.v1.LicenseRequestRecord
-	(*ResponsibleStatus)(nil),     // 110: licet.fsm.v1.ResponsibleStatus
-	(*PoolChanged)(nil),           // 111: licet.fsm.v1.PoolChanged
-	(*LeaseStatus)(nil),           // 112: licet.fsm.v1.LeaseStatus
-	(*LeaseEnded)(nil),            // 113: licet.fsm.v1.LeaseEnded
-	(*TicketStatus)(nil),          // 114: licet.fsm.v1.TicketStatus
-	(*ProjectStatus)(nil),         // 115: licet.fsm.v1.ProjectStatus
-	(*Observed)(nil),              // 116: licet.fsm.v1.Observed
-	(*BorrowStatus)(nil),          // 117: licet.fsm.v1.BorrowStatus
-	(*GroupChanged)(nil),          // 118: licet.fsm.v1.GroupChanged
-	(*DarkSite)(nil),              // 119: licet.fsm.v1.DarkSite
-	(*TokenRecord)(nil),           // 120: licet.fsm.v1.TokenRecord
-	(*VendorKeysChanged)(nil),     // 121: licet.fsm.v1.VendorKeysChanged
-	(*SigningKeyStatus)(nil),      // 122: licet.fsm.v1.SigningKeyStatus
-	(*DeliveryRecord)(nil),        // 123: licet.fsm.v1.DeliveryRecord
-	(*WebhookRecord)(nil),         // 124: licet.fsm.v1.WebhookRecord
-	(*NoticeRecord)(nil),          // 125: licet.fsm.v1.NoticeRecord
-	(*ShareRecord)(nil),           // 126: licet.fsm.v1.ShareRecord
-	(*PersonForgotten)(nil),       // 127: licet.fsm.v1.PersonForgotten
-	(*ClockSet)(nil),              // 128: licet.fsm.v1.ClockSet
-	(*DormantAccounts)(nil),       // 129: licet.fsm.v1.DormantAccounts
-	(*VendorStatus)(nil),          // 130: licet.fsm.v1.VendorStatus
-	(*CustomerRecord)(nil),        // 131: licet.fsm.v1.CustomerRecord
-	(*AccountRecord)(nil),         // 132: licet.fsm.v1.AccountRecord
-	(*StageRecord)(nil),           // 133: licet.fsm.v1.StageRecord
-	(*ResponsibleRecord)(nil),     // 134: licet.fsm.v1.ResponsibleRecord
-	(*EpisodeRecord)(nil),         // 135: licet.fsm.v1.EpisodeRecord
-	(*LeaseRecord)(nil),           // 136: licet.fsm.v1.LeaseRecord
-	(*ProjectRecord)(nil),         // 137: licet.fsm.v1.ProjectRecord
-	(*TicketRecord)(nil),          // 138: licet.fsm.v1.TicketRecord
-	(*UsageRecord)(nil),           // 139: licet.fsm.v1.UsageRecord
-	(*PaceRecord)(nil),            // 140: licet.fsm.v1.PaceRecord
-	(*MeterRecord)(nil),           // 141: licet.fsm.v1.MeterRecord
-	(*EndingRecord)(nil),          // 142: licet.fsm.v1.EndingRecord
-	(*SightingRecord)(nil),        // 143: licet.fsm.v1.SightingRecord
-	(*FormerPoolRecord)(nil),      // 144: licet.fsm.v1.FormerPoolRecord
-	(*ToldRecord)(nil),            // 145: licet.fsm.v1.ToldRecord
-	(*RestorationPartRecord)(nil), // 146: licet.fsm.v1.RestorationPartRecord
-	(*GroupRecord)(nil),           // 147: licet.fsm.v1.GroupRecord
-	(*BackupRecord)(nil),          // 148: licet.fsm.v1.BackupRecord
-	(*ForgottenRecord)(nil),       // 149: licet.fsm.v1.ForgottenRecord
-	(*VendorRecord)(nil),          // 150: licet.fsm.v1.VendorRecord
-	(*VendorKeyRecord)(nil),       // 151: licet.fsm.v1.VendorKeyRecord
-	(*Erasure)(nil),               // 152: licet.fsm.v1.Erasure
-	(*ClockSetback)(nil),          // 153: licet.fsm.v1.ClockSetback
-	(*OwnSeats)(nil),              // 154: licet.fsm.v1.OwnSeats
+	(*DenialRecord)(nil),          // 40: licet.fsm.v1.DenialRecord
+	(*CreateAccount)(nil),         // 41: licet.fsm.v1.CreateAccount
+	(*BlockAccount)(nil),          // 42: licet.fsm.v1.BlockAccount
+	(*UnblockAccount)(nil),        // 43: licet.fsm.v1.UnblockAccount
+	(*MoveAccount)(nil),           // 44: licet.fsm.v1.MoveAccount
+	(*DeleteAccount)(nil),         // 45: licet.fsm.v1.DeleteAccount
+	(*ImportAccounts)(nil),        // 46: licet.fsm.v1.ImportAccounts
+	(*StageAccounts)(nil),         // 47: licet.fsm.v1.StageAccounts
+	(*SyncAccounts)(nil),          // 48: licet.fsm.v1.SyncAccounts
+	(*OpenLicenseRequest)(nil),    // 49: licet.fsm.v1.OpenLicenseRequest
+	(*CloseLicenseRequest)(nil),   // 50: licet.fsm.v1.CloseLicenseRequest
+	(*SetResponsible)(nil),        // 51: licet.fsm.v1.SetResponsible
+	(*PutProfile)(nil),            // 52: licet.fsm.v1.PutProfile
+	(*RenameAccount)(nil),         // 53: licet.fsm.v1.RenameAccount
+	(*NoteLogin)(nil),             // 54: licet.fsm.v1.NoteLogin
+	(*DropStaged)(nil),            // 55: licet.fsm.v1.DropStaged
+	(*PutPool)(nil),               // 56: licet.fsm.v1.PutPool
+	(*ActivatePool)(nil),          // 57: licet.fsm.v1.ActivatePool
+	(*DeletePool)(nil),            // 58: licet.fsm.v1.DeletePool
+	(*Checkout)(nil),              // 59: licet.fsm.v1.Checkout
+	(*Renew)(nil),                 // 60: licet.fsm.v1.Renew
+	(*CheckIn)(nil),               // 61: licet.fsm.v1.CheckIn
+	(*ReturnBorrow)(nil),          // 62: licet.fsm.v1.ReturnBorrow
+	(*Revoke)(nil),                // 63: licet.fsm.v1.Revoke
+	(*ConvertProject)(nil),        // 64: licet.fsm.v1.ConvertProject
+	(*KeepTicket)(nil),            // 65: licet.fsm.v1.KeepTicket
+	(*ClaimOffer)(nil),            // 66: licet.fsm.v1.ClaimOffer
+	(*LeaveQueue)(nil),            // 67: licet.fsm.v1.LeaveQueue
+	(*MoveSeats)(nil),             // 68: licet.fsm.v1.MoveSeats
+	(*Observe)(nil),               // 69: licet.fsm.v1.Observe
+	(*PutPools)(nil),              // 70: licet.fsm.v1.PutPools
+	(*ConfirmBorrow)(nil),         // 71: licet.fsm.v1.ConfirmBorrow
+	(*ChangeGroup)(nil),           // 72: licet.fsm.v1.ChangeGroup
+	(*DeclareDark)(nil),           // 73: licet.fsm.v1.DeclareDark
+	(*CreateToken)(nil),           // 74: licet.fsm.v1.CreateToken
+	(*RevokeToken)(nil),           // 75: licet.fsm.v1.RevokeToken
+	(*NoteTokenUses)(nil),         // 76: licet.fsm.v1.NoteTokenUses
+	(*ChangeVendorKeys)(nil),      // 77: licet.fsm.v1.ChangeVendorKeys
+	(*AddSigningKey)(nil),         // 78: licet.fsm.v1.AddSigningKey
+	(*RetireSigningKey)(nil),      // 79: licet.fsm.v1.RetireSigningKey
+	(*ExportSigningKey)(nil),      // 80: licet.fsm.v1.ExportSigningKey
+	(*PostNotices)(nil),           // 81: licet.fsm.v1.PostNotices
+	(*NoteDelivery)(nil),          // 82: licet.fsm.v1.NoteDelivery
+	(*ResendDelivery)(nil),        // 83: licet.fsm.v1.ResendDelivery
+	(*PutWebhook)(nil),            // 84: licet.fsm.v1.PutWebhook
+	(*DeleteWebhook)(nil),         // 85: licet.fsm.v1.DeleteWebhook
+	(*TestNotice)(nil),            // 86: licet.fsm.v1.TestNotice
+	(*StageRestoration)(nil),      // 87: licet.fsm.v1.StageRestoration
+	(*CompleteRestoration)(nil),   // 88: licet.fsm.v1.CompleteRestoration
+	(*PutShare)(nil),              // 89: licet.fsm.v1.PutShare
+	(*LimitToken)(nil),            // 90: licet.fsm.v1.LimitToken
+	(*NoteAccess)(nil),            // 91: licet.fsm.v1.NoteAccess
+	(*ForgetPerson)(nil),          // 92: licet.fsm.v1.ForgetPerson
+	(*SetClock)(nil),              // 93: licet.fsm.v1.SetClock
+	(*BlockDormant)(nil),          // 94: licet.fsm.v1.BlockDormant
+	(*PutDormancyRule)(nil),       // 95: licet.fsm.v1.PutDormancyRule
+	(*ExemptAccount)(nil),         // 96: licet.fsm.v1.ExemptAccount
+	(*AdmitVendor)(nil),           // 97: licet.fsm.v1.AdmitVendor
+	(*RenameVendor)(nil),          // 98: licet.fsm.v1.RenameVendor
+	(*RemoveVendor)(nil),          // 99: licet.fsm.v1.RemoveVendor
+	(*ChangeCustomer)(nil),        // 100: licet.fsm.v1.ChangeCustomer
+	(*Confirmation)(nil),          // 101: licet.fsm.v1.Confirmation
+	(*Order)(nil),                 // 102: licet.fsm.v1.Order
+	(*Quantity)(nil),              // 103: licet.fsm.v1.Quantity
+	(*SeatChange)(nil),            // 104: licet.fsm.v1.SeatChange
+	(*PoolRecord)(nil),            // 105: licet.fsm.v1.PoolRecord
+	(*AccountStatus)(nil),         // 106: licet.fsm.v1.AccountStatus
+	(*ImportDone)(nil),            // 107: licet.fsm.v1.ImportDone
+	(*StageDone)(nil),             // 108: licet.fsm.v1.StageDone
+	(*SyncDone)(nil),              // 109: licet.fsm.v1.SyncDone
+	(*LicenseRequestRecord)(nil),  // 110: licet.fsm.v1.LicenseRequestRecord
+	(*ResponsibleStatus)(nil),     // 111: licet.fsm.v1.ResponsibleStatus
+	(*PoolChanged)(nil),           // 112: licet.fsm.v1.PoolChanged
+	(*LeaseStatus)(nil),           // 113: licet.fsm.v1.LeaseStatus
+	(*LeaseEnded)(nil),            // 114: licet.fsm.v1.LeaseEnded
+	(*TicketStatus)(nil),          // 115: licet.fsm.v1.TicketStatus
+	(*ProjectStatus)(nil),         // 116: licet.fsm.v1.ProjectStatus
+	(*Observed)(nil),              // 117: licet.fsm.v1.Observed
+	(*BorrowStatus)(nil),          // 118: licet.fsm.v1.BorrowStatus
+	(*GroupChanged)(nil),          // 119: licet.fsm.v1.GroupChanged
+	(*DarkSite)(nil),              // 120: licet.fsm.v1.DarkSite
+	(*TokenRecord)(nil),           // 121: licet.fsm.v1.TokenRecord
+	(*VendorKeysChanged)(nil),     // 122: licet.fsm.v1.VendorKeysChanged
+	(*SigningKeyStatus)(nil),      // 123: licet.fsm.v1.SigningKeyStatus
+	(*DeliveryRecord)(nil),        // 124: licet.fsm.v1.DeliveryRecord
+	(*WebhookRecord)(nil),         // 125: licet.fsm.v1.WebhookRecord
+	(*NoticeRecord)(nil),          // 126: licet.fsm.v1.NoticeRecord
+	(*ShareRecord)(nil),           // 127: licet.fsm.v1.ShareRecord
+	(*PersonForgotten)(nil),       // 128: licet.fsm.v1.PersonForgotten
+	(*ClockSet)(nil),              // 129: licet.fsm.v1.ClockSet
+	(*DormantAccounts)(nil),       // 130: licet.fsm.v1.DormantAccounts
+	(*VendorStatus)(nil),          // 131: licet.fsm.v1.VendorStatus
+	(*CustomerRecord)(nil),        // 132: licet.fsm.v1.CustomerRecord
+	(*AccountRecord)(nil),         // 133: licet.fsm.v1.AccountRecord
+	(*StageRecord)(nil),           // 134: licet.fsm.v1.StageRecord
+	(*ResponsibleRecord)(nil),     // 135: licet.fsm.v1.ResponsibleRecord
+	(*EpisodeRecord)(nil),         // 136: licet.fsm.v1.EpisodeRecord
+	(*LeaseRecord)(nil),           // 137: licet.fsm.v1.LeaseRecord
+	(*ProjectRecord)(nil),         // 138: licet.fsm.v1.ProjectRecord
+	(*TicketRecord)(nil),          // 139: licet.fsm.v1.TicketRecord
+	(*UsageRecord)(nil),           // 140: licet.fsm.v1.UsageRecord
+	(*PaceRecord)(nil),            // 141: licet.fsm.v1.PaceRecord
+	(*MeterRecord)(nil),           // 142: licet.fsm.v1.MeterRecord
+	(*EndingRecord)(nil),          // 143: licet.fsm.v1.EndingRecord
+	(*SightingRecord)(nil),        // 144: licet.fsm.v1.SightingRecord
+	(*FormerPoolRecord)(nil),      // 145: licet.fsm.v1.FormerPoolRecord
+	(*ToldRecord)(nil),            // 146: licet.fsm.v1.ToldRecord
+	(*ShortageRecord)(nil),        // 147: licet.fsm.v1.ShortageRecord
+	(*RestorationPartRecord)(nil), // 148: licet.fsm.v1.RestorationPartRecord
+	(*GroupRecord)(nil),           // 149: licet.fsm.v1.GroupRecord
+	(*BackupRecord)(nil),          // 150: licet.fsm.v1.BackupRecord
+	(*ForgottenRecord)(nil),       // 151: licet.fsm.v1.ForgottenRecord
+	(*VendorRecord)(nil),          // 152: licet.fsm.v1.VendorRecord
+	(*VendorKeyRecord)(nil),       // 153: licet.fsm.v1.VendorKeyRecord
+	(*Erasure)(nil),               // 154: licet.fsm.v1.Erasure
+	(*ClockSetback)(nil),          // 155: licet.fsm.v1.ClockSetback
+	(*OwnSeats)(nil),              // 156: licet.fsm.v1.OwnSeats
 }
 var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	1,   // 0: licet.fsm.v1.Entry.commands:type_name -> licet.fsm.v1.Command
@@ -6658,197 +6859,200 @@ var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	14,  // 8: licet.fsm.v1.Body.activate_instance:type_name -> licet.fsm.v1.ActivateInstance
 	15,  // 9: licet.fsm.v1.Body.add_reported:type_name -> licet.fsm.v1.AddReported
 	16,  // 10: licet.fsm.v1.Body.forget_report:type_name -> licet.fsm.v1.ForgetReport
-	40,  // 11: licet.fsm.v1.Body.create_account:type_name -> licet.fsm.v1.CreateAccount
-	41,  // 12: licet.fsm.v1.Body.block_account:type_name -> licet.fsm.v1.BlockAccount
-	42,  // 13: licet.fsm.v1.Body.unblock_account:type_name -> licet.fsm.v1.UnblockAccount
-	43,  // 14: licet.fsm.v1.Body.move_account:type_name -> licet.fsm.v1.MoveAccount
-	44,  // 15: licet.fsm.v1.Body.delete_account:type_name -> licet.fsm.v1.DeleteAccount
-	45,  // 16: licet.fsm.v1.Body.import_accounts:type_name -> licet.fsm.v1.ImportAccounts
-	46,  // 17: licet.fsm.v1.Body.stage_accounts:type_name -> licet.fsm.v1.StageAccounts
-	47,  // 18: licet.fsm.v1.Body.sync_accounts:type_name -> licet.fsm.v1.SyncAccounts
-	48,  // 19: licet.fsm.v1.Body.open_license_request:type_name -> licet.fsm.v1.OpenLicenseRequest
-	49,  // 20: licet.fsm.v1.Body.close_license_request:type_name -> licet.fsm.v1.CloseLicenseRequest
-	50,  // 21: licet.fsm.v1.Body.set_responsible:type_name -> licet.fsm.v1.SetResponsible
-	51,  // 22: licet.fsm.v1.Body.put_profile:type_name -> licet.fsm.v1.PutProfile
-	52,  // 23: licet.fsm.v1.Body.rename_account:type_name -> licet.fsm.v1.RenameAccount
-	53,  // 24: licet.fsm.v1.Body.note_login:type_name -> licet.fsm.v1.NoteLogin
-	54,  // 25: licet.fsm.v1.Body.drop_staged:type_name -> licet.fsm.v1.DropStaged
-	55,  // 26: licet.fsm.v1.Body.put_pool:type_name -> licet.fsm.v1.PutPool
-	56,  // 27: licet.fsm.v1.Body.activate_pool:type_name -> licet.fsm.v1.ActivatePool
-	57,  // 28: licet.fsm.v1.Body.delete_pool:type_name -> licet.fsm.v1.DeletePool
-	58,  // 29: licet.fsm.v1.Body.checkout:type_name -> licet.fsm.v1.Checkout
-	59,  // 30: licet.fsm.v1.Body.renew:type_name -> licet.fsm.v1.Renew
-	60,  // 31: licet.fsm.v1.Body.check_in:type_name -> licet.fsm.v1.CheckIn
-	61,  // 32: licet.fsm.v1.Body.return_borrow:type_name -> licet.fsm.v1.ReturnBorrow
-	62,  // 33: licet.fsm.v1.Body.revoke:type_name -> licet.fsm.v1.Revoke
-	63,  // 34: licet.fsm.v1.Body.convert_project:type_name -> licet.fsm.v1.ConvertProject
-	64,  // 35: licet.fsm.v1.Body.keep_ticket:type_name -> licet.fsm.v1.KeepTicket
-	65,  // 36: licet.fsm.v1.Body.claim_offer:type_name -> licet.fsm.v1.ClaimOffer
-	66,  // 37: licet.fsm.v1.Body.leave_queue:type_name -> licet.fsm.v1.LeaveQueue
+	41,  // 11: licet.fsm.v1.Body.create_account:type_name -> licet.fsm.v1.CreateAccount
+	42,  // 12: licet.fsm.v1.Body.block_account:type_name -> licet.fsm.v1.BlockAccount
+	43,  // 13: licet.fsm.v1.Body.unblock_account:type_name -> licet.fsm.v1.UnblockAccount
+	44,  // 14: licet.fsm.v1.Body.move_account:type_name -> licet.fsm.v1.MoveAccount
+	45,  // 15: licet.fsm.v1.Body.delete_account:type_name -> licet.fsm.v1.DeleteAccount
+	46,  // 16: licet.fsm.v1.Body.import_accounts:type_name -> licet.fsm.v1.ImportAccounts
+	47,  // 17: licet.fsm.v1.Body.stage_accounts:type_name -> licet.fsm.v1.StageAccounts
+	48,  // 18: licet.fsm.v1.Body.sync_accounts:type_name -> licet.fsm.v1.SyncAccounts
+	49,  // 19: licet.fsm.v1.Body.open_license_request:type_name -> licet.fsm.v1.OpenLicenseRequest
+	50,  // 20: licet.fsm.v1.Body.close_license_request:type_name -> licet.fsm.v1.CloseLicenseRequest
+	51,  // 21: licet.fsm.v1.Body.set_responsible:type_name -> licet.fsm.v1.SetResponsible
+	52,  // 22: licet.fsm.v1.Body.put_profile:type_name -> licet.fsm.v1.PutProfile
+	53,  // 23: licet.fsm.v1.Body.rename_account:type_name -> licet.fsm.v1.RenameAccount
+	54,  // 24: licet.fsm.v1.Body.note_login:type_name -> licet.fsm.v1.NoteLogin
+	55,  // 25: licet.fsm.v1.Body.drop_staged:type_name -> licet.fsm.v1.DropStaged
+	56,  // 26: licet.fsm.v1.Body.put_pool:type_name -> licet.fsm.v1.PutPool
+	57,  // 27: licet.fsm.v1.Body.activate_pool:type_name -> licet.fsm.v1.ActivatePool
+	58,  // 28: licet.fsm.v1.Body.delete_pool:type_name -> licet.fsm.v1.DeletePool
+	59,  // 29: licet.fsm.v1.Body.checkout:type_name -> licet.fsm.v1.Checkout
+	60,  // 30: licet.fsm.v1.Body.renew:type_name -> licet.fsm.v1.Renew
+	61,  // 31: licet.fsm.v1.Body.check_in:type_name -> licet.fsm.v1.CheckIn
+	62,  // 32: licet.fsm.v1.Body.return_borrow:type_name -> licet.fsm.v1.ReturnBorrow
+	63,  // 33: licet.fsm.v1.Body.revoke:type_name -> licet.fsm.v1.Revoke
+	64,  // 34: licet.fsm.v1.Body.convert_project:type_name -> licet.fsm.v1.ConvertProject
+	65,  // 35: licet.fsm.v1.Body.keep_ticket:type_name -> licet.fsm.v1.KeepTicket
+	66,  // 36: licet.fsm.v1.Body.claim_offer:type_name -> licet.fsm.v1.ClaimOffer
+	67,  // 37: licet.fsm.v1.Body.leave_queue:type_name -> licet.fsm.v1.LeaveQueue
 	3,   // 38: licet.fsm.v1.Body.bulk:type_name -> licet.fsm.v1.Bulk
-	67,  // 39: licet.fsm.v1.Body.move_seats:type_name -> licet.fsm.v1.MoveSeats
-	68,  // 40: licet.fsm.v1.Body.observe:type_name -> licet.fsm.v1.Observe
-	69,  // 41: licet.fsm.v1.Body.put_pools:type_name -> licet.fsm.v1.PutPools
-	70,  // 42: licet.fsm.v1.Body.confirm_borrow:type_name -> licet.fsm.v1.ConfirmBorrow
-	71,  // 43: licet.fsm.v1.Body.change_group:type_name -> licet.fsm.v1.ChangeGroup
-	72,  // 44: licet.fsm.v1.Body.declare_dark:type_name -> licet.fsm.v1.DeclareDark
-	73,  // 45: licet.fsm.v1.Body.create_token:type_name -> licet.fsm.v1.CreateToken
-	74,  // 46: licet.fsm.v1.Body.revoke_token:type_name -> licet.fsm.v1.RevokeToken
-	75,  // 47: licet.fsm.v1.Body.note_token_uses:type_name -> licet.fsm.v1.NoteTokenUses
-	76,  // 48: licet.fsm.v1.Body.change_vendor_keys:type_name -> licet.fsm.v1.ChangeVendorKeys
-	77,  // 49: licet.fsm.v1.Body.add_signing_key:type_name -> licet.fsm.v1.AddSigningKey
-	78,  // 50: licet.fsm.v1.Body.retire_signing_key:type_name -> licet.fsm.v1.RetireSigningKey
-	79,  // 51: licet.fsm.v1.Body.export_signing_key:type_name -> licet.fsm.v1.ExportSigningKey
-	80,  // 52: licet.fsm.v1.Body.post_notices:type_name -> licet.fsm.v1.PostNotices
-	81,  // 53: licet.fsm.v1.Body.note_delivery:type_name -> licet.fsm.v1.NoteDelivery
-	82,  // 54: licet.fsm.v1.Body.resend_delivery:type_name -> licet.fsm.v1.ResendDelivery
-	83,  // 55: licet.fsm.v1.Body.put_webhook:type_name -> licet.fsm.v1.PutWebhook
-	84,  // 56: licet.fsm.v1.Body.delete_webhook:type_name -> licet.fsm.v1.DeleteWebhook
-	85,  // 57: licet.fsm.v1.Body.test_notice:type_name -> licet.fsm.v1.TestNotice
-	86,  // 58: licet.fsm.v1.Body.stage_restoration:type_name -> licet.fsm.v1.StageRestoration
-	87,  // 59: licet.fsm.v1.Body.complete_restoration:type_name -> licet.fsm.v1.CompleteRestoration
+	68,  // 39: licet.fsm.v1.Body.move_seats:type_name -> licet.fsm.v1.MoveSeats
+	69,  // 40: licet.fsm.v1.Body.observe:type_name -> licet.fsm.v1.Observe
+	70,  // 41: licet.fsm.v1.Body.put_pools:type_name -> licet.fsm.v1.PutPools
+	71,  // 42: licet.fsm.v1.Body.confirm_borrow:type_name -> licet.fsm.v1.ConfirmBorrow
+	72,  // 43: licet.fsm.v1.Body.change_group:type_name -> licet.fsm.v1.ChangeGroup
+	73,  // 44: licet.fsm.v1.Body.declare_dark:type_name -> licet.fsm.v1.DeclareDark
+	74,  // 45: licet.fsm.v1.Body.create_token:type_name -> licet.fsm.v1.CreateToken
+	75,  // 46: licet.fsm.v1.Body.revoke_token:type_name -> licet.fsm.v1.RevokeToken
+	76,  // 47: licet.fsm.v1.Body.note_token_uses:type_name -> licet.fsm.v1.NoteTokenUses
+	77,  // 48: licet.fsm.v1.Body.change_vendor_keys:type_name -> licet.fsm.v1.ChangeVendorKeys
+	78,  // 49: licet.fsm.v1.Body.add_signing_key:type_name -> licet.fsm.v1.AddSigningKey
+	79,  // 50: licet.fsm.v1.Body.retire_signing_key:type_name -> licet.fsm.v1.RetireSigningKey
+	80,  // 51: licet.fsm.v1.Body.export_signing_key:type_name -> licet.fsm.v1.ExportSigningKey
+	81,  // 52: licet.fsm.v1.Body.post_notices:type_name -> licet.fsm.v1.PostNotices
+	82,  // 53: licet.fsm.v1.Body.note_delivery:type_name -> licet.fsm.v1.NoteDelivery
+	83,  // 54: licet.fsm.v1.Body.resend_delivery:type_name -> licet.fsm.v1.ResendDelivery
+	84,  // 55: licet.fsm.v1.Body.put_webhook:type_name -> licet.fsm.v1.PutWebhook
+	85,  // 56: licet.fsm.v1.Body.delete_webhook:type_name -> licet.fsm.v1.DeleteWebhook
+	86,  // 57: licet.fsm.v1.Body.test_notice:type_name -> licet.fsm.v1.TestNotice
+	87,  // 58: licet.fsm.v1.Body.stage_restoration:type_name -> licet.fsm.v1.StageRestoration
+	88,  // 59: licet.fsm.v1.Body.complete_restoration:type_name -> licet.fsm.v1.CompleteRestoration
 	5,   // 60: licet.fsm.v1.Body.adopt_rules:type_name -> licet.fsm.v1.AdoptRules
 	7,   // 61: licet.fsm.v1.Body.note_setback:type_name -> licet.fsm.v1.NoteSetback
 	6,   // 62: licet.fsm.v1.Body.recount:type_name -> licet.fsm.v1.Recount
-	88,  // 63: licet.fsm.v1.Body.put_share:type_name -> licet.fsm.v1.PutShare
-	89,  // 64: licet.fsm.v1.Body.limit_token:type_name -> licet.fsm.v1.LimitToken
-	90,  // 65: licet.fsm.v1.Body.note_access:type_name -> licet.fsm.v1.NoteAccess
-	91,  // 66: licet.fsm.v1.Body.forget_person:type_name -> licet.fsm.v1.ForgetPerson
-	92,  // 67: licet.fsm.v1.Body.set_clock:type_name -> licet.fsm.v1.SetClock
-	93,  // 68: licet.fsm.v1.Body.block_dormant:type_name -> licet.fsm.v1.BlockDormant
-	94,  // 69: licet.fsm.v1.Body.put_dormancy_rule:type_name -> licet.fsm.v1.PutDormancyRule
-	95,  // 70: licet.fsm.v1.Body.exempt_account:type_name -> licet.fsm.v1.ExemptAccount
-	96,  // 71: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
-	97,  // 72: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
-	98,  // 73: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
-	99,  // 74: licet.fsm.v1.Body.change_customer:type_name -> licet.fsm.v1.ChangeCustomer
+	89,  // 63: licet.fsm.v1.Body.put_share:type_name -> licet.fsm.v1.PutShare
+	90,  // 64: licet.fsm.v1.Body.limit_token:type_name -> licet.fsm.v1.LimitToken
+	91,  // 65: licet.fsm.v1.Body.note_access:type_name -> licet.fsm.v1.NoteAccess
+	92,  // 66: licet.fsm.v1.Body.forget_person:type_name -> licet.fsm.v1.ForgetPerson
+	93,  // 67: licet.fsm.v1.Body.set_clock:type_name -> licet.fsm.v1.SetClock
+	94,  // 68: licet.fsm.v1.Body.block_dormant:type_name -> licet.fsm.v1.BlockDormant
+	95,  // 69: licet.fsm.v1.Body.put_dormancy_rule:type_name -> licet.fsm.v1.PutDormancyRule
+	96,  // 70: licet.fsm.v1.Body.exempt_account:type_name -> licet.fsm.v1.ExemptAccount
+	97,  // 71: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
+	98,  // 72: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
+	99,  // 73: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
+	100, // 74: licet.fsm.v1.Body.change_customer:type_name -> licet.fsm.v1.ChangeCustomer
 	2,   // 75: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
-	100, // 76: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
+	101, // 76: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
 	17,  // 77: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
-	101, // 78: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
-	102, // 79: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	102, // 80: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	102, // 81: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
-	102, // 82: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
+	102, // 78: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
+	103, // 79: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	103, // 80: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	103, // 81: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
+	103, // 82: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
 	22,  // 83: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
-	103, // 84: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
-	58,  // 85: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
+	104, // 84: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
+	59,  // 85: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
 	19,  // 86: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
 	19,  // 87: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
-	104, // 88: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
-	104, // 89: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
+	105, // 88: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
+	105, // 89: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
 	24,  // 90: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
 	25,  // 91: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
 	17,  // 92: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
 	26,  // 93: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
 	21,  // 94: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
-	105, // 95: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
-	106, // 96: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
-	107, // 97: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
-	108, // 98: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
-	109, // 99: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	110, // 100: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	111, // 101: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
-	112, // 102: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
-	113, // 103: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
-	114, // 104: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
-	115, // 105: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
-	116, // 106: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
-	117, // 107: licet.fsm.v1.Outcome.borrow:type_name -> licet.fsm.v1.BorrowStatus
-	118, // 108: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
-	119, // 109: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
-	120, // 110: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
-	121, // 111: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
-	122, // 112: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
-	123, // 113: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	124, // 114: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	125, // 115: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
-	126, // 116: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
-	127, // 117: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
-	128, // 118: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
-	129, // 119: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	130, // 120: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
-	131, // 121: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
-	104, // 122: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
+	106, // 95: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
+	107, // 96: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
+	108, // 97: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
+	109, // 98: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
+	110, // 99: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	111, // 100: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	112, // 101: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
+	113, // 102: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
+	114, // 103: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
+	115, // 104: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
+	116, // 105: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
+	117, // 106: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
+	118, // 107: licet.fsm.v1.Outcome.borrow:type_name -> licet.fsm.v1.BorrowStatus
+	119, // 108: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
+	120, // 109: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
+	121, // 110: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
+	122, // 111: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
+	123, // 112: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
+	124, // 113: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	125, // 114: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	126, // 115: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
+	127, // 116: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
+	128, // 117: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
+	129, // 118: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
+	130, // 119: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	131, // 120: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
+	132, // 121: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
+	105, // 122: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
 	37,  // 123: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
-	132, // 124: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
+	133, // 124: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
 	17,  // 125: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
 	20,  // 126: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
-	110, // 127: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	126, // 128: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
-	120, // 129: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
-	124, // 130: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	102, // 131: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
-	102, // 132: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
+	111, // 127: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	127, // 128: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
+	121, // 129: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
+	125, // 130: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	103, // 131: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
+	103, // 132: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
 	18,  // 133: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
 	23,  // 134: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
-	102, // 135: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
+	103, // 135: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
 	37,  // 136: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
-	102, // 137: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
-	102, // 138: licet.fsm.v1.InstanceStatus.limits:type_name -> licet.fsm.v1.Quantity
-	102, // 139: licet.fsm.v1.InstanceStatus.key_limits:type_name -> licet.fsm.v1.Quantity
-	129, // 140: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	129, // 141: licet.fsm.v1.Expired.waiting:type_name -> licet.fsm.v1.DormantAccounts
+	103, // 137: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
+	103, // 138: licet.fsm.v1.InstanceStatus.limits:type_name -> licet.fsm.v1.Quantity
+	103, // 139: licet.fsm.v1.InstanceStatus.key_limits:type_name -> licet.fsm.v1.Quantity
+	130, // 140: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	130, // 141: licet.fsm.v1.Expired.waiting:type_name -> licet.fsm.v1.DormantAccounts
 	28,  // 142: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
 	33,  // 143: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
 	37,  // 144: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
 	38,  // 145: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
 	32,  // 146: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
-	132, // 147: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
-	133, // 148: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
-	109, // 149: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	134, // 150: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
-	135, // 151: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
-	125, // 152: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
-	104, // 153: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
-	136, // 154: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
-	137, // 155: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
-	138, // 156: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
-	139, // 157: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
-	140, // 158: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
-	141, // 159: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
-	142, // 160: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
-	143, // 161: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
-	144, // 162: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
-	120, // 163: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
-	123, // 164: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	124, // 165: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	145, // 166: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
-	146, // 167: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
-	126, // 168: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
-	120, // 169: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
-	147, // 170: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
-	148, // 171: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
-	149, // 172: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
-	150, // 173: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
-	33,  // 174: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
-	131, // 175: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
-	17,  // 176: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
-	151, // 177: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
-	31,  // 178: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
-	152, // 179: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
-	153, // 180: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
-	29,  // 181: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
-	30,  // 182: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
-	33,  // 183: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
-	154, // 184: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
-	36,  // 185: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
-	33,  // 186: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
-	34,  // 187: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
-	102, // 188: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
-	101, // 189: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
-	35,  // 190: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
-	35,  // 191: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
-	102, // 192: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
-	102, // 193: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
-	102, // 194: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
-	102, // 195: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
-	102, // 196: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
-	197, // [197:197] is the sub-list for method output_type
-	197, // [197:197] is the sub-list for method input_type
-	197, // [197:197] is the sub-list for extension type_name
-	197, // [197:197] is the sub-list for extension extendee
-	0,   // [0:197] is the sub-list for field type_name
+	133, // 147: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
+	134, // 148: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
+	110, // 149: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	135, // 150: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
+	136, // 151: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
+	126, // 152: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
+	105, // 153: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
+	137, // 154: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
+	138, // 155: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
+	139, // 156: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
+	140, // 157: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
+	141, // 158: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
+	142, // 159: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
+	143, // 160: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
+	144, // 161: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
+	145, // 162: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
+	121, // 163: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
+	124, // 164: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	125, // 165: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	146, // 166: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
+	40,  // 167: licet.fsm.v1.Record.denial:type_name -> licet.fsm.v1.DenialRecord
+	147, // 168: licet.fsm.v1.Record.shortage:type_name -> licet.fsm.v1.ShortageRecord
+	148, // 169: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
+	127, // 170: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
+	121, // 171: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
+	149, // 172: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
+	150, // 173: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
+	151, // 174: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
+	152, // 175: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
+	33,  // 176: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
+	132, // 177: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
+	17,  // 178: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
+	153, // 179: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
+	31,  // 180: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
+	154, // 181: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
+	155, // 182: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
+	29,  // 183: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
+	30,  // 184: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
+	33,  // 185: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
+	156, // 186: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
+	36,  // 187: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
+	33,  // 188: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
+	34,  // 189: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
+	103, // 190: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
+	102, // 191: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
+	35,  // 192: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
+	35,  // 193: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
+	103, // 194: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
+	103, // 195: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
+	103, // 196: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
+	103, // 197: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
+	103, // 198: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
+	22,  // 199: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
+	200, // [200:200] is the sub-list for method output_type
+	200, // [200:200] is the sub-list for method input_type
+	200, // [200:200] is the sub-list for extension type_name
+	200, // [200:200] is the sub-list for extension extendee
+	0,   // [0:200] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_fsm_proto_init() }
@@ -7026,6 +7230,8 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Record_Delivery)(nil),
 		(*Record_Webhook)(nil),
 		(*Record_Told)(nil),
+		(*Record_Denial)(nil),
+		(*Record_Shortage)(nil),
 		(*Record_RestorationPart)(nil),
 		(*Record_Share)(nil),
 		(*Record_RevokedToken)(nil),
@@ -7042,7 +7248,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_fsm_proto_rawDesc), len(file_fsm_fsmpb_fsm_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   40,
+			NumMessages:   41,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -943,6 +943,119 @@ func (x *ToldRecord) GetStep() uint64 {
 	return 0
 }
 
+// ShortageRecord tracks the episodes in which a pool has no free seat of a product. Times are in Unix milliseconds.
+type ShortageRecord struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Pool    string                 `protobuf:"bytes,1,opt,name=pool,proto3" json:"pool,omitempty"`
+	Product string                 `protobuf:"bytes,2,opt,name=product,proto3" json:"product,omitempty"`
+	// The code and the time of the last denial.
+	Code   string `protobuf:"bytes,3,opt,name=code,proto3" json:"code,omitempty"`
+	LastMs int64  `protobuf:"varint,4,opt,name=last_ms,json=lastMs,proto3" json:"last_ms,omitempty"`
+	// The number of people that the next notification reports, and when the first of them was denied.
+	People  uint64 `protobuf:"varint,5,opt,name=people,proto3" json:"people,omitempty"`
+	SinceMs int64  `protobuf:"varint,6,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
+	// True from a notification until its episode ends.
+	Reported bool `protobuf:"varint,7,opt,name=reported,proto3" json:"reported,omitempty"`
+	// The number of notifications, and the time of the last.
+	Notices       uint32 `protobuf:"varint,8,opt,name=notices,proto3" json:"notices,omitempty"`
+	NotifiedMs    int64  `protobuf:"varint,9,opt,name=notified_ms,json=notifiedMs,proto3" json:"notified_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ShortageRecord) Reset() {
+	*x = ShortageRecord{}
+	mi := &file_fsm_fsmpb_notice_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ShortageRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ShortageRecord) ProtoMessage() {}
+
+func (x *ShortageRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_notice_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ShortageRecord.ProtoReflect.Descriptor instead.
+func (*ShortageRecord) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_notice_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *ShortageRecord) GetPool() string {
+	if x != nil {
+		return x.Pool
+	}
+	return ""
+}
+
+func (x *ShortageRecord) GetProduct() string {
+	if x != nil {
+		return x.Product
+	}
+	return ""
+}
+
+func (x *ShortageRecord) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+func (x *ShortageRecord) GetLastMs() int64 {
+	if x != nil {
+		return x.LastMs
+	}
+	return 0
+}
+
+func (x *ShortageRecord) GetPeople() uint64 {
+	if x != nil {
+		return x.People
+	}
+	return 0
+}
+
+func (x *ShortageRecord) GetSinceMs() int64 {
+	if x != nil {
+		return x.SinceMs
+	}
+	return 0
+}
+
+func (x *ShortageRecord) GetReported() bool {
+	if x != nil {
+		return x.Reported
+	}
+	return false
+}
+
+func (x *ShortageRecord) GetNotices() uint32 {
+	if x != nil {
+		return x.Notices
+	}
+	return 0
+}
+
+func (x *ShortageRecord) GetNotifiedMs() int64 {
+	if x != nil {
+		return x.NotifiedMs
+	}
+	return 0
+}
+
 var File_fsm_fsmpb_notice_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_notice_proto_rawDesc = "" +
@@ -1014,7 +1127,18 @@ const file_fsm_fsmpb_notice_proto_rawDesc = "" +
 	"\x04area\x18\x04 \x01(\tR\x04area\x12\x17\n" +
 	"\atold_ms\x18\x05 \x01(\x03R\x06toldMs\x12\x15\n" +
 	"\x06end_ms\x18\x06 \x01(\x03R\x05endMs\x12\x12\n" +
-	"\x04step\x18\a \x01(\x04R\x04step*\x82\x01\n" +
+	"\x04step\x18\a \x01(\x04R\x04step\"\xf5\x01\n" +
+	"\x0eShortageRecord\x12\x12\n" +
+	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x18\n" +
+	"\aproduct\x18\x02 \x01(\tR\aproduct\x12\x12\n" +
+	"\x04code\x18\x03 \x01(\tR\x04code\x12\x17\n" +
+	"\alast_ms\x18\x04 \x01(\x03R\x06lastMs\x12\x16\n" +
+	"\x06people\x18\x05 \x01(\x04R\x06people\x12\x19\n" +
+	"\bsince_ms\x18\x06 \x01(\x03R\asinceMs\x12\x1a\n" +
+	"\breported\x18\a \x01(\bR\breported\x12\x18\n" +
+	"\anotices\x18\b \x01(\rR\anotices\x12\x1f\n" +
+	"\vnotified_ms\x18\t \x01(\x03R\n" +
+	"notifiedMs*\x82\x01\n" +
 	"\rDeliveryState\x12\x1e\n" +
 	"\x1aDELIVERY_STATE_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16DELIVERY_STATE_WAITING\x10\x01\x12\x1c\n" +
@@ -1034,7 +1158,7 @@ func file_fsm_fsmpb_notice_proto_rawDescGZIP() []byte {
 }
 
 var file_fsm_fsmpb_notice_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_fsm_fsmpb_notice_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_fsm_fsmpb_notice_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_fsm_fsmpb_notice_proto_goTypes = []any{
 	(DeliveryState)(0),         // 0: licet.fsm.v1.DeliveryState
 	(*PostNotices)(nil),        // 1: licet.fsm.v1.PostNotices
@@ -1049,6 +1173,7 @@ var file_fsm_fsmpb_notice_proto_goTypes = []any{
 	(*DeliveryRecord)(nil),     // 10: licet.fsm.v1.DeliveryRecord
 	(*WebhookRecord)(nil),      // 11: licet.fsm.v1.WebhookRecord
 	(*ToldRecord)(nil),         // 12: licet.fsm.v1.ToldRecord
+	(*ShortageRecord)(nil),     // 13: licet.fsm.v1.ShortageRecord
 }
 var file_fsm_fsmpb_notice_proto_depIdxs = []int32{
 	3, // 0: licet.fsm.v1.PostNotices.areas:type_name -> licet.fsm.v1.AreaSubject
@@ -1073,7 +1198,7 @@ func file_fsm_fsmpb_notice_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_notice_proto_rawDesc), len(file_fsm_fsmpb_notice_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   12,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

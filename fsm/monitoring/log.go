@@ -34,7 +34,7 @@ func LogKinds() []string {
 // The reasons for a monitored server's denials, besides PoolFull. They appear only in the history.
 const (
 	DeniedByServer refusals.Code = "denied_by_server"
-	Substituted    refusals.Code = "got_another_feature"
+	Substituted                  = seats.Substituted
 )
 
 // cursorRefusal refuses a log that doesn't continue from the stored cursor, so that no event is recorded twice.

@@ -51,6 +51,8 @@ type Delivery struct {
 	NextMs, DoneMs int64
 	// Reason says why the last attempt failed.
 	Reason string
+	// Test is true if the notification is a test. Snapshots don't store it.
+	Test bool
 	store.Hashed
 }
 
@@ -100,20 +102,28 @@ func (d *Delivery) StateName() string {
 	return "dead"
 }
 
-// Receiver returns a name for the receiver. A prefix keeps addresses and webhooks apart.
+// Receiver returns a name for the receiver. A prefix keeps addresses and webhooks apart. Tests count as going to
+// another receiver, so that they neither wait for real notifications nor delay them.
 func (d *Delivery) Receiver() string {
+	name := "mail " + d.Address
 	if d.Webhook != "" {
-		return "webhook " + d.Webhook
+		name = "webhook " + d.Webhook
 	}
-	return "mail " + d.Address
+	if d.Test {
+		return "test of " + name
+	}
+	return name
 }
+
+// isLost reports whether a real notification was given up. Whoever sent a failed test has seen the failure.
+func (d *Delivery) isLost() bool { return d.State == DeliveryDead && !d.Test }
 
 // setDelivery stores a delivery, and updates Outbox and DeadDeliveries.
 func (s *State) setDelivery(d *Delivery) {
-	if old, ok := s.DeliveryTable.Get(d.ID); ok && old.State == DeliveryDead {
+	if old, ok := s.DeliveryTable.Get(d.ID); ok && old.isLost() {
 		s.DeadDeliveries--
 	}
-	if d.State == DeliveryDead {
+	if d.isLost() {
 		s.DeadDeliveries++
 	}
 	s.DeliveryTable.Set(&s.Checksum, d.ID, d)
@@ -168,7 +178,7 @@ func (t *Tables) firstDeliveryFrom(id uint64) (first *Delivery) {
 func (s *State) DropDelivery(d *Delivery) {
 	s.DeliveryTable.Delete(&s.Checksum, d.ID)
 	s.Outbox.Keys.Delete(store.OwnedID{Owner: d.Receiver(), ID: d.ID})
-	if d.State == DeliveryDead {
+	if d.isLost() {
 		s.DeadDeliveries--
 	}
 }
@@ -200,6 +210,11 @@ func (s *State) PostNotice(n *Notice) {
 	if n.Address != "" {
 		s.addDelivery(n, n.Address, "")
 	}
+	// A vendor learns when a hosted customer runs out of seats.
+	vendor := s.Meta.Settings.OperatorAddress
+	if n.Kind == SeatsDenied && n.Customer != "" && vendor != "" && vendor != n.Address {
+		s.addDelivery(n, vendor, "")
+	}
 	for _, w := range s.WebhookTable.Rows.Values() {
 		if w.receives(n) {
 			s.addDelivery(n, "", w.Name)
@@ -217,6 +232,7 @@ func (s *State) addDelivery(n *Notice, address, webhook string) {
 		State:   DeliveryWaiting,
 		SinceMs: s.Now.WallMs,
 		NextMs:  s.Now.WallMs,
+		Test:    n.Kind == NoticeTest,
 	})
 }
 
@@ -297,11 +313,12 @@ func (s *State) GiveUpOldDeliveries() {
 // LoadDelivery validates and stores a delivery from a snapshot. Its notification must have been loaded.
 func (s *State) LoadDelivery(r *fsmpb.DeliveryRecord) error {
 	d := DeliveryFromProto(r)
-	_, known := s.NoticeTable.Get(d.Notice)
+	n, known := s.NoticeTable.Get(d.Notice)
 	err := checkReceiver(d.Address, d.Webhook)
 	if err != nil || !known || d.ID > s.Counters.LastDelivery {
 		return store.Damaged(fmt.Errorf("delivery %d (notification %d exists: %t): %w", d.ID, d.Notice, known, err))
 	}
+	d.Test = n.Kind == NoticeTest
 	s.setDelivery(d)
 	return nil
 }

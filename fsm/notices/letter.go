@@ -63,7 +63,7 @@ func (l *Letter) canSendWith(others []*Letter, limit int) bool {
 	customer := l.quotaCustomer()
 	own := 0
 	for _, other := range others {
-		if other.Address == l.Address && other.Webhook == l.Webhook {
+		if other.Address == l.Address && other.Webhook == l.Webhook && other.Test == l.Test {
 			return false
 		}
 		if other.quotaCustomer() == customer {

@@ -20,6 +20,8 @@ type NoticeKind string
 
 // The kinds of notifications.
 const (
+	// SeatsDenied means that people were denied a seat of Product, because Pool had none free (rule K17).
+	SeatsDenied NoticeKind = "seats_denied"
 	// AreaLimit means that somebody was denied a named-user license in a full area (rule A6). AreaOver means
 	// that an area has more active accounts than licenses.
 	AreaLimit NoticeKind = "seat_limit_reached"
@@ -63,11 +65,38 @@ const (
 // NoticeKinds returns the kinds that a webhook can subscribe to.
 func NoticeKinds() []NoticeKind {
 	return []NoticeKind{
+		SeatsDenied,
 		AreaLimit, AreaOver, AreaFilling, PoolFilling, ContractExpires, PoolExpires, PoolShrinks, RequestDone, NodeLost,
 		SeatsOffered, GraceBegun, ContractOver, TokenExpires, AccountsDormant, CertificateExpires, ServerDown,
 		LicensesExpire, RequestOpened,
 	}
 }
+
+// occasions say when a notification of each kind is sent.
+var occasions = map[NoticeKind]string{
+	SeatsDenied:        "People are denied a seat because none is free",
+	AreaLimit:          "A named user is denied because an area is full",
+	AreaOver:           "An area has too many users",
+	AreaFilling:        "An area is nearly full",
+	PoolFilling:        "A pool is nearly full",
+	ContractExpires:    "A contract expires soon",
+	PoolExpires:        "A pool expires soon",
+	PoolShrinks:        "A pool shrinks soon",
+	RequestDone:        "The vendor answers a request",
+	RequestOpened:      "A hosted customer asks for more seats",
+	NodeLost:           "A node is unreachable",
+	SeatsOffered:       "A seat is offered to somebody in the queue",
+	GraceBegun:         "A contract's grace period begins",
+	ContractOver:       "A contract has expired",
+	TokenExpires:       "A token expires soon",
+	AccountsDormant:    "Dormant users are blocked",
+	CertificateExpires: "A certificate expires soon",
+	ServerDown:         "A monitored server is down",
+	LicensesExpire:     "Licenses of a monitored server expire soon",
+}
+
+// Occasion says when a notification of this kind is sent. It is empty for an unknown kind.
+func (k NoticeKind) Occasion() string { return occasions[k] }
 
 // Notice is a notification (rule A6). Its Kind determines which fields are set. It is
 // immutable.
@@ -107,6 +136,9 @@ type Notice struct {
 	Customer string
 	// Server is the name of a monitored server.
 	Server string
+	// People is how many people have been denied since SinceMs, and Code is the last reason.
+	People uint64
+	Code   string
 	store.Hashed
 }
 
@@ -145,6 +177,8 @@ func (n *Notice) Proto() *fsmpb.NoticeRecord {
 		TokenName:  n.TokenName,
 		Customer:   n.Customer,
 		Server:     n.Server,
+		People:     n.People,
+		Code:       n.Code,
 	}
 }
 
@@ -180,6 +214,8 @@ func NoticeFromProto(r *fsmpb.NoticeRecord) *Notice {
 		TokenName:  r.GetTokenName(),
 		Customer:   r.GetCustomer(),
 		Server:     r.GetServer(),
+		People:     r.GetPeople(),
+		Code:       r.GetCode(),
 	}
 }
 

@@ -22,7 +22,7 @@ type Tables struct {
 	noticesOf store.Index[store.OwnedID]
 	// Outbox lists the waiting deliveries by receiver.
 	Outbox store.Index[store.OwnedID]
-	// DeadDeliveries counts the deliveries that were given up.
+	// DeadDeliveries counts the deliveries that were given up, except tests.
 	DeadDeliveries int
 }
 

@@ -112,6 +112,14 @@ func checkKinds(kinds []NoticeKind) error {
 	return nil
 }
 
+// RulesForWebhook returns the revision of the rules without which a webhook would not get what it asks for.
+func RulesForWebhook(cmd *fsmpb.PutWebhook) uint32 {
+	if slices.Contains(cmd.GetKinds(), string(SeatsDenied)) {
+		return uint32(rules.DenialsAreListed)
+	}
+	return 0
+}
+
 // PutWebhook creates or replaces a webhook. Waiting deliveries go to the new URL.
 func (s *State) PutWebhook(cmd *fsmpb.PutWebhook) (fsmpb.Result, *fsmpb.Refusal) {
 	w := &Webhook{Name: cmd.Name, URL: cmd.Url, Kinds: sortedKinds(cmd.Kinds), ChangedMs: s.Now.WallMs}

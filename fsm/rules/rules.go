@@ -274,6 +274,9 @@ const (
 	SuspensionsHaveTimes Change = OfEntitlements
 )
 
+// DenialsAreListed keeps a list of recent denials, and sends notifications about shortages of seats (K16, K17).
+const DenialsAreListed Change = OfEntitlements
+
 // HoldersLearnOfRestores tells a lease that a restore or a recovery has lost from one that has ended, and keeps ended
 // leases from coming back with a backup. A checkout can ask for the shared resources that it had (K14).
 const HoldersLearnOfRestores Change = OfEntitlements

@@ -102,15 +102,14 @@ func (s *State) Checkout(o *fsmpb.Outcome, cmd *fsmpb.Checkout) {
 			s.Recorder.queueReason = refusal.Code
 		}
 		if o.Result, refusal = s.enqueue(r); refusal == nil {
+			s.noteQueued(r.pool, ask.Product, ask.User)
 			return
 		}
 	}
 	s.recordLongRequest(ask, false)
 	r.mentionOwnBorrow(refusal)
 	o.Refusal = refusal
-	if r.pool != nil {
-		s.noteDenial(r.pool, ask.Product, refusal.Code)
-	}
+	s.noteDenial(r.pool, ask, refusal, s.Now.WallMs)
 }
 
 // mayWait reports whether a denied request asks for a ticket, and lacks only seats (rule Q1).

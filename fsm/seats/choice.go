@@ -262,6 +262,7 @@ func (s *State) checkoutAnywhere(o *fsmpb.Outcome, from *fsmpb.Checkout) {
 		o.Refusal = refusal
 		s.recordLongRequest(from, false)
 		s.recordCustomer(o, from.Choice)
+		s.noteDenial(nil, from, refusal, s.Now.WallMs)
 		return
 	}
 	s.Checkout(o, ask)

@@ -355,6 +355,7 @@ func (s *State) changeUse(p *Pool, product string, delta useDelta) {
 		s.addUse(p, product, delta)
 		return
 	}
+	s.endEpisode(p, product)
 	before := s.UseOf(p)
 	units := delta.charge.GetUnits()
 	if delta.used < 0 {

@@ -242,6 +242,7 @@ func (s *State) addLease(r *Request, held SeatCount) *Lease {
 
 // storeLease adds a new lease to the table, the indexes and the seat counts.
 func (s *State) storeLease(p *Pool, l *Lease) {
+	s.noteServed(p, l.Product, l.User, l.SinceMs)
 	s.LeaseTable.Set(&s.Checksum, l.ID, l)
 	s.indexLease(store.Add, l)
 	s.MarkPoolChanged(p)

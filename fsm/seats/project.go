@@ -39,6 +39,7 @@ func (s *State) ConvertProject(cmd *fsmpb.ConvertProject) (fsmpb.Result, *fsmpb.
 			return nil, refusal
 		}
 		project = s.convertToken(r, project)
+		s.noteServed(r.pool, cmd.Product, l.User, s.Now.WallMs)
 	}
 	return &fsmpb.Outcome_Project{Project: &fsmpb.ProjectStatus{Project: project.Proto()}}, nil
 }

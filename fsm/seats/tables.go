@@ -21,6 +21,8 @@ type Tables struct {
 	TicketTable     store.Table[uint64, *Ticket]
 	UsageTable      store.Table[string, *Usage]
 	MeterTable      store.Table[string, *Meter]
+	DenialTable     store.Table[string, *Denial]
+	ShortageTable   store.Table[string, *ProductShortage]
 	// SightingTable and PaceTable are keyed by pool id.
 	SightingTable store.Table[uint64, *sighting]
 	PaceTable     store.Table[uint64, *pace]
@@ -47,6 +49,8 @@ type Tables struct {
 	usageRows store.Ordered[string, uint64]
 	// usageAge orders the usage rows by their age.
 	usageAge store.Index[usageAge]
+	// denialAge orders the list of denials by time.
+	denialAge store.Index[denialAge]
 	// groupPools lists the ids of the pools that name a group, by that name in lower case.
 	groupPools store.Index[store.OwnedID]
 	// groupSpellings lists the names of the stored groups by their groupKey in lower case.
@@ -113,6 +117,8 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.Primary("endingTable", &t.EndingTable))
 	visit(store.Primary("ticketTable", &t.TicketTable))
 	visit(store.Primary("usageTable", &t.UsageTable))
+	visit(store.Primary("denialTable", &t.DenialTable))
+	visit(store.Primary("shortageTable", &t.ShortageTable))
 	visit(store.Primary("meterTable", &t.MeterTable))
 	visit(store.Primary("sightingTable", &t.SightingTable))
 	visit(store.Primary("paceTable", &t.PaceTable))
@@ -127,6 +133,7 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.Keys("staleDue", &t.StaleDue, base.LeaseDeadline.Less))
 	visit(store.Values("usageRows", &t.usageRows))
 	visit(store.Keys("usageAge", &t.usageAge, usageAge.less))
+	visit(store.Keys("denialAge", &t.denialAge, denialAge.less))
 	visit(store.Keys("groupPools", &t.groupPools, store.OwnedID.Less))
 	visit(store.Keys("groupSpellings", &t.groupSpellings, store.OwnedName.Less))
 	visit(store.Total("clusterGroups", &t.clusterGroups))

@@ -314,7 +314,7 @@ func (s *State) ClaimOffer(cmd *fsmpb.ClaimOffer) (fsmpb.Result, *fsmpb.Refusal)
 	r := &Request{Tables: s.Tables, Ask: t.Ask, token: s.TokenWithLimits(s.Actor), TicketID: t.ID}
 	// Check again: the pool may have changed, or somebody else may have opened the project.
 	if refusal = r.Decide(phaseClaim); refusal != nil {
-		s.noteDenial(p, t.Ask.Product, refusal.Code)
+		s.noteDenial(p, t.Ask, refusal, s.Now.WallMs)
 		s.recordRequest(t.Ask)
 		return nil, refusal
 	}

@@ -173,8 +173,8 @@ func (s *State) pruneCustomerUsage(customer string) {
 // pool. Such a row has no Pool, and the pool's name as its Product. It ages like any other.
 func (t *Tables) prunedMarker(pool string) []*Usage { return t.Usage("", pool, 0, math.MaxInt64, 1) }
 
-// noteDenial counts a denied checkout in this hour's row. An unknown product counts for the whole pool.
-func (s *State) noteDenial(p *Pool, product string, code string) {
+// countDenial counts a denied checkout in this hour's row. An unknown product counts for the whole pool.
+func (s *State) countDenial(p *Pool, product string, code string) {
 	if p.Product(product) == nil {
 		product = ""
 	}

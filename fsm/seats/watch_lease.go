@@ -8,6 +8,7 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/store"
 )
@@ -114,11 +115,18 @@ func (s *State) rememberJob(p *Pool, l *Lease) {
 	}
 }
 
+// Substituted is the reason for a monitored server's denial after which the program got another feature.
+const Substituted refusals.Code = "got_another_feature"
+
 // RecordLoggedRequest adds a denial or a queue event from a monitored server's log to the command's outcome. A
 // denial also counts in the pool's usage.
 func (s *State) RecordLoggedRequest(p *Pool, e *fsmpb.LogEvent, event fsmpb.SeatEvent, code refusals.Code) {
-	if event == fsmpb.SeatEvent_SEAT_EVENT_DENIAL_SEEN {
-		s.noteDenial(p, e.Feature, string(code))
+	ask := &fsmpb.Checkout{Product: e.Feature, User: plain.Lower(e.User), Client: e.Client}
+	switch event {
+	case fsmpb.SeatEvent_SEAT_EVENT_DENIAL_SEEN:
+		s.noteDenial(p, ask, refusals.New(code), min(e.AtMs, s.Now.WallMs))
+	case fsmpb.SeatEvent_SEAT_EVENT_QUEUEING_SEEN:
+		s.noteQueued(p, ask.Product, ask.User)
 	}
 	if s.Recorder.Out == nil {
 		return

@@ -13,13 +13,13 @@ const stateHead = "State"
 
 // stateLevels colour the states that the nouns have.
 var stateLevels = map[string]string{
-	"active": "ok", "answered": "ok", "free": "ok", "healthy": "ok",
+	"active": "ok", "answered": "ok", "free": "ok", "healthy": "ok", "got a seat": "ok",
 
 	"expires soon": "warn", "idle": "warn", "open": "warn", "out of service": "warn", "stopped": "warn",
 	"blocked": "warn", "suspended": "warn",
 
 	"ended": "fail", "expired": "fail", "grace period": "fail", "over its limit": "fail", "over-allocated": "fail",
-	"revoked": "fail", "unhealthy": "fail",
+	"revoked": "fail", "unhealthy": "fail", "no seat": "fail",
 }
 
 // asState turns a text such as "blocked as dormant" or "out of service: no fan" into a badge and the rest.

@@ -35,6 +35,8 @@ type survey struct {
 	ownContracts map[string]bool
 	// nodes is the tile of the cluster's health.
 	nodes []keyFigure
+	// denials has the people who still need a seat.
+	denials apiv1.DenialList
 }
 
 func overview(v *visit) (*page, error) {
@@ -42,7 +44,8 @@ func overview(v *visit) (*page, error) {
 		return v.elsewhere()
 	}
 	s := &survey{visit: v, ownContracts: map[string]bool{}}
-	for _, check := range []func() error{s.checkContracts, s.checkPools, s.checkInstances, s.checkCluster} {
+	checks := []func() error{s.checkContracts, s.checkDenials, s.checkPools, s.checkInstances, s.checkCluster}
+	for _, check := range checks {
 		if err := check(); err != nil {
 			return nil, err
 		}
@@ -79,8 +82,7 @@ func (p *page) collect(title string, fill func(*page) error) error {
 
 // headline answers whether anybody is blocked right now.
 func (s *survey) headline() (title, level string) {
-	waiting, full := waitingIn(s.own), fullPools(s.own)
-	blocks := slices.ContainsFunc(full, func(x apiv1.Pool) bool { return trouble(x) == "fail" })
+	blocks := slices.ContainsFunc(fullPools(s.own), func(x apiv1.Pool) bool { return trouble(x) == "fail" })
 	switch {
 	case s.cutOff && s.hosted():
 		return "The license server is unavailable", "fail"
@@ -90,16 +92,29 @@ func (s *survey) headline() (title, level string) {
 		return "The cluster needs attention", "fail"
 	case s.hosting:
 		return "Your customers", ""
-	case waiting > 0:
-		return countAre(waiting, "request") + " waiting for a seat", "fail"
+	case s.denials.PeopleLockedOut > 0:
+		return noun.PeopleWere(s.denials.PeopleLockedOut) + " denied a seat in the last hour", "fail"
 	case blocks || s.blocked.fails():
 		return "Some users are blocked right now", "fail"
 	case s.alarms.fails():
 		return "The cluster needs attention", "fail"
+	}
+	return s.routineHeadline()
+}
+
+// routineHeadline is the headline when nothing is urgent.
+func (s *survey) routineHeadline() (title, level string) {
+	switch waiting, full := waitingIn(s.own), fullPools(s.own); {
+	case waiting > 0:
+		return countAre(waiting, "request") + " waiting for a seat", "warn"
+	case s.denials.PeopleUnserved > 0:
+		return noun.PeopleWere(s.denials.PeopleUnserved) + " denied a seat in the last 24 hours", "warn"
 	case len(full) > 0:
 		return "Nobody is waiting, but " + countAre(uint64(len(full)), "pool") + " full", "warn"
 	case len(s.blocked.Notes) > 0:
 		return "Some users may be blocked", "warn"
+	case s.denials.Unavailable:
+		return "No pool is full", "ok"
 	}
 	return "Nobody is blocked right now", "ok"
 }

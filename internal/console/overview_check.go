@@ -79,7 +79,7 @@ func fullPools(pools []apiv1.Pool) []apiv1.Pool {
 			byLevel[level] = append(byLevel[level], x)
 		}
 	}
-	slices.SortStableFunc(byLevel["fail"], func(a, b apiv1.Pool) int {
+	slices.SortStableFunc(byLevel["warn"], func(a, b apiv1.Pool) int {
 		return cmp.Compare(b.Use.Waiting, a.Use.Waiting)
 	})
 	return append(byLevel["fail"], byLevel["warn"]...)
@@ -221,12 +221,14 @@ func (s *survey) checkSafeguards(members []apiv1.Member) {
 
 func (s *survey) checkDeliveries() error {
 	for _, state := range []string{"dead", "waiting"} {
-		first := client.DeliveryPage{State: state, NumberPage: client.NumberPage{Limit: fewNotes}}
+		first := client.DeliveryPage{State: state, NumberPage: client.NumberPage{Limit: pageRows}}
 		a, err := s.api.Deliveries(s.ctx, first, local)
 		if err != nil {
 			return err
 		}
-		if i := slices.IndexFunc(a.Value.Deliveries, func(x apiv1.Delivery) bool { return x.Reason != "" }); i >= 0 {
+		// Whoever sent a failed test has seen the failure.
+		failed := func(x apiv1.Delivery) bool { return x.Reason != "" && x.Kind != "test" }
+		if i := slices.IndexFunc(a.Value.Deliveries, failed); i >= 0 {
 			x := a.Value.Deliveries[i]
 			s.due.note("warn", []link{{Text: "View notifications", To: "/cluster/deliveries"}},
 				"A notification to %s couldn't be delivered.", cmp.Or(x.Address, x.Webhook))

@@ -95,7 +95,7 @@ func whenDrawn(t *testing.T, send func(_, _, _ string) *httptest.ResponseRecorde
 
 func TestOverviewBeginsWithWhoIsBlocked(t *testing.T) {
 	wantOrder(t, whenDrawn(t, scripted(t, troubledCompany())),
-		`<h1 class="fail">2 requests are waiting for a seat`, "Nodes paris, oslo are unreachable",
+		`<h1 class="fail">The cluster needs attention`, "Nodes paris, oslo are unreachable",
 		"Pools that deny checkouts", ">Full<", ">ann<", "seats in use", "1 of 3", `class="chart timeline"`,
 		"Due soon", "Contracts acme, beta, gamma expire in", "no reachable node copies its backups", "Recommendations")
 	wantPage(t, scripted(t, nil)("GET", "/", ""), 200, `<h1 class="ok">Nobody is blocked right now`)
@@ -113,7 +113,7 @@ func TestOverviewDoesNotWaitForItsChart(t *testing.T) {
 	}
 	send := scripted(t, paths)
 	for range 2 {
-		wantWords(t, send("GET", "/", ""), "waiting for a seat", "licet is drawing the chart")
+		wantWords(t, send("GET", "/", ""), "Pools that deny checkouts", "licet is drawing the chart")
 	}
 	close(release)
 	wantPage(t, whenDrawn(t, send), 200, `class="chart timeline"`)

@@ -8,8 +8,8 @@ import (
 	"github.com/licet/licet/internal/noun"
 )
 
-// trouble is "fail" for an active pool in which people wait, or that denies requests although some of its
-// seats are free. It is "warn" for a pool that is merely full.
+// trouble is "fail" for an active pool that denies requests although some of its seats are free. It is "warn" for a
+// pool that is merely full, or has a queue.
 func trouble(x apiv1.Pool) (level string) {
 	if x.State != apiv1.PoolStateActive || x.Watch != nil && x.Watch.Ignored {
 		return ""
@@ -23,7 +23,7 @@ func trouble(x apiv1.Pool) (level string) {
 			return "fail"
 		}
 	}
-	return either(x.Use.Waiting > 0, "fail", level)
+	return either(x.Use.Waiting > 0, "warn", level)
 }
 
 // busy reports whether a product has no free seat only because of other users, so that waiting helps.

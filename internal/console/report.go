@@ -107,6 +107,9 @@ func reportPage(v *visit) (*page, error) {
 	s.Actions = []link{{Text: "Download as a spreadsheet", To: v.with("download", "true")}}
 	v.cut(s)
 	p.Sections = []*section{s}
+	if kind.path == "refusals" {
+		return p, v.addRecentDenials(p, r.Pool)
+	}
 	return p, nil
 }
 

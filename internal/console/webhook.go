@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
@@ -17,30 +18,8 @@ import (
 
 const webhooksPath = "/cluster/webhooks"
 
-// noticeWords say when a notification of each kind is sent.
-var noticeWords = map[notices.NoticeKind]string{
-	notices.AreaLimit:          "A user is denied because an area is full",
-	notices.AreaOver:           "An area has too many users",
-	notices.AreaFilling:        "An area is nearly full",
-	notices.PoolFilling:        "A pool is nearly full",
-	notices.ContractExpires:    "A contract expires soon",
-	notices.PoolExpires:        "A pool expires soon",
-	notices.PoolShrinks:        "A pool shrinks soon",
-	notices.RequestDone:        "The vendor answers a request",
-	notices.RequestOpened:      "A hosted customer asks for more seats",
-	notices.NodeLost:           "A node is unreachable",
-	notices.SeatsOffered:       "A seat is offered to somebody in the queue",
-	notices.GraceBegun:         "A contract's grace period begins",
-	notices.ContractOver:       "A contract has expired",
-	notices.TokenExpires:       "A token expires soon",
-	notices.AccountsDormant:    "Dormant users are blocked",
-	notices.CertificateExpires: "A certificate expires soon",
-	notices.ServerDown:         "A monitored server is down",
-	notices.LicensesExpire:     "Licenses of a monitored server expire soon",
-}
-
 func noticeOf(kind string) string {
-	return cmp.Or(noticeWords[notices.NoticeKind(kind)], noun.Spoken(kind))
+	return cmp.Or(notices.NoticeKind(kind).Occasion(), noun.Spoken(kind))
 }
 
 func webhooksPage(v *visit) (*page, error) {
@@ -91,7 +70,7 @@ func (v *visit) webhook() (apiv1.Webhook, error) {
 }
 
 func addWebhook(v *visit) (*form, error) {
-	x := &apiv1.Webhook{Revision: client.AbsentRevision}
+	x := &apiv1.Webhook{Revision: client.AbsentRevision, Kinds: v.query["kind"]}
 	f := &form{Title: "Add a webhook", Verb: "Add the webhook"}
 	f.name("webhook", "Name", &x.Name)
 	return v.webhookForm(f, x, "The URL must start with https://. "+
@@ -141,12 +120,30 @@ func testWebhook(v *visit) (*form, error) {
 	x, err := v.webhook()
 	return &form{
 		Title: "Test webhook " + x.Name + "?", Lead: "licet will send a test notification to this webhook.",
-		Verb: "Send the test", Back: webhooksPath, next: "/cluster/deliveries",
+		Verb: "Send the test", Back: webhooksPath,
 		do: func(ctx context.Context) (string, error) {
-			_, err := v.api.TestNotice(ctx, apiv1.NoticeTest{Webhook: x.Name})
-			return "The test notification is queued. This page shows whether it is delivered.", err
+			return "The test notification was delivered to webhook " + x.Name + ".", v.sendTest(ctx, x.Name)
 		},
 	}, err
+}
+
+// sendTest sends a test notification to a webhook, and waits for the result.
+func (v *visit) sendTest(ctx context.Context, webhook string) error {
+	sent, err := v.api.TestNotice(ctx, apiv1.NoticeTest{Webhook: webhook})
+	if err != nil {
+		return err
+	}
+	v.allow(2 * time.Minute)
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	a, err := v.api.AwaitDelivery(ctx, sent.Value.ID)
+	if err != nil {
+		return refuse(http.StatusGatewayTimeout, "The test has no result yet. The Notifications page will show it.")
+	}
+	if x := a.Value.Deliveries[0]; x.State != "delivered" {
+		return refuse(http.StatusConflict, "The test failed. %s", x.Reason)
+	}
+	return nil
 }
 
 func removeWebhook(v *visit) (*form, error) {

@@ -7,6 +7,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -87,7 +88,7 @@ func (c *Courier) call(ctx context.Context, l *notices.Letter, key ed25519.Priva
 	request.Header.Set("Webhook-Signature", signature(key, id, at, body))
 	answer, err := c.client.Do(request)
 	if err != nil {
-		return failed("The webhook can't be reached: %v", err)
+		return unreachable(err)
 	}
 	defer answer.Body.Close()
 	// Read the body so that the receiver can finish, but discard it, so that a webhook can't be used to
@@ -108,6 +109,17 @@ func (c *Courier) call(ctx context.Context, l *notices.Letter, key ed25519.Priva
 			"so set the webhook's URL to the redirect's target.", answer.StatusCode)
 	}
 	a.PauseMs = retryAfter(answer.Header.Get("Retry-After"), time.Now()).Milliseconds()
+	return a
+}
+
+// unreachable explains why a request got no response.
+func unreachable(err error) notices.Attempt {
+	a := failed("The webhook can't be reached: %v.", err)
+	if _, untrusted := errors.AsType[x509.UnknownAuthorityError](err); untrusted {
+		a.Reason += " Add its CA to every node's configuration, as `webhooks.ca`."
+	} else if errors.Is(err, context.DeadlineExceeded) {
+		a.Reason += " It did not respond in time. Check the firewall and the proxy."
+	}
 	return a
 }
 

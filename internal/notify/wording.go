@@ -1,11 +1,13 @@
 package notify
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/notices"
+	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/noun"
 )
@@ -24,7 +26,7 @@ func Word(n *notices.Notice) Wording {
 	switch n.Kind {
 	case notices.AreaLimit, notices.AreaOver, notices.AreaFilling:
 		return areaText(n)
-	case notices.PoolFilling, notices.PoolExpires, notices.SeatsOffered:
+	case notices.PoolFilling, notices.PoolExpires, notices.SeatsOffered, notices.SeatsDenied:
 		return poolText(n)
 	case notices.PoolShrinks:
 		return shrinkText(n)
@@ -196,6 +198,8 @@ func dormantText(n *notices.Notice) Wording {
 
 func poolText(n *notices.Notice) Wording {
 	switch n.Kind {
+	case notices.SeatsDenied:
+		return deniedText(n)
 	case notices.PoolExpires:
 		return Wording{
 			fmt.Sprintf("Pool %s expires in %s", n.Pool, inDays(n.Days)),
@@ -204,7 +208,7 @@ func poolText(n *notices.Notice) Wording {
 		}
 	case notices.SeatsOffered:
 		return Wording{
-			fmt.Sprintf("A seat of %s is free for you", n.Product),
+			fmt.Sprintf("A seat of %s is free for you in pool %s", n.Product, n.Pool),
 			fmt.Sprintf("You were waiting for a seat of %s in pool %s. One is held for you until %s, "+
 				"and then goes to the next in the queue.", n.Product, n.Pool, moment(n.EndMs)),
 			"Start the application now, or request the seat again in the same way as before.",
@@ -220,6 +224,32 @@ func poolText(n *notices.Notice) Wording {
 			"which is %d %% or more.", n.Used, n.Size, what, n.Pool, n.Contract, n.Percent),
 		"Ask users to close programs that they aren't using, ask your license administrator to enlarge the pool, " +
 			"or ask the vendor for more seats.",
+	}
+}
+
+// shortageCauses has the reasons why no seat was free.
+var shortageCauses = map[refusals.Code]string{
+	refusals.PoolFull:        "the pool was full",
+	refusals.CapReached:      "the pool's cap for this product was reached",
+	refusals.QuantityReached: "all of the contract's seats were in use",
+	refusals.SeatsReserved:   "the free seats were reserved for others",
+	refusals.QueueAhead:      "the free seats were held for the queue",
+	refusals.QueueFull:       "no seat was free, and the queue was full",
+	refusals.BorrowLowWater:  "no more seats could be borrowed",
+}
+
+func deniedText(n *notices.Notice) Wording {
+	what := fmt.Sprintf("%s denied a seat of %s in pool %s", noun.PeopleWere(n.People), n.Product, n.Pool)
+	if n.Customer != "" {
+		what += " of customer " + n.Customer
+	}
+	cause := cmp.Or(shortageCauses[refusals.Code(n.Code)], "no seat was free")
+	return Wording{
+		what,
+		fmt.Sprintf("%s (contract %s), because %s. The denials began on %s.",
+			what, n.Contract, cause, moment(n.SinceMs)),
+		"The console's People page shows who was denied. Ask users to close programs that they aren't using, " +
+			"ask your license administrator to check the pool's limits, or ask the vendor for more seats.",
 	}
 }
 

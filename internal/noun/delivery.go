@@ -12,7 +12,7 @@ type delivery = apiv1.Delivery
 var Deliveries = Table[delivery]{
 	{"delivery", inList, "", func(x delivery) any { return x.ID }},
 	{"notice|notification", inList, "", func(x delivery) any { return x.Notice }},
-	{"kind", inList, "About", func(x delivery) any { return Code{x.Kind, Spoken(x.Kind)} }},
+	{"kind", inList, "About", func(x delivery) any { return Code{x.Kind, cmp.Or(x.Subject, Spoken(x.Kind))} }},
 	{"to", inList, "To", func(x delivery) any {
 		return Code{either(x.Webhook != "", "webhook "+x.Webhook, x.Address), cmp.Or(x.Address, x.Webhook)}
 	}},

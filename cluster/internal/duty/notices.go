@@ -157,6 +157,8 @@ func (p *dispatcher) attempt(ctx context.Context, view *fsm.View, l *notices.Let
 			"delivery", l.ID, "to", loggedReceiver(l), "attempt", l.Attempts+1, "hopeless", done.Hopeless, "reason",
 			mailAddresses().ReplaceAllString(done.Reason, "*@"))
 	}
+	// A test gets one attempt, so that the next test needn't wait for its retries.
+	done.Hopeless = done.Hopeless || l.Test && !done.Delivered
 	fault := p.leader.Propose(done.Command(l.ID))
 	if errors.Is(fault, errors.ErrUnsupported) {
 		// An older voter doesn't know these fields. Record the attempt without them, so that it

@@ -52,7 +52,7 @@ func commands() []func() *cli.Command {
 		command.Section("Get started", dev.Command, login.Login, health.Status, live.Top),
 		command.Section("Use seats",
 			run.Command, seats.Checkout, seats.Checkin, seats.Explain, command.With(seats.Lease, seats.Mine, seats.Project), seats.Queue,
-			slurm.Command),
+			seats.Denials, slurm.Command),
 		command.Section("Manage licenses",
 			contracts.Vendors, contracts.Contract, command.With(seats.Pool, flexnet.Import), admin.Group, contracts.Instance,
 			contracts.Account, command.With(history.Report, logs.Command),

@@ -14,11 +14,8 @@ import (
 	"github.com/licet/licet/internal/noun"
 )
 
-const (
-	// testTime is how long a test waits for its notice to arrive; testPause how often it looks.
-	testTime  = time.Minute
-	testPause = 250 * time.Millisecond
-)
+// testTime is how long a test waits for its notification to arrive.
+const testTime = time.Minute
 
 func noticeDeliveries(s *command.Session) error {
 	wanted := client.DeliveryPage{State: s.String("state")}
@@ -116,9 +113,7 @@ func testReceiver(s *command.Session, test apiv1.NoticeTest) error {
 		return err
 	}
 	if list := a.Value.Deliveries; len(list) == 1 && list[0].State != "delivered" {
-		return command.Failf(command.ExitInternal,
-			"Fix the cause of this error. licet retries automatically; "+
-				"`licet settings notification deliveries` shows the result.",
+		return command.Failf(command.ExitInternal, "Fix the cause of this error, and test again.",
 			"the notification was not delivered: %s", list[0].Reason)
 	}
 	return nil
@@ -128,21 +123,11 @@ func testReceiver(s *command.Session, test apiv1.NoticeTest) error {
 func arrival(ctx context.Context, c *client.Client, notice uint64) (*client.Answer[apiv1.DeliveryList], error) {
 	ctx, cancel := context.WithTimeout(ctx, testTime)
 	defer cancel()
-	for {
-		a, err := c.Deliveries(ctx, client.DeliveryPage{Notice: notice})
-		if err != nil {
-			return nil, err
-		}
-		if list := a.Value.Deliveries; len(list) == 1 && (list[0].State != "waiting" || list[0].Attempts > 0) {
-			return a, nil
-		}
-		select {
-		case <-ctx.Done():
-			return nil, command.Failf(command.ExitUnknown,
-				"`licet settings notification deliveries --notice "+noun.Number(notice)+"` shows the result.",
-				"notification %d was not sent within %s: other notifications to the same recipient may be ahead of it",
-				notice, testTime)
-		case <-time.After(testPause):
-		}
+	a, err := c.AwaitDelivery(ctx, notice)
+	if err != nil && ctx.Err() != nil {
+		return nil, command.Failf(command.ExitUnknown,
+			"`licet settings notification deliveries --notice "+noun.Number(notice)+"` shows the result.",
+			"notification %d was not sent within %s", notice, testTime)
 	}
+	return a, err
 }

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"context"
+	"fmt"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -43,7 +44,7 @@ func Webhook() *cli.Command {
 			Run:   webhookDelete,
 		}.Command(),
 		command.Verb{
-			Name: "test", Usage: "send a test notification to a webhook, and wait until it is delivered",
+			Name: "test", Usage: "send a test notification to a webhook, and show its response",
 			Args: []string{"NAME"}, Flags: command.WriteFlags(), Run: webhookTest,
 		}.Command(),
 	)
@@ -51,7 +52,7 @@ func Webhook() *cli.Command {
 
 func noticeKinds() (names []string) {
 	for _, kind := range notices.NoticeKinds() {
-		names = append(names, string(kind))
+		names = append(names, fmt.Sprintf("%-21s %s", kind, kind.Occasion()))
 	}
 	return names
 }

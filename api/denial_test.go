@@ -1,0 +1,47 @@
+package api_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+)
+
+// denials returns the counts of a list of denials, and then its entries.
+func (f *fixture) denials(token, query string) string {
+	f.t.Helper()
+	x := into[apiv1.DenialList](f.getAs(token, "/v1/denials"+query).want(200))
+	lines := []string{fmt.Sprint(x.Total, x.PeopleUnserved, x.PeopleLockedOut)}
+	for _, d := range x.Denials {
+		lines = append(lines, fmt.Sprint(strings.TrimSuffix(d.User, "@acme.example"), " ", d.Code, " ", d.Times))
+	}
+	return strings.Join(lines, "\n")
+}
+
+// K16, R5, R6
+func TestEachRoleSeesItsDenials(t *testing.T) {
+	f := newWeekFixture(t)
+	f.take("far", "cad", "kim", "").want(403)
+	f.take("nowhere", "cad", "tom", "").want(404)
+	paris := f.token(`"name":"p","role":"site-operator","site":"paris"`).Token
+	wantText(t, f.denials(token, ""), "3 3 2", "tom pool_not_found 1", "kim user_barred 1", "eve pool_full 3")
+	wantText(t, f.denials(token, "?limit=1"), "3 3 2", "tom pool_not_found 1")
+	wantText(t, f.denials(paris, ""), "1 1 1", "kim user_barred 1")
+	wantText(t, f.denials(paris, "?pool=lab"), "0 0 0")
+	f.getAs(f.token(`"name":"r","role":"auditor","only":"reports"`).Token, "/v1/denials").want(403)
+
+	f.take("lab", "cad", "eve", `,"queue":true`).want(202)
+	wantText(t, f.denials(token, "?pool=lab"), "1 0 0", "eve pool_full 3")
+
+	f.send("PATCH", "/v1/settings", map[string]int{"pseudonym_days": 0}).want(200)
+	wantText(t, f.denials(paris, ""), "1 1 1", " user_barred 1")
+	if body := string(f.getAs(paris, "/v1/denials").body); strings.Contains(body, "kim") {
+		t.Errorf("the name is in %s", body)
+	}
+	f.ADVANCE(59 * time.Minute)
+	wantText(t, f.denials(token, "?unserved=true"), "2 2 1", "tom pool_not_found 1", "kim user_barred 1")
+	f.ADVANCE(time.Minute)
+	wantText(t, f.denials(token, "?unserved=true"), "1 1 0", "kim user_barred 1")
+}

@@ -1,0 +1,35 @@
+package seats
+
+import (
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/internal/noun"
+)
+
+// Denials is `licet denials`.
+func Denials() *cli.Command {
+	return command.Verb{
+		Name: "denials", Usage: "list who was denied a seat in the last 24 hours, and why", Run: denialList, New: true,
+		Flags: command.ViewFlags(
+			&cli.StringFlag{Name: "pool", Usage: "show only the denials in `POOL`"},
+			&cli.BoolFlag{Name: "unserved", Usage: "show only people who still need a seat"}),
+		About: "`licet report denials` has statistics for longer periods. To be notified when seats run out, run\n" +
+			"`licet settings webhook create NAME URL --kinds seats_denied`.",
+	}.Command()
+}
+
+func denialList(s *command.Session) error {
+	q := client.DenialQuery{Pool: s.String("pool"), Unserved: s.Bool("unserved"), Limit: 1000}
+	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.DenialList], error) {
+		return c.Denials(s.Ctx(), q, o...)
+	}
+	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.DenialList) {
+		command.List(p, noun.Denials, list.Denials)
+		if note := noun.MissingDenials(list); note != "" {
+			p.Line(note)
+		}
+	})
+}

@@ -1,0 +1,211 @@
+package seats
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/store"
+)
+
+// The list of recent denials has up to MaxDenials entries, and covers DenialsListedMs milliseconds (rule K16).
+const (
+	MaxDenials      = 10_000
+	DenialsListedMs = base.DayMs
+)
+
+// Denial sums up one person's recent denials of one product in one pool. It is immutable.
+type Denial struct {
+	*fsmpb.DenialRecord
+	store.Hashed
+}
+
+// Message implements store.Row.
+func (d *Denial) Message(*store.Encoder) (store.RecordKind, store.Message) { return 74, d.DenialRecord }
+
+// Person returns one name for the user's login and their address at the pool's login domain (rule W1).
+func (d *Denial) Person() string {
+	if d.AtLoginDomain {
+		return LoginOf(d.User)
+	}
+	return d.User
+}
+
+func denialPrefix(product, person string) string { return product + "\x00" + person + "\x00" }
+
+func (d *Denial) key() string {
+	return denialPrefix(d.Product, d.Person()) + store.NameKey(d.Pool, d.Customer)
+}
+
+// denialAge orders a customer's denials by time. All denials are also listed under the empty customer.
+type denialAge struct {
+	customer string
+	ms       int64
+	key      string
+}
+
+func (a denialAge) less(b denialAge) bool {
+	return cmp.Or(cmp.Compare(a.customer, b.customer), cmp.Compare(a.ms, b.ms), cmp.Compare(a.key, b.key)) < 0
+}
+
+func (t *Tables) indexDenial(direction store.Direction, d *Denial) {
+	key := d.key()
+	store.UpdateIndex(&t.denialAge, direction, denialAge{"", d.LastMs, key})
+	if d.Customer != "" {
+		store.UpdateIndex(&t.denialAge, direction, denialAge{d.Customer, d.LastMs, key})
+	}
+}
+
+// SetDenial stores and indexes an entry of the list of denials.
+func (s *State) SetDenial(r *fsmpb.DenialRecord) {
+	d := &Denial{DenialRecord: r}
+	key := d.key()
+	if old, ok := s.DenialTable.Get(key); ok {
+		s.indexDenial(store.Remove, old)
+	}
+	s.DenialTable.Set(&s.Checksum, key, d)
+	s.indexDenial(store.Add, d)
+}
+
+func (s *State) dropDenial(key string) {
+	d, _ := s.DenialTable.Get(key)
+	s.DenialTable.Delete(&s.Checksum, key)
+	s.indexDenial(store.Remove, d)
+}
+
+// DropDenials deletes the entries that match.
+func (s *State) DropDenials(matches func(*Denial) bool) {
+	for _, d := range s.DenialTable.Rows.Values() {
+		if matches(d) {
+			s.dropDenial(d.key())
+		}
+	}
+}
+
+// noteDenial records that a request was denied at a wall time. p is nil if the request found no pool.
+func (s *State) noteDenial(p *Pool, ask *fsmpb.Checkout, refusal *fsmpb.Refusal, atMs int64) {
+	if p != nil {
+		s.countDenial(p, ask.Product, refusal.Code)
+	}
+	code := refusals.Code(refusal.Code)
+	if !s.Follows(rules.DenialsAreListed) || code == Substituted || s.Now.WallMs-atMs >= DenialsListedMs {
+		return
+	}
+	d := &Denial{DenialRecord: &fsmpb.DenialRecord{
+		Product: ask.Product, User: ask.User, Client: ask.Client, FirstMs: atMs, LastMs: atMs, Times: 1,
+		// The hint is left out, because its wording differs between builds.
+		Refusal: &fsmpb.Refusal{Code: refusal.Code, Facts: slices.Clone(refusal.Facts)},
+	}}
+	if p != nil {
+		d.Pool, d.Customer = p.Name, s.CustomerOf(p.Contract)
+		d.AtLoginDomain = s.personIn(p, ask.User) != ask.User
+	} else {
+		ofToken := s.CustomerOfScope(roles.Scope{Pools: ask.Choice.GetPools()})
+		d.Customer = cmp.Or(s.Command.GetCustomer(), ask.Choice.GetCustomer(), s.CustomerOfPool(ask.Pool), ofToken)
+	}
+	if old, ok := s.DenialTable.Get(d.key()); ok {
+		d.continueFrom(old)
+	} else {
+		s.makeRoomForDenial(d.Customer)
+	}
+	if p != nil && code.Is(refusals.Scarce) {
+		s.joinShortage(d.DenialRecord)
+	}
+	s.SetDenial(d.DenialRecord)
+}
+
+// continueFrom adds a person's earlier denials to a new entry, unless they got a seat in between.
+func (d *Denial) continueFrom(old *Denial) {
+	d.EpisodeMs = old.EpisodeMs
+	if old.ServedMs == 0 && d.LastMs-old.LastMs < DenialsListedMs {
+		d.FirstMs, d.LastMs = min(d.FirstMs, old.FirstMs), max(d.LastMs, old.LastMs)
+		d.Times += old.Times
+	}
+}
+
+// makeRoomForDenial drops outdated entries. At a limit, it also drops the oldest entry: the customer's own if they
+// have used up their quota (rule M6), and otherwise the cluster's.
+func (s *State) makeRoomForDenial(customer string) {
+	if s.IsHosted(customer) {
+		from, to := denialAge{customer: customer}, denialAge{customer: customer + "\x00"}
+		if own, full := contracts.OldestBetween(s.denialAge, from, to, contracts.CustomerDenials); full {
+			s.dropDenial(own.key)
+		}
+	}
+	for range base.ForgetAtOnce {
+		oldest, ok := s.denialAge.Keys.Min()
+		if !ok || s.Now.WallMs-oldest.ms < DenialsListedMs && s.DenialTable.Len() < MaxDenials {
+			return
+		}
+		s.dropDenial(oldest.key)
+	}
+}
+
+// openDenials returns copies of the entries that a seat of pool p would settle, whichever pool denied the person.
+func (t *Tables) openDenials(p *Pool, product, user string) (list []*fsmpb.DenialRecord) {
+	if t.DenialTable.Len() == 0 {
+		return nil
+	}
+	for _, name := range slices.Compact([]string{user, t.personIn(p, user)}) {
+		for d := range store.RowsUnder(t.DenialTable, denialPrefix(product, name)) {
+			if d.ServedMs == 0 && !t.isOfNamesake(d, p) {
+				list = append(list, store.Clone(d.DenialRecord))
+			}
+		}
+	}
+	return list
+}
+
+// isOfNamesake reports whether an entry and a pool belong to different companies, whose users may have the same name.
+func (t *Tables) isOfNamesake(d *Denial, p *Pool) bool {
+	customer := t.CustomerOf(p.Contract)
+	return d.Customer != customer && (t.IsHosted(d.Customer) || d.Pool != "" && t.IsHosted(customer))
+}
+
+// noteServed records in the list of denials that a person has got a seat.
+func (s *State) noteServed(p *Pool, product, user string, atMs int64) {
+	for _, d := range s.openDenials(p, product, user) {
+		if atMs >= d.LastMs {
+			d.ServedMs = atMs
+			s.SetDenial(d)
+		}
+	}
+}
+
+// noteQueued records in the list of denials that a person has joined a queue.
+func (s *State) noteQueued(p *Pool, product, user string) {
+	for _, d := range s.openDenials(p, product, user) {
+		d.Queued = true
+		s.leaveShortage(d)
+		s.SetDenial(d)
+	}
+}
+
+// RecentDenials returns the list of denials at wall time nowMs, newest first. A customer's view has only their own.
+func (t *Tables) RecentDenials(nowMs int64) (list []*Denial) {
+	from := denialAge{customer: t.OnlyCustomer, ms: nowMs - DenialsListedMs + 1}
+	for k := range store.KeysWhile(t.denialAge, from, func(k denialAge) bool { return k.customer == from.customer }) {
+		d, _ := t.DenialTable.Get(k.key)
+		list = append(list, d)
+	}
+	slices.Reverse(list)
+	return list
+}
+
+// KeepDenialsOf replaces a restored backup's denials and shortages with the present ones, so that no episode is
+// reported twice.
+func (s *State) KeepDenialsOf(present *Tables) {
+	s.DropDenials(func(*Denial) bool { return true })
+	for _, d := range present.DenialTable.Rows.Values() {
+		s.SetDenial(d.DenialRecord)
+	}
+	store.DeleteRows(&s.Checksum, s.ShortageTable, func(*ProductShortage) bool { return true })
+	for _, x := range present.ShortageTable.Rows.Values() {
+		s.SetShortage(x.ShortageRecord)
+	}
+}

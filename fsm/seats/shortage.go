@@ -1,0 +1,119 @@
+package seats
+
+import (
+	"slices"
+
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/notices"
+	"github.com/licet/licet/fsm/store"
+)
+
+const (
+	// gatherMs is how long a notification waits for further denials, and for people to join the queue instead.
+	gatherMs = 30_000
+	// shortageQuietMs is the time without a denial after which a shortage is over.
+	shortageQuietMs = base.HourMs
+)
+
+// shortagePausesMs has the least pause before each notification about a shortage; the last value repeats. Without
+// pauses, a busy pool would send a notification each time that a seat changes hands.
+var shortagePausesMs = []int64{0, 60_000, 15 * 60_000, 4 * base.HourMs}
+
+// ProductShortage tracks the episodes in which a pool has no free seat of a product (rule K17). It is immutable.
+type ProductShortage struct {
+	*fsmpb.ShortageRecord
+	store.Hashed
+}
+
+// Message implements store.Row.
+func (x *ProductShortage) Message(*store.Encoder) (store.RecordKind, store.Message) {
+	return 75, x.ShortageRecord
+}
+
+// IsDue reports whether the shortage needs a notification at wall time nowMs.
+func (x *ProductShortage) IsDue(nowMs int64) bool {
+	pauseMs := shortagePausesMs[min(int(x.Notices), len(shortagePausesMs)-1)]
+	return x.People > 0 && (nowMs >= max(x.SinceMs+gatherMs, x.NotifiedMs+pauseMs) || x.IsOver(nowMs))
+}
+
+// IsOver reports whether the denials have stopped at wall time nowMs.
+func (x *ProductShortage) IsOver(nowMs int64) bool { return nowMs-x.LastMs >= shortageQuietMs }
+
+// SetShortage stores a shortage.
+func (s *State) SetShortage(r *fsmpb.ShortageRecord) {
+	s.ShortageTable.Set(&s.Checksum, store.NameKey(r.Pool, r.Product), &ProductShortage{ShortageRecord: r})
+}
+
+// joinShortage counts a denied person once for the next notification, and notes that in d.
+func (s *State) joinShortage(d *fsmpb.DenialRecord) {
+	if s.Now.WallMs-d.LastMs >= shortageQuietMs {
+		return // an old line of a monitored server's log
+	}
+	x := &fsmpb.ShortageRecord{Pool: d.Pool, Product: d.Product}
+	if old, ok := s.ShortageTable.Get(store.NameKey(d.Pool, d.Product)); ok {
+		x = store.Clone(old.ShortageRecord)
+	}
+	x.Code, x.LastMs = d.Refusal.Code, s.Now.WallMs
+	if x.People == 0 {
+		x.SinceMs = s.Now.WallMs
+	}
+	if !x.Reported && d.EpisodeMs != x.SinceMs {
+		d.EpisodeMs = x.SinceMs
+		x.People++
+	}
+	s.SetShortage(x)
+}
+
+// leaveShortage undoes joinShortage, unless the notification has gone out.
+func (s *State) leaveShortage(d *fsmpb.DenialRecord) {
+	old, ok := s.ShortageTable.Get(store.NameKey(d.Pool, d.Product))
+	if ok && old.People > 0 && old.SinceMs == d.EpisodeMs {
+		x := store.Clone(old.ShortageRecord)
+		x.People--
+		d.EpisodeMs = 0
+		s.SetShortage(x)
+	}
+}
+
+// endEpisode lets the next denial begin a new episode, because a seat is or was free.
+func (s *State) endEpisode(p *Pool, product string) {
+	if s.ShortageTable.Len() == 0 {
+		return
+	}
+	if old, ok := s.ShortageTable.Get(store.NameKey(p.Name, product)); ok && old.Reported {
+		x := store.Clone(old.ShortageRecord)
+		x.Reported = false
+		s.SetShortage(x)
+	}
+}
+
+// ReportShortages creates the notifications that are due for a pool's shortages, and deletes those that are over.
+func (s *State) ReportShortages(pool string) {
+	p, exists := s.PoolTable.Get(pool)
+	for _, x := range slices.Collect(store.RowsUnder(s.ShortageTable, store.NameKey(pool, ""))) {
+		if exists && x.IsDue(s.Now.WallMs) {
+			s.reportShortage(p, store.Clone(x.ShortageRecord))
+		}
+		if !exists || x.IsOver(s.Now.WallMs) {
+			s.ShortageTable.Delete(&s.Checksum, store.NameKey(pool, x.Product))
+		}
+	}
+}
+
+func (s *State) reportShortage(p *Pool, x *fsmpb.ShortageRecord) {
+	n := &notices.Notice{
+		Kind: notices.SeatsDenied, Contract: p.Contract, Address: s.ContractContact(p.Contract),
+		Pool: p.Name, Product: x.Product, Code: x.Code, People: x.People, SinceMs: x.SinceMs,
+	}
+	if customer := s.CustomerOf(p.Contract); s.IsHosted(customer) {
+		n.Customer = customer
+	}
+	if !s.IsNoticeIrrelevant(n) {
+		s.NoticeState(s.Current).AddNotice(n)
+	}
+	x.People, x.Reported = 0, true
+	x.NotifiedMs = s.Now.WallMs
+	x.Notices++
+	s.SetShortage(x)
+}
