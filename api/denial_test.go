@@ -40,8 +40,8 @@ func TestEachRoleSeesItsDenials(t *testing.T) {
 	if body := string(f.getAs(paris, "/v1/denials").body); strings.Contains(body, "kim") {
 		t.Errorf("the name is in %s", body)
 	}
-	f.ADVANCE(59 * time.Minute)
+	f.node.setNow(f.node.now.Add(59 * time.Minute))
 	wantText(t, f.denials(token, "?unserved=true"), "2 2 1", "tom pool_not_found 1", "kim user_barred 1")
-	f.ADVANCE(time.Minute)
+	f.node.setNow(f.node.now.Add(time.Minute))
 	wantText(t, f.denials(token, "?unserved=true"), "1 1 0", "kim user_barred 1")
 }
