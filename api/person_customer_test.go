@@ -108,6 +108,7 @@ func TestACustomerForgetsOnlyHerOwn(t *testing.T) {
 	alone := newFixture(t)
 	admin := alone.employJdoe("rose")
 	alone.do(bearer(forgetJdoe, admin)).refused(apiv1.CodePersonHasSeats)
+	alone.take("rose", "cad", "jdoe", "").want(409) // as in the bulk request below
 	alone.letSeatsRunOut()
 	want := string(alone.do(bearer(forgetJdoe, admin)).want(200).body)
 	if left := alone.recordsWithJdoe(); len(left) > 0 || !strings.Contains(want, "rose-maiden") {

@@ -86,7 +86,7 @@ var access = map[string]string{
 	"deactivatePool": "osu", "applyPools": "osu", "revokeLease": "osuh",
 	"checkout": "osuc", "explainCheckout": "osuhac", "renewLease": "osuc", "returnLease": "osuc",
 	"returnBorrow": "osuc", "confirmBorrow": "osuc", "bulk": "osuc", "convertProject": "osuc",
-	"find": "osuhwparicv", "getPerson": "osuha",
+	"find": "osuhwparicv", "getPerson": "osuha", "listDenials": "osuha",
 	// No role grants these operations. The caller must be a person.
 	"getMySeats": "", "listMyPools": "", "returnMyLease": "", "leaveMyTicket": "",
 	"getLease": "osuhac", "getTicket": "osuhac", "keepTicket": "osuc", "claimOffer": "osuc", "leaveQueue": "osuc",
@@ -96,7 +96,10 @@ var access = map[string]string{
 var unscoped = []string{"forgetPerson", "listEndpoints", "getStatus", "getKeys", "getPrincipal"}
 
 // filtered lists the operations that return only the items within the caller's scope.
-var filtered = []string{"listInstances", "listPools", "listContracts", "listVendors", "listVendorKeys", "find", "getPerson", "listTokens"}
+var filtered = []string{
+	"listInstances", "listPools", "listContracts", "listVendors", "listVendorKeys", "find", "getPerson", "listTokens",
+	"listDenials",
+}
 
 // proofs are the ways in which a caller can authenticate with a role.
 var proofs = []roles.AuthMethod{roles.ByToken, roles.ByIssuer}

@@ -125,7 +125,7 @@ func TestBrowserNitroLM(t *testing.T) {
 	c.takes(apiv1.Checkout{Pool: "ab", Product: "b", User: "bob@acme.example"}, "")
 	c.takes(apiv1.Checkout{Pool: "ab", Product: "b", User: "cid@acme.example", Queue: true}, "")
 	b.sees("10 of 10 seats in use", "1 cid@acme.example").types("Find a user or host", "home").sees("ann@", "not bob@")
-	b.click("Overview").sees("1 request is waiting for a seat", "ab Full", "cid@acme.example, for")
+	b.click("Overview").sees("denied, and got no seat", "bob@acme.example a ab", "ab Full", "cid@acme.example, for")
 	b.click("Reports", "Idle seats").sees("has since checked out a seat on ws").
 		downloads("Download as a spreadsheet", "=1+1")
 	b.click("Revoke: bob@acme.example on =1+1").sees("will lose b (6 seats)").

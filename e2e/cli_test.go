@@ -24,6 +24,7 @@ type badCall struct {
 
 // badCalls are wrong uses of every verb, with the exit codes that are documented.
 var badCalls = map[string][]badCall{
+	"denials":           {{2, "x"}, {2, "--pool a/b"}, {2, "--colour"}},
 	"notice list":       {{2, "load"}, {2, "--min-index x"}, {2, "--colour"}},
 	"notice deliveries": {{2, "x"}, {2, "--state lost"}, {2, "--notice 0"}, {2, "--colour"}},
 	"notice resend":     {{2, ""}, {2, "x"}, {2, "0"}, {2, "1 dead"}, {2, "dead --request-id a"}, {2, "1 2 --request-id a"}, {4, "99"}},

@@ -290,6 +290,11 @@ var goldens = []golden{
 		name: "queue-list", args: "queue list design", answer: `{"tickets":[` + commandtest.TicketAnswer + `]}`,
 		request: "GET /v1/pools/design/tickets",
 	},
+	{
+		name: "denials", args: "denials --pool design --unserved",
+		answer:  `{"total":1,"denials":[{"user":"ann","client":"ws","product":"cad","pool":"design","code":"pool_full","times":3,"last":"2026-09-01T08:00:00Z"}]}`,
+		request: "GET /v1/denials?limit=1000&pool=design&unserved=true",
+	},
 	{name: "queue-show", args: "queue show 7", answer: commandtest.TicketAnswer, request: "GET /v1/tickets/7"},
 	{name: "queue-wait", args: "queue wait 7 --for 2s", answer: commandtest.TicketAnswer, request: "GET /v1/tickets/7?wait=2"},
 	{name: "queue-keep", args: "queue keep 7", answer: commandtest.TicketAnswer, request: "POST /v1/tickets/7/keep"},

@@ -58,6 +58,7 @@ func (m *machine) licensing(v *fsm.View) (rows []string) {
 		}
 		switch r.Kind.(type) {
 		case *fsmpb.Record_Write, *fsmpb.Record_Counters, *fsmpb.Record_Usage, *fsmpb.Record_Episode, *fsmpb.Record_Notice:
+		case *fsmpb.Record_Denial, *fsmpb.Record_Shortage:
 		default:
 			rows = append(rows, string(row))
 		}

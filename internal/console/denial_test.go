@@ -9,8 +9,8 @@ import (
 func TestPagesShowWhoWasDenied(t *testing.T) {
 	const entry = `"total":1,"denials":[{"user":"<ann>","product":"cad","pool":"lab","code":"user_barred"}]}`
 	for counts, headline := range map[string]string{
-		`{"people_unserved":9,"people_locked_out":8,`: `"fail">8 people were denied a seat in the last hour`,
-		`{"people_unserved":1,`:                       `"warn">1 person was denied a seat in the last 24 hours`,
+		`{"people_unserved":9,"people_locked_out":8,`: `"fail">9 people were denied`,
+		`{"people_unserved":1,`:                       `"warn">1 person was denied`,
 	} {
 		send := scripted(t, map[string]http.HandlerFunc{
 			"/v1/denials": answers(200, counts+entry), "/v1/reports/denials": reportOf(`"denials":[]`),

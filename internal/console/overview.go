@@ -93,7 +93,7 @@ func (s *survey) headline() (title, level string) {
 	case s.hosting:
 		return "Your customers", ""
 	case s.denials.PeopleLockedOut > 0:
-		return noun.PeopleWere(s.denials.PeopleLockedOut) + " denied a seat in the last hour", "fail"
+		return s.denialHeadline(), "fail"
 	case blocks || s.blocked.fails():
 		return "Some users are blocked right now", "fail"
 	case s.alarms.fails():
@@ -108,7 +108,7 @@ func (s *survey) routineHeadline() (title, level string) {
 	case waiting > 0:
 		return countAre(waiting, "request") + " waiting for a seat", "warn"
 	case s.denials.PeopleUnserved > 0:
-		return noun.PeopleWere(s.denials.PeopleUnserved) + " denied a seat in the last 24 hours", "warn"
+		return s.denialHeadline(), "warn"
 	case len(full) > 0:
 		return "Nobody is waiting, but " + countAre(uint64(len(full)), "pool") + " full", "warn"
 	case len(s.blocked.Notes) > 0:
@@ -117,6 +117,10 @@ func (s *survey) routineHeadline() (title, level string) {
 		return "No pool is full", "ok"
 	}
 	return "Nobody is blocked right now", "ok"
+}
+
+func (s *survey) denialHeadline() string {
+	return noun.PeopleWere(s.denials.PeopleUnserved) + " denied, and got no seat"
 }
 
 func countAre(n uint64, thing string) string {

@@ -115,7 +115,7 @@ func TestUnknownOutcomeKeepsTheRevision(t *testing.T) {
 
 func TestEveryNoticeHasWords(t *testing.T) {
 	for _, kind := range notices.NoticeKinds() {
-		if noticeWords[kind] == "" {
+		if kind.Occasion() == "" {
 			t.Errorf("noticeWords lacks %s", kind)
 		}
 	}

@@ -71,7 +71,8 @@ func (s *Session) Brief() bool {
 // lists tells whether the verb shows one table.
 func (s *Session) lists() bool {
 	name := s.Spelling
-	return strings.HasSuffix(name, " list") || name == "cluster members" || name == "pool usage" || strings.HasPrefix(name, "report ")
+	return strings.HasSuffix(name, " list") || name == "cluster members" || name == "pool usage" ||
+		name == "denials" || strings.HasPrefix(name, "report ")
 }
 
 // Timeout is the time for a request with all its attempts.

@@ -29,7 +29,7 @@ func denialList(s *command.Session) error {
 	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.DenialList) {
 		command.List(p, noun.Denials, list.Denials)
 		if note := noun.MissingDenials(list); note != "" {
-			p.Line(note)
+			s.Note("%s", note)
 		}
 	})
 }
