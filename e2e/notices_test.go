@@ -246,6 +246,19 @@ func (x *inbox) tested(t *testing.T, c *Cluster) {
 	if out := c.on(c.Follower(), "notice", "test", "boss@acme.example"); !strings.Contains(out, " delivered ") {
 		t.Errorf("a test of the mail server says %s", out)
 	}
+	// This node's API doesn't speak TLS. A failed test is not retried, so the second needn't wait for the first.
+	c.on(c.Follower(), "webhook", "add", "wrong", strings.Replace(c.Follower().URL(), "http:", "https:", 1))
+	for range 2 {
+		sent, err := c.http.TestNotice(t.Context(), apiv1.NoticeTest{Webhook: "wrong"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		a, err := c.http.AwaitDelivery(t.Context(), sent.Value.ID)
+		if err != nil || a.Value.Deliveries[0].State != "dead" {
+			t.Fatalf("a test of a wrong address gives %+v, %v", a, err)
+		}
+	}
+	c.on(c.Follower(), "webhook", "remove", "wrong")
 }
 
 // trust has the webhook take what is signed with the keys that `licet cluster keys --out -` says.

@@ -59,7 +59,8 @@ func (r *replica) shortagesAfter(d time.Duration) (list []string) {
 func TestBusyPoolSendsFewNotifications(t *testing.T) {
 	r := withFullPools(t)
 	lease := uint64(1)
-	for _, pause := range []time.Duration{30 * time.Second, time.Minute, 15 * time.Minute, 4 * time.Hour, 4 * time.Hour} {
+	pauses := []time.Duration{30 * time.Second, time.Minute, 15 * time.Minute, 4 * time.Hour, 4 * time.Hour}
+	for _, pause := range pauses {
 		r.do(checkInBody(lease, holder(1)))
 		r.must(expireBody())
 		lease = r.must(askFor("a", "owner")).GetLease().GetLease().GetId()

@@ -53,7 +53,9 @@ func (x *NoticeScan) Next(v *View, nowMs int64) *fsmpb.PostNotices {
 			t.findOffers(found, p)
 		}
 	})
-	x.shortage = walkBatch(t.ShortageTable, x.shortage, func(_ string, s *seats.ProductShortage) { t.findShortage(found, s) })
+	x.shortage = walkBatch(t.ShortageTable, x.shortage, func(_ string, s *seats.ProductShortage) {
+		t.findShortage(found, s)
+	})
 	for _, server := range lists.SortedSet(servers) {
 		t.findServer(found, server)
 	}
