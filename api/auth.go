@@ -15,6 +15,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/tokens"
@@ -69,6 +70,12 @@ func (s *service) authenticate(c *call) (roles.Principal, error) {
 	p, err := s.identify(c)
 	if p.Scope.User != "" {
 		p.Users = names.Spellings(p.Scope.User)
+	}
+	// A block revokes API tokens, but can't revoke a sign-in (rule R7).
+	if p.Person != "" && s.Node.View().BlockedAt(p.Scope.Customer, names.Person(p.Person)) {
+		denied := refusal(refusals.New(refusals.PersonBlocked, "user", p.Person))
+		denied.code, denied.challenge = apiv1.CodeForbidden, challengeScope
+		return roles.Principal{}, denied
 	}
 	return p, err
 }

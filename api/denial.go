@@ -53,7 +53,7 @@ type deniedPeople struct{ unserved, lockedOut map[[2]string]bool }
 func (p deniedPeople) add(d *seats.Denial, hosted bool, nowMs int64) bool {
 	code := refusals.Code(d.Refusal.GetCode())
 	recent := nowMs-d.LastMs < base.HourMs
-	if d.ServedMs != 0 || d.Queued || code == "person_blocked" || !recent && !code.Is(obstacles) {
+	if d.ServedMs != 0 || d.Queued || code == refusals.PersonBlocked || !recent && !code.Is(obstacles) {
 		return false
 	}
 	person := [2]string{"", d.Person()}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/lazy"
 	"github.com/licet/licet/internal/text"
@@ -46,9 +47,23 @@ func (s *service) handleMAC(content string) (string, error) {
 	return fmt.Sprintf("%.22s", mac), err
 }
 
-// callerOf authenticates the caller of a route. The holder of a sign-in's seat never waits for the identity
-// provider, and doesn't count as an unknown caller.
+// callerOf authenticates the caller of a route. A block revokes a person's token together with their leases, so the
+// handle alone is enough to learn of the block at a renewal. The program then stops at once (rule R7).
 func (s *service) callerOf(c *call, rt *route) (roles.Principal, error) {
+	p, err := s.callerOrHolder(c, rt)
+	if err == nil || !rt.held || !strings.HasSuffix(c.URL.Path, "/renew") {
+		return p, err
+	}
+	lease, _ := strconv.ParseUint(c.PathValue("lease"), 10, 64) // no lease has the id 0
+	if why := s.Node.View().WhyEnded(lease, holder(c.peekHandle(rt))); refusals.Fact(why, "user_blocked") != nil {
+		return p, refusal(why)
+	}
+	return p, err
+}
+
+// callerOrHolder authenticates by the request's credentials or its handle. The holder of a sign-in's seat never waits
+// for the identity provider, and doesn't count as an unknown caller.
+func (s *service) callerOrHolder(c *call, rt *route) (roles.Principal, error) {
 	if !rt.held || !isJWT(c.Header.Get("Authorization")) {
 		return s.rateUnknown(c)
 	}

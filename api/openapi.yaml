@@ -125,7 +125,7 @@ paths:
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
-        "403": [forbidden]
+        "403": [forbidden, person_blocked]
         "404": [area_not_found, instance_not_found]
         "409": [account_exists, contract_ended, contract_not_started, customer_limit_reached, instance_reports, seat_limit_reached]
         "410": [instance_removed]
@@ -236,7 +236,7 @@ paths:
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
-        "403": [forbidden]
+        "403": [forbidden, person_blocked]
         "404": [account_not_found, area_not_found, instance_not_found]
         "409": [account_exists, contract_ended, contract_not_started, instance_reports, seat_limit_reached]
         "410": [instance_removed]
@@ -1530,7 +1530,7 @@ paths:
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
-        "403": [borrow_barred, forbidden, user_barred]
+        "403": [borrow_barred, forbidden, person_blocked, user_barred]
         "404": [no_pool, pool_not_found, product_not_in_pool, seat_not_found]
         "409": [borrow_beyond_terms, borrow_forbidden, borrow_low_water, borrow_needs_lock, borrow_not_allowed, borrow_not_movable, borrow_too_long, cap_reached, client_limit_reached, contract_ended, contract_not_started, count_above_limit, customer_limit_reached, customer_removed, customer_suspended, head_start_too_long, lease_not_replaced, limit_reached, limit_too_small, pool_ended, pool_full, pool_inactive, pool_stale, product_ambiguous, product_not_granted, project_busy, project_not_allowed, project_open_as_mono, project_open_as_team, project_required, quantity_reached, queue_ahead, queue_full, release_not_covered, seat_in_use, seat_out_of_service, seats_reserved, token_is_one, ttl_out_of_bounds, user_queue_full]
         "413": [body_too_large]
@@ -5554,6 +5554,151 @@ paths:
         "500": {$ref: "#/components/responses/Internal"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/people/block:
+    post:
+      operationId: blockPerson
+      tags: [people]
+      summary: Blocks a person in all pools and instances, or in those of one customer (rule R7).
+      description: This ends the person's leases, tickets and reservations, blocks them as a named user, and revokes their personal tokens. Borrowed seats keep working. You can block a name that licet doesn't know yet, or that is blocked already.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "409": [block_limit_reached, block_of_self]
+        "413": [body_too_large]
+        "415": [unsupported_media_type]
+        "422": [idempotency_mismatch, invalid]
+        "500": [internal]
+        "501": [unsupported]
+        "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down, superseded]
+        "504": [outcome_unknown, timeout]
+      parameters:
+        - {$ref: "#/components/parameters/OfCustomer"}
+        - {$ref: "#/components/parameters/DryRun"}
+        - {$ref: "#/components/parameters/IdempotencyKey"}
+        - {$ref: "#/components/parameters/Timeout"}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/PersonName"}
+      responses:
+        "200":
+          description: What the block has changed.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
+            Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/BlockChange"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/MediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "501": {$ref: "#/components/responses/Unsupported"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/people/unblock:
+    post:
+      operationId: unblockPerson
+      tags: [people]
+      summary: Lifts a person's block, but doesn't give back their tokens, reservations or named-user licenses.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "404": [block_not_found]
+        "413": [body_too_large]
+        "415": [unsupported_media_type]
+        "422": [idempotency_mismatch, invalid]
+        "500": [internal]
+        "501": [unsupported]
+        "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down, superseded]
+        "504": [outcome_unknown, timeout]
+      parameters:
+        - {$ref: "#/components/parameters/OfCustomer"}
+        - {$ref: "#/components/parameters/DryRun"}
+        - {$ref: "#/components/parameters/IdempotencyKey"}
+        - {$ref: "#/components/parameters/Timeout"}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/PersonName"}
+      responses:
+        "200":
+          description: The block was lifted.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
+            Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/BlockChange"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/MediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "501": {$ref: "#/components/responses/Unsupported"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/people/blocked:
+    get:
+      operationId: listBlocks
+      tags: [people]
+      summary: Lists the people who are blocked, in no particular order.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "500": [internal]
+        "503": [no_leader, not_initialised, not_ready, overloaded, shutting_down]
+        "504": [index_timeout, timeout]
+      parameters:
+        - name: after
+          in: query
+          description: Starts the page after this position. Use `next` from the previous page.
+          schema: {$ref: "#/components/schemas/Line"}
+        - {$ref: "#/components/parameters/Limit"}
+        - {$ref: "#/components/parameters/OfCustomer"}
+        - {$ref: "#/components/parameters/Consistency"}
+        - {$ref: "#/components/parameters/MinIndex"}
+        - {$ref: "#/components/parameters/Timeout"}
+      responses:
+        "200":
+          description: A page of blocks.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Age-Ms: {$ref: "#/components/headers/Licet-Age-Ms"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/BlockList"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
   /v1/pools:
     get:
       operationId: listPools
@@ -8612,6 +8757,11 @@ components:
           items: {$ref: "#/components/schemas/KeptMachine"}
           description: The person's machines that stay listed in groups and pools, because removing them could change who gets a seat.
           x-go-type-skip-optional-pointer: true
+        warnings:
+          type: array
+          items: {type: string}
+          description: Sentences about how the erasure changes who gets a seat or a named-user license.
+          x-go-type-skip-optional-pointer: true
         not_erased:
           type: array
           items: {type: string}
@@ -10817,6 +10967,68 @@ components:
           description: When the licenses expire, as far as the server has said.
         logged: {type: boolean, description: "True if licet reads the server's log for this feature (rule O8).", x-go-type-skip-optional-pointer: true}
         ignored: {type: boolean, description: True if the feature is no longer chosen for monitoring (rule O10)., x-go-type-skip-optional-pointer: true}
+    Block:
+      type: object
+      additionalProperties: false
+      description: A person who is blocked.
+      required: [name, since, by_operator]
+      properties:
+        name: {type: string, description: "The login or e-mail address, or a placeholder if the name was erased."}
+        customer: {type: string, description: "The customer, if the block is limited to one.", x-go-type-skip-optional-pointer: true}
+        since: {type: string, format: date-time}
+        by_operator: {type: boolean, description: True if only an operator can lift the block.}
+    BlockList:
+      type: object
+      additionalProperties: false
+      required: [blocks]
+      properties:
+        blocks:
+          type: array
+          items: {$ref: "#/components/schemas/Block"}
+        next: {type: string, description: The value of `after` for the next page. Omitted on the last page., x-go-type-skip-optional-pointer: true}
+      example:
+        blocks:
+          - {name: zoe@acme.example, since: "2026-05-01T12:00:00Z", by_operator: true}
+    BlockChange:
+      type: object
+      additionalProperties: false
+      description: The result of blocking or unblocking a person. Each list has up to 1,000 entries.
+      required: [name, leases, tickets]
+      properties:
+        name: {type: string}
+        customer: {type: string, description: "The customer, if the block is limited to one.", x-go-type-skip-optional-pointer: true}
+        leases: {type: integer, format: uint64, minimum: 0, description: The number of revoked leases.}
+        tickets: {type: integer, format: uint64, minimum: 0, description: The number of cancelled tickets and offers.}
+        instances:
+          type: array
+          items: {type: string}
+          description: The names of the instances in which the person is blocked as a named user.
+          x-go-type-skip-optional-pointer: true
+        tokens:
+          type: array
+          items: {type: string}
+          description: The names of the revoked tokens.
+          x-go-type-skip-optional-pointer: true
+        pools:
+          type: array
+          items: {type: string}
+          description: The pools that had a reservation for the person.
+          x-go-type-skip-optional-pointer: true
+        kept_leases:
+          type: array
+          items: {$ref: "#/components/schemas/Lease"}
+          description: Borrowed seats, and seats of monitored servers. They keep working, and stay counted.
+          x-go-type-skip-optional-pointer: true
+        warnings:
+          type: array
+          items: {type: string}
+          description: Sentences about what keeps working, and about what is left for you to do.
+          x-go-type-skip-optional-pointer: true
+      example:
+        name: zoe@acme.example
+        leases: 1
+        tickets: 0
+        pools: [design]
     Found:
       type: object
       additionalProperties: false
@@ -10913,6 +11125,7 @@ components:
       properties:
         name: {type: string}
         display_name: {type: string, description: "The person's full name, from a directory.", x-go-type-skip-optional-pointer: true}
+        blocked_as: {type: string, description: "The login or address under which an administrator has blocked the person, if any (rule R7).", x-go-type-skip-optional-pointer: true}
         groups:
           type: array
           items: {type: string}
@@ -11535,7 +11748,7 @@ components:
       properties:
         line: {type: integer, format: uint32, minimum: 1, description: The line number in the file.}
         code: {type: string, pattern: "^[a-z][a-z_]*$", description: The error code that says why the row was rejected.}
-    Code: {description: "The error codes that this version knows. Codes are stable, but newer versions may add more.", type: string, enum: [account_exists, account_not_found, account_twice, already_bootstrapped, already_initialised, area_not_found, area_over_allocation, audit_row_not_found, backup_invalid, bad_request, body_too_large, borrow_barred, borrow_beyond_terms, borrow_forbidden, borrow_low_water, borrow_needs_lock, borrow_not_allowed, borrow_not_movable, borrow_not_renewable, borrow_not_returnable, borrow_token_invalid, borrow_token_needed, borrow_too_long, cap_reached, changed_meanwhile, client_limit_reached, clock_skew, contract_ambiguous, contract_elsewhere, contract_ended, contract_exhausted, contract_in_use, contract_not_found, contract_not_started, contract_unbound, count_above_limit, customer_differs, customer_exists, customer_limit_reached, customer_name_taken, customer_not_found, customer_removed, customer_suspended, delivery_not_found, document_invalid, forbidden, gossip_plain, group_in_use, group_limit_reached, group_not_found, head_start_too_long, idempotency_mismatch, import_refused, index_timeout, instance_exists, instance_keeps_accounts, instance_not_found, instance_removed, instance_reports, internal, invalid, key_invalid, key_stale, last_operator_token, last_vendor_key, leader_only, lease_ended, lease_not_found, lease_not_replaced, lease_outside, limit_reached, limit_too_small, log_cursor_moved, member_not_found, member_refused, method_not_allowed, no_leader, no_pool, not_holder, not_initialised, not_offered, not_ready, not_ticket_holder, nothing_anchored, outcome_unknown, overloaded, person_has_role, person_has_seats, pool_changed, pool_ended, pool_exists, pool_fixed, pool_full, pool_in_use, pool_inactive, pool_name_taken, pool_not_found, pool_stale, product_ambiguous, product_not_granted, product_not_in_pool, profiling_off, project_busy, project_not_allowed, project_open_as_mono, project_open_as_team, project_required, project_shared, quantity_reached, queue_ahead, queue_full, rate_limited, release_not_covered, report_missing, request_closed, request_limit_reached, request_not_found, request_too_large, request_too_small, revision_conflict, revision_stale, rotation_incomplete, route_not_found, seat_in_use, seat_limit_reached, seat_name_in_use, seat_not_found, seat_out_of_service, seats_reserved, share_exceeded, shutting_down, signing_key_in_use, signing_key_limit_reached, signing_key_not_found, site_answers, staging_incomplete, staging_limit_reached, staging_mismatch, staging_not_found, storage_failed, superseded, terms_exceeded, ticket_gone, ticket_not_found, timeout, token_expired, token_is_one, token_limit_reached, token_not_found, too_many_missing, too_many_watched, ttl_out_of_bounds, unauthorized, unsupported, unsupported_media_type, user_barred, user_queue_full, vendor_differs, vendor_exists, vendor_in_use, vendor_key_limit_reached, vendor_key_limited, vendor_key_not_found, vendor_key_outranked, vendor_key_revoked, vendor_key_taken, vendor_limit_reached, vendor_name_fixed, vendor_needed, vendor_not_found, vendor_removed, webhook_limit_reached, webhook_not_found, wrong_cluster]}
+    Code: {description: "The error codes that this version knows. Codes are stable, but newer versions may add more.", type: string, enum: [account_exists, account_not_found, account_twice, already_bootstrapped, already_initialised, area_not_found, area_over_allocation, audit_row_not_found, backup_invalid, bad_request, block_limit_reached, block_not_found, block_of_self, body_too_large, borrow_barred, borrow_beyond_terms, borrow_forbidden, borrow_low_water, borrow_needs_lock, borrow_not_allowed, borrow_not_movable, borrow_not_renewable, borrow_not_returnable, borrow_token_invalid, borrow_token_needed, borrow_too_long, cap_reached, changed_meanwhile, client_limit_reached, clock_skew, contract_ambiguous, contract_elsewhere, contract_ended, contract_exhausted, contract_in_use, contract_not_found, contract_not_started, contract_unbound, count_above_limit, customer_differs, customer_exists, customer_limit_reached, customer_name_taken, customer_not_found, customer_removed, customer_suspended, delivery_not_found, document_invalid, forbidden, gossip_plain, group_in_use, group_limit_reached, group_not_found, head_start_too_long, idempotency_mismatch, import_refused, index_timeout, instance_exists, instance_keeps_accounts, instance_not_found, instance_removed, instance_reports, internal, invalid, key_invalid, key_stale, last_operator_token, last_vendor_key, leader_only, lease_ended, lease_not_found, lease_not_replaced, lease_outside, limit_reached, limit_too_small, log_cursor_moved, member_not_found, member_refused, method_not_allowed, no_leader, no_pool, not_holder, not_initialised, not_offered, not_ready, not_ticket_holder, nothing_anchored, outcome_unknown, overloaded, person_blocked, person_has_role, person_has_seats, pool_changed, pool_ended, pool_exists, pool_fixed, pool_full, pool_in_use, pool_inactive, pool_name_taken, pool_not_found, pool_stale, product_ambiguous, product_not_granted, product_not_in_pool, profiling_off, project_busy, project_not_allowed, project_open_as_mono, project_open_as_team, project_required, project_shared, quantity_reached, queue_ahead, queue_full, rate_limited, release_not_covered, report_missing, request_closed, request_limit_reached, request_not_found, request_too_large, request_too_small, revision_conflict, revision_stale, rotation_incomplete, route_not_found, seat_in_use, seat_limit_reached, seat_name_in_use, seat_not_found, seat_out_of_service, seats_reserved, share_exceeded, shutting_down, signing_key_in_use, signing_key_limit_reached, signing_key_not_found, site_answers, staging_incomplete, staging_limit_reached, staging_mismatch, staging_not_found, storage_failed, superseded, terms_exceeded, ticket_gone, ticket_not_found, timeout, token_expired, token_is_one, token_limit_reached, token_not_found, too_many_missing, too_many_watched, ttl_out_of_bounds, unauthorized, unsupported, unsupported_media_type, user_barred, user_queue_full, vendor_differs, vendor_exists, vendor_in_use, vendor_key_limit_reached, vendor_key_limited, vendor_key_not_found, vendor_key_outranked, vendor_key_revoked, vendor_key_taken, vendor_limit_reached, vendor_name_fixed, vendor_needed, vendor_not_found, vendor_removed, webhook_limit_reached, webhook_not_found, wrong_cluster]}
     Problem:
       type: object
       additionalProperties: false

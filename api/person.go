@@ -155,6 +155,7 @@ func (s *service) forgetting(
 		kept := func(x string) bool { return x == strings.TrimSuffix(entry, "*") || strings.HasPrefix(entry, x+".") }
 		out.AlsoErased = slices.DeleteFunc(out.AlsoErased, kept)
 	})
+	out.Warnings = erasureWarnings(v, t.spellings)
 	out.OtherNames = slices.DeleteFunc(sortedOnce(slices.Concat(out.OtherNames, t.reused)), t.is)
 	return cmd, nil
 }

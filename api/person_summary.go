@@ -8,6 +8,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/accounts"
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/roles"
@@ -55,6 +57,12 @@ func (s *service) getPerson(c *call) (*answer, error) {
 		return nil, p
 	}
 	x.Name = names.Key(name)
+	for _, b := range v.BlocksOn(c.customer, "", accounts.NameHash(x.Name)) {
+		x.BlockedAs = b.User
+	}
+	if base.IsErased(x.BlockedAs) {
+		x.BlockedAs = x.Name
+	}
 	x.Since = x.since(x.own)
 	if !x.own {
 		s.noteRows(c, false)

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/subject"
@@ -77,7 +78,7 @@ func (t *traces) is(name string) bool { return slices.Contains(t.spellings, name
 func (t *traces) addFormer(name string) {
 	name = names.LowerASCII(name)
 	switch {
-	case t.is(name), slices.Contains(t.reused, name), strings.HasSuffix(name, "@forgotten.invalid"):
+	case t.is(name), slices.Contains(t.reused, name), base.IsErased(name):
 	case t.view.HasAccount(name) || 3*(len(t.spellings)+len(names.Spellings(name))) > t.view.MostMarks():
 		t.reused = append(t.reused, name)
 	default:

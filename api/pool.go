@@ -182,7 +182,8 @@ func (s *service) poolChangeOf(o *fsmpb.Outcome, put *fsmpb.PutPool) apiv1.PoolC
 		Tickets: append([]uint64{}, x.GetTickets()...), TicketsTotal: x.GetTicketsTotal(),
 		Leases: append([]uint64{}, x.GetLeases()...), LeasesTotal: x.GetLeasesTotal(),
 		Users: append([]string{}, x.GetUsers()...), UsersTotal: x.GetUsersTotal(),
-		Warnings: slices.Concat(followWarnings(put.GetPool(), o), domainWarnings(put.GetPool()), capWarnings(o)),
+		Warnings: slices.Concat(followWarnings(put.GetPool(), o), domainWarnings(put.GetPool()), capWarnings(o),
+			unreservedWarnings(s.Node.View(), put.GetPool())),
 		NoClient: put.GetCreate() && !s.Node.View().HasClient(x.GetPool().GetPool()),
 	}
 }

@@ -64,6 +64,7 @@ var access = map[string]string{
 	"declareDark": "o", "getExposure": "oa", "listPrices": "oa", "putPrice": "o", "observeServer": "ow",
 	"getLogCursor": "ow",
 	"limitToken":   "ou", "listShares": "osua", "putShare": "o", "removeShare": "o", "showPerson": "oa",
+	"blockPerson": "ou", "unblockPerson": "ou", "listBlocks": "oua",
 	"forgetPerson": "ou", "getReport": "osuar",
 	"listTokens": "oua", "getToken": "oua", "createToken": "ou", "bootstrapTokens": "o", "revokeToken": "ou",
 	"listContracts": "ouav", "getContract": "ouav", "getContractTotals": "ouav", "getContractUsage": "ouav",
@@ -93,7 +94,10 @@ var access = map[string]string{
 }
 
 // unscoped lists the operations that a role may use regardless of its scope.
-var unscoped = []string{"forgetPerson", "listEndpoints", "getStatus", "getKeys", "getPrincipal"}
+var unscoped = []string{
+	"forgetPerson", "blockPerson", "unblockPerson", "listBlocks",
+	"listEndpoints", "getStatus", "getKeys", "getPrincipal",
+}
 
 // filtered lists the operations that return only the items within the caller's scope.
 var filtered = []string{
@@ -204,6 +208,10 @@ func (f *fixture) checkRole(op operation, sample request, x holder, proof roles.
 	case id == "bootstrapTokens" && x.letter == "o" && proof == roles.ByToken:
 		f.do(bearer(sample, own)).refused(apiv1.CodeAlreadyBootstrapped)
 		return
+	}
+	if op.OperationID == "unblockPerson" && x.letter == "u" {
+		// A customer can lift only a block of their own.
+		f.do(bearer(request{method: "POST", path: "/v1/people/block", body: sample.body}, own)).want(200)
 	}
 	if x.other.Proto() != nil && !slices.Contains(unscoped, op.OperationID) {
 		f.checkAccess(sample, f.proved(proof, x.role, x.other), x.role, op,

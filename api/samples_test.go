@@ -171,6 +171,10 @@ var samples = map[string]request{
 	"forgetPerson": {method: "POST", path: "/v1/people/forget", body: `{"name":"zoe@acme.example"}`},
 	"getReport":    {method: "GET", path: "/v1/reports/usage?pool=design"},
 
+	"blockPerson":   {method: "POST", path: "/v1/people/block", body: `{"name":"zoe@acme.example"}`},
+	"unblockPerson": {method: "POST", path: "/v1/people/unblock", body: `{"name":"left@acme.example"}`},
+	"listBlocks":    {method: "GET", path: "/v1/people/blocked?after=0&limit=10"},
+
 	"listTokens": {method: "GET", path: "/v1/tokens?after=0&limit=10"},
 	"createToken": {
 		method: "POST", path: "/v1/tokens",
@@ -401,6 +405,9 @@ func (op operation) fixture(t testing.TB) (*fixture, map[string]request) {
 		return newAccountFixture(t)
 	}
 	f, all := newSampleFixture(t)
+	if op.OperationID == "unblockPerson" {
+		f.send("POST", "/v1/people/block", apiv1.PersonName{Name: "left@acme.example"}).want(200)
+	}
 	if op.Tags[0] == "vendors" {
 		f.admit("north", northKey).want(200)
 	}

@@ -70,7 +70,7 @@ func (e *Error) adviceOnServer() string {
 	if causeOf(e) == "license_ended" {
 		return "Save your work, and ask your license administrator to renew the license."
 	}
-	if e.Status != 0 && ended(e) {
+	if e.Status != 0 && ended(e) && e.Facts["user_blocked"] == (apiv1.Fact{}) {
 		return "Save your work, and start the program again."
 	}
 	if e.Code == apiv1.CodeUnsupported || isAlone(e) || e.Next == waitForNetwork {

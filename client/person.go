@@ -24,3 +24,10 @@ func (c *Client) ForgetPerson(ctx context.Context, name string) (*Answer[apiv1.P
 	r.wait = MaxWait
 	return call[apiv1.PersonForgotten](ctx, c, r)
 }
+
+// Blocks lists one page of the people who are blocked (rule R7). after is the previous page's Next, or "".
+func (c *Client) Blocks(ctx context.Context, after string, options ...ReadOption) (*Answer[apiv1.BlockList], error) {
+	r := routeListBlocks.list(0, options).ofCustomer(ctx)
+	r.set("after", after)
+	return call[apiv1.BlockList](ctx, c, r)
+}

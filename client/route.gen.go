@@ -118,6 +118,9 @@ const (
 	routeFind               route = "GET /v1/search"
 	routeListDenials        route = "GET /v1/denials"
 	routeGetPerson          route = "GET /v1/person"
+	routeBlockPerson        route = "POST /v1/people/block"
+	routeUnblockPerson      route = "POST /v1/people/unblock"
+	routeListBlocks         route = "GET /v1/people/blocked"
 	routeListPools          route = "GET /v1/pools"
 	routeCreatePool         route = "POST /v1/pools"
 	routeGetPool            route = "GET /v1/pools/{pool}"
@@ -467,6 +470,16 @@ func (c *Client) Observe(ctx context.Context, x apiv1.Observation) (*Answer[apiv
 // LogCursor returns how far the log of a monitored server has been read (rule O8).
 func (c *Client) LogCursor(ctx context.Context, server string, options ...ReadOption) (*Answer[apiv1.LogCursor], error) {
 	return call[apiv1.LogCursor](ctx, c, routeGetLogCursor.read(options, server))
+}
+
+// BlockPerson blocks a person in all pools and instances, or in those of one customer (rule R7).
+func (c *Client) BlockPerson(ctx context.Context, name string) (*Answer[apiv1.BlockChange], error) {
+	return call[apiv1.BlockChange](ctx, c, routeBlockPerson.write(ctx).with(apiv1.PersonName{Name: name}).ofCustomer(ctx))
+}
+
+// UnblockPerson lifts a person's block, but doesn't give back their tokens, reservations or named-user licenses.
+func (c *Client) UnblockPerson(ctx context.Context, name string) (*Answer[apiv1.BlockChange], error) {
+	return call[apiv1.BlockChange](ctx, c, routeUnblockPerson.write(ctx).with(apiv1.PersonName{Name: name}).ofCustomer(ctx))
 }
 
 // CreatePool creates a pool, which is inactive until it is activated (rules P1 to P7).

@@ -444,6 +444,10 @@ var badCalls = map[string][]badCall{
 	"version":    {{2, "x"}, {2, "--colour"}},
 	"completion": {{2, ""}, {2, "tcsh"}, {2, "bash --colour"}},
 	"help":       {{2, "nothing"}, {2, "instance nothing"}, {2, "--colour"}},
+
+	"person block":   {{2, ""}, {2, "@long"}, {2, "ann bob"}},
+	"person unblock": {{2, ""}, {2, "@long"}, {2, "ann bob"}},
+	"person blocked": {{2, "ann"}},
 }
 
 // TestBadCalls: every verb refuses wrong input with the documented exit code, one

@@ -54,6 +54,11 @@ func (s *State) redateRows() {
 			s.accounts().SetInstanceAndDormancy(i)
 		}
 	}
+	for _, b := range s.BlockTable.Rows.Values() {
+		next := store.Clone(b.BlockRecord)
+		next.SinceMs = min(next.SinceMs, now)
+		s.accounts().SetBlock(next)
+	}
 	// An end that was announced too early is announced again.
 	store.DeleteRows(&s.Checksum, s.sentNotices, func(x *SentNotice) bool { return x.SentMs > now && x.EndMs != 0 })
 	redate(s, s.sentNotices, nil, func(x *SentNotice) []*int64 { return []*int64{&x.SentMs} })

@@ -132,6 +132,8 @@ func init() {
 	registerRaw((*body).GetNoteAccess, (*trail.State).NoteAccess).minRules(rules.OfPrivacy)
 	register((*body).GetForgetPerson, (*State).forgetPerson).
 		requires(roles.MayForget, personTarget).minRulesFunc(rulesForForgetting)
+	register((*body).GetBlockPerson, (*State).blockPerson).
+		requires(roles.MayBlockPeople, blockTarget).minRules(rules.OfEntitlements)
 
 	// Notifications.
 	register((*body).GetPutWebhook, (*notices.State).PutWebhook).minRulesFunc(notices.RulesForWebhook).

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
@@ -89,6 +90,7 @@ func (s *State) storeCustomer(old *contracts.Customer, next *fsmpb.CustomerRecor
 	case next.State == contracts.Removed:
 		next.Address = ""
 		s.dropCorrespondence(next.Customer)
+		store.DeleteWithPrefix(&s.Checksum, s.BlockTable, accounts.BlockKey(next.Customer, ""))
 	case old.State == contracts.Removed:
 		next.ReturnedMs = s.Now.WallMs
 	}

@@ -188,3 +188,5 @@ func limitTokenTarget(v *View, cmd *fsmpb.LimitToken) target {
 func personTarget(_ *View, cmd *fsmpb.ForgetPerson) target {
 	return target{customer: cmd.GetWithin().GetCustomer()}
 }
+
+func blockTarget(_ *View, cmd *fsmpb.BlockPerson) target { return target{customer: cmd.GetCustomer()} }

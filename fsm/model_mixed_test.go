@@ -264,7 +264,11 @@ func (m *mixedRun) touchTicket(t *rapid.T) {
 // administer draws one of the rarer commands that touch many rows at once.
 func (m *mixedRun) administer(t *rapid.T) {
 	switch pick(t, "what", "group", "move", "group", "forget", "dark", "clock", "restore", "group", "price", "suspend",
-		"resume", "resume", "apply") {
+		"resume", "resume", "apply", "block", "unblock") {
+	case "block":
+		m.step(blockPersonBody(&fsmpb.BlockPerson{User: pick(t, "person", "ann@x.org", "bob")}))
+	case "unblock":
+		m.step(blockPersonBody(&fsmpb.BlockPerson{User: pick(t, "person", "ann@x.org", "bob"), Lift: true}))
 	case "apply":
 		m.applyPools(t)
 	case "suspend":

@@ -64,7 +64,7 @@ func (x *Owners) AddRow(w *trail.Write) {
 // addPool learns from an outcome of a row, if it has a pool.
 func (x *Owners) addPool(w *trail.Write, o *fsmpb.Outcome) {
 	for _, r := range o.GetFollowed() {
-		if created := r.Id != 0; created {
+		if created := r.Id != 0 && r.FormerSize == 0; created {
 			x.noteOwner(r.Pool.GetName(), x.ofContract(r.Pool.GetContract()), w.Seq)
 			x.lastRow[r.Pool.GetName()] = w.Seq
 		}

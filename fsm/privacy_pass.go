@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/licet/licet/fsm/accounts"
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/fsm/rules"
@@ -108,6 +109,15 @@ func (f *erasurePass) run() {
 	f.inRequests()
 	f.inBackups()
 	f.inDenials()
+	f.inBlocks()
+}
+
+// inBlocks erases the names from blocks. Their hashes stay, so the people stay blocked (rule R7).
+func (f *erasurePass) inBlocks() {
+	for _, x := range f.BlockTable.Rows.Values() {
+		f.at = &trail.Location{Customer: x.Customer}
+		erase(f, x.BlockRecord, f.accounts().SetBlock)
+	}
 }
 
 // inInstances erases the names from the notes of instances.
@@ -181,7 +191,7 @@ func (f *erasurePass) inAccounts() {
 }
 
 // inPools replaces names in pool definitions with placeholders. Deleting them could empty an
-// include list, which would admit everybody.
+// include list, which would admit everybody. Reservations for the people end.
 func (f *erasurePass) inPools() {
 	normalise := func(r *fsmpb.Restriction) {
 		if r != nil {
@@ -207,6 +217,9 @@ func (f *erasurePass) inPools() {
 			next.Pool = spec
 			next.Revision = f.Counters.LastWrite + 1
 			f.seats().SetPool(next)
+			if f.Follows(rules.LeaversLoseReservations) {
+				f.freeReservations(next, base.IsErased)
+			}
 		})
 	}
 }

@@ -220,6 +220,8 @@ func (s *State) load(r *fsmpb.Record) error {
 		s.seats().SetFormerPool(k.FormerPool)
 	case *fsmpb.Record_Customer:
 		s.contracts().SetCustomer(k.Customer)
+	case *fsmpb.Record_Block:
+		return s.accounts().LoadBlock(k.Block)
 	case *fsmpb.Record_Group:
 		s.seats().SetGroup(k.Group)
 	case *fsmpb.Record_Share:

@@ -66,6 +66,7 @@ func (t *tables) stored() []store.Stored {
 		store.Rows(&t.SightingTable),
 		store.Rows(&t.FormerPoolTable),
 		store.Rows(&t.CustomerTable),
+		store.Rows(&t.BlockTable),
 		store.Rows(&t.restoration),
 		store.Rows(&t.WriteTable),
 	}

@@ -110,6 +110,9 @@ const (
 	CodeAuditRowNotFound       Code = "audit_row_not_found"
 	CodeBackupInvalid          Code = "backup_invalid"
 	CodeBadRequest             Code = "bad_request"
+	CodeBlockLimitReached      Code = "block_limit_reached"
+	CodeBlockNotFound          Code = "block_not_found"
+	CodeBlockOfSelf            Code = "block_of_self"
 	CodeBodyTooLarge           Code = "body_too_large"
 	CodeBorrowBarred           Code = "borrow_barred"
 	CodeBorrowBeyondTerms      Code = "borrow_beyond_terms"
@@ -186,6 +189,7 @@ const (
 	CodeNothingAnchored        Code = "nothing_anchored"
 	CodeOutcomeUnknown         Code = "outcome_unknown"
 	CodeOverloaded             Code = "overloaded"
+	CodePersonBlocked          Code = "person_blocked"
 	CodePersonHasRole          Code = "person_has_role"
 	CodePersonHasSeats         Code = "person_has_seats"
 	CodePoolChanged            Code = "pool_changed"
@@ -298,6 +302,12 @@ func (e Code) Valid() bool {
 	case CodeBackupInvalid:
 		return true
 	case CodeBadRequest:
+		return true
+	case CodeBlockLimitReached:
+		return true
+	case CodeBlockNotFound:
+		return true
+	case CodeBlockOfSelf:
 		return true
 	case CodeBodyTooLarge:
 		return true
@@ -450,6 +460,8 @@ func (e Code) Valid() bool {
 	case CodeOutcomeUnknown:
 		return true
 	case CodeOverloaded:
+		return true
+	case CodePersonBlocked:
 		return true
 	case CodePersonHasRole:
 		return true
@@ -1406,6 +1418,57 @@ type AuditSeat struct {
 
 // AuditSource Where an audit entry was read from: the replicated `state`, or a `file` on the responding node.
 type AuditSource string
+
+// Block A person who is blocked.
+type Block struct {
+	// ByOperator True if only an operator can lift the block.
+	ByOperator bool `json:"by_operator"`
+
+	// Customer The customer, if the block is limited to one.
+	Customer string `json:"customer,omitempty"`
+
+	// Name The login or e-mail address, or a placeholder if the name was erased.
+	Name  string    `json:"name"`
+	Since time.Time `json:"since"`
+}
+
+// BlockChange The result of blocking or unblocking a person. Each list has up to 1,000 entries.
+//
+// Example: {"leases":1,"name":"zoe@acme.example","pools":["design"],"tickets":0}
+type BlockChange struct {
+	// Customer The customer, if the block is limited to one.
+	Customer string `json:"customer,omitempty"`
+
+	// Instances The names of the instances in which the person is blocked as a named user.
+	Instances []string `json:"instances,omitempty"`
+
+	// KeptLeases Borrowed seats, and seats of monitored servers. They keep working, and stay counted.
+	KeptLeases []Lease `json:"kept_leases,omitempty"`
+
+	// Leases The number of revoked leases.
+	Leases uint64 `json:"leases"`
+	Name   string `json:"name"`
+
+	// Pools The pools that had a reservation for the person.
+	Pools []string `json:"pools,omitempty"`
+
+	// Tickets The number of cancelled tickets and offers.
+	Tickets uint64 `json:"tickets"`
+
+	// Tokens The names of the revoked tokens.
+	Tokens []string `json:"tokens,omitempty"`
+
+	// Warnings Sentences about what keeps working, and about what is left for you to do.
+	Warnings []string `json:"warnings,omitempty"`
+}
+
+// BlockList Example: {"blocks":[{"by_operator":true,"name":"zoe@acme.example","since":"2026-05-01T12:00:00Z"}]}
+type BlockList struct {
+	Blocks []Block `json:"blocks"`
+
+	// Next The value of `after` for the next page. Omitted on the last page.
+	Next string `json:"next,omitempty"`
+}
 
 // BorrowConfirmation A borrowed seat, with the parts of its checkout that its token doesn't state.
 //
@@ -3682,6 +3745,9 @@ type PersonForgotten struct {
 
 	// UnsearchedFrom If the search timed out, the first audit entry that wasn't searched for former names and machines. The name itself is still erased from all entries.
 	UnsearchedFrom uint64 `json:"unsearched_from,omitempty"`
+
+	// Warnings Sentences about how the erasure changes who gets a seat or a named-user license.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // PersonName Example: {"name":"ann@acme.example"}
@@ -3711,6 +3777,9 @@ type PersonRecord struct {
 type PersonSummary struct {
 	// Accounts The person's named-user records, in the instances that you may read.
 	Accounts []PersonAccount `json:"accounts,omitempty"`
+
+	// BlockedAs The login or address under which an administrator has blocked the person, if any (rule R7).
+	BlockedAs string `json:"blocked_as,omitempty"`
 
 	// Chances Whether the person would get a seat now, for the product that you named and for up to five products that they requested recently.
 	Chances []PersonChance `json:"chances"`
@@ -7522,6 +7591,42 @@ type GetLogCursorParams struct {
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
+// BlockPersonParams defines parameters for BlockPerson.
+type BlockPersonParams struct {
+	// Customer The hosted customer that the request is about, spelled as in its contracts. Operators use this parameter. A customer's own token doesn't need it (rule M1).
+	Customer *OfCustomer `form:"customer,omitempty" json:"customer,omitempty"`
+
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
+	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
+
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
+// ListBlocksParams defines parameters for ListBlocks.
+type ListBlocksParams struct {
+	// After Starts the page after this position. Use `next` from the previous page.
+	After *Line `form:"after,omitempty" json:"after,omitempty"`
+
+	// Limit The maximum number of items on a page.
+	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// Customer The hosted customer that the request is about, spelled as in its contracts. Operators use this parameter. A customer's own token doesn't need it (rule M1).
+	Customer *OfCustomer `form:"customer,omitempty" json:"customer,omitempty"`
+
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
+	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
+
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
+	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
+
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
 // ForgetPersonParams defines parameters for ForgetPerson.
 type ForgetPersonParams struct {
 	// Customer The hosted customer that the request is about, spelled as in its contracts. Operators use this parameter. A customer's own token doesn't need it (rule M1).
@@ -7547,6 +7652,21 @@ type ShowPersonParams struct {
 
 	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
+
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
+// UnblockPersonParams defines parameters for UnblockPerson.
+type UnblockPersonParams struct {
+	// Customer The hosted customer that the request is about, spelled as in its contracts. Operators use this parameter. A customer's own token doesn't need it (rule M1).
+	Customer *OfCustomer `form:"customer,omitempty" json:"customer,omitempty"`
+
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
+	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
+
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
 	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
@@ -8389,11 +8509,17 @@ type TestNoticeJSONRequestBody = NoticeTest
 // ObserveServerJSONRequestBody defines body for ObserveServer for application/json ContentType.
 type ObserveServerJSONRequestBody = Observation
 
+// BlockPersonJSONRequestBody defines body for BlockPerson for application/json ContentType.
+type BlockPersonJSONRequestBody = PersonName
+
 // ForgetPersonJSONRequestBody defines body for ForgetPerson for application/json ContentType.
 type ForgetPersonJSONRequestBody = PersonName
 
 // ShowPersonJSONRequestBody defines body for ShowPerson for application/json ContentType.
 type ShowPersonJSONRequestBody = PersonName
+
+// UnblockPersonJSONRequestBody defines body for UnblockPerson for application/json ContentType.
+type UnblockPersonJSONRequestBody = PersonName
 
 // ApplyPoolsJSONRequestBody defines body for ApplyPools for application/json ContentType.
 type ApplyPoolsJSONRequestBody = PoolBatch

@@ -40,10 +40,10 @@ type Coded interface {
 	ProblemCode() apiv1.Code
 }
 
-// seatLimitReached reports whether a command was refused because no seat is free.
-func seatLimitReached(err error) bool {
+// hasCode reports whether a command was refused with this code.
+func hasCode(err error, code apiv1.Code) bool {
 	var coded Coded
-	return errors.As(err, &coded) && coded.ProblemCode() == apiv1.CodeSeatLimitReached
+	return errors.As(err, &coded) && coded.ProblemCode() == code
 }
 
 func malformed(scimType, format string, args ...any) error {

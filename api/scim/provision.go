@@ -20,13 +20,17 @@ const maxActivated = 1000
 // create creates an account. If no seat is free, it syncs this one account instead, so that it is
 // created blocked and waits for a seat (rule A3).
 func (d *directory) create(name string, active bool) (*accounts.Account, error) {
-	o, err := d.Cluster.Decide(&fsmpb.Body{Kind: &fsmpb.Body_CreateAccount{CreateAccount: &fsmpb.CreateAccount{
-		Serial: d.serial, Name: name, Area: d.area, Blocked: !active,
-	}}})
+	command := &fsmpb.CreateAccount{Serial: d.serial, Name: name, Area: d.area, Blocked: !active}
+	body := &fsmpb.Body{Kind: &fsmpb.Body_CreateAccount{CreateAccount: command}}
+	o, err := d.Cluster.Decide(body)
+	if hasCode(err, apiv1.CodePersonBlocked) {
+		command.Blocked = true
+		o, err = d.decideStep("blocked", body)
+	}
 	if err == nil {
 		return accounts.AccountFromProto(o.GetAccount().GetAccount()), nil
 	}
-	if !seatLimitReached(err) {
+	if !hasCode(err, apiv1.CodeSeatLimitReached) {
 		return nil, err
 	}
 	o, err = d.decideStep("sync", d.syncCommand([]*fsmpb.ListedAccount{{Name: name, Area: d.area}}))
@@ -110,7 +114,8 @@ func (d *directory) setActive(a *accounts.Account, active *bool) (*accounts.Acco
 }
 
 // unblock activates an account. If no seat is free, the account waits for one and there is no error
-// (rule A3). Providers would treat an error as a broken connection and stop provisioning.
+// (rule A3). Providers would treat an error as a broken connection and stop provisioning. For the same reason,
+// a blocked person's account just stays blocked (rule R7).
 func (d *directory) unblock(a *accounts.Account) (*accounts.Account, error) {
 	if err := d.activateWaiting(); err != nil {
 		return nil, err
@@ -121,7 +126,7 @@ func (d *directory) unblock(a *accounts.Account) (*accounts.Account, error) {
 		Serial: a.Serial, Name: a.Name, Wait: d.view.Follows(rules.ReturningPeopleWait),
 	}}})
 	switch {
-	case seatLimitReached(err):
+	case hasCode(err, apiv1.CodeSeatLimitReached), hasCode(err, apiv1.CodePersonBlocked):
 		return a, nil
 	case err != nil:
 		return nil, err

@@ -18,7 +18,7 @@ routes:
     responses:
       200: {description: The user that a dry run would create., schema: AccountChanged}
       201: {description: The new user., schema: AccountChanged, headers: [Location]}
-    problems: [area_not_found, instance_not_found, account_exists, contract_ended, contract_not_started, instance_reports, seat_limit_reached,
+    problems: [person_blocked, area_not_found, instance_not_found, account_exists, contract_ended, contract_not_started, instance_reports, seat_limit_reached,
       instance_removed, customer_limit_reached]
     client: |
       // CreateAccount creates a named user. The user is active unless State says otherwise (rules A1, A2).
@@ -45,7 +45,7 @@ routes:
     body: {schema: AccountChange}
     responses:
       200: {description: The updated user., schema: AccountChanged}
-    problems: [account_not_found, area_not_found, instance_not_found, account_exists, contract_ended, contract_not_started, instance_reports,
+    problems: [person_blocked, account_not_found, area_not_found, instance_not_found, account_exists, contract_ended, contract_not_started, instance_reports,
       seat_limit_reached, instance_removed]
     client: ChangeAccount(serial uint64, name string, change apiv1.AccountChange)
 

@@ -339,6 +339,8 @@ schemas:
         description: >-
           The person's machines that stay listed in groups and pools, because removing them could change who gets a
           seat.
+      warnings: {type: array, items: {type: string},
+        description: Sentences about how the erasure changes who gets a seat or a named-user license.}
       not_erased: {type: array, items: {type: string},
         description: "Machine and token names that remain in free text, because the upgrade isn't finalised yet."}
       unsearched_from:

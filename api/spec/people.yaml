@@ -60,7 +60,80 @@ routes:
     responses:
       200: {description: "The person's summary. For an unknown person, the lists are empty.", schema: PersonSummary}
 
+  - route: POST /v1/people/block
+    operationId: blockPerson
+    kinds: [write, MayBlockPeople]
+    summary: Blocks a person in all pools and instances, or in those of one customer (rule R7).
+    description: >-
+      This ends the person's leases, tickets and reservations, blocks them as a named user, and revokes their personal
+      tokens. Borrowed seats keep working. You can block a name that licet doesn't know yet, or that is blocked already.
+    parameters: [OfCustomer]
+    body: {schema: PersonName}
+    responses:
+      200: {description: What the block has changed., schema: BlockChange}
+    problems: [block_of_self, block_limit_reached, unsupported]
+    client: BlockPerson(name string)
+
+  - route: POST /v1/people/unblock
+    operationId: unblockPerson
+    kinds: [write, MayBlockPeople]
+    summary: Lifts a person's block, but doesn't give back their tokens, reservations or named-user licenses.
+    parameters: [OfCustomer]
+    body: {schema: PersonName}
+    responses:
+      200: {description: The block was lifted., schema: BlockChange}
+    problems: [block_not_found, unsupported]
+    client: UnblockPerson(name string)
+
+  - route: GET /v1/people/blocked
+    operationId: listBlocks
+    kinds: [read, MayReadGroups]
+    summary: Lists the people who are blocked, in no particular order.
+    parameters:
+      - name: after
+        in: query
+        description: Starts the page after this position. Use `next` from the previous page.
+        schema: Line
+      - Limit
+      - OfCustomer
+    responses:
+      200: {description: A page of blocks., schema: BlockList}
+
 schemas:
+  Block:
+    description: A person who is blocked.
+    required: [name, since, by_operator]
+    properties:
+      name: {type: string, description: "The login or e-mail address, or a placeholder if the name was erased."}
+      customer: {type: string, description: "The customer, if the block is limited to one."}
+      since: {type: string, format: date-time}
+      by_operator: {type: boolean, description: "True if only an operator can lift the block."}
+
+  BlockList:
+    required: [blocks]
+    properties:
+      blocks: {type: array, items: Block}
+      next: {type: string, description: "The value of `after` for the next page. Omitted on the last page."}
+    example: {blocks: [{name: zoe@acme.example, since: "2026-05-01T12:00:00Z", by_operator: true}]}
+
+  BlockChange:
+    description: The result of blocking or unblocking a person. Each list has up to 1,000 entries.
+    required: [name, leases, tickets]
+    properties:
+      name: {type: string}
+      customer: {type: string, description: "The customer, if the block is limited to one."}
+      leases: {type: integer, format: uint64, minimum: 0, description: The number of revoked leases.}
+      tickets: {type: integer, format: uint64, minimum: 0, description: The number of cancelled tickets and offers.}
+      instances: {type: array, items: {type: string},
+        description: The names of the instances in which the person is blocked as a named user.}
+      tokens: {type: array, items: {type: string}, description: The names of the revoked tokens.}
+      pools: {type: array, items: {type: string}, description: The pools that had a reservation for the person.}
+      kept_leases: {type: array, items: Lease,
+        description: "Borrowed seats, and seats of monitored servers. They keep working, and stay counted."}
+      warnings: {type: array, items: {type: string},
+        description: "Sentences about what keeps working, and about what is left for you to do."}
+    example: {name: zoe@acme.example, leases: 1, tickets: 0, pools: [design]}
+
   Found:
     description: Search results. Each list has at most 25 entries, best match first.
     required: [people, machines, pools, products, more]
@@ -133,6 +206,8 @@ schemas:
     properties:
       name: {type: string}
       display_name: {type: string, description: "The person's full name, from a directory."}
+      blocked_as: {type: string,
+        description: "The login or address under which an administrator has blocked the person, if any (rule R7)."}
       groups: {type: array, items: {type: string},
         description: "The groups in the cluster that list the person, if you may read groups."}
       accounts: {type: array, items: PersonAccount,

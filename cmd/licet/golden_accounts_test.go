@@ -196,6 +196,7 @@ var noTable = map[string]string{
 	"token limit": "scopes.txtar of e2e", "share list": "scopes.txtar of e2e", "share set": "scopes.txtar of e2e",
 	"share remove": "scopes.txtar of e2e",
 	"group import": "TestGroupImport", "observe": "e2e/testdata/watching.txtar", "slurm sync": "TestSync of slurm",
+	"person block": "TestLeaver of e2e", "person unblock": "TestLeaver of e2e", "person blocked": "TestLeaver of e2e",
 	"person show": "TestForget of e2e", "person forget": "TestForget of e2e",
 	"convert": "TestConvert of install", "shut-out": "TestStolenNode of install",
 	"init": "TestThreeYears of install", "join": "TestThreeYears of install", "invite": "TestJoin of install",

@@ -290,3 +290,15 @@ func (p *player) cmdLogin(ts *testscript.TestScript, args []string) {
 	ts.Check(err)
 	rules.Expect(ts, args[1], cmp.Or(a.Value.Reason, "allowed"), args[2])
 }
+
+func (*player) blockPerson(_ *testscript.TestScript, args []string) send {
+	return func(ctx context.Context, c *client.Client) (reply, error) {
+		return replied(c.BlockPerson(ctx, args[0]))
+	}
+}
+
+func (*player) unblockPerson(_ *testscript.TestScript, args []string) send {
+	return func(ctx context.Context, c *client.Client) (reply, error) {
+		return replied(c.UnblockPerson(ctx, args[0]))
+	}
+}

@@ -123,6 +123,7 @@ var elsewhere = map[string]string{
 	"M8":                     "TestSuspension", "M9": "TestRemoval", "M10": "TestShopToken", "M11": "TestFurtherOrdersJoinThePool",
 	"U3": "TestPurchaseTakesOverFromTheTrial", "customer_suspended": "TestSuspension", "customer_removed": "TestRemoval",
 	"customer_not_found": "TestRenamedCustomer", "customer_name_taken": "TestRenamedCustomer",
+	"block_of_self": "TestBlockedAdministrator", "block_limit_reached": "TestBlocksAreBounded",
 	// Nor for cuts.
 	"S2": "TestExtensions and TestAnchorRidesOutTheLossOfTheMajority", "S3": "TestExtendOrConfirm",
 	"S5": "TestDarkSite", "nothing_anchored": "TestDarkSite",

@@ -55,6 +55,8 @@ type Account struct {
 	Profile *fsmpb.Profile
 	// FixedID holds the DirectoryID after a rename, when the name can't supply it any more.
 	FixedID string
+	// blockedAs is the NameHash by which a person's block has matched the account, or "" (rule R7).
+	blockedAs string
 	store.Hashed
 }
 
@@ -87,6 +89,7 @@ func (a *Account) Proto() *fsmpb.AccountRecord {
 		ChangedMs:     a.ChangedMs,
 		Profile:       a.Profile,
 		Id:            a.FixedID,
+		BlockedAs:     a.blockedAs,
 		LoginMs:       a.LoginMs,
 		ActivatedMs:   a.ActivatedMs,
 		ExemptUntilMs: a.ExemptMs,
@@ -105,6 +108,7 @@ func AccountFromProto(r *fsmpb.AccountRecord) *Account {
 		ChangedMs:   r.GetChangedMs(),
 		Profile:     r.GetProfile(),
 		FixedID:     r.GetId(),
+		blockedAs:   r.GetBlockedAs(),
 		LoginMs:     r.GetLoginMs(),
 		ActivatedMs: r.GetActivatedMs(),
 		ExemptMs:    r.GetExemptUntilMs(),
@@ -246,8 +250,14 @@ func (s *State) setBlockReason(a *Account, reason fsmpb.BlockReason) {
 	a.Blocked = reason
 }
 
-// putAccount stores next and updates the totals. old is the account that it replaces, or nil.
+// putAccount stores next and updates the totals. old is the account that it replaces, or nil. If next is a blocked
+// person's, it is stored as blocked, whatever the command asked for (rule R7).
 func (s *State) putAccount(i *Instance, old, next *Account) {
+	next.blockedAs = s.BlockedAs(i, next, AnyBlock)
+	if next.blockedAs != "" {
+		s.setBlockReason(next, BlockedByAdmin)
+		defer s.EndEpisode(i, next.Area)
+	}
 	s.rememberActiveAccounts(i.Contract)
 	if old != nil {
 		s.SubtractAccountCounts(i, CountsOf(old))

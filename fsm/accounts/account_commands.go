@@ -30,6 +30,9 @@ func (s *State) CreateAccount(cmd *fsmpb.CreateAccount) (fsmpb.Result, *fsmpb.Re
 		return nil, refusal
 	}
 	if !cmd.Blocked {
+		if refusal := s.blockRefusal(i, &Account{Name: cmd.Name}); refusal != nil {
+			return nil, refusal
+		}
 		if refusal := s.checkFreeLicense(i, cmd.Area); refusal != nil {
 			return nil, refusal
 		}
@@ -56,6 +59,9 @@ func (s *State) BlockAccount(cmd *fsmpb.BlockAccount) (fsmpb.Result, *fsmpb.Refu
 // the account waits for one.
 func (s *State) UnblockAccount(cmd *fsmpb.UnblockAccount) (fsmpb.Result, *fsmpb.Refusal) {
 	i, a, refusal := s.findInstanceAndAccount(cmd.Serial, cmd.Name)
+	if refusal == nil {
+		refusal = s.blockRefusal(i, a)
+	}
 	if refusal == nil && !a.Active() {
 		refusal = s.checkCanActivate(i, a.Area)
 	}
@@ -203,6 +209,7 @@ func (s *State) accountResult(i *Instance, a *Account) *fsmpb.Outcome_Account {
 	shown := a.Proto()
 	// Leave out personal data, because the audit trail keeps the outcome.
 	shown.Profile = nil
+	shown.BlockedAs = ""
 	shown.LoginMs = 0
 	shown.ActivatedMs = 0
 	return &fsmpb.Outcome_Account{Account: &fsmpb.AccountStatus{

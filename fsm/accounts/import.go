@@ -33,8 +33,8 @@ func (s *State) ImportAccounts(cmd *fsmpb.ImportAccounts) (fsmpb.Result, *fsmpb.
 			// The name belongs to another person's blocked account, so replace it (rule A3).
 			s.removeAccount(i, earlier)
 		}
-		s.NewAccount(i, a.Name, a.Area, blockedIf(a.Blocked))
-		if a.Blocked {
+		created := s.NewAccount(i, a.Name, a.Area, blockedIf(a.Blocked))
+		if !created.Active() {
 			done.Blocked++
 		} else {
 			done.Active++
@@ -61,10 +61,12 @@ func (s *State) rejectRows(i *Instance, list []*fsmpb.ListedAccount, done *fsmpb
 			code = refusals.AccountExists
 		case twice:
 			code = refusals.AccountTwice
-		case !a.Blocked && taken[a.Area] >= s.freeWithin(ceilings, i, a.Area):
+		case a.Blocked || s.blockRefusal(i, &Account{Name: a.Name}) != nil:
+			// The account takes no license.
+		case taken[a.Area] >= s.freeWithin(ceilings, i, a.Area):
 			code = refusals.SeatLimitReached
 			s.BeginEpisode(i, a.Area, code)
-		case !a.Blocked:
+		default:
 			taken[a.Area]++
 		}
 		if code != "" {

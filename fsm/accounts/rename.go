@@ -1,6 +1,8 @@
 package accounts
 
 import (
+	"cmp"
+
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/store"
@@ -13,6 +15,10 @@ func (s *State) RenameAccount(cmd *fsmpb.RenameAccount) (fsmpb.Result, *fsmpb.Re
 		return nil, refusals.BadInput(err)
 	}
 	i, a, refusal := s.findInstanceAndAccount(cmd.Serial, cmd.Name)
+	if refusal == nil && s.blockRefusal(i, a) == nil {
+		// The account would keep the block, even if it got its name back.
+		refusal = s.blockRefusal(i, &Account{Name: cmd.NewName})
+	}
 	if refusal != nil {
 		return nil, refusal
 	}
@@ -66,6 +72,7 @@ func mergeAccounts(into, from *Account) *Account {
 	next.LoginMs = max(into.LoginMs, from.LoginMs)
 	next.ActivatedMs = max(into.ActivatedMs, from.ActivatedMs)
 	next.ExemptMs = max(into.ExemptMs, from.ExemptMs)
+	next.blockedAs = cmp.Or(into.blockedAs, from.blockedAs)
 	switch {
 	case into.Active():
 		// The result is already active in the right area.

@@ -281,7 +281,10 @@ func (r *syncRun) move() {
 func (r *syncRun) create(index int) {
 	entry := r.list[index]
 	reason, result := NotBlocked, syncCreatedActive
-	if r.s.freeWithin(r.ceilings, r.i, entry.Area) == 0 {
+	switch {
+	case r.s.blockRefusal(r.i, &Account{Name: entry.Name}) != nil:
+		reason, result = BlockedByAdmin, syncAdminBlocked
+	case r.s.freeWithin(r.ceilings, r.i, entry.Area) == 0:
 		reason, result = BlockedByLimit, syncCreatedBlocked
 		r.noteShortage(entry.Area)
 	}

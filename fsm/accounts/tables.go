@@ -16,6 +16,8 @@ type Tables struct {
 	StageTable    store.Table[string, *Stage]
 	RequestTable  store.Table[uint64, *LicenseRequest]
 	EpisodeTable  store.Table[string, *Episode]
+	// BlockTable is keyed by BlockKey.
+	BlockTable store.Table[string, *Block]
 
 	// The remaining fields are derived from the rows.
 
@@ -51,6 +53,7 @@ type Tables struct {
 // Each visits all tables and indexes, beginning with those of the packages below.
 func (t *Tables) Each(visit func(store.Named)) {
 	t.Tables.Each(visit)
+	visit(store.Primary("blockTable", &t.BlockTable))
 	visit(store.Primary("instanceTable", &t.InstanceTable))
 	visit(store.Primary("accountTable", &t.AccountTable))
 	visit(store.Primary("stageTable", &t.StageTable))

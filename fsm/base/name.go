@@ -9,6 +9,9 @@ import (
 // ErasedName is the placeholder that replaces an erased name.
 const ErasedName = "forgotten"
 
+// IsErased reports whether a user's name is the placeholder for an erased one.
+func IsErased(user string) bool { return strings.HasSuffix(user, "@"+ErasedName+".invalid") }
+
 // ContractKey returns the key under which a contract is stored: the id of its vendor, a colon and its own id. The
 // first vendor has an empty id, so the key of its contracts is their id alone.
 func ContractKey(vendor, id string) string {

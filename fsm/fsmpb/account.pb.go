@@ -2228,6 +2228,8 @@ type AccountRecord struct {
 	ActivatedMs int64 `protobuf:"varint,11,opt,name=activated_ms,json=activatedMs,proto3" json:"activated_ms,omitempty"`
 	// The days without a login count from this time at the earliest. 0 if the account was never exempt.
 	ExemptUntilMs int64 `protobuf:"varint,12,opt,name=exempt_until_ms,json=exemptUntilMs,proto3" json:"exempt_until_ms,omitempty"`
+	// The hash of the blocked name that has matched the account, so that a rename doesn't lift the block (rule R7).
+	BlockedAs     string `protobuf:"bytes,13,opt,name=blocked_as,json=blockedAs,proto3" json:"blocked_as,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2344,6 +2346,13 @@ func (x *AccountRecord) GetExemptUntilMs() int64 {
 		return x.ExemptUntilMs
 	}
 	return 0
+}
+
+func (x *AccountRecord) GetBlockedAs() string {
+	if x != nil {
+		return x.BlockedAs
+	}
+	return ""
 }
 
 // StageRecord is one part of a staged list.
@@ -3150,7 +3159,7 @@ const file_fsm_fsmpb_account_proto_rawDesc = "" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x1e\n" +
 	"\n" +
 	"overridden\x18\x03 \x01(\bR\n" +
-	"overridden\"\x8a\x03\n" +
+	"overridden\"\xa9\x03\n" +
 	"\rAccountRecord\x12\x16\n" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -3167,7 +3176,9 @@ const file_fsm_fsmpb_account_proto_rawDesc = "" +
 	"\blogin_ms\x18\n" +
 	" \x01(\x03R\aloginMs\x12!\n" +
 	"\factivated_ms\x18\v \x01(\x03R\vactivatedMs\x12&\n" +
-	"\x0fexempt_until_ms\x18\f \x01(\x03R\rexemptUntilMs\"\xa9\x01\n" +
+	"\x0fexempt_until_ms\x18\f \x01(\x03R\rexemptUntilMs\x12\x1d\n" +
+	"\n" +
+	"blocked_as\x18\r \x01(\tR\tblockedAs\"\xa9\x01\n" +
 	"\vStageRecord\x12\x16\n" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x18\n" +
 	"\astaging\x18\x02 \x01(\tR\astaging\x12\x12\n" +

@@ -1794,6 +1794,13 @@ func (m *AccountRecord) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.BlockedAs) > 0 {
+		i -= len(m.BlockedAs)
+		copy(dAtA[i:], m.BlockedAs)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.BlockedAs)))
+		i--
+		dAtA[i] = 0x6a
+	}
 	if m.ExemptUntilMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ExemptUntilMs))
 		i--
@@ -3154,6 +3161,10 @@ func (m *AccountRecord) SizeVT() (n int) {
 	}
 	if m.ExemptUntilMs != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.ExemptUntilMs))
+	}
+	l = len(m.BlockedAs)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -8143,6 +8154,38 @@ func (m *AccountRecord) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 13:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field BlockedAs", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.BlockedAs = string(dAtA[iNdEx:postIndex])
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -314,6 +314,7 @@ type Body struct {
 	//	*Body_Observe
 	//	*Body_PutPools
 	//	*Body_ConfirmBorrow
+	//	*Body_BlockPerson
 	//	*Body_ChangeGroup
 	//	*Body_DeclareDark
 	//	*Body_CreateToken
@@ -761,6 +762,15 @@ func (x *Body) GetConfirmBorrow() *ConfirmBorrow {
 	if x != nil {
 		if x, ok := x.Kind.(*Body_ConfirmBorrow); ok {
 			return x.ConfirmBorrow
+		}
+	}
+	return nil
+}
+
+func (x *Body) GetBlockPerson() *BlockPerson {
+	if x != nil {
+		if x, ok := x.Kind.(*Body_BlockPerson); ok {
+			return x.BlockPerson
 		}
 	}
 	return nil
@@ -1226,6 +1236,10 @@ type Body_ConfirmBorrow struct {
 	ConfirmBorrow *ConfirmBorrow `protobuf:"bytes,56,opt,name=confirm_borrow,json=confirmBorrow,proto3,oneof"`
 }
 
+type Body_BlockPerson struct {
+	BlockPerson *BlockPerson `protobuf:"bytes,57,opt,name=block_person,json=blockPerson,proto3,oneof"`
+}
+
 type Body_ChangeGroup struct {
 	ChangeGroup *ChangeGroup `protobuf:"bytes,160,opt,name=change_group,json=changeGroup,proto3,oneof"`
 }
@@ -1437,6 +1451,8 @@ func (*Body_Observe) isBody_Kind() {}
 func (*Body_PutPools) isBody_Kind() {}
 
 func (*Body_ConfirmBorrow) isBody_Kind() {}
+
+func (*Body_BlockPerson) isBody_Kind() {}
 
 func (*Body_ChangeGroup) isBody_Kind() {}
 
@@ -2517,6 +2533,7 @@ type Outcome struct {
 	ActorCustomer string `protobuf:"bytes,210,opt,name=actor_customer,json=actorCustomer,proto3" json:"actor_customer,omitempty"`
 	// The pools that the state machine created or changed for their contracts (rules M11, P11). A changed one has only
 	// its name, size, expiry, contracts and stock, and the products that it has gained.
+	// A pool that has lost the reservation of a blocked or erased person is here in full, with former_size (rule R7).
 	Followed []*PoolRecord `protobuf:"bytes,211,rep,name=followed,proto3" json:"followed,omitempty"`
 	// Types that are valid to be assigned to Result:
 	//
@@ -2538,6 +2555,7 @@ type Outcome struct {
 	//	*Outcome_Project
 	//	*Outcome_Observed
 	//	*Outcome_Borrow
+	//	*Outcome_Block
 	//	*Outcome_Group
 	//	*Outcome_Dark
 	//	*Outcome_Token
@@ -2854,6 +2872,15 @@ func (x *Outcome) GetBorrow() *BorrowStatus {
 	return nil
 }
 
+func (x *Outcome) GetBlock() *BlockChanged {
+	if x != nil {
+		if x, ok := x.Result.(*Outcome_Block); ok {
+			return x.Block
+		}
+	}
+	return nil
+}
+
 func (x *Outcome) GetGroup() *GroupChanged {
 	if x != nil {
 		if x, ok := x.Result.(*Outcome_Group); ok {
@@ -3056,6 +3083,10 @@ type Outcome_Borrow struct {
 	Borrow *BorrowStatus `protobuf:"bytes,46,opt,name=borrow,proto3,oneof"`
 }
 
+type Outcome_Block struct {
+	Block *BlockChanged `protobuf:"bytes,47,opt,name=block,proto3,oneof"`
+}
+
 type Outcome_Group struct {
 	Group *GroupChanged `protobuf:"bytes,160,opt,name=group,proto3,oneof"`
 }
@@ -3147,6 +3178,8 @@ func (*Outcome_Project) isOutcome_Result() {}
 func (*Outcome_Observed) isOutcome_Result() {}
 
 func (*Outcome_Borrow) isOutcome_Result() {}
+
+func (*Outcome_Block) isOutcome_Result() {}
 
 func (*Outcome_Group) isOutcome_Result() {}
 
@@ -3992,6 +4025,7 @@ type Record struct {
 	//	*Record_Ending
 	//	*Record_Sighting
 	//	*Record_FormerPool
+	//	*Record_Block
 	//	*Record_Token
 	//	*Record_Delivery
 	//	*Record_Webhook
@@ -4238,6 +4272,15 @@ func (x *Record) GetFormerPool() *FormerPoolRecord {
 	return nil
 }
 
+func (x *Record) GetBlock() *BlockRecord {
+	if x != nil {
+		if x, ok := x.Kind.(*Record_Block); ok {
+			return x.Block
+		}
+	}
+	return nil
+}
+
 func (x *Record) GetToken() *TokenRecord {
 	if x != nil {
 		if x, ok := x.Kind.(*Record_Token); ok {
@@ -4461,6 +4504,10 @@ type Record_FormerPool struct {
 	FormerPool *FormerPoolRecord `protobuf:"bytes,49,opt,name=former_pool,json=formerPool,proto3,oneof"`
 }
 
+type Record_Block struct {
+	Block *BlockRecord `protobuf:"bytes,50,opt,name=block,proto3,oneof"`
+}
+
 type Record_Token struct {
 	Token *TokenRecord `protobuf:"bytes,60,opt,name=token,proto3,oneof"`
 }
@@ -4563,6 +4610,8 @@ func (*Record_Ending) isRecord_Kind() {}
 func (*Record_Sighting) isRecord_Kind() {}
 
 func (*Record_FormerPool) isRecord_Kind() {}
+
+func (*Record_Block) isRecord_Kind() {}
 
 func (*Record_Token) isRecord_Kind() {}
 
@@ -6174,7 +6223,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x04away\x18\n" +
 	" \x01(\bR\x04away\x12\x1a\n" +
 	"\bcustomer\x18\v \x01(\tR\bcustomer\x12\x12\n" +
-	"\x04site\x18\f \x01(\tR\x04site\"\xa4&\n" +
+	"\x04site\x18\f \x01(\tR\x04site\"\xe4&\n" +
 	"\x04Body\x12:\n" +
 	"\n" +
 	"initialise\x18\x01 \x01(\v2\x18.licet.fsm.v1.InitialiseH\x00R\n" +
@@ -6228,7 +6277,8 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"move_seats\x185 \x01(\v2\x17.licet.fsm.v1.MoveSeatsH\x00R\tmoveSeats\x121\n" +
 	"\aobserve\x186 \x01(\v2\x15.licet.fsm.v1.ObserveH\x00R\aobserve\x125\n" +
 	"\tput_pools\x187 \x01(\v2\x16.licet.fsm.v1.PutPoolsH\x00R\bputPools\x12D\n" +
-	"\x0econfirm_borrow\x188 \x01(\v2\x1b.licet.fsm.v1.ConfirmBorrowH\x00R\rconfirmBorrow\x12?\n" +
+	"\x0econfirm_borrow\x188 \x01(\v2\x1b.licet.fsm.v1.ConfirmBorrowH\x00R\rconfirmBorrow\x12>\n" +
+	"\fblock_person\x189 \x01(\v2\x19.licet.fsm.v1.BlockPersonH\x00R\vblockPerson\x12?\n" +
 	"\fchange_group\x18\xa0\x01 \x01(\v2\x19.licet.fsm.v1.ChangeGroupH\x00R\vchangeGroup\x12?\n" +
 	"\fdeclare_dark\x18\x8c\x01 \x01(\v2\x19.licet.fsm.v1.DeclareDarkH\x00R\vdeclareDark\x12>\n" +
 	"\fcreate_token\x18< \x01(\v2\x19.licet.fsm.v1.CreateTokenH\x00R\vcreateToken\x12>\n" +
@@ -6350,7 +6400,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x0f_pseudonym_daysB\x16\n" +
 	"\x14_missed_per_thousandB\x13\n" +
 	"\x11_job_wait_minutesB\v\n" +
-	"\t_currency\"\xe0\x12\n" +
+	"\t_currency\"\x94\x13\n" +
 	"\aOutcome\x12/\n" +
 	"\arefusal\x18\x01 \x01(\v2\x15.licet.fsm.v1.RefusalR\arefusal\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x1a\n" +
@@ -6386,7 +6436,8 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x06ticket\x18+ \x01(\v2\x1a.licet.fsm.v1.TicketStatusH\x00R\x06ticket\x127\n" +
 	"\aproject\x18, \x01(\v2\x1b.licet.fsm.v1.ProjectStatusH\x00R\aproject\x124\n" +
 	"\bobserved\x18- \x01(\v2\x16.licet.fsm.v1.ObservedH\x00R\bobserved\x124\n" +
-	"\x06borrow\x18. \x01(\v2\x1a.licet.fsm.v1.BorrowStatusH\x00R\x06borrow\x123\n" +
+	"\x06borrow\x18. \x01(\v2\x1a.licet.fsm.v1.BorrowStatusH\x00R\x06borrow\x122\n" +
+	"\x05block\x18/ \x01(\v2\x1a.licet.fsm.v1.BlockChangedH\x00R\x05block\x123\n" +
 	"\x05group\x18\xa0\x01 \x01(\v2\x1a.licet.fsm.v1.GroupChangedH\x00R\x05group\x12-\n" +
 	"\x04dark\x18\x8c\x01 \x01(\v2\x16.licet.fsm.v1.DarkSiteH\x00R\x04dark\x121\n" +
 	"\x05token\x18< \x01(\v2\x19.licet.fsm.v1.TokenRecordH\x00R\x05token\x12B\n" +
@@ -6463,7 +6514,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\adormant\x18\t \x03(\v2\x1d.licet.fsm.v1.DormantAccountsR\adormant\x127\n" +
 	"\awaiting\x18\n" +
 	" \x03(\v2\x1d.licet.fsm.v1.DormantAccountsR\awaiting\x12\x14\n" +
-	"\x05moved\x182 \x01(\x04R\x05moved\"\xad\x10\n" +
+	"\x05moved\x182 \x01(\x04R\x05moved\"\xe0\x10\n" +
 	"\x06Record\x12.\n" +
 	"\x04meta\x18\x01 \x01(\v2\x18.licet.fsm.v1.MetaRecordH\x00R\x04meta\x12:\n" +
 	"\bcontract\x18\x02 \x01(\v2\x1c.licet.fsm.v1.ContractRecordH\x00R\bcontract\x12:\n" +
@@ -6487,6 +6538,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\bsighting\x180 \x01(\v2\x1c.licet.fsm.v1.SightingRecordH\x00R\bsighting\x12A\n" +
 	"\vformer_pool\x181 \x01(\v2\x1e.licet.fsm.v1.FormerPoolRecordH\x00R\n" +
 	"formerPool\x121\n" +
+	"\x05block\x182 \x01(\v2\x19.licet.fsm.v1.BlockRecordH\x00R\x05block\x121\n" +
 	"\x05token\x18< \x01(\v2\x19.licet.fsm.v1.TokenRecordH\x00R\x05token\x12:\n" +
 	"\bdelivery\x18F \x01(\v2\x1c.licet.fsm.v1.DeliveryRecordH\x00R\bdelivery\x127\n" +
 	"\awebhook\x18G \x01(\v2\x1b.licet.fsm.v1.WebhookRecordH\x00R\awebhook\x12.\n" +
@@ -6761,91 +6813,94 @@ var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*Observe)(nil),               // 69: licet.fsm.v1.Observe
 	(*PutPools)(nil),              // 70: licet.fsm.v1.PutPools
 	(*ConfirmBorrow)(nil),         // 71: licet.fsm.v1.ConfirmBorrow
-	(*ChangeGroup)(nil),           // 72: licet.fsm.v1.ChangeGroup
-	(*DeclareDark)(nil),           // 73: licet.fsm.v1.DeclareDark
-	(*CreateToken)(nil),           // 74: licet.fsm.v1.CreateToken
-	(*RevokeToken)(nil),           // 75: licet.fsm.v1.RevokeToken
-	(*NoteTokenUses)(nil),         // 76: licet.fsm.v1.NoteTokenUses
-	(*ChangeVendorKeys)(nil),      // 77: licet.fsm.v1.ChangeVendorKeys
-	(*AddSigningKey)(nil),         // 78: licet.fsm.v1.AddSigningKey
-	(*RetireSigningKey)(nil),      // 79: licet.fsm.v1.RetireSigningKey
-	(*ExportSigningKey)(nil),      // 80: licet.fsm.v1.ExportSigningKey
-	(*PostNotices)(nil),           // 81: licet.fsm.v1.PostNotices
-	(*NoteDelivery)(nil),          // 82: licet.fsm.v1.NoteDelivery
-	(*ResendDelivery)(nil),        // 83: licet.fsm.v1.ResendDelivery
-	(*PutWebhook)(nil),            // 84: licet.fsm.v1.PutWebhook
-	(*DeleteWebhook)(nil),         // 85: licet.fsm.v1.DeleteWebhook
-	(*TestNotice)(nil),            // 86: licet.fsm.v1.TestNotice
-	(*StageRestoration)(nil),      // 87: licet.fsm.v1.StageRestoration
-	(*CompleteRestoration)(nil),   // 88: licet.fsm.v1.CompleteRestoration
-	(*PutShare)(nil),              // 89: licet.fsm.v1.PutShare
-	(*LimitToken)(nil),            // 90: licet.fsm.v1.LimitToken
-	(*NoteAccess)(nil),            // 91: licet.fsm.v1.NoteAccess
-	(*ForgetPerson)(nil),          // 92: licet.fsm.v1.ForgetPerson
-	(*SetClock)(nil),              // 93: licet.fsm.v1.SetClock
-	(*BlockDormant)(nil),          // 94: licet.fsm.v1.BlockDormant
-	(*PutDormancyRule)(nil),       // 95: licet.fsm.v1.PutDormancyRule
-	(*ExemptAccount)(nil),         // 96: licet.fsm.v1.ExemptAccount
-	(*AdmitVendor)(nil),           // 97: licet.fsm.v1.AdmitVendor
-	(*RenameVendor)(nil),          // 98: licet.fsm.v1.RenameVendor
-	(*RemoveVendor)(nil),          // 99: licet.fsm.v1.RemoveVendor
-	(*ChangeCustomer)(nil),        // 100: licet.fsm.v1.ChangeCustomer
-	(*Confirmation)(nil),          // 101: licet.fsm.v1.Confirmation
-	(*Order)(nil),                 // 102: licet.fsm.v1.Order
-	(*Quantity)(nil),              // 103: licet.fsm.v1.Quantity
-	(*SeatChange)(nil),            // 104: licet.fsm.v1.SeatChange
-	(*PoolRecord)(nil),            // 105: licet.fsm.v1.PoolRecord
-	(*AccountStatus)(nil),         // 106: licet.fsm.v1.AccountStatus
-	(*ImportDone)(nil),            // 107: licet.fsm.v1.ImportDone
-	(*StageDone)(nil),             // 108: licet.fsm.v1.StageDone
-	(*SyncDone)(nil),              // 109: licet.fsm.v1.SyncDone
-	(*LicenseRequestRecord)(nil),  // 110: licet.fsm.v1.LicenseRequestRecord
-	(*ResponsibleStatus)(nil),     // 111: licet.fsm.v1.ResponsibleStatus
-	(*PoolChanged)(nil),           // 112: licet.fsm.v1.PoolChanged
-	(*LeaseStatus)(nil),           // 113: licet.fsm.v1.LeaseStatus
-	(*LeaseEnded)(nil),            // 114: licet.fsm.v1.LeaseEnded
-	(*TicketStatus)(nil),          // 115: licet.fsm.v1.TicketStatus
-	(*ProjectStatus)(nil),         // 116: licet.fsm.v1.ProjectStatus
-	(*Observed)(nil),              // 117: licet.fsm.v1.Observed
-	(*BorrowStatus)(nil),          // 118: licet.fsm.v1.BorrowStatus
-	(*GroupChanged)(nil),          // 119: licet.fsm.v1.GroupChanged
-	(*DarkSite)(nil),              // 120: licet.fsm.v1.DarkSite
-	(*TokenRecord)(nil),           // 121: licet.fsm.v1.TokenRecord
-	(*VendorKeysChanged)(nil),     // 122: licet.fsm.v1.VendorKeysChanged
-	(*SigningKeyStatus)(nil),      // 123: licet.fsm.v1.SigningKeyStatus
-	(*DeliveryRecord)(nil),        // 124: licet.fsm.v1.DeliveryRecord
-	(*WebhookRecord)(nil),         // 125: licet.fsm.v1.WebhookRecord
-	(*NoticeRecord)(nil),          // 126: licet.fsm.v1.NoticeRecord
-	(*ShareRecord)(nil),           // 127: licet.fsm.v1.ShareRecord
-	(*PersonForgotten)(nil),       // 128: licet.fsm.v1.PersonForgotten
-	(*ClockSet)(nil),              // 129: licet.fsm.v1.ClockSet
-	(*DormantAccounts)(nil),       // 130: licet.fsm.v1.DormantAccounts
-	(*VendorStatus)(nil),          // 131: licet.fsm.v1.VendorStatus
-	(*CustomerRecord)(nil),        // 132: licet.fsm.v1.CustomerRecord
-	(*AccountRecord)(nil),         // 133: licet.fsm.v1.AccountRecord
-	(*StageRecord)(nil),           // 134: licet.fsm.v1.StageRecord
-	(*ResponsibleRecord)(nil),     // 135: licet.fsm.v1.ResponsibleRecord
-	(*EpisodeRecord)(nil),         // 136: licet.fsm.v1.EpisodeRecord
-	(*LeaseRecord)(nil),           // 137: licet.fsm.v1.LeaseRecord
-	(*ProjectRecord)(nil),         // 138: licet.fsm.v1.ProjectRecord
-	(*TicketRecord)(nil),          // 139: licet.fsm.v1.TicketRecord
-	(*UsageRecord)(nil),           // 140: licet.fsm.v1.UsageRecord
-	(*PaceRecord)(nil),            // 141: licet.fsm.v1.PaceRecord
-	(*MeterRecord)(nil),           // 142: licet.fsm.v1.MeterRecord
-	(*EndingRecord)(nil),          // 143: licet.fsm.v1.EndingRecord
-	(*SightingRecord)(nil),        // 144: licet.fsm.v1.SightingRecord
-	(*FormerPoolRecord)(nil),      // 145: licet.fsm.v1.FormerPoolRecord
-	(*ToldRecord)(nil),            // 146: licet.fsm.v1.ToldRecord
-	(*ShortageRecord)(nil),        // 147: licet.fsm.v1.ShortageRecord
-	(*RestorationPartRecord)(nil), // 148: licet.fsm.v1.RestorationPartRecord
-	(*GroupRecord)(nil),           // 149: licet.fsm.v1.GroupRecord
-	(*BackupRecord)(nil),          // 150: licet.fsm.v1.BackupRecord
-	(*ForgottenRecord)(nil),       // 151: licet.fsm.v1.ForgottenRecord
-	(*VendorRecord)(nil),          // 152: licet.fsm.v1.VendorRecord
-	(*VendorKeyRecord)(nil),       // 153: licet.fsm.v1.VendorKeyRecord
-	(*Erasure)(nil),               // 154: licet.fsm.v1.Erasure
-	(*ClockSetback)(nil),          // 155: licet.fsm.v1.ClockSetback
-	(*OwnSeats)(nil),              // 156: licet.fsm.v1.OwnSeats
+	(*BlockPerson)(nil),           // 72: licet.fsm.v1.BlockPerson
+	(*ChangeGroup)(nil),           // 73: licet.fsm.v1.ChangeGroup
+	(*DeclareDark)(nil),           // 74: licet.fsm.v1.DeclareDark
+	(*CreateToken)(nil),           // 75: licet.fsm.v1.CreateToken
+	(*RevokeToken)(nil),           // 76: licet.fsm.v1.RevokeToken
+	(*NoteTokenUses)(nil),         // 77: licet.fsm.v1.NoteTokenUses
+	(*ChangeVendorKeys)(nil),      // 78: licet.fsm.v1.ChangeVendorKeys
+	(*AddSigningKey)(nil),         // 79: licet.fsm.v1.AddSigningKey
+	(*RetireSigningKey)(nil),      // 80: licet.fsm.v1.RetireSigningKey
+	(*ExportSigningKey)(nil),      // 81: licet.fsm.v1.ExportSigningKey
+	(*PostNotices)(nil),           // 82: licet.fsm.v1.PostNotices
+	(*NoteDelivery)(nil),          // 83: licet.fsm.v1.NoteDelivery
+	(*ResendDelivery)(nil),        // 84: licet.fsm.v1.ResendDelivery
+	(*PutWebhook)(nil),            // 85: licet.fsm.v1.PutWebhook
+	(*DeleteWebhook)(nil),         // 86: licet.fsm.v1.DeleteWebhook
+	(*TestNotice)(nil),            // 87: licet.fsm.v1.TestNotice
+	(*StageRestoration)(nil),      // 88: licet.fsm.v1.StageRestoration
+	(*CompleteRestoration)(nil),   // 89: licet.fsm.v1.CompleteRestoration
+	(*PutShare)(nil),              // 90: licet.fsm.v1.PutShare
+	(*LimitToken)(nil),            // 91: licet.fsm.v1.LimitToken
+	(*NoteAccess)(nil),            // 92: licet.fsm.v1.NoteAccess
+	(*ForgetPerson)(nil),          // 93: licet.fsm.v1.ForgetPerson
+	(*SetClock)(nil),              // 94: licet.fsm.v1.SetClock
+	(*BlockDormant)(nil),          // 95: licet.fsm.v1.BlockDormant
+	(*PutDormancyRule)(nil),       // 96: licet.fsm.v1.PutDormancyRule
+	(*ExemptAccount)(nil),         // 97: licet.fsm.v1.ExemptAccount
+	(*AdmitVendor)(nil),           // 98: licet.fsm.v1.AdmitVendor
+	(*RenameVendor)(nil),          // 99: licet.fsm.v1.RenameVendor
+	(*RemoveVendor)(nil),          // 100: licet.fsm.v1.RemoveVendor
+	(*ChangeCustomer)(nil),        // 101: licet.fsm.v1.ChangeCustomer
+	(*Confirmation)(nil),          // 102: licet.fsm.v1.Confirmation
+	(*Order)(nil),                 // 103: licet.fsm.v1.Order
+	(*Quantity)(nil),              // 104: licet.fsm.v1.Quantity
+	(*SeatChange)(nil),            // 105: licet.fsm.v1.SeatChange
+	(*PoolRecord)(nil),            // 106: licet.fsm.v1.PoolRecord
+	(*AccountStatus)(nil),         // 107: licet.fsm.v1.AccountStatus
+	(*ImportDone)(nil),            // 108: licet.fsm.v1.ImportDone
+	(*StageDone)(nil),             // 109: licet.fsm.v1.StageDone
+	(*SyncDone)(nil),              // 110: licet.fsm.v1.SyncDone
+	(*LicenseRequestRecord)(nil),  // 111: licet.fsm.v1.LicenseRequestRecord
+	(*ResponsibleStatus)(nil),     // 112: licet.fsm.v1.ResponsibleStatus
+	(*PoolChanged)(nil),           // 113: licet.fsm.v1.PoolChanged
+	(*LeaseStatus)(nil),           // 114: licet.fsm.v1.LeaseStatus
+	(*LeaseEnded)(nil),            // 115: licet.fsm.v1.LeaseEnded
+	(*TicketStatus)(nil),          // 116: licet.fsm.v1.TicketStatus
+	(*ProjectStatus)(nil),         // 117: licet.fsm.v1.ProjectStatus
+	(*Observed)(nil),              // 118: licet.fsm.v1.Observed
+	(*BorrowStatus)(nil),          // 119: licet.fsm.v1.BorrowStatus
+	(*BlockChanged)(nil),          // 120: licet.fsm.v1.BlockChanged
+	(*GroupChanged)(nil),          // 121: licet.fsm.v1.GroupChanged
+	(*DarkSite)(nil),              // 122: licet.fsm.v1.DarkSite
+	(*TokenRecord)(nil),           // 123: licet.fsm.v1.TokenRecord
+	(*VendorKeysChanged)(nil),     // 124: licet.fsm.v1.VendorKeysChanged
+	(*SigningKeyStatus)(nil),      // 125: licet.fsm.v1.SigningKeyStatus
+	(*DeliveryRecord)(nil),        // 126: licet.fsm.v1.DeliveryRecord
+	(*WebhookRecord)(nil),         // 127: licet.fsm.v1.WebhookRecord
+	(*NoticeRecord)(nil),          // 128: licet.fsm.v1.NoticeRecord
+	(*ShareRecord)(nil),           // 129: licet.fsm.v1.ShareRecord
+	(*PersonForgotten)(nil),       // 130: licet.fsm.v1.PersonForgotten
+	(*ClockSet)(nil),              // 131: licet.fsm.v1.ClockSet
+	(*DormantAccounts)(nil),       // 132: licet.fsm.v1.DormantAccounts
+	(*VendorStatus)(nil),          // 133: licet.fsm.v1.VendorStatus
+	(*CustomerRecord)(nil),        // 134: licet.fsm.v1.CustomerRecord
+	(*AccountRecord)(nil),         // 135: licet.fsm.v1.AccountRecord
+	(*StageRecord)(nil),           // 136: licet.fsm.v1.StageRecord
+	(*ResponsibleRecord)(nil),     // 137: licet.fsm.v1.ResponsibleRecord
+	(*EpisodeRecord)(nil),         // 138: licet.fsm.v1.EpisodeRecord
+	(*LeaseRecord)(nil),           // 139: licet.fsm.v1.LeaseRecord
+	(*ProjectRecord)(nil),         // 140: licet.fsm.v1.ProjectRecord
+	(*TicketRecord)(nil),          // 141: licet.fsm.v1.TicketRecord
+	(*UsageRecord)(nil),           // 142: licet.fsm.v1.UsageRecord
+	(*PaceRecord)(nil),            // 143: licet.fsm.v1.PaceRecord
+	(*MeterRecord)(nil),           // 144: licet.fsm.v1.MeterRecord
+	(*EndingRecord)(nil),          // 145: licet.fsm.v1.EndingRecord
+	(*SightingRecord)(nil),        // 146: licet.fsm.v1.SightingRecord
+	(*FormerPoolRecord)(nil),      // 147: licet.fsm.v1.FormerPoolRecord
+	(*BlockRecord)(nil),           // 148: licet.fsm.v1.BlockRecord
+	(*ToldRecord)(nil),            // 149: licet.fsm.v1.ToldRecord
+	(*ShortageRecord)(nil),        // 150: licet.fsm.v1.ShortageRecord
+	(*RestorationPartRecord)(nil), // 151: licet.fsm.v1.RestorationPartRecord
+	(*GroupRecord)(nil),           // 152: licet.fsm.v1.GroupRecord
+	(*BackupRecord)(nil),          // 153: licet.fsm.v1.BackupRecord
+	(*ForgottenRecord)(nil),       // 154: licet.fsm.v1.ForgottenRecord
+	(*VendorRecord)(nil),          // 155: licet.fsm.v1.VendorRecord
+	(*VendorKeyRecord)(nil),       // 156: licet.fsm.v1.VendorKeyRecord
+	(*Erasure)(nil),               // 157: licet.fsm.v1.Erasure
+	(*ClockSetback)(nil),          // 158: licet.fsm.v1.ClockSetback
+	(*OwnSeats)(nil),              // 159: licet.fsm.v1.OwnSeats
 }
 var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	1,   // 0: licet.fsm.v1.Entry.commands:type_name -> licet.fsm.v1.Command
@@ -6891,168 +6946,171 @@ var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	69,  // 40: licet.fsm.v1.Body.observe:type_name -> licet.fsm.v1.Observe
 	70,  // 41: licet.fsm.v1.Body.put_pools:type_name -> licet.fsm.v1.PutPools
 	71,  // 42: licet.fsm.v1.Body.confirm_borrow:type_name -> licet.fsm.v1.ConfirmBorrow
-	72,  // 43: licet.fsm.v1.Body.change_group:type_name -> licet.fsm.v1.ChangeGroup
-	73,  // 44: licet.fsm.v1.Body.declare_dark:type_name -> licet.fsm.v1.DeclareDark
-	74,  // 45: licet.fsm.v1.Body.create_token:type_name -> licet.fsm.v1.CreateToken
-	75,  // 46: licet.fsm.v1.Body.revoke_token:type_name -> licet.fsm.v1.RevokeToken
-	76,  // 47: licet.fsm.v1.Body.note_token_uses:type_name -> licet.fsm.v1.NoteTokenUses
-	77,  // 48: licet.fsm.v1.Body.change_vendor_keys:type_name -> licet.fsm.v1.ChangeVendorKeys
-	78,  // 49: licet.fsm.v1.Body.add_signing_key:type_name -> licet.fsm.v1.AddSigningKey
-	79,  // 50: licet.fsm.v1.Body.retire_signing_key:type_name -> licet.fsm.v1.RetireSigningKey
-	80,  // 51: licet.fsm.v1.Body.export_signing_key:type_name -> licet.fsm.v1.ExportSigningKey
-	81,  // 52: licet.fsm.v1.Body.post_notices:type_name -> licet.fsm.v1.PostNotices
-	82,  // 53: licet.fsm.v1.Body.note_delivery:type_name -> licet.fsm.v1.NoteDelivery
-	83,  // 54: licet.fsm.v1.Body.resend_delivery:type_name -> licet.fsm.v1.ResendDelivery
-	84,  // 55: licet.fsm.v1.Body.put_webhook:type_name -> licet.fsm.v1.PutWebhook
-	85,  // 56: licet.fsm.v1.Body.delete_webhook:type_name -> licet.fsm.v1.DeleteWebhook
-	86,  // 57: licet.fsm.v1.Body.test_notice:type_name -> licet.fsm.v1.TestNotice
-	87,  // 58: licet.fsm.v1.Body.stage_restoration:type_name -> licet.fsm.v1.StageRestoration
-	88,  // 59: licet.fsm.v1.Body.complete_restoration:type_name -> licet.fsm.v1.CompleteRestoration
-	5,   // 60: licet.fsm.v1.Body.adopt_rules:type_name -> licet.fsm.v1.AdoptRules
-	7,   // 61: licet.fsm.v1.Body.note_setback:type_name -> licet.fsm.v1.NoteSetback
-	6,   // 62: licet.fsm.v1.Body.recount:type_name -> licet.fsm.v1.Recount
-	89,  // 63: licet.fsm.v1.Body.put_share:type_name -> licet.fsm.v1.PutShare
-	90,  // 64: licet.fsm.v1.Body.limit_token:type_name -> licet.fsm.v1.LimitToken
-	91,  // 65: licet.fsm.v1.Body.note_access:type_name -> licet.fsm.v1.NoteAccess
-	92,  // 66: licet.fsm.v1.Body.forget_person:type_name -> licet.fsm.v1.ForgetPerson
-	93,  // 67: licet.fsm.v1.Body.set_clock:type_name -> licet.fsm.v1.SetClock
-	94,  // 68: licet.fsm.v1.Body.block_dormant:type_name -> licet.fsm.v1.BlockDormant
-	95,  // 69: licet.fsm.v1.Body.put_dormancy_rule:type_name -> licet.fsm.v1.PutDormancyRule
-	96,  // 70: licet.fsm.v1.Body.exempt_account:type_name -> licet.fsm.v1.ExemptAccount
-	97,  // 71: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
-	98,  // 72: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
-	99,  // 73: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
-	100, // 74: licet.fsm.v1.Body.change_customer:type_name -> licet.fsm.v1.ChangeCustomer
-	2,   // 75: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
-	101, // 76: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
-	17,  // 77: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
-	102, // 78: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
-	103, // 79: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	103, // 80: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	103, // 81: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
-	103, // 82: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
-	22,  // 83: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
-	104, // 84: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
-	59,  // 85: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
-	19,  // 86: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
-	19,  // 87: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
-	105, // 88: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
-	105, // 89: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
-	24,  // 90: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
-	25,  // 91: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
-	17,  // 92: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
-	26,  // 93: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
-	21,  // 94: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
-	106, // 95: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
-	107, // 96: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
-	108, // 97: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
-	109, // 98: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
-	110, // 99: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	111, // 100: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	112, // 101: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
-	113, // 102: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
-	114, // 103: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
-	115, // 104: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
-	116, // 105: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
-	117, // 106: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
-	118, // 107: licet.fsm.v1.Outcome.borrow:type_name -> licet.fsm.v1.BorrowStatus
-	119, // 108: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
-	120, // 109: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
-	121, // 110: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
-	122, // 111: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
-	123, // 112: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
-	124, // 113: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	125, // 114: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	126, // 115: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
-	127, // 116: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
-	128, // 117: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
-	129, // 118: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
-	130, // 119: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	131, // 120: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
-	132, // 121: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
-	105, // 122: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
-	37,  // 123: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
-	133, // 124: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
-	17,  // 125: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
-	20,  // 126: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
-	111, // 127: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	127, // 128: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
-	121, // 129: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
-	125, // 130: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	103, // 131: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
-	103, // 132: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
-	18,  // 133: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
-	23,  // 134: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
-	103, // 135: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
-	37,  // 136: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
-	103, // 137: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
-	103, // 138: licet.fsm.v1.InstanceStatus.limits:type_name -> licet.fsm.v1.Quantity
-	103, // 139: licet.fsm.v1.InstanceStatus.key_limits:type_name -> licet.fsm.v1.Quantity
-	130, // 140: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	130, // 141: licet.fsm.v1.Expired.waiting:type_name -> licet.fsm.v1.DormantAccounts
-	28,  // 142: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
-	33,  // 143: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
-	37,  // 144: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
-	38,  // 145: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
-	32,  // 146: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
-	133, // 147: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
-	134, // 148: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
-	110, // 149: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	135, // 150: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
-	136, // 151: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
-	126, // 152: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
-	105, // 153: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
-	137, // 154: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
-	138, // 155: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
-	139, // 156: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
-	140, // 157: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
-	141, // 158: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
-	142, // 159: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
-	143, // 160: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
-	144, // 161: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
-	145, // 162: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
-	121, // 163: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
-	124, // 164: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	125, // 165: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	146, // 166: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
-	40,  // 167: licet.fsm.v1.Record.denial:type_name -> licet.fsm.v1.DenialRecord
-	147, // 168: licet.fsm.v1.Record.shortage:type_name -> licet.fsm.v1.ShortageRecord
-	148, // 169: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
-	127, // 170: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
-	121, // 171: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
-	149, // 172: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
-	150, // 173: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
-	151, // 174: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
-	152, // 175: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
-	33,  // 176: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
-	132, // 177: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
-	17,  // 178: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
-	153, // 179: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
-	31,  // 180: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
-	154, // 181: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
-	155, // 182: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
-	29,  // 183: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
-	30,  // 184: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
-	33,  // 185: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
-	156, // 186: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
-	36,  // 187: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
-	33,  // 188: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
-	34,  // 189: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
-	103, // 190: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
-	102, // 191: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
-	35,  // 192: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
-	35,  // 193: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
-	103, // 194: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
-	103, // 195: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
-	103, // 196: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
-	103, // 197: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
-	103, // 198: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
-	22,  // 199: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
-	200, // [200:200] is the sub-list for method output_type
-	200, // [200:200] is the sub-list for method input_type
-	200, // [200:200] is the sub-list for extension type_name
-	200, // [200:200] is the sub-list for extension extendee
-	0,   // [0:200] is the sub-list for field type_name
+	72,  // 43: licet.fsm.v1.Body.block_person:type_name -> licet.fsm.v1.BlockPerson
+	73,  // 44: licet.fsm.v1.Body.change_group:type_name -> licet.fsm.v1.ChangeGroup
+	74,  // 45: licet.fsm.v1.Body.declare_dark:type_name -> licet.fsm.v1.DeclareDark
+	75,  // 46: licet.fsm.v1.Body.create_token:type_name -> licet.fsm.v1.CreateToken
+	76,  // 47: licet.fsm.v1.Body.revoke_token:type_name -> licet.fsm.v1.RevokeToken
+	77,  // 48: licet.fsm.v1.Body.note_token_uses:type_name -> licet.fsm.v1.NoteTokenUses
+	78,  // 49: licet.fsm.v1.Body.change_vendor_keys:type_name -> licet.fsm.v1.ChangeVendorKeys
+	79,  // 50: licet.fsm.v1.Body.add_signing_key:type_name -> licet.fsm.v1.AddSigningKey
+	80,  // 51: licet.fsm.v1.Body.retire_signing_key:type_name -> licet.fsm.v1.RetireSigningKey
+	81,  // 52: licet.fsm.v1.Body.export_signing_key:type_name -> licet.fsm.v1.ExportSigningKey
+	82,  // 53: licet.fsm.v1.Body.post_notices:type_name -> licet.fsm.v1.PostNotices
+	83,  // 54: licet.fsm.v1.Body.note_delivery:type_name -> licet.fsm.v1.NoteDelivery
+	84,  // 55: licet.fsm.v1.Body.resend_delivery:type_name -> licet.fsm.v1.ResendDelivery
+	85,  // 56: licet.fsm.v1.Body.put_webhook:type_name -> licet.fsm.v1.PutWebhook
+	86,  // 57: licet.fsm.v1.Body.delete_webhook:type_name -> licet.fsm.v1.DeleteWebhook
+	87,  // 58: licet.fsm.v1.Body.test_notice:type_name -> licet.fsm.v1.TestNotice
+	88,  // 59: licet.fsm.v1.Body.stage_restoration:type_name -> licet.fsm.v1.StageRestoration
+	89,  // 60: licet.fsm.v1.Body.complete_restoration:type_name -> licet.fsm.v1.CompleteRestoration
+	5,   // 61: licet.fsm.v1.Body.adopt_rules:type_name -> licet.fsm.v1.AdoptRules
+	7,   // 62: licet.fsm.v1.Body.note_setback:type_name -> licet.fsm.v1.NoteSetback
+	6,   // 63: licet.fsm.v1.Body.recount:type_name -> licet.fsm.v1.Recount
+	90,  // 64: licet.fsm.v1.Body.put_share:type_name -> licet.fsm.v1.PutShare
+	91,  // 65: licet.fsm.v1.Body.limit_token:type_name -> licet.fsm.v1.LimitToken
+	92,  // 66: licet.fsm.v1.Body.note_access:type_name -> licet.fsm.v1.NoteAccess
+	93,  // 67: licet.fsm.v1.Body.forget_person:type_name -> licet.fsm.v1.ForgetPerson
+	94,  // 68: licet.fsm.v1.Body.set_clock:type_name -> licet.fsm.v1.SetClock
+	95,  // 69: licet.fsm.v1.Body.block_dormant:type_name -> licet.fsm.v1.BlockDormant
+	96,  // 70: licet.fsm.v1.Body.put_dormancy_rule:type_name -> licet.fsm.v1.PutDormancyRule
+	97,  // 71: licet.fsm.v1.Body.exempt_account:type_name -> licet.fsm.v1.ExemptAccount
+	98,  // 72: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
+	99,  // 73: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
+	100, // 74: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
+	101, // 75: licet.fsm.v1.Body.change_customer:type_name -> licet.fsm.v1.ChangeCustomer
+	2,   // 76: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
+	102, // 77: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
+	17,  // 78: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
+	103, // 79: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
+	104, // 80: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	104, // 81: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	104, // 82: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
+	104, // 83: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
+	22,  // 84: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
+	105, // 85: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
+	59,  // 86: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
+	19,  // 87: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
+	19,  // 88: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
+	106, // 89: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
+	106, // 90: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
+	24,  // 91: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
+	25,  // 92: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
+	17,  // 93: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
+	26,  // 94: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
+	21,  // 95: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
+	107, // 96: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
+	108, // 97: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
+	109, // 98: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
+	110, // 99: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
+	111, // 100: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	112, // 101: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	113, // 102: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
+	114, // 103: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
+	115, // 104: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
+	116, // 105: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
+	117, // 106: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
+	118, // 107: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
+	119, // 108: licet.fsm.v1.Outcome.borrow:type_name -> licet.fsm.v1.BorrowStatus
+	120, // 109: licet.fsm.v1.Outcome.block:type_name -> licet.fsm.v1.BlockChanged
+	121, // 110: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
+	122, // 111: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
+	123, // 112: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
+	124, // 113: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
+	125, // 114: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
+	126, // 115: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	127, // 116: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	128, // 117: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
+	129, // 118: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
+	130, // 119: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
+	131, // 120: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
+	132, // 121: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	133, // 122: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
+	134, // 123: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
+	106, // 124: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
+	37,  // 125: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
+	135, // 126: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
+	17,  // 127: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
+	20,  // 128: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
+	112, // 129: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	129, // 130: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
+	123, // 131: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
+	127, // 132: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	104, // 133: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
+	104, // 134: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
+	18,  // 135: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
+	23,  // 136: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
+	104, // 137: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
+	37,  // 138: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
+	104, // 139: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
+	104, // 140: licet.fsm.v1.InstanceStatus.limits:type_name -> licet.fsm.v1.Quantity
+	104, // 141: licet.fsm.v1.InstanceStatus.key_limits:type_name -> licet.fsm.v1.Quantity
+	132, // 142: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	132, // 143: licet.fsm.v1.Expired.waiting:type_name -> licet.fsm.v1.DormantAccounts
+	28,  // 144: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
+	33,  // 145: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
+	37,  // 146: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
+	38,  // 147: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
+	32,  // 148: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
+	135, // 149: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
+	136, // 150: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
+	111, // 151: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	137, // 152: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
+	138, // 153: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
+	128, // 154: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
+	106, // 155: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
+	139, // 156: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
+	140, // 157: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
+	141, // 158: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
+	142, // 159: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
+	143, // 160: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
+	144, // 161: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
+	145, // 162: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
+	146, // 163: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
+	147, // 164: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
+	148, // 165: licet.fsm.v1.Record.block:type_name -> licet.fsm.v1.BlockRecord
+	123, // 166: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
+	126, // 167: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	127, // 168: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	149, // 169: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
+	40,  // 170: licet.fsm.v1.Record.denial:type_name -> licet.fsm.v1.DenialRecord
+	150, // 171: licet.fsm.v1.Record.shortage:type_name -> licet.fsm.v1.ShortageRecord
+	151, // 172: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
+	129, // 173: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
+	123, // 174: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
+	152, // 175: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
+	153, // 176: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
+	154, // 177: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
+	155, // 178: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
+	33,  // 179: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
+	134, // 180: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
+	17,  // 181: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
+	156, // 182: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
+	31,  // 183: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
+	157, // 184: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
+	158, // 185: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
+	29,  // 186: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
+	30,  // 187: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
+	33,  // 188: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
+	159, // 189: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
+	36,  // 190: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
+	33,  // 191: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
+	34,  // 192: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
+	104, // 193: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
+	103, // 194: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
+	35,  // 195: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
+	35,  // 196: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
+	104, // 197: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
+	104, // 198: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
+	104, // 199: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
+	104, // 200: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
+	104, // 201: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
+	22,  // 202: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
+	203, // [203:203] is the sub-list for method output_type
+	203, // [203:203] is the sub-list for method input_type
+	203, // [203:203] is the sub-list for extension type_name
+	203, // [203:203] is the sub-list for extension extendee
+	0,   // [0:203] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_fsm_proto_init() }
@@ -7120,6 +7178,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Body_Observe)(nil),
 		(*Body_PutPools)(nil),
 		(*Body_ConfirmBorrow)(nil),
+		(*Body_BlockPerson)(nil),
 		(*Body_ChangeGroup)(nil),
 		(*Body_DeclareDark)(nil),
 		(*Body_CreateToken)(nil),
@@ -7174,6 +7233,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Outcome_Project)(nil),
 		(*Outcome_Observed)(nil),
 		(*Outcome_Borrow)(nil),
+		(*Outcome_Block)(nil),
 		(*Outcome_Group)(nil),
 		(*Outcome_Dark)(nil),
 		(*Outcome_Token)(nil),
@@ -7226,6 +7286,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Record_Ending)(nil),
 		(*Record_Sighting)(nil),
 		(*Record_FormerPool)(nil),
+		(*Record_Block)(nil),
 		(*Record_Token)(nil),
 		(*Record_Delivery)(nil),
 		(*Record_Webhook)(nil),

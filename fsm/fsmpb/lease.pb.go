@@ -1691,6 +1691,8 @@ type EndingRecord struct {
 	Customer string `protobuf:"bytes,6,opt,name=customer,proto3" json:"customer,omitempty"`
 	// The lease ended with its pool or contract, and was not revoked.
 	LicenseEnded bool `protobuf:"varint,7,opt,name=license_ended,json=licenseEnded,proto3" json:"license_ended,omitempty"`
+	// The lease was revoked because its user was blocked (rule R7).
+	Blocked bool `protobuf:"varint,8,opt,name=blocked,proto3" json:"blocked,omitempty"`
 	// For a borrow, a hash of its pool, product, machine and user. It also ends their earlier tokens (rule K15).
 	Borrower      uint64 `protobuf:"varint,20,opt,name=borrower,proto3" json:"borrower,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1772,6 +1774,13 @@ func (x *EndingRecord) GetCustomer() string {
 func (x *EndingRecord) GetLicenseEnded() bool {
 	if x != nil {
 		return x.LicenseEnded
+	}
+	return false
+}
+
+func (x *EndingRecord) GetBlocked() bool {
+	if x != nil {
+		return x.Blocked
 	}
 	return false
 }
@@ -1945,7 +1954,7 @@ const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\x06number\x18+ \x01(\x04R\x06number\x12,\n" +
 	"\x06charge\x182 \x01(\v2\x14.licet.fsm.v1.ChargeR\x06charge\"F\n" +
 	"\rProjectStatus\x125\n" +
-	"\aproject\x18\x01 \x01(\v2\x1b.licet.fsm.v1.ProjectRecordR\aproject\"\xe0\x01\n" +
+	"\aproject\x18\x01 \x01(\v2\x1b.licet.fsm.v1.ProjectRecordR\aproject\"\xfa\x01\n" +
 	"\fEndingRecord\x12\x14\n" +
 	"\x05lease\x18\x01 \x01(\x04R\x05lease\x12\x16\n" +
 	"\x06holder\x18\x02 \x01(\fR\x06holder\x12\x19\n" +
@@ -1953,7 +1962,8 @@ const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\x04idle\x18\x04 \x01(\rR\x04idle\x12\x16\n" +
 	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x1a\n" +
 	"\bcustomer\x18\x06 \x01(\tR\bcustomer\x12#\n" +
-	"\rlicense_ended\x18\a \x01(\bR\flicenseEnded\x12\x1a\n" +
+	"\rlicense_ended\x18\a \x01(\bR\flicenseEnded\x12\x18\n" +
+	"\ablocked\x18\b \x01(\bR\ablocked\x12\x1a\n" +
 	"\bborrower\x18\x14 \x01(\x04R\bborrowerB\"Z github.com/licet/licet/fsm/fsmpbb\x06proto3"
 
 var (

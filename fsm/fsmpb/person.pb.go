@@ -76,6 +76,282 @@ func (x *NoteAccess) GetOf() string {
 	return ""
 }
 
+// BlockPerson blocks a person in all pools and instances, or lifts the block (rule R7).
+type BlockPerson struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	User  string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	// Other spellings of the name, which earlier releases may have stored (rule N1).
+	Users []string `protobuf:"bytes,2,rep,name=users,proto3" json:"users,omitempty"`
+	// If set, only this customer's person is meant.
+	Customer      string `protobuf:"bytes,3,opt,name=customer,proto3" json:"customer,omitempty"`
+	Lift          bool   `protobuf:"varint,4,opt,name=lift,proto3" json:"lift,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BlockPerson) Reset() {
+	*x = BlockPerson{}
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BlockPerson) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BlockPerson) ProtoMessage() {}
+
+func (x *BlockPerson) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BlockPerson.ProtoReflect.Descriptor instead.
+func (*BlockPerson) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *BlockPerson) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *BlockPerson) GetUsers() []string {
+	if x != nil {
+		return x.Users
+	}
+	return nil
+}
+
+func (x *BlockPerson) GetCustomer() string {
+	if x != nil {
+		return x.Customer
+	}
+	return ""
+}
+
+func (x *BlockPerson) GetLift() bool {
+	if x != nil {
+		return x.Lift
+	}
+	return false
+}
+
+// BlockChanged says what a BlockPerson did. Each list has up to 1,000 entries.
+type BlockChanged struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The same block existed before.
+	Already bool `protobuf:"varint,1,opt,name=already,proto3" json:"already,omitempty"`
+	// After a lift: another block still matches the name.
+	StillBlocked bool `protobuf:"varint,2,opt,name=still_blocked,json=stillBlocked,proto3" json:"still_blocked,omitempty"`
+	// How many leases and tickets have ended, and how many of those leases keep their seats for now (rules S4, V8).
+	Leases    uint64 `protobuf:"varint,3,opt,name=leases,proto3" json:"leases,omitempty"`
+	Tickets   uint64 `protobuf:"varint,4,opt,name=tickets,proto3" json:"tickets,omitempty"`
+	Withdrawn uint64 `protobuf:"varint,5,opt,name=withdrawn,proto3" json:"withdrawn,omitempty"`
+	// The borrows and external leases, which licet can't end.
+	KeptLeases []uint64 `protobuf:"varint,6,rep,packed,name=kept_leases,json=keptLeases,proto3" json:"kept_leases,omitempty"`
+	// The instances in which the person has an account.
+	Instances []uint64 `protobuf:"varint,7,rep,packed,name=instances,proto3" json:"instances,omitempty"`
+	// The revoked tokens.
+	Tokens []uint64 `protobuf:"varint,8,rep,packed,name=tokens,proto3" json:"tokens,omitempty"`
+	// The pools that had a reservation for the person.
+	Unreserved    []string `protobuf:"bytes,9,rep,name=unreserved,proto3" json:"unreserved,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BlockChanged) Reset() {
+	*x = BlockChanged{}
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BlockChanged) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BlockChanged) ProtoMessage() {}
+
+func (x *BlockChanged) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BlockChanged.ProtoReflect.Descriptor instead.
+func (*BlockChanged) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *BlockChanged) GetAlready() bool {
+	if x != nil {
+		return x.Already
+	}
+	return false
+}
+
+func (x *BlockChanged) GetStillBlocked() bool {
+	if x != nil {
+		return x.StillBlocked
+	}
+	return false
+}
+
+func (x *BlockChanged) GetLeases() uint64 {
+	if x != nil {
+		return x.Leases
+	}
+	return 0
+}
+
+func (x *BlockChanged) GetTickets() uint64 {
+	if x != nil {
+		return x.Tickets
+	}
+	return 0
+}
+
+func (x *BlockChanged) GetWithdrawn() uint64 {
+	if x != nil {
+		return x.Withdrawn
+	}
+	return 0
+}
+
+func (x *BlockChanged) GetKeptLeases() []uint64 {
+	if x != nil {
+		return x.KeptLeases
+	}
+	return nil
+}
+
+func (x *BlockChanged) GetInstances() []uint64 {
+	if x != nil {
+		return x.Instances
+	}
+	return nil
+}
+
+func (x *BlockChanged) GetTokens() []uint64 {
+	if x != nil {
+		return x.Tokens
+	}
+	return nil
+}
+
+func (x *BlockChanged) GetUnreserved() []string {
+	if x != nil {
+		return x.Unreserved
+	}
+	return nil
+}
+
+// BlockRecord blocks one spelling of a name.
+type BlockRecord struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The hashes of the login and the domain, in hex. They outlast the erasure of the name.
+	Hash string `protobuf:"bytes,1,opt,name=hash,proto3" json:"hash,omitempty"`
+	User string `protobuf:"bytes,2,opt,name=user,proto3" json:"user,omitempty"`
+	// Empty for the whole cluster.
+	Customer string `protobuf:"bytes,3,opt,name=customer,proto3" json:"customer,omitempty"`
+	SinceMs  int64  `protobuf:"varint,4,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
+	// The customer's own administrators can't lift the block.
+	ByOperator bool `protobuf:"varint,5,opt,name=by_operator,json=byOperator,proto3" json:"by_operator,omitempty"`
+	// The hash is that of another spelling of user.
+	Respelled     bool `protobuf:"varint,6,opt,name=respelled,proto3" json:"respelled,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BlockRecord) Reset() {
+	*x = BlockRecord{}
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BlockRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BlockRecord) ProtoMessage() {}
+
+func (x *BlockRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BlockRecord.ProtoReflect.Descriptor instead.
+func (*BlockRecord) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *BlockRecord) GetHash() string {
+	if x != nil {
+		return x.Hash
+	}
+	return ""
+}
+
+func (x *BlockRecord) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *BlockRecord) GetCustomer() string {
+	if x != nil {
+		return x.Customer
+	}
+	return ""
+}
+
+func (x *BlockRecord) GetSinceMs() int64 {
+	if x != nil {
+		return x.SinceMs
+	}
+	return 0
+}
+
+func (x *BlockRecord) GetByOperator() bool {
+	if x != nil {
+		return x.ByOperator
+	}
+	return false
+}
+
+func (x *BlockRecord) GetRespelled() bool {
+	if x != nil {
+		return x.Respelled
+	}
+	return false
+}
+
 // ForgetPerson erases a person's name (rule R4).
 type ForgetPerson struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -92,7 +368,7 @@ type ForgetPerson struct {
 
 func (x *ForgetPerson) Reset() {
 	*x = ForgetPerson{}
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[1]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -104,7 +380,7 @@ func (x *ForgetPerson) String() string {
 func (*ForgetPerson) ProtoMessage() {}
 
 func (x *ForgetPerson) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[1]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -117,7 +393,7 @@ func (x *ForgetPerson) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetPerson.ProtoReflect.Descriptor instead.
 func (*ForgetPerson) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{1}
+	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ForgetPerson) GetMarks() [][]byte {
@@ -160,7 +436,7 @@ type Belongings struct {
 
 func (x *Belongings) Reset() {
 	*x = Belongings{}
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[2]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -172,7 +448,7 @@ func (x *Belongings) String() string {
 func (*Belongings) ProtoMessage() {}
 
 func (x *Belongings) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[2]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -185,7 +461,7 @@ func (x *Belongings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Belongings.ProtoReflect.Descriptor instead.
 func (*Belongings) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{2}
+	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Belongings) GetCustomer() string {
@@ -250,7 +526,7 @@ type Tenure struct {
 
 func (x *Tenure) Reset() {
 	*x = Tenure{}
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[3]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -262,7 +538,7 @@ func (x *Tenure) String() string {
 func (*Tenure) ProtoMessage() {}
 
 func (x *Tenure) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[3]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -275,7 +551,7 @@ func (x *Tenure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tenure.ProtoReflect.Descriptor instead.
 func (*Tenure) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{3}
+	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Tenure) GetPool() string {
@@ -313,7 +589,7 @@ type PersonForgotten struct {
 
 func (x *PersonForgotten) Reset() {
 	*x = PersonForgotten{}
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[4]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -325,7 +601,7 @@ func (x *PersonForgotten) String() string {
 func (*PersonForgotten) ProtoMessage() {}
 
 func (x *PersonForgotten) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[4]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -338,7 +614,7 @@ func (x *PersonForgotten) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonForgotten.ProtoReflect.Descriptor instead.
 func (*PersonForgotten) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{4}
+	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *PersonForgotten) GetRecords() uint64 {
@@ -378,7 +654,7 @@ type ForgottenRecord struct {
 
 func (x *ForgottenRecord) Reset() {
 	*x = ForgottenRecord{}
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[5]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -390,7 +666,7 @@ func (x *ForgottenRecord) String() string {
 func (*ForgottenRecord) ProtoMessage() {}
 
 func (x *ForgottenRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[5]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -403,7 +679,7 @@ func (x *ForgottenRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgottenRecord.ProtoReflect.Descriptor instead.
 func (*ForgottenRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{5}
+	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ForgottenRecord) GetRow() uint64 {
@@ -454,7 +730,7 @@ type BackupRecord struct {
 
 func (x *BackupRecord) Reset() {
 	*x = BackupRecord{}
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[6]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -466,7 +742,7 @@ func (x *BackupRecord) String() string {
 func (*BackupRecord) ProtoMessage() {}
 
 func (x *BackupRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[6]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -479,7 +755,7 @@ func (x *BackupRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRecord.ProtoReflect.Descriptor instead.
 func (*BackupRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{6}
+	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *BackupRecord) GetRow() uint64 {
@@ -526,7 +802,7 @@ type Erasure struct {
 
 func (x *Erasure) Reset() {
 	*x = Erasure{}
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[7]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -538,7 +814,7 @@ func (x *Erasure) String() string {
 func (*Erasure) ProtoMessage() {}
 
 func (x *Erasure) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[7]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -551,7 +827,7 @@ func (x *Erasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Erasure.ProtoReflect.Descriptor instead.
 func (*Erasure) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{7}
+	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Erasure) GetRunning() bool {
@@ -590,7 +866,33 @@ const file_fsm_fsmpb_person_proto_rawDesc = "" +
 	"\n" +
 	"NoteAccess\x12\x12\n" +
 	"\x04what\x18\x01 \x01(\tR\x04what\x12\x0e\n" +
-	"\x02of\x18\x02 \x01(\tR\x02of\"l\n" +
+	"\x02of\x18\x02 \x01(\tR\x02of\"g\n" +
+	"\vBlockPerson\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x12\x14\n" +
+	"\x05users\x18\x02 \x03(\tR\x05users\x12\x1a\n" +
+	"\bcustomer\x18\x03 \x01(\tR\bcustomer\x12\x12\n" +
+	"\x04lift\x18\x04 \x01(\bR\x04lift\"\x94\x02\n" +
+	"\fBlockChanged\x12\x18\n" +
+	"\aalready\x18\x01 \x01(\bR\aalready\x12#\n" +
+	"\rstill_blocked\x18\x02 \x01(\bR\fstillBlocked\x12\x16\n" +
+	"\x06leases\x18\x03 \x01(\x04R\x06leases\x12\x18\n" +
+	"\atickets\x18\x04 \x01(\x04R\atickets\x12\x1c\n" +
+	"\twithdrawn\x18\x05 \x01(\x04R\twithdrawn\x12\x1f\n" +
+	"\vkept_leases\x18\x06 \x03(\x04R\n" +
+	"keptLeases\x12\x1c\n" +
+	"\tinstances\x18\a \x03(\x04R\tinstances\x12\x16\n" +
+	"\x06tokens\x18\b \x03(\x04R\x06tokens\x12\x1e\n" +
+	"\n" +
+	"unreserved\x18\t \x03(\tR\n" +
+	"unreserved\"\xab\x01\n" +
+	"\vBlockRecord\x12\x12\n" +
+	"\x04hash\x18\x01 \x01(\tR\x04hash\x12\x12\n" +
+	"\x04user\x18\x02 \x01(\tR\x04user\x12\x1a\n" +
+	"\bcustomer\x18\x03 \x01(\tR\bcustomer\x12\x19\n" +
+	"\bsince_ms\x18\x04 \x01(\x03R\asinceMs\x12\x1f\n" +
+	"\vby_operator\x18\x05 \x01(\bR\n" +
+	"byOperator\x12\x1c\n" +
+	"\trespelled\x18\x06 \x01(\bR\trespelled\"l\n" +
 	"\fForgetPerson\x12\x14\n" +
 	"\x05marks\x18\x01 \x03(\fR\x05marks\x12\x14\n" +
 	"\x05words\x18\x02 \x03(\fR\x05words\x120\n" +
@@ -643,21 +945,24 @@ func file_fsm_fsmpb_person_proto_rawDescGZIP() []byte {
 	return file_fsm_fsmpb_person_proto_rawDescData
 }
 
-var file_fsm_fsmpb_person_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_fsm_fsmpb_person_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_fsm_fsmpb_person_proto_goTypes = []any{
 	(*NoteAccess)(nil),      // 0: licet.fsm.v1.NoteAccess
-	(*ForgetPerson)(nil),    // 1: licet.fsm.v1.ForgetPerson
-	(*Belongings)(nil),      // 2: licet.fsm.v1.Belongings
-	(*Tenure)(nil),          // 3: licet.fsm.v1.Tenure
-	(*PersonForgotten)(nil), // 4: licet.fsm.v1.PersonForgotten
-	(*ForgottenRecord)(nil), // 5: licet.fsm.v1.ForgottenRecord
-	(*BackupRecord)(nil),    // 6: licet.fsm.v1.BackupRecord
-	(*Erasure)(nil),         // 7: licet.fsm.v1.Erasure
+	(*BlockPerson)(nil),     // 1: licet.fsm.v1.BlockPerson
+	(*BlockChanged)(nil),    // 2: licet.fsm.v1.BlockChanged
+	(*BlockRecord)(nil),     // 3: licet.fsm.v1.BlockRecord
+	(*ForgetPerson)(nil),    // 4: licet.fsm.v1.ForgetPerson
+	(*Belongings)(nil),      // 5: licet.fsm.v1.Belongings
+	(*Tenure)(nil),          // 6: licet.fsm.v1.Tenure
+	(*PersonForgotten)(nil), // 7: licet.fsm.v1.PersonForgotten
+	(*ForgottenRecord)(nil), // 8: licet.fsm.v1.ForgottenRecord
+	(*BackupRecord)(nil),    // 9: licet.fsm.v1.BackupRecord
+	(*Erasure)(nil),         // 10: licet.fsm.v1.Erasure
 }
 var file_fsm_fsmpb_person_proto_depIdxs = []int32{
-	2, // 0: licet.fsm.v1.ForgetPerson.within:type_name -> licet.fsm.v1.Belongings
-	3, // 1: licet.fsm.v1.Belongings.pools:type_name -> licet.fsm.v1.Tenure
-	2, // 2: licet.fsm.v1.ForgottenRecord.within:type_name -> licet.fsm.v1.Belongings
+	5, // 0: licet.fsm.v1.ForgetPerson.within:type_name -> licet.fsm.v1.Belongings
+	6, // 1: licet.fsm.v1.Belongings.pools:type_name -> licet.fsm.v1.Tenure
+	5, // 2: licet.fsm.v1.ForgottenRecord.within:type_name -> licet.fsm.v1.Belongings
 	3, // [3:3] is the sub-list for method output_type
 	3, // [3:3] is the sub-list for method input_type
 	3, // [3:3] is the sub-list for extension type_name
@@ -676,7 +981,7 @@ func file_fsm_fsmpb_person_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_person_proto_rawDesc), len(file_fsm_fsmpb_person_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   8,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -492,11 +492,23 @@ var (
 		"Site {site} would have {asked} of {line} from contract {contract}, but its quota is {max}.",
 		"Ask for less, reduce the site's other instances or pools, or ask an operator for a larger quota "+
 			"(`licet contract quota set`).")
+	PersonBlocked = newDenial("person_blocked", 403, NotForYou,
+		"An administrator has blocked {user}.",
+		afterBlock+" An administrator can lift the block with `licet person unblock`.")
+	BlockNotFound = newCode("block_not_found", 404,
+		"There is no block of {user} that you can lift[customer? at customer {customer}].",
+		"Use the name and the customer that `licet person blocked` shows. Only an operator can lift an operator's block.")
+	BlockOfSelf = newCode("block_of_self", 409,
+		"You can't block {user}, because you are signed in as that person.",
+		"Ask another administrator to do it.")
+	BlockLimitReached = newCode("block_limit_reached", 409,
+		"No more than {max} names can be blocked.",
+		"Lift the blocks that you no longer need with `licet person unblock`.")
 	PersonHasSeats = newCode("person_has_seats", 409,
 		"This person still has {leases} lease{leases:s} and {tickets} queued request{tickets:s}. "+
 			"Nothing was erased.",
-		"Find the leases using `licet lease list` with --user. Revoke them, or wait until they and the queued "+
-			"requests have ended. An external lease can only be ended on its own license server.")
+		"End them with `licet person block`. Revoke borrowed seats with `licet lease revoke`, or wait until they "+
+			"have expired. An external lease can only be ended on its own license server.")
 )
 
 // The errors that isolate customers from each other.

@@ -13,6 +13,9 @@ const (
 	SessionsShared = "sessions on one seat"
 )
 
+// afterBlock is the next step for a user who is blocked.
+const afterBlock = "If that is a mistake, tell your license administrator."
+
 // definitionFor returns the templates for a refusal. Some facts call for other texts than the code's own.
 func definitionFor(r *fsmpb.Refusal) definition {
 	m := Definitions[Code(r.Code)].forQuota(r).forBorrow(r)
@@ -35,6 +38,8 @@ func definitionFor(r *fsmpb.Refusal) definition {
 		m.Next = cmp.Or(monitoredNextSteps[code], m.Next)
 	case endedWithLicense(r):
 		m.Next = "Ask the vendor to renew the contract, or extend the pool if it has its own expiry."
+	case Fact(r, "user_blocked") != nil:
+		m.Next = afterBlock
 	case code == RequestTooLarge && factIsZero(r, "max"):
 		m.Next = "Move seats from an area that has some, or request additional seats."
 	case code == VendorKeyLimited && Fact(r, "what").GetText() == "the document":

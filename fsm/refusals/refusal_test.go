@@ -35,7 +35,7 @@ func TestClassesThatDecide(t *testing.T) {
 		}, waiting...),
 		HeldByProject: {ProjectBusy, ProjectOpenAsMono, ProjectOpenAsTeam},
 		NotYet:        {ContractPending, PoolInactive, CustomerSuspended},
-		NotForYou:     {UserBarred},
+		NotForYou:     {UserBarred, PersonBlocked},
 		NotAnyMore:    {ContractEnded, PoolEnded, ProductNotGranted, CustomerRemoved},
 	} {
 		for code := range Definitions {

@@ -48,7 +48,7 @@ const (
 	// MayAdminister changes cluster-wide data: members, settings, gossip keys and contact
 	// addresses. It also restores backups and profiles a node.
 	MayAdminister Right = "administer"
-	// MayReadGroups reads groups, and MayKeepGroups changes them (scoped).
+	// MayReadGroups reads groups and the list of blocked people, and MayKeepGroups changes groups (scoped).
 	MayReadGroups Right = "read-groups"
 	MayKeepGroups Right = "keep-groups"
 	// MayReadTokens lists API tokens, and MayMakeTokens creates and revokes them (scoped).
@@ -57,6 +57,8 @@ const (
 	// MayReadPeople collects all that is stored about a person, and MayForget erases it (scoped).
 	MayReadPeople Right = "read-people"
 	MayForget     Right = "forget"
+	// MayBlockPeople blocks a person everywhere, and lifts the block (scoped).
+	MayBlockPeople Right = "block-people"
 	// MayReadContracts reads contracts.
 	MayReadContracts Right = "read-contracts"
 	// MayLoadContracts loads contracts.
@@ -116,7 +118,7 @@ const (
 var rights = map[Role][]Right{
 	Operator: {
 		MaySelf, MayMeasure, MayRead, MayAdminister, MayList,
-		MayReadGroups, MayKeepGroups, MayReadTokens, MayMakeTokens, MayReadPeople, MayForget,
+		MayReadGroups, MayKeepGroups, MayReadTokens, MayMakeTokens, MayReadPeople, MayForget, MayBlockPeople,
 		MayReadContracts, MayLoadContracts, MayReadVendorKeys, MayReadShares, MaySell,
 		MayReadRequests, MayOpenRequests, MayCloseRequests,
 		MayReadInstance, MayReadKey, MayReadPermit, MayLogIn, MayManageInstances, MayKeepAccounts, MayActivate,
@@ -179,7 +181,9 @@ var CustomerRights = []Right{MayReadContracts, MayReadRequests, MayOpenRequests,
 
 // WholeCustomerRights lists the further rights of such a site operator, unless they are also limited to a site
 // (rules M3, M4, R4).
-var WholeCustomerRights = []Right{MayReadGroups, MayKeepGroups, MayReadTokens, MayMakeTokens, MayReadPeople, MayForget}
+var WholeCustomerRights = []Right{
+	MayReadGroups, MayKeepGroups, MayReadTokens, MayMakeTokens, MayReadPeople, MayForget, MayBlockPeople,
+}
 
 // Has reports whether the role has a right, within its scope.
 func (r Role) Has(x Right) bool { return r == Root || slices.Contains(rights[r], x) }

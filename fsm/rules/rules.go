@@ -281,5 +281,8 @@ const DenialsAreListed Change = OfEntitlements
 // leases from coming back with a backup. A checkout can ask for the shared resources that it had (K14).
 const HoldersLearnOfRestores Change = OfEntitlements
 
+// LeaversLoseReservations frees the reservations of a person whose name is erased (R4).
+const LeaversLoseReservations Change = OfEntitlements
+
 // In reports whether a revision of the rules includes the change.
 func (c Change) In(revision uint32) bool { return revision >= uint32(c) }

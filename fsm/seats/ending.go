@@ -112,8 +112,8 @@ func (t *Tables) licenseEnded(l *Lease) bool {
 	return t.Follows(rules.HoldersLearnOfTheEnd) && !p.Deleting && t.PoolHasEnded(p)
 }
 
-// whyEnded refuses a holder whose lease has ended. Only the right handle learns the reason.
-func (t *Tables) whyEnded(id uint64, holder []byte) *fsmpb.Refusal {
+// WhyEnded refuses a holder whose lease has ended. Only the right handle learns the reason.
+func (t *Tables) WhyEnded(id uint64, holder []byte) *fsmpb.Refusal {
 	var why *fsmpb.EndingRecord
 	if x, ok := t.EndingTable.Get(id); ok {
 		why = x.EndingRecord
@@ -129,6 +129,10 @@ func (t *Tables) whyEnded(id uint64, holder []byte) *fsmpb.Refusal {
 		return refusals.New(refusals.LeaseEnded, "lease", id, "cause", "license_ended")
 	case why.Idle != 0:
 		return refusals.New(refusals.LeaseEnded, "lease", id, "cause", "idle", "idle", uint64(why.Idle))
+	case why.Blocked:
+		// Released clients know only this cause, and show the note.
+		return refusals.New(refusals.LeaseEnded, "lease", id, "cause", "revoked",
+			"note", "an administrator has blocked this user", "user_blocked", uint64(1))
 	case why.Reason != "":
 		return refusals.New(refusals.LeaseEnded, "lease", id, "cause", "revoked", "note", why.Reason)
 	}

@@ -320,7 +320,7 @@ func (t *Tables) leaseOfHolder(id uint64, holder []byte) (*Lease, *fsmpb.Refusal
 	case refusal == nil && (l.IsExternal() || !bytes.Equal(l.Holder[:], holder)):
 		return nil, refusals.New(refusals.NotHolder, "lease", id)
 	case refusal.GetCode() == string(refusals.LeaseEnded) && !t.Forgot(id):
-		return nil, t.whyEnded(id, holder)
+		return nil, t.WhyEnded(id, holder)
 	}
 	return l, refusal
 }

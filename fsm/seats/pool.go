@@ -136,6 +136,7 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serve func()) 
 		o.Refusal = refusals.BadInput(err)
 		return nil
 	}
+	Unreserve(spec, func(user string) bool { return s.BlockedIn(spec, user) })
 	old, exists := s.PoolTable.Get(spec.Name)
 	next := &Pool{Pool: spec, CreatedMs: s.Now.WallMs, Revision: s.Counters.LastWrite + 1}
 	if exists {
@@ -160,7 +161,7 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serve func()) 
 	if exists && s.PoolHasEnded(old) && !s.PoolHasEnded(next) {
 		s.DrainFully(old, changed)
 	}
-	s.replacePool(old, next)
+	s.ReplacePool(old, next)
 	// This can't fail, because stockRefusal has already done it on a copy.
 	_ = s.leaveContracts(old, next)
 	s.markPooled(next)
@@ -389,7 +390,7 @@ func (s *State) DeletePool(cmd *fsmpb.DeletePool) (fsmpb.Result, *fsmpb.Refusal)
 	}
 	next := store.Edit(p)
 	next.Deleting = true
-	s.replacePool(p, next)
+	s.ReplacePool(p, next)
 	done := new(fsmpb.Expired)
 	withdrawn := s.DrainPool(next, done, base.NamedAtOnce)
 	done.Leases = append(done.Leases, withdrawn...)

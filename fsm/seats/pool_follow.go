@@ -138,7 +138,7 @@ func (s *State) Redefine(old, next *Pool) {
 	if s.NeedsStock(old, next) || fallsShort(next, needs) || s.HasShare(next.Contract, next.Site) {
 		next.Stock = stock
 	}
-	s.replacePool(old, next)
+	s.ReplacePool(old, next)
 	s.markPooled(next)
 }
 

@@ -10,9 +10,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// replacePool stores next in place of old, which may be nil. It updates the indexes and counts that
+// ReplacePool stores next in place of old, which may be nil. It updates the indexes and counts that
 // depend on the definition.
-func (s *State) replacePool(old, next *Pool) {
+func (s *State) ReplacePool(old, next *Pool) {
 	if old == nil {
 		s.SetPool(next)
 		s.indexPool(next)
@@ -34,7 +34,7 @@ func (s *State) replacePool(old, next *Pool) {
 	}
 }
 
-// SetPool stores a pool without reindexing it. Use replacePool if the definition has changed.
+// SetPool stores a pool without reindexing it. Use ReplacePool if the definition has changed.
 func (s *State) SetPool(p *Pool) {
 	p.names = namesOfPool(p.Pool)
 	s.MarkContractsChanged(p.Contracts()...)

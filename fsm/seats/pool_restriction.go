@@ -148,8 +148,11 @@ func (a *Requester) ExcludedBy(r *fsmpb.Restriction) string {
 	return ""
 }
 
-// checkRestriction denies a user whom the pool or the product excludes (rule P5).
+// checkRestriction denies a user who is blocked, or whom the pool or the product excludes (rules P5, R7).
 func (r *Request) checkRestriction() *fsmpb.Refusal {
+	if r.Tables.BlockedIn(r.pool.Pool, r.Ask.User) {
+		return refusals.New(refusals.PersonBlocked, "user", r.Ask.User)
+	}
 	if r.pool.Restriction == nil && r.product.Restriction == nil {
 		return nil
 	}

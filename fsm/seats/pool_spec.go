@@ -161,6 +161,28 @@ func normalReservation(field string, r *fsmpb.Reservation) error {
 	)
 }
 
+// Unreserve takes users out of a definition's reservations, and drops the reservations that then name nobody.
+func Unreserve(p *fsmpb.Pool, leaves func(user string) bool) {
+	for _, x := range p.Products {
+		for _, r := range x.Reservations {
+			r.Users = slices.DeleteFunc(r.Users, leaves)
+		}
+		forNobody := func(r *fsmpb.Reservation) bool { return WhoOf(r).Len() == 0 }
+		x.Reservations = slices.DeleteFunc(x.Reservations, forNobody)
+	}
+}
+
+// Reserved returns the users and groups that a definition's reservations name. p may be nil.
+func Reserved(p *fsmpb.Pool) (w Who) {
+	for _, x := range p.GetProducts() {
+		for _, r := range x.Reservations {
+			w.Users = append(w.Users, r.Users...)
+			w.Groups = append(w.Groups, r.Groups...)
+		}
+	}
+	return w
+}
+
 func normalLoginDomain(p *fsmpb.Pool) error {
 	p.LoginDomain = plain.Lower(p.LoginDomain)
 	if p.LoginDomain != "" && (checkDomain("", p.LoginDomain) != nil || p.LoginDomain[0] == '*') {

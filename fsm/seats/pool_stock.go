@@ -230,7 +230,7 @@ func (s *State) Restock(old *Pool) *Pool {
 		// With other allotments, tickets of any of its contracts may get seats, or lose all chance of them.
 		stock.DueMs = s.Now.WallMs
 	}
-	s.replacePool(old, next)
+	s.ReplacePool(old, next)
 	return next
 }
 

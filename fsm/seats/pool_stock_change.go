@@ -67,7 +67,7 @@ func (s *State) stockRefusal(old, next *Pool) *fsmpb.Refusal {
 	// Only moving the seats on a copy shows whether each of them finds another contract.
 	trial := s.fork()
 	tried := store.Edit(next)
-	trial.replacePool(old, tried)
+	trial.ReplacePool(old, tried)
 	return trial.leaveContracts(old, tried)
 }
 

@@ -46,7 +46,7 @@ func (s *State) AddMonitoredPool(server string, f *fsmpb.ObservedFeature, watch 
 		Watch:     watch,
 	}
 	s.swapContract(nil, ownContractOf(spec))
-	s.replacePool(nil, p)
+	s.ReplacePool(nil, p)
 	s.recordMonitoredPool(p.Proto())
 	return p
 }
@@ -62,7 +62,7 @@ func (s *State) UpdateMonitoredPool(old *Pool, size uint64, watch *fsmpb.Watch) 
 		p.Size = size
 		s.swapContract(s.LastContract(old), ownContractOf(p.Pool))
 	}
-	s.replacePool(old, p)
+	s.ReplacePool(old, p)
 	if old.Watch.Ignored {
 		// Reports dropped the pool when it was ignored, so they need its whole definition again.
 		s.recordMonitoredPool(p.Proto())

@@ -260,8 +260,8 @@ func (t *Tables) Lane(p *Pool, x *fsmpb.PoolProduct, ask *fsmpb.Checkout) string
 // TrustsCaller reports whether the pool accepts the groups that a request claims (rule W2).
 func (p *Pool) TrustsCaller() bool { return p.TrustCallerGroups == nil || *p.TrustCallerGroups }
 
-// restrictionsOf returns all restrictions of a pool. Some may be nil.
-func restrictionsOf(p *fsmpb.Pool) []*fsmpb.Restriction {
+// RestrictionsOf returns all restrictions of a pool. Some may be nil.
+func RestrictionsOf(p *fsmpb.Pool) []*fsmpb.Restriction {
 	list := []*fsmpb.Restriction{p.Restriction}
 	for _, x := range p.Products {
 		list = append(list, x.Restriction, x.BorrowRestriction)
@@ -271,7 +271,7 @@ func restrictionsOf(p *fsmpb.Pool) []*fsmpb.Restriction {
 
 // WhosOf returns everybody whom a pool's restrictions, reservations and limits name, apart from e-mail addresses.
 func WhosOf(p *fsmpb.Pool) []Who {
-	list := slices.Concat(lists.Map(restrictionsOf(p), Included), lists.Map(restrictionsOf(p), excluded))
+	list := slices.Concat(lists.Map(RestrictionsOf(p), Included), lists.Map(RestrictionsOf(p), excluded))
 	for _, x := range p.Products {
 		for _, r := range x.Reservations {
 			list = append(list, WhoOf(r))

@@ -31,7 +31,7 @@ func (t *Tables) SeatUsers(visit func(SeatUser)) {
 
 // People returns the logins and addresses in a pool's restrictions, reservations and limits.
 func (p *Pool) People() (list []string) {
-	for _, r := range restrictionsOf(p.Pool) {
+	for _, r := range RestrictionsOf(p.Pool) {
 		list = append(list, r.GetIncludeEmails()...)
 		list = append(list, r.GetExcludeEmails()...)
 	}

@@ -28,7 +28,7 @@ func References(w *trail.Write) ([]Reference, error) {
 	}
 	refs := SeatReferences(decisions)
 	own := decisions[0]
-	people := append(accountsOf(own), own.Outcome.ActorName)
+	people := append(accountsOf(own), own.Outcome.ActorName, own.Body.GetBlockPerson().GetUser())
 	for _, name := range people {
 		if name != "" {
 			refs = append(refs, Reference{User: name})

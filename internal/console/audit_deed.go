@@ -130,6 +130,12 @@ var deeds = []deed{
 	},
 	{kind: "exempt_account", verb: "changed/change", what: "whether " + theAccount + " is exempt from being blocked as dormant"},
 	{kind: "put_dormancy_rule", verb: "changed/change", what: theInstance},
+	{kind: "block_person", when: "lift", verb: "unblocked/unblock", what: "{person:user}[ at customer {customer}]"},
+	{
+		kind: "block_person", verb: "blocked/block",
+		what: "{person:user} in all pools and instances[ of customer {customer}][; leases revoked: {result.leases}]" +
+			"[; tokens revoked: {count:result.tokens}][; reservations ended in: {result.unreserved}]",
+	},
 	{kind: "forget_person", verb: "erased/erase", what: "a person's data"},
 
 	{kind: "put_pool", when: "create", verb: "created/create", what: thePool + "[ of size {pool.size}] from {contract:pool.contract}"},

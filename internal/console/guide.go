@@ -59,6 +59,7 @@ var guides = map[string]string{
 	"/pools/{pool}/delete":          "pools#close-a-pool",
 	"/groups":                       "access-rules#create-groups",
 	"/people":                       "troubleshooting#a-user-is-denied-a-seat",
+	"/people/{name}/block":          "sign-in#block-somebody-who-leaves",
 	"/people/{name}/forget":         "privacy#erase-a-person",
 	"/seats":                        "pools#take-back-a-seat",
 	"/products":                     "reports#how-many-seats-should-we-renew",

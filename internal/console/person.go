@@ -51,6 +51,7 @@ func (v *visit) portray(name string) (*page, error) {
 	if q.Before == 0 {
 		x.accountTables()
 	}
+	x.page.Actions = x.blockButton()
 	last := x.page.Sections[len(x.page.Sections)-1]
 	last.Actions = append(last.Actions, x.tools()...)
 	return x.page, nil

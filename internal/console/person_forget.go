@@ -26,7 +26,7 @@ func forgetPerson(v *visit) (*form, error) {
 		a, err := v.api.ForgetPerson(dry, name)
 		if client.CodeOf(err) == apiv1.CodePersonHasSeats {
 			return nil, refuse(http.StatusConflict, "%s still holds a seat or is waiting for one, so nothing "+
-				"can be erased yet. Revoke their seats on their page, or wait until the seats are released.", name)
+				"can be erased yet. Block them on their page, and revoke any borrowed seats there.", name)
 		}
 		if err != nil {
 			return nil, err
@@ -52,6 +52,7 @@ func forgetting(name string, x apiv1.PersonForgotten) []string {
 			"The name will also be erased from "+noun.Count(x.Records, "other place")+". The person "+
 				"will be deleted from all instances, lose their role, and be removed from groups and lists."),
 	}
+	words = append(words, withoutCommands(x.Warnings)...)
 	if len(x.Customers) > 0 {
 		words = append(words, noun.Namesakes(x.Customers)+" To erase the data at only one customer, "+
 			"ask that customer's administrator, or use licet person forget with --customer.")

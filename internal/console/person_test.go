@@ -90,3 +90,15 @@ func TestForgettingAtAHost(t *testing.T) {
 	send = scripted(t, map[string]http.HandlerFunc{"/v1/people/forget": answers(200, `{"customers":["rose","tulip"]}`)})
 	wantWords(t, send("GET", "/people/ann/forget", ""), "2 hosted customers", "rose, tulip")
 }
+
+// R7.
+func TestBlockButton(t *testing.T) {
+	const operator = `{"role":"operator"}`
+	personAs(t, operator, `"events":[]`, "/people/ann", "Block this person")
+	personAs(t, `{"role":"auditor"}`, `"events":[]`, "/people/ann", "not Block this person")
+	personAs(t, operator, `"blocked_as":"ann@x.org"`, "/people/ann", "has blocked ann@x.org", "Unblock this person")
+	send := scripted(t, map[string]http.HandlerFunc{
+		"/v1/people/block": answers(200, `{"name":"ann","leases":2,"warnings":["A seat keeps working."]}`),
+	})
+	wantWords(t, send("GET", "/people/ann/block", ""), "licet will revoke 2 leases", "A seat keeps working.")
+}

@@ -28,6 +28,13 @@ func (x *portrait) verdict(asked bool) *verdict {
 			Actions: x.remedies(c.Pool, c.Code),
 		}
 	}
+	if x.BlockedAs != "" {
+		return &verdict{
+			Level: "fail",
+			Title: "An administrator has blocked " + x.BlockedAs + ".",
+			Text:  "They can't check out seats, log in as a named user, or sign in to licet.",
+		}
+	}
 	if len(x.Tickets) > 0 {
 		return x.waiting(x.Tickets[0])
 	}
@@ -138,7 +145,7 @@ func (x *portrait) lockedOut(a apiv1.PersonAccount) *verdict {
 
 // remedies lead to where the cause of a denial can be seen or changed.
 func (x *portrait) remedies(pool string, code apiv1.Code) []link {
-	if pool == "" || code == apiv1.CodePoolNotFound || !x.may(roles.MayListSeats) {
+	if pool == "" || code == apiv1.CodePoolNotFound || code == apiv1.CodePersonBlocked || !x.may(roles.MayListSeats) {
 		return nil
 	}
 	to := x.thing("pool", pool).To

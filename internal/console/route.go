@@ -124,6 +124,8 @@ var routes = []route{
 	{path: "/cluster/roles", right: roles.MayRead, page: rolesPage},
 	{path: "/cluster/roles/{id}/remove", right: roles.MayAdminister, form: removeRole},
 	{path: "/new/role", right: roles.MayAdminister, form: giveRole},
+	{path: "/people/{name}/block", right: roles.MayBlockPeople, form: blockPerson},
+	{path: "/people/{name}/unblock", right: roles.MayBlockPeople, form: unblockPerson},
 	{path: "/people/{name}/forget", right: roles.MayForget, form: forgetPerson},
 	{path: "/cluster/webhooks", right: roles.MayRead, page: webhooksPage},
 	{path: "/cluster/webhooks/{webhook}/change", right: roles.MayAdminister, form: changeWebhook},

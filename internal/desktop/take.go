@@ -205,7 +205,7 @@ func NoConnection(why error) error {
 	}
 }
 
-// AfterLicense returns the advice for a seat that has ended with its license, or "" if it has ended otherwise.
+// AfterLicense returns the advice for a seat that has ended with its license or by its user's block, or else "".
 func AfterLicense(err error) string {
 	var e *client.Error
 	switch {
@@ -213,8 +213,10 @@ func AfterLicense(err error) string {
 		return "Ask your license administrator to renew the license, and then borrow again."
 	case errors.As(err, &e) && e.Facts["cause"] == apiv1.Text("license_ended"):
 		return "Ask your license administrator to renew the license."
-	case client.CodeOf(err) == apiv1.CodeCustomerSuspended && errors.As(err, &e):
-		return e.Next
+	case e == nil:
+	case e.Code == apiv1.CodeCustomerSuspended, e.Code == apiv1.CodePersonBlocked,
+		e.Facts["user_blocked"] != apiv1.Fact{}:
+		return e.Advice()
 	}
 	return ""
 }

@@ -55,11 +55,11 @@ func commands() []func() *cli.Command {
 			seats.Denials, slurm.Command),
 		command.Section("Manage licenses",
 			contracts.Vendors, contracts.Contract, command.With(seats.Pool, flexnet.Import), admin.Group, contracts.Instance,
-			contracts.Account, command.With(history.Report, logs.Command),
+			contracts.Account, history.Person, command.With(history.Report, logs.Command),
 			command.With(history.Audit, history.Events), observe.Command),
 		command.Section("Sell licenses", signing.Vendor, admin.Customer, signing.Verify),
 		command.Section("Operate the cluster",
-			install.Init, install.Join, node, health.Doctor, cluster, admin.Token, settings, history.Person),
+			install.Init, install.Join, node, health.Doctor, cluster, admin.Token, settings),
 		command.Section("Other", login.Logout, command.Completion, command.Version),
 	)
 }

@@ -1,6 +1,7 @@
 package run
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,7 +28,8 @@ func (x *seatSet) await(signals <-chan os.Signal, begun time.Time, waitLimit tim
 	case <-x.Lost():
 		x.close()
 		if x.started {
-			return command.Failf(command.ExitSeatLost, "Start the program again.", "%s; the program was not started",
+			next := cmp.Or(desktop.AfterLicense(x.Err()), "Start the program again.")
+			return command.Failf(command.ExitSeatLost, next, "%s; the program was not started",
 				withoutStop(x.Err().Error()))
 		}
 		if gone := x.poolGone(); gone != "" {

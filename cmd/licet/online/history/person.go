@@ -21,7 +21,22 @@ const eraseTimeout = 10 * time.Minute
 
 // Person is `licet person`.
 func Person() *cli.Command {
-	return command.Group("person", "show or erase what is stored about a person",
+	return command.Group("person", "block somebody who leaves, or show or erase their data",
+		command.Verb{
+			Name: "block", Usage: "block somebody who leaves, in all pools and instances", Args: []string{"NAME"},
+			Flags: command.WriteFlags(), Run: personBlock, New: true,
+			About: "This ends the person's seats, queued requests and reservations, blocks them as a named user, revokes\n" +
+				"their personal tokens, and rejects their company sign-in. It says what keeps working offline.\n" +
+				"NAME is an e-mail address or a login, and each also stands for the other. Try --dry-run first.",
+		}.OfCustomer().Command(),
+		command.Verb{
+			Name: "unblock", Usage: "lift a person's block", Args: []string{"NAME"},
+			Flags: command.WriteFlags(), Run: personUnblock, New: true,
+		}.OfCustomer().Command(),
+		command.Verb{
+			Name: "blocked", Usage: "list the people who are blocked",
+			Flags: command.ViewFlags(), Run: personBlocked, New: true,
+		}.OfCustomer().Command(),
 		command.Verb{
 			Name: "show", Usage: "export all data that is stored about a person, as JSON", Args: []string{"NAME"}, Run: personShow,
 			Flags: command.ReadFlags(&cli.StringFlag{Name: "out", Usage: "write to `FILE`, which only you can read"}),
@@ -72,6 +87,7 @@ func personForget(s *command.Session) error {
 		} else {
 			p.Done("erase", "the name wherever it appears in the audit trail and the reports")
 		}
+		printWarnings(p, x.Warnings)
 		if len(x.Customers) > 0 {
 			p.Line("\n%s Use --customer to erase it for only one.", command.Clean(noun.Namesakes(x.Customers)))
 		}

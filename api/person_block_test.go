@@ -1,0 +1,187 @@
+package api_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/roles"
+)
+
+// person sends a name to a route such as people/block.
+func (x visitor) person(verb, name string) *reply {
+	x.f.t.Helper()
+	return x.ask("POST", "people/"+verb, fmt.Sprintf(`{"name":%q}`, name))
+}
+
+// blocked reads the list of blocks in pages of one.
+func (x visitor) blocked() string {
+	var list []string
+	for after := "0"; after != ""; {
+		page := into[apiv1.BlockList](x.ask("GET", "people/blocked?limit=1&after="+after, "").want(200))
+		for _, b := range page.Blocks {
+			list = append(list, b.Customer+"/"+b.Name)
+		}
+		after = page.Next
+	}
+	slices.Sort(list)
+	return strings.Join(list, " ")
+}
+
+// warns checks that a response has exactly one warning for each of the texts.
+func (a *reply) warns(t *testing.T, texts ...string) {
+	t.Helper()
+	got, _ := into[map[string]any](a.want(200))["warnings"].([]any)
+	if !slices.EqualFunc(got, texts, func(w any, text string) bool { return strings.Contains(w.(string), text) }) {
+		t.Errorf("got %q, want %q", got, texts)
+	}
+}
+
+// R7.
+func TestBlockSaysWhatKeepsWorking(t *testing.T) {
+	_, admin, _ := hostedWithUsers(t)
+	f := admin.f
+	own := admin.makes(`"role":"client","pools":["bolt"],"user":"ann"`)
+	running := leaseIn(own.seat("", "ann"))
+	f.take("bolt", "cad", "ann", `,"borrow_days":9`).want(201)
+	for _, verb := range []string{"block?dry_run=true", "block"} {
+		own.renews(running).want(200)
+		admin.person(verb, "Ann@acme.example").warns(t,
+			"on ws-ann keeps working offline until "+f.node.now.AddDate(0, 0, 9).Format("2006-01-02"), "offline permit")
+	}
+	own.seat("", "ann").want(401)
+	if p := own.renews(running).refused(apiv1.CodeLeaseEnded); !strings.Contains(p.Detail, "has blocked") {
+		t.Errorf("%+v", p)
+	}
+	running.Handle = strings.Repeat("a", len(running.Handle))
+	own.renews(running).want(401)
+	admin.ask("PATCH", "instances/1/accounts/ann", `{"state":"active"}`).refused(apiv1.CodePersonBlocked)
+	admin.ask("POST", "instances/1/accounts", `{"name":"ann@acme.example","area":"primary"}`).
+		refused(apiv1.CodePersonBlocked)
+	admin.person("block", "anm").warns(t, "check the spelling")
+	admin.person("block", "anm").warns(t, "already blocked")
+	admin.person("block", "Ann <ann@acme.example>").want(400)
+	admin.person("unblock", "ann@acme.example").warns(t, "named user on portal", "don't come back")
+}
+
+// R7, M1.
+func TestBlocksOfCustomers(t *testing.T) {
+	_, bolt, desktops := hostedWithUsers(t)
+	f, vendor := bolt.f, bolt.operator()
+	crane, others := f.people(f.onboard(shopOrder{Document: purchase(t, "crane", 1, "Crane", 5)}))
+	namesake := leaseIn(others.seat("", "zoë"))
+	bolt.person("block", "ZOË").want(200)
+	desktops.seat("", "zoe\u0308").refused(apiv1.CodePersonBlocked)
+	others.renews(namesake).want(200)
+	crane.person("unblock", "zoë").refused(apiv1.CodeBlockNotFound)
+	crane.person("unblock?customer=Bolt", "zoë").refused(apiv1.CodeForbidden)
+
+	vendor.person("block?customer=Crane", "bob").want(200)
+	crane.person("block", "bob").want(200)
+	crane.person("unblock", "bob").refused(apiv1.CodeBlockNotFound)
+	vendor.person("block", "jdoe@vendor.example").want(200)
+	others.seat("", "jdoe@vendor.example").refused(apiv1.CodePersonBlocked)
+	others.seat("", "jdoe").want(201)
+	for x, want := range map[visitor]string{
+		bolt: "Bolt/zoë", crane: "Crane/bob", vendor: "/jdoe@vendor.example Bolt/zoë Crane/bob",
+	} {
+		if got := x.blocked(); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+
+	for i := range fsm.CustomerBlocks / 10 {
+		cmd := &fsmpb.BlockPerson{User: "bob", Customer: "Crane"}
+		for k := range 10 {
+			cmd.Users = append(cmd.Users, fmt.Sprint(max(10*i+k, 1)))
+		}
+		f.node.propose(t, &fsmpb.Body{Kind: &fsmpb.Body_BlockPerson{BlockPerson: cmd}})
+	}
+	crane.person("block", "cid").refused(apiv1.CodeBlockLimitReached)
+	vendor.ask("DELETE", "customers/Crane", "").want(200)
+	bolt.person("unblock", "zoë").want(200)
+	desktops.seat("", "zoë").want(201)
+	if n := len(f.node.view().Blocks("", 9)); n != 1 {
+		t.Errorf("%d blocks are left", n)
+	}
+}
+
+// R7.
+func TestBlockedAdministrator(t *testing.T) {
+	f := newSeatsFixture(t)
+	root := visitor{f: f, token: token}
+	eve := visitor{f: f, token: f.signedIn("Eve@acme.example", roles.Operator, roles.Scope{})}
+	named := func(name string) visitor {
+		made := root.ask("POST", "tokens", `{"role":"operator","name":"`+name+`"}`).want(201)
+		return visitor{f: f, token: into[apiv1.Token](made).Token}
+	}
+	herToken, last := named("eve"), named("max")
+	herToken.makes(`"role":"auditor"`)
+	eve.person("block", "eve").refused(apiv1.CodeBlockOfSelf)
+	herToken.person("block", "eve@acme.example").refused(apiv1.CodeBlockOfSelf)
+	eve.ask("GET", "settings", "").want(200)
+
+	last.person("block", "eve@acme.example").warns(t, "created by them: made.")
+	eve.ask("GET", "settings", "").refused(apiv1.CodeForbidden)
+	eve.person("unblock", "eve@acme.example").refused(apiv1.CodeForbidden)
+	herToken.person("unblock", "eve@acme.example").want(401)
+	root.person("block", "max").warns(t, "created by them: max.")
+	last.person("unblock", "eve@acme.example").want(200)
+	eve.ask("GET", "settings", "").want(200)
+}
+
+// R7: an identity provider gets no error, and can't lift a block.
+func TestScimKeepsBlocks(t *testing.T) {
+	f, _ := newAccountFixture(t)
+	add := func(name string) string {
+		return "/Users/" + into[apiv1.ScimUser](f.scim("POST", "/Users", fmt.Sprintf(entraUser, name)).want(201)).ID
+	}
+	wantBlocked := func(name string) {
+		t.Helper()
+		if !strings.Contains(f.states(), name+" admin") {
+			t.Errorf("%s is not blocked: %s", name, f.states())
+		}
+	}
+	user := add("zmartin")
+	visitor{f: f, token: token}.person("block", "zoe@acme.example").want(200)
+	f.scim("PUT", user, identified("renamed", "7")).want(200)
+	f.scim("PATCH", user, active("true")).want(200)
+	wantBlocked("renamed")
+	for _, name := range []string{"zmartin", "zoe@acme.example"} {
+		f.scim("DELETE", user, "").want(204)
+		user = add(name)
+		wantBlocked(name)
+	}
+}
+
+// R4, R7.
+func TestErasureAndAccess(t *testing.T) {
+	f := newSeatsFixture(t)
+	root := visitor{f, token, "acme"}
+	root.ask("PUT", "groups/gone", `{"users":["ann","zoe"]}`).want(200)
+	root.open("closed", `,"shared":true,"restriction":{"exclude_users":["bob"],"exclude_groups":["gone"]}`)
+	root.person("forget", "ann").warns(t, "exclusion from pool closed")
+	root.person("forget?dry_run=true", "bob").warns(t, "exclusion from pool closed")
+
+	root.person("block", "zoe").want(200)
+	root.person("forget", "zoe").warns(t, "stays blocked")
+	if got := root.blocked(); !strings.HasSuffix(got, "@forgotten.invalid") {
+		t.Error(got)
+	}
+	root.seat("closed", "zoe").refused(apiv1.CodePersonBlocked)
+	root.person("unblock", "zoe").want(200)
+	root.seat("closed", "zoe").want(201)
+
+	f.pool(`{"name":"two","contract":"acme","size":2,"queue_limit":1,` +
+		`"products":{"cad":{"reservations":[{"name":"r","seats":1,"users":["cid"]}]}}}`)
+	f.take("two", "cad", "dan", "").want(201)
+	f.take("two", "cad", "eve", `,"queue":true`).want(202)
+	root.person("forget", "cid").warns(t, "reservation in pool two")
+	if use := into[apiv1.Pool](f.get("/v1/pools/two")).Use; use.Offered != 1 {
+		t.Errorf("%+v", use)
+	}
+}

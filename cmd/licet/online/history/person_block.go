@@ -1,0 +1,49 @@
+package history
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/internal/noun"
+)
+
+func personBlock(s *command.Session) error {
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.BlockChange], error) {
+		return c.BlockPerson(ctx, s.Args[0])
+	}
+	return command.ChangeAndPrint(s, send, func(p *command.Page, x apiv1.BlockChange) {
+		noun.BlockEffects(x, func(verb, what string) { p.Done(verb, "%s", what) })
+		printWarnings(p, x.Warnings)
+	})
+}
+
+func personUnblock(s *command.Session) error {
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.BlockChange], error) {
+		return c.UnblockPerson(ctx, s.Args[0])
+	}
+	return command.ChangeAndPrint(s, send, func(p *command.Page, x apiv1.BlockChange) {
+		p.Done("lift", "the block of %s", x.Name)
+		printWarnings(p, x.Warnings)
+	})
+}
+
+func personBlocked(s *command.Session) error {
+	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.BlockList], error) {
+		page := func(after string) (*client.Answer[apiv1.BlockList], error) { return c.Blocks(s.Ctx(), after, o...) }
+		return command.Pages(page, func(l *apiv1.BlockList) string { return l.Next })
+	}
+	return command.ReadAndPrint(s, read, func(p *command.Page, x apiv1.BlockList) {
+		slices.SortStableFunc(x.Blocks, func(a, b apiv1.Block) int { return strings.Compare(a.Name, b.Name) })
+		command.List(p, noun.Blocks, x.Blocks)
+	})
+}
+
+func printWarnings(p *command.Page, warnings []string) {
+	for _, w := range warnings {
+		p.Line("\n%s", command.Clean(w))
+	}
+}

@@ -1,0 +1,29 @@
+package e2e
+
+import (
+	"strings"
+	"testing"
+)
+
+// R7: the running program of somebody who is blocked stops, and says why.
+func TestLeaver(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, setup{})
+	says := func(got, want string) {
+		t.Helper()
+		if !strings.Contains(got, want) {
+			t.Errorf("want %q in:\n%s", want, got)
+		}
+	}
+	do := func(line string) string { return c.on(c.Leader(), strings.Fields(line)...) }
+	const rig = "{name: rig, contract: 'own:rig', size: 1, products: {rig: {}}, ttl_min: 10, ttl_default: 10}"
+	do("pool apply " + c.write("rig.yaml", rig))
+	const job = `"$0" --endpoints "$1" --token-file "$2" person block zoe@acme.example && exec tail -f /dev/null`
+	stopped := c.fails(9, "run", "rig", "--user", "zoe", "--",
+		"sh", "-c", job, program, c.Endpoints()[0], c.path("token"))
+	says(stopped, "an administrator has blocked this user")
+	says(stopped, "next: If that is a mistake")
+	says(do("person blocked"), "zoe@acme.example")
+	says(do("person unblock zoe@acme.example"), "Lifted the block")
+	do("run rig --user zoe -- true")
+}

@@ -1,0 +1,130 @@
+package fsm
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/licet/licet/fsm/accounts"
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/store"
+)
+
+// Limits for blocked names. Each spelling of a name counts.
+const (
+	// MaxBlocks is for the whole cluster's blocks, and CustomerBlocks for those of each customer.
+	MaxBlocks, CustomerBlocks = 100_000, 2000
+	// MaxSpellings bounds the other spellings in one BlockPerson.
+	MaxSpellings = 16
+)
+
+// blockPerson blocks a person, or lifts the block (rule R7).
+func (s *State) blockPerson(cmd *fsmpb.BlockPerson) (fsmpb.Result, *fsmpb.Refusal) {
+	err := cmp.Or(
+		plain.CheckLine("name", cmd.User),
+		plain.ErrorIf(base.IsErased(cmd.User), "name: it stands for an erased name; use the person's real name"),
+		plain.CheckRange("number of spellings", uint64(len(cmd.Users)), 0, MaxSpellings),
+		plain.CheckEach("spellings", cmd.Users, plain.CheckLine),
+		plain.ErrorIf(cmd.Customer != "" && !cmd.Lift && len(s.CustomerContracts(cmd.Customer)) == 0,
+			"customer: no contract has the customer %.80q", cmd.Customer))
+	if err != nil {
+		return nil, refusals.BadInput(err)
+	}
+	// The sender's node may not know of the block yet. Two administrators could then lock each other out.
+	if sender := s.Command.GetActorName(); s.BlockedAt(s.Command.GetCustomer(), sender) {
+		return nil, refusals.New(refusals.PersonBlocked, "user", sender)
+	}
+	b := &blockPass{State: s, customer: cmd.Customer, done: new(fsmpb.BlockChanged)}
+	b.names = seats.NormalList(append([]string{cmd.User}, cmd.Users...))
+	change := b.add
+	if cmd.Lift {
+		change = b.lift
+	}
+	if refusal := change(plain.Lower(cmd.User)); refusal != nil {
+		return nil, refusal
+	}
+	return &fsmpb.Outcome_Block{Block: b.done}, nil
+}
+
+func (b *blockPass) key(name string) string {
+	return accounts.BlockKey(b.customer, accounts.NameHash(name))
+}
+
+// add stores a block and enforces it.
+func (b *blockPass) add(user string) *fsmpb.Refusal {
+	before := b.View()
+	record := &fsmpb.BlockRecord{Customer: b.customer, SinceMs: b.Now.WallMs}
+	if old, ok := b.BlockTable.Get(b.key(user)); ok {
+		record = old.BlockRecord
+		b.done.Already = true
+	}
+	for _, name := range b.names {
+		next := store.Clone(record)
+		next.User, next.Hash, next.Respelled = user, accounts.NameHash(name), name != user
+		next.ByOperator = record.ByOperator || b.contracts().SentByOperator()
+		b.accounts().SetBlock(next)
+	}
+	if refusal := b.addedRefusal(user); refusal != nil {
+		b.tables = before.tables
+		return refusal
+	}
+	b.revokeTokens()
+	b.enforce()
+	return nil
+}
+
+// addedRefusal checks the block that was just stored. Its sender must keep their access, so that an administrator
+// is always left.
+func (b *blockPass) addedRefusal(user string) *fsmpb.Refusal {
+	token := b.TokenOfActor(b.Actor)
+	if b.covers(b.Command.GetCustomer(), "", b.Command.GetActorName()) || token != nil && b.ownsToken(token) {
+		return refusals.New(refusals.BlockOfSelf, "user", user)
+	}
+	limit := MaxBlocks
+	if b.customer != "" {
+		limit = CustomerBlocks
+	}
+	own := store.RowsUnder(b.BlockTable, accounts.BlockKey(b.customer, ""))
+	if b.BlockTable.Len() > limit && len(slices.Collect(own)) > limit {
+		return refusals.New(refusals.BlockLimitReached, "max", int64(limit))
+	}
+	return nil
+}
+
+// lift deletes a block. The person's accounts stay blocked, because the directory may have disabled them since.
+func (b *blockPass) lift(user string) *fsmpb.Refusal {
+	old, ok := b.BlockTable.Get(b.key(user))
+	if !ok || old.ByOperator && !b.contracts().SentByOperator() {
+		return refusals.New(refusals.BlockNotFound, "user", user, "customer", b.customer)
+	}
+	b.blockAccounts() // lists their instances
+	for _, name := range b.names {
+		b.BlockTable.Delete(&b.Checksum, b.key(name))
+	}
+	b.done.StillBlocked = b.BlockedAt(b.customer, user)
+	return nil
+}
+
+// keepBlocks gives a restored backup the present blocks. If the present state continues the backup's history, the
+// blocks that were lifted since stay lifted.
+func (s *State) keepBlocks(present *View, continues bool) {
+	store.DeleteRows(&s.Checksum, s.BlockTable, func(*accounts.Block) bool { return continues })
+	for _, b := range present.BlockTable.Rows.Values() {
+		s.accounts().SetBlock(b.BlockRecord)
+	}
+}
+
+// enforceBlocks takes away what a restored backup has given back to blocked people, and offers the free seats.
+func (s *State) enforceBlocks() {
+	if s.BlockTable.Len() > 0 {
+		(&blockPass{State: s, done: new(fsmpb.BlockChanged)}).enforce()
+	}
+	if s.Follows(rules.LeaversLoseReservations) {
+		s.followContracts()
+		s.seats().ServeQueues()
+	}
+}

@@ -1,0 +1,68 @@
+package fsm
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/licet/licet/fsm/accounts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
+)
+
+func blockPersonBody(cmd *fsmpb.BlockPerson) *fsmpb.Body {
+	return &fsmpb.Body{Kind: &fsmpb.Body_BlockPerson{BlockPerson: cmd}}
+}
+
+// goldenBlocks is part of goldenLog; never change it.
+func goldenBlocks() []goldenEntry {
+	return []goldenEntry{
+		{"block_person", 0, blockPersonBody(&fsmpb.BlockPerson{User: "ann", Users: []string{"anne"}})},
+		{"block_person", 0, blockPersonBody(&fsmpb.BlockPerson{User: "bob@example.org"})},
+		{"block_person", 0, blockPersonBody(&fsmpb.BlockPerson{User: "bob@example.org", Lift: true})},
+	}
+}
+
+// R7.
+func TestBlocksAreBounded(t *testing.T) {
+	pool := seatPoolOf("p0", 2, &fsmpb.PoolProduct{Name: "f"})
+	for _, limit := range []int{2000, 100_000} {
+		r := smallReplica(t, pool)
+		customer := map[int]string{2000: r.s.CustomerOf(pool.Contract)}[limit]
+		for i := range limit - 1 {
+			r.s.accounts().SetBlock(&fsmpb.BlockRecord{Customer: customer, Hash: accounts.NameHash(fmt.Sprint(i))})
+		}
+		block := func(user string, spellings int) *fsmpb.Body {
+			users := slices.Repeat([]string{user}, spellings)
+			return blockPersonBody(&fsmpb.BlockPerson{User: user, Users: users, Customer: customer})
+		}
+		r.refused(refusals.Invalid, block("ann", 17))
+		r.do(block("ann", 16))
+		r.refused(refusals.BlockLimitReached, block("bob", 0))
+		r.do(block("ann", 0))
+		equal(t, "blocks", r.s.BlockTable.Len(), limit)
+	}
+}
+
+// R7, W1.
+func TestWhomABlockMatches(t *testing.T) {
+	for _, x := range []struct {
+		blocked, loginDomain, user string
+		want                       bool
+	}{
+		{"zoe@x.org", "", "ZOE@X.org", true},
+		{"zoe@x.org", "", "zoe", true},
+		{"zoe@x.org", "", "zoe@y.org", false},
+		{"zoe@x.org", "", "zoey", false},
+		{"zoe@x.org", "x.org", "zoe", true},
+		{"zoe@x.org", "y.org", "zoe", false},
+		{"zoe@x.org", "y.org", "zoe@x.org", true},
+		{"zoe", "", "zoe@y.org", true},
+		{"zoe", "x.org", "zoe@x.org", true},
+		{"zoe", "x.org", "zoe@y.org", false},
+	} {
+		r := smallReplica(t, seatPoolOf("p0", 2, &fsmpb.PoolProduct{Name: "f"}))
+		r.do(blockPersonBody(&fsmpb.BlockPerson{User: x.blocked}))
+		equal(t, fmt.Sprint(x), r.s.BlockedIn(&fsmpb.Pool{LoginDomain: x.loginDomain}, x.user), x.want)
+	}
+}
