@@ -7938,7 +7938,7 @@ type GetReportParams struct {
 	// Per What `usage` reports separately; `total` adds up all pools. `forecast` accepts only `pool` or `product`.
 	Per *GetReportParamsPer `form:"per,omitempty" json:"per,omitempty"`
 
-	// Within The time in seconds within which a user's retries count as the same request. Defaults to 600.
+	// Within The time in seconds within which a request must get a seat to count as served. Defaults to 600.
 	Within *int `form:"within,omitempty" json:"within,omitempty"`
 
 	// Idle The time in seconds after which a seat is reported as possibly idle. Defaults to 43200 (12 hours).

@@ -133,7 +133,7 @@ routes:
         schema: {type: string, enum: [pool, product, site, total]}
       - name: within
         in: query
-        description: The time in seconds within which a user's retries count as the same request. Defaults to 600.
+        description: The time in seconds within which a request must get a seat to count as served. Defaults to 600.
         schema: {type: integer, minimum: 1, maximum: 31622400}
       - name: idle
         in: query

@@ -129,7 +129,7 @@ func (v *visit) noteAdvice(p *page) error {
 		return strings.TrimPrefix(x.moving(), "Move ")
 	})
 	noteProducts(p, "warn", "Look into: ", check, "", func(x *product) string {
-		_, words := x.advice()
+		_, words := x.action()
 		return strings.ToLower(words[:1]) + words[1:]
 	})
 	tradeOff := noun.Joined(" ", yearly(drop), report.TradeOff(drop...))
@@ -160,7 +160,7 @@ func noteProducts(p *page, level, lead string, list []report.Verdict, end string
 		x.units = either(j.Units, j.Product, "")
 		parts = append(parts,
 			link{Text: reportnoun.Judged(j), To: x.address()},
-			link{Text: " (" + detail(x) + ")" + either(i+1 < len(list), ", ", "")})
+			link{Text: " (" + detail(x) + x.uncertainty() + ")" + either(i+1 < len(list), ", ", "")})
 	}
 	if more := len(list) - fewNotes; more > 0 {
 		parts = append(parts, link{Text: "and "}, link{Text: noun.Count(more, "more product"), To: "/products"})

@@ -22,6 +22,22 @@ import (
 
 // advice is the recommendation in a few words, with how much attention it needs.
 func (x *product) advice() (level, words string) {
+	level, words = x.action()
+	if x.verdict != nil && x.verdict.Range != nil {
+		return either(level == "fail", level, "warn"), words + x.uncertainty()
+	}
+	return level, words
+}
+
+// uncertainty continues a sentence with the recommendation's range, if it has one.
+func (x *product) uncertainty() string {
+	if x.verdict.Range == nil {
+		return ""
+	}
+	return fmt.Sprintf(", but check first: you need %s in all", x.verdict.Range)
+}
+
+func (x *product) action() (level, words string) {
 	switch verdict := x.verdict; {
 	case verdict == nil:
 		return "", either(len(x.pools) == 0, "Not in any pool", "")
@@ -68,17 +84,11 @@ func (x *product) tradeOff() string {
 	return report.TradeOff(*x.verdict)
 }
 
-// needed is how many seats the recommendation leaves the product with.
-func (x *product) needed() uint64 {
-	has := cmp.Or(x.verdict.Owned, x.verdict.Seats)
-	return has + x.verdict.Buy - min(has, x.verdict.Drop)
-}
-
 // noteBusyNow explains why more seats can be in use than the recommendation keeps.
 func (x *product) noteBusyNow(p *page, used uint64) {
-	if x.verdict != nil && x.verdict.Product == x.name && x.verdict.Drop > 0 && used > x.needed() {
+	if x.verdict != nil && x.verdict.Product == x.name && x.verdict.Drop > 0 && used > x.verdict.Needed() {
 		p.note("warn", nil, "Current usage (%d) is above the recommended %s. Some requests would have to wait "+
-			"at times like this, which your target allows.", used, noun.Count(x.needed(), x.measure()))
+			"at times like this, which your target allows.", used, noun.Count(x.verdict.Needed(), x.measure()))
 	}
 }
 

@@ -183,11 +183,8 @@ func (v *visit) renewalTable(p *page, all []*product, currency string) *section 
 			today += price * float64(bought)
 			continue
 		}
-		has, open := cmp.Or(j.Owned, j.Seats), j.Advice == report.TooEarly || j.Advice == report.Check && j.Drop == 0
-		needed := either(open, either(len(all) > fewPools, "undecided", "see below"), fmt.Sprint(x.needed()))
-		if j.Advice == report.Keep && x.judgedByPolling() {
-			needed = "unknown"
-		}
+		has := cmp.Or(j.Owned, j.Seats)
+		needed := x.toOrder(either(len(all) > fewPools, "undecided", "see below"))
 		s.add(name, ends, has, j.Peak, cell{Text: needed, Number: true},
 			cell{Text: either(j.Price > 0, report.Money(j.Price, currency), ""), Number: true},
 			cell{Text: x.amount(), Number: true}, x.tradeOff(), j.Sure)
@@ -208,4 +205,17 @@ func (v *visit) renewalTable(p *page, all []*product, currency string) *section 
 		p.Lead += " No price is set for " + noun.Some(unpriced) + "."
 	}
 	return s
+}
+
+// toOrder is the number of seats to order, or their range. It returns open if the reader has to decide.
+func (x *product) toOrder(open string) string {
+	switch j := x.verdict; {
+	case j.Advice == report.TooEarly, j.Advice == report.Check && j.Drop == 0:
+		return open
+	case j.Advice == report.Keep && x.judgedByPolling():
+		return "unknown"
+	case j.Range != nil:
+		return j.Range.String()
+	}
+	return fmt.Sprint(x.verdict.Needed())
 }

@@ -77,6 +77,10 @@ func forecastReport(r *reading, s *section) error {
 
 func (v *visit) forecasts(s *section, days []report.Point) {
 	columns, list := reportnoun.Forecasts(report.ByPool), report.Forecasts(days)
+	if v.query.Has("download") {
+		// Spreadsheets keep their released columns.
+		columns = columns[:len(columns)-1]
+	}
 	s.Head, s.Empty = columns.Titles(), "No full day of usage has been recorded for this selection."
 	s.Figure = chart.Future(days, list)
 	for _, x := range list {

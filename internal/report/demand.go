@@ -22,7 +22,7 @@ const maxReplaced = 100
 // Demand collects who wanted seats of a pool, when and for how long. Denials, what-if and verdicts are made of it.
 type Demand struct {
 	Span
-	// Within is how soon a need must get a seat, and how soon a user asks again for the same one.
+	// Within is how soon a need must get a seat.
 	Within time.Duration
 	// Yield, if it is set, is called between the steps of a replay. Its error ends the replay.
 	Yield func() error
@@ -38,7 +38,7 @@ type Demand struct {
 	pool            *fsmpb.PoolRecord
 	needs           []*need
 	requests        int
-	open            map[needOf]*need
+	requesters      map[needOf]*requester
 	leases, tickets map[uint64]*need
 	// waitingThere has each user's requests in a monitored server's queue, the oldest first.
 	waitingThere map[needOf][]*need
@@ -52,6 +52,10 @@ type Demand struct {
 	// particular is true if a request has asked for a specific seat or for priority.
 	particular bool
 	settled    bool
+	// inUse is the seats of the active leases, and largest the most that one lease has had.
+	inUse, largest uint64
+	// acrossHosts is true if retries are taken to come from other hosts too.
+	acrossHosts bool
 }
 
 type endedLease struct {
@@ -77,8 +81,8 @@ func (q *queuer) isFarm() bool { return q != nil && len(q.machines) >= farmMachi
 
 // Take processes an event. It ignores a lease or a ticket that it already knows.
 func (d *Demand) Take(e *Event) {
-	if d.open == nil {
-		d.open = map[needOf]*need{}
+	if d.requesters == nil {
+		d.requesters = map[needOf]*requester{}
 		d.leases = map[uint64]*need{}
 		d.tickets = map[uint64]*need{}
 		d.queuers = map[string]*queuer{}
@@ -143,6 +147,7 @@ func (d *Demand) grant(e *Event) {
 		if x.id == e.ask.GetReplaces().GetLease() {
 			// The new lease kept the seat, so the need goes on.
 			x.ended, d.leases[e.Lease] = 0, x.need
+			d.inUse += x.last().ask.Count
 			return
 		}
 	}
@@ -157,12 +162,10 @@ func (d *Demand) grant(e *Event) {
 		}
 	}
 	n.began, n.numbers, d.leases[e.Lease] = max(e.At.UnixMilli(), d.start), e.lease.GetSeatNumbers(), n
-	if first := cmp.Or(n.first, n); first.met == 0 {
-		first.met = n.began
-		if first.code != "" && d.open[d.of(e)] == first {
-			delete(d.open, d.of(e))
-		}
-	}
+	d.inUse += n.last().ask.Count
+	d.largest = max(d.largest, n.last().ask.Count)
+	first := cmp.Or(n.first, n)
+	first.met = cmp.Or(first.met, n.began)
 }
 
 func (d *Demand) end(e *Event) {
@@ -171,6 +174,7 @@ func (d *Demand) end(e *Event) {
 		return
 	}
 	n.ended = e.At.UnixMilli()
+	d.inUse = less(d.inUse, n.last().ask.Count)
 	if len(d.returned) > 0 && d.returned[0].ended != n.ended || len(d.returned) > maxReplaced {
 		d.returned = d.returned[:0]
 	}
@@ -180,8 +184,8 @@ func (d *Demand) end(e *Event) {
 
 func (d *Demand) of(e *Event) needOf {
 	of := needOf{e.Product, e.User, e.ask.Project, e.ask.Seat, e.ask.Job}
-	if of.job == "" && !d.onlyDenied && d.pool.GetWatch() != nil {
-		// A monitored server names no jobs. A replay that took a farm's jobs for one user's retries would lose demand.
+	if of.job == "" && !d.onlyDenied {
+		// Not all jobs have names. A replay that took a farm's jobs for one user's retries would lose demand.
 		of.job = e.Client
 	}
 	return of
@@ -198,24 +202,26 @@ func (d *Demand) ask(e *Event) *need {
 		return d.add(&need{attempt: attempt{ask: asSaved(e), at: d.start, ticket: a.ticket}, older: true})
 	}
 	d.noteQueuer(e)
-	n := d.open[d.of(e)]
-	if n != nil && (n.moved || !n.goesOn(e, d.Within)) {
-		delete(d.open, d.of(e))
-		n = nil
+	r := d.requester(e)
+	if r.open != nil && (r.open.moved || !r.open.goesOn(e, max(d.Within, promptRetry))) {
+		r.open = nil
 	}
-	if n != nil && n.queued == 0 {
+	if n := r.open; n != nil && n.queued == 0 {
 		a.step = max(0, a.at-n.last().at) / (1 + a.repeats)
 		n.again, d.requests = append(n.again, a), d.requests+1
+		r.lastAt = a.at
 		return n
 	}
-	if d.onlyDenied && a.code == "" && n == nil {
+	failed, pause := r.notePause(e)
+	r.latest, r.lastAt = nil, a.at
+	if d.onlyDenied && a.code == "" && r.open == nil {
 		return nil
 	}
-	n = (&need{attempt: a, first: n, site: e.Site})
-	if n.first == nil && a.code != "" {
-		d.open[d.of(e)] = n
+	r.latest = &need{attempt: a, first: r.open, site: e.Site, requester: r, after: failed, pause: pause, inUse: d.inUse}
+	if r.open == nil && a.code != "" {
+		r.open = r.latest
 	}
-	return d.add(n)
+	return d.add(r.latest)
 }
 
 func (d *Demand) add(n *need) *need {
@@ -292,7 +298,9 @@ func (d *Demand) settle() error {
 		d.needs = slices.DeleteFunc(d.needs, func(n *need) bool { return n.moved })
 		slices.SortStableFunc(d.needs, func(a, b *need) int { return cmp.Compare(a.at, b.at) })
 		d.markJobs()
+		d.linkRetries()
 		if !d.onlyDenied {
+			d.acrossHosts = d.retriesChangeHosts() && d.linkHosts() > 0
 			d.assume()
 			d.got = d.fromContracts()
 		}

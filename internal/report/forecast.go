@@ -3,7 +3,6 @@ package report
 import (
 	"cmp"
 	"math"
-	"slices"
 	"time"
 
 	"github.com/licet/licet/fsm/seats"
@@ -49,7 +48,9 @@ type Forecast struct {
 	Days     int    `json:"days"`
 	Peak     uint64 `json:"peak"`
 	FullDays int    `json:"full_days"`
-	// PerWeek is by how many seats the peaks grow in a week; half of all pairs of days say from Slowest to Fastest.
+	// Change is by how many percent the weekly peak has grown, from the first weeks to the last.
+	Change float64 `json:"change_percent,omitempty"`
+	// PerWeek is by how many seats it grows in a week. Slowest and Fastest are one standard error away.
 	PerWeek float64 `json:"per_week"`
 	Slowest float64 `json:"slowest"`
 	Fastest float64 `json:"fastest"`
@@ -90,71 +91,28 @@ func forecast(days []Point) Forecast {
 	if f.Outlook == Full || f.Days < leastDays || f.Size == 0 {
 		return f
 	}
-	// The slopes between equal days of the week; their median is the trend (Theil and Sen, by seasons as Hirsch and Slack have it):
-	// some odd days don't move it. Weekends, or whichever days are quiet, would only hide it.
-	busy := busyDays(days)
-	var slopes []float64
-	for i := range days {
-		for j := i + week; j < len(days) && busy[i%week]; j += week {
-			slopes = append(slopes, (float64(days[j].Peak)-float64(days[i].Peak))/float64(j-i))
-		}
+	t := trendOf(days)
+	f.Outlook, f.Change = Enough, t.percent()
+	f.PerWeek, f.Slowest, f.Fastest = t.perWeek, t.perWeek-t.noise, t.perWeek+t.noise
+	if t.isClear() {
+		f.Exhausted = f.reach(days, t, f.PerWeek)
+		f.Earliest, f.Latest = f.reach(days, t, f.Fastest), f.reach(days, t, f.Slowest)
 	}
-	slices.Sort(slopes)
-	trend, slow, fast := quantile(slopes, 0.5), quantile(slopes, 0.25), quantile(slopes, 0.75)
-	f.PerWeek, f.Slowest, f.Fastest = week*trend, week*slow, week*fast
-	f.Exhausted, f.Earliest, f.Latest = reach(days, trend), reach(days, fast), reach(days, slow)
-	f.Outlook = Enough
 	if f.Exhausted != nil {
 		f.Outlook = Grows
 	}
 	return f
 }
 
-// busyDays marks the days of the week on which usage is usually at least half that of the busiest day.
-// Index 0 is the weekday of days[0].
-func busyDays(days []Point) (busy [week]bool) {
-	var usual [week]float64
-	for weekday := range week {
-		var peaks []float64
-		for i := weekday; i < len(days); i += week {
-			peaks = append(peaks, float64(days[i].Peak))
-		}
-		slices.Sort(peaks)
-		usual[weekday] = quantile(peaks, 0.5)
-	}
-	for weekday := range week {
-		busy[weekday] = 2*usual[weekday] >= slices.Max(usual[:])
-	}
-	return busy
-}
-
-// reach is the day on which peaks that grow by so much a day reach the size, on the busiest day of the week; nil if that is too far away.
-func reach(days []Point, slope float64) *time.Time {
-	if slope <= 0 {
+// reach returns the day on which the weekly peak reaches the size, or nil if that is too far away.
+func (f Forecast) reach(days []Point, t trend, perWeek float64) *time.Time {
+	if perWeek <= 0 {
 		return nil
 	}
-	last := len(days) - 1
-	busiest := math.Inf(-1)
-	for weekday := range week {
-		var levels []float64
-		for i := weekday; i <= last; i += week {
-			levels = append(levels, float64(days[i].Peak)+slope*float64(last-i))
-		}
-		slices.Sort(levels)
-		busiest = max(busiest, quantile(levels, 0.5))
-	}
-	ahead := math.Ceil(max(0, (float64(cmp.Or(days[last].SizeNow, days[last].Size))-busiest)/slope))
+	today := typical(weeklyPeaks(days, perWeek)[:t.weeks])
+	ahead := math.Ceil(max(0, week*(float64(f.Size)-today)/perWeek))
 	if ahead > float64(foresight*len(days)) {
 		return nil
 	}
-	at := days[last].From.Add(time.Duration(ahead) * day)
-	return &at
-}
-
-// quantile returns the q-quantile of sorted numbers.
-func quantile(sorted []float64, q float64) float64 {
-	at := q * float64(len(sorted)-1)
-	low := int(at)
-	high := min(low+1, len(sorted)-1)
-	return sorted[low] + (at-float64(low))*(sorted[high]-sorted[low])
+	return new(days[len(days)-1].From.Add(time.Duration(ahead) * day))
 }

@@ -148,7 +148,8 @@ func chosen(features []*loggedFeature, wanted func(name string) bool) []*loggedF
 
 // NeedsDecision reports whether the administrator should look at the feature before the others.
 func (x *FeatureUsage) NeedsDecision() bool {
-	return x.Scarce > 0 && x.Package == "" || x.Advice != "" && (&Verdict{Advice: x.Advice}).NeedsDecision()
+	return x.Scarce > 0 && x.Package == "" || x.Range != nil ||
+		x.Advice != "" && (&Verdict{Advice: x.Advice}).NeedsDecision()
 }
 
 func byUrgency(a, b *FeatureUsage) int {

@@ -34,14 +34,10 @@ type loggedFeature struct {
 	unmatched int
 	// stuck counts the checkouts that lasted for weeks and never ended.
 	stuck uint64
-	// largest is the most seats that one checkout has taken.
-	largest uint64
 
 	// The rest is for the 12 months on which the recommendation is based.
 	year Span
 	use  *poolUse
-	// lacked counts the denials for lack of seats, and withRoom those for which the log shows enough free seats.
-	lacked, withRoom int
 }
 
 // analyse plays the feature's entries to choose its sharing rule, for its statistics, and then for the recommendation.
@@ -99,10 +95,10 @@ func (f *loggedFeature) measure(from, until time.Time, zone *time.Location) erro
 		t.event(e)
 		denials.take(e)
 	}
-	player.visitEntry = func(e serverlog.Entry, used uint64) {
+	player.visitEntry = func(e serverlog.Entry, _ uint64) {
 		if e.At >= from.Unix() {
 			users[e.Holder] = true
-			f.count(e, used)
+			f.count(e)
 		}
 	}
 	player.play(until.Add(-time.Second))
@@ -119,22 +115,13 @@ func (f *loggedFeature) measure(from, until time.Time, zone *time.Location) erro
 	return err
 }
 
-func (f *loggedFeature) count(e serverlog.Entry, used uint64) {
+func (f *loggedFeature) count(e serverlog.Entry) {
 	f.Last = time.Unix(e.At, 0).UTC()
 	f.First = cmp.Or(f.First, f.Last)
 	f.Checkouts += one(e.Kind == serverlog.Out)
 	f.Denials += one(e.Kind.IsDenial())
 	f.Queued += one(e.Kind == serverlog.Queued)
 	f.Substituted += one(e.Kind == serverlog.Substituted)
-	if e.Kind == serverlog.Out {
-		f.largest = max(f.largest, uint64(e.Seats))
-	}
-	if e.Kind == serverlog.NoSeat && f.year.covers(f.Last) {
-		f.lacked++
-		if used+f.reserved+max(uint64(e.Seats), f.largest, 1) <= f.Seats {
-			f.withRoom++
-		}
-	}
 }
 
 func (f *loggedFeature) countUsers(holders map[uint32]bool) int {

@@ -19,6 +19,7 @@ func (f *loggedFeature) recommend(ctx context.Context, target Target, until time
 			x.untried, x.Trial, x.More, x.Spare = err.Error(), nil, 0, 0
 		}
 	}
+	f.doubtCheckIns()
 	product := &productUse{
 		productKey: productKey{name: f.Feature}, measure: "seat", pools: []*poolUse{x}, dailyUse: x.dailyUse,
 		unpooled: map[string]uint64{},
@@ -31,25 +32,21 @@ func (f *loggedFeature) recommend(ctx context.Context, target Target, until time
 	f.Pool, f.Needed = v.Pools[0], new(v.Needed())
 	f.Caveats = v.Caveats
 	f.Sentence, f.Sure, f.Why = f.sentence(v), v.Sure, strings.TrimSpace(f.Pool.Why+" "+v.Why)
+	if v.Range != nil {
+		// The open question comes first, because the reader has to settle it.
+		f.Why = v.Range.Why + " " + strings.Replace(f.Why, " "+v.Range.Why, "", 1)
+	}
 	if f.Seats == 0 {
 		f.Advice, f.Pool.Size = "", 0
 	}
-	f.addDoubts()
 }
 
-// addDoubts lowers the certainty if the log seems to contradict itself.
-func (f *loggedFeature) addDoubts() {
+// doubtCheckIns lowers the certainty if check-ins may be missing.
+func (f *loggedFeature) doubtCheckIns() {
 	if f.stuck > 0 {
-		f.Why += fmt.Sprintf(" The log has no check-in for %s after more than two weeks. "+
-			"If lines are missing, you need fewer seats.", counted(f.stuck, "checkout"))
-	}
-	if 4*f.stuck > f.use.Peak {
-		f.Sure = "low"
-	}
-	if 2*f.withRoom > f.lacked {
-		f.Sure = "low"
-		f.Why += fmt.Sprintf(" %d of %s happened while the log shows free seats. The server had fewer seats then, or "+
-			"some are reserved or of another version. Check that before you decide.", f.withRoom, counted(f.lacked, "denial"))
+		f.use.doubtf(doubtBetween(f.use.Peak, less(f.use.Peak, f.stuck)),
+			"The log has no check-in for %s after more than two weeks. If lines are missing, you need fewer seats.",
+			counted(f.stuck, "checkout"))
 	}
 }
 
@@ -60,7 +57,7 @@ func (f *loggedFeature) sentence(v Verdict) string {
 	case v.Peak == 0:
 		return fmt.Sprintf("Nobody has used this feature in %d days, so you needn't renew it.", v.Days)
 	case v.Range != nil:
-		return fmt.Sprintf("You need %s seats, and licet's best estimate is %d. %s", v.Range, *f.Needed, peak)
+		return fmt.Sprintf("You need %s seats, and the log alone can't tell how many. %s", v.Range, peak)
 	case f.Seats == 0:
 		return fmt.Sprintf("You need %s. %s", needed, peak)
 	case v.Buy > 0:

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
@@ -16,7 +17,7 @@ func (h *Hour) full() bool {
 	return h.fullMs > 0 || seats.Full(h.Peak, h.Size) || h.sight != granted && h.Scarce+h.Queued > 0
 }
 
-// need is one wish for seats. Somebody who is refused and asks again in time has the same need. Times are in
+// need is one wish for seats. Somebody who is refused and asks again promptly has the same need. Times are in
 // milliseconds since 1970, and 0 for what has not happened.
 type need struct {
 	attempt
@@ -29,6 +30,18 @@ type need struct {
 	first *need
 	met   int64
 	site  string
+	// requester is nil for an older need. after is its previous need, if that failed, and pause is the time since.
+	requester *requester
+	after     *need
+	pause     time.Duration
+	// retryOf is the failed need that this one repeats, and retried is true for that one. Together they count as one
+	// request, which gets its seats only once.
+	retryOf *need
+	retried bool
+	// firstAt is the time of the first attempt of all those needs.
+	firstAt int64
+	// inUse is how many seats were checked out at its first attempt, as if none were shared.
+	inUse uint64
 	// numbers identify the shared resources that the request got.
 	numbers []uint32
 	// older needs began before the replay, which has only the rest of them. moved ones are another pool's now.
@@ -62,6 +75,24 @@ func (n *need) nth(i int) *attempt {
 
 func (n *need) last() *attempt { return n.nth(len(n.again)) }
 
+func (n *need) attempts() (count int64) {
+	for i := range len(n.again) + 1 {
+		count += 1 + n.nth(i).repeats
+	}
+	return count
+}
+
+// lease returns when the need had its seats. from is 0 if it got none.
+func (n *need) lease() (from, to int64) { return n.began, cmp.Or(n.ended, latest) }
+
+// failed reports whether the need got no seat, and doesn't wait in a queue.
+func (n *need) failed() bool {
+	return n.code != "" && n.began == 0 && n.met == 0 && !n.moved && (n.queued == 0 || n.left != 0)
+}
+
+// gaveUp reports whether the need lacked seats, and was never repeated.
+func (n *need) gaveUp() bool { return n.failed() && !n.retried && scarce(n.code) }
+
 // goesOn reports whether the user still waits for this need when they ask again.
 func (n *need) goesOn(e *Event, within time.Duration) bool {
 	return n.met == 0 && (n.queued != 0 && n.left == 0 || e.interval(timeOf(max(n.last().at, n.left))) <= within)
@@ -81,7 +112,7 @@ func (d *Demand) markJobs() {
 
 // counts reports whether a need is one of the report's.
 func (d *Demand) counts(n *need) bool {
-	return !n.older && (n.first == nil || n.job) && d.about(&n.attempt)
+	return !n.older && n.retryOf == nil && (n.first == nil || n.job) && d.about(&n.attempt)
 }
 
 // fate is the outcome of a person's request.

@@ -51,9 +51,10 @@ type Scenario struct {
 type play struct {
 	// holds is how long it keeps its seats, or 0 until the end.
 	holds int64
-	// persists is true if the request is assumed to keep retrying. The trail can't show that, because the
-	// request got a seat.
-	persists, counted bool
+	// retryMs is the pause with which the request is assumed to keep retrying, or 0. The trail can't show that,
+	// because the request got a seat.
+	retryMs int64
+	counted bool
 	turn
 }
 
@@ -128,6 +129,10 @@ func (d *Demand) replay(more int64, until time.Time, plain bool) (Scenario, erro
 			r.err = cmp.Or(r.err, d.Yield())
 		}
 		n.turn = turn{}
+		if n.retryOf != nil && n.retryOf.got != 0 {
+			n.got = n.retryOf.got
+			continue
+		}
 		r.try(n)
 	}
 	r.goTo(r.until)
@@ -185,12 +190,12 @@ func (n *need) due() (a *attempt, recorded bool) {
 	switch last := int64(len(n.again)); {
 	case n.next <= last:
 		return n.nth(int(n.next)), true
-	case n.next == last+1 && n.persists:
+	case n.next == last+1 && n.retryMs > 0:
 		return &attempt{
 			ask:     n.last().ask,
 			weight:  n.last().weight,
-			at:      n.last().at + (retries-1)*retryMs,
-			step:    retryMs,
+			at:      n.last().at + (retries-1)*n.retryMs,
+			step:    n.retryMs,
 			repeats: retries - 2,
 		}, false
 	}
@@ -255,6 +260,12 @@ func (r *replay) refuse(n *need, lacks bool) {
 // sum counts what has become of the needs, the latest first.
 func (r *replay) sum() {
 	for _, n := range slices.Backward(r.needs) {
+		if earlier := n.retryOf; earlier != nil && earlier.relieved == 0 {
+			earlier.relieved, earlier.stopped = n.relieved, n.stopped
+		}
+		if n.since != 0 && n.got != 0 && (n.counted || n.retryOf != nil) {
+			r.Waited, r.Wait = r.Waited+1, r.Wait+float64(n.got-n.since)/1000
+		}
 		if !n.counted {
 			continue
 		}
@@ -272,9 +283,6 @@ func (r *replay) sum() {
 
 func (r *replay) sumLack(n *need) {
 	waited := func(met int64) float64 { return float64(cmp.Or(met, n.stopped, r.until)-n.at) / 1000 }
-	if n.since != 0 && n.got != 0 {
-		r.Waited, r.Wait = r.Waited+1, r.Wait+float64(n.got-n.since)/1000
-	}
 	switch lacks, lost := scarce(n.lacked), one(r.fateOf(n, n.relieved, r.until) == missed); {
 	case n.job && (lacks || n.lacked == refusals.SeatsReserved):
 		r.JobWait, r.JobsLost = r.JobWait+waited(n.got), r.JobsLost+one(n.got == 0 && n.stopped != 0)

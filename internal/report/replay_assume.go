@@ -11,8 +11,8 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
-// Somebody who persists asks each minute for half an hour.
-const retryMs, retries = 60_000, 30
+// Somebody who persists asks so many times, each minute unless they are known to take longer.
+const usualRetryMs, retries = 60_000, 30
 
 // assume fills in what the trail doesn't record. A user who never got a seat is assumed to keep it as long
 // as others who began at that time of day. A user whose request was never denied is assumed to retry if
@@ -24,7 +24,13 @@ func (d *Demand) assume() {
 			n.nth(k).weight = d.weigh(n.nth(k).ask)
 		}
 		habit, known := habits[n.ask.User]
-		n.counted, n.persists = d.counts(n), n.began != 0 && n.ask.BorrowDays == 0 && (habit || !known && n.at%2 == 1)
+		if !known {
+			habit = usualRetryMs * (n.at % 2)
+		}
+		n.counted = d.counts(n)
+		if n.began != 0 && n.ask.BorrowDays == 0 {
+			n.retryMs = habit
+		}
 		n.holds = max(n.ended-n.began, min(n.ended, 1))
 		if n.began == 0 {
 			others := held[n.ask.Product]
@@ -34,12 +40,26 @@ func (d *Demand) assume() {
 	if d.pool.GetWatch() != nil {
 		d.assumeCounts()
 	}
+	d.learnFromNext()
+}
+
+// learnFromNext corrects the guess for each failed need. A retry shows how long the work takes. Somebody who runs one
+// program at a time would have finished before their next request.
+func (d *Demand) learnFromNext() {
+	for _, n := range slices.Backward(d.needs) {
+		switch {
+		case n.retryOf != nil:
+			n.retryOf.holds = n.holds
+		case n.after != nil && !n.job && !n.requester.often(n.requester.overlaps):
+			n.after.holds = min(n.after.holds, max(n.at-n.after.at, 1))
+		}
+	}
 }
 
 // experience returns the needs that have returned their seats, by the hour in which they asked and then for
-// all hours, and whether each user asked again when they were last refused.
-func (d *Demand) experience() (held map[string]*[25][]*need, habits map[string]bool) {
-	held, habits = map[string]*[25][]*need{}, map[string]bool{}
+// all hours, and after how many milliseconds each user asked again when they were last denied, or 0.
+func (d *Demand) experience() (held map[string]*[25][]*need, habits map[string]int64) {
+	held, habits = map[string]*[25][]*need{}, map[string]int64{}
 	for product := range d.lines {
 		held[product] = new([25][]*need)
 	}
@@ -50,8 +70,13 @@ func (d *Demand) experience() (held map[string]*[25][]*need, habits map[string]b
 		if x, hour := held[n.ask.Product], n.at/hourMs%24; n.ended > n.began {
 			x[hour], x[24] = append(x[hour], n), append(x[24], n)
 		}
-		if n.code != "" {
-			habits[n.ask.User] = len(n.again) > 0
+		switch {
+		case len(n.again) > 0:
+			habits[n.ask.User] = max(usualRetryMs, n.last().step)
+		case n.retryOf != nil:
+			habits[n.ask.User] = max(usualRetryMs, n.at-n.retryOf.last().at)
+		case n.code != "":
+			habits[n.ask.User] = 0
 		}
 	}
 	return held, habits
@@ -113,22 +138,41 @@ func (d *Demand) fromContracts() uint64 {
 }
 
 // peakSince returns the most that the leases which had not ended by a time took at once.
-func (d *Demand) peakSince(since int64) uint64 {
-	var changes agenda
-	for _, n := range d.needs {
-		if n.began != 0 && cmp.Or(n.ended, latest) > since && d.isFor(n.ask.Product) {
-			changes.add(2*n.began+1, n)
-			changes.add(2*max(cmp.Or(n.ended, latest), n.began+1), n)
+func (d *Demand) peakSince(since int64) (peak uint64) {
+	for _, daily := range d.dailyPeaks(func(n *need) (from, to int64) {
+		if cmp.Or(n.ended, latest) <= since {
+			return 0, 0
 		}
-	}
-	var used, peak uint64
-	for len(changes) > 0 {
-		if x := changes.take(); x.at%2 == 1 {
-			used += x.need.last().weight
-		} else {
-			used -= x.need.last().weight
-		}
-		peak = max(peak, used)
+		return n.lease()
+	}) {
+		peak = max(peak, daily)
 	}
 	return peak
+}
+
+// dailyPeaks returns the most that the needs take at once, by the start of each day on which that changes. during says
+// when a need has its seats, which is not before its first attempt, or returns 0.
+func (d *Demand) dailyPeaks(during func(*need) (from, to int64)) map[int64]uint64 {
+	var changes agenda
+	var used uint64
+	peaks := map[int64]uint64{}
+	advance := func(to int64) {
+		for changes.first() < 2*to {
+			x := changes.take()
+			// Odd times are beginnings, so that the ends of the same moment come first.
+			used += x.need.last().weight * one(x.at%2 == 1)
+			date := x.at/2 - x.at/2%day.Milliseconds()
+			peaks[date] = max(peaks[date], used)
+			used -= x.need.last().weight * one(x.at%2 == 0)
+		}
+	}
+	for _, n := range d.needs {
+		if from, to := during(n); from > 0 && d.isFor(n.ask.Product) {
+			advance(n.at)
+			changes.add(2*from+1, n)
+			changes.add(2*max(to, from+1), n)
+		}
+	}
+	advance(latest)
+	return peaks
 }

@@ -82,8 +82,8 @@ func TestTrueDenials(t *testing.T) {
 	}
 	c.ask("fay", "cad")
 	want := []*report.DenialCount{
-		// Bob got his seat only after half an hour.
-		{Reason: refusals.PoolFull, Scarce: true, Requests: 6, True: 2, Open: 2, Users: 3},
+		// Bob got his seat only after half an hour. Cho's second attempt is a retry.
+		{Reason: refusals.PoolFull, Scarce: true, Requests: 6, True: 2, Open: 1, Users: 3},
 		{Reason: refusals.ProductNotInPool, Requests: 1, Open: 1, Users: 1},
 		{Reason: report.Queueing, Scarce: true, Requests: 1, Later: 1, Users: 1},
 	}
@@ -182,7 +182,7 @@ func TestWhatIf(t *testing.T) {
 	t.Parallel()
 	d := &report.Demand{Span: report.Span{Pool: "design"}, Within: 10 * time.Minute}
 	c, _ := office(t, 2, d.Take)
-	// Each hour three people want to work for 40 minutes: one of two seats is missing. The last one tries twice, the
+	// Every two hours three people want to work for 40 minutes: one of two seats is missing. The last one tries twice, the
 	// fourth time in the queue.
 	for hour := range 4 {
 		leases := []uint64{c.ask("ann", "cad"), c.ask("bob", "cad")}
@@ -200,7 +200,7 @@ func TestWhatIf(t *testing.T) {
 		if hour == 3 {
 			c.do(&fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: &fsmpb.ClaimOffer{Ticket: 1, Holder: handle}}})
 		}
-		c.wait(19 * time.Minute)
+		c.wait(79 * time.Minute)
 	}
 	for _, tt := range []report.Scenario{
 		{More: 0, Size: 2, Needs: 12, Unmet: 4, Denials: 6, Waited: 1, Wait: 2460, PeopleWait: 3360},

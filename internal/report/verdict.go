@@ -49,7 +49,7 @@ type Verdict struct {
 	// Seats is how many the pools have at the end. Peak is the most that were in use at once.
 	Seats uint64 `json:"seats"`
 	Peak  uint64 `json:"peak"`
-	// Days is how many whole days of history the verdict rests on.
+	// Days is how many days of history the verdict rests on.
 	Days  int           `json:"days"`
 	Buy   uint64        `json:"buy"`
 	Moves []Transfer    `json:"moves"`
@@ -72,6 +72,8 @@ type Verdict struct {
 type Caveats struct {
 	// Range is nil unless the data is ambiguous.
 	Range *Range `json:"range,omitempty"`
+	// BusyDays has an entry for each pool whose number depends on a few days.
+	BusyDays []BusyDays `json:"busy_days,omitempty"`
 }
 
 // Transfer is a number of seats to move between two pools of a contract.
@@ -154,8 +156,10 @@ type poolUse struct {
 	untried string
 	// best is the fewest further seats that meet the target.
 	best int64
-	// weeks has the demand in each week of the replay, the latest first.
-	weeks []float64
+	// since is where its statistics begin. hidden is the result of Demand.hiddenDemand.
+	since  time.Time
+	hidden map[int64]uint64
+	busy   *BusyDays
 	// hindered is true if its rules miss the target.
 	hindered bool
 	// room is the size with which it would meet the target without further seats of any product, or 0.
@@ -340,6 +344,10 @@ func (r *reading) poolUses() (pools map[place]*poolUse, totals map[string]*daily
 
 func (p *dailyUse) take(h *Hour) {
 	p.covered, p.unknown = p.covered+h.known(), p.unknown+h.unknown()
+	if h.unknown() > 0 && h.known() <= 0 && h.Peak == 0 {
+		// A day without data is not one without demand.
+		return
+	}
 	if n := len(p.days); n == 0 || h.From.Sub(p.days[n-1].From) >= day {
 		p.days = append(p.days, Point{From: h.From.Truncate(day)})
 	}
@@ -351,7 +359,7 @@ func (p *dailyUse) take(h *Hour) {
 func (p *dailyUse) include(pool dailyUse) {
 	p.covered, p.unknown = max(p.covered, pool.covered), max(p.unknown, pool.unknown)
 	for _, x := range pool.days {
-		i, found := slices.BinarySearchFunc(p.days, x.From, func(y Point, date time.Time) int { return y.From.Compare(date) })
+		i, found := slices.BinarySearchFunc(p.days, x.From, comparePoint)
 		if !found {
 			p.days = slices.Insert(p.days, i, Point{From: x.From})
 		}
@@ -361,6 +369,7 @@ func (p *dailyUse) include(pool dailyUse) {
 
 func (x *poolUse) take(h *Hour) {
 	x.dailyUse.take(h)
+	x.since = cmp.Or(x.since, h.From)
 	x.Pool, x.Site, x.contract, x.Size, x.gone = h.Pool, h.Site, h.Contract, h.Size, h.Gone
 	x.Peak, x.Refusals, x.denials = max(x.Peak, h.Peak), x.Refusals+h.Scarce+h.Queued, x.denials+h.Denials
 	x.Watched, x.FullHours = h.sight != granted, x.FullHours+float64(h.fullMs)/float64(hourMs)

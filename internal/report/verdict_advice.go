@@ -11,6 +11,8 @@ import (
 const (
 	// sureDays is how many days of history a verdict needs to be highly sure.
 	sureDays = 13 * week
+	// idleDays is for how long nobody must have used a product before licet recommends dropping it.
+	idleDays = 26 * week
 	// A product is hardly used if its peak is at most one in fewSeats of its seats, or if it was
 	// used on at most one day in fewDays.
 	fewSeats, fewDays = 5, 10
@@ -41,22 +43,31 @@ func (p *productUse) judge(v Verdict, until time.Time) Verdict {
 	for _, x := range p.days {
 		j.Peak = max(j.Peak, x.Peak)
 	}
+	var full []time.Time
 	for _, x := range p.pools {
 		if x.Trial == nil && x.Refusals == 0 && x.mayShrink() {
 			x.Spare = x.neverNeeded()
 		}
+		if j.brieflyIdle() {
+			x.Spare = 0
+		}
+		full = append(full, x.fullDays...)
 		j.Seats, j.Pools = j.Seats+x.Size, append(j.Pools, x.PoolVerdict)
 	}
 	j.Owned = cmp.Or(j.bought, j.Seats)
+	if j.Days >= leastDays && !p.pools[0].assumedSize {
+		// The first and the last day are partial, but can be full days too.
+		j.Days = max(j.Days, countDays(full))
+	}
 	j.weighHistory()
 	if j.Days < leastDays {
 		j.say(TooEarly, "There is not enough history yet: a recommendation needs %d days of data, and licet has %d.",
 			leastDays, j.Days)
 	} else {
 		j.distribute()
-		j.explain()
 		j.advise()
 		j.weighRange()
+		j.explain()
 	}
 	j.weighWatched()
 	j.Sure, j.Why = [...]string{"high", "medium", "low"}[j.doubt], strings.Join(j.reasons, " ")
@@ -165,6 +176,9 @@ func (x *poolUse) neverNeeded() uint64 {
 	return less(x.Size, max(x.Peak+x.inherited, 1))
 }
 
+// brieflyIdle reports whether nobody has used the product, but for too short a time to drop it.
+func (j *judgement) brieflyIdle() bool { return j.Peak == 0 && j.Days < idleDays }
+
 func (j *judgement) daysInUse() int {
 	used := 0
 	for _, x := range j.days {
@@ -172,7 +186,7 @@ func (j *judgement) daysInUse() int {
 			used++
 		}
 	}
-	return used
+	return min(used, j.Days)
 }
 
 // suffice gives the verdict on a product that needs no more seats.
@@ -184,7 +198,7 @@ func (j *judgement) suffice() {
 	case len(polled) > 0 && j.Drop == 0:
 		j.sayPolled(polled, peak)
 	case used == 0 && len(polled) == 0 && !j.keepsSeats():
-		j.say(HardlyUsed, "Nobody has used this product in %d days. %s", j.Days, j.deeds())
+		j.sayUnused()
 	case j.Drop > 0 && (fewSeats*j.Peak <= j.Seats || fewDays*used <= j.Days):
 		j.say(HardlyUsed, "This product is hardly used: it was in use on %s, and %s. %s",
 			counted(used, "day"), peak, j.deeds())
@@ -197,6 +211,20 @@ func (j *judgement) suffice() {
 	default:
 		j.say(Keep, "Nobody had to wait for a seat, and %s. %s", peak, buyNone)
 	}
+}
+
+func (j *judgement) sayUnused() {
+	what := "this product"
+	if j.pools[0].isFeature {
+		what = "this feature"
+	}
+	if j.brieflyIdle() {
+		j.say(TooEarly, "Nobody has used %s in %d days, but it may be needed at other times of the year. "+
+			"licet recommends dropping it only after %d idle days.", what, j.Days, idleDays)
+		j.doubt = low
+		return
+	}
+	j.say(HardlyUsed, "Nobody has used %s in %d days. %s", what, j.Days, j.deeds())
 }
 
 // wasFull begins a sentence about some pools.

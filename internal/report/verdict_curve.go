@@ -163,9 +163,8 @@ func (c *curve) advised(t Target, guess int64) int64 {
 	return more
 }
 
-// floor is how many seats a pool keeps in any case: the reserved ones, those that were asked for by name, and
-// room for the largest request that it served.
-func (d *Demand) floor() (seats uint64) {
+// setAside is how many seats the pool's own rules reserve.
+func (d *Demand) setAside() (seats uint64) {
 	for _, x := range d.pool.Pool.Products {
 		if d.isFor(x.Name) {
 			seats += x.LowWater
@@ -174,6 +173,13 @@ func (d *Demand) floor() (seats uint64) {
 			}
 		}
 	}
+	return seats
+}
+
+// floor is how many seats a pool keeps in any case: the reserved ones, those that were asked for by name, and
+// room for the largest request that it served.
+func (d *Demand) floor() (seats uint64) {
+	seats = d.setAside()
 	named := map[uint32]bool{}
 	for _, n := range d.needs {
 		if n.ask.Seat != "" && len(n.numbers) > 0 {
@@ -208,7 +214,9 @@ func (x *poolUse) try(d *Demand, target Target, until time.Time) error {
 			x.Held[count.Setting] += count.True + count.Jobs
 		}
 	}
-	x.weeks = d.weeklyDemand(until, x.covered)
+	if x.Refusals > 0 {
+		x.hidden = d.hiddenDemand()
+	}
 	plain, work := d.isPlain(), plainWork
 	if !plain {
 		d.shorten(stateNeeds)
@@ -216,6 +224,7 @@ func (x *poolUse) try(d *Demand, target Target, until time.Time) error {
 	c := &curve{Demand: d, until: until, plain: true, least: least, points: map[int64]Scenario{}}
 	enough := c.fewest(Target{}.metBy, difference(c.at(signed.MaxQuantity/2).peak, d.seats()))
 	best := c.advised(target, min(0, enough))
+	plainBest := best
 	if !plain {
 		// Those were good guesses.
 		c.plain, c.points, work = false, map[int64]Scenario{}, stateWork
@@ -223,12 +232,17 @@ func (x *poolUse) try(d *Demand, target Target, until time.Time) error {
 	}
 	x.choose(c.at(0), best, target, until.Sub(d.From))
 	x.tryRoom(*d, target, until)
+	x.heedDenials(d, until)
 	more := x.Change()
 	affordable := work / max(len(d.needs), 1)
 	points := c.draw(more, best, enough, min(maxCurve, affordable))
 	x.Trial = &Trial{From: d.From, Until: until, More: x.More, Curve: points}
 	x.Trial.Missed, x.Trial.Served = int(difference(c.at(0).Unmet, 0)), int(max(0, difference(c.at(0).Unmet, c.at(more).Unmet)))
-	return c.err
+	if c.err != nil || x.hindered || x.shared() {
+		return c.err
+	}
+	x.findBusyDays(d)
+	return x.tryAlternatives(c, target, plainBest)
 }
 
 // tryRoom gives each product of a pool room for the seats that it has, which costs nothing.

@@ -132,6 +132,8 @@ func (j *judgement) balance() {
 	switch {
 	case j.keepsSeats():
 		j.Drop, j.Unused = 0, 0
+	case j.brieflyIdle():
+		j.Drop = 0
 	case j.Peak == 0 && denials == 0 && !slices.ContainsFunc(j.pools, (*poolUse).polled):
 		j.Drop, j.Unused = j.Owned, j.Owned
 	case j.Drop > 0 && slices.ContainsFunc(j.pools, func(x *poolUse) bool { return x.hindered || x.unsolved() }):

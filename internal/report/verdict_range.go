@@ -29,12 +29,50 @@ type doubt struct {
 	why   string
 }
 
+func (x *poolUse) doubtf(level int, format string, args ...any) {
+	x.doubts = append(x.doubts, doubt{level, fmt.Sprintf(format, args...)})
+}
+
+// tryAlternatives replays the other ways to read the denials, and leaves the Demand changed. For speed it ignores the
+// pool's rules, without which the recommended change would be best.
+func (x *poolUse) tryAlternatives(c *curve, target Target, best int64) (err error) {
+	if x.Refusals == 0 {
+		return nil
+	}
+	settle := "Give each job a name with --job to settle that."
+	if x.Watched {
+		settle = "The job history of your scheduler or build server settles that."
+	}
+	try := func(d *Demand, condition string) {
+		other := &curve{Demand: d, until: c.until, plain: true, least: c.least, points: map[int64]Scenario{}}
+		change := other.advised(target, best) - best
+		err = cmp.Or(err, other.err)
+		if change != 0 {
+			seats := uint64(max(1, difference(x.Size, 0)+x.best+change))
+			why := fmt.Sprintf("%s, %s may need %d. %s", condition, x.title(), seats, settle)
+			x.alternatives = append(x.alternatives, alternative{seats, why})
+		}
+	}
+	if d := c.asParallel(); d != nil {
+		try(d, "Repeated denials of one user on one host count as retries. If they were all parallel jobs")
+	}
+	if c.acrossHosts {
+		c.linkRetries()
+		c.assume()
+		try(c.Demand, "Denials of one user on several hosts count as retries. If they were separate jobs")
+	} else if c.linkHosts() > 0 {
+		c.learnFromNext()
+		try(c.Demand, "Denials of one user on several hosts count as separate jobs. If they were retries")
+	}
+	return err
+}
+
 // doubtBetween returns the certainty that remains if either of two numbers of seats may be right.
 func doubtBetween(a, b uint64) int {
 	switch gap := max(a, b) - min(a, b); {
 	case gap <= max(1, min(a, b)/10):
 		return high
-	case gap <= min(a, b)/5:
+	case gap <= min(a, b)/7:
 		return medium
 	}
 	return low
@@ -53,11 +91,18 @@ func (j *judgement) weighRange() {
 		for _, d := range x.doubts {
 			j.because(d.level, "%s", d.why)
 		}
+		if x.busy != nil {
+			j.BusyDays = append(j.BusyDays, *x.busy)
+		}
 		var fewer, more uint64
 		for _, other := range x.alternatives {
-			if doubtBetween(other.seats, x.needed()) != high {
-				fewer = max(fewer, less(x.needed(), other.seats))
-				more = max(more, less(other.seats, x.needed()))
+			// A hosted customer gets no hint to give up seats (rule M7).
+			if doubtBetween(other.seats, x.needed()) == high || x.kept && other.seats < x.Size {
+				continue
+			}
+			fewer = max(fewer, less(x.needed(), other.seats))
+			more = max(more, less(other.seats, x.needed()))
+			if !strings.Contains(r.Why, other.why) {
 				r.Why = strings.TrimSpace(r.Why + " " + other.why)
 			}
 		}
@@ -66,6 +111,6 @@ func (j *judgement) weighRange() {
 	if r.Lowest < r.Highest {
 		j.Range = &r
 		j.because(max(medium, doubtBetween(r.Lowest, r.Highest)), "%s", r.Why)
-		j.Sentence += fmt.Sprintf(" The data is ambiguous, and you may need anything from %s %ss.", j.Range, j.measure)
+		j.Sentence += fmt.Sprintf(" This is uncertain: you may need from %s %ss in all.", j.Range, j.measure)
 	}
 }

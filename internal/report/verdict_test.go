@@ -71,7 +71,7 @@ func TestVerdict(t *testing.T) {
 		unpooled       uint64
 		advice         report.Advice
 		sentence, sure string
-		why            string
+		why, span      string
 		moves          moves
 	}{
 		"move": {
@@ -87,7 +87,7 @@ func TestVerdict(t *testing.T) {
 		"one busy day counts against the giver": {
 			history: func(r recorded) { r.work(1, 0, 9); r.work(21, 7, 2) },
 			advice:  report.Buy, sentence: "Pool lyon has too few seats. Move 1 seat and buy 2 more seats.",
-			sure: "medium", moves: moves{{From: "paris", To: "lyon", Seats: 1}},
+			sure: "low", span: "9 to 16", moves: moves{{From: "paris", To: "lyon", Seats: 1}},
 		},
 		"reserved seats stay": {
 			history: func(r recorded) {
@@ -122,12 +122,12 @@ func TestVerdict(t *testing.T) {
 		"a busy season counts": {
 			history: func(r recorded) { r.work(3, 6, 2); r.work(57, 1, 1) },
 			advice:  report.Move, sentence: "Pool lyon has too few seats, but there are enough elsewhere. Move 2 seats and drop 6 seats.",
-			sure: "medium", moves: moves{{From: "paris", To: "lyon", Seats: 2}},
+			sure: "low", span: "3 to 8", moves: moves{{From: "paris", To: "lyon", Seats: 2}},
 		},
 		"seldom": {
 			history: func(r recorded) { r.work(20, 1, 1); r.work(2, 6, 10) },
 			advice:  report.Keep, sentence: "Pool lyon was short of seats on only a few days. You don't need to buy more.",
-			sure: "medium",
+			sure: "low", span: "2 to 16",
 		},
 		"enough": {
 			history: func(r recorded) { r.work(21, 4, 10) },
@@ -136,7 +136,7 @@ func TestVerdict(t *testing.T) {
 		},
 		"hardly used": {
 			history: func(r recorded) { r.work(2, 1, 3); r.work(20, 0, 0) },
-			advice:  report.HardlyUsed, sure: "medium",
+			advice:  report.HardlyUsed, sure: "low", span: "2 to 4",
 			sentence: "This product is hardly used: it was in use on 2 days, and usage peaked at 4 of 14 seats. Drop 10 seats.",
 		},
 		"quiet months don't make up for the last ones": {
@@ -148,11 +148,11 @@ func TestVerdict(t *testing.T) {
 			history: func(r recorded) { r.work(49, 3, 8); r.work(49, 4, 10) },
 			advice:  report.Keep, sure: "medium",
 			sentence: "Nobody had to wait for a seat, and usage peaked at 14 of 14 seats. You don't need to buy more.",
-			why:      "Demand is growing: it was 27 % higher in the last 7 weeks than in the first 7.",
+			why:      "Demand is growing: its weekly peak was 27 % higher in the last 6 weeks than in the first 6.",
 		},
 		"demand halves": {
 			history: func(r recorded) { r.work(49, 4, 10); r.work(49, 2, 5) },
-			advice:  report.Keep, sure: "low", why: "Demand is falling: it was 50 % lower",
+			advice:  report.Keep, sure: "low", why: "Demand is falling: its weekly peak was 50 % lower",
 			sentence: "Nobody had to wait for a seat, and usage peaked at 14 of 14 seats. You don't need to buy more.",
 		},
 		"holidays are no trend": {
@@ -179,8 +179,12 @@ func TestVerdict(t *testing.T) {
 				t.Fatal(a, err)
 			}
 			got := a.Verdicts[0]
+			sentence, ranged := strings.CutSuffix(got.Sentence, " This is uncertain: you may need from "+tt.span+" seats in all.")
+			if ranged != (tt.span != "") {
+				t.Errorf("the range is %v", got.Range)
+			}
 			// TestTradeOff covers the other trade-offs.
-			sentence := strings.TrimSuffix(got.Sentence, " Dropping seats would add little or no waiting.")
+			sentence = strings.TrimSuffix(sentence, " Dropping seats would add little or no waiting.")
 			explained := strings.Contains(got.Pools[0].Why+" "+got.Why, tt.why)
 			if got.Advice != tt.advice || sentence != tt.sentence || got.Sure != tt.sure || !explained {
 				t.Errorf("%+v", got)

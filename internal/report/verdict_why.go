@@ -43,6 +43,9 @@ func (j *judgement) explain() {
 	if j.Unused > 0 && j.Price > 0 {
 		j.because(high, "You pay %s a year for %s that nobody used.", Money(j.UnusedCost, j.Currency), counted(j.Unused, j.measure))
 	}
+	if j.Advice == HardlyUsed && j.Days < 52*week {
+		j.because(medium, "Check that nobody needs it in the rest of the year.")
+	}
 	j.weighTrend()
 	j.weighOwned()
 }
@@ -70,6 +73,9 @@ func (j *judgement) weighCurve(x *poolUse) {
 	if t.Until.Sub(t.From) < x.covered-2*day {
 		j.because(medium, "The simulation of %s only starts on %s, so it keeps enough seats for its peak.",
 			x.title(), t.From.Format(time.DateOnly))
+	}
+	if today := t.At(0); 5*today.Unmet > today.Needs {
+		j.because(medium, "So many requests for %s went unserved that some users may have stopped trying.", x.title())
 	}
 	switch {
 	case x.room > 0:

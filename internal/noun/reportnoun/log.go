@@ -18,7 +18,8 @@ var LoggedFeatures = table([]column[feature]{
 	{"true|true denials", inList, "True denials", func(x feature) any { return x.True }},
 	{"peak", inList, "Peak", func(x feature) any { return x.Peak }},
 	{"seats", inList, "You have", func(x feature) any { return only(x.Seats > 0, x.Seats) }},
-	{"needed", inList, "You need", func(x feature) any {
+	{"|needed", inList, "You need", func(x feature) any { return LogNeed(x) }},
+	{"needed|", inList, "", func(x feature) any {
 		if x.Needed == nil {
 			return nil
 		}
@@ -49,6 +50,12 @@ func LogAdvice(x feature) string {
 		return "too little history"
 	case x.Needed == nil:
 		return "can't tell"
+	case x.Range != nil && x.Seats > 0 && x.Range.Lowest > x.Seats:
+		return fmt.Sprint("buy at least ", x.Range.Lowest-x.Seats, " more")
+	case x.Range != nil && x.Range.Highest < x.Seats:
+		return fmt.Sprint("drop at least ", x.Seats-x.Range.Highest)
+	case x.Range != nil:
+		return "check first: " + x.Range.String()
 	case x.Seats == 0, *x.Needed == x.Seats:
 		return fmt.Sprint("renew ", *x.Needed)
 	case *x.Needed == 0:

@@ -130,6 +130,9 @@ func Forecasts(split report.Split) noun.Table[forecast] {
 		{"exhausted|runs out on", inList, "Runs out on", func(x forecast) any { return date(x.Exhausted) }},
 		{"earliest", inList, "At the earliest", func(x forecast) any { return date(x.Earliest) }},
 		{"latest", inList, "At the latest", func(x forecast) any { return date(x.Latest) }},
+		{"|growth so far", inList, "Growth so far", func(x forecast) any {
+			return only(x.Change != 0, fmt.Sprintf("%+.0f %%", x.Change))
+		}},
 	}))
 }
 

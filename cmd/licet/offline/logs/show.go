@@ -40,7 +40,8 @@ func show(s *command.Session, a *report.LogReport) error {
 func explain(p *command.Page, a *report.LogReport) {
 	explained := 0
 	for _, x := range a.Features {
-		if x.Advice == report.TooEarly || explained == mostExplained || !x.NeedsDecision() && len(a.Features) > mostExplained {
+		minor := x.Package != "" || !x.NeedsDecision() && len(a.Features) > mostExplained
+		if minor || x.Advice == report.TooEarly || explained == mostExplained {
 			continue
 		}
 		explained++
@@ -50,7 +51,7 @@ func explain(p *command.Page, a *report.LogReport) {
 		}
 	}
 	if i := slices.IndexFunc(a.Features, func(x *report.FeatureUsage) bool { return x.Advice == report.TooEarly }); i >= 0 {
-		p.Line("\n%s Add the older log files.", a.Features[i].Sentence)
+		p.Line("\n%s: %s Add the older log files.", command.Clean(a.Features[i].Feature), a.Features[i].Sentence)
 	}
 	if !slices.ContainsFunc(a.Features, func(x *report.FeatureUsage) bool { return x.Needed != nil }) {
 		return

@@ -1,0 +1,368 @@
+package report_test
+
+import (
+	"cmp"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"sort"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/serverlog"
+)
+
+// These tests know what users wanted. A simulation that shares no code with the reports finds the seats that they
+// need, and writes what a server with some other number of seats would have recorded.
+
+const (
+	oneDay    = 24 * time.Hour
+	knownDays = 28
+)
+
+// task is a program that somebody wants to run. Its times count from epoch.
+type task struct {
+	at, runs   time.Duration
+	user, host string
+	habit
+}
+
+// habit is what somebody does after a denial.
+type habit struct {
+	pause   time.Duration
+	retries int
+	// hops is true if each retry comes from another host.
+	hops bool
+}
+
+// step is a line of the server's record.
+type step struct {
+	at      time.Duration
+	verb    string
+	task    *task
+	attempt int
+}
+
+func (s step) host() string {
+	if s.task.hops {
+		return fmt.Sprint(s.task.host, "-", s.attempt)
+	}
+	return s.task.host
+}
+
+// serve plays the tasks, and counts those that had no seat after ten minutes.
+func serve(tasks []task, seatsAt func(time.Duration) int) (record []step, unserved int) {
+	var due []step
+	for i := range tasks {
+		due = append(due, step{at: tasks[i].at, task: &tasks[i]})
+	}
+	slices.SortStableFunc(due, func(a, b step) int { return cmp.Compare(b.at, a.at) })
+	plan := func(s step) {
+		due = slices.Insert(due, sort.Search(len(due), func(i int) bool { return due[i].at <= s.at }), s)
+	}
+	used, unserved := 0, len(tasks)
+	for len(due) > 0 {
+		s := due[len(due)-1]
+		due = due[:len(due)-1]
+		switch {
+		case s.verb == "IN":
+			used--
+		case used < seatsAt(s.at):
+			s.verb = "OUT"
+			used++
+			plan(step{s.at + s.task.runs, "IN", s.task, s.attempt})
+			if s.at-s.task.at <= 10*time.Minute {
+				unserved--
+			}
+		default:
+			s.verb = "DENIED"
+			if s.attempt < s.task.retries {
+				plan(step{s.at + s.task.pause, "", s.task, s.attempt + 1})
+			}
+		}
+		record = append(record, s)
+	}
+	return record, unserved
+}
+
+func always(seats int) func(time.Duration) int { return func(time.Duration) int { return seats } }
+
+func trueNeed(tasks []task) int {
+	return 1 + sort.Search(64, func(n int) bool {
+		_, unserved := serve(tasks, always(n+1))
+		return 100*unserved <= len(tasks)
+	})
+}
+
+func minutes(random *rand.Rand, least, most int) time.Duration {
+	return time.Duration(60*least+random.IntN(60*(most-least))) * time.Second
+}
+
+// staff is 24 people who each run one program at a time, for up to so many minutes.
+func staff(longest int, habits ...habit) (tasks []task) {
+	random := rand.New(rand.NewPCG(1, 2))
+	for i := range knownDays * 24 {
+		start, who := time.Duration(i/24)*oneDay, i%24
+		for at := minutes(random, 0, 2*longest); at < time.Duration(2*longest)*time.Minute; {
+			runs := minutes(random, longest/4, longest)
+			tasks = append(tasks, task{start + at, runs, fmt.Sprint("user", who), "desk", habits[who%len(habits)]})
+			at += runs + minutes(random, 1, 2*longest)
+		}
+	}
+	return tasks
+}
+
+// batch is twelve jobs of one user each day, which start a second apart on so many hosts.
+func batch(hosts int, h habit) (tasks []task) {
+	for i := range knownDays * 12 {
+		at := time.Duration(i/12)*oneDay + time.Duration(i%12)*time.Second
+		tasks = append(tasks, task{at, time.Duration(40+i%7) * time.Minute, "ci", fmt.Sprint("node", i%hosts), h})
+	}
+	return tasks
+}
+
+type recommendation struct {
+	report.Caveats
+	seats      int
+	sure, text string
+}
+
+func fromLog(t *testing.T, record []step, owned int) recommendation {
+	t.Helper()
+	var text strings.Builder
+	var stamp time.Duration
+	for _, s := range record {
+		for ; stamp <= s.at; stamp += 6 * time.Hour {
+			text.WriteString(epoch.Add(stamp).Format("15:04:05 (lmgrd) TIMESTAMP 1/2/2006\n"))
+		}
+		fmt.Fprintf(&text, `%s (loom) %s: "cad" %s@%s`, epoch.Add(s.at).Format(time.TimeOnly), s.verb, s.task.user, s.host())
+		if s.verb == "DENIED" {
+			text.WriteString(" (No seat. (-4,342))")
+		}
+		text.WriteString("\n")
+	}
+	var reader serverlog.Reader
+	unread := reader.Read("log", strings.NewReader(text.String()), epoch.AddDate(1, 0, 0))
+	log, err := reader.Log()
+	if unread != nil || err != nil {
+		t.Fatal(unread, err)
+	}
+	a, err := report.AnalyseLog(t.Context(), log, report.LogQuestion{
+		Wanted: func(string) bool { return true }, Progress: func(int) {},
+		Owned: []report.Owned{{Name: "cad", Seats: uint64(owned)}},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	f := a.Features[0]
+	return recommendation{f.Caveats, int(*cmp.Or(f.Needed, new(uint64))), f.Sure, f.Sentence + " " + f.Why}
+}
+
+// fromPool sends the recorded requests to the state machine, which must decide them as the simulation did.
+func fromPool(t *testing.T, record []step, seatsAt func(time.Duration) int) recommendation {
+	t.Helper()
+	r, leases, size := firm(t), map[*task]uint64{}, 0
+	for _, s := range record {
+		r.now = epoch.Add(s.at)
+		if size != seatsAt(s.at) {
+			size = seatsAt(s.at)
+			r.site("lyon", uint64(size))
+		}
+		if s.verb == "IN" {
+			r.do(checkIn(leases[s.task]))
+			continue
+		}
+		body := checkout(&fsmpb.Checkout{Pool: "lyon", Product: "cad", User: s.task.user})
+		body.GetCheckout().Client = s.host()
+		leases[s.task] = r.do(body).GetLease().GetLease().GetId()
+		if (leases[s.task] != 0) != (s.verb == "OUT") {
+			t.Fatalf("the pool decided otherwise than %+v", s)
+		}
+	}
+	v := r.answer(report.Question{Kind: "verdict"}, r.files.Last()).Verdicts[0]
+	if v.Pools[0].FullDays > v.Days {
+		t.Errorf("the pool was full on %d of %d days", v.Pools[0].FullDays, v.Days)
+	}
+	return recommendation{v.Caveats, int(v.Needed()), v.Sure, v.Sentence + " " + v.Why}
+}
+
+func fromBoth(t *testing.T, tasks []task, seatsAt func(time.Duration) int) map[string]recommendation {
+	t.Helper()
+	record, _ := serve(tasks, seatsAt)
+	return map[string]recommendation{
+		"log": fromLog(t, record, seatsAt(knownDays*oneDay)), "pool": fromPool(t, record, seatsAt),
+	}
+}
+
+func (x recommendation) isAbout(need int) bool { return need-1 <= x.seats && x.seats <= need+1 }
+
+func (x recommendation) spans(lowest, highest int) bool {
+	want := fmt.Sprint(lowest, " to ", highest)
+	return x.Range != nil && x.Range.String() == want && x.sure == "low" &&
+		strings.Contains(x.text, want) && strings.Contains(x.text, x.Range.Why)
+}
+
+var (
+	givesUp     = habit{}
+	retriesSoon = habit{pause: 4 * time.Minute, retries: 5}
+	retriesLate = habit{pause: 25 * time.Minute, retries: 9}
+	afterLunch  = habit{pause: 100 * time.Minute, retries: 3}
+	polls       = habit{pause: 5 * time.Minute, retries: 500}
+)
+
+func TestKnownDemand(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		tasks     []task
+		ambiguous bool
+	}{
+		"people give up":              {tasks: staff(240, givesUp)},
+		"people give up short tasks":  {tasks: staff(30, givesUp)},
+		"people retry soon":           {tasks: staff(240, retriesSoon)},
+		"people retry late":           {tasks: staff(240, retriesLate)},
+		"people retry after lunch":    {tasks: staff(240, afterLunch)},
+		"people differ":               {tasks: staff(240, givesUp, retriesSoon, retriesLate, afterLunch)},
+		"scripts poll":                {tasks: batch(12, polls)},
+		"jobs fail on many hosts":     {tasks: batch(12, givesUp), ambiguous: true},
+		"jobs restart on other hosts": {tasks: staff(240, habit{15 * time.Minute, 20, true}), ambiguous: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			need := trueNeed(tt.tasks)
+			all := fromBoth(t, tt.tasks, always(need*2/3))
+			for _, owned := range []int{need / 2, need, 2 * need} {
+				record, _ := serve(tt.tasks, always(owned))
+				all[fmt.Sprint("log with ", owned)] = fromLog(t, record, owned)
+			}
+			for source, got := range all {
+				if !got.isAbout(need) || got.Range != nil && !tt.ambiguous {
+					t.Errorf("%s: the true need is %d, but got %+v", source, need, got)
+				}
+			}
+		})
+	}
+}
+
+// With seven seats, the denials of twelve jobs on one host also fit eight jobs of which the last one retries.
+func TestParallelJobsGiveARange(t *testing.T) {
+	t.Parallel()
+	for _, h := range []habit{givesUp, polls} {
+		for source, got := range fromBoth(t, batch(1, h), always(7)) {
+			if !got.spans(8, 12) {
+				t.Errorf("%s, %+v: %+v", source, h, got)
+			}
+		}
+	}
+}
+
+// The same host loses every hour. Its attempts look like retries, but must not count as one request in a month.
+func TestHourlyJobThatNeverRuns(t *testing.T) {
+	t.Parallel()
+	var tasks []task
+	for i := range time.Duration(2 * 24 * knownDays) {
+		tasks = append(tasks, task{i/2*time.Hour + i%2*time.Second, 30 * time.Minute, fmt.Sprint("ci", i%2), "node", givesUp})
+	}
+	record, _ := serve(tasks, always(1))
+	if got := fromLog(t, record, 1); got.seats != 2 {
+		t.Errorf("%+v", got)
+	}
+}
+
+func TestOneDayDecides(t *testing.T) {
+	t.Parallel()
+	tasks := batch(12, givesUp)
+	for i := range 30 {
+		tasks = append(tasks, task{9*oneDay + 10*time.Minute, time.Hour, fmt.Sprint("guest", i), "room", givesUp})
+	}
+	// The course shows in the usage with 50 seats, and only in the denials with 12.
+	for _, owned := range []int{12, 50} {
+		for source, got := range fromBoth(t, tasks, always(owned)) {
+			// The margin allows two of the 366 requests to go unserved.
+			if !got.spans(12, 40) || !strings.Contains(got.text, "only 1 day: 2026-03-11") ||
+				fmt.Sprint(got.BusyDays[0].Days, got.BusyDays[0].Enough) != "[2026-03-11] 12" {
+				t.Errorf("%s with %d seats: %+v", source, owned, got)
+			}
+		}
+	}
+}
+
+func TestSeatsChange(t *testing.T) {
+	t.Parallel()
+	tasks := batch(12, retriesLate)
+	for _, seats := range [][2]int{{20, 8}, {8, 20}, {6, 9}} {
+		seatsAt := func(at time.Duration) int { return seats[min(at/(14*oneDay), 1)] }
+		for source, got := range fromBoth(t, tasks, seatsAt) {
+			if got.seats != 12 {
+				t.Errorf("%s with %v seats: %+v", source, seats, got)
+			}
+		}
+	}
+}
+
+// Six of 16 seats are reserved for people who never come, which a log doesn't show.
+func TestUnknownReservation(t *testing.T) {
+	t.Parallel()
+	record, _ := serve(batch(12, retriesLate), always(10))
+	if got := fromLog(t, record, 16); got.seats != 16 || !got.spans(12, 18) {
+		t.Errorf("%+v", got)
+	}
+}
+
+// The target would allow for fewer seats, but not once somebody was denied on three days.
+func TestDenialsKeepSeats(t *testing.T) {
+	t.Parallel()
+	for days, want := range map[int]int{2: 12, 3: 13} {
+		var tasks []task
+		for shift := range time.Duration(3) {
+			for _, x := range batch(12, givesUp) {
+				x.at += shift * 2 * time.Hour
+				tasks = append(tasks, x)
+			}
+		}
+		for i := range 2 * days {
+			tasks = append(tasks, task{time.Duration(i/2)*oneDay + time.Minute, time.Hour, fmt.Sprint(i), "desk", givesUp})
+		}
+		for source, got := range fromBoth(t, tasks, always(13)) {
+			if got.seats != want {
+				t.Errorf("%s with denials on %d days: %+v", source, days, got)
+			}
+		}
+	}
+}
+
+func TestIdleProduct(t *testing.T) {
+	t.Parallel()
+	for days, drop := range map[time.Duration]uint64{181: 0, 182: 4} {
+		r := firm(t)
+		r.site("lyon", 4)
+		r.wait(days * oneDay)
+		v := r.answer(report.Question{Kind: "verdict"}, r.files.Last()).Verdicts[0]
+		if v.Drop != drop || v.Sure == "high" || !strings.HasPrefix(v.Sentence, "Nobody has used") {
+			t.Errorf("after %d days: %+v", days, v)
+		}
+	}
+}
+
+// One more person comes each week, so the last three weeks have three more than the first three.
+func TestForecastAgreesWithRecommendation(t *testing.T) {
+	t.Parallel()
+	r := firm(t)
+	r.site("lyon", 12)
+	r.work(1, 3, 0)
+	for week := range 6 {
+		r.work(7, 3+week, 0)
+	}
+	f := r.answer(report.Question{Kind: "forecast"}, r.files.Last()).Forecasts[0]
+	if f.Outlook != report.Grows || f.PerWeek != 1 || f.Change != 75 {
+		t.Errorf("%+v", f)
+	}
+	v := r.answer(report.Question{Kind: "verdict"}, r.files.Last()).Verdicts[0]
+	for _, want := range []string{"75 % higher", "12 more seats in 12 weeks", "only if you can buy them back"} {
+		if !strings.Contains(v.Why, want) {
+			t.Errorf("no %q in %s", want, v.Why)
+		}
+	}
+}

@@ -1,0 +1,64 @@
+package report
+
+import (
+	"math"
+	"slices"
+)
+
+// trend is how the demand on the busiest day of the week has changed. The forecast and the recommendation both use it.
+type trend struct {
+	// first and last are the seats of a typical week among the first and the last so many weeks.
+	first, last float64
+	weeks       int
+	// perWeek is the growth in seats, and noise its standard error.
+	perWeek, noise float64
+}
+
+// trendOf takes whole days, of which there must be at least leastDays.
+func trendOf(days []Point) trend {
+	peaks := weeklyPeaks(days, 0)
+	t := trend{weeks: min(recentWeeks, len(peaks)/2)}
+	apart := len(peaks) - t.weeks
+	t.first, t.last = typical(peaks[apart:]), typical(peaks[:t.weeks])
+	t.perWeek = (t.last - t.first) / float64(apart)
+	var jumps []float64
+	for i := 1; i < len(peaks); i++ {
+		jumps = append(jumps, math.Abs(peaks[i-1]-peaks[i]-t.perWeek))
+	}
+	slices.Sort(jumps)
+	// The upper quartile ignores odd weeks, and errs on the side of no trend.
+	deviation := 0.85 * jumps[3*len(jumps)/4]
+	// A few weeks can be alike by chance, but the peaks of independent users vary by at least this much.
+	deviation = max(deviation, math.Sqrt(t.last)/3, 1)
+	t.noise = deviation * math.Sqrt(2/float64(t.weeks)) / float64(apart)
+	return t
+}
+
+// isClear reports whether the change is more than chance.
+func (t trend) isClear() bool { return math.Abs(t.perWeek) > 2*t.noise }
+
+// percent is the change from the first weeks to the last. Less than one seat counts as one.
+func (t trend) percent() float64 { return 100 * (t.last - t.first) / max(t.first, 1) }
+
+// weeklyPeaks returns the peak of each whole week, the latest first, as it would be today after some weekly growth.
+func weeklyPeaks(days []Point, perWeek float64) []float64 {
+	peaks := make([]float64, len(days)/week)
+	for age := range week * len(peaks) {
+		peak := float64(days[len(days)-1-age].Peak) + perWeek*float64(age)/week
+		peaks[age/week] = max(peaks[age/week], peak)
+	}
+	return peaks
+}
+
+// typical is the average of the middle half of some weeks, without holidays.
+func typical(weeks []float64) (average float64) {
+	weeks = slices.Sorted(slices.Values(weeks))
+	median := (weeks[(len(weeks)-1)/2] + weeks[len(weeks)/2]) / 2
+	weeks = slices.DeleteFunc(weeks, func(x float64) bool { return x < 0.7*median })
+	quarter := (len(weeks) + 1) / 4
+	weeks = weeks[quarter : len(weeks)-quarter]
+	for _, x := range weeks {
+		average += x
+	}
+	return average / float64(len(weeks))
+}
