@@ -1481,7 +1481,7 @@ paths:
             enum: [pool, product, site, total]
         - name: within
           in: query
-          description: The time in seconds within which a user's retries count as the same request. Defaults to 600.
+          description: The time in seconds within which a request must get a seat to count as served. Defaults to 600.
           schema: {type: integer, minimum: 1, maximum: 31622400}
         - name: idle
           in: query

@@ -191,6 +191,7 @@ func (n *need) due() (a *attempt, recorded bool) {
 	case n.next <= last:
 		return n.nth(int(n.next)), true
 	case n.next == last+1 && n.retryMs > 0:
+		retries := max(2, patienceMs/n.retryMs)
 		return &attempt{
 			ask:     n.last().ask,
 			weight:  n.last().weight,

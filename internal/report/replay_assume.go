@@ -11,8 +11,8 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
-// Somebody who persists asks so many times, each minute unless they are known to take longer.
-const usualRetryMs, retries = 60_000, 30
+// Somebody who persists asks each minute or at their own pace, for half an hour but at least once more.
+const usualRetryMs, patienceMs = 60_000, hourMs / 2
 
 // assume fills in what the trail doesn't record. A user who never got a seat is assumed to keep it as long
 // as others who began at that time of day. A user whose request was never denied is assumed to retry if

@@ -29,13 +29,13 @@ func trendOf(days []Point) trend {
 	// The upper quartile ignores odd weeks, and errs on the side of no trend.
 	deviation := 0.85 * jumps[3*len(jumps)/4]
 	// A few weeks can be alike by chance, but the peaks of independent users vary by at least this much.
-	deviation = max(deviation, math.Sqrt(t.last)/3, 1)
+	deviation = max(deviation, math.Sqrt(t.last)/4, 1)
 	t.noise = deviation * math.Sqrt(2/float64(t.weeks)) / float64(apart)
 	return t
 }
 
 // isClear reports whether the change is more than chance.
-func (t trend) isClear() bool { return math.Abs(t.perWeek) > 2*t.noise }
+func (t trend) isClear() bool { return math.Abs(t.perWeek) > 2.5*t.noise }
 
 // percent is the change from the first weeks to the last. Less than one seat counts as one.
 func (t trend) percent() float64 { return 100 * (t.last - t.first) / max(t.first, 1) }

@@ -54,7 +54,9 @@ func (j *judgement) weighTrend() {
 		return
 	}
 	ahead := min(52, foresight*len(days)/week)
-	more := uint64(math.Ceil(t.perWeek * float64(ahead)))
+	// Where requests can wait, the seats cover only a part of the peak.
+	covered := min(1, float64(j.Needed())/t.last)
+	more := uint64(math.Ceil(covered * t.perWeek * float64(ahead)))
 	j.because(level, "Demand is growing: its weekly peak was %.0f %% higher %s. "+
 		"At that rate you will need about %s in %d weeks, which the recommendation doesn't include.",
 		t.percent(), when, counted(more, "more "+j.measure), ahead)
