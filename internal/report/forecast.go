@@ -48,7 +48,7 @@ type Forecast struct {
 	Days     int    `json:"days"`
 	Peak     uint64 `json:"peak"`
 	FullDays int    `json:"full_days"`
-	// Change is by how many percent the weekly peak has grown, from the first weeks to the last.
+	// Change is by how many percent the daily peak has grown, from the first weeks to the last.
 	Change float64 `json:"change_percent,omitempty"`
 	// PerWeek is by how many seats it grows in a week. Slowest and Fastest are one standard error away.
 	PerWeek float64 `json:"per_week"`

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// trend is how the demand on the busiest day of the week has changed. The forecast and the recommendation both use it.
+// trend is how the peak of a working day has changed. The forecast and the recommendation both use it.
 type trend struct {
 	// first and last are the seats of a typical week among the first and the last so many weeks.
 	first, last float64
@@ -16,7 +16,7 @@ type trend struct {
 
 // trendOf takes whole days, of which there must be at least leastDays.
 func trendOf(days []Point) trend {
-	peaks := weeklyPeaks(days, 0)
+	peaks := workingPeaks(days)
 	t := trend{weeks: min(recentWeeks, len(peaks)/2)}
 	apart := len(peaks) - t.weeks
 	t.first, t.last = typical(peaks[apart:]), typical(peaks[:t.weeks])
@@ -34,6 +34,14 @@ func trendOf(days []Point) trend {
 	return t
 }
 
+// plus returns the trend of two pools together, which must cover the same weeks.
+func (t trend) plus(other trend) trend {
+	return trend{
+		first: t.first + other.first, last: t.last + other.last, weeks: other.weeks,
+		perWeek: t.perWeek + other.perWeek, noise: math.Hypot(t.noise, other.noise),
+	}
+}
+
 // isClear reports whether the change is more than chance.
 func (t trend) isClear() bool { return math.Abs(t.perWeek) > 2.5*t.noise }
 
@@ -46,6 +54,22 @@ func weeklyPeaks(days []Point, perWeek float64) []float64 {
 	for age := range week * len(peaks) {
 		peak := float64(days[len(days)-1-age].Peak) + perWeek*float64(age)/week
 		peaks[age/week] = max(peaks[age/week], peak)
+	}
+	return peaks
+}
+
+// workingPeaks returns, for the same weeks, the average peak of the days that reach half of their week's.
+func workingPeaks(days []Point) []float64 {
+	peaks := weeklyPeaks(days, 0)
+	for i, highest := range peaks {
+		var sum, count float64
+		for _, p := range days[len(days)-week*(i+1):][:week] {
+			if 2*float64(p.Peak) >= highest {
+				sum += float64(p.Peak)
+				count++
+			}
+		}
+		peaks[i] = sum / count
 	}
 	return peaks
 }

@@ -148,11 +148,11 @@ func TestVerdict(t *testing.T) {
 			history: func(r recorded) { r.work(49, 3, 8); r.work(49, 4, 10) },
 			advice:  report.Keep, sure: "medium",
 			sentence: "Nobody had to wait for a seat, and usage peaked at 14 of 14 seats. You don't need to buy more.",
-			why:      "Demand is growing: its weekly peak was 27 % higher in the last 6 weeks than in the first 6.",
+			why:      "Demand is growing: its daily peak was 27 % higher in the last 6 weeks than in the first 6.",
 		},
 		"demand halves": {
 			history: func(r recorded) { r.work(49, 4, 10); r.work(49, 2, 5) },
-			advice:  report.Keep, sure: "low", why: "Demand is falling: its weekly peak was 50 % lower",
+			advice:  report.Keep, sure: "low", why: "Demand is falling: its daily peak was 50 % lower",
 			sentence: "Nobody had to wait for a seat, and usage peaked at 14 of 14 seats. You don't need to buy more.",
 		},
 		"holidays are no trend": {

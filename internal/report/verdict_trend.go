@@ -4,33 +4,35 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"time"
 )
 
 // Demand that has changed by these factors, in either direction, lowers the certainty to medium and to low.
 const someChange, greatChange = 1.1, 1.5
 
-// dailyDemand adds up the pools, over the whole days for which the demand of all of them is known.
-func (j *judgement) dailyDemand() []Point {
-	var sum dailyUse
-	var from time.Time
+// trend adds up the pools, over the whole days for which the demand of all of them is known.
+func (j *judgement) trend() (sum trend, days int) {
+	var pools [][]Point
+	days = j.Days
 	for _, x := range j.pools {
-		sum.include(dailyUse{days: x.dailyDemand()})
-		from = later(from, x.since)
+		from := x.since
 		if x.Trial != nil && x.Refusals > 0 {
 			from = later(from, x.Trial.From)
 		}
+		unknown := func(p Point) bool { return p.From.Before(from) || p.From.Add(day).After(j.until) }
+		known := slices.DeleteFunc(x.dailyDemand(), unknown)
+		pools, days = append(pools, known), min(days, len(known))
 	}
-	return slices.DeleteFunc(sum.days, func(p Point) bool { return p.From.Before(from) || p.From.Add(day).After(j.until) })
+	if days >= leastDays {
+		for _, known := range pools {
+			sum = sum.plus(trendOf(known[len(known)-days:]))
+		}
+	}
+	return sum, days
 }
 
 // weighTrend says how demand has changed, and what that means for the recommended seats.
 func (j *judgement) weighTrend() {
-	var t trend
-	days := j.dailyDemand()
-	if len(days) >= leastDays {
-		t = trendOf(days)
-	}
+	t, days := j.trend()
 	if !t.isClear() {
 		if j.Drop+j.Buy+j.moved > 0 {
 			j.because(high, "The numbers assume that future demand will be like past demand, with no margin for growth.")
@@ -49,17 +51,20 @@ func (j *judgement) weighTrend() {
 		when = "in the last week than in the first"
 	}
 	if t.perWeek < 0 {
-		j.because(level, "Demand is falling: its weekly peak was %.0f %% lower %s. "+
+		j.because(level, "Demand is falling: its daily peak was %.0f %% lower %s. "+
 			"If that lasts, you will need fewer seats.", -t.percent(), when)
 		return
 	}
-	ahead := min(52, foresight*len(days)/week)
+	j.because(level, "Demand is growing: its daily peak was %.0f %% higher %s.", t.percent(), when)
+	if days < 2*leastDays {
+		return
+	}
+	ahead := min(52, foresight*days/week)
 	// Where requests can wait, the seats cover only a part of the peak.
 	covered := min(1, float64(j.Needed())/t.last)
 	more := uint64(math.Ceil(covered * t.perWeek * float64(ahead)))
-	j.because(level, "Demand is growing: its weekly peak was %.0f %% higher %s. "+
-		"At that rate you will need about %s in %d weeks, which the recommendation doesn't include.",
-		t.percent(), when, counted(more, "more "+j.measure), ahead)
+	j.because(level, "At that rate you will need about %s in %d weeks, which the recommendation doesn't include.",
+		counted(more, "more "+j.measure), ahead)
 	if j.Drop > 0 && more >= j.Drop && !j.pools[0].assumedSize {
 		j.because(medium, "So drop %ss only if you can buy them back.", j.measure)
 	}

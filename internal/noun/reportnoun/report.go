@@ -3,6 +3,7 @@ package reportnoun
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -125,6 +126,10 @@ func Forecasts(split report.Split) noun.Table[forecast] {
 		{"full days|days at capacity", inList, "Recent days at capacity", func(x forecast) any { return x.FullDays }},
 		{"days|days of data", inList, "", func(x forecast) any { return x.Days }},
 		{"a week|weekly growth", inList, "Weekly growth", func(x forecast) any {
+			if x.PerWeek != 0 && math.Abs(x.PerWeek) < 0.1 {
+				// That is up to five seats a year, which must not read as none.
+				return exact(x.PerWeek)
+			}
 			return only(x.Outlook != report.Unknown && x.Outlook != report.Full, x.PerWeek)
 		}},
 		{"exhausted|runs out on", inList, "Runs out on", func(x forecast) any { return date(x.Exhausted) }},

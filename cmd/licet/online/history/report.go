@@ -69,7 +69,7 @@ func Report() *cli.Command {
 		command.Verb{
 			Name: "forecast", Usage: "predict when pools run out of seats", Run: reporting(reportForecast),
 			Flags: ReportFlags(true, &cli.StringFlag{Name: "per", Usage: "one row for each `UNIT`: pool or product (default: pool)"}),
-			About: "The forecast follows the trend of the weekly peaks, and needs three weeks of data. RECENT PEAK and\n" +
+			About: "The forecast follows the trend of the daily peaks, and needs three weeks of data. RECENT PEAK and\n" +
 				"DAYS AT CAPACITY cover the last 28 days. EARLIEST and LATEST show how uncertain the date is.",
 		}.Command(),
 		command.Verb{
