@@ -137,7 +137,7 @@ func (n *need) repeat(earlier *need) {
 // ends after a day, or an hourly job that never runs would count only once.
 func (n *need) mayRepeat(earlier *need) bool {
 	inTime := earlier.at <= n.at && n.at-earlier.firstAt < day.Milliseconds()
-	return inTime && !n.job && (n.code == "" || scarce(n.code) == scarce(earlier.code))
+	return inTime && !n.older && !n.job && (n.code == "" || scarce(n.code) == scarce(earlier.code))
 }
 
 // linkHosts takes a request for a retry if its user has just given up on another host, as happens when a scheduler
