@@ -138,7 +138,8 @@ func fromLog(t *testing.T, record []step, owned int) recommendation {
 		for ; stamp <= s.at; stamp += 6 * time.Hour {
 			text.WriteString(epoch.Add(stamp).Format("15:04:05 (lmgrd) TIMESTAMP 1/2/2006\n"))
 		}
-		fmt.Fprintf(&text, `%s (loom) %s: "cad" %s@%s`, epoch.Add(s.at).Format(time.TimeOnly), s.verb, s.task.user, s.host())
+		fmt.Fprintf(&text, `%s (loom) %s: "cad" %s@%s`,
+			epoch.Add(s.at).Format(time.TimeOnly), s.verb, s.task.user, s.host())
 		if s.verb == "DENIED" {
 			text.WriteString(" (No seat. (-4,342))")
 		}
@@ -263,7 +264,8 @@ func TestHourlyJobThatNeverRuns(t *testing.T) {
 	t.Parallel()
 	var tasks []task
 	for i := range time.Duration(2 * 24 * knownDays) {
-		tasks = append(tasks, task{i/2*time.Hour + i%2*time.Second, 30 * time.Minute, fmt.Sprint("ci", i%2), "node", givesUp})
+		at := i/2*time.Hour + i%2*time.Second
+		tasks = append(tasks, task{at, 30 * time.Minute, fmt.Sprint("ci", i%2), "node", givesUp})
 	}
 	record, _ := serve(tasks, always(1))
 	if got := fromLog(t, record, 1); got.seats != 2 {
@@ -323,7 +325,8 @@ func TestDenialsKeepSeats(t *testing.T) {
 			}
 		}
 		for i := range 2 * days {
-			tasks = append(tasks, task{time.Duration(i/2)*oneDay + time.Minute, time.Hour, fmt.Sprint(i), "desk", givesUp})
+			at := time.Duration(i/2)*oneDay + time.Minute
+			tasks = append(tasks, task{at, time.Hour, fmt.Sprint(i), "desk", givesUp})
 		}
 		for source, got := range fromBoth(t, tasks, always(13)) {
 			if got.seats != want {

@@ -182,8 +182,8 @@ func TestWhatIf(t *testing.T) {
 	t.Parallel()
 	d := &report.Demand{Span: report.Span{Pool: "design"}, Within: 10 * time.Minute}
 	c, _ := office(t, 2, d.Take)
-	// Every two hours three people want to work for 40 minutes: one of two seats is missing. The last one tries twice, the
-	// fourth time in the queue.
+	// Every two hours three people want to work for 40 minutes: one of two seats is missing. The last one tries twice,
+	// the fourth time in the queue.
 	for hour := range 4 {
 		leases := []uint64{c.ask("ann", "cad"), c.ask("bob", "cad")}
 		last := checkout(&fsmpb.Checkout{Pool: "design", Product: "cad", User: "cho", Queue: hour == 3})

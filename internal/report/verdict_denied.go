@@ -35,8 +35,9 @@ func (x *poolUse) heedDenials(d *Demand, until time.Time) {
 	slices.Sort(free)
 	if unusable := free[(len(free)-1)/2]; unusable > 0 {
 		x.doubtf(low, "Users were denied while the log shows %s free.", counted(unusable, "seat"))
-		why := fmt.Sprintf("If all seats are open to everybody, you need %d. If the free ones are reserved or of another "+
-			"version, you need %d. The server's options file and license file settle that.", replayed, replayed+unusable)
+		why := fmt.Sprintf("If all seats are open to everybody, you need %d. "+
+			"If the free ones are reserved or of another version, you need %d. "+
+			"The server's options file and license file settle that.", replayed, replayed+unusable)
 		x.alternatives = append(x.alternatives, alternative{replayed, why}, alternative{replayed + unusable, why})
 	}
 }

@@ -179,7 +179,8 @@ func TestVerdict(t *testing.T) {
 				t.Fatal(a, err)
 			}
 			got := a.Verdicts[0]
-			sentence, ranged := strings.CutSuffix(got.Sentence, " This is uncertain: you may need from "+tt.span+" seats in all.")
+			sentence, ranged := strings.CutSuffix(got.Sentence,
+				" This is uncertain: you may need from "+tt.span+" seats in all.")
 			if ranged != (tt.span != "") {
 				t.Errorf("the range is %v", got.Range)
 			}

@@ -69,7 +69,7 @@ func Report() *cli.Command {
 		command.Verb{
 			Name: "forecast", Usage: "predict when pools run out of seats", Run: reporting(reportForecast),
 			Flags: ReportFlags(true, &cli.StringFlag{Name: "per", Usage: "one row for each `UNIT`: pool or product (default: pool)"}),
-			About: "The forecast follows the trend of the daily peaks, and needs three weeks of data. RECENT PEAK and\n" +
+			About: "The forecast follows the trend of daily peaks, and needs three weeks of data. RECENT PEAK and\n" +
 				"DAYS AT CAPACITY cover the last 28 days. EARLIEST and LATEST show how uncertain the date is.",
 		}.Command(),
 		command.Verb{
@@ -80,7 +80,7 @@ func Report() *cli.Command {
 					Usage: "try `N` more seats, or fewer if N is negative; " +
 						"separate several with commas (default: " + usualMore + ")",
 				},
-				&cli.StringFlag{Name: "within", Usage: "a request is served if it gets a seat within `DURATION` (default: 10m)"}),
+				&cli.StringFlag{Name: "within", Usage: "requests may wait for up to `DURATION` (default: 10m)"}),
 			About: "The command simulates the recorded demand of --pool under the pool's current rules, with different numbers\n" +
 				"of seats. With --product, it changes the seats of that product, and counts only requests for that product.\n" +
 				"UNSERVED (UNMET in CSV) counts the requests that got no seat in time because of a lack of seats.\n" +
