@@ -132,7 +132,7 @@ var badSeatCalls = map[string][]badCall{
 		{2, ""},
 		{2, "a"},
 		{2, "a b"},
-		{2, "a b c"},
+		{4, "a b c"},
 		{2, "a b c --lease 1"},
 		{2, "a b c --lease x --handle-file @handle"},
 		{2, "a b c/d --lease 1 --handle-file @handle"},
