@@ -21,21 +21,35 @@ func LogReport(a *report.LogReport) ([]byte, error) {
 		p.Lead += " " + reportnoun.LogAim(a.Target)
 	}
 	// A package's entry already covers its components.
-	features := slices.DeleteFunc(slices.Clone(a.Features), func(x *report.FeatureUsage) bool { return x.Package != "" })
+	isComponent := func(x *report.FeatureUsage) bool { return x.Package != "" }
+	features := slices.DeleteFunc(slices.Clone(a.Features), isComponent)
 	logFigures(p, features)
+	logWarnings(p, a)
 	for _, note := range a.Notes {
 		p.note("warn", nil, "%s", spokenDates(sentence(note)))
 	}
 	logTable(p, features)
 	used := slices.DeleteFunc(features, func(x *report.FeatureUsage) bool { return x.Peak+x.Denials == 0 })
 	if len(used) > mostDetailed {
-		p.Sections[0].Lead += fmt.Sprintf(" The first %d features that were used have charts below; "+
+		p.Sections[0].Footnote += fmt.Sprintf(" The first %d features that were used have charts below; "+
 			"choose others with --features.", mostDetailed)
 	}
 	for _, x := range used[:min(len(used), mostDetailed)] {
 		logCharts(p, x, a.Target)
 	}
 	return new(visit).asFile(p)
+}
+
+// logWarnings says what whoever signs the order must know before they read the numbers.
+func logWarnings(p *page, a *report.LogReport) {
+	const halfYear = 182
+	if days := int(a.Until.Sub(a.From) / day); days < halfYear {
+		p.note("warn", nil, "The report covers only %s, and other months may be busier.", noun.Count(days, "day"))
+	}
+	if !slices.ContainsFunc(a.Features, func(x *report.FeatureUsage) bool { return x.Seats > 0 }) {
+		p.note("warn", nil, "Before you order, make this report again with the vendor's license file. "+
+			"That file says how many seats you have, and whether a user's sessions share one.")
+	}
 }
 
 func logFigures(p *page, features []*report.FeatureUsage) {
@@ -58,20 +72,23 @@ func logFigures(p *page, features []*report.FeatureUsage) {
 }
 
 func logTable(p *page, features []*report.FeatureUsage) {
-	s := p.table("What to renew", "The log has no checkouts or denials.", reportnoun.LoggedFeatures.Titles()...)
+	titles := append(reportnoun.LoggedFeatures.Titles(), "Certainty", "License expires")
+	s := p.table("What to renew", "The log has no checkouts or denials.", titles...)
 	s.Ordered = true
-	s.Lead = "A true denial is a request that got no seat within ten minutes, however often it was repeated. " +
+	s.Footnote = "A true denial is a request that got no seat within ten minutes, however often it was repeated. " +
 		"The estimates further down come from a simulation, so they differ somewhat from these counts."
 	for _, x := range features {
-		s.add(reportnoun.LoggedFeatures.Values(x)...)
+		values := reportnoun.LoggedFeatures.Values(x)
+		s.add(append(values, x.Sure, spokenDates(x.Expires))...)
 		row := s.Rows[len(s.Rows)-1]
-		row[len(row)-1].Level = map[report.Advice]string{report.Buy: "fail", report.Check: "warn"}[x.Advice]
+		row[len(values)-1].Level = map[report.Advice]string{report.Buy: "fail", report.Check: "warn"}[x.Advice]
 	}
 }
 
 func logCharts(p *page, x *report.FeatureUsage, target report.Target) {
 	s := p.table(x.Feature+": "+reportnoun.LogAdvice(x), "")
-	s.Lead = noun.Joined(" ", x.Sentence, spokenDates(x.Why), either(x.Sure == "", "", "Certainty: "+x.Sure+"."))
+	s.Lead = noun.Joined(" ", spokenDates(x.Sentence), either(x.Sure == "", "", "Certainty: "+x.Sure+"."))
+	s.Footnote = spokenDates(x.Why)
 	s.Figure = chart.Timeline(x.Points, time.UTC, "seat")
 	week := p.table("Weekly pattern of "+x.Feature, "")
 	week.Half, week.Figure = true, chart.Week(x.Week, "seat")

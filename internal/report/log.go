@@ -287,8 +287,8 @@ func logNotes(log *serverlog.Log, features []*loggedFeature, absent []string) (n
 	}
 	notef(len(unmatched) > 0, "the log has check-ins without a checkout, as a rotated log does at its beginning, so the "+
 		"real peaks of %s may be higher", someOf(unmatched))
-	notef(len(unlicensed) > 0, "licet found no valid, counted license for %s; check that you have included all of this "+
-		"server's license files, and that they are current", someOf(unlicensed))
+	notef(len(unlicensed) > 0, "licet found no valid, counted license for %s; check that you have included "+
+		"all of this server's license files, and that they are current", someOf(unlicensed))
 	notef(len(absent) > 0, "the log has no lines about %s; check that they are this server's features, and whether "+
 		"their vendor daemon writes its own log", someOf(absent))
 	return notes

@@ -110,7 +110,8 @@ func (f *loggedFeature) followBusiestComponent() {
 	if f.license.Suite || len(f.components) == 0 {
 		return
 	}
-	if slices.ContainsFunc(f.components, func(c *loggedFeature) bool { return len(c.packages) > 1 || c.license.Seats > 0 }) {
+	hasOtherSeats := func(c *loggedFeature) bool { return len(c.packages) > 1 || c.license.Seats > 0 }
+	if slices.ContainsFunc(f.components, hasOtherSeats) {
 		f.withoutRecommendation("Its components also have seats from other licenses, so see their recommendations.")
 		return
 	}
@@ -154,9 +155,10 @@ func (f *loggedFeature) describeLicense() {
 	case len(x.Expiries) > 0:
 		next := slices.MinFunc(slices.Collect(maps.Keys(x.Expiries)), time.Time.Compare)
 		f.Expires = next.Format(time.DateOnly)
-		f.Sentence += fmt.Sprintf(" The license for %s expires on %s.", counted(x.Expiries[next], "seat"), next.Format(layout))
+		f.Sentence += fmt.Sprintf(" The license for %s expires on %s.",
+			counted(x.Expiries[next], "seat"), next.Format(layout))
 	case x.Seats == 0 && !x.Expired.IsZero():
 		f.Expires = x.Expired.Format(time.DateOnly)
-		f.Sentence += " Its license expired on " + x.Expired.Format(layout) + ", so check that the license file is current."
+		f.Sentence += " Its license expired on " + x.Expired.Format(layout) + ", so check the license file."
 	}
 }

@@ -22,9 +22,10 @@ type License struct {
 	Feature
 	// Seats is 0 if the number is unknown, or if all licenses have expired.
 	Seats uint64
-	// Expiries has the seats that aren't permanent, by their last day. Expired is the last day of those that have ended.
+	// Expiries has the seats that aren't permanent, by their last day.
 	Expiries map[time.Time]uint64
-	Expired  time.Time
+	// Expired is the last day of the licenses that have ended.
+	Expired time.Time
 	// Sharing is nil if the rule is unknown.
 	Sharing *Sharing
 	// Components has a package's features in lower case, each with the seats that one license of the package gives it.

@@ -93,7 +93,8 @@ func readLicenseLine(keyword string, fields []string) (x licenseLine, ok bool) {
 	if len(fields) < 4 || max(len(fields[1]), len(fields[2])) > maxName {
 		return x, false
 	}
-	x = licenseLine{Feature: Feature{Name: fields[1], Daemon: fields[2]}, keyword: keyword, options: map[string]string{}}
+	x = licenseLine{Feature: Feature{Name: fields[1], Daemon: fields[2]}, keyword: keyword}
+	x.options = map[string]string{}
 	if keyword == "LICENSE" {
 		x.Name, x.Daemon = x.Daemon, x.Name
 	}
@@ -131,7 +132,8 @@ func (x licenseLine) sharing() *Sharing {
 	letters, limit, _ := strings.Cut(rule, ":")
 	s := &Sharing{
 		Shared: letters != "NONE", Limit: uint64(seatCount(limit)),
-		User: strings.Contains(letters, "U"), Host: strings.Contains(letters, "H"), Display: strings.Contains(letters, "D"),
+		User: strings.Contains(letters, "U"), Host: strings.Contains(letters, "H"),
+		Display: strings.Contains(letters, "D"),
 	}
 	if s.Shared && !s.User && !s.Host && letters != "SITE" {
 		return nil

@@ -48,12 +48,14 @@ func TestReportLogs(t *testing.T) {
 	const want = " old 1 0, out ann 2 60, out bob 0 70, substituted cy 1 80, no_seat cy 1 81, denied cy 1 82, " +
 		"queued di 1 90, dequeued di 1 100, in ann 0 130, in ann 2 140"
 	start := time.Date(2025, 12, 31, 22, 0, 0, 0, time.UTC).Unix()
-	detailed := regexp.MustCompile(`(?m)^OUT.*:00$`).ReplaceAllString(standardReport, `$0.1234 "x64 6" "C:\a b" 0 0 ::1`)
+	detailed := regexp.MustCompile(`(?m)^OUT.*:00$`).ReplaceAllString(standardReport,
+		`$0.1234 "x64 6" "C:\a b" 0 0 ::1`)
 	for _, text := range []string{standardReport, smallReport, detailed} {
 		log := mustRead(t, text, "12/31 23:00 (loom) OUT: a v1.0 by ann@ws\n")
 		var got []string
 		for _, e := range log.Entries[1:] {
-			got = append(got, fmt.Sprintf("%s %s %d %d", e.Kind.Name(), log.Holders[e.Holder].User, e.Seats, (e.At-start)/60))
+			user := log.Holders[e.Holder].User
+			got = append(got, fmt.Sprintf("%s %s %d %d", e.Kind.Name(), user, e.Seats, (e.At-start)/60))
 		}
 		if strings.Join(got, ", ") != want || log.Unreadable.Lines != 1 || log.Licenses(written)[0].Seats != 3 {
 			t.Errorf("%s: got %q, %v, %v", text, got, log.Unreadable, log.Licenses(written)[0])

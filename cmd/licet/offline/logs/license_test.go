@@ -16,7 +16,8 @@ import (
 func morning(features, holders string) (lines []string) {
 	for holder := range strings.FieldsSeq(holders) {
 		for feature := range strings.FieldsSeq(features) {
-			lines = append(lines, fmt.Sprintf("10:00 OUT: %q %s", feature, holder), fmt.Sprintf("12:00 IN: %q %s", feature, holder))
+			request := fmt.Sprintf("%q %s", feature, holder)
+			lines = append(lines, "10:00 OUT: "+request, "12:00 IN: "+request)
 		}
 	}
 	return lines
@@ -54,7 +55,8 @@ func TestSharingAndPackages(t *testing.T) {
 	jobs := morning("a", "ci@x ci@x ci@x ci@x")
 	suite := slices.Concat(morning("all a", "ann@x bob@x"), morning("all b", "cy@x"))
 	parts := slices.Concat(morning("a", "ann@x bob@x cy@x di@x ed@x"), morning("b", "flo@x gus@x"))
-	const nine, all = "INCREMENT a loom 1 permanent 9 ", "INCREMENT all loom 1 permanent 9\nPACKAGE all loom 1 COMPONENTS="
+	const nine = "INCREMENT a loom 1 permanent 9 "
+	const all = "INCREMENT all loom 1 permanent 9\nPACKAGE all loom 1 COMPONENTS="
 	for name, c := range map[string]struct {
 		lines                []string
 		license, flags, want string
@@ -75,10 +77,12 @@ func TestSharingAndPackages(t *testing.T) {
 		"expired":            {windows, "LICENSE loom a 1 1-may-2025 9 share=u", "", "a 0>3 2025-05-01"},
 		"a suite":            {suite, all + `"a b c" OPTIONS=SUITE`, "", "a in all, all 9>3, b in all"},
 		"a suite in the log": {
-			slices.Concat(suite, []string{"09:00 all (consisting of:\ta", "09:00 b) c"}), "", "", "a in all, all 0>3, b in all",
+			slices.Concat(suite, []string{"09:00 all (consisting of:\ta", "09:00 b) c"}),
+			"", "", "a in all, all 0>3, b in all",
 		},
 		"a component is bought too": {
-			slices.Concat(suite, morning("a", "di@x")), all + "\"a b\" OPTIONS=SUITE\n" + nine, "", "a 9>1, all 9>3, b in all",
+			slices.Concat(suite, morning("a", "di@x")),
+			all + "\"a b\" OPTIONS=SUITE\n" + nine, "", "a 9>1, all 9>3, b in all",
 		},
 		"only components are logged": {parts, all + `"a b" OPTIONS=SUITE`, "", "a in all, all 9>7, b in all"},
 		"separate seats":             {parts, all + `"a:1:2 b c"`, "--features b", "a in all, all 9>3, b in all"},
