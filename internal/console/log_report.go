@@ -3,6 +3,7 @@ package console
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/licet/licet/internal/chart"
@@ -87,9 +88,18 @@ func logTable(p *page, features []*report.FeatureUsage) {
 
 func logCharts(p *page, x *report.FeatureUsage, target report.Target) {
 	s := p.table(x.Feature+": "+reportnoun.LogAdvice(x), "")
-	s.Lead = noun.Joined(" ", spokenDates(x.Sentence), either(x.Sure == "", "", "Certainty: "+x.Sure+"."))
-	s.Footnote = spokenDates(x.Why)
+	var toCheck string
+	if x.Range != nil {
+		toCheck = x.Range.Why
+	}
+	s.Lead = spokenDates(noun.Joined(" ", x.Sentence, toCheck, either(x.Sure == "", "", "Certainty: "+x.Sure+".")))
+	s.Footnote = spokenDates(strings.Replace(x.Why, toCheck, "", 1))
 	s.Figure = chart.Timeline(x.Points, time.UTC, "seat")
+	if s.Figure != nil && x.Seats == 0 {
+		// The capacity is unknown, and must not look like zero.
+		s.Figure.Lines = nil
+		s.Figure.Legend = slices.DeleteFunc(s.Figure.Legend, func(k chart.Key) bool { return k.Class == "limit" })
+	}
 	week := p.table("Weekly pattern of "+x.Feature, "")
 	week.Half, week.Figure = true, chart.Week(x.Week, "seat")
 	if x.Pool.Trial != nil {
