@@ -12,8 +12,8 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// obstacles are the classes of denial that a person can't avoid by changing their request.
-const obstacles = refusals.Scarce | refusals.NotNow | refusals.NotYet | refusals.NotForYou | refusals.NotAnyMore
+// obstacles are the classes of denial, besides a lack of seats, that a person can't avoid by changing their request.
+const obstacles = refusals.NotNow | refusals.NotYet | refusals.NotForYou | refusals.NotAnyMore
 
 func (s *service) listDenials(c *call) (*answer, error) {
 	pool := c.query.name("pool", signed.CheckName)
@@ -52,8 +52,9 @@ type deniedPeople struct{ unserved, lockedOut map[[2]string]bool }
 // add counts the person of an entry, and reports whether the entry still needs attention.
 func (p deniedPeople) add(d *seats.Denial, hosted bool, nowMs int64) bool {
 	code := refusals.Code(d.Refusal.GetCode())
+	unavoidable := code.Is(obstacles) || d.LacksSeats()
 	recent := nowMs-d.LastMs < base.HourMs
-	if d.ServedMs != 0 || d.Queued || code == refusals.PersonBlocked || !recent && !code.Is(obstacles) {
+	if d.ServedMs != 0 || d.Queued || code == refusals.PersonBlocked || !recent && !unavoidable {
 		return false
 	}
 	person := [2]string{"", d.Person()}
@@ -61,7 +62,7 @@ func (p deniedPeople) add(d *seats.Denial, hosted bool, nowMs int64) bool {
 		person[0] = d.Customer
 	}
 	p.unserved[person] = true
-	if recent && code.Is(obstacles) {
+	if recent && unavoidable {
 		p.lockedOut[person] = true
 	}
 	return true

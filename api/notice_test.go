@@ -88,7 +88,7 @@ func TestWebhooksOfNoUse(t *testing.T) {
 		`{"url":"https://a.example/#x"}`:                      "never sent",
 		`{"url":"https:///x"}`:                                "https://HOST/PATH",
 		`{"url":"https://a.example/\u0007"}`:                  "https://HOST/PATH",
-		`{"url":"https://a.example/","kinds":["node_found"]}`: "not one of seats_denied",
+		`{"url":"https://a.example/","kinds":["node_found"]}`: "such as seats_denied",
 		`{}`: "url: the value is missing",
 	} {
 		a := f.do(request{method: "PUT", path: "/v1/webhooks/ops", body: body}.bad()).want(400)

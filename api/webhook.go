@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
@@ -82,8 +81,9 @@ func checkWebhookURL(field, text string) error {
 }
 
 func checkNoticeKind(field, text string) error {
-	if kinds := notices.NoticeKinds(); !slices.Contains(kinds, notices.NoticeKind(text)) {
-		return fmt.Errorf("%s: %.40q is not one of %s", field, text, strings.Trim(fmt.Sprint(kinds), "[]"))
+	if !slices.Contains(notices.NoticeKinds(), notices.NoticeKind(text)) {
+		return fmt.Errorf("%s: %.40q is not one of the kinds, such as %s, "+
+			"that `licet help settings webhook create` lists", field, text, notices.SeatsDenied)
 	}
 	return nil
 }

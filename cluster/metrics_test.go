@@ -105,9 +105,12 @@ func TestMetricsOfACluster(t *testing.T) {
 	waits.GetCheckout().Product = "fem"
 	leader.propose(waits)
 	// Nodes without Options.Deliver don't create deliveries, so the test proposes them.
-	leader.propose(&fsmpb.Body{Kind: &fsmpb.Body_TestNotice{TestNotice: &fsmpb.TestNotice{Address: "ann@acme.example"}}})
-	leader.propose(&fsmpb.Body{Kind: &fsmpb.Body_TestNotice{TestNotice: &fsmpb.TestNotice{Address: "bob@acme.example"}}})
-	leader.propose(&fsmpb.Body{Kind: &fsmpb.Body_PostNotices{PostNotices: new(fsmpb.PostNotices)}})
+	for _, name := range []string{"chat", "pager"} {
+		webhook := &fsmpb.PutWebhook{Name: name, Url: "https://" + name + ".example/"}
+		leader.propose(&fsmpb.Body{Kind: &fsmpb.Body_PutWebhook{PutWebhook: webhook}})
+	}
+	lost := &fsmpb.PostNotices{Nodes: []*fsmpb.NodeSubject{{Node: "oslo", LostMs: 1}}}
+	leader.propose(&fsmpb.Body{Kind: &fsmpb.Body_PostNotices{PostNotices: lost}})
 	leader.propose(notices.Attempt{Hopeless: true, Reason: "no such address"}.Command(1))
 	if err := leader.node.Raft().Snapshot().Error(); err != nil {
 		t.Fatal(err)

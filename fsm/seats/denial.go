@@ -36,6 +36,12 @@ func (d *Denial) Person() string {
 	return d.User
 }
 
+// LacksSeats reports whether the pool's seats were all taken, or it had none at all.
+func (d *Denial) LacksSeats() bool {
+	code := refusals.Code(d.Refusal.GetCode())
+	return code.Is(refusals.Scarce) || code == refusals.CountAboveLimit && refusals.Fact(d.Refusal, "why") != nil
+}
+
 func denialPrefix(product, person string) string { return product + "\x00" + person + "\x00" }
 
 func (d *Denial) key() string {
@@ -113,7 +119,7 @@ func (s *State) noteDenial(p *Pool, ask *fsmpb.Checkout, refusal *fsmpb.Refusal,
 	} else {
 		s.makeRoomForDenial(d.Customer)
 	}
-	if p != nil && code.Is(refusals.Scarce) {
+	if p != nil && d.LacksSeats() {
 		s.joinShortage(d.DenialRecord)
 	}
 	s.SetDenial(d.DenialRecord)

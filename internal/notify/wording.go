@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/accounts"
+	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/signed"
@@ -235,6 +236,7 @@ var shortageCauses = map[refusals.Code]string{
 	refusals.SeatsReserved:   "the free seats were reserved for others",
 	refusals.QueueAhead:      "the free seats were held for the queue",
 	refusals.QueueFull:       "no seat was free, and the queue was full",
+	refusals.CountAboveLimit: "the pool had no seats that it could grant them",
 	refusals.BorrowLowWater:  "no more seats could be borrowed",
 }
 
@@ -244,12 +246,17 @@ func deniedText(n *notices.Notice) Wording {
 		what += " of customer " + n.Customer
 	}
 	cause := cmp.Or(shortageCauses[refusals.Code(n.Code)], "no seat was free")
+	source := " (contract " + n.Contract + ")"
+	next := "Ask users to close programs that they aren't using, " +
+		"ask your license administrator to check the pool's limits, or ask the vendor for more seats."
+	if contracts.IsOwn(n.Contract) {
+		source = ""
+		next = "Let jobs wait in the queue, or add resources to the pool."
+	}
 	return Wording{
 		what,
-		fmt.Sprintf("%s (contract %s), because %s. The denials began on %s.",
-			what, n.Contract, cause, moment(n.SinceMs)),
-		"The console's People page shows who was denied. Ask users to close programs that they aren't using, " +
-			"ask your license administrator to check the pool's limits, or ask the vendor for more seats.",
+		fmt.Sprintf("%s%s, because %s. The denials began on %s.", what, source, cause, moment(n.SinceMs)),
+		"The console's People page shows who was denied. " + next,
 	}
 }
 
