@@ -5564,7 +5564,7 @@ paths:
         "400": [bad_request]
         "401": [unauthorized]
         "403": [forbidden]
-        "409": [block_limit_reached, block_of_self]
+        "409": [block_limit_reached, block_of_self, last_operator_token]
         "413": [body_too_large]
         "415": [unsupported_media_type]
         "422": [idempotency_mismatch, invalid]

@@ -1,6 +1,9 @@
 package api
 
 import (
+	"errors"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
@@ -11,6 +14,8 @@ import (
 	"github.com/licet/licet/internal/accountlist"
 	"github.com/licet/licet/internal/names"
 )
+
+var errNoPerson = errors.New("name: a block is for one person; to exclude a domain, use a pool's access rules")
 
 func (s *service) blockPerson(c *call) (*answer, error) { return s.changeBlock(c, false) }
 
@@ -24,6 +29,11 @@ func (s *service) changeBlock(c *call, lift bool) (*answer, error) {
 	if err := malformed(faultOf("name", accountlist.CheckPasted(name))); err != nil {
 		return nil, err
 	}
+	if strings.HasPrefix(name, "@") || strings.HasPrefix(name, "*") {
+		return nil, malformed(faultOf("name", errNoPerson))
+	}
+	// The block ends the leases that show who else has this login.
+	namesakes := namesakeWarnings(s.Node.View().Of(c.customer), name)
 	spellings := names.Spellings(name)
 	cmd := &fsmpb.BlockPerson{User: name, Users: spellings[1:], Customer: c.customer, Lift: lift}
 	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_BlockPerson{BlockPerson: cmd}})
@@ -35,8 +45,8 @@ func (s *service) changeBlock(c *call, lift bool) (*answer, error) {
 	if lift {
 		out.Warnings = unblockWarnings(o.GetBlock(), out)
 	} else {
-		out.Warnings = offlineWarnings(v, o.GetBlock(), out, s.Node.Wall())
-		out.Warnings = append(out.Warnings, blockWarnings(v, o.GetBlock(), name)...)
+		out.Warnings = slices.Concat(namesakes, offlineWarnings(v, o.GetBlock(), out, s.Node.Wall()),
+			blockWarnings(v, o.GetBlock(), name))
 	}
 	return ok(out), nil
 }

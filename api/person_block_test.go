@@ -129,7 +129,7 @@ func TestBlockedAdministrator(t *testing.T) {
 	eve.ask("GET", "settings", "").refused(apiv1.CodeForbidden)
 	eve.person("unblock", "eve@acme.example").refused(apiv1.CodeForbidden)
 	herToken.person("unblock", "eve@acme.example").want(401)
-	root.person("block", "max").warns(t, "created by them: max.")
+	root.person("block", "max").refused(apiv1.CodeLastOperatorToken)
 	last.person("unblock", "eve@acme.example").want(200)
 	eve.ask("GET", "settings", "").want(200)
 }
@@ -184,4 +184,24 @@ func TestErasureAndAccess(t *testing.T) {
 	if use := into[apiv1.Pool](f.get("/v1/pools/two")).Use; use.Offered != 1 {
 		t.Errorf("%+v", use)
 	}
+}
+
+// R7.
+func TestBlockLeavesNoOperatorTokenAndNamesNamesakes(t *testing.T) {
+	_, admin, desktops := hostedWithUsers(t)
+	vendor := admin.operator()
+	vendor.ask("POST", "tokens", `{"name":"zoe","role":"operator"}`).want(201)
+	vendor.person("block", "zoe@vendor.example").refused(apiv1.CodeLastOperatorToken)
+	if got := vendor.blocked(); got != "" {
+		t.Errorf("the refused command has blocked %s", got)
+	}
+	vendor.ask("POST", "tokens", `{"name":"spare","role":"operator"}`).want(201)
+	if x := into[apiv1.BlockChange](vendor.person("block", "zoe@vendor.example").want(200)); len(x.Tokens) != 1 {
+		t.Errorf("revoked %v, want her token", x.Tokens)
+	}
+
+	desktops.seat("", "max@one.example").want(201)
+	desktops.seat("", "max@two.example").want(201)
+	admin.person("block?dry_run=true", "max").warns(t, "max@one.example, max@two.example")
+	admin.person("block", "@one.example").want(400)
 }

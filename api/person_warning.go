@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/internal/names"
 	"github.com/licet/licet/internal/noun"
 )
@@ -88,6 +89,27 @@ func blockWarnings(v *fsm.View, x *fsmpb.BlockChanged, name string) (s sentences
 	s.addList(related, "These tokens keep working, but are named after the person or "+
 		"were created by them: %s. Revoke any whose secret they know.")
 	return append(s, groupWarnings(v, spellings)...)
+}
+
+// namesakeWarnings names the addresses that a login stands for, if they may be those of several people.
+func namesakeWarnings(v *fsm.View, login string) (s sentences) {
+	if strings.Contains(login, "@") {
+		return nil
+	}
+	var found []string
+	isAddress := func(user string) bool { return strings.HasPrefix(user, login+"@") }
+	for _, x := range v.Leases(seats.LeaseFilter{Named: isAddress, Limit: math.MaxInt}) {
+		found = append(found, x.Lease.User)
+	}
+	for _, i := range v.ListedInstances() {
+		for a := range store.RowsUnder(v.AccountTable, accounts.AccountKey(i.Serial, login+"@")) {
+			found = append(found, names.Key(a.Name))
+		}
+	}
+	found = sortedOnce(found)
+	s.addIf(len(found) > 1, "The login %s can stand for each of %s. If these are different people, block only the "+
+		"leaver's address instead.", login, noun.Some(found))
+	return s
 }
 
 // relatedTokens returns the names of the tokens that a block leaves, although the person may have them.

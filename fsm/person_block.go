@@ -68,11 +68,14 @@ func (b *blockPass) add(user string) *fsmpb.Refusal {
 		next.ByOperator = record.ByOperator || b.contracts().SentByOperator()
 		b.accounts().SetBlock(next)
 	}
-	if refusal := b.addedRefusal(user); refusal != nil {
+	refusal := b.addedRefusal(user)
+	if refusal == nil {
+		refusal = b.revokeTokens()
+	}
+	if refusal != nil {
 		b.tables = before.tables
 		return refusal
 	}
-	b.revokeTokens()
 	b.enforce()
 	return nil
 }

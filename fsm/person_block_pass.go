@@ -148,11 +148,14 @@ func (b *blockPass) ownsToken(x *tokens.Token) bool {
 	return b.mayCover(owner) && b.covers(b.locationOfToken(x).Customer, "", owner)
 }
 
-// revokeTokens revokes the person's tokens, except for the cluster's last operator token.
-func (b *blockPass) revokeTokens() {
+// revokeTokens revokes the person's tokens. It fails at the cluster's last operator token, with which the person
+// could lift the block.
+func (b *blockPass) revokeTokens() *fsmpb.Refusal {
 	for _, x := range slices.Collect(store.RowsWhere(b.TokenTable, b.ownsToken)) {
-		if _, refusal := b.tokens().RevokeToken(&fsmpb.RevokeToken{Token: x.ID}); refusal == nil {
-			listUpTo(&b.done.Tokens, x.ID)
+		if _, refusal := b.tokens().RevokeToken(&fsmpb.RevokeToken{Token: x.ID}); refusal != nil {
+			return refusal
 		}
+		listUpTo(&b.done.Tokens, x.ID)
 	}
+	return nil
 }

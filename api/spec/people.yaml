@@ -71,7 +71,7 @@ routes:
     body: {schema: PersonName}
     responses:
       200: {description: What the block has changed., schema: BlockChange}
-    problems: [block_of_self, block_limit_reached, unsupported]
+    problems: [block_of_self, last_operator_token, block_limit_reached, unsupported]
     client: BlockPerson(name string)
 
   - route: POST /v1/people/unblock

@@ -52,3 +52,24 @@ func (x *portrait) blockButton() []link {
 	}
 	return either(x.own, nil, x.offer(roles.MayBlockPeople, button))
 }
+
+// addBlocked lists the people whom an administrator has blocked.
+func (v *visit) addBlocked(p *page) {
+	if !v.may(roles.MayBlockPeople) {
+		return
+	}
+	s := p.table("Blocked people", "Nobody has been blocked. To block somebody who leaves, open their page.",
+		noun.Blocks.Titles()...)
+	list(v, s, "blocked", pageRows, func(after string, _ int) (string, error) {
+		a, err := v.api.Blocks(v.ctx, after, local)
+		if err != nil {
+			return "", err
+		}
+		for _, x := range a.Value.Blocks {
+			row := noun.Blocks.Values(x)
+			row[0] = v.person(x.Name)
+			v.add(s, row)
+		}
+		return a.Value.Next, nil
+	})
+}

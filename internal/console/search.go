@@ -30,7 +30,9 @@ func peoplePage(v *visit) (*page, error) {
 	if part := strings.TrimSpace(v.query.Get("find")); part != "" {
 		return p, v.addFound(p, part, false)
 	}
-	return p, v.addRecentDenials(p, "")
+	err := v.addRecentDenials(p, "")
+	v.addBlocked(p)
+	return p, err
 }
 
 // addFound adds a table for each kind of thing that was found. With all, that includes pools and

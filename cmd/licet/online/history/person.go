@@ -95,6 +95,7 @@ func personForget(s *command.Session) error {
 			p.Line("\nThe person is also known by other names. Run this command for each, unless it is somebody else's: %s",
 				command.Clean(strings.Join(x.OtherNames, ", ")))
 		}
+		printLogin(p, s.Args[0], x)
 		if len(x.NotErased) > 0 {
 			p.Line("\nThe upgrade is not finalised yet, so these remain in free text. Run this command for each: %s",
 				command.Clean(strings.Join(x.NotErased, ", ")))
@@ -108,6 +109,14 @@ func personForget(s *command.Session) error {
 		}
 		printCopies(p, x)
 	})
+}
+
+// printLogin points out that an address doesn't stand for its login here, as it does in a block.
+func printLogin(p *command.Page, name string, x apiv1.PersonForgotten) {
+	login, _, isAddress := strings.Cut(name, "@")
+	if p.Brief && isAddress && !slices.Contains(slices.Concat(x.AlsoErased, x.OtherNames), login) {
+		p.Line("\nIf the person also used a login such as %s, run this command for it too.", command.Clean(login))
+	}
 }
 
 // printCopies says where the name remains after the command.
