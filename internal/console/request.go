@@ -95,12 +95,12 @@ func openRequest(v *visit) (*form, error) {
 	if v.query.Has("product") {
 		what, x.Seats = seats+v.query.Get("product"), v.after("seats")
 	}
-	delivery := either(v.hosted(), "Your vendor sees it in their console, but gets no message about it.",
+	delivery := either(v.hosted(), "It goes to your vendor, whose answer will appear under Requests.",
 		"licet doesn't send it anywhere, so order from your vendor as usual, and give them the request's number.")
 	f := &form{
 		Title: "Request more from the vendor",
 		Lead:  "The request is for contract " + c.ID + ". " + delivery,
-		Verb:  "Record the request",
+		Verb:  either(v.hosted(), "Send the request", "Record the request"),
 		Back:  "/requests",
 	}
 	f.choice("area", "What do you need?", &what, options...).required()

@@ -26,8 +26,8 @@ func Shortfall(c apiv1.Contract, x apiv1.Shortfall) Warning {
 		next = "Extend it with `" + update + " --valid-until DATE`."
 	case "cap":
 		why = "pool " + x.Pool + " has a cap for " + x.Product
-		next = fmt.Sprintf("Unless that is deliberate, raise the cap by %d with `%s --product %s=CAP`.",
-			x.Bought-x.Usable, update, x.Product)
+		next = fmt.Sprintf("Unless that is deliberate, raise the cap by %d, or give the pool all that you buy with "+
+			"`%s --follow --product %s=0`.", x.Bought-x.Usable, update, x.Product)
 	case "size":
 		why = "pool " + x.Pool + " is too small"
 		next = "Unless its size is deliberate, run `" + update + " --follow`."

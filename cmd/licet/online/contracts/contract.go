@@ -82,7 +82,28 @@ func contractApply(s *command.Session) error {
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Contract], error) {
 		return c.PutContract(ctx, document)
 	}
-	return command.ChangeAndPrint(s, send, command.BriefOr(confirmContract, showContract))
+	confirm := func(p *command.Page, c apiv1.Contract) {
+		confirmContract(p, c)
+		if !p.DryRun {
+			showShortfalls(s, p, c.ID)
+		}
+	}
+	return command.ChangeAndPrint(s, send, command.BriefOr(confirm, showContract))
+}
+
+// showShortfalls names the pools that keep people from using all seats of a contract.
+func showShortfalls(s *command.Session, p *command.Page, id string) {
+	all, err := AllContracts(s)
+	if err != nil {
+		return // the contract is loaded, and `licet doctor` has the same warnings
+	}
+	for _, c := range all.Value.Contracts {
+		for _, x := range c.Shortfalls {
+			if w := noun.Shortfall(c, x); c.ID == id && x.Pool != "" && !noun.AsSold(x) {
+				p.Line("Warning: %s. %s", w.What, w.Next)
+			}
+		}
+	}
 }
 
 func confirmContract(p *command.Page, c apiv1.Contract) {

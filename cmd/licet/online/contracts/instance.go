@@ -30,7 +30,10 @@ func Instance() *cli.Command {
 	}
 	return command.Group("instance", "manage the installations of an application with named users",
 		command.Verb{
-			Name: "create", Usage: "create an instance and its license key", Args: []string{"CONTRACT", "NAME"}, Run: instanceCreate,
+			Name: "create", Usage: "create an instance and its license key", Run: instanceCreate,
+			Args: []string{"CONTRACT", "NAME..."},
+			About: "To divide a contract with one area among several instances, write each as NAME=NUMBER, and\n" +
+				"omit --allocate.",
 			Flags: command.WriteFlags(command.FieldFlags(noun.InstanceCreationFields, allocate(), out())...),
 		}.Command(),
 		command.Verb{
@@ -126,19 +129,28 @@ func quantitiesOf(s *command.Session, flag string) (apiv1.Quantities, error) {
 	return q, nil
 }
 
-func instanceCreate(s *command.Session) error {
-	if err := cmp.Or(signed.CheckContractName("CONTRACT", s.Args[0]), signed.CheckName("NAME", s.Args[1])); err != nil {
-		return s.Usagef("%v", err)
-	}
-	allocation, err := allocationOf(s, func() (string, error) {
-		a, err := command.Read(s, func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.Contract], error) {
-			return c.Contract(s.Ctx(), s.Args[0])
-		})
-		if err != nil {
-			return "", err
-		}
-		return onlyArea(s, "--allocate", a.Value.Areas)
+func onlyAreaOfContract(s *command.Session) (string, error) {
+	a, err := command.Read(s, func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.Contract], error) {
+		return c.Contract(s.Ctx(), s.Args[0])
 	})
+	if err != nil {
+		return "", err
+	}
+	return onlyArea(s, "--allocate", a.Value.Areas)
+}
+
+func instanceCreate(s *command.Session) error {
+	name, _, divides := strings.Cut(s.Args[1], "=")
+	switch err := cmp.Or(signed.CheckContractName("CONTRACT", s.Args[0]), signed.CheckName("NAME", name)); {
+	case err != nil:
+		return s.Usagef("%v", err)
+	case divides:
+		return createInstances(s)
+	case len(s.Args) > 2:
+		return s.Usagef("%.60q is one argument too many. Write numbers without spaces, "+
+			"and several instances as NAME=NUMBER", s.Args[2])
+	}
+	allocation, err := allocationOf(s, func() (string, error) { return onlyAreaOfContract(s) })
 	wanted := apiv1.InstanceCreation{Contract: s.Args[0], Name: s.Args[1], Allocation: allocation}
 	if err == nil {
 		err = s.ReadFields(noun.InstanceCreationFields, &wanted)
@@ -146,6 +158,10 @@ func instanceCreate(s *command.Session) error {
 	if err != nil {
 		return err
 	}
+	return createInstance(s, wanted)
+}
+
+func createInstance(s *command.Session, wanted apiv1.InstanceCreation) error {
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
 		return c.CreateInstanceFor(ctx, wanted)
 	})

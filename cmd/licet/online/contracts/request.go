@@ -30,7 +30,7 @@ func requestGroup() *cli.Command {
 				&cli.StringFlag{Name: "from", Usage: "`AREA` to move the seats from"},
 				note(),
 			),
-			About: "licet records the request, but sends no message. Give your vendor the request's number.\n" +
+			About: "licet notifies your vendor only if they host it. Otherwise, give them the request's number.\n" +
 				"The request stays open until a new contract revision answers it, or somebody rejects or withdraws it.",
 		}.Command(),
 		command.Verb{

@@ -1,0 +1,73 @@
+package contracts
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/noun"
+)
+
+// dividedInstances reads the arguments NAME=NUMBER, which divide a contract's only area among instances.
+func dividedInstances(s *command.Session) (list []apiv1.InstanceCreation, err error) {
+	for _, flag := range []string{"allocate", "out", "request-id"} {
+		if s.IsSet(flag) {
+			return nil, s.Usagef("--%s is for one instance; pass only its NAME, and --allocate", flag)
+		}
+	}
+	area, err := onlyAreaOfContract(s)
+	if err != nil {
+		return nil, err
+	}
+	for _, word := range s.Args[1:] {
+		name, typed, _ := strings.Cut(word, "=")
+		n, notWhole := noun.Whole(typed, 0, signed.MaxQuantity)
+		if err := cmp.Or(signed.CheckName("NAME", name), notWhole); err != nil {
+			return nil, s.Usagef("%.80q is not of the form NAME=NUMBER: %v", word, err)
+		}
+		if slices.ContainsFunc(list, func(x apiv1.InstanceCreation) bool { return x.Name == name }) {
+			return nil, s.Usagef("%s is given twice", name)
+		}
+		x := apiv1.InstanceCreation{Contract: s.Args[0], Name: name, Allocation: apiv1.Quantities{area: n}}
+		if err := s.ReadFields(noun.InstanceCreationFields, &x); err != nil {
+			return nil, err
+		}
+		list = append(list, x)
+	}
+	return list, checkTogether(s, list, area)
+}
+
+// checkTogether tries each instance in a dry run that also asks for the users of those before it.
+func checkTogether(s *command.Session, list []apiv1.InstanceCreation, area string) error {
+	c, err := s.Client()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	var total uint64
+	for _, x := range list {
+		total += x.Allocation[area]
+		x.Allocation = apiv1.Quantities{area: total}
+		if _, err := c.CreateInstanceFor(client.WithDryRun(s.Ctx()), x); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func createInstances(s *command.Session) error {
+	list, err := dividedInstances(s)
+	if err != nil {
+		return err
+	}
+	for _, x := range list {
+		if err := createInstance(s, x); err != nil {
+			return err
+		}
+	}
+	return nil
+}
