@@ -304,6 +304,62 @@ func TestSeatsChange(t *testing.T) {
 	}
 }
 
+// Seats went so late that users were denied on only one day, but the replay is short of them every day.
+func TestSeatsHaveJustGone(t *testing.T) {
+	t.Parallel()
+	seatsAt := func(at time.Duration) int { return []int{20, 8}[at/(27*oneDay)] }
+	record, _ := serve(batch(12, retriesLate), seatsAt)
+	if got := fromPool(t, record, seatsAt); got.seats != 12 {
+		t.Errorf("%+v", got)
+	}
+}
+
+func guests(count int, day time.Duration) (tasks []task) {
+	for i := range count {
+		tasks = append(tasks, task{day*oneDay + 10*time.Minute, time.Hour, fmt.Sprint("guest", i), "room", givesUp})
+	}
+	return tasks
+}
+
+// Without the course, the target allows two guests on another day to wait, although their peak is 14.
+func TestOtherDaysMeetTheTarget(t *testing.T) {
+	t.Parallel()
+	for source, got := range fromBoth(t, slices.Concat(batch(12, givesUp), guests(30, 9), guests(2, 3)), always(50)) {
+		if !got.spans(12, 40) {
+			t.Errorf("%s: %+v", source, got)
+		}
+	}
+}
+
+// Five of 677 requests may go unserved, but the reader must hear of the day that no longer fits.
+func TestBusyDayWithinTheTarget(t *testing.T) {
+	t.Parallel()
+	tasks := slices.Concat(batch(12, givesUp), guests(5, 9))
+	for _, x := range batch(12, givesUp) {
+		x.at += 3 * time.Hour
+		tasks = append(tasks, x)
+	}
+	const want = "1 day: 2026-03-11. To serve everybody on such a day, you would need 17."
+	for source, got := range fromBoth(t, tasks, always(50)) {
+		if got.seats != 12 || !strings.Contains(got.text, want) {
+			t.Errorf("%s: %+v", source, got)
+		}
+	}
+}
+
+func TestHighCertaintyTakes48Weeks(t *testing.T) {
+	t.Parallel()
+	r := firm(t)
+	r.site("lyon", 1)
+	r.work(334, 1, 0)
+	for _, want := range []string{"medium", "high"} {
+		r.work(1, 1, 0)
+		if v := r.answer(report.Question{Kind: "verdict"}, r.files.Last()).Verdicts[0]; v.Sure != want {
+			t.Errorf("%+v", v)
+		}
+	}
+}
+
 // Six of 16 seats are reserved for people who never come, which a log doesn't show.
 func TestUnknownReservation(t *testing.T) {
 	t.Parallel()

@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -34,10 +35,11 @@ type LogQuestion struct {
 
 // Owned says how many seats of a feature the server has. Daemons is empty if any daemon may serve it.
 type Owned struct {
-	Daemons         []string
-	Name            string
-	Seats, Reserved uint64
-	InUse           bool
+	Daemons           []string
+	Name              string
+	Seats, Reserved   uint64
+	InUse, FromStatus bool
+	fromLicense       bool
 }
 
 // LogReport is a report on a log. Its features are in order of urgency.
@@ -107,17 +109,20 @@ func AnalyseLog(ctx context.Context, log *serverlog.Log, q LogQuestion) (*LogRep
 	}
 	zone := cmp.Or(q.Zone, time.UTC)
 	a.From, a.Until = a.From.In(zone), a.Until.In(zone)
-	features, daemons := featuresOf(log)
+	features, daemons := featuresOf(log, a.Until)
 	licenses := log.Licenses(a.Until)
 	features, absent := withOwned(features, daemons, append(ownedIn(licenses), q.Owned...))
 	applyLicenses(features, licenses)
+	for _, f := range features {
+		f.analyseOnce = sync.OnceValue(func() error { return f.analyse(ctx, a, zone) })
+	}
 	features = chosen(features, q.Wanted)
 	var work errgroup.Group
 	work.SetLimit(min(runtime.GOMAXPROCS(0), 4))
 	for _, f := range features {
 		work.Go(func() error {
 			defer q.Progress(len(f.entries))
-			return f.analyse(ctx, a, zone)
+			return f.analyseOnce()
 		})
 	}
 	if err := work.Wait(); err != nil {
@@ -185,7 +190,7 @@ type loggedDaemon struct {
 }
 
 // featuresOf sorts a log's entries by feature.
-func featuresOf(log *serverlog.Log) (list []*loggedFeature, daemons []*loggedDaemon) {
+func featuresOf(log *serverlog.Log, until time.Time) (list []*loggedFeature, daemons []*loggedDaemon) {
 	byName, all := map[string]*loggedDaemon{}, make([]*loggedFeature, len(log.Features))
 	for i, x := range log.Features {
 		if byName[x.Daemon] == nil {
@@ -200,6 +205,9 @@ func featuresOf(log *serverlog.Log) (list []*loggedFeature, daemons []*loggedDae
 		case e.Kind == serverlog.Started:
 			f.daemon.starts = append(f.daemon.starts, index)
 			continue
+		case e.Kind == serverlog.Reserved:
+			f.reservations = append(f.reservations, index)
+			continue
 		case e.Kind == serverlog.Out:
 			f.daemon.outs++
 		case e.Kind == serverlog.In:
@@ -212,6 +220,7 @@ func featuresOf(log *serverlog.Log) (list []*loggedFeature, daemons []*loggedDae
 	for _, f := range all {
 		f.findParallelUsers()
 	}
+	findPrerequisites(log, all, until)
 	return slices.DeleteFunc(all, func(f *loggedFeature) bool { return len(f.entries) == 0 }), daemons
 }
 
@@ -241,7 +250,8 @@ func withOwned(list []*loggedFeature, daemons []*loggedDaemon, owned []Owned) (_
 			list = append(list, byName[name][i])
 		}
 		f := byName[name][i]
-		f.Seats, f.reserved, f.inUse = x.Seats, x.Reserved, f.inUse || x.InUse
+		f.Seats, f.reserved, f.inUse = x.Seats, max(f.reserved, x.Reserved), f.inUse || x.InUse
+		f.hasStatus, f.seatsGiven = f.hasStatus || x.FromStatus, !x.fromLicense
 	}
 	for _, f := range list {
 		f.Feature, f.Daemon = f.name, f.daemon.name

@@ -18,10 +18,15 @@ type loggedFeature struct {
 	log    *serverlog.Log
 	name   string
 	daemon *loggedDaemon
-	// entries has the indexes of its entries in the log.
-	entries  []uint32
-	reserved uint64
-	license  serverlog.License
+	// entries and reservations have indexes of entries in the log. reserved is how many reserved seats are idle.
+	entries, reservations []uint32
+	reserved              uint64
+	// seatsGiven is true if the user or the server's status has overridden the license files.
+	seatsGiven, hasStatus bool
+	// prerequisite is a feature that is often denied, and that most users of this one check out first.
+	prerequisite *loggedFeature
+	analyseOnce  func() error
+	license      serverlog.License
 	// packages are those that contain the feature, and components are the features that it contains.
 	packages, components []*loggedFeature
 	// sharing is the rule by which its sessions are counted. exceeded is true if no rule that licet has tried
@@ -57,6 +62,7 @@ func (f *loggedFeature) analyse(ctx context.Context, a *LogReport, zone *time.Lo
 			return err
 		}
 	}
+	f.weighLicenseFiles(until)
 	if err := cmp.Or(ctx.Err(), f.measure(from, until, zone)); err != nil {
 		return err
 	}

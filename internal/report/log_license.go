@@ -16,14 +16,15 @@ import (
 // and is logged under both names, so the suite's own lines decide. In any other package, each component has separate
 // seats, so the busiest component decides.
 
-// ownedIn lists the seats that some licenses give to features, either directly or through a package.
+// ownedIn lists the seats that some licenses give to features, either directly or through a package. The last entry
+// of a feature counts.
 func ownedIn(licenses []*serverlog.License) (list []Owned) {
 	seats := map[serverlog.Feature]uint64{}
 	add := func(daemon, name string, more uint64) {
 		key := serverlog.Feature{Daemon: daemon, Name: name}.Folded()
 		seats[key] = min(seats[key]+more, signed.MaxQuantity)
 		if more > 0 {
-			list = append(list, Owned{Daemons: []string{daemon}, Name: name, Seats: seats[key]}) // the last one counts
+			list = append(list, Owned{Daemons: []string{daemon}, Name: name, Seats: seats[key], fromLicense: true})
 		}
 	}
 	for _, x := range licenses {
@@ -73,6 +74,7 @@ func (f *loggedFeature) joinPackage(moved map[*loggedFeature][]uint32) {
 	p := slices.MaxFunc(f.packages, func(a, b *loggedFeature) int { return len(a.entries) - len(b.entries) })
 	f.license.Sharing = cmp.Or(f.license.Sharing, p.license.Sharing)
 	if !p.license.Suite {
+		f.inheritSeats(p)
 		return
 	}
 	alone := slices.DeleteFunc(slices.Clone(f.entries), f.loggedWithSuite)
@@ -86,6 +88,21 @@ func (f *loggedFeature) joinPackage(moved map[*loggedFeature][]uint32) {
 	for _, i := range alone {
 		if len(p.entries) == 0 || f.log.Entries[i].Kind >= serverlog.Queued {
 			moved[p] = append(moved[p], i)
+		}
+	}
+}
+
+// inheritSeats gives a component the seats of a package, which the user may have overridden.
+func (f *loggedFeature) inheritSeats(p *loggedFeature) {
+	if f.seatsGiven {
+		return
+	}
+	each := p.license.Components[strings.ToLower(f.name)]
+	f.Seats, f.seatsGiven = min(less(f.Seats+p.Seats*each, p.license.Seats*each), signed.MaxQuantity), p.seatsGiven
+	if f.Seats == p.Seats*each {
+		f.license.PerFile = map[string]uint64{}
+		for name, licenses := range p.license.PerFile {
+			f.license.PerFile[name] = licenses * each
 		}
 	}
 }
@@ -122,7 +139,7 @@ func (f *loggedFeature) followBusiestComponent() {
 		return cmp.Or(cmp.Compare(need(a), need(b)), cmp.Compare(a.Checkouts, b.Checkouts))
 	})
 	x := busiest.FeatureUsage
-	x.Feature, x.Seats, x.Peak = f.Feature, f.Seats, licenses(busiest, x.Peak)
+	x.Feature, x.Seats, x.Peak = f.Feature, licenses(busiest, x.Seats), licenses(busiest, x.Peak)
 	x.Sentence = fmt.Sprintf("Each license of this package has %s of %s, its busiest component. For that component: %s",
 		counted(each(busiest), "seat"), busiest.name, x.Sentence)
 	if x.Needed != nil {
@@ -160,5 +177,8 @@ func (f *loggedFeature) describeLicense() {
 	case x.Seats == 0 && !x.Expired.IsZero():
 		f.Expires = x.Expired.Format(time.DateOnly)
 		f.Sentence += " Its license expired on " + x.Expired.Format(layout) + ", so check the license file."
+	}
+	if n := min(f.license.Permanent, f.Seats); n > 0 {
+		f.Sentence += " The license for " + counted(n, "seat") + " is permanent, and needs no renewal."
 	}
 }

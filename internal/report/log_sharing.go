@@ -212,7 +212,7 @@ func (f *loggedFeature) considerSharing(ctx context.Context, rule serverlog.Shar
 		next = "The license file doesn't settle that, so check whether the server's status counts each session."
 	}
 	why := fmt.Sprintf("If %s, you need %s. %s", condition, counted(*other.Needed, "seat"), next)
-	f.use.alternatives = append(f.use.alternatives, alternative{seats: *other.Needed, why: why})
+	f.use.alternatives = append(f.use.alternatives, alternative{*other.Needed, why, "sharing"})
 	return nil
 }
 

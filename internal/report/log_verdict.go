@@ -4,14 +4,19 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
+	"slices"
+	"sort"
 	"strings"
 	"time"
+
+	"github.com/licet/licet/internal/serverlog"
 )
 
 // recommend replays the feature's demand. If its seats are unknown, it starts from the peak.
 func (f *loggedFeature) recommend(ctx context.Context, target Target, until time.Time) {
-	x := f.use
-	x.Size, x.isFeature, x.assumedSize = cmp.Or(f.Seats, x.Peak, 1), true, f.Seats == 0
+	x, reserved := f.use, f.assumeReservations(until)
+	x.Size, x.isFeature, x.assumedSize = cmp.Or(f.Seats, x.Peak+f.reserved, 1), true, f.Seats == 0
 	if x.covered >= leastDays*day {
 		d := f.demand(x.Size, until)
 		d.Yield = ctx.Err
@@ -19,7 +24,9 @@ func (f *loggedFeature) recommend(ctx context.Context, target Target, until time
 			x.untried, x.Trial, x.More, x.Spare = err.Error(), nil, 0, 0
 		}
 	}
-	f.doubtCheckIns()
+	f.doubtLines()
+	f.doubtReservations(reserved)
+	f.doubtPrerequisite()
 	product := &productUse{
 		productKey: productKey{name: f.Feature}, measure: "seat", pools: []*poolUse{x}, dailyUse: x.dailyUse,
 		unpooled: map[string]uint64{},
@@ -41,15 +48,6 @@ func (f *loggedFeature) recommend(ctx context.Context, target Target, until time
 	}
 }
 
-// doubtCheckIns lowers the certainty if check-ins may be missing.
-func (f *loggedFeature) doubtCheckIns() {
-	if f.stuck > 0 {
-		f.use.doubtf(doubtBetween(f.use.Peak, less(f.use.Peak, f.stuck)),
-			"The log has no check-in for %s after more than two weeks. If lines are missing, you need fewer seats.",
-			counted(f.stuck, "checkout"))
-	}
-}
-
 // sentence gives the recommendation in the words of a renewal.
 func (f *loggedFeature) sentence(v Verdict) string {
 	needed, peak := counted(*f.Needed, "seat"), fmt.Sprintf("Usage peaked at %d.", v.Peak)
@@ -67,4 +65,114 @@ func (f *loggedFeature) sentence(v Verdict) string {
 			*f.Needed, f.Seats, v.Drop, TradeOff(v), peak)
 	}
 	return fmt.Sprintf("Renew your %s. %s", needed, peak)
+}
+
+// doubtLines lowers the certainty if check-ins may be missing, or if many denials were left out.
+func (f *loggedFeature) doubtLines() {
+	if f.stuck > 0 {
+		f.use.doubtf(doubtBetween(f.use.Peak, less(f.use.Peak, f.stuck)),
+			"The log has no check-in for %s after more than two weeks. If lines are missing, you need fewer seats.",
+			counted(f.stuck, "checkout"))
+	}
+	if 100*f.Substituted > f.Checkouts {
+		f.use.doubtf(medium, "licet has left out %s after which the program went on to another feature or server. "+
+			"If users couldn't do their work that way, you need more seats.", counted(f.Substituted, "denial"))
+	}
+}
+
+// weighLicenseFiles checks the sum of several files against the log, because one may be the renewal of another.
+func (f *loggedFeature) weighLicenseFiles(until time.Time) {
+	sizes := slices.Sorted(maps.Values(f.license.PerFile))
+	if f.seatsGiven || len(sizes) < 2 || slices.Max(sizes) >= f.Seats {
+		return
+	}
+	x := f.survey(f.sharing, until)
+	switch i, _ := slices.BinarySearch(sizes, x.peak); {
+	case i < len(sizes) && until.Sub(time.Unix(x.denied, 0)) < recentWeeks*week*day:
+		f.use.doubtf(medium, "The license files add up to %d seats, but users were denied with at most %d in use, "+
+			"so licet counts only the file with %d. If that is wrong, add --seats.", f.Seats, x.peak, sizes[i])
+		f.Seats = sizes[i]
+	case x.peak <= f.Seats-sizes[0]:
+		f.use.doubtf(medium, "The %d seats are the sum of %d license files. "+
+			"If one file replaces another, you have fewer, so leave out the older file.", f.Seats, len(sizes))
+	}
+}
+
+// assumeReservations returns the reserved seats that the daemon listed last, unless it has restarted since or the
+// server's status is known. They count as idle, as far as the peak leaves room for that.
+func (f *loggedFeature) assumeReservations(until time.Time) (seats uint64) {
+	const listSeconds = 60
+	if f.hasStatus || len(f.reservations) == 0 {
+		return 0
+	}
+	var last int64
+	seen := map[uint32]bool{}
+	for _, i := range slices.Backward(slices.Sorted(slices.Values(slices.Concat(f.reservations, f.daemon.starts)))) {
+		if e := f.log.Entries[i]; e.At < until.Unix() {
+			last = max(last, e.At)
+			if e.Kind == serverlog.Reserved && last-e.At <= listSeconds && !seen[e.Holder] {
+				seats, seen[e.Holder] = seats+uint64(e.Seats), true
+			}
+		}
+	}
+	f.reserved = min(seats, less(cmp.Or(f.Seats, f.use.Peak+seats), f.use.Peak))
+	return seats
+}
+
+func (f *loggedFeature) doubtReservations(logged uint64) {
+	switch x := f.use; {
+	case x.Peak == 0:
+	case logged+f.reserved > 0:
+		x.doubtf(high, "The number includes %s.", counted(max(logged, f.reserved), "reserved seat"))
+		if seats := max(less(x.needed(), f.reserved), logged); logged > 0 {
+			why := fmt.Sprintf("If the reserved seats are in use at busy times, you need %d. "+
+				"To settle that, add --status with the server's status at such a time.", seats)
+			x.alternatives = append(x.alternatives, alternative{seats, why, "reservations"})
+		}
+	case x.Spare > 0 && !f.hasStatus && !f.log.CountsSeats(f.daemon.name):
+		x.doubtf(high, "Any seats that are reserved but idle come on top; add --status to include them.")
+	}
+}
+
+// findPrerequisites looks at the recent weeks for features whose use a shortage of another feature holds down.
+func findPrerequisites(log *serverlog.Log, features []*loggedFeature, until time.Time) {
+	index := func(at time.Time) int {
+		return sort.Search(len(log.Entries), func(i int) bool { return log.Entries[i].At > at.Unix() })
+	}
+	recent := log.Entries[index(until.Add(-recentWeeks*week*day)):index(until)]
+	outs, denials := make([]uint64, len(features)), make([]uint64, len(features))
+	for _, e := range recent {
+		outs[e.Feature] += one(e.Kind == serverlog.Out)
+		denials[e.Feature] += one(e.Kind == serverlog.NoSeat)
+	}
+	held, together := make([]*loggedFeature, len(log.Holders)+1), map[[2]*loggedFeature]uint64{}
+	for _, e := range recent {
+		switch f, first := features[e.Feature], held[e.Holder]; {
+		case e.Kind == serverlog.In && first == f:
+			held[e.Holder] = nil
+		case e.Kind != serverlog.Out || first == f:
+		case first != nil:
+			pair := [2]*loggedFeature{first, f}
+			together[pair]++
+			if 2*together[pair] > max(outs[e.Feature], 2*several) {
+				f.prerequisite = first
+			}
+		case 100*denials[e.Feature] > outs[e.Feature]:
+			held[e.Holder] = f
+		}
+	}
+}
+
+func (f *loggedFeature) doubtPrerequisite() {
+	p, x := f.prerequisite, f.use
+	if p == nil || slices.Contains(f.components, p) || slices.Contains(f.packages, p) {
+		return
+	}
+	why := "This feature is mostly used together with " + p.Feature + ", which users were denied. " +
+		"If you buy more of that, you may need "
+	if p.prerequisite != nil || p.analyseOnce() != nil || p.Needed == nil {
+		x.doubtf(medium, "%smore of this feature too.", why)
+	} else if seats := min(x.needed(), x.Peak) * *p.Needed / max(p.use.Peak, 1); seats > x.needed() {
+		x.alternatives = append(x.alternatives, alternative{seats, fmt.Sprint(why, seats, " of this one."), p.Feature})
+	}
 }

@@ -45,6 +45,8 @@ type Scenario struct {
 	recent service
 	// peak is the most that the needs had at once, as if none shared a seat.
 	peak uint64
+	// shortDays counts the days on which somebody got no seat at once.
+	shortDays int
 }
 
 // play is a need's part in replays.
@@ -97,7 +99,9 @@ type replay struct {
 	now, until int64
 	// out is the number of seats that the requests hold now.
 	out uint64
-	err error
+	// shortDay is the last day that shortDays has counted.
+	shortDay int64
+	err      error
 }
 
 // WhatIf replays the demand up to a moment, in the pool as it is at the end but with so many more seats.
@@ -283,6 +287,9 @@ func (r *replay) sum() {
 }
 
 func (r *replay) sumLack(n *need) {
+	if date := n.at / day.Milliseconds(); date != r.shortDay && (n.since != 0 || scarce(n.lacked)) {
+		r.shortDay, r.shortDays = date, r.shortDays+1
+	}
 	waited := func(met int64) float64 { return float64(cmp.Or(met, n.stopped, r.until)-n.at) / 1000 }
 	switch lacks, lost := scarce(n.lacked), one(r.fateOf(n, n.relieved, r.until) == missed); {
 	case n.job && (lacks || n.lacked == refusals.SeatsReserved):

@@ -148,6 +148,8 @@ type poolUse struct {
 	fullDays          []time.Time
 	// shortHours are the hours in which somebody got no seat at once.
 	shortHours []time.Time
+	// lastUsed and lastDenied are the latest hours with a seat in use, and with a denial of any kind.
+	lastUsed, lastDenied time.Time
 	// definition is nil unless rows were read for the verdict.
 	definition *fsmpb.PoolRecord
 	// within is how long a request may wait in the replay before it counts as unserved.
@@ -375,6 +377,12 @@ func (x *poolUse) take(h *Hour) {
 	x.Watched, x.FullHours = h.sight != granted, x.FullHours+float64(h.fullMs)/float64(hourMs)
 	if x.Watched {
 		x.log.take(h)
+	}
+	if h.Peak > 0 {
+		x.lastUsed = h.From
+	}
+	if h.Denials > 0 {
+		x.lastDenied = h.From
 	}
 	if h.Scarce+h.Queued > 0 {
 		x.shortHours = append(x.shortHours, h.From)

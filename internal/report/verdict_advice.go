@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// sureDays is how many days of history a verdict needs to be highly sure.
-	sureDays = 13 * week
+	// sureDays is how many days of history a verdict needs for high certainty. Less could miss a busy season.
+	sureDays = 48 * week
 	// idleDays is for how long nobody must have used a product before licet recommends dropping it.
 	idleDays = 26 * week
 	// A product is hardly used if its peak is at most one in fewSeats of its seats, or if it was
@@ -194,7 +194,7 @@ func (j *judgement) suffice() {
 	used := j.daysInUse()
 	peak := fmt.Sprintf("usage peaked at %d of %s", j.Peak, counted(j.Owned, j.measure))
 	polled := j.where((*poolUse).polled)
-	switch short := j.where(func(x *poolUse) bool { return x.Refusals > 0 }); {
+	switch short := j.where(func(x *poolUse) bool { return x.Refusals > 0 || x.best > 0 }); {
 	case len(polled) > 0 && j.Drop == 0:
 		j.sayPolled(polled, peak)
 	case used == 0 && len(polled) == 0 && !j.keepsSeats():

@@ -241,8 +241,16 @@ func (x *poolUse) try(d *Demand, target Target, until time.Time) error {
 	if c.err != nil || x.hindered || x.shared() {
 		return c.err
 	}
-	x.findBusyDays(d)
-	return x.tryAlternatives(c, target, plainBest)
+	// For speed, other readings of the demand ignore the pool's rules, and only their difference counts.
+	seatsFor := func(d *Demand) uint64 {
+		other := &curve{Demand: d, until: until, plain: true, least: least, points: map[int64]Scenario{}}
+		change := other.advised(target, plainBest) - plainBest
+		c.err = cmp.Or(c.err, other.err)
+		return uint64(max(1, difference(x.Size, 0)+best+change))
+	}
+	x.findBusyDays(d, seatsFor)
+	x.tryAlternatives(d, seatsFor)
+	return c.err
 }
 
 // tryRoom gives each product of a pool room for the seats that it has, which costs nothing.
@@ -266,13 +274,15 @@ func (x *poolUse) choose(today Scenario, best int64, target Target, length time.
 	unreserved := today
 	unreserved.reserved, unreserved.recent.reserved = 0, 0
 	x.best = best
+	partial := length < x.covered-2*day
+	short := best > 0 && (today.shortDays >= leastShortDays || partial && x.shortDays() >= leastShortDays)
 	switch {
-	case best > 0 && x.shortDays() >= leastShortDays && !target.metBy(unreserved):
+	case short && !target.metBy(unreserved):
 		x.More = uint64(best)
-	case !target.allows(today.reserved+today.limited, today.Needs-today.Jobs), best > 0 && x.shortDays() >= leastShortDays:
+	case !target.allows(today.reserved+today.limited, today.Needs-today.Jobs), short:
 		x.hindered = true
 	case best > 0 || !x.mayShrink():
-	case length < x.covered-2*day || x.inherited > 0:
+	case partial || x.inherited > 0:
 		x.Spare = min(uint64(-best), x.neverNeeded())
 	default:
 		x.Spare = min(uint64(-best), x.Size-1)

@@ -13,7 +13,7 @@ const mostBusyDays = 12
 // BusyDays are the few days on which a pool needed far more seats than on any other.
 type BusyDays struct {
 	Pool string `json:"pool"`
-	// Days are dates in UTC, in order. Enough is how many seats would have served everybody on all other days.
+	// Days are dates in UTC, in order. Enough is how many seats meet the target on the other days.
 	Days   []string `json:"days"`
 	Enough uint64   `json:"enough"`
 }
@@ -44,37 +44,64 @@ func (x *poolUse) dailyDemand() []Point {
 // farAbove reports whether a number of seats exceeds another by more than a quarter, and by more than one.
 func farAbove(a, b uint64) bool { return a > b+max(1, b/4) }
 
-// findBusyDays looks for a few days without which far fewer seats would do than the target calls for.
-func (x *poolUse) findBusyDays(d *Demand) {
+// exceptionalDays returns the few days whose demand was far above the rest, and the seats for the peak of the rest.
+func (x *poolUse) exceptionalDays(d *Demand, floor, wanted uint64) (dates []time.Time, rest uint64) {
 	days := slices.DeleteFunc(x.dailyDemand(), func(p Point) bool { return p.Peak == 0 })
 	slices.SortStableFunc(days, func(a, b Point) int { return cmp.Compare(b.Peak, a.Peak) })
-	few := min(max(leastShortDays, len(days)/10), mostBusyDays, len(days))
+	most := min(max(leastShortDays, len(days)/10), mostBusyDays, len(days))
 	days = append(days, Point{})
-	wanted, floor := max(x.needed(), x.Trial.At(x.best).Size), d.floor()
-	if !x.mayShrink() {
-		floor = x.Size
-	}
 	without := func(n int) uint64 { return max(days[n].Peak+d.setAside()+d.pool.Watch.GetReserved(), floor) }
+	few, ceiling := 0, without(0)
+	if farAbove(min(ceiling, wanted), without(most)) {
+		// The busiest days decide the number, so only the steps below that number matter.
+		few, ceiling = most, wanted
+	}
 	// If some of the days stand apart, the others are ordinary ones.
 	var steepest float64
-	for n := few; n > 0; n-- {
-		with := min(without(n-1), wanted)
+	for n := most; n > 0; n-- {
+		with := min(without(n-1), ceiling)
 		if step := float64(with) / float64(without(n)); step > steepest && farAbove(with, without(n)) {
 			few, steepest = n, step
 		}
 	}
-	if !farAbove(min(without(0), wanted), without(few)) {
-		return
-	}
-	x.busy = &BusyDays{Pool: x.Pool, Enough: without(few)}
 	for _, p := range days[:few] {
 		if p.Peak > days[few].Peak {
-			x.busy.Days = append(x.busy.Days, p.From.Format(time.DateOnly))
+			dates = append(dates, p.From)
 		}
 	}
-	slices.Sort(x.busy.Days)
-	why := fmt.Sprintf("The number for %s depends on only %s: %s. On every other day, %d would have been enough. "+
-		"Find out what happened then, and choose %d only if it will happen again.",
-		x.title(), counted(len(x.busy.Days), "day"), listed(x.busy.Days), x.busy.Enough, wanted)
-	x.alternatives = append(x.alternatives, alternative{x.busy.Enough, why}, alternative{wanted, why})
+	slices.SortFunc(dates, time.Time.Compare)
+	return dates, without(few)
+}
+
+// findBusyDays names the exceptional days, which either decide the recommended number or don't fit into it.
+func (x *poolUse) findBusyDays(d *Demand, seatsFor func(*Demand) uint64) {
+	wanted, floor := max(x.needed(), x.Trial.At(x.best).Size), d.floor()
+	if !x.mayShrink() {
+		floor = x.Size
+	}
+	dates, rest := x.exceptionalDays(d, floor, wanted)
+	if len(dates) == 0 {
+		return
+	}
+	for _, n := range d.needs {
+		n.counted = n.counted && !slices.ContainsFunc(dates, timeOf(n.at).Truncate(day).Equal)
+	}
+	busy := &BusyDays{Pool: x.Pool, Enough: max(min(seatsFor(d), rest), floor)}
+	for _, n := range d.needs {
+		n.counted = d.counts(n)
+	}
+	for _, date := range dates {
+		busy.Days = append(busy.Days, date.Format(time.DateOnly))
+	}
+	days := counted(len(dates), "day") + ": " + listed(busy.Days)
+	if !farAbove(wanted, busy.Enough) {
+		x.doubtf(medium, "The demand for %s was far higher than usual on %s. To serve everybody on such a day, "+
+			"you would need %d.", x.title(), days, nthPeak(x.dailyDemand(), 1))
+		return
+	}
+	why := fmt.Sprintf("The number for %s depends on only %s. On the other days, %d would have met the target. "+
+		"Find out what happened, and choose %d only if it will happen again.", x.title(), days, busy.Enough, wanted)
+	x.busy = busy
+	x.alternatives = append(x.alternatives,
+		alternative{busy.Enough, why, "busy days"}, alternative{wanted, why, "busy days"})
 }

@@ -38,7 +38,8 @@ func (x *poolUse) heedDenials(d *Demand, until time.Time) {
 		why := fmt.Sprintf("If all seats are open to everybody, you need %d. "+
 			"If the free ones are reserved or of another version, you need %d. "+
 			"The server's options file and license file settle that.", replayed, replayed+unusable)
-		x.alternatives = append(x.alternatives, alternative{replayed, why}, alternative{replayed + unusable, why})
+		x.alternatives = append(x.alternatives,
+			alternative{replayed, why, "reservations"}, alternative{replayed + unusable, why, "reservations"})
 	}
 }
 

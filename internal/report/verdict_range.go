@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -12,6 +13,8 @@ type Range struct {
 	Highest uint64 `json:"highest"`
 	// Why says what is unknown, and what would settle it.
 	Why string `json:"why"`
+	// Topics name the open questions for a table, such as "busy days".
+	Topics []string `json:"-"`
 }
 
 func (r *Range) String() string { return fmt.Sprintf("%d to %d", r.Lowest, r.Highest) }
@@ -19,8 +22,8 @@ func (r *Range) String() string { return fmt.Sprintf("%d to %d", r.Lowest, r.Hig
 // alternative is how many seats a pool needs if an assumption of the recommendation is wrong.
 type alternative struct {
 	seats uint64
-	// why says in whole sentences when that is so, and what would settle it.
-	why string
+	// why says in whole sentences when that is so, and what would settle it. topic is one of Range.Topics.
+	why, topic string
 }
 
 // doubt lowers the certainty to a level.
@@ -33,38 +36,32 @@ func (x *poolUse) doubtf(level int, format string, args ...any) {
 	x.doubts = append(x.doubts, doubt{level, fmt.Sprintf(format, args...)})
 }
 
-// tryAlternatives replays the other ways to read the denials, and leaves the Demand changed. For speed it ignores the
-// pool's rules, without which the recommended change would be best.
-func (x *poolUse) tryAlternatives(c *curve, target Target, best int64) (err error) {
+// tryAlternatives replays the other ways to read the denials, and leaves the Demand changed.
+func (x *poolUse) tryAlternatives(d *Demand, seatsFor func(*Demand) uint64) {
 	if x.Refusals == 0 {
-		return nil
+		return
 	}
 	settle := "Give each job a name with --job to settle that."
 	if x.Watched {
 		settle = "The job history of your scheduler or build server settles that."
 	}
-	try := func(d *Demand, condition string) {
-		other := &curve{Demand: d, until: c.until, plain: true, least: c.least, points: map[int64]Scenario{}}
-		change := other.advised(target, best) - best
-		err = cmp.Or(err, other.err)
-		if change != 0 {
-			seats := uint64(max(1, difference(x.Size, 0)+x.best+change))
+	try := func(other *Demand, condition string) {
+		if seats := seatsFor(other); difference(seats, x.Size) != x.best {
 			why := fmt.Sprintf("%s, %s may need %d. %s", condition, x.title(), seats, settle)
-			x.alternatives = append(x.alternatives, alternative{seats, why})
+			x.alternatives = append(x.alternatives, alternative{seats, why, "jobs"})
 		}
 	}
-	if d := c.asParallel(); d != nil {
-		try(d, "Repeated denials of one user on one host count as retries. If they were all parallel jobs")
+	if other := d.asParallel(); other != nil {
+		try(other, "Repeated denials of one user on one host count as retries. If they were all parallel jobs")
 	}
-	if c.acrossHosts {
-		c.linkRetries()
-		c.assume()
-		try(c.Demand, "Denials of one user on several hosts count as retries. If they were separate jobs")
-	} else if c.linkHosts() > 0 {
-		c.learnFromNext()
-		try(c.Demand, "Denials of one user on several hosts count as separate jobs. If they were retries")
+	if d.acrossHosts {
+		d.linkRetries()
+		d.assume()
+		try(d, "Denials of one user on several hosts count as retries. If they were separate jobs")
+	} else if d.linkHosts() > 0 {
+		d.learnFromNext()
+		try(d, "Denials of one user on several hosts count as separate jobs. If they were retries")
 	}
-	return err
 }
 
 // doubtBetween returns the certainty that remains if either of two numbers of seats may be right.
@@ -104,6 +101,7 @@ func (j *judgement) weighRange() {
 			more = max(more, less(other.seats, x.needed()))
 			if !strings.Contains(r.Why, other.why) {
 				r.Why = strings.TrimSpace(r.Why + " " + other.why)
+				r.Topics = slices.Compact(append(r.Topics, other.topic))
 			}
 		}
 		r.Lowest, r.Highest = less(r.Lowest, fewer), r.Highest+more

@@ -77,11 +77,11 @@ func TestVerdict(t *testing.T) {
 		"move": {
 			history: func(r recorded) { r.work(80, 3, 2); r.work(14, 7, 2) },
 			advice:  report.Move, sentence: "Pool lyon has too few seats, but there are enough elsewhere. Move 3 seats and drop 5 seats.",
-			sure: "high",
+			sure: "medium",
 			why: "With today's 4 seats, somebody would wait for more than 10 minutes about 42 times in 94 days " +
 				"(12.4 % of 338 requests). With 7 seats, nobody would wait for more than 10 minutes. " +
 				"One seat fewer than that would leave 14 more requests unserved. " +
-				"The recommendation is based on 94 days of data.",
+				"The recommendation is based on only 94 days of data",
 			moves: moves{{From: "paris", To: "lyon", Seats: 3}},
 		},
 		"one busy day counts against the giver": {
@@ -156,7 +156,7 @@ func TestVerdict(t *testing.T) {
 			sentence: "Nobody had to wait for a seat, and usage peaked at 14 of 14 seats. You don't need to buy more.",
 		},
 		"holidays are no trend": {
-			history: func(r recorded) { r.work(77, 4, 10); r.work(21, 1, 1) },
+			history: func(r recorded) { r.work(315, 4, 10); r.work(21, 1, 1) },
 			advice:  report.Keep, sure: "high",
 			sentence: "Nobody had to wait for a seat, and usage peaked at 14 of 14 seats. You don't need to buy more.",
 		},

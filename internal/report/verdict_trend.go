@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"time"
 )
 
 // Demand that has changed by these factors, in either direction, lowers the certainty to medium and to low.
@@ -14,11 +15,15 @@ func (j *judgement) trend() (sum trend, days int) {
 	var pools [][]Point
 	days = j.Days
 	for _, x := range j.pools {
-		from := x.since
+		from, until := x.since, j.until
+		if x.Peak > 0 && x.lastDenied.Sub(x.lastUsed) > week*day {
+			until = x.lastUsed
+			j.because(medium, "All requests for %s after %s were denied.", x.title(), until.Format(time.DateOnly))
+		}
 		if x.Trial != nil && x.Refusals > 0 {
 			from = later(from, x.Trial.From)
 		}
-		unknown := func(p Point) bool { return p.From.Before(from) || p.From.Add(day).After(j.until) }
+		unknown := func(p Point) bool { return p.From.Before(from) || p.From.Add(day).After(until) }
 		known := slices.DeleteFunc(x.dailyDemand(), unknown)
 		pools, days = append(pools, known), min(days, len(known))
 	}

@@ -74,7 +74,7 @@ func (j *judgement) weighCurve(x *poolUse) {
 		j.because(medium, "The simulation of %s only starts on %s, so it keeps enough seats for its peak.",
 			x.title(), t.From.Format(time.DateOnly))
 	}
-	if today := t.At(0); 5*today.Unmet > today.Needs {
+	if today := t.At(0); 5*min(today.Unmet, x.Refusals) > today.Needs {
 		j.because(medium, "So many requests for %s went unserved that some users may have stopped trying.", x.title())
 	}
 	switch {
@@ -148,7 +148,8 @@ func (j *judgement) usersWaiting(pool *poolUse, x Scenario) string {
 		words = fmt.Sprintf("somebody %s %s (%s)", wait, j.howOften(pool.Trial, x.Unmet), shareOf(x.Unmet, x.Needs-x.Jobs))
 	}
 	if x.Held > 0 {
-		words += ", not counting " + counted(x.Held, "request") + " blocked by other causes, such as pool rules"
+		words += ", not counting " + counted(x.Held, "request") +
+			" blocked by causes such as a rule or an expired license"
 	}
 	return words
 }

@@ -24,6 +24,8 @@ const (
 	tick Kind = iota
 	// Started means that a vendor daemon has started, and so has no seats checked out.
 	Started
+	// Reserved is a reservation that a daemon lists when it reads its options. The holder says whom it is for.
+	Reserved
 	Out
 	In
 	// Added means that a checkout has grown by some seats, or continues from the previous report log.

@@ -80,6 +80,10 @@ type parser struct {
 	// suites, unless it is nil, collects the components of each suite. listing is the suite whose list is being read.
 	suites  map[Feature]map[string]bool
 	listing Feature
+	// announcements counts FlexNet's banners and rereads. listedAfter has that count at each daemon's last list of
+	// features.
+	announcements int
+	listedAfter   map[uint32]int
 }
 
 // take adds at most one entry for a line. It reports false if the line can't be read.
@@ -113,13 +117,33 @@ func (p *parser) takeOther(l line) {
 	p.stamped = p.stamped || strings.HasPrefix(l.text, "TIMESTAMP ")
 	p.takeComponents(l)
 	e := Entry{At: p.advance(l.date, l.second)}
-	if l.startsDaemon() {
+	var feature string
+	if m := reservation().FindStringSubmatch(l.text); m != nil && len(l.text) <= maxName {
+		e.Kind, feature = Reserved, m[2]
+		e.Seats, e.Holder = max(seatCount(m[1]), 1), p.names.holder(m[3], "")
+	} else if p.startsDaemon(l) {
 		e.Kind = Started
 	} else if n := len(p.entries); n > 0 && p.entries[n-1].At == e.At {
 		return
 	}
-	e.Feature = p.names.feature(l.daemon, "")
+	e.Feature = p.names.feature(l.daemon, feature)
 	p.entries = append(p.entries, e)
+}
+
+// startsDaemon reports whether a line is the first sign of a vendor daemon's start. FlexNet also writes "Server started
+// on" after it has reread the license file, which frees no seats.
+func (p *parser) startsDaemon(l line) bool {
+	isBanner := banner().MatchString(l.text)
+	if isBanner || strings.HasPrefix(l.text, "Rereading license") {
+		p.announcements++
+	}
+	if !strings.HasPrefix(l.text, "Server started on") {
+		return isBanner
+	}
+	daemon := p.names.feature(l.daemon, "")
+	announced := p.listedAfter[daemon] < p.announcements
+	p.listedAfter[daemon] = p.announcements
+	return l.rlm || !announced
 }
 
 // takeComponents reads the lists that FlexNet writes when it starts, as in "suite (consisting of: a b)". A list can
@@ -177,7 +201,7 @@ func notALog(name, firstLine string) error {
 	case strings.Contains(firstLine, "Report Log"), strings.Contains(firstLine, "REPORT_LOG"):
 		what = "is a report log of FlexNet, which is encrypted"
 	case strings.HasPrefix(firstLine, "lmutil"), strings.HasPrefix(firstLine, "rlmutil"):
-		what = "is a server's status, and not its debug log"
+		return fmt.Errorf("%s is a server's status, and not its debug log; for a report, put --status before it", name)
 	}
 	return fmt.Errorf("%s %s: line 1 is %.60q, and no line looks like "+
 		`'9:05:01 (daemon) OUT: "solver" ann@ws-1'`, name, what, printable(firstLine))

@@ -209,7 +209,7 @@ func (n *News) readFrom(f logFile, file *os.File, head fileHead, start int64) er
 }
 
 func (n *News) parse(f logFile, content io.Reader, head fileHead, start int64) error {
-	p, end, lines := &parser{names: &n.Names}, start, 0
+	p, end, lines := &parser{names: &n.Names, listedAfter: map[uint32]int{}}, start, 0
 	var starts []int64
 	err := eachLine(content, false, func(raw string, read int64) error {
 		if !p.take(raw) && !n.First {

@@ -21,7 +21,9 @@ type Sharing struct {
 type License struct {
 	Feature
 	// Seats is 0 if the number is unknown, or if all licenses have expired.
-	Seats uint64
+	Seats, Permanent uint64
+	// PerFile has the seats that each license file would give by itself.
+	PerFile map[string]uint64
 	// Expiries has the seats that aren't permanent, by their last day.
 	Expiries map[time.Time]uint64
 	// Expired is the last day of the licenses that have ended.
@@ -41,7 +43,9 @@ type licenseSet map[Feature]*License
 
 func (set licenseSet) of(f Feature) *License {
 	if set[f.Folded()] == nil {
-		set[f.Folded()] = &License{Feature: f, Expiries: map[time.Time]uint64{}, Components: map[string]uint64{}}
+		set[f.Folded()] = &License{
+			Feature: f, Expiries: map[time.Time]uint64{}, Components: map[string]uint64{}, PerFile: map[string]uint64{},
+		}
 	}
 	return set[f.Folded()]
 }
@@ -135,7 +139,12 @@ func (l *License) add(x licenseLine, at time.Time) {
 		l.Sharing = nil
 	}
 	l.Seats = min(l.Seats+x.seats, maxSeats)
-	if !x.lastDay.IsZero() {
+	for name := range x.files {
+		l.PerFile[name] += x.seats
+	}
+	if x.lastDay.IsZero() {
+		l.Permanent += x.seats
+	} else {
 		l.Expiries[x.lastDay] += x.seats
 	}
 }

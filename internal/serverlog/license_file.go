@@ -21,10 +21,13 @@ type licenseLine struct {
 	issued, start, lastDay time.Time
 	// options has the optional fields by their names in upper case.
 	options map[string]string
+	// files has the names of the files that contain the line.
+	files map[string]bool
 }
 
 var (
 	licenseKeyword = lazy.Regexp(`(?i)^(SERVER|HOST|VENDOR|DAEMON|ISV|FEATURE|INCREMENT|LICENSE|UPGRADE|PACKAGE)\s`)
+	licenseCount   = lazy.Regexp(`(?i)^(\d+|uncounted|single|meter|token\w*)$`)
 	licenseDate    = lazy.Regexp(`(?i)^(?:permanent|(\d\d?-[a-z]{3})-(\d{1,4})\b)`)
 )
 
@@ -80,8 +83,11 @@ func (l *Log) readLicenseFile(name, text string) (found bool) {
 		switch {
 		case !ok && keyword == fields[0]: // anything else is the text of the vendor's e-mail
 			l.Unreadable.add(name, "line", int64(number), whole)
-		case ok && !l.licenseTexts[whole]:
-			l.licenseTexts[whole] = true
+		case l.licenseTexts[whole] != nil:
+			l.licenseTexts[whole][name] = true
+		case ok:
+			x.files = map[string]bool{name: true}
+			l.licenseTexts[whole] = x.files
 			l.licenseLines = append(l.licenseLines, x)
 		}
 		found = found || ok
@@ -110,7 +116,7 @@ func readLicenseLine(keyword string, fields []string) (x licenseLine, ok bool) {
 	}
 	x.seats = uint64(seatCount(fields[5]))
 	x.lastDay, ok = LicenseDate(fields[4])
-	return x, ok
+	return x, ok && licenseCount().MatchString(fields[5])
 }
 
 // supersedes returns the features whose earlier licenses the line replaces.

@@ -67,6 +67,9 @@ func splitLine(raw string) (l line, ok bool) {
 	if !found || !closed || len(daemon) > maxName {
 		return l, false
 	}
+	if strings.HasSuffix(daemon, "]") {
+		daemon, _, _ = strings.Cut(daemon, "[") // a process ID
+	}
 	l.daemon, l.text = daemon, strings.TrimSpace(text)
 	if i := strings.IndexAny(stamp, " T"); i >= 0 {
 		if !l.readDate(stamp[:i]) {
@@ -114,18 +117,11 @@ func (l *line) dateInText() (d date) {
 	return d
 }
 
-// startsDaemon reports whether a vendor daemon writes this line when it starts. FlexNet's "Server started on" won't
-// do, because some versions also write it when they reread the license file.
-func (l *line) startsDaemon() bool {
-	if l.rlm {
-		return strings.HasPrefix(l.text, "Server started on")
-	}
-	if len(l.text) < len("flex") || !strings.EqualFold(l.text[:len("flex")], "flex") {
-		return false
-	}
-	text := strings.ToLower(l.text)
-	return strings.HasPrefix(text, "flexnet licensing version") || strings.HasPrefix(text, "flexlm version")
-}
+// reservation matches "RESERVING 2 solver licenses for USER ann", and "RESERVE solver for USER ann" of old versions.
+var reservation = lazy.Regexp(`^RESERV(?:ING|E) +(?:(\d+) +)?"?([^\s/:"]+)(.*)`)
+
+// banner matches the first line that a vendor daemon of FlexNet writes.
+var banner = lazy.Regexp(`(?i)^flex(net licensing|lm) version`)
 
 // kind returns what the line reports about a feature, and the text after its keyword.
 func (l *line) kind() (Kind, string) {

@@ -32,7 +32,7 @@ func split(entries []Entry) (pieces [][]Entry) {
 		}
 		if entries[i].Kind == Started && silence > 0 {
 			cut(silence)
-		} else if entries[i].Kind != tick {
+		} else if entries[i].Kind >= Out {
 			silence = 0
 		}
 	}
@@ -144,7 +144,7 @@ func withoutStandbyStarts(entries []Entry, features []Feature) []Entry {
 			standby[from] = e
 			continue
 		}
-		if e.Kind != Started {
+		if e.Kind >= Out {
 			// A request in the same second as another source's comes from a copy of that log.
 			if start, waiting := standby[from]; waiting && last.At < e.At {
 				start.At = e.At

@@ -41,9 +41,9 @@ type Log struct {
 	// Replaced counts the entries of debug logs that were left out, because their daemon has a report log.
 	Replaced int
 
-	// licenseLines has the lines of the license files, and licenseTexts recognises a repeated line.
+	// licenseLines has the lines of the license files, and licenseTexts has their files by their text.
 	licenseLines []licenseLine
-	licenseTexts map[string]bool
+	licenseTexts map[string]map[string]bool
 	suites       map[Feature]map[string]bool
 	// reported has the latest report log of each daemon.
 	reported map[string]*reportParser
@@ -78,11 +78,11 @@ func (r *Reader) Read(name string, file io.Reader, written time.Time) error {
 	if r.log.suites == nil {
 		r.most = cmp.Or(r.most, usualLimits)
 		r.log.suites = map[Feature]map[string]bool{}
-		r.log.licenseTexts = map[string]bool{}
+		r.log.licenseTexts = map[string]map[string]bool{}
 		r.log.reported = map[string]*reportParser{}
 	}
 	f := &inputFile{Reader: r, name: name, damage: r.log.Unreadable}
-	f.debug = parser{names: &r.log.Names, suites: r.log.suites}
+	f.debug = parser{names: &r.log.Names, suites: r.log.suites, listedAfter: map[uint32]int{}}
 	limited := &io.LimitedReader{R: content, N: r.most.bytes - r.read.bytes + 1}
 	err = eachLine(text.NewReader(limited), true, f.take)
 	r.read.bytes = r.most.bytes + 1 - limited.N

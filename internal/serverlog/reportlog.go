@@ -87,9 +87,7 @@ func (p *reportParser) takeOther(fields []string) {
 	case "ISV:":
 		p.daemon = strings.TrimSuffix(fields[1], ",")
 	case "PRODUCT":
-		if len(fields) > 4 {
-			p.products[p.names.Features[p.names.feature(p.daemon, fields[1])]] += uint64(seatCount(fields[4]))
-		}
+		p.takeProduct(fields)
 	case "REREAD":
 		clear(p.products)
 	case "START":
@@ -101,6 +99,19 @@ func (p *reportParser) takeOther(fields []string) {
 	}
 	if len(fields) <= 5 && strings.Contains(fields[len(fields)-2], "/") && p.advance(fields[len(fields)-2:]) {
 		p.entries = append(p.entries, Entry{At: p.now.Unix(), Kind: kind, Feature: p.names.feature(p.daemon, "")})
+	}
+}
+
+// takeProduct reads a product's name, version and pool, and then its unreserved and its reserved seats.
+func (p *reportParser) takeProduct(fields []string) {
+	if len(fields) < 6 || len(fields[3]) > maxName {
+		return
+	}
+	e := Entry{At: p.now.Unix(), Kind: Reserved, Feature: p.names.feature(p.daemon, fields[1])}
+	e.Seats, e.Holder = seatCount(fields[5]), p.names.holder(fields[3], "")
+	p.products[p.names.Features[e.Feature]] += uint64(seatCount(fields[4]) + e.Seats)
+	if e.Seats > 0 && !p.now.IsZero() {
+		p.entries = append(p.entries, e)
 	}
 }
 

@@ -71,6 +71,19 @@ IN 1 a 1.0 bob ws "" 4 3 0 ff 12/31 23:10:00`)
 	}
 }
 
+func TestReservedSeatsOfAProduct(t *testing.T) {
+	log := mustRead(t, reportHead+`PRODUCT a 3.0 3 10 4 14 "" ""`)
+	if e := log.Entries[2]; e.Kind != Reserved || e.Seats != 4 || log.Licenses(written)[0].Seats != 17 {
+		t.Errorf("%+v, %+v", e, log.Licenses(written)[0])
+	}
+}
+
+func TestProcessIDIsNoPartOfTheDaemon(t *testing.T) {
+	if l, ok := splitLine(`9:00:00 (loom[243]) OUT: "a" ann@ws`); !ok || l.daemon != "loom" {
+		t.Errorf("%+v", l)
+	}
+}
+
 func FuzzReportLog(f *testing.F) {
 	f.Add(standardReport, smallReport)
 	f.Fuzz(checkEntries)

@@ -2,6 +2,7 @@ package reportnoun
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/licet/licet/internal/noun"
@@ -55,7 +56,7 @@ func LogAdvice(x feature) string {
 	case x.Range != nil && x.Range.Highest < x.Seats:
 		return fmt.Sprint("drop at least ", x.Seats-x.Range.Highest)
 	case x.Range != nil:
-		return "check first: " + x.Range.String()
+		return "check " + strings.Join(x.Range.Topics, " and ") + " first"
 	case x.Seats == 0, *x.Needed == x.Seats:
 		return fmt.Sprint("renew ", *x.Needed)
 	case *x.Needed == 0:

@@ -23,6 +23,10 @@ func morning(features, holders string) (lines []string) {
 	return lines
 }
 
+func byTime(lines []string) []string {
+	return slices.SortedStableFunc(slices.Values(lines), func(a, b string) int { return strings.Compare(a[:5], b[:5]) })
+}
+
 // needs returns each feature's seats and recommendation, as in "a 9>4(4-7)" or "a in suite".
 func needs(t *testing.T, args ...string) string {
 	t.Helper()
@@ -87,9 +91,7 @@ func TestSharingAndPackages(t *testing.T) {
 		"only components are logged": {parts, all + `"a b" OPTIONS=SUITE`, "", "a in all, all 9>7, b in all"},
 		"separate seats":             {parts, all + `"a:1:2 b c"`, "--features b", "a in all, all 9>3, b in all"},
 	} {
-		log := month(t, slices.SortedStableFunc(slices.Values(c.lines), func(a, b string) int {
-			return strings.Compare(a[:5], b[:5])
-		})...)
+		log := month(t, byTime(c.lines)...)
 		commandtest.Write(t, log+".lic", c.license)
 		if got := needs(t, append(strings.Fields(c.flags), log, log+".lic")...); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
@@ -108,6 +110,72 @@ func TestFewerSeatsThanBefore(t *testing.T) {
 	denied := strings.NewReplacer(`OUT: "a" bob@y`, `DENIED: "a" bob@y`+noSeat, `IN: "a" bob@y`, "")
 	commandtest.Write(t, log, string(text[:cut])+denied.Replace(string(text[cut:])))
 	if got := needs(t, log, "--seats", "a=1"); got != "a 1>2" {
+		t.Error(got)
+	}
+}
+
+// Four people use the feature a each morning. A bar separates license files.
+func TestSeatsAndDoubts(t *testing.T) {
+	const four, a, next = "ann@x bob@x cy@x di@x", "INCREMENT a loom 1 permanent ", "INCREMENT a loom 2 permanent "
+	const pack = "PACKAGE p loom 1 COMPONENTS=a:1:2\nINCREMENT p loom 1 permanent "
+	const reserve, started = "09:00 RESERVING 3 a/1F licenses for USER_GROUP board", "11:00 Server started on x for: a"
+	denied := []string{`11:00 DENIED: "a" ed@x` + noSeat, `11:00 DENIED: "a" flo@x` + noSeat}
+	late := []string{`11:30 OUT: "a" ed@x`, `13:00 IN: "a" ed@x`}
+	for name, c := range map[string]struct {
+		lines                       []string
+		licenses, flags, want, says string
+	}{
+		"fewer seats next year": {nil, a + "2 START=1-jan-2027", "", "a 2>4", "buy 2 more"},
+		"unknown reservations":  {nil, a + "9", "", "a 9>4", "add --status"},
+		"reservations": {
+			[]string{reserve, reserve, "09:00 RESERVE a for USER zoe"},
+			a + "8", "", "a 8>8(4-8)", "check reservations first",
+		},
+		"reservations in use":     {[]string{reserve}, a + "4", "", "a 4>4", "3 reserved seats"},
+		"reservations removed":    {[]string{reserve, "09:30 FLEXlm version 9"}, a + "9", "", "a 9>4", "add --status"},
+		"two files":               {nil, a + "4|" + next + "4", "", "a 8>4", "sum of 2 license files"},
+		"denials refute the sum":  {denied, a + "4|" + next + "5", "", "a 4>6", "only the file with 4"},
+		"the peak proves the sum": {denied, a + "3|" + next + "1", "", "a 4>6", "buy 2 more"},
+		"the user knows the sum":  {denied, a + "4|" + next + "1", "--seats a=5", "a 5>6", "buy 1 more"},
+		"a package in two files":  {denied, pack + "2|" + pack + "3", "", "a in p, p 2>3", "only the file"},
+		"a package's seats":       {nil, pack + "9", "--seats p=1", "a in p, p 1>2", "You need 4 seats, so buy 2"},
+		"a typo":                  {nil, a + "9\n" + a + "1O", "", "a 9>4", "unreadable: "},
+		"permanent":               {nil, a + "9", "", "a 9>4", "9 seats is permanent"},
+		"a restart":               {append(late, started), "", "", "a 0>4", ""},
+		"a reread":                {append(late, "11:00 Rereading license file...", started), "", "", "a 0>5", ""},
+		"used together": {
+			append(morning("b", four), denied...), a + "4", "--seats b=9 --features b", "b 9>4(4-6)", "together with a",
+		},
+		"used by others": {append(morning("b", "v@x w@x y@x z@x"), denied...), a + "4", "--features b", "b 0>4", ""},
+		"substituted": {
+			[]string{denied[0], `11:00 OUT: "b" ed@x`, `11:01 IN: "b" ed@x`},
+			a + "4", "--features a", "a 4>4", "left out 30 denials",
+		},
+	} {
+		log := month(t, byTime(append(morning("a", four), c.lines...))...)
+		args := append(strings.Fields(c.flags), log)
+		for i, text := range strings.Split(c.licenses, "|") {
+			commandtest.Write(t, fmt.Sprint(log, i), text)
+			args = append(args, fmt.Sprint(log, i))
+		}
+		shown := licet(t, nil, append([]string{"report", "logs"}, args...)...)
+		if got := needs(t, args...); got != c.want || !strings.Contains(shown.Out+shown.Err, c.says) {
+			t.Errorf("%s: got %q, want %q and %q in %+v", name, got, c.want, c.says, shown)
+		}
+	}
+}
+
+func TestExpiryIsNoFallInDemand(t *testing.T) {
+	log := month(t, byTime(morning("a", "ann@x bob@x cy@x di@x"))...)
+	text, err := os.ReadFile(log)
+	if err != nil {
+		t.Fatal(err)
+	}
+	cut := strings.Index(string(text), "3/16/")
+	denied := strings.NewReplacer("OUT:", "DENIED:", "IN:", "DENIED:")
+	commandtest.Write(t, log, string(text[:cut])+denied.Replace(string(text[cut:])))
+	got := licet.Want(t, 0, "after 2026-03-15 were denied", "report", "logs", log)
+	if strings.Contains(got.Out, "falling") || !strings.Contains(got.Out, "an expired license") {
 		t.Error(got)
 	}
 }

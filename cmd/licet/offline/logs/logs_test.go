@@ -129,6 +129,8 @@ func TestStatusAndPage(t *testing.T) {
 		strings.Contains(text, "<b>") || strings.Contains(text, "src=") || strings.Contains(text, "OUT:") {
 		t.Errorf("%v\n%s", err, html)
 	}
+	commandtest.Write(t, status, "lmutil - Copyright\n")
+	licet.Want(t, command.ExitRefused, "put --status before it", "report", "logs", log, status)
 	licet.Want(t, command.ExitNotFound, "no feature in the log matches", "report", "logs", log, "--features", "x")
 	licet.Want(t, command.ExitNotFound, "it covers 2026-03-01 to 2026-03-30", "report", "logs", log, "--from", "2026-05-01")
 }

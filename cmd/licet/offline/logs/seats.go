@@ -42,7 +42,7 @@ func ownedInStatus(s *command.Session) (list []report.Owned, err error) {
 	for _, f := range status.Features {
 		list = append(list, report.Owned{
 			Daemons: f.Daemons, Name: f.Name, Seats: uint64(max(f.Issued, 0)), Reserved: uint64(max(f.Reserved, 0)),
-			InUse: f.InUse > 0,
+			InUse: f.InUse > 0, FromStatus: true,
 		})
 	}
 	return list, nil
