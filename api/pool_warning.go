@@ -52,7 +52,8 @@ func capWarnings(o *fsmpb.Outcome) []string {
 	for _, x := range p.GetProducts() {
 		caps += cmp.Or(x.Cap, p.Size)
 	}
-	if before == nil || p.GetSize() <= max(caps, before.Size) {
+	// The earlier version has a size only if the size has changed.
+	if before.GetSize() == 0 || p.GetSize() <= max(caps, before.Size) {
 		return nil
 	}
 	return []string{fmt.Sprintf("The caps of pool %[1]s add up to %[2]d, so it can't reach its size of %[3]d. "+
