@@ -263,8 +263,8 @@ func TestParallelJobsGiveARange(t *testing.T) {
 func TestHourlyJobThatNeverRuns(t *testing.T) {
 	t.Parallel()
 	var tasks []task
-	for i := range time.Duration(2 * 24 * knownDays) {
-		at := i/2*time.Hour + i%2*time.Second
+	for i := range 2 * 24 * knownDays {
+		at := time.Duration(i/2)*time.Hour + time.Duration(i%2)*time.Second
 		tasks = append(tasks, task{at, 30 * time.Minute, fmt.Sprint("ci", i%2), "node", givesUp})
 	}
 	record, _ := serve(tasks, always(1))
@@ -374,9 +374,9 @@ func TestDenialsKeepSeats(t *testing.T) {
 	t.Parallel()
 	for days, want := range map[int]int{2: 12, 3: 13} {
 		var tasks []task
-		for shift := range time.Duration(3) {
+		for shift := range 3 {
 			for _, x := range batch(12, givesUp) {
-				x.at += shift * 2 * time.Hour
+				x.at += time.Duration(shift*2) * time.Hour
 				tasks = append(tasks, x)
 			}
 		}
@@ -394,10 +394,10 @@ func TestDenialsKeepSeats(t *testing.T) {
 
 func TestIdleProduct(t *testing.T) {
 	t.Parallel()
-	for days, drop := range map[time.Duration]uint64{181: 0, 182: 4} {
+	for days, drop := range map[int]uint64{181: 0, 182: 4} {
 		r := firm(t)
 		r.site("lyon", 4)
-		r.wait(days * oneDay)
+		r.wait(time.Duration(days) * oneDay)
 		v := r.answer(report.Question{Kind: "verdict"}, r.files.Last()).Verdicts[0]
 		if v.Drop != drop || v.Sure == "high" || !strings.HasPrefix(v.Sentence, "Nobody has used") {
 			t.Errorf("after %d days: %+v", days, v)

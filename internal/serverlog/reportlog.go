@@ -198,12 +198,13 @@ func (p *reportParser) add(e Entry, total int64) {
 // begin gives a session a new seat, or the one of the session that has the handle shared.
 func (p *reportParser) begin(e *Entry, handle, shared string) {
 	seat := p.handles[shared]
-	if seat == nil || shared == handle || seat.Feature != e.Feature || seat.Kind == Queued {
+	switch {
+	case seat == nil, shared == handle, seat.Feature != e.Feature, seat.Kind == Queued:
 		seat = &reportedSeat{Entry: *e}
-	} else if e.Seats > seat.Seats {
+	case e.Seats > seat.Seats:
 		e.Holder = seat.Holder
 		e.Seats, seat.Seats = e.Seats-seat.Seats, e.Seats
-	} else {
+	default:
 		e.Seats = 0
 	}
 	seat.sessions++

@@ -39,7 +39,7 @@ func ruleFlags() []cli.Flag {
 		&cli.StringSliceFlag{Name: "clear-user", Usage: "remove `USER` from the allow and deny lists"},
 		&cli.StringSliceFlag{Name: "clear-group", Usage: "remove `GROUP` from the allow and deny lists"},
 		&cli.StringSliceFlag{Name: "clear-domain", Usage: "remove `DOMAIN` from the allow and deny lists"},
-		&cli.StringFlag{Name: "borrow-days", Usage: "let users borrow a seat for up to `N` days; 0 turns borrowing off"},
+		&cli.StringFlag{Name: "borrow-days", Usage: "let users borrow a seat for up to `N` days; 0 turns that off"},
 		&cli.StringFlag{Name: "for-product", Usage: "apply the rules above to `PRODUCT` only"},
 	}
 }
