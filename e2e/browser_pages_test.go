@@ -146,6 +146,7 @@ func everyPage(t *testing.T, w *week) {
 	b.must(w.http.PutShare(ctx, "beta", "lyon", apiv1.ShareChange{Products: apiv1.Quantities{"cad": 60, "viewer": 60}}))
 	b.must(w.http.PutWebhook(ctx, "pager", apiv1.WebhookDefinition{URL: "https://" + strings.TrimPrefix(w.url("/pager"), "http://")}))
 	b.must(w.http.TestNotice(ctx, apiv1.NoticeTest{Address: "it@acme.example"}))
+	b.must(w.http.BlockPerson(ctx, "zoe@acme.example"))
 	b.must(w.http.ChangeAccount(ctx, 2, engineer, apiv1.AccountChange{State: new(apiv1.AccountStateBlocked)}))
 	w.on(w.nodes[0], "pool", "change", "--name", "plotter-paris", "--ride-out", "3600")
 	w.on(w.nodes[0], "pool", "own", "benches", "2")
@@ -164,7 +165,7 @@ func everyPage(t *testing.T, w *week) {
 	b.walk(w, walked, "/secret", "/contracts/beta/shares", "/groups/reviewers", "/cluster/sites/bordeaux/dark",
 		"/instances/2/unblock?account="+engineer, "/instances/2/admit?area=staff", "/instances/2/dormant/remove-rule",
 		"/pools/cad-lyon", "/pools/cad-lyon/start", "/pools/cad-lyon/convert?project=wing",
-		"/pools/cad-lyon/remove-contract", "/products/cad", "/search?q=lyon",
+		"/pools/cad-lyon/remove-contract", "/products/cad", "/search?q=lyon", "/people/zoe@acme.example/unblock",
 		"/pools/benches/disable-seat?seat=1", "/pools/benches/enable-seat?seat=2", fmt.Sprintf("/cluster/tokens/%d/pools", desktops.ID))
 	w.engineer().walk(w, walked)
 	w.helpDesk().walk(w, walked)

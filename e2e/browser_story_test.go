@@ -98,7 +98,7 @@ func TestBrowserNitroLM(t *testing.T) {
 	c := startCluster(t, id.setup())
 	b := manager(t, c, c.Follower(),
 		contractYAML("nitro", 1, 1)+"products:\n  a: {model: floating, quantity: 10}\n  b: {model: floating, quantity: 10}\n")
-	b.click("Create a pool").fill("Name", "ab", "Seats", "11").
+	b.click("Create a pool").fill("Name", "ab", "Seats", "14").
 		sees("keep working for 4 hours", "stay in use for that long")
 	b.click("Create the pool").complains("Include a", "at least one product")
 	b.fill("Include a", "on", "Include b", "on", "Maximum seats of a", "3", "Maximum days to borrow a", "7000").

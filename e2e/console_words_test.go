@@ -9,8 +9,9 @@ import (
 
 var (
 	// unread is what nobody reads of a page, and what is meant for a terminal or a program.
-	unread = regexp.MustCompile(`(?s)<(code|pre|datalist)\b.*?</(code|pre|datalist)>|<textarea id="copy".*?</textarea>|<input type="hidden"[^>]*>`)
-	tags   = regexp.MustCompile(`<input[^>]* value="([^"]*)"[^>]*>|<[^>]*>`)
+	unread = regexp.MustCompile(`(?s)<(code|pre|datalist)\b.*?</(code|pre|datalist)>|` +
+		`<textarea id="(?:copy|line)".*?</textarea>|<input type="hidden"[^>]*>`)
+	tags = regexp.MustCompile(`<input[^>]* value="([^"]*)"[^>]*>|<[^>]*>`)
 	// jargonPattern matches a field's name or a code, the number that stands for never, and a count of bytes.
 	jargonPattern = regexp.MustCompile(`(?:^|[\s(.])([a-z]+(?:_[a-z]+)+|36,?500|\d{7,}|\d{4,} (?:bytes|seconds))(?:$|[\s).,:;\[])`)
 )
