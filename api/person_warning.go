@@ -13,7 +13,6 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
-	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/internal/names"
 	"github.com/licet/licet/internal/noun"
 )
@@ -102,7 +101,7 @@ func namesakeWarnings(v *fsm.View, login string) (s sentences) {
 		found = append(found, x.Lease.User)
 	}
 	for _, i := range v.ListedInstances() {
-		for a := range store.RowsUnder(v.AccountTable, accounts.AccountKey(i.Serial, login+"@")) {
+		for a := range v.AddressesOfLogin(i.Serial, login) {
 			found = append(found, names.Key(a.Name))
 		}
 	}

@@ -206,6 +206,11 @@ func (t *Tables) InstanceAccounts(serial uint64) iter.Seq[*Account] {
 	return store.RowsUnder(t.AccountTable, AccountKey(serial, ""))
 }
 
+// AddressesOfLogin yields the accounts of an instance whose name is a login's address at any domain.
+func (t *Tables) AddressesOfLogin(serial uint64, login string) iter.Seq[*Account] {
+	return store.RowsUnder(t.AccountTable, AccountKey(serial, login+"@"))
+}
+
 // NewAccount stores a new account. The caller has already validated it.
 func (s *State) NewAccount(i *Instance, name, area string, blocked fsmpb.BlockReason) *Account {
 	a := &Account{Serial: i.Serial, Name: name, Area: area, CreatedMs: s.Now.WallMs, ChangedMs: s.Now.WallMs}

@@ -314,9 +314,10 @@ func TestSeatsHaveJustGone(t *testing.T) {
 	}
 }
 
-func guests(count int, day time.Duration) (tasks []task) {
+func guests(count, day int) (tasks []task) {
+	at := time.Duration(day)*oneDay + 10*time.Minute
 	for i := range count {
-		tasks = append(tasks, task{day*oneDay + 10*time.Minute, time.Hour, fmt.Sprint("guest", i), "room", givesUp})
+		tasks = append(tasks, task{at, time.Hour, fmt.Sprint("guest", i), "room", givesUp})
 	}
 	return tasks
 }

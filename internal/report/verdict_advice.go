@@ -194,7 +194,7 @@ func (j *judgement) suffice() {
 	used := j.daysInUse()
 	peak := fmt.Sprintf("usage peaked at %d of %s", j.Peak, counted(j.Owned, j.measure))
 	polled := j.where((*poolUse).polled)
-	switch short := j.where(func(x *poolUse) bool { return x.Refusals > 0 || x.best > 0 }); {
+	switch {
 	case len(polled) > 0 && j.Drop == 0:
 		j.sayPolled(polled, peak)
 	case used == 0 && len(polled) == 0 && !j.keepsSeats():
@@ -204,6 +204,13 @@ func (j *judgement) suffice() {
 			counted(used, "day"), peak, j.deeds())
 	case j.Drop > 0:
 		j.say(Drop, "This product's %s, and fewer %ss would still meet the target. %s", peak, j.measure, j.deeds())
+	default:
+		j.sayKeep(peak)
+	}
+}
+
+func (j *judgement) sayKeep(peak string) {
+	switch short := j.where(func(x *poolUse) bool { return x.Refusals > 0 || x.best > 0 }); {
 	case slices.ContainsFunc(short, func(x *poolUse) bool { return x.best > 0 || x.Trial == nil }):
 		j.say(Keep, "%s short of seats on only a few days. %s", named(short, "was", "were"), buyNone)
 	case len(short) > 0 || slices.ContainsFunc(j.pools, func(x *poolUse) bool { return x.denials > 0 }):

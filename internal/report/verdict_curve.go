@@ -278,7 +278,7 @@ func (x *poolUse) choose(today Scenario, best int64, target Target, length time.
 	short := best > 0 && (today.shortDays >= leastShortDays || partial && x.shortDays() >= leastShortDays)
 	switch {
 	case short && !target.metBy(unreserved):
-		x.More = uint64(best)
+		x.More = uint64(best) //nolint:gosec // G115: a pool is short only if best is positive.
 	case !target.allows(today.reserved+today.limited, today.Needs-today.Jobs), short:
 		x.hindered = true
 	case best > 0 || !x.mayShrink():
