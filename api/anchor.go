@@ -61,9 +61,13 @@ func (s *service) renewOrExtend(c *call, renewal *fsmpb.Renew) (*fsmpb.Outcome, 
 	if err == nil || c.ctx.Err() != nil || !isUnreachable(err) {
 		return o, err
 	}
-	o = s.Node.Extend(renewal)
+	return c.localOutcome(s.Node.Extend(renewal), err)
+}
+
+// localOutcome is like decide, for what an isolated node has decided by itself. It returns cause if o is nil.
+func (c *call) localOutcome(o *fsmpb.Outcome, cause error) (*fsmpb.Outcome, error) {
 	if o == nil {
-		return nil, err
+		return nil, cause
 	}
 	// An older index would look as if the cluster had lost entries.
 	c.header.Set("Licet-Index", "0")
@@ -149,15 +153,21 @@ func untilOf(a *fsmpb.AnchorStatus) *time.Time {
 // withIsolation adds facts to the error of an isolated node, so that clients can tell a network
 // partition from a leader election.
 func withIsolation(p *problem, err error) *problem {
+	if site, since := isolationOf(err); since > 0 {
+		return p.with("site", apiv1.Text(site)).with("alone_seconds", apiv1.Number(int64(since/time.Second)))
+	}
+	return p
+}
+
+// isolationOf returns for how long the node has been isolated, or 0 if the error has another reason.
+func isolationOf(err error) (site string, since time.Duration) {
 	var cut interface {
 		Alone() (site string, since time.Duration)
 	}
 	if errors.As(err, &cut) {
-		if site, since := cut.Alone(); since > 0 {
-			return p.with("site", apiv1.Text(site)).with("alone_seconds", apiv1.Number(int64(since/time.Second)))
-		}
+		return cut.Alone()
 	}
-	return p
+	return "", 0
 }
 
 func (s *service) declareDark(c *call) (*answer, error) {

@@ -90,6 +90,9 @@ func (s *service) checkout(c *call) (*answer, error) {
 	c.setMayRevoke(ask)
 	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: ask}})
 	if err != nil {
+		o, handle, err = s.checkoutAlone(c, ask, err)
+	}
+	if err != nil {
 		return nil, s.withMachines(c, ask, s.withQueueAdvice(err))
 	}
 	done, err := s.granted(c, cluster, sent, handle, o)

@@ -67,9 +67,12 @@ func (s *service) viewForChoice(c *call, vendor string) (*fsm.View, error) {
 		return v, nil
 	}
 	// This node may be behind.
-	v, _, err := s.Node.Read(c.ctx, Read{})
-	if err != nil || v.Follows(rules.LicetChoosesPools) {
-		return v, err
+	latest, _, err := s.Node.Read(c.ctx, Read{})
+	if isAlone(err) && v.Follows(rules.LicetChoosesPools) {
+		return v, nil // the node may still serve the request by itself (rule S7)
+	}
+	if err != nil || latest.Follows(rules.LicetChoosesPools) {
+		return latest, err
 	}
 	p := problemf(apiv1.CodeUnsupported,
 		"The cluster can't choose a pool for you until the upgrade is finalised, a day after the last node was "+

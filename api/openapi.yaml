@@ -1547,6 +1547,7 @@ paths:
         - {$ref: "#/components/parameters/ProofVersion"}
         - {$ref: "#/components/parameters/Seen"}
         - {$ref: "#/components/parameters/RideOut"}
+        - {$ref: "#/components/parameters/Resume"}
         - {$ref: "#/components/parameters/Timeout"}
       requestBody:
         required: true
@@ -7724,6 +7725,12 @@ components:
       in: query
       description: Set to false to omit the entries that only renew a lease or keep a ticket alive.
       schema: {type: boolean, default: true}
+    Resume:
+      name: Licet-Resume
+      in: header
+      description: The id and the handle of a lease whose program has stopped, separated by a full stop. If the lease's home node is isolated and you send `Licet-Ride-Out`, the node extends that lease and returns it with `riding` set, at index 0 (rule S7). A node that has a quorum ignores the lease. Never name a lease that another program is using, or whose check-in or replacement may have been applied.
+      schema: {type: string, minLength: 3, maxLength: 145, pattern: "^[1-9][0-9]{0,15}[.][A-Za-z0-9_-]{1,128}$"}
+      example: 42.bm90LXNlY3JldC1qdXN0LWFuLWV4
     Prove:
       name: Licet-Prove
       in: header

@@ -142,6 +142,9 @@ func (c *call) readProofHeaders(proves bool) (err error) {
 	if c.acceptsExtension, err = flagHeader(c.Header, "Licet-Ride-Out"); err != nil {
 		return err
 	}
+	if c.resumes, err = resumptionOf(c.Header); err != nil {
+		return err
+	}
 	c.seen, err = seenIndex(c.Header)
 	return err
 }

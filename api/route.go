@@ -184,6 +184,8 @@ type call struct {
 	prove bool
 	// acceptsExtension is set if the caller accepts lease extensions from an isolated node (rule S1).
 	acceptsExtension bool
+	// resumes is the lease that a checkout offers to resume, or nil (rule S7).
+	resumes *resumption
 	// mayWait is set if the caller's renewal may wait for others (rule K2).
 	mayWait bool
 	// proofVersion is the newest form of proof that the caller can read.

@@ -67,6 +67,12 @@ func (v *View) Fork() *State {
 	return s
 }
 
+// StartLocally answers a checkout at an isolated node by extending an existing lease (rule S7). The outcome has that
+// lease, or a denial if the pool's rules exclude the request. It is nil if the lease can't serve the request.
+func (v *View) StartLocally(x seats.LocalStart) *fsmpb.Outcome {
+	return v.Fork().seats().StartLocally(x)
+}
+
 // Explain checks all conditions of an actor's checkout at wall time nowMs, and continues after a
 // failure where it can (rule K7). It takes the address and the vouched groups from cmd. It returns
 // an error for a malformed request.

@@ -5882,6 +5882,9 @@ type Renewals = bool
 // RequestFilter A request id.
 type RequestFilter = RequestID
 
+// Resume defines model for Resume.
+type Resume = string
+
 // RideOut defines model for RideOut.
 type RideOut = bool
 
@@ -6413,6 +6416,9 @@ type CheckoutParams struct {
 
 	// LicetRideOut Set to `true` to make this node the lease's home node, if the pool has a partition grace period (`ride_out`). Send renewals to the same node, because it can extend the lease while a network partition isolates it (rule S1).
 	LicetRideOut *RideOut `json:"Licet-Ride-Out,omitempty"`
+
+	// LicetResume The id and the handle of a lease whose program has stopped, separated by a full stop. If the lease's home node is isolated and you send `Licet-Ride-Out`, the node extends that lease and returns it with `riding` set, at index 0 (rule S7). A node that has a quorum ignores the lease. Never name a lease that another program is using, or whose check-in or replacement may have been applied.
+	LicetResume *Resume `json:"Licet-Resume,omitempty"`
 
 	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`

@@ -8,7 +8,7 @@ routes:
       the ticket. A retry with the same `Idempotency-Key` returns the same handle. A borrowed seat also comes with a
       signed `token` (rules K1 to K6). If you set `queue`, each request that has to wait gets its own ticket (rules Q1,
       Q5). If you omit `pool`, licet chooses a pool and names it in the response (rule K8).
-    parameters: [DryRun, IdempotencyKey, Prove, ProofVersion, Seen, RideOut]
+    parameters: [DryRun, IdempotencyKey, Prove, ProofVersion, Seen, RideOut, Resume]
     body: {schema: Checkout}
     responses:
       200:
@@ -53,6 +53,16 @@ routes:
     problems: [unsupported]
 
 parameters:
+  Resume:
+    name: Licet-Resume
+    in: header
+    description: >-
+      The id and the handle of a lease whose program has stopped, separated by a full stop. If the lease's home node is
+      isolated and you send `Licet-Ride-Out`, the node extends that lease and returns it with `riding` set, at index 0
+      (rule S7). A node that has a quorum ignores the lease. Never name a lease that another program is using, or whose
+      check-in or replacement may have been applied.
+    schema: {type: string, minLength: 3, maxLength: 145, pattern: "^[1-9][0-9]{0,15}[.][A-Za-z0-9_-]{1,128}$"}
+    example: 42.bm90LXNlY3JldC1qdXN0LWFuLWV4
   Prove:
     name: Licet-Prove
     in: header

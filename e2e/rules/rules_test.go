@@ -126,6 +126,7 @@ var elsewhere = map[string]string{
 	"block_of_self": "TestBlockedAdministrator", "block_limit_reached": "TestBlocksAreBounded",
 	// Nor for cuts.
 	"S2": "TestExtensions and TestAnchorRidesOutTheLossOfTheMajority", "S3": "TestExtendOrConfirm",
+	"S7": "TestIsolatedNodeResumesOnlyTheSameSeats",
 	"S5": "TestDarkSite", "nothing_anchored": "TestDarkSite",
 	// Nor for the logs of monitored servers, or the members' addresses.
 	"O8": "TestLogFillsTheTimeBetweenObservations and TestYearOfLog", "log_cursor_moved": "TestLogEventsCountOnce",

@@ -102,7 +102,6 @@ func (r *Request) isForeign(l *Lease) bool {
 // whyNotReplace returns "" if the request may replace a lease.
 func (r *Request) whyNotReplace(l *Lease) string {
 	p := r.Tables.PoolByID(l.PoolID)
-	removed := func(n uint32) bool { return p.seatNumbered(n) == nil }
 	switch {
 	case r.isForeign(l) && !r.moves && l != r.machineBorrow(),
 		l.Product != r.Ask.Product,
@@ -114,12 +113,17 @@ func (r *Request) whyNotReplace(l *Lease) string {
 		return "the connections of a project can't be replaced"
 	case l.Borrow && r.Ask.BorrowDays == 0:
 		return "only a borrow can replace a borrow"
-	case len(l.Numbers()) > 0 &&
-		(p.ID != r.pool.ID || !p.canReuse(l, r.Ask) || slices.ContainsFunc(l.Numbers(), removed)):
+	case len(l.Numbers()) > 0 && (p.ID != r.pool.ID || !p.stillOffers(l, r.Ask)):
 		// Its job may still be using the seat.
 		return "its seat is out of service, has left the pool, or is not the one that was asked for"
 	}
 	return ""
+}
+
+// stillOffers reports whether a lease's shared resources are in the pool, in service, and the ones that were asked for.
+func (p *Pool) stillOffers(l *Lease, ask *fsmpb.Checkout) bool {
+	removed := func(n uint32) bool { return p.seatNumbered(n) == nil }
+	return p.canReuse(l, ask) && !slices.ContainsFunc(l.Numbers(), removed)
 }
 
 // checkReplacedBorrow refuses a borrow that would free the seats of the borrow that it replaces any sooner, because

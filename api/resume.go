@@ -1,0 +1,64 @@
+package api
+
+import (
+	"net/http"
+	"strings"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/seats"
+)
+
+const resumeHeader = "Licet-Resume"
+
+// resumption names the lease with which a caller wants to start a program if the node is isolated (rule S7). It comes
+// in a header, which earlier releases ignore, and which doesn't make a retry another request (rule E1).
+//
+// The field `replaces` can't serve for this: its lease may have been checked in on the other side of the partition.
+type resumption struct {
+	lease  uint64
+	handle string
+}
+
+// resumptionOf returns nil if the request has no such header.
+func resumptionOf(h http.Header) (*resumption, error) {
+	values := h[resumeHeader]
+	if len(values) == 0 {
+		return nil, nil
+	}
+	id, handle, _ := strings.Cut(values[0], ".")
+	lease, err := parseWhole(id, 1, maxSerial)
+	if err != nil || len(values) > 1 || !handleForm().MatchString(handle) {
+		const why = ": it must be the id of one lease, a full stop, and the lease's handle"
+		return nil, malformed([]fault{{resumeHeader, resumeHeader + why}})
+	}
+	return &resumption{lease, handle}, nil
+}
+
+// checkoutAlone serves a checkout that has failed because the node is isolated. It returns cause if the checkout has
+// failed for another reason, or the node has no lease for it.
+func (s *service) checkoutAlone(c *call, ask *fsmpb.Checkout, cause error) (_ *fsmpb.Outcome, handle string, _ error) {
+	if !c.acceptsExtension || c.dryRun || !isAlone(cause) {
+		return nil, "", cause
+	}
+	if c.resumes == nil {
+		return nil, "", cause
+	}
+	start := s.localStart(c, ask)
+	start.Lease, start.Holder = c.resumes.lease, holder(c.resumes.handle)
+	o, err := c.localOutcome(s.Node.View().StartLocally(start), cause)
+	return o, c.resumes.handle, err
+}
+
+// localStart prepares a start at this node. The caller adds the lease.
+func (s *service) localStart(c *call, ask *fsmpb.Checkout) seats.LocalStart {
+	origin := new(fsmpb.Command)
+	s.addOrigin(c, origin, &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: ask}})
+	return seats.LocalStart{Ask: ask, Origin: origin, Extend: s.Node.Extend}
+}
+
+// isAlone reports whether a request was not sent to any leader, because the node knows that it is isolated.
+func isAlone(err error) bool {
+	_, since := isolationOf(err)
+	return since > 0 && problemOf(err).code == apiv1.CodeNoLeader
+}

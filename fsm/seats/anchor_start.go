@@ -1,0 +1,72 @@
+package seats
+
+import (
+	"cmp"
+
+	"github.com/licet/licet/fsm/fsmpb"
+)
+
+// LocalStart asks an isolated node to serve a checkout with a lease that the quorum already counts (rule S7).
+type LocalStart struct {
+	Ask *fsmpb.Checkout
+	// Origin has what the node observed of the caller (rule W1). It may be nil.
+	Origin *fsmpb.Command
+	// Lease is the lease to use, and Holder is the hash of its handle.
+	Lease  uint64
+	Holder []byte
+	// AnyUser is true if the lease need not belong to the request's user and host.
+	AnyUser bool
+	// Extend extends the lease at the node, or returns nil (rule S2). It is called only if all checks have passed.
+	Extend func(*fsmpb.Renew) *fsmpb.Outcome
+}
+
+// StartLocally implements View.StartLocally. It changes the state, which must be a fork.
+func (s *State) StartLocally(x LocalStart) *fsmpb.Outcome {
+	ask, err := NormaliseCheckout(x.Ask)
+	l, ended := s.leaseOfHolder(x.Lease, x.Holder)
+	if err != nil || ended != nil {
+		return nil
+	}
+	s.Command = x.Origin
+	s.AddObservedOrigin(ask)
+	p := s.PoolByID(l.PoolID)
+	if ask.Choice != nil && s.choiceIncludes(ask.Choice, p) {
+		ask.Pool, ask.Choice = p.Name, nil
+	}
+	r := &Request{Tables: s.Tables, Ask: ask}
+	if !p.hasSeatsFor(l, ask) || !x.AnyUser && r.isForeign(l) {
+		return nil
+	}
+	// The seats are counted already, so the request has to meet only the conditions of a waiting ticket.
+	if refusal := cmp.Or(r.checkOpen(), r.Decide(phaseQueue)); refusal != nil {
+		return &fsmpb.Outcome{Refusal: refusal}
+	}
+	if !s.chargeCovers(p, s.occupantOf(l).held, ask) {
+		return nil
+	}
+	extended := x.Extend(&fsmpb.Renew{Lease: l.ID, Holder: x.Holder, Ttl: ask.Ttl}).GetLease()
+	if extended == nil {
+		return nil
+	}
+	return r.localResult(l, extended)
+}
+
+// hasSeatsFor reports whether a lease of the pool has exactly the seats of a request that can start without a quorum.
+func (p *Pool) hasSeatsFor(l *Lease, ask *fsmpb.Checkout) bool {
+	if ask.BorrowDays > 0 || ask.Project != "" || l.Project != "" || p.Watch != nil {
+		return false
+	}
+	return ask.Pool == p.Name && ask.Product == l.Product && ask.Count == l.Count() && p.stillOffers(l, ask)
+}
+
+// localResult describes an extended lease as if it had just been granted for the request.
+func (r *Request) localResult(l *Lease, extended *fsmpb.LeaseStatus) *fsmpb.Outcome {
+	o := &fsmpb.Outcome{Result: r.grantResult(l)}
+	status := o.GetLease()
+	status.EndsMs, status.Anchor = extended.EndsMs, extended.Anchor
+	record := status.Lease
+	record.Ttl = extended.Lease.Ttl
+	record.User, record.Client, record.Job = r.Ask.User, r.Ask.Client, r.Ask.Job
+	record.Idle, record.Warned = 0, false
+	return o
+}
