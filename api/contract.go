@@ -158,6 +158,7 @@ func contractOf(v *fsm.View, c accounts.ContractStatus, whole bool) apiv1.Contra
 		Waits:            c.Waits,
 		TrialDays:        doc.TrialDays,
 		Application:      doc.Application,
+		Values:           doc.Values,
 	}
 	for _, key := range v.GroupOf(x.ID).Keys() {
 		if key != x.ID {

@@ -48,7 +48,8 @@ func (s *service) logIn(c *call) (*answer, error) {
 		return ok(login), nil
 	}
 	x, _ := v.Instance(n)
-	if login.Permit, err = s.signPermit(c, v, v.Permit(x, []string{a.Name}, s.Node.Wall().UnixMilli())); err != nil {
+	p, _ := s.permitFor(c, v, x, []string{a.Name})
+	if login.Permit, err = s.signPermit(c, v, p); err != nil {
 		return nil, err
 	}
 	login.Account = a.Name
@@ -107,7 +108,8 @@ func (s *service) getPermit(c *call) (*answer, error) {
 	if c.principal.Role.Has(roles.MayReadInstance) {
 		out.Accounts = v.ActiveAccountNames(x.Serial)
 	}
-	p := v.Permit(x, out.Accounts, s.Node.Wall().UnixMilli())
+	p, names := s.permitFor(c, v, x, out.Accounts)
+	out.Accounts = names
 	out.Messages = p.Messages(p.Issued)
 	document, err := s.signPermit(c, v, p)
 	if err != nil {
@@ -115,6 +117,20 @@ func (s *service) getPermit(c *call) (*answer, error) {
 	}
 	out.Permit = *document
 	return ok(out), nil
+}
+
+// permitFor builds a permit in the newest format that the caller reads. It returns the names in the permit's order.
+func (s *service) permitFor(
+	c *call, v *fsm.View, x accounts.InstanceStatus, names []string,
+) (*signed.Permit, []string) {
+	now := s.Node.Wall().UnixMilli()
+	var terms *signed.PermitTerms
+	if c.readsNewPermits() {
+		terms, names = v.PermitTerms(x, names, now)
+	}
+	p := v.Permit(x, names, now)
+	p.Terms = terms
+	return p, names
 }
 
 // signPermit signs a permit. It adds the documents that link the signature to a vendor key and to
@@ -130,7 +146,7 @@ func (s *service) signPermit(c *call, v *fsm.View, p *signed.Permit) (*apiv1.Sig
 		return nil, refusal(refused)
 	}
 	contract := x.Contract
-	if c.acceptsLaterContracts() {
+	if c.readsNewPermits() {
 		contract = v.InstanceProver(contract)
 	}
 	proof, err := s.prove(c, v, contract, "", []byte(document))

@@ -959,6 +959,7 @@ paths:
         "504": [index_timeout, timeout]
       parameters:
         - {$ref: "#/components/parameters/Serial"}
+        - {$ref: "#/components/parameters/ProofVersion"}
         - {$ref: "#/components/parameters/Consistency"}
         - {$ref: "#/components/parameters/MinIndex"}
         - {$ref: "#/components/parameters/Timeout"}
@@ -7739,7 +7740,7 @@ components:
     ProofVersion:
       name: Licet-Proof-Version
       in: header
-      description: The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`. With `3`, the proof of an offline permit may be for a later contract of the instance than the one that the permit names.
+      description: The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`. With `3`, an offline permit has the format `licet-permit-v2`, and its proof may be for a later contract of the instance.
       schema: {type: integer, format: uint32, minimum: 1, maximum: 4294967295, default: 1}
     Seen:
       name: Licet-Seen
@@ -9509,6 +9510,11 @@ components:
         ends: {type: string, format: date-time, description: "When the grace period is over, and all instances and pools stop working (rule C5)."}
         ended: {type: boolean, description: True if the contract has expired and its grace period is over (rule C5).}
         application: {type: string, description: "The application that the named users are for, if the vendor has named it.", x-go-type-skip-optional-pointer: true}
+        values:
+          type: object
+          additionalProperties: {type: string}
+          description: Custom values, which that application receives with its offline permit (rule I11).
+          x-go-type-skip-optional-pointer: true
         adds_up_with:
           type: array
           items: {$ref: "#/components/schemas/ContractName"}

@@ -126,9 +126,9 @@ func (s *service) proveUntil(c *call, v *fsm.View, contract, request string, con
 // statements, and a borrow's grant and validity. The client of b008f8e refuses the first two.
 func (c *call) readsNewProofs() bool { return c.proofVersion >= 2 }
 
-// acceptsLaterContracts reports whether the caller accepts a permit whose proof is for another contract of the
-// instance (rule I8). Clients up to release 0.5.0 don't.
-func (c *call) acceptsLaterContracts() bool { return c.proofVersion >= 3 }
+// readsNewPermits reports whether the caller accepts a permit with terms (rule I11), and with a proof for another
+// contract of the instance (rule I8). Clients up to release 0.5.0 don't.
+func (c *call) readsNewPermits() bool { return c.proofVersion >= 3 }
 
 // readProofHeaders reads the request headers about proofs. Signed documents always come with a proof,
 // so every route reads the proof version.

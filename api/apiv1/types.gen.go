@@ -1837,6 +1837,9 @@ type Contract struct {
 	// Unproven True if the cluster can't prove that it holds `cluster_key` or one of its successors. Programs that require a proof then reject the contract's seats.
 	Unproven bool `json:"unproven,omitempty"`
 
+	// Values Custom values, which that application receives with its offline permit (rule I11).
+	Values map[string]string `json:"values,omitempty"`
+
 	// Vendor The name of the vendor. Omitted if the cluster has only its unnamed first vendor.
 	Vendor string `json:"vendor,omitempty"`
 
@@ -6408,7 +6411,7 @@ type CheckoutParams struct {
 	// LicetProve Set to `true` to get a signed proof in the `Licet-Proof` header. If the pool has a contract that is signed for this cluster, a checkout then gets its seats from such a contract.
 	LicetProve *Prove `json:"Licet-Prove,omitempty"`
 
-	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`. With `3`, the proof of an offline permit may be for a later contract of the instance than the one that the permit names.
+	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`. With `3`, an offline permit has the format `licet-permit-v2`, and its proof may be for a later contract of the instance.
 	LicetProofVersion *ProofVersion `json:"Licet-Proof-Version,omitempty"`
 
 	// LicetSeen The highest `Licet-Index` that your earlier writes returned. If the cluster hasn't reached that index, it must have been restarted from an older copy of its data, and it records that fact.
@@ -6690,7 +6693,7 @@ type GetContractUsageParams struct {
 	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`. With `3`, the proof of an offline permit may be for a later contract of the instance than the one that the permit names.
+	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`. With `3`, an offline permit has the format `licet-permit-v2`, and its proof may be for a later contract of the instance.
 	LicetProofVersion *ProofVersion `json:"Licet-Proof-Version,omitempty"`
 
 	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
@@ -7251,7 +7254,7 @@ type GetInstanceKeyParams struct {
 	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`. With `3`, the proof of an offline permit may be for a later contract of the instance than the one that the permit names.
+	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`. With `3`, an offline permit has the format `licet-permit-v2`, and its proof may be for a later contract of the instance.
 	LicetProofVersion *ProofVersion `json:"Licet-Proof-Version,omitempty"`
 
 	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
@@ -7266,6 +7269,9 @@ type LogInParams struct {
 	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
+	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`. With `3`, an offline permit has the format `licet-permit-v2`, and its proof may be for a later contract of the instance.
+	LicetProofVersion *ProofVersion `json:"Licet-Proof-Version,omitempty"`
+
 	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
@@ -7278,7 +7284,7 @@ type GetPermitParams struct {
 	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`. With `3`, the proof of an offline permit may be for a later contract of the instance than the one that the permit names.
+	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`. With `3`, an offline permit has the format `licet-permit-v2`, and its proof may be for a later contract of the instance.
 	LicetProofVersion *ProofVersion `json:"Licet-Proof-Version,omitempty"`
 
 	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
@@ -7461,7 +7467,7 @@ type RenewLeaseParams struct {
 	// LicetProve Set to `true` to get a signed proof in the `Licet-Proof` header. If the pool has a contract that is signed for this cluster, a checkout then gets its seats from such a contract.
 	LicetProve *Prove `json:"Licet-Prove,omitempty"`
 
-	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`. With `3`, the proof of an offline permit may be for a later contract of the instance than the one that the permit names.
+	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`. With `3`, an offline permit has the format `licet-permit-v2`, and its proof may be for a later contract of the instance.
 	LicetProofVersion *ProofVersion `json:"Licet-Proof-Version,omitempty"`
 
 	// LicetSeen The highest `Licet-Index` that your earlier writes returned. If the cluster hasn't reached that index, it must have been restarted from an older copy of its data, and it records that fact.
@@ -7845,7 +7851,7 @@ type ConvertProjectParams struct {
 	// LicetProve Set to `true` to get a signed proof in the `Licet-Proof` header. If the pool has a contract that is signed for this cluster, a checkout then gets its seats from such a contract.
 	LicetProve *Prove `json:"Licet-Prove,omitempty"`
 
-	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`. With `3`, the proof of an offline permit may be for a later contract of the instance than the one that the permit names.
+	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`. With `3`, an offline permit has the format `licet-permit-v2`, and its proof may be for a later contract of the instance.
 	LicetProofVersion *ProofVersion `json:"Licet-Proof-Version,omitempty"`
 
 	// LicetSeen The highest `Licet-Index` that your earlier writes returned. If the cluster hasn't reached that index, it must have been restarted from an older copy of its data, and it records that fact.
@@ -8145,7 +8151,7 @@ type ClaimOfferParams struct {
 	// LicetProve Set to `true` to get a signed proof in the `Licet-Proof` header. If the pool has a contract that is signed for this cluster, a checkout then gets its seats from such a contract.
 	LicetProve *Prove `json:"Licet-Prove,omitempty"`
 
-	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`. With `3`, the proof of an offline permit may be for a later contract of the instance than the one that the permit names.
+	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`. With `3`, an offline permit has the format `licet-permit-v2`, and its proof may be for a later contract of the instance.
 	LicetProofVersion *ProofVersion `json:"Licet-Proof-Version,omitempty"`
 
 	// LicetSeen The highest `Licet-Index` that your earlier writes returned. If the cluster hasn't reached that index, it must have been restarted from an older copy of its data, and it records that fact.

@@ -229,7 +229,7 @@ routes:
       The check covers the user, the instance and the contract (rule A8). A denied login is a normal response with
       status 200. The first allowed login of each day is recorded as the user's last login. A dormant user becomes
       active again if a license is free (rule A9).
-    parameters: [Serial]
+    parameters: [Serial, ProofVersion]
     body: {schema: LoginQuestion}
     responses:
       200: {description: "Whether the user may log in, and if not, why.", schema: Login}

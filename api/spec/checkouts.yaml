@@ -75,8 +75,8 @@ parameters:
     in: header
     description: >-
       The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that
-      lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`. With `3`, the
-      proof of an offline permit may be for a later contract of the instance than the one that the permit names.
+      lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`. With `3`, an
+      offline permit has the format `licet-permit-v2`, and its proof may be for a later contract of the instance.
     schema: {type: integer, format: uint32, minimum: 1, maximum: 4294967295, default: 1}
   Seen:
     name: Licet-Seen

@@ -276,6 +276,8 @@ schemas:
       ended: {type: boolean, description: True if the contract has expired and its grace period is over (rule C5).}
       application: {type: string,
         description: "The application that the named users are for, if the vendor has named it."}
+      values: {type: object, additionalProperties: {type: string},
+        description: "Custom values, which that application receives with its offline permit (rule I11)."}
       adds_up_with: {type: array, items: ContractName,
         description: "The other contracts whose named users add up with this one's, for the same instances (rule I8)."}
       replaced:

@@ -15,7 +15,8 @@ import (
 
 // The prefixes of the contract formats. ContractKind is the basic format. FullContractKind adds
 // trials, extra seats and update dates. TermsContractKind adds Terms, and MovesContractKind adds terms
-// that limit how often a borrowed seat can move to another machine. ApplicationContractKind adds Application.
+// that limit how often a borrowed seat can move to another machine. ApplicationContractKind adds Application,
+// Values and UserOverdraft.
 const (
 	ContractKind            = "licet-contract-v1"
 	FullContractKind        = "licet-contract-v2"
@@ -81,6 +82,10 @@ type Contract struct {
 	// Application, if set, names the application that Users is for. The named users of a customer's contracts
 	// for the same application add up (rule I8).
 	Application string `json:"-" yaml:"application,omitempty"`
+	// Values are custom values for that application, such as its edition (rule I11).
+	Values map[string]string `json:"-" yaml:"values,omitempty"`
+	// UserOverdraft maps an area to the number of named users by which use may exceed Users.
+	UserOverdraft map[string]uint64 `json:"-" yaml:"user_overdraft,omitempty"`
 }
 
 // Extra grants additional seats of a product for a limited period.
@@ -137,19 +142,22 @@ func (t *termsContract) Validate() error {
 	return t.Contract.Validate()
 }
 
-// applicationContract is the JSON payload of a contract that names its application.
+// applicationContract is the JSON payload of a contract with terms for its named users.
 type applicationContract struct {
 	fullContract
-	Terms       map[string]Terms `json:"terms,omitempty"`
-	Application string           `json:"application"`
+	Terms         map[string]Terms  `json:"terms,omitempty"`
+	Application   string            `json:"application,omitempty"`
+	Values        map[string]string `json:"values,omitempty"`
+	UserOverdraft map[string]uint64 `json:"user_overdraft,omitempty"`
 }
 
 // Validate completes the embedded Contract, and then validates it.
 func (a *applicationContract) Validate() error {
 	a.unpack()
 	a.Contract.Terms, a.Contract.Application = a.Terms, a.Application
-	if a.Application == "" {
-		return fmt.Errorf("application: none is set, so use %s", a.Kind())
+	a.Contract.Values, a.Contract.UserOverdraft = a.Values, a.UserOverdraft
+	if a.Kind() != ApplicationContractKind {
+		return fmt.Errorf("application, values, user_overdraft: none is set, so use %s", a.Kind())
 	}
 	return a.Contract.Validate()
 }
@@ -199,7 +207,7 @@ func (c *Contract) ExtraAt(at time.Time) map[string]uint64 {
 // versions of licet as possible can read it.
 func (c *Contract) Kind() string {
 	switch {
-	case c.Application != "":
+	case c.Application != "" || len(c.Values)+len(c.UserOverdraft) > 0:
 		return ApplicationContractKind
 	case c.hasMoves():
 		return MovesContractKind
@@ -230,7 +238,7 @@ func (c *Contract) payload(kind string) payload {
 	case TermsContractKind, MovesContractKind:
 		return &termsContract{*c.full(), c.Terms, kind}
 	case ApplicationContractKind:
-		return &applicationContract{*c.full(), c.Terms, c.Application}
+		return &applicationContract{*c.full(), c.Terms, c.Application, c.Values, c.UserOverdraft}
 	}
 	return c
 }
@@ -305,6 +313,15 @@ func (c *Contract) Validate() error {
 		c.validateAnswers(),
 		c.validateFull(),
 		c.validateTerms(),
+		checkValues("values", c.Values),
+		faultIf(len(c.Values) > 0 && len(c.Users) == 0,
+			"values: the contract has no named users; put a product's values under that product"),
+		checkQuantities("user_overdraft", c.UserOverdraft),
+		checkEach(c.UserOverdraft, func(area string, n uint64) error {
+			users, granted := c.Users[area]
+			return errors.Join(faultIf(!granted, "user_overdraft: %.80q is not listed under users", area),
+				checkMax("users."+area+" with its overdraft", users+n, MaxQuantity))
+		}),
 	)
 }
 

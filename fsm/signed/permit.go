@@ -4,12 +4,16 @@ import (
 	"crypto"
 	"crypto/ed25519"
 	"errors"
+	"fmt"
 	"strings"
 	"time"
 )
 
-// PermitKind is the prefix of an offline permit.
-const PermitKind = "licet-permit-v1"
+// The prefixes of an offline permit. FullPermitKind adds Terms, which clients up to release 0.5.0 can't read.
+const (
+	PermitKind     = "licet-permit-v1"
+	FullPermitKind = "licet-permit-v2"
+)
 
 // Permit is an offline permit, which lets an instance keep working for a limited time without reaching
 // the cluster (rule I7). The cluster signs it. Its times are in UTC and whole seconds.
@@ -31,6 +35,33 @@ type Permit struct {
 	// Accounts is the AccountsSum of the users who may log in. The names are sent separately, because
 	// they may not fit into a document.
 	Accounts string `json:"accounts"`
+	// Terms is nil in a permit of the first format.
+	Terms *PermitTerms `json:"terms,omitempty"`
+}
+
+// PermitTerms say what the customer has bought, and for which users (rule I11).
+type PermitTerms struct {
+	Purchase
+	// Users divides the permit's list of names into areas, in the order of that list.
+	Users []PermitUsers `json:"users,omitempty"`
+}
+
+// Purchase describes the contracts under which an instance works.
+type Purchase struct {
+	// Application is the name that the vendor has given the application in its contracts, if any.
+	Application string `json:"application,omitempty"`
+	// Trial is true if all of these contracts are trials.
+	Trial bool `json:"trial,omitempty"`
+	// Values are the vendor's custom values, such as the edition.
+	Values map[string]string `json:"values,omitempty"`
+}
+
+// PermitUsers says that the next Count names of a permit belong to Area.
+type PermitUsers struct {
+	Area  string `json:"area"`
+	Count uint64 `json:"count"`
+	// Ends is when the area's contracts end, which can be before the instance's other contracts do.
+	Ends time.Time `json:"ends"`
 }
 
 // PermitArea is the number of allocated seats and of active users in one area.
@@ -57,13 +88,28 @@ func (p *Permit) Denies(now time.Time) Denial {
 }
 
 // Sign validates the permit and returns it as a signed document.
-func (p *Permit) Sign(cluster crypto.Signer) (string, error) { return sign(PermitKind, cluster, p) }
+func (p *Permit) Sign(cluster crypto.Signer) (string, error) { return sign(p.kind(), cluster, p) }
+
+func (p *Permit) kind() string {
+	if p.Terms != nil {
+		return FullPermitKind
+	}
+	return PermitKind
+}
 
 // VerifyPermit verifies an offline permit. It returns the content and the id of the key that signed
 // it. The caller must check the expiry with Denies. Errors wrap ErrMalformed, ErrUnknownKey or
 // ErrSignature.
 func VerifyPermit(document string, keys []ed25519.PublicKey) (*Permit, string, error) {
-	return verifyAs[Permit](PermitKind, document, keys)
+	kind := PermitKind
+	if Kind(document) == FullPermitKind {
+		kind = FullPermitKind
+	}
+	p, signer, err := verifyAs[Permit](kind, document, keys)
+	if err == nil && p.kind() != kind {
+		return nil, "", fmt.Errorf("%w: its fields are those of %s", ErrMalformed, p.kind())
+	}
+	return p, signer, err
 }
 
 // Validate returns an error that lists every invalid field of the permit.

@@ -70,6 +70,8 @@ func (p *Permit) Messages(now time.Time) []string {
 	case !now.Before(p.Expiry):
 		list = append(list, fmt.Sprintf("The license has expired, and its grace period ends on %s. "+
 			"Ask the vendor to renew it.", p.Ends.Format(moment)))
+	case p.Terms != nil && p.Terms.Trial && p.Expiry.Sub(now) <= warnAhead:
+		list = append(list, fmt.Sprintf("The trial expires on %s.", p.Expiry.Format(moment)))
 	case p.Expiry.Sub(now) <= warnAhead:
 		list = append(list, fmt.Sprintf("The license expires on %s. Ask the vendor to renew it.", p.Expiry.Format(moment)))
 	}

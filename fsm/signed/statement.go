@@ -95,6 +95,9 @@ func (l *Limits) Exceeded(c *Contract) *Excess {
 	if len(l.Customers) > 0 && !slices.Contains(l.Customers, c.Customer) {
 		return &Excess{"customer", c.Customer, strings.Join(l.Customers, ", ")}
 	}
+	if len(c.Values) > 0 {
+		return &Excess{"values", strings.Join(slices.Sorted(maps.Keys(c.Values)), ", "), "none"}
+	}
 	if l.Until.Before(c.Ends()) {
 		end := c.Ends().Format(time.RFC3339)
 		if !c.Ends().Before(Never) {
@@ -103,7 +106,7 @@ func (l *Limits) Exceeded(c *Contract) *Excess {
 		return &Excess{"end", end, l.Until.Format(time.RFC3339)}
 	}
 	for _, area := range slices.Sorted(maps.Keys(c.Users)) {
-		if n := c.Users[area]; n > l.Users[area] {
+		if n := c.Users[area] + c.UserOverdraft[area]; n > l.Users[area] {
 			return &Excess{"users." + area, strconv.FormatUint(n, 10), strconv.FormatUint(l.Users[area], 10)}
 		}
 	}

@@ -28,6 +28,7 @@ var Contracts = Table[contract]{
 	{"ends", inBoth | wide, "", func(x contract) any { return x.Ends }},
 	{"runs until|valid until", inDetails, "", func(x contract) any { return WithGrace(x.Expiry, x.Ends) }},
 	{"application", inDetails, "", func(x contract) any { return x.Application }},
+	{"values", inDetails, "", func(x contract) any { return Values(x.Values) }},
 	{"trial", inDetails, "", func(x contract) any { return Trial(x.TrialDays) }},
 	{"state|", inBoth, "", func(x contract) any { return contractState(x, "in force", "waits for") }},
 	{"|state", inBoth, "", func(x contract) any { return contractState(x, "active", "starts") }},

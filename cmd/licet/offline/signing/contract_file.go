@@ -22,7 +22,9 @@ const contractFileHelp = `CONTRACT.yaml describes the contract (- reads standard
   grace_days: 14          # everything keeps working for this many days after the expiry (default 0)
   users:                  # named users per area (a class of users)
     primary: 30
+  user_overdraft: {primary: 5}   # further users that an area may have, which you bill later
   application: wiki       # the named users of a customer's contracts for one application add up
+  values: {edition: pro}  # custom values, passed to that application at each login
   products:               # seats per product
     editor: {model: floating, quantity: 10, overdraft: 2}   # model: floating, mono or team
     units: {quantity: 100}

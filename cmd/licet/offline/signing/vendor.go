@@ -259,6 +259,7 @@ func showDocument(p *command.Page, c *signed.Contract, keyID, cluster string) {
 		"grace", strconv.Itoa(int(c.GraceDays))+" days",
 		"ends", noun.When(c.Ends()),
 		"application", c.Application,
+		"values", noun.Values(c.Values),
 		"trial", noun.Trial(c.TrialDays),
 		"vendor key", keyID,
 		"cluster", cluster,
