@@ -40,3 +40,7 @@ func isAlone(e *Error) bool {
 	_, alone := e.Facts["alone_seconds"]
 	return alone && e.Code == apiv1.CodeNoLeader
 }
+
+// Isolated reports whether the node has been without a quorum for longer than an election takes. A Stale read at
+// Meta.Endpoint still works.
+func (e *Error) Isolated() bool { return isAlone(e) }

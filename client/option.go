@@ -43,6 +43,10 @@ func Consistency(level apiv1.Consistency) ReadOption {
 // Meta.Age says how old the data may be.
 func Stale() ReadOption { return Consistency(apiv1.ConsistencyStale) }
 
+// FailIfIsolated makes a read fail within about two seconds if it reaches only isolated nodes, instead of
+// retrying until the client's Timeout. Error.Isolated identifies that failure.
+func FailIfIsolated() ReadOption { return func(q url.Values) { q.Set("hurried", "true") } }
+
 // MinIndex makes the node wait until it has applied the given log index, usually from Meta.Index.
 func MinIndex(index uint64) ReadOption {
 	return func(q url.Values) { q.Set("min_index", strconv.FormatUint(index, 10)) }

@@ -74,6 +74,8 @@ func (rt route) read(options []ReadOption, ids ...any) *request {
 	// Move the secret out of the URL, because proxies log URLs.
 	r.handle = r.query.Get("handle")
 	r.query.Del("handle")
+	r.hurried = r.query.Has("hurried")
+	r.query.Del("hurried")
 	return r
 }
 

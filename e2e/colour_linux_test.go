@@ -71,3 +71,19 @@ func TestWatchInATerminal(t *testing.T) {
 		t.Errorf("exit code %d, the terminal was %+v, is %+v", code, before, x.settings())
 	}
 }
+
+func TestLastKnownStateInATerminal(t *testing.T) {
+	t.Parallel()
+	env := []string{"LICET_ENDPOINTS=" + fakeIsolatedNode(t), "LICET_TOKEN=" + token, "LICET_TIMEOUT=1h", "NO_COLOR=1"}
+	for want, args := range map[string][]string{
+		`(?s)site lyon .* last known state, from 5 ?m.*design`: {"pool", "list"},
+		`"next":"Add --stale`: {"pool", "list", "-o", "json"},
+		`next: Add --stale`:   {"backup", t.TempDir()},
+		`next: Wait`:          {"pool", "update", "design", "--size", "3", "--timeout", "1s"},
+	} {
+		x := startTerminal(t, 40, 200, env, args...)
+		if shown := x.reads(want); args[1] == "update" && strings.Contains(shown, "last known") {
+			t.Errorf("a change was based on stale data:\n%s", shown)
+		}
+	}
+}

@@ -174,6 +174,9 @@ func Read[T any](s *Session, ask func(*client.Client, []client.ReadOption) (*cli
 		return nil, err
 	}
 	defer c.Close()
+	if s.onlyReads() && !s.Bool("stale") {
+		return readOrLastKnown(s, c, options, ask)
+	}
 	return ask(c, options)
 }
 

@@ -194,7 +194,7 @@ func PrintAnswer[T any](s *Session, a *client.Answer[T], table func(*Page, T)) e
 		s.Note("this was a dry run; nothing was changed")
 	case a.Repeated:
 		s.Note("request id %s was already used; this is the recorded outcome of the earlier attempt", a.RequestID)
-	case a.Age > 0:
+	case a.Age > 0 && s.isolated == nil:
 		s.Note("this is the local data of node %s, which may be up to %s old", a.Node, a.Age)
 	}
 	return nil

@@ -46,6 +46,8 @@ type Session struct {
 	Vendor string
 	// interactive is true if the output goes to a terminal, even if it is collected in memory first.
 	interactive bool
+	// isolated is the client for the node whose last known state the verb shows, or nil.
+	isolated *client.Client
 	// background is read-locked by each task of Background.
 	background *sync.RWMutex
 }

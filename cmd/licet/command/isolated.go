@@ -1,0 +1,59 @@
+package command
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/internal/noun"
+)
+
+// onlyReads reports whether the verb has ReadFlags. Any other verb may base a change on what it reads.
+func (s *Session) onlyReads() bool {
+	return slices.ContainsFunc(s.Command.Flags, func(f cli.Flag) bool { return f.Names()[0] == "stale" })
+}
+
+// showsLastKnown reports whether old data is better than none, because a person sees it together with its age.
+// A file would outlast that warning, and might replace a newer one.
+func (s *Session) showsLastKnown() bool {
+	return s.Interactive() && !s.IsSet("out") && s.Name() != "cluster backup"
+}
+
+// readOrLastKnown makes a read that doesn't wait for a network partition to end. At an isolated node, a person gets
+// the last known state, and a script gets an error.
+func readOrLastKnown[T any](
+	s *Session, c *client.Client, options []client.ReadOption,
+	ask func(*client.Client, []client.ReadOption) (*client.Answer[T], error),
+) (*client.Answer[T], error) {
+	if s.isolated == nil {
+		a, err := ask(c, append(options, client.FailIfIsolated()))
+		e, failed := errors.AsType[*client.Error](err)
+		if !failed || !e.Isolated() {
+			return a, err
+		}
+		if !s.showsLastKnown() || s.stayAtIsolated(c, e) != nil {
+			e.Next, e.Raw = "Add --stale to get the last known state. "+e.Next, nil
+			return nil, err
+		}
+	}
+	return ask(s.isolated, append(options, client.Stale()))
+}
+
+// stayAtIsolated directs the verb's reads to the node that sent the error, and says how old its state is. The age
+// takes a read of its own, because reports and errors such as "not found" carry none.
+func (s *Session) stayAtIsolated(c *client.Client, e *client.Error) error {
+	local, err := c.At(e.Meta.Endpoint)
+	if err != nil {
+		return err
+	}
+	a, err := local.Keys(s.Ctx(), client.Stale())
+	if err != nil {
+		return err
+	}
+	s.isolated = local
+	s.Note("site %s can't reach a quorum; this is the last known state, from %s ago",
+		e.Facts["site"], noun.Lasting(a.Age))
+	return nil
+}
