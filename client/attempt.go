@@ -129,7 +129,7 @@ func (c *Client) build(ctx context.Context, endpoint string, r *request) (*http.
 	}
 	c.nameCluster(hr.Header, endpoint, r)
 	c.askForProofs(hr.Header, r)
-	c.askForAnchor(hr.Header, r)
+	c.askForAnchor(ctx, hr.Header, r)
 	if r.patient {
 		hr.Header.Set("Licet-May-Wait", "true")
 	}
@@ -284,8 +284,8 @@ func retryAfter(h http.Header) time.Duration {
 }
 
 // askForAnchor has a Seat's checkouts, claims and renewals anchor its lease at the node (rule S1).
-func (c *Client) askForAnchor(header http.Header, r *request) {
-	if c.anchors && r.checks != nil {
+func (c *Client) askForAnchor(ctx context.Context, header http.Header, r *request) {
+	if c.anchors && r.checks != nil && !awaitsStart(ctx) {
 		header.Set("Licet-Ride-Out", "true")
 	}
 }

@@ -244,7 +244,7 @@ func (s *Seat) adopt(sent time.Duration, lease *apiv1.Lease) {
 	s.term = term{}
 	s.endBy(lease.Ends, lease.Since, seconds(lease.TTL))
 	s.allWell()
-	s.settle(lease.Anchor != "")
+	s.settle(lease.Anchor != "" || awaitsStart(s.ctx))
 }
 
 func seconds(n uint32) time.Duration { return time.Duration(n) * time.Second }

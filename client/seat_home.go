@@ -17,7 +17,7 @@ const (
 	missEvery = time.Minute
 )
 
-// settle starts keepHome, once the seat is known to have a partition grace period.
+// settle starts keepHome, once the seat is known to have a partition grace period, or Start will need the result.
 func (s *Seat) settle(ridesOut bool) {
 	if ridesOut && s.cut.settled == nil && s.c.discovery != nil {
 		s.cut.settled = make(chan struct{})

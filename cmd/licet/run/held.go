@@ -145,7 +145,7 @@ func (x *seatSet) advance(ctx context.Context) {
 	case i >= 0:
 		x.pursue(ctx, x.kinds[i])
 	case x.awaited != nil && !x.confirm(ctx):
-		if x.lost.Err() == nil {
+		if x.lost.Err() == nil && ctx.Err() == nil {
 			x.advance(ctx)
 		}
 	case !x.started:
@@ -170,19 +170,27 @@ func (x *seatSet) endWait() {
 	}
 }
 
-// confirm reports whether the job still has the seats that it got before the last one. One that was revoked
-// during the wait would otherwise count until its next renewal.
+// confirm gives the seats of a job with several products their home nodes, and reports whether the job still has them
+// all. One that was revoked during the wait would otherwise count until its next renewal.
 func (x *seatSet) confirm(ctx context.Context) bool {
-	brief, cancel := context.WithTimeout(ctx, queryTimeout)
-	defer cancel()
-	for _, k := range x.kinds {
-		if k == x.awaited {
+	if len(x.kinds) == 1 {
+		return true
+	}
+	for i, k := range x.kinds {
+		seat := k.seat.Load()
+		waits := func(err error) bool { return k.ask.Queue && seat.Left() > 0 && x.outage(err) }
+		err := x.c.RetryInOutage(client.WithOutageHandler(ctx, waits), func() error { return seat.Start(ctx) })
+		if err == nil {
 			continue
 		}
-		if err := k.seat.Load().Confirm(brief); err != nil {
+		if ctx.Err() == nil {
 			x.handleNews(ctx, seatNews{of: k, err: err})
-			return false
 		}
+		if !x.started {
+			// These have home nodes by now, so a partition during the next wait would strand them.
+			x.release(x.kinds[:i]...)
+		}
+		return false
 	}
 	return true
 }

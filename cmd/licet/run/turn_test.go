@@ -215,3 +215,32 @@ func TestFullQueuesDelayAJob(t *testing.T) {
 		all.Wait()
 	})
 }
+
+// S1
+func TestSeatsGetHomeNodesWhenTheJobStarts(t *testing.T) {
+	inLab(t, func(l *lab) {
+		for _, name := range []string{"boards", "phones"} {
+			d := client.OwnPool(name, 1)
+			d.TTLDefault, d.TicketTTL, d.RideOut = day, day, 3600
+			l.must(l.c.CreatePool(l.t.Context(), d))
+		}
+		wantHome := func(pool, want string) {
+			a, err := l.c.Leases(l.t.Context(), client.LeasePage{Pool: pool, User: "nightly"})
+			l.must(nil, err)
+			if got := a.Value.Leases; len(got) != 1 || got[0].Anchor != want {
+				t.Errorf("%s: %+v; want one lease with the home node %q", pool, got, want)
+			}
+		}
+		var all sync.WaitGroup
+		all.Go(func() { l.finish("boards", time.Minute) })
+		all.Go(func() { l.finish("phones", 90*time.Second) })
+		pass(time.Second)
+		all.Go(func() { l.finish("boards --also phones --user nightly", time.Minute) })
+		pass(70 * time.Second)
+		wantHome("boards", "")
+		pass(25 * time.Second)
+		wantHome("boards", "lab")
+		wantHome("phones", "lab")
+		all.Wait()
+	})
+}

@@ -62,7 +62,11 @@ func (x *seatSet) begin(ctx context.Context, k *seatKind) {
 	log := &waitLog{x: x, kind: k, brief: slices.ContainsFunc(x.kinds, samePool)}
 	go func() {
 		defer close(done)
-		seat, err := x.take(ctx, ask, log, send)
+		first := ctx
+		if len(x.kinds) > 1 {
+			first = client.WithDeferredStart(ctx)
+		}
+		seat, err := x.take(first, ask, log, send)
 		if err != nil {
 			send(seatNews{of: k, err: err})
 			return
