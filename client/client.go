@@ -8,7 +8,6 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"net/url"
 	"slices"
@@ -43,7 +42,8 @@ type Options struct {
 	// the endpoints of a connection file.
 	Discover bool
 	// MembersDir is a directory in which the client remembers the members for later runs of the
-	// program. If it is empty or not writable, the client remembers them only in memory.
+	// program, and their IP addresses in case DNS fails. If it is empty or not writable, the client
+	// remembers them only in memory.
 	// FromEnvironment and FromFile set it to a directory of the user.
 	MembersDir string
 	// Token is an API token, or a token from the nodes' configuration. The client sends it to every
@@ -151,7 +151,8 @@ func New(o Options) (*Client, error) {
 			errs = append(errs, fmt.Errorf("vendor keys: %w", err))
 		}
 	}
-	hc, err := newHTTP(o)
+	members := newDiscovery(o, endpoints)
+	hc, err := newHTTP(o, members)
 	if err := errors.Join(append(errs, err)...); err != nil {
 		return nil, err
 	}
@@ -161,7 +162,7 @@ func New(o Options) (*Client, error) {
 		endpoints: endpoints, token: token, timeout: timeout, attempt: min(cmp.Or(o.Attempt, DefaultAttempt), timeout),
 		http: hc, waiting: o.Waiting, clock: newClock(), vendors: vendors, provable: o.ProvableSeats,
 		seen: new(atomic.Uint64), setBack: o.SetBack, older: new(olderTickets), currentToken: currentToken,
-		answered: new(atomic.Bool), preferred: new(atomic.Pointer[string]), discovery: newDiscovery(o, endpoints),
+		answered: new(atomic.Bool), preferred: new(atomic.Pointer[string]), discovery: members,
 		reauthenticate: o.Reauthenticate,
 	}, nil
 }
@@ -233,7 +234,7 @@ func checkToken(token string) error {
 	return nil
 }
 
-func newHTTP(o Options) (*http.Client, error) {
+func newHTTP(o Options, members *discovery) (*http.Client, error) {
 	// Never follow redirects: they could send the token or a write to the wrong server.
 	stay := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 	if o.HTTPClient != nil {
@@ -243,7 +244,7 @@ func newHTTP(o Options) (*http.Client, error) {
 	}
 	t := &http.Transport{
 		Proxy:               http.ProxyFromEnvironment,
-		DialContext:         (&net.Dialer{Timeout: 3 * time.Second, KeepAlive: 30 * time.Second}).DialContext,
+		DialContext:         newDial(o, members),
 		TLSHandshakeTimeout: 5 * time.Second,
 		ForceAttemptHTTP2:   true,
 		MaxIdleConnsPerHost: 256,

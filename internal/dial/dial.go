@@ -1,0 +1,130 @@
+// Package dial connects clients to nodes, even while the DNS server is on the other side of a network partition.
+package dial
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net"
+	"sync"
+	"time"
+)
+
+const (
+	// patience is how long a dial waits for DNS if it knows the host, and for one address before it also tries the next.
+	patience = 200 * time.Millisecond
+	// timeout limits a dial. A lookup may take longer, because its result serves the next dial.
+	timeout, lookupTimeout = 3 * time.Second, 20 * time.Second
+)
+
+// Dialer remembers the addresses of hosts, and uses them when DNS is slow or fails. It only makes the TCP connection,
+// so TLS still verifies the host's name. It is safe for concurrent use.
+type Dialer struct {
+	// Dir keeps the addresses for later processes. If it is empty or not writable, they stay in memory.
+	Dir string
+	// Lookup resolves a name, like net.Resolver.LookupHost.
+	Lookup func(ctx context.Context, host string) ([]string, error)
+	// Verified says that all connections use TLS. Only then is an address used although DNS denies that its name
+	// exists, as a public server does that stands in for the company's.
+	Verified bool
+
+	// known maps hosts to their addresses. prepared has the hosts that Prepare has seen.
+	known, prepared sync.Map
+}
+
+// Prepare looks up a host once, in the background. The client may first need that host during a partition.
+func (d *Dialer) Prepare(ctx context.Context, host string) {
+	if _, seen := d.prepared.LoadOrStore(host, true); !seen && net.ParseIP(host) == nil {
+		d.lookUp(ctx, host)
+	}
+}
+
+// DialContext is like that of net.Dialer.
+func (d *Dialer) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	host, port, err := net.SplitHostPort(address)
+	if err != nil || net.ParseIP(host) != nil {
+		return tcp.DialContext(ctx, network, address)
+	}
+	addresses, err := d.resolve(ctx, host)
+	if err != nil {
+		return nil, err
+	}
+	return connect(ctx, network, addresses, port)
+}
+
+type result[T any] struct {
+	value T
+	err   error
+}
+
+// lookUp starts a lookup that outlasts ctx, and remembers what it finds.
+func (d *Dialer) lookUp(ctx context.Context, host string) <-chan result[[]string] {
+	done := make(chan result[[]string], 1)
+	go func() {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lookupTimeout)
+		defer cancel()
+		addresses, err := d.Lookup(ctx, host)
+		if err == nil {
+			d.remember(host, addresses)
+		}
+		done <- result[[]string]{addresses, err}
+	}()
+	return done
+}
+
+// resolve returns the host's current addresses, or else the remembered ones.
+func (d *Dialer) resolve(ctx context.Context, host string) ([]string, error) {
+	known := d.recall(host)
+	var slow <-chan time.Time
+	if len(known) > 0 {
+		slow = time.After(patience)
+	}
+	select {
+	case found := <-d.lookUp(ctx, host):
+		e, ok := errors.AsType[*net.DNSError](found.err)
+		retired := ok && e.IsNotFound && !d.Verified
+		if found.err == nil || len(known) == 0 || retired {
+			return found.value, found.err
+		}
+	case <-slow:
+	case <-ctx.Done():
+		return nil, &net.DNSError{Name: host, Err: "no response from the DNS server"}
+	}
+	return known, nil
+}
+
+var tcp = net.Dialer{KeepAlive: 30 * time.Second}
+
+// connect returns the first connection to any of the addresses. The caller must cancel ctx afterwards.
+func connect(ctx context.Context, network string, addresses []string, port string) (_ net.Conn, first error) {
+	results := make(chan result[net.Conn])
+	try := func(address string) {
+		conn, err := tcp.DialContext(ctx, network, net.JoinHostPort(address, port))
+		select {
+		case results <- result[net.Conn]{conn, err}:
+		case <-ctx.Done():
+			if err == nil {
+				_ = conn.Close() // nothing was sent
+			}
+		}
+	}
+	for next, failed := 0, 0; failed < len(addresses); next++ {
+		if next < len(addresses) {
+			go try(addresses[next])
+		}
+		select {
+		case r := <-results:
+			if r.err == nil {
+				return r.value, nil
+			}
+			first = cmp.Or(first, r.err)
+			failed++
+		case <-time.After(patience):
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+	return nil, first
+}
