@@ -91,3 +91,29 @@ func TestRequestsThatDontWaitForAnOutage(t *testing.T) {
 		})
 	}
 }
+
+func TestQueuedRequestHearsOfAPartition(t *testing.T) {
+	for _, ticketTTL := range []uint32{30, 3600} {
+		synctest.Test(t, func(t *testing.T) {
+			o := newOffice(time.Minute)
+			o.full, o.ticketTTL = true, ticketTTL
+			c, _ := o.open(t)
+			isolated := func(w http.ResponseWriter, r *http.Request) bool {
+				alone(w, r)
+				return true
+			}
+			time.AfterFunc(time.Second, func() { o.set(func() { o.weather = isolated }) })
+			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+			defer cancel()
+			begun, heard, ask := time.Now(), time.Hour, askAnn
+			ask.Queue = true
+			_, err := c.Hold(client.WithOutageHandler(ctx, func(error) bool {
+				heard = time.Since(begun)
+				return false
+			}), ask)
+			if heard > 16*time.Second {
+				t.Errorf("ticket TTL %d: %v; want the handler to be called after one poll", ticketTTL, err)
+			}
+		})
+	}
+}

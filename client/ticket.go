@@ -14,6 +14,9 @@ import (
 // ticket or lease expires anyway.
 const leaveWithin = 3 * time.Second
 
+// longestPoll limits a poll for an offer, because a node reports that it is isolated only when a poll begins.
+const longestPoll = 15 * time.Second
+
 // Await waits until a ticket gets an offer, and claims it (rules Q2, Q3). While it waits, it keeps
 // the ticket alive, passes the ticket's current state to each onTicket function, and retries through
 // outages. If ctx is done first, the ticket stays in the queue until it expires. Most programs
@@ -89,14 +92,16 @@ func (w *waiting) step(ctx context.Context) error {
 	if w.ticket.State == apiv1.TicketStateOffered {
 		return w.take(ctx)
 	}
-	if left := w.each - (w.c.clock() - w.kept); left >= time.Second {
+	if left := min(w.each-(w.c.clock()-w.kept), longestPoll); left >= time.Second {
 		// Time out early, so that a hung node can't make us miss the keep-alive.
 		ctx, cancel := context.WithTimeout(ctx, left+w.each/2)
 		defer cancel()
-		return w.now(w.c.WaitTicket(ctx, w.ticket.ID, left, WithHandle(w.ticket.Handle)))
+		return w.now(w.c.WaitTicket(ctx, w.ticket.ID, left, WithHandle(w.ticket.Handle), FailIfIsolated()))
 	}
 	sent := w.c.clock()
-	err := w.now(w.c.KeepTicket(ctx, w.ticket.ID, w.ticket.Handle))
+	keep := routeKeepTicket.write(ctx, w.ticket.ID).with(apiv1.Held{Handle: w.ticket.Handle})
+	keep.hurried = true
+	err := w.now(call[apiv1.Ticket](ctx, w.c, keep))
 	if err == nil {
 		w.kept = sent
 	}

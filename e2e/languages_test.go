@@ -99,6 +99,11 @@ var trials = []trial{
 			a.t.Errorf("it is still in the queue: %s", left)
 		}
 	}},
+	{name: "wait-in-outage", rigs: true, todaysLibrary: true, run: func(a *application) {
+		file := fmt.Sprintf(`{"endpoints": [%q], "token": %q}`, fakeIsolatedNode(a.t), token)
+		a.connection = a.o.write(a.pool+".licet", file)
+		a.do("cancel", "waiting The license servers are unavailable", "error cancelled")
+	}},
 	{name: "fake-server", run: func(a *application) {
 		a.connection = a.fakeServer(nil)
 		a.do("take", "error unproven")

@@ -22,6 +22,8 @@ import (
 // node lends seats for three seconds. The trials in package e2e use real nodes.
 type node struct {
 	leases, returns atomic.Int64
+	// isolated makes every request fail.
+	isolated atomic.Bool
 	// refusal is the code for every renewal, if it is set.
 	refusal atomic.Pointer[string]
 	// numbers are the shared resources of each new lease, or nil for a vendor's seats.
@@ -53,6 +55,10 @@ func (n *node) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	_ = json.NewDecoder(r.Body).Decode(&body)
 	switch code := n.refusal.Load(); {
+	case n.isolated.Load():
+		w.Header().Set("Content-Type", "application/problem+json")
+		w.WriteHeader(http.StatusServiceUnavailable)
+		fmt.Fprint(w, `{"code":"no_leader","detail":"No.","facts":{"alone_seconds":12}}`)
 	case r.URL.Query().Has("dry_run"):
 		fmt.Fprint(w, `{"lease":{"pool":"p","product":"cad","count":1}}`)
 	case r.URL.Path == "/v1/checkouts" && (code == nil || *code != "unauthorized"):

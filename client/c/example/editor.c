@@ -9,9 +9,11 @@ static volatile sig_atomic_t interrupted;
 static void interrupt(int number) { interrupted = number; }
 
 static bool waiting(const licet_place *place, void *shown) {
-    if (*(int *)shown != place->position) printf("You are number %d.\n", place->position);
+    int state = *place->message ? -1 : place->position;
+    if (*(int *)shown != state && state < 0) puts(place->message);
+    if (*(int *)shown != state && state > 0) printf("You are number %d.\n", state);
     fflush(stdout);
-    *(int *)shown = place->position;
+    *(int *)shown = state;
     return !interrupted;
 }
 

@@ -8,12 +8,14 @@ static void show(const licet::error &e) { std::cout << e.what() << ' ' << e.advi
 int main(int argc, char **argv) {
     licet::request request("editor", argc > 1 ? argv[1] : nullptr);
     request.wait = true;
-    int shown = 0;
+    std::string shown;
     licet::callbacks tell;
     tell.on_wait = [&shown](const licet::place &place) {
-        if (shown != place.position) std::cout << "You are number " << place.position << ".\n";
+        std::string text = place.message;
+        if (text.empty()) text = "You are number " + std::to_string(place.position) + ".";
+        if (shown != text) std::cout << text << '\n';
         std::cout.flush();
-        shown = place.position;
+        shown = text;
         return true;
     };
     tell.on_lost = show;

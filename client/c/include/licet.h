@@ -34,6 +34,9 @@ typedef struct licet_place {
     int position; /* starts at 1 */
     int ahead;    /* the number of requests ahead of this one */
     int estimate; /* the estimated wait in seconds, or -1 if unknown */
+    /* Empty, unless an outage delays the request. Show it instead of the position, which is not
+     * known then. The text is valid until on_wait returns. */
+    const char *message;
 } licet_place;
 
 /* A request for a seat. Only the product is required; set the other fields to zero for their
@@ -67,7 +70,7 @@ typedef struct licet_request {
 
     /* Whether to wait in the queue if no seat is free. Only licet_take waits. */
     bool wait;
-    /* Called by licet_take about ten times a second while the request is queued. Return false to
+    /* Called by licet_take about ten times a second while the request waits. Return false to
      * stop waiting; licet_take then fails with the code "cancelled". */
     bool (*on_wait)(const licet_place *place, void *context);
 

@@ -41,6 +41,7 @@ struct licet_seat {
     /* Why there is no seat; the code is empty if the child said nothing against it. */
     licet_error loss;
     licet_place place;
+    char place_message[1024];
     /* The seat counts until the wall clock reaches until, or the steady clock deadline. */
     int64_t until, deadline;
     /* When to stop waiting for an overdue confirmation, or 0. */
@@ -137,6 +138,8 @@ static void hear(licet_seat *s, const char *line) {
         s->place.position = (int)number(line, "position", 1);
         s->place.ahead = (int)number(line, "ahead", 0);
         s->place.estimate = (int)number(line, "estimate", -1);
+        field(line, "", "message", s->place_message, sizeof s->place_message);
+        s->place.message = s->place_message;
     } else if (begins(line, "idle")) {
         s->idle_in = (int)number(line, "in", 0);
     } else if (begins(line, "notice")) {

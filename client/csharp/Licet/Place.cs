@@ -9,6 +9,7 @@ namespace Licet
         {
             Position = (int)line.Number("position");
             Ahead = (int)line.Number("ahead");
+            Message = line["message"];
             if (line["estimate"] != null)
             {
                 Estimate = TimeSpan.FromSeconds(line.Number("estimate"));
@@ -23,5 +24,8 @@ namespace Licet
 
         /// <summary>The estimated wait, or null if it is unknown.</summary>
         public TimeSpan? Estimate { get; }
+
+        /// <summary>A message to show instead of the position during an outage, or null.</summary>
+        public string Message { get; }
     }
 }

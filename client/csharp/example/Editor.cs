@@ -9,7 +9,8 @@ internal static class Editor
     {
         string key = args.Length > 0 ? args[0] : null;
         var request = new Request("editor") { VendorKey = key, Wait = true };
-        var queue = new Progress<Place>(p => Console.WriteLine("You are number {0}.", p.Position));
+        var queue = new Progress<Place>(
+            p => Console.WriteLine(p.Message ?? $"You are number {p.Position}."));
         try
         {
             using (Seat seat = Seat.Take(request, queue))

@@ -11,7 +11,8 @@ public final class Editor {
   public static void main(String[] args) throws InterruptedException {
     Request request = new Request("editor").vendorKey(args.length > 0 ? args[0] : null);
     request.onLost(Editor::show);
-    try (Seat seat = request.await(p -> System.out.printf("You are number %d.%n", p.position()))) {
+    try (Seat seat = request.await(p -> System.out.println(
+        p.message().orElse("You are number " + p.position() + ".")))) {
       Scanner lines = new Scanner(System.in);
       while (lines.hasNextLine()) {
         String line = lines.nextLine();

@@ -9,7 +9,7 @@ import licet
 
 
 def waiting(place: licet.Place) -> None:
-    print(f"You are number {place.position}.")
+    print(place.message or f"You are number {place.position}.")
 
 
 def main() -> None:

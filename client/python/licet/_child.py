@@ -170,6 +170,7 @@ class Child:
         elif word == "waiting":
             estimate = int(fields["estimate"]) if "estimate" in fields else None
             self.place = Place(int(fields["position"]), int(fields["ahead"]), estimate)
+            self.place.message = fields.get("message", "")
         elif word == "idle":
             self.idle_in = int(fields["in"])
         elif word == "notice":

@@ -34,16 +34,22 @@ class Error(Exception):
         return f"{self.message} {self.advice}"
 
 
-class Place(NamedTuple):
-    """A position in the queue.
-
-    `position` starts at 1, and `ahead` is the number of requests ahead of this one. `estimate` is
-    the estimated wait in seconds, or None if it is unknown.
-    """
-
+class _Position(NamedTuple):
     position: int
     ahead: int
     estimate: int | None
+
+
+class Place(_Position):
+    """A position in the queue.
+
+    `position` starts at 1, and `ahead` is the number of requests ahead of this one. `estimate` is
+    the estimated wait in seconds, or None if it is unknown. `message` is empty, unless an outage
+    delays the request. Show it instead of the position, which is not known then.
+    """
+
+    # Not an item of the tuple, which applications may unpack into three names.
+    message = ""
 
 
 class Resource(NamedTuple):

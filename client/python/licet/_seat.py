@@ -266,9 +266,9 @@ def _await_grant(
                 if child.loss:
                     raise Error(*child.loss.args)
                 place = child.place
-            if place and place != told and on_wait:
+            if place and (place, place.message) != told and on_wait:
                 on_wait(place)
-            told = place
+                told = place, place.message
             late = timeout is not None and time.monotonic() - began >= timeout
             if late or cancel and cancel.is_set():
                 raise Error("cancelled", "The wait for a seat was cancelled.", "Try again later.")

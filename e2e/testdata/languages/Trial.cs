@@ -22,7 +22,7 @@ internal sealed class Trial : IProgress<Place>
 
     public void Report(Place place)
     {
-        Console.WriteLine("waiting " + place.Position);
+        Console.WriteLine("waiting " + (place.Message ?? place.Position.ToString()));
         cancel?.Cancel();
     }
 

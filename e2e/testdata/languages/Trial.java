@@ -41,7 +41,7 @@ final class Trial {
       say("held");
     } else if (command.equals("wait") || command.equals("cancel")) {
       seat = request.await(place -> {
-        say("waiting " + place.position());
+        say("waiting " + place.message().orElse("" + place.position()));
         if (command.equals("cancel")) {
           Thread.currentThread().interrupt();
         }

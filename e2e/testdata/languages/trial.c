@@ -39,7 +39,7 @@ static bool waiting(const licet_place *place, void *cancel) {
     static int told;
     char position[16];
     snprintf(position, sizeof position, "%d", place->position);
-    if (told != place->position) say("waiting", position);
+    if (told != place->position) say("waiting", *place->message ? place->message : position);
     told = place->position;
     return !*(bool *)cancel;
 }

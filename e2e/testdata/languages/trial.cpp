@@ -23,7 +23,8 @@ static licet::seat take_plainly(licet::request request, const std::string &comma
     context = command;
     request.context = &context;
     request.on_wait = [](const licet_place *place, void *c) {
-        if (told != place->position) say("waiting " + std::to_string(place->position));
+        std::string text = *place->message ? place->message : std::to_string(place->position);
+        if (told != place->position) say("waiting " + text);
         told = place->position;
         return command_in(c) != "cancel";
     };
@@ -47,7 +48,8 @@ static licet::seat take(licet::request request, const std::string &command) {
     int told = 0;
     licet::callbacks callbacks;
     callbacks.on_wait = [&](const licet::place &place) {
-        if (told != place.position) say("waiting " + std::to_string(place.position));
+        std::string text = *place.message ? place.message : std::to_string(place.position);
+        if (told != place.position) say("waiting " + text);
         told = place.position;
         return command != "cancel";
     };

@@ -26,7 +26,8 @@ def take(request: licet.Request, command: str) -> licet.Seat:
     cancel = threading.Event()
 
     def waiting(place: licet.Place) -> None:
-        say(f"waiting {place.position}")
+        position, _, _ = place
+        say(f"waiting {place.message or position}")
         if command == "cancel":
             cancel.set()
 

@@ -19,7 +19,7 @@ async def tell(word: str, e: licet.Error) -> None:
 async def take(request: licet.Request, command: str,
                stack: contextlib.AsyncExitStack) -> licet.aio.Seat:
     async def waiting(place: licet.Place) -> None:
-        await say(f"waiting {place.position}")
+        await say(f"waiting {place.message or place.position}")
         if command == "cancel":
             task.cancel()
         elif command == "quit":

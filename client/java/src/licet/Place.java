@@ -22,6 +22,11 @@ public final class Place {
     return Integer.parseInt(fields.get("ahead"));
   }
 
+  /** Returns a message if an outage delays the request. Show it instead of the position. */
+  public Optional<String> message() {
+    return Optional.ofNullable(fields.get("message"));
+  }
+
   /** Returns the estimated wait, if it is known. */
   public Optional<Duration> estimate() {
     return Optional.ofNullable(fields.get("estimate")).map(Long::valueOf).map(Duration::ofSeconds);

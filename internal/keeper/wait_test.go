@@ -1,0 +1,32 @@
+package keeper
+
+import (
+	"io"
+	"slices"
+	"testing"
+
+	"github.com/licet/licet/api/apiv1"
+)
+
+func TestWaitingApplicationHearsOfAnOutage(t *testing.T) {
+	n := startNode(t)
+	n.isolated.Store(true)
+	a := startApplication(t, Protocol, "take\tproduct=cad\twait=1")
+	a.hears("waiting", "position", "1", "ahead", "0", "message", "network outage")
+	n.isolated.Store(false)
+	a.hears("held")
+}
+
+func TestEachOutageIsReportedOnce(t *testing.T) {
+	w := waitReport{k: &keeper{out: new(sender)}}
+	for range 2 {
+		w.ticket(apiv1.Ticket{State: apiv1.TicketStateWaiting, Position: 3, Ahead: 2})
+		w.outage(io.EOF)
+		w.outage(io.EOF)
+	}
+	queued := line{"waiting", "position", "3", "ahead", "2"}
+	delayed := slices.Concat(queued, line{"message", outageMessage})
+	if got, want := w.k.out.pending, []line{queued, delayed, queued, delayed}; !slices.EqualFunc(got, want, slices.Equal) {
+		t.Errorf("sent %q, want %q", got, want)
+	}
+}
