@@ -288,6 +288,9 @@ func (c *Client) askForAnchor(ctx context.Context, header http.Header, r *reques
 	if c.anchors && r.checks != nil && !awaitsStart(ctx) {
 		header.Set("Licet-Ride-Out", "true")
 	}
+	if m := r.resumes; m != nil {
+		header.Set("Licet-Resume", fmt.Sprintf("%d.%s", m.Lease, m.Handle))
+	}
 }
 
 // askForProofs sets the headers with which the client checks the cluster.

@@ -39,6 +39,7 @@ func (c *Client) callInto(ctx context.Context, r *request, meta *Meta, value any
 		return nil, nil
 	}
 	if err := json.Unmarshal(got.body, value); err != nil {
+		r.inDoubt = true
 		return nil, undecodable(r, got.meta, err)
 	}
 	return got.body, nil
@@ -137,7 +138,7 @@ func (c *Client) do(parent context.Context, r *request) (*reply, *Error) {
 			return got, nil
 		}
 		h.add(s.endpoint, f)
-		r.patient = false
+		r.failed(f)
 		if !f.again {
 			return h.finalAnswer(r)
 		}
@@ -145,6 +146,12 @@ func (c *Client) do(parent context.Context, r *request) (*reply, *Error) {
 		c, t = c.startOver(t, h)
 		c.reportDelay(h, deadline)
 	}
+}
+
+// failed notes a failed attempt. A response without a valid proof may still come from a write that was applied.
+func (r *request) failed(f *fault) {
+	r.patient = false
+	r.inDoubt = r.inDoubt || f.unknown || f.Code == CodeUnproven
 }
 
 // reportDelay tells the application once that a request is taking long, and why.
@@ -160,6 +167,10 @@ func (c *Client) turnAway(ctx context.Context, t *rotation, s *stop, r *request,
 	f := h.last
 	s.failure(time.Now(), f.after)
 	s.out = f.elsewhere || c.oneRound
+	if len(r.ending) > 0 {
+		// A request into a dead connection would be in doubt, but a connection that can't be opened leaves none.
+		c.http.CloseIdleConnections()
+	}
 	var deserted silentError
 	switch {
 	case errors.As(f.cause, &deserted):
@@ -168,6 +179,7 @@ func (c *Client) turnAway(ctx context.Context, t *rotation, s *stop, r *request,
 		}
 	case r.hurried && isAlone(f.Error):
 		s.out = true
+		r.isolated = append(r.isolated, s.endpoint)
 		c.leaveAlone(ctx, t, h)
 	}
 }

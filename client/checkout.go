@@ -99,7 +99,7 @@ func sendAsk[T any](ctx context.Context, c *Client, ask apiv1.Checkout, r *reque
 func (c *Client) take(ctx context.Context, ask apiv1.Checkout) (*Answer[apiv1.CheckoutDone], error) {
 	r := routeCheckout.write(ctx)
 	r.checks, r.borrows, r.hurried = seatsOf(ask).checks, ask.BorrowDays > 0, true
-	a, err := sendAsk[apiv1.CheckoutDone](ctx, c, ask, r)
+	a, err := c.resumeOrCheckOut(ctx, ask, r)
 	c.giveBack(ctx, err)
 	if ask.BorrowDays > 0 {
 		adviseNoQueue(err)
@@ -126,5 +126,14 @@ func (c *Client) Bulk(ctx context.Context, items []apiv1.BulkItem) (*Answer[apiv
 	}
 	r := routeBulk.write(ctx).with(apiv1.Bulk{Items: items})
 	r.borrows = slices.ContainsFunc(items, func(x apiv1.BulkItem) bool { return x.Checkout != nil && x.Checkout.BorrowDays > 0 })
+	for _, x := range items {
+		switch {
+		case !r.changes:
+		case x.CheckIn != nil:
+			c.marks.BeforeCheckIn(x.CheckIn.Handle).Finish(true)
+		case x.Checkout != nil:
+			c.marks.BeforeCheckout(*x.Checkout).Finish(true)
+		}
+	}
 	return call[apiv1.BulkDone](ctx, c, r)
 }

@@ -10,11 +10,13 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"os"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
 
+	"github.com/licet/licet/internal/resume"
 	"github.com/licet/licet/internal/text"
 )
 
@@ -46,6 +48,10 @@ type Options struct {
 	// remembers them only in memory.
 	// FromEnvironment and FromFile set it to a directory of the user.
 	MembersDir string
+	// ResumeDir is a directory in which Hold remembers its leases, so that the program can be started
+	// again during a network partition. The default is in licet's directory for the user. Set it for a
+	// service that has no home directory.
+	ResumeDir string
 	// Token is an API token, or a token from the nodes' configuration. The client sends it to every
 	// endpoint. It may be empty.
 	Token string
@@ -129,6 +135,10 @@ type Client struct {
 	provable bool
 	// anchors is true for the client of a Seat, which knows what to do with extensions (rule S1).
 	anchors bool
+	// marks has the leases that can be resumed. resumed is set only in the copy with which Hold gets its first
+	// lease, and receives the mark of a lease that was resumed (rule S7).
+	marks   resume.Store
+	resumed *resuming
 	// oneRound is true if a call tries each endpoint only once.
 	oneRound bool
 }
@@ -158,12 +168,13 @@ func New(o Options) (*Client, error) {
 	}
 	timeout := cmp.Or(o.Timeout, DefaultTimeout)
 	token, currentToken := o.tokens()
+	marks := resume.Store{Dir: cmp.Or(o.ResumeDir, resume.Directory(os.Getenv)), Boot: resume.Boot(), Now: newClock()}
 	return &Client{
 		endpoints: endpoints, token: token, timeout: timeout, attempt: min(cmp.Or(o.Attempt, DefaultAttempt), timeout),
 		http: hc, waiting: o.Waiting, clock: newClock(), vendors: vendors, provable: o.ProvableSeats,
 		seen: new(atomic.Uint64), setBack: o.SetBack, older: new(olderTickets), currentToken: currentToken,
 		answered: new(atomic.Bool), preferred: new(atomic.Pointer[string]), discovery: members,
-		reauthenticate: o.Reauthenticate,
+		reauthenticate: o.Reauthenticate, marks: marks,
 	}, nil
 }
 

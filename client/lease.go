@@ -49,7 +49,12 @@ func (c *Client) renew(ctx context.Context, id uint64, renewal apiv1.Renewal, pa
 func (c *Client) Return(ctx context.Context, id uint64, handle string) (*Answer[apiv1.LeaseEnded], error) {
 	r := routeReturnLease.write(ctx, id).with(apiv1.Held{Handle: handle})
 	r.hurried = true
-	return call[apiv1.LeaseEnded](ctx, c, r)
+	if r.changes {
+		r.ending = c.marks.BeforeCheckIn(handle)
+	}
+	a, err := call[apiv1.LeaseEnded](ctx, c, r)
+	r.ending.Finish(err == nil || r.inDoubt)
+	return a, err
 }
 
 // Revoke ends a lease without its handle (rule K6). The holder is shown the reason, which may be

@@ -149,6 +149,9 @@ func (n *network) client(t *testing.T, o client.Options, hosts ...string) *clien
 	}
 	transport := &http.Transport{DialContext: n.dial}
 	o.HTTPClient = &http.Client{Transport: transport}
+	if o.ResumeDir == "" {
+		o.ResumeDir = t.TempDir()
+	}
 	c, err := client.New(o)
 	if err != nil {
 		t.Fatal(err)

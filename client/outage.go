@@ -92,12 +92,15 @@ func (c *Client) refresh(ctx context.Context, lease *apiv1.Lease, sent time.Dura
 	if lease.Borrow || c.clock()-sent <= seconds(lease.TTL)/2 {
 		return sent, nil
 	}
-	// An isolated node's extension won't do, because it may be shorter than the lease time.
+	// An extension may be shorter than the lease time, so it will do only for a lease that began with one.
 	plain := *c
-	plain.anchors = false
+	plain.anchors = lease.Riding
 	err := c.RetryInOutage(ctx, func() error {
 		sent = c.clock()
-		_, err := plain.Renew(withoutRequestID(ctx), lease.ID, lease.Handle, 0)
+		a, err := plain.Renew(withoutRequestID(ctx), lease.ID, lease.Handle, 0)
+		if err == nil && lease.Riding {
+			lease.TTL, lease.Ends = a.Value.TTL, a.Value.Ends
+		}
 		return err
 	})
 	if err != nil {

@@ -11,9 +11,10 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/resume"
 )
 
-// request describes one API call. It stays the same for all attempts.
+// request describes one API call. All attempts send the same.
 type request struct {
 	method, path string
 	query        url.Values
@@ -55,6 +56,14 @@ type request struct {
 	length int64
 	// refusal is the first fault of the arguments. With one, nothing is sent.
 	refusal *Error
+	// resumes is the lease that a checkout offers to resume, and ending has the leases that the request may end.
+	resumes *resume.Mark
+	ending  resume.Ending
+
+	// inDoubt is set once an attempt that has failed may have been applied. isolated collects the endpoints that
+	// have rejected a hurried request because they are isolated.
+	inDoubt  bool
+	isolated []string
 }
 
 const (

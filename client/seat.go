@@ -66,6 +66,7 @@ type Seat struct {
 	sleeps   sleeping
 	license  licenseWatch
 	again    replacing
+	resuming *resuming
 
 	// Only the keep goroutine uses the remaining fields. Their times are on the client's clock.
 
@@ -96,6 +97,9 @@ type Seat struct {
 // starts during one, and queues again if its ticket was dropped in the meantime. It fails only if no
 // node has ever responded to the client; see RetryInOutage.
 //
+// At an isolated site, Hold gets the lease of the user's last program on this machine, if that has
+// crashed or was closed during the partition (rule S7). A shared resource is passed on only after Close.
+//
 // The error is an *Error, joined with the context's error if ctx is done. Hold does not support dry
 // runs or borrowing; use Checkout for those.
 func (c *Client) Hold(ctx context.Context, ask apiv1.Checkout, onTicket ...func(apiv1.Ticket)) (*Seat, error) {
@@ -107,11 +111,14 @@ func (c *Client) Hold(ctx context.Context, ask apiv1.Checkout, onTicket ...func(
 	}
 	anchoring := *c
 	anchoring.anchors = true
+	anchoring.resumed = new(resuming)
 	lease, sent, err := anchoring.obtain(ctx, ask, onTicket)
 	if err != nil {
+		anchoring.resumed.mark.Stop()
 		return nil, err
 	}
 	s := c.newSeat(ctx, ask, lease)
+	s.resuming = anchoring.resumed
 	s.sleeps.seen = sent
 	s.adopt(sent, lease)
 	go s.keep()
@@ -160,13 +167,13 @@ func (c *Client) takeOrWait(
 	ctx = withoutRequestID(ctx)
 	if err == nil && a.Value.Ticket != nil {
 		w := waiting{c: c, ticket: *a.Value.Ticket, wanted: seatsOf(ask), onTicket: onTicket}
-		if a, err = w.wait(ctx); err != nil {
+		if a, err = w.waitOrResume(ctx, ask); err != nil {
 			w.leave(ctx)
 			w.letHoldersGoFirst(ctx, err)
 		}
 		sent = w.sent
 	}
-	if err == nil && ask.Queue && a.Value.Lease != nil {
+	if err == nil && a.Value.Lease != nil && (ask.Queue || isLocal(a)) {
 		sent, err = c.refresh(ctx, a.Value.Lease, sent)
 	}
 	return a, sent, err
@@ -203,6 +210,8 @@ func (c *Client) Resume(ctx context.Context, ask apiv1.Checkout, lease apiv1.Lea
 		return nil, err
 	}
 	unreturned.Delete(lease.Handle)
+	// A process that has died may have left a mark, with which a second program could start.
+	c.marks.BeforeCheckIn(lease.Handle).Finish(true)
 	s.sleeps.seen = sent
 	s.renewed(sent, a.Value)
 	go s.keep()
@@ -227,7 +236,7 @@ func (c *Client) newSeat(ctx context.Context, ask apiv1.Checkout, lease *apiv1.L
 
 func seatFor(ctx context.Context, ask apiv1.Checkout, lease *apiv1.Lease) *Seat {
 	ask.Replaces = nil
-	s := &Seat{ask: ask, over: make(chan struct{}), borrows: make(chan borrowed, 1)}
+	s := &Seat{ask: ask, over: make(chan struct{}), borrows: make(chan borrowed, 1), resuming: new(resuming)}
 	s.lease.Store(lease)
 	s.idle.events = make(chan SeatEvent, keptEvents)
 	s.ctx, s.end = context.WithCancelCause(withoutRequestID(ctx))
@@ -243,7 +252,11 @@ func (s *Seat) adopt(sent time.Duration, lease *apiv1.Lease) {
 	s.extend(sent, seconds(lease.TTL))
 	s.term = term{}
 	s.endBy(lease.Ends, lease.Since, seconds(lease.TTL))
-	s.allWell()
+	if lease.Riding {
+		s.adoptLocal(sent, lease)
+	} else {
+		s.allWell()
+	}
 	s.settle(lease.Anchor != "" || awaitsStart(s.ctx))
 }
 
@@ -335,6 +348,7 @@ func (s *Seat) Confirm(ctx context.Context) error {
 	idle := uint32(min(s.idleTime(), maxIdle) / time.Second) //nolint:gosec // G115: at most maxIdle
 	// A lease that has run out meanwhile is taken again.
 	_, err := s.c.RenewWith(ctx, lease.ID, apiv1.Renewal{Handle: lease.Handle, Idle: idle})
+	s.resuming.renewals.Store(0)
 	if IsForgotten(err) {
 		s.cut.moves.Store(true)
 		s.poke()
@@ -386,6 +400,8 @@ type renewal struct {
 func (s *Seat) keep() {
 	defer close(s.over)
 	defer close(s.idle.events)
+	// The holder of a lost seat may still renew its lease with Resume, so no other program gets it.
+	defer s.resuming.forget()
 	s.keepLease()
 	if s.ctx.Err() == nil {
 		s.keepBorrow(s.leaveLease())
@@ -398,7 +414,7 @@ func (s *Seat) keep() {
 	case s.idle.released.Load():
 		s.returnAtClose()
 	default:
-		_, s.returned = s.c.Return(context.WithoutCancel(s.ctx), lease.ID, lease.Handle)
+		s.returned = s.checkIn(lease)
 	}
 }
 
@@ -519,6 +535,7 @@ func (s *Seat) hear(r renewal) {
 	}
 	if r.err == nil {
 		s.renewed(s.sent, r.answer.Value)
+		s.checkSoleHolder(r.answer.Value)
 		return
 	}
 	if causeOf(r.err) == "idle" {

@@ -52,7 +52,7 @@ func (s *Seat) replace(ctx context.Context, why error) renewal {
 		a, err := s.c.Renew(withoutRequestID(ctx), earlier.ID, earlier.Handle, 0)
 		if err == nil && a.Value.CutOff == "" {
 			x.remember(old)
-			earlier.TTL, earlier.Ends = a.Value.TTL, a.Value.Ends
+			earlier.TTL, earlier.Ends, earlier.Riding = a.Value.TTL, a.Value.Ends, false
 			return renewal{lease: &earlier, sent: sent}
 		}
 	}

@@ -119,9 +119,12 @@ func (s *Seat) notify(kind SeatEventKind, end time.Duration, words string) {
 }
 
 func (s *Seat) announce(e SeatEvent) {
-	if !s.cut.followed.Load() {
-		log.Print(e.Message)
-	}
+	// A program that starts during a partition needs a moment to ask for the events.
+	time.AfterFunc(watchEvery, func() {
+		if !s.cut.followed.Load() {
+			log.Print(e.Message)
+		}
+	})
 	s.emit(e)
 }
 

@@ -17,8 +17,10 @@ const (
 	missEvery = time.Minute
 )
 
-// settle starts keepHome, once the seat is known to have a partition grace period, or Start will need the result.
+// settle marks the lease as resumable and starts keepHome, once the seat is known to have a partition grace period,
+// or Start will need the result.
 func (s *Seat) settle(ridesOut bool) {
+	s.markLease(ridesOut)
 	if ridesOut && s.cut.settled == nil && s.c.discovery != nil {
 		s.cut.settled = make(chan struct{})
 		go s.keepHome()

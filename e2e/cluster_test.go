@@ -232,6 +232,7 @@ func (c *Cluster) takePorts() {
 func (c *Cluster) newClient(o client.Options) *client.Client {
 	c.t.Helper()
 	o.Token = token
+	o.ResumeDir = cmp.Or(o.ResumeDir, c.path("resume"))
 	if o.Timeout == 0 {
 		o.Timeout = cmp.Or(c.setup.patience, patience)
 	}

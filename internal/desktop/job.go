@@ -21,8 +21,8 @@ import (
 // The cluster can't keep the jobs on a borrow apart, so each shared resource has a lock in the store. The
 // lock belongs to the resource and not to the entry, because a borrow may be extended while a job runs.
 
-// afterKill is how long a job may outlive a `run` that was killed.
-const afterKill = 11 * time.Second
+// AfterKill is how long a job may outlive a `run` that was killed.
+const AfterKill = 11 * time.Second
 
 var errBusy = errors.New("another job is using it")
 
@@ -140,7 +140,7 @@ func (r Request) occupy(ctx context.Context, c *client.Client, e Entry, seat *Se
 		if r.Waits != nil {
 			r.Waits()
 		}
-		if !pause(ctx, afterKill) {
+		if !pause(ctx, AfterKill) {
 			unlock(locks)
 			return ctx.Err()
 		}

@@ -79,7 +79,7 @@ func (s Store) takeOrRecover(
 		}
 	})
 	if err == nil && !recovered {
-		if l := seat.Lease(); l.Seat == string(signed.SeatMachine) {
+		if l := seat.Lease(); l.Seat == string(signed.SeatMachine) && !l.Riding {
 			// Another login may have activated the machine, which must not count twice.
 			seat.allowBorrows()
 			r.Ask.Pool = l.Pool

@@ -100,11 +100,13 @@ func (r Request) isOfVendor(e Entry) bool {
 }
 
 // ofVendor drops the entries of other vendors. It asks the cluster only if it is in doubt.
-func (r Request) ofVendor(ctx context.Context, c *client.Client, entries []Entry) ([]Entry, error) {
+func (r Request) ofVendor(
+	ctx context.Context, c *client.Client, entries []Entry, options ...client.ReadOption,
+) ([]Entry, error) {
 	if !slices.ContainsFunc(entries, func(e Entry) bool { return !r.isOfVendor(e) }) {
 		return entries, nil
 	}
-	pools, err := poolsFor(ctx, c, r.Ask, r.Ask.Vendor)
+	pools, err := poolsFor(ctx, c, r.Ask, r.Ask.Vendor, options...)
 	if inDoubt(err) {
 		return entries, err
 	}
@@ -146,8 +148,11 @@ func (s Store) userOf(r Request) string {
 }
 
 // poolsFor returns the pools among which the cluster would choose (rule K8).
-func poolsFor(ctx context.Context, c *client.Client, ask apiv1.Checkout, vendor string) (pools []string, err error) {
-	a, err := c.Explain(ctx, apiv1.Checkout{Product: ask.Product, User: ask.User, Client: ask.Client, Groups: ask.Groups, Vendor: vendor})
+func poolsFor(
+	ctx context.Context, c *client.Client, ask apiv1.Checkout, vendor string, options ...client.ReadOption,
+) (pools []string, err error) {
+	ask = apiv1.Checkout{Product: ask.Product, User: ask.User, Client: ask.Client, Groups: ask.Groups, Vendor: vendor}
+	a, err := c.Explain(ctx, ask, options...)
 	if err != nil {
 		return nil, err
 	}

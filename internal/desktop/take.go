@@ -12,6 +12,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/internal/resume"
 )
 
 // glance is how long a borrow that may be another vendor's waits for the cluster to say so.
@@ -249,18 +250,28 @@ func (s Store) checkout(
 	if r.Offline {
 		return nil, &client.Error{Code: client.CodeUnreachable, Detail: "This computer has no connection file."}
 	}
-	dead := s.abandoned(r)
-	if r.Ask.Queue && len(dead) > 0 {
-		// The requests that replace a lease don't queue, and so would not wait for an outage to end.
-		err := c.RetryInOutage(ctx, func() error {
-			_, err := c.Lease(ctx, dead[0].Lease.ID, client.WithHandle(dead[0].Lease.Handle))
-			return err
-		})
-		if Unanswered(err) {
-			return nil, err
-		}
+	var seat *client.Seat
+	replace := func() (err error) {
+		seat, err = s.replaceAbandoned(ctx, c, r)
+		return err
 	}
-	dead, err := r.ofVendor(ctx, c, dead)
+	var err error
+	if r.Ask.Queue {
+		// The requests that replace a lease don't queue, and so would not wait for an outage to end.
+		err = c.RetryInOutage(ctx, replace)
+	} else {
+		err = replace()
+	}
+	if seat != nil || err != nil {
+		return seat, err
+	}
+	return c.Hold(ctx, r.Ask, onTicket...)
+}
+
+// replaceAbandoned gets a seat in place of a lease whose process has died. At an isolated site, the client resumes a
+// lease instead, if it may. There is neither a seat nor an error if an ordinary checkout is worth trying.
+func (s Store) replaceAbandoned(ctx context.Context, c *client.Client, r Request) (*client.Seat, error) {
+	dead, err := r.ofVendor(ctx, c, s.abandoned(r), client.Stale())
 	if err != nil {
 		return nil, err
 	}
@@ -271,11 +282,16 @@ func (s Store) checkout(
 		ask := r.Ask
 		ask.Queue, ask.Replaces = false, &apiv1.Replaced{Lease: e.Lease.ID, Handle: e.Lease.Handle}
 		seat, err := c.Hold(ctx, ask)
-		if err != nil && !inDoubt(err) {
-			// The cluster is too old for that, or this request is too different.
-			_, err = c.Return(ctx, e.Lease.ID, e.Lease.Handle)
+		if errors.Is(err, resume.ErrInUse) {
+			e.unlock()
+			continue
 		}
-		if inDoubt(err) {
+		if mayNeedRoom(err) {
+			if _, err = c.Return(ctx, e.Lease.ID, e.Lease.Handle); !inDoubt(err) {
+				err = nil
+			}
+		}
+		if err != nil {
 			e.unlock()
 			return nil, err
 		}
@@ -284,7 +300,14 @@ func (s Store) checkout(
 			return seat, nil
 		}
 	}
-	return c.Hold(ctx, r.Ask, onTicket...)
+	return nil, nil
+}
+
+// mayNeedRoom reports whether a checkout could succeed once the lease that it has failed to replace is checked in: the
+// cluster is too old for that, or the request is too different. An isolated node's denial has no index.
+func mayNeedRoom(err error) bool {
+	e, failed := errors.AsType[*client.Error](err)
+	return failed && !inDoubt(err) && (isTooOld(err) || e.Meta.Index != 0)
 }
 
 // abandoned returns the request's leases whose process has died.

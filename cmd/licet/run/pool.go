@@ -1,6 +1,8 @@
 package run
 
 import (
+	"cmp"
+	"errors"
 	"os/exec"
 
 	"github.com/licet/licet/api/apiv1"
@@ -26,10 +28,11 @@ func findPoolBeforeDashes(s *command.Session) error {
 		return err
 	}
 	defer c.Close()
-	a, err := c.Pool(s.Ctx(), pool)
-	if client.CodeOf(err) == apiv1.CodeNoLeader {
+	a, err := c.Pool(s.Ctx(), pool, client.FailIfIsolated())
+	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == apiv1.CodeNoLeader {
 		// The job may wait for the partition to end, and must not mistake its product for its program then.
-		a, err = c.Pool(s.Ctx(), pool, client.Stale())
+		node, _ := c.At(e.Meta.Endpoint) // the other nodes may be out of reach
+		a, err = cmp.Or(node, c).Pool(s.Ctx(), pool, client.Stale())
 	}
 	switch code := client.CodeOf(err); {
 	case code == client.CodeUnreachable, code == client.CodeUntrusted:

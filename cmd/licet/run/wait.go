@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/internal/desktop"
+	"github.com/licet/licet/internal/resume"
 	"github.com/licet/licet/internal/rig"
 )
 
@@ -158,6 +159,7 @@ func (x *seatSet) take(
 	ctx context.Context, ask apiv1.Checkout, log *waitLog, send func(seatNews),
 ) (*desktop.Seat, error) {
 	ctx, refuse := context.WithCancelCause(client.WithOutageHandler(ctx, x.outage))
+	ctx = resume.WithDelay(ctx, outlivesLicet(x.s))
 	var hopeless error
 	onTicket := func(t apiv1.Ticket) {
 		log.kind.queued.Store(&t.Pool)
@@ -198,6 +200,14 @@ func (x *seatSet) take(
 		return nil, hopeless
 	}
 	return seat, err
+}
+
+// outlivesLicet returns how long the job may keep running if licet is killed.
+func outlivesLicet(s *command.Session) time.Duration {
+	if s.String("on-loss") == lossWarn {
+		return resume.Never
+	}
+	return desktop.AfterKill
 }
 
 // waitsInVain returns an error if a request could only be served with seats that this job or one around it holds.
@@ -260,7 +270,8 @@ func (x *seatSet) returnSeat(seat *desktop.Seat) error {
 	default:
 		next := ""
 		if lease.SeatNumbers != nil {
-			next = fmt.Sprintf(". At a site that has a quorum, `licet lease revoke %d --force` frees it now", lease.ID)
+			next = fmt.Sprintf(". Your next job on this host may get it meanwhile. If no job will run here, "+
+				"`licet lease revoke %d --force` at a site that has a quorum frees it now", lease.ID)
 		}
 		x.s.Note("the seat could not be released (%s); it stays taken until its lease has expired and its home "+
 			"node can reach the cluster, or until the partition grace period is over%s", withoutStop(err.Error()), next)

@@ -1,0 +1,5 @@
+//go:build !unix && !windows
+
+package resume
+
+func fileID(string) string { return "" }

@@ -1,0 +1,132 @@
+// Package resume remembers the leases with which a user may start a program again at an isolated site (rule S7).
+//
+// An isolated node can't know whether the quorum has ended a lease at its holder's request, and granted the seat to
+// somebody else. So the holder's machine enforces this rule: a handle has one owner at a time, and once a request that
+// ends its lease may have been applied, nobody starts a program with it.
+//
+// Each lease has a directory, which is called its mark:
+//
+//	lock        is locked by the process that owns the handle
+//	lease.json  has the handle, and the identity of the file lock, which no copy shares
+//	ending-*    exists from before a request that ends the lease until that request has certainly failed
+//
+// Marks count only until the machine restarts. An old disk image therefore has none, and no write needs a sync. The
+// functions report no errors of the file system, because a lease without a mark merely can't be resumed.
+package resume
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/connection"
+)
+
+const (
+	// maxMarks is the number of leases that a store remembers. Each checkout reads them all.
+	maxMarks = 256
+	// staleAfter is how long the marks of another boot stay. They may belong to another machine that shares the
+	// user's directory.
+	staleAfter = 90 * 24 * time.Hour
+)
+
+// Store has a user's marks. The zero Store remembers nothing. Several goroutines and processes may use it at once.
+type Store struct {
+	// Dir is the directory for all boots, and Boot identifies the current boot of this machine.
+	Dir, Boot string
+	// Now reads a clock that all processes of this boot share.
+	Now func() time.Duration
+}
+
+// Directory returns the user's directory for marks, or "" if the environment names no home.
+func Directory(getenv func(string) string) string {
+	dir := connection.UserDirectory(getenv)
+	if dir == "" {
+		return ""
+	}
+	return filepath.Join(dir, "resume")
+}
+
+// Boot identifies the current boot of this machine. It returns "" if the system doesn't say.
+var Boot = sync.OnceValue(bootID)
+
+func (s Store) isOff() bool { return s.Dir == "" || s.Boot == "" }
+
+func (s Store) bootDir() string { return filepath.Join(s.Dir, digest(s.Boot)) }
+
+func (s Store) markOf(handle string) *Mark {
+	return &Mark{store: s, dir: filepath.Join(s.bootDir(), digest(handle))}
+}
+
+func digest(text string) string {
+	sum := sha256.Sum256([]byte(text))
+	return hex.EncodeToString(sum[:12])
+}
+
+// all returns this boot's marks, which are neither read nor locked yet.
+func (s Store) all() (marks []*Mark) {
+	if s.isOff() {
+		return nil
+	}
+	dir := s.bootDir()
+	files, _ := os.ReadDir(dir) // without a directory there are no marks
+	for _, file := range files {
+		marks = append(marks, &Mark{store: s, dir: filepath.Join(dir, file.Name())})
+	}
+	return marks
+}
+
+// Keep marks a lease that the caller's program is about to use. nodes are the addresses of its cluster, and delay is
+// how long the program may outlive this process. The result is nil if the lease can't be resumed.
+func (s Store) Keep(l apiv1.Lease, nodes []string, delay time.Duration) *Mark {
+	if s.isOff() || l.Project != "" || l.Watched || !s.makeRoom() {
+		return nil
+	}
+	m := s.markOf(l.Handle)
+	if os.Mkdir(m.dir, 0o700) != nil {
+		return nil
+	}
+	m.record = recordOf(l, nodes)
+	m.Delay = delay
+	if !m.create() {
+		m.Forget()
+		return nil
+	}
+	return m
+}
+
+// makeRoom creates this boot's directory. If that is full, it removes a mark that has no owner.
+func (s Store) makeRoom() bool {
+	marks := s.all()
+	if len(marks) == 0 {
+		s.removeStaleBoots()
+	}
+	if len(marks) < maxMarks {
+		return os.MkdirAll(s.bootDir(), 0o700) == nil
+	}
+	for _, m := range marks {
+		if m.tryLock(os.O_CREATE) == nil {
+			m.Forget()
+			return true
+		}
+	}
+	return false
+}
+
+func (s Store) removeStaleBoots() {
+	boots, _ := os.ReadDir(s.Dir)
+	for _, boot := range boots {
+		// An application may have named a directory that has other files too.
+		_, foreign := hex.DecodeString(boot.Name())
+		if foreign != nil || len(boot.Name()) != len(digest("")) {
+			continue
+		}
+		if info, err := boot.Info(); err == nil && time.Since(info.ModTime()) > staleAfter {
+			_ = os.RemoveAll(filepath.Join(s.Dir, boot.Name()))
+		}
+	}
+}

@@ -1,0 +1,129 @@
+package resume
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"testing"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+)
+
+var (
+	nodes = []string{"https://lyon:7001"}
+	ask   = apiv1.Checkout{Product: "cad", User: "Ann", Client: "ws"}
+)
+
+func leaseOf(handle string) apiv1.Lease {
+	return apiv1.Lease{ID: 7, Handle: handle, Pool: "desk", Product: "cad", User: "ann", Client: "ws", Count: 1}
+}
+
+func newStore(t *testing.T) (Store, *time.Duration) {
+	now := new(time.Duration)
+	return Store{Dir: t.TempDir(), Boot: "monday", Now: func() time.Duration { return *now }}, now
+}
+
+func wantResumable(t *testing.T, s Store, want bool, when string) {
+	t.Helper()
+	if got := s.Has(ask, nodes); got != want {
+		t.Errorf("%s: resumable is %t, want %t", when, got, want)
+	}
+}
+
+func start(t *testing.T, s Store) *Mark {
+	t.Helper()
+	search, _ := s.Search(ask, nodes)
+	defer search.Close()
+	m := search.Next()
+	if m == nil || !search.Start(m, 0) {
+		t.Fatal("no program can start, want a resumable lease")
+	}
+	t.Cleanup(m.Unlock)
+	return m
+}
+
+// S7
+func TestHandleHasOneOwner(t *testing.T) {
+	s, _ := newStore(t)
+	m := s.Keep(leaseOf("h"), nodes, 0)
+	wantResumable(t, s, false, "while the program runs")
+	m.Unlock()
+	if s.Has(ask, []string{"https://elsewhere"}) {
+		t.Error("the handle would go to another cluster, want it kept back")
+	}
+	start(t, s)
+	wantResumable(t, s, false, "while the next program runs")
+	if _, err := s.Search(apiv1.Checkout{Replaces: &apiv1.Replaced{Handle: "h"}}, nodes); !errors.Is(err, ErrInUse) {
+		t.Errorf("replacing a resumed lease: %v, want ErrInUse", err)
+	}
+}
+
+func TestCopiesCannotResume(t *testing.T) {
+	s, _ := newStore(t)
+	s.Keep(leaseOf("h"), nodes, 0).Stop()
+	copied, _ := newStore(t)
+	if err := os.CopyFS(copied.Dir, os.DirFS(s.Dir)); err != nil {
+		t.Fatal(err)
+	}
+	wantResumable(t, s, true, "the original")
+	wantResumable(t, copied, false, "a copy")
+	rebooted := s
+	rebooted.Boot = "tuesday"
+	if err := os.Rename(s.bootDir(), rebooted.bootDir()); err != nil {
+		t.Fatal(err)
+	}
+	wantResumable(t, rebooted, false, "another boot")
+}
+
+func TestRequestsThatEndALeaseSuspendIt(t *testing.T) {
+	s, _ := newStore(t)
+	s.Keep(leaseOf("h"), nodes, 0).Stop()
+	first, second := s.BeforeCheckIn("h"), s.BeforeCheckIn("h")
+	first.Finish(false)
+	wantResumable(t, s, false, "while a check-in is under way")
+	second.Finish(false)
+	owner := start(t, s)
+	s.BeforeCheckIn("h").Finish(true)
+	owner.Stop()
+	wantResumable(t, s, false, "after a check-in in doubt")
+}
+
+func TestBorrowEndsTheSessionsOfASharedSeat(t *testing.T) {
+	for seat, stays := range map[string]bool{"": true, "person": false} {
+		s, _ := newStore(t)
+		sibling := leaseOf("sibling")
+		sibling.Seat = seat
+		s.Keep(sibling, nodes, 0).Stop()
+		borrow := apiv1.Checkout{Product: "cad", BorrowDays: 1, Replaces: &apiv1.Replaced{Handle: "h"}}
+		s.BeforeCheckout(borrow).Finish(true)
+		wantResumable(t, s, stays, fmt.Sprintf("with seat %q", seat))
+	}
+}
+
+func TestProgramMustHaveStopped(t *testing.T) {
+	s, now := newStore(t)
+	s.Keep(leaseOf("h"), nodes, 11*time.Second).Unlock()
+	*now = time.Hour
+	wantResumable(t, s, false, "when the kill is noticed")
+	*now += 11 * time.Second
+	start(t, s).Forget()
+
+	rig := leaseOf("rig")
+	rig.SeatNumbers = &[]uint32{1}
+	s.Keep(rig, nodes, 0).Stop()
+	start(t, s).Unlock()
+	wantResumable(t, s, false, "a rig whose job was killed")
+}
+
+func TestStoreIsBounded(t *testing.T) {
+	s, _ := newStore(t)
+	running := s.Keep(leaseOf("running"), nodes, 0)
+	defer running.Unlock()
+	for i := range 300 {
+		s.Keep(leaseOf(fmt.Sprint(i)), nodes, 0).Stop()
+	}
+	if n := len(s.all()); n != 256 || !running.isValid() {
+		t.Errorf("%d marks, want 256, including the running program's", n)
+	}
+}
