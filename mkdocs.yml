@@ -48,6 +48,7 @@ nav:
       - docs/deploy.md
       - docs/containers.md
       - docs/high-availability.md
+      - docs/isolated-site.md
       - docs/upgrade.md
       - docs/tls.md
       - docs/backup.md
