@@ -122,7 +122,9 @@ func (c *Client) build(ctx context.Context, endpoint string, r *request) (*http.
 	if r.body != nil || r.source != nil {
 		hr.Header.Set("Content-Type", cmp.Or(r.kind, jsonType))
 	}
-	for _, h := range [][2]string{{"Idempotency-Key", r.key}, {"If-Match", r.match}, {"Licet-Handle", r.handle}} {
+	for _, h := range [][2]string{
+		{"Idempotency-Key", r.key}, {"If-Match", r.match}, {"Licet-Handle", r.handle}, {"Licet-Sender", r.sender},
+	} {
 		if h[1] != "" {
 			hr.Header.Set(h[0], h[1])
 		}
@@ -298,7 +300,7 @@ func (c *Client) askForProofs(header http.Header, r *request) {
 	if r.checks != nil && (len(c.vendors) > 0 || c.provable) {
 		header.Set("Licet-Prove", "true")
 	}
-	if len(c.vendors) > 0 || r.borrows || r.method == http.MethodGet {
+	if len(c.vendors) > 0 || r.borrows || r.method == http.MethodGet || strings.HasSuffix(r.path, "/logins") {
 		// Only these answers can have a proof, so the others save the header.
 		header.Set("Licet-Proof-Version", "3")
 	}

@@ -7,12 +7,15 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
+// ErrCountUnknown is what a Headcount's count function returns to renew the permit without a new report.
+var ErrCountUnknown = errors.New("the number of users is unknown")
+
 // Headcount licenses a named-user application that manages its own users and reports how many are
 // active (rules I5, I6). It is safe for concurrent use.
 type Headcount struct{ Installation }
 
-// OpenHeadcount activates an instance, reports its user counts and fetches its offline permit. The
-// client needs no token, because it authenticates with the license key. If an offline permit is
+// OpenHeadcount activates an instance, reports its user counts and fetches its offline permit. It
+// needs either the license key or a client with a token for the instance. If an offline permit is
 // stored, the call also succeeds while the cluster is unreachable. Close the Headcount when the
 // application exits.
 //
@@ -24,7 +27,7 @@ func (c *Client) OpenHeadcount(
 	if count == nil {
 		return nil, errors.New("count: the value is missing")
 	}
-	h := &Headcount{Installation{client: c, count: count}}
+	h := &Headcount{Installation{client: c, count: count, sender: senderOf(o.Dir)}}
 	if err := h.open(ctx, o); err != nil {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -24,6 +25,8 @@ const askWithin = 2 * time.Second
 // InstallationOptions configures a Roster or a Headcount.
 type InstallationOptions struct {
 	// LicenseKey is the instance's license key, in any revision. It may be pasted from an e-mail.
+	// Leave it nil if the client has a token for the instance that isn't read-only. The installation then needs
+	// nothing but that token (rule I12).
 	LicenseKey []byte
 	// Keys holds the trusted public keys as PEM: either the vendor's (rule C6) or the cluster's. A
 	// cluster key stays usable after a key rotation, because the keys that succeed it are trusted
@@ -43,7 +46,11 @@ type InstallationOptions struct {
 type Installation struct {
 	client *Client
 	// count is nil for a Roster, whose accounts the cluster manages.
-	count    func(context.Context) (apiv1.Quantities, error)
+	count func(context.Context) (apiv1.Quantities, error)
+	// sender names this copy of a Headcount in its reports.
+	sender string
+	// byToken is true if the client's token is the only credential.
+	byToken  bool
 	given    string
 	instance *signed.LicenseKey
 	file     string
@@ -56,6 +63,8 @@ type Installation struct {
 	// renewing serialises renewals, so that an older answer never replaces a newer one. Logins
 	// don't wait for it.
 	renewing chan struct{}
+	// outdated asks for an early renewal.
+	outdated chan struct{}
 	stop     context.CancelFunc
 	running  sync.WaitGroup
 }
@@ -67,23 +76,27 @@ func (x *Installation) open(ctx context.Context, o InstallationOptions) error {
 	}
 	unread := x.load()
 	if x.permit.Load() != nil {
-		ctx, cancel := context.WithTimeout(ctx, askWithin)
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, askWithin)
 		defer cancel()
-		_ = x.Renew(ctx) // Status reports the error
-		return nil
 	}
-	if err := x.Renew(ctx); err != nil {
+	if err := x.identify(ctx); err != nil && x.permit.Load() == nil {
+		return errors.Join(err, unread)
+	}
+	stored := x.permit.Load() != nil
+	// With a stored permit, Status reports the error.
+	if err := x.Renew(ctx); err != nil && !stored {
 		return errors.Join(err, unread)
 	}
 	return nil
 }
 
 func (x *Installation) configure(o InstallationOptions) (err error) {
-	if x.given, err = signed.Received(string(text.Decode(o.LicenseKey)), signed.LicenseKeyKind); err == nil {
-		x.instance, _, err = signed.ReadLicenseKey(x.given)
-	}
-	if err != nil {
-		return fmt.Errorf("license key: %w", err)
+	x.byToken = o.LicenseKey == nil
+	if !x.byToken {
+		if err := x.useKey(string(text.Decode(o.LicenseKey))); err != nil {
+			return err
+		}
 	}
 	x.verifier = &Verifier{Keys: x.client.vendors, Mark: FileMark(filepath.Join(o.Dir, "clock")), Now: o.Now}
 	if o.Now == nil {
@@ -99,6 +112,7 @@ func (x *Installation) configure(o InstallationOptions) (err error) {
 		return errors.New("dir: the value is missing; set a directory for the offline permit")
 	}
 	x.file, x.renewing = filepath.Join(o.Dir, "permit.json"), make(chan struct{}, 1)
+	x.outdated = make(chan struct{}, 1)
 	x.renewal.Store(new(permitRenewal))
 	return os.MkdirAll(o.Dir, 0o700)
 }
@@ -112,6 +126,9 @@ func (x *Installation) load() error {
 	var saved savedPermit
 	if err == nil {
 		err = json.Unmarshal(content, &saved)
+	}
+	if err == nil && x.byToken {
+		err = x.useKey(saved.Key)
 	}
 	if saved.Given != x.given {
 		saved.Given, saved.Key = x.given, x.given
@@ -158,6 +175,16 @@ func (x *Installation) denies(p *permit) signed.Denial {
 	return signed.DeniedNotActivated // activated with the other way of counting
 }
 
+// Purchase says whether the license is a trial, and has the vendor's custom values, such as the edition (rule I11).
+// It comes from the offline permit, and is empty while the nodes run licet 0.5.0 or earlier.
+func (x *Installation) Purchase() (purchase signed.Purchase) {
+	if terms := x.permit.Load().Terms; terms != nil {
+		purchase = terms.Purchase
+		purchase.Values = maps.Clone(terms.Values)
+	}
+	return purchase
+}
+
 // InstallationStatus is the license status that an application shows to its administrator.
 type InstallationStatus struct {
 	// Permit holds the user counts and dates. If nobody may log in right now, its Denial says why.
@@ -173,6 +200,9 @@ func (x *Installation) Status() InstallationStatus {
 	p := x.permit.Load()
 	s := InstallationStatus{Permit: *p.Permit, Problem: x.renewal.Load().err}
 	s.Areas, s.Denial = maps.Clone(s.Areas), x.denies(p)
+	if s.Terms != nil {
+		s.Terms = &signed.PermitTerms{Purchase: x.Purchase(), Users: slices.Clone(s.Terms.Users)}
+	}
 	if s.Problem != nil && s.Denial == "" {
 		s.Text = []string{"The license could not be renewed. Logins work until " + s.Until.Format("2006-01-02 15:04 UTC") + "."}
 	}
@@ -188,15 +218,4 @@ func (x *Installation) RequestSeats(ctx context.Context, area string, seats uint
 // Requests lists the license requests of the instance's contract, with the vendor's replies.
 func (x *Installation) Requests(ctx context.Context) (*Answer[apiv1.LicenseRequestList], error) {
 	return x.licensee().LicenseRequests(ctx, x.instance.Contract, NumberPage{Limit: 1000}) // one page is always enough
-}
-
-// licensee returns a client that authenticates with the newest license key. It does not ask for
-// proofs, because only permits grant anything and Installation verifies those itself.
-func (x *Installation) licensee() *Client {
-	c := *x.client
-	c.token, c.vendors = x.given, nil
-	if p := x.permit.Load(); p != nil {
-		c.token = p.saved.Key
-	}
-	return &c
 }

@@ -17,6 +17,8 @@ const (
 	// after a failure.
 	permitEvery = 5 * time.Minute
 	permitRetry = 30 * time.Second
+	// permitPause is the least time between two renewals in the background.
+	permitPause = time.Second
 )
 
 // permitRenewal holds the time and the error of the last renewal.
@@ -30,10 +32,27 @@ type permitRenewal struct {
 func (x *Installation) age() time.Duration { return x.verifier.Now().Sub(x.renewal.Load().at).Abs() }
 
 func (x *Installation) keepRenewing(ctx context.Context) {
-	for sleep(ctx, permitRetry) {
-		if x.offline.Load() || x.renewal.Load().err != nil || x.age() >= permitEvery {
+	// The pause lets many early renewals share one request.
+	for sleep(ctx, permitPause) {
+		due := true
+		select {
+		case <-x.outdated:
+		case <-time.After(permitRetry - permitPause):
+			due = x.offline.Load() || x.renewal.Load().err != nil || x.age() >= permitEvery
+		case <-ctx.Done():
+			return
+		}
+		if due {
 			_ = x.Renew(ctx) // Status reports the error
 		}
+	}
+}
+
+// renewSoon renews the permit in the background, so that what the cluster has just said survives a restart.
+func (x *Installation) renewSoon() {
+	select {
+	case x.outdated <- struct{}{}:
+	default:
 	}
 }
 
@@ -69,7 +88,7 @@ func (x *Installation) renew(ctx context.Context, report bool) error {
 // instance again and fetches another permit.
 func (x *Installation) exchange(ctx context.Context, report bool) error {
 	licensee := x.licensee()
-	p, activate, err := x.fetch(ctx, licensee.token)
+	p, activate, err := x.fetch(ctx, x.key())
 	if err != nil || p.Denial == signed.DeniedEnded || p.Denial == signed.DeniedNotStarted {
 		return err
 	}
@@ -79,14 +98,14 @@ func (x *Installation) exchange(ctx context.Context, report bool) error {
 	}
 	// Also fetch a new license key if the signing key has changed, because the old signing key may
 	// be retired.
-	if _, signer, _ := signed.ReadLicenseKey(licensee.token); !activate && !changed && !report && signer == p.signer {
+	if _, signer, _ := signed.ReadLicenseKey(x.key()); !activate && !changed && !report && signer == p.signer {
 		return nil
 	}
 	current, err := licensee.InstanceKey(ctx, p.Serial)
 	if err != nil {
 		return err
 	}
-	if _, err := licensee.Activate(ctx, current.Value.Key, counts); err != nil {
+	if _, err := licensee.activate(ctx, current.Value.Key, counts, x.sender); err != nil {
 		return err
 	}
 	_, _, err = x.fetch(ctx, current.Value.Key)
@@ -126,7 +145,7 @@ func (x *Installation) verify(saved savedPermit) (*permit, error) {
 }
 
 // counts returns the counts to report, and whether they differ from the permit's. It returns nil if
-// the cluster manages the accounts.
+// the cluster manages the accounts, or if the counts are unknown.
 func (x *Installation) counts(ctx context.Context, p *permit) (counts apiv1.Quantities, changed bool, err error) {
 	if x.count == nil {
 		if p.Reports {
@@ -136,7 +155,10 @@ func (x *Installation) counts(ctx context.Context, p *permit) (counts apiv1.Quan
 		return nil, false, err
 	}
 	own, err := x.count(ctx)
-	if err != nil {
+	switch unknown := errors.Is(err, ErrCountUnknown); {
+	case unknown && p.Reports:
+		return nil, false, nil
+	case err != nil && !unknown:
 		return nil, false, fmt.Errorf("counting users: %w", err)
 	}
 	counts = apiv1.Quantities{}

@@ -33,11 +33,19 @@ func (c *Client) ResizeInstance(ctx context.Context, serial uint64, allocation a
 // of active users by area, and areas that it omits keep their last reported count. If active is
 // nil, no counts are reported. The response says how many users must be blocked in each area.
 func (c *Client) Activate(ctx context.Context, key string, active apiv1.Quantities) (*Answer[apiv1.Instance], error) {
+	return c.activate(ctx, key, active, "")
+}
+
+func (c *Client) activate(
+	ctx context.Context, key string, active apiv1.Quantities, sender string,
+) (*Answer[apiv1.Instance], error) {
 	body := apiv1.Activation{Key: key}
 	if active != nil {
 		body.Active = &active
 	}
-	return call[apiv1.Instance](ctx, c, routeActivate.write(ctx).with(body))
+	r := routeActivate.write(ctx).with(body)
+	r.sender = sender
+	return call[apiv1.Instance](ctx, c, r)
 }
 
 // InstanceKey returns an instance's current license key (rule I4).

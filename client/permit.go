@@ -28,7 +28,7 @@ type permit struct {
 	*signed.Permit
 	saved  savedPermit
 	signer string
-	// accounts holds the names.Key of each account that may log in.
+	// accounts maps the names.Key of each account that may log in to its *signed.PermitUsers.
 	accounts sync.Map
 }
 
@@ -56,10 +56,34 @@ func verifyPermit(saved savedPermit, keys []ed25519.PublicKey, of *signed.Licens
 		// an instance outlives its first contract (rule I8).
 		p.Until = slices.MinFunc([]time.Time{p.Until, from.proof.Expiry}, time.Time.Compare)
 	}
-	for _, name := range saved.Accounts {
-		p.accounts.Store(names.Key(name), true)
+	return p, p.index(saved.Accounts)
+}
+
+// index fills p.accounts.
+func (p *permit) index(accounts []string) error {
+	// An older node's permit doesn't say who is in which area.
+	areas := []signed.PermitUsers{{Count: uint64(len(accounts)), Ends: p.Ends}}
+	if p.Terms != nil {
+		areas = p.Terms.Users
 	}
-	return p, nil
+	for _, area := range areas {
+		// Two names joined by a line feed have the same hash as the two names.
+		if area.Count > uint64(len(accounts)) {
+			return fmt.Errorf("%w: the list of users was altered", signed.ErrSignature)
+		}
+		for _, name := range accounts[:area.Count] {
+			p.accounts.Store(names.Key(name), &area)
+		}
+		accounts = accounts[area.Count:]
+	}
+	return nil
+}
+
+// areaOf returns the area of the account with this names.Key, or nil if the permit doesn't list the account.
+func (p *permit) areaOf(key string) *signed.PermitUsers {
+	entry, _ := p.accounts.Load(key)
+	area, _ := entry.(*signed.PermitUsers)
+	return area
 }
 
 // withSuccessors returns keys and all their successors, and the documents that prove them. The

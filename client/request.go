@@ -25,6 +25,8 @@ type request struct {
 	match string
 	// handle is the secret handle of the lease or ticket to read.
 	handle string
+	// sender names the copy of an application that reports its user counts.
+	sender string
 	// kind is the media type of the request body. Empty means JSON.
 	kind string
 	// accept is the expected media type of a successful answer. Empty means JSON.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"strings"
 	"sync"
 	"time"
 
@@ -29,8 +30,8 @@ type Roster struct {
 }
 
 // OpenRoster activates an instance and fetches its offline permit. The client needs a token for
-// that instance, which may be read-only. If an offline permit is stored, the call also succeeds
-// while the cluster is unreachable. Close the Roster when the application exits.
+// that instance, which may be read-only if o has the license key. If an offline permit is stored, the call also
+// succeeds while the cluster is unreachable. Close the Roster when the application exits.
 func (c *Client) OpenRoster(ctx context.Context, o InstallationOptions) (*Roster, error) {
 	r := &Roster{Installation: Installation{client: c}, unreported: make(chan string, maxUnreported)}
 	if err := r.open(ctx, o); err != nil {
@@ -46,56 +47,110 @@ func (c *Client) OpenRoster(ctx context.Context, o InstallationOptions) (*Roster
 // MayLogIn returns immediately for a user who is listed in a recent offline permit, and for
 // everybody during an outage. Otherwise it asks the cluster and waits for up to two seconds.
 func (r *Roster) MayLogIn(ctx context.Context, name string) error {
-	p, key := r.permit.Load(), names.Key(name)
-	denial := r.denies(p)
-	if _, listed := p.accounts.Load(key); !listed {
-		denial = cmp.Or(denial, signed.DeniedUnconfirmed)
-	}
+	_, err := r.LogIn(ctx, name)
+	return err
+}
+
+// LogIn is like MayLogIn, and also returns the user's area. The area is empty while the nodes run licet 0.5.0 or
+// earlier.
+func (r *Roster) LogIn(ctx context.Context, name string) (area string, err error) {
+	key := names.Key(name)
+	login := r.decide(r.permit.Load(), key)
 	switch {
 	case r.offline.Load():
-	case denial == "" && r.age() < 2*permitEvery:
+	case login.denial == "" && r.age() < 2*permitEvery:
 		r.reportLogin(key)
 	default:
 		if answer, err := r.ask(ctx, key); err == nil {
-			denial = answer
+			login = answer
 		}
 	}
-	if denial != "" {
-		return denial
+	if login.denial != "" {
+		return "", login.denial
 	}
-	return nil
+	return login.area, nil
+}
+
+// loginResult has either the area of a user who may log in, or a denial.
+type loginResult struct {
+	area   string
+	denial signed.Denial
+}
+
+// decide answers a login from a permit alone.
+func (r *Roster) decide(p *permit, key string) loginResult {
+	area := p.areaOf(key)
+	switch denial := r.denies(p); {
+	case denial != "" || area == nil:
+		return loginResult{denial: cmp.Or(denial, signed.DeniedUnconfirmed)}
+	case !r.verifier.Now().Before(area.Ends):
+		return loginResult{denial: signed.DeniedEnded}
+	}
+	return loginResult{area: area.Area}
 }
 
 // ask asks the cluster about a login, and caches the answer until the next permit.
-func (r *Roster) ask(ctx context.Context, key string) (signed.Denial, error) {
+func (r *Roster) ask(ctx context.Context, key string) (loginResult, error) {
 	p := r.permit.Load()
 	short, cancel := context.WithTimeout(ctx, askWithin)
 	defer cancel()
 	a, err := r.client.LogIn(short, r.Serial(), key)
 	switch code := CodeOf(err); {
 	case code == apiv1.CodeBadRequest, code == apiv1.CodeBodyTooLarge:
-		return signed.DeniedNoAccount, nil // no account can have that name
+		return loginResult{denial: signed.DeniedNoAccount}, nil // no account can have that name
 	case err != nil:
 		if ctx.Err() == nil {
 			r.offline.Store(true)
 		}
-		return "", err
+		return loginResult{}, err
 	case !a.Value.Allowed:
+		if r.decide(p, key).denial == "" {
+			r.renewSoon()
+		}
 		p.accounts.Delete(key)
-		return cmp.Or(signed.Denial(a.Value.Reason), signed.DeniedUnconfirmed), nil
+		return loginResult{denial: cmp.Or(signed.Denial(a.Value.Reason), signed.DeniedUnconfirmed)}, nil
 	case a.Value.Permit == nil || names.Key(a.Value.Account) != key:
-		return "", errors.New("the license server allowed the login, but sent no offline permit for this user")
+		return loginResult{}, errors.New("the license server allowed the login, but sent no offline permit for this user")
 	}
 	own, err := r.verify(savedPermit{SignedPermit: *a.Value.Permit, Accounts: []string{a.Value.Account}})
 	if err != nil {
-		return "", err
+		return loginResult{}, err
 	}
-	denial := r.denies(own)
-	if denial == "" {
-		p.accounts.Store(key, true)
+	login := r.decide(own, key)
+	if login.denial == "" {
+		if login != r.decide(p, key) {
+			r.renewSoon()
+		}
+		p.accounts.Store(key, own.areaOf(key))
 		r.setReported(key, true)
 	}
-	return denial, nil
+	return login, nil
+}
+
+// Add creates an active user, or fails with apiv1.CodeSeatLimitReached if the area is full (rule A2). It succeeds if
+// the user is already active in that area, so it can be repeated. It needs the cluster, and a token that isn't
+// read-only.
+func (r *Roster) Add(ctx context.Context, name, area string) error {
+	_, err := r.client.CreateAccount(ctx, r.Serial(), apiv1.AccountCreation{Name: name, Area: area})
+	if err != nil && CodeOf(err) != apiv1.CodeAccountExists {
+		return err
+	}
+	_ = r.Renew(ctx) // Status reports the error
+	if listed := r.permit.Load().areaOf(names.Key(name)); listed != nil && strings.EqualFold(listed.Area, area) {
+		return nil
+	}
+	return err
+}
+
+// Remove deletes a user, if there is one, and frees their license (rule A4). It needs the same as Add.
+func (r *Roster) Remove(ctx context.Context, name string) error {
+	_, err := r.client.DeleteAccount(ctx, r.Serial(), name)
+	if err != nil && CodeOf(err) != apiv1.CodeAccountNotFound {
+		return err
+	}
+	r.permit.Load().accounts.Delete(names.Key(name))
+	_ = r.Renew(ctx) // Status reports the error
+	return nil
 }
 
 // reportLogin reports an account's first login of the day to the cluster, in the background.

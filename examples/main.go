@@ -1,5 +1,5 @@
 // Command examples runs one of two small web applications with named-user licensing.
-// docs/applications.md explains them.
+// LICET_CONNECTION names the installation's connection file. docs/applications.md explains it.
 package main
 
 import (
@@ -19,7 +19,6 @@ import (
 
 var (
 	app    = flag.String("app", "intranet", "intranet (licet manages its users) or dashboard (manages its own users)")
-	key    = flag.String("key", "license.key", "`file` with the instance's license key")
 	public = flag.String("public", "cluster.pem", "`file` with the public key of the cluster or the vendor")
 	listen = flag.String("listen", "127.0.0.1:8080", "`address` to listen on")
 )
@@ -58,9 +57,6 @@ func open(ctx context.Context) (http.Handler, error) {
 		return nil, err
 	}
 	o := client.InstallationOptions{Dir: *app + "-data"}
-	if o.LicenseKey, err = os.ReadFile(*key); err != nil {
-		return nil, fmt.Errorf("-key: %w", err)
-	}
 	// A real product has this key built in, so that its customers can't change it.
 	if o.Keys, err = os.ReadFile(*public); err != nil {
 		return nil, fmt.Errorf("-public: %w", err)
