@@ -68,6 +68,7 @@ nav:
       - docs/reference/http-schemas.md
       - docs/reference/events.md
       - docs/reference/libraries.md
+      - docs/reference/license-service.md
       - docs/reference/lost-seats.md
       - docs/reference/pool-file.md
       - docs/reference/contract-file.md

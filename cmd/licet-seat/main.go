@@ -1,5 +1,5 @@
 // Command licet-seat is the small program for desktops. It has those commands of licet that the user
-// of a seat needs, and it keeps a seat for an application in any language.
+// of a seat needs, and it keeps a seat or checks named users for an application in any language.
 package main
 
 import (
@@ -33,6 +33,7 @@ licet-seat free
 licet-seat verify intranet.key --public-key cluster.pub
 licet-seat check
 licet-seat keep 1
+licet-seat serve --public-key vendor.pub --dir /var/lib/wiki-license
 licet-seat version
 licet-seat help borrow
 `
@@ -44,7 +45,7 @@ func program() command.Program {
 		Examples: examples,
 		Commands: []func() *cli.Command{
 			run.Command, seats.DesktopBorrow, seats.DesktopReturn, seats.DesktopMine, seats.DesktopFree,
-			signing.Verify, check, keep, command.Version,
+			signing.Verify, check, keep, serve, command.Version,
 		},
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 const connectionHelp = `For desktops, copy the connection file to each one as default.licet or VENDOR.licet, and let its
 users read it. The directory is C:\ProgramData\licet on Windows, /Library/Application Support/licet
-on macOS, and /etc/licet on Linux.`
+on macOS, and /etc/licet on Linux. For a named-user application, set LICET_CONNECTION to the file.`
 
 // connectionFile is the file of --connection before the token exists.
 type connectionFile struct {

@@ -1,0 +1,158 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/netip"
+	"path/filepath"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/internal/sidecar"
+	"github.com/licet/licet/internal/text"
+)
+
+// minSecret is the length of the shortest secret for --listen.
+const minSecret = 16
+
+func serve() *cli.Command {
+	return command.Verb{
+		Name: "serve", Usage: "check the named users of a web application, as a local HTTP service", Run: runServe,
+		Flags: []cli.Flag{
+			&cli.StringFlag{Name: "public-key", Usage: "`FILE` with the public keys of the vendor or the cluster"},
+			&cli.StringFlag{Name: "dir", Usage: "keep the offline permit in `DIR`"},
+			&cli.BoolFlag{Name: "own-users", Usage: "the application keeps its own users, and reports their numbers"},
+			&cli.StringFlag{Name: "socket", Usage: "listen on the Unix socket `PATH` (default DIR/licet.sock)"},
+			&cli.StringFlag{Name: "group", Usage: "with --socket: let the members of `GROUP` use the socket too"},
+			&cli.StringFlag{Name: "listen", Usage: "listen on a loopback `ADDRESS` such as 127.0.0.1:7010 instead"},
+			&cli.StringFlag{Name: "secret-file", Usage: "with --listen: require the secret in `FILE` from each request"},
+		},
+		About: "Set LICET_CONNECTION to the installation's connection file, which comes from\n" +
+			"`licet token create NAME --role instance --instance INSTANCE --connection FILE`.\n" +
+			"--public-key and --dir are required. See docs/applications.md.",
+	}.Command()
+}
+
+func runServe(s *command.Session) error {
+	if s.String("public-key") == "" || s.String("dir") == "" {
+		return s.Usagef("--public-key and --dir are required")
+	}
+	// Listening comes first, so that a second copy stops before it changes anything.
+	listener, secret, err := listen(s)
+	if err != nil {
+		return err
+	}
+	defer listener.Close() //nolint:errcheck // the server may have closed it
+	service, err := openService(s)
+	if err != nil {
+		return err
+	}
+	defer service.Close()
+	service.Secret = secret
+	fmt.Fprintf(s.Err, "The license service for instance %d is listening on %s.\n", service.Serial(), listener.Addr())
+	server := &http.Server{Handler: service, ReadTimeout: time.Minute}
+	failed := make(chan error, 1)
+	go func() { failed <- server.Serve(listener) }()
+	for noted := ""; ; {
+		noted = noteProblem(s, noted, service.Status().Problem)
+		select {
+		case err := <-failed:
+			return err
+		case <-s.Ctx().Done():
+			return server.Shutdown(context.WithoutCancel(s.Ctx()))
+		case <-time.After(time.Second):
+		}
+	}
+}
+
+// noteProblem logs the result of the last renewal unless it is of the kind that was noted before. It returns its kind.
+func noteProblem(s *command.Session, noted string, problem error) (kind string) {
+	message := "the offline permit was renewed"
+	if problem != nil {
+		kind = cmp.Or(string(client.CodeOf(problem)), "other")
+		message = "the offline permit could not be renewed: " + problem.Error()
+	}
+	if kind != noted {
+		s.Note("%s", command.Clean(message))
+	}
+	return kind
+}
+
+func openService(s *command.Session) (*sidecar.Service, error) {
+	keys, err := s.ReadPEM("--public-key", s.String("public-key"))
+	if err != nil {
+		return nil, err
+	}
+	options, err := s.ClientOptions()
+	if err != nil {
+		return nil, err
+	}
+	options.MembersDir = s.String("dir") // a service may have no home directory
+	c, err := client.New(options)
+	if err != nil {
+		return nil, s.Usagef("%v", err)
+	}
+	open := sidecar.OpenRoster
+	if s.Bool("own-users") {
+		open = sidecar.OpenHeadcount
+	}
+	service, err := open(s.Ctx(), c, client.InstallationOptions{Keys: keys, Dir: s.String("dir")})
+	if e, ok := errors.AsType[*client.Error](err); ok {
+		// The whole text also says why the stored permit can't be used.
+		e.Detail = err.Error()
+	} else if err != nil {
+		err = command.Usagef("Check --public-key, --dir and --own-users. "+
+			"A vendor's key works only if the contract is bound to the cluster (cluster_key).", "%v", err)
+	}
+	return service, err
+}
+
+func listen(s *command.Session) (_ net.Listener, secret string, _ error) {
+	switch {
+	case s.IsSet("listen") != s.IsSet("secret-file"):
+		return nil, "", s.Usagef("--listen and --secret-file need each other, because any local user can reach a port")
+	case s.IsSet("listen") && s.IsSet("socket"):
+		return nil, "", s.Usagef("--listen can't be combined with --socket")
+	case s.IsSet("group") && !s.IsSet("socket"):
+		return nil, "", s.Usagef("--group needs --socket, in a directory that the group can enter")
+	case s.IsSet("listen"):
+		return listenOnLoopback(s)
+	}
+	if err := command.MakeDirectory(s.String("dir")); err != nil {
+		return nil, "", err
+	}
+	path := cmp.Or(s.String("socket"), filepath.Join(s.String("dir"), "licet.sock"))
+	listener, err := listenOnSocket(s.Ctx(), path, s.String("group"))
+	if err != nil {
+		return nil, "", s.Usagef("the socket %s can't be created: %v", path, err)
+	}
+	return listener, "", nil
+}
+
+func listenOnLoopback(s *command.Session) (_ net.Listener, secret string, _ error) {
+	address, err := netip.ParseAddrPort(s.String("listen"))
+	if err != nil || !address.Addr().IsLoopback() {
+		return nil, "", s.Usagef("--listen: %q is not a loopback address such as 127.0.0.1:7010", s.String("listen"))
+	}
+	saved, err := s.ReadFile("--secret-file", s.String("secret-file"), 1<<10)
+	if err != nil {
+		return nil, "", err
+	}
+	secret = text.Word(saved)
+	if len(secret) < minSecret {
+		return nil, "", s.Usagef("--secret-file: the secret has %d characters, but needs at least %d; "+
+			"`openssl rand -hex 16` prints one", len(secret), minSecret)
+	}
+	listener, err := new(net.ListenConfig).Listen(s.Ctx(), "tcp", address.String())
+	if err != nil {
+		return nil, "", s.Usagef("--listen: %v", err)
+	}
+	return listener, secret, nil
+}

@@ -1,0 +1,12 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"net"
+)
+
+// listenOnSocket fails, because a file mode wouldn't keep other users out.
+func listenOnSocket(context.Context, string, string) (net.Listener, error) {
+	return nil, errors.New("on Windows, use --listen and --secret-file")
+}

@@ -1,0 +1,102 @@
+// Package sidecar offers a client.Roster or a client.Headcount over local HTTP, so that a web application in any
+// language can use named users. It decides nothing itself. docs/reference/license-service.md describes its requests.
+package sidecar
+
+import (
+	"context"
+	"maps"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/signed"
+)
+
+// Service answers the requests of one installation. It is safe for concurrent use.
+type Service struct {
+	*client.Installation
+	// Secret, if set, is the bearer token that every request must have.
+	Secret     string
+	operations map[string]operation
+}
+
+// operation is what a path does. Its requests must have exactly the listed fields.
+type operation struct {
+	fields []string
+	run    func(context.Context, request) (any, error)
+}
+
+func newService(x *client.Installation, operations map[string]operation) *Service {
+	s := &Service{Installation: x, operations: operations}
+	operations[statusPath] = operation{nil, func(context.Context, request) (any, error) { return s.status(), nil }}
+	operations["/v1/renew"] = operation{nil, func(ctx context.Context, _ request) (any, error) {
+		err := x.Renew(ctx)
+		return s.status(), err
+	}}
+	return s
+}
+
+// OpenRoster starts a service for an application whose users licet keeps.
+func OpenRoster(ctx context.Context, c *client.Client, o client.InstallationOptions) (*Service, error) {
+	roster, err := c.OpenRoster(ctx, o)
+	if err != nil {
+		return nil, err
+	}
+	return newService(&roster.Installation, map[string]operation{
+		"/v1/login": {[]string{"user"}, func(ctx context.Context, r request) (any, error) {
+			area, err := roster.LogIn(ctx, r.user)
+			return licenseOf(roster.Purchase(), area), err
+		}},
+		"/v1/add": {[]string{"area", "user"}, func(ctx context.Context, r request) (any, error) {
+			return allowed, roster.Add(ctx, r.user, r.area)
+		}},
+		"/v1/remove": {[]string{"user"}, func(ctx context.Context, r request) (any, error) {
+			return allowed, roster.Remove(ctx, r.user)
+		}},
+	}), nil
+}
+
+// result is the part that all responses have.
+type result struct {
+	Allowed bool   `json:"allowed"`
+	Code    string `json:"code,omitempty"`
+	Message string `json:"message,omitempty"`
+	Next    string `json:"next,omitempty"`
+}
+
+var allowed = result{Allowed: true}
+
+// license has no optional fields, so that an application can read them without checking.
+type license struct {
+	result
+	Area        string            `json:"area"`
+	Application string            `json:"application"`
+	Trial       bool              `json:"trial"`
+	Values      map[string]string `json:"values"`
+}
+
+func licenseOf(p signed.Purchase, area string) license {
+	l := license{allowed, area, p.Application, p.Trial, map[string]string{}}
+	maps.Copy(l.Values, p.Values)
+	return l
+}
+
+type status struct {
+	license
+	Serial       uint64                       `json:"serial"`
+	Expiry       time.Time                    `json:"expiry"`
+	OfflineUntil time.Time                    `json:"offline_until"`
+	Areas        map[string]signed.PermitArea `json:"areas"`
+	Problem      string                       `json:"problem,omitempty"`
+}
+
+func (s *Service) status() status {
+	x := s.Status()
+	out := status{licenseOf(s.Purchase(), ""), x.Serial, x.Expiry, x.Until, map[string]signed.PermitArea{}, ""}
+	out.result = result{Allowed: x.Denial == "", Code: string(x.Denial), Message: strings.Join(x.Text, "\n")}
+	maps.Copy(out.Areas, x.Areas)
+	if x.Problem != nil {
+		out.Problem = x.Problem.Error()
+	}
+	return out
+}
