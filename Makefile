@@ -122,7 +122,7 @@ lint: $(BIN)/lint.stamp $(BIN)/tools.stamp ## check the code against .golangci.y
 	$(BIN)/golangci-lint run --allow-serial-runners --config .ci/new-code.yml \
 		--new-from-rev "$$(git log -1 --diff-filter=A --format=%H -- .ci/new-code.yml)" ./...
 
-lint-languages: $(BIN)/workflows.stamp ## check C, C++, Python, Java, C#, JavaScript, shell scripts and the workflow; .ci/install brings the linters
+lint-languages: $(BIN)/workflows.stamp ## check C, C++, Python, Java, C#, JavaScript, PHP, shell scripts and the workflow; .ci/install brings the linters
 	PATH="$(BIN):$$PATH" .ci/lint-languages
 
 fmt: $(BIN)/lint.stamp ## format the code as lint wants it
@@ -218,7 +218,7 @@ browser: suites ## use the console in a real browser; needs chromium
 	cd e2e && $(SUITE) -test.run '^TestBrowser' $(TESTFLAGS)
 
 languages: suites ## test the libraries for C, C++, Python, Java and C#, and the Windows builds under Wine; .ci/install brings what it needs
-	cd e2e && $(SUITE) -test.run '^Test(Languages|WindowsJob)$$' $(TESTFLAGS)
+	cd e2e && $(SUITE) -test.run '^Test(Languages|WebApplications|WindowsJob)$$' $(TESTFLAGS)
 
 console-picture: suites ## retake the screenshots in docs; needs chromium
 	cd e2e && $(SUITE) -test.run '^TestBrowserWeek$$/^first_look$$' -readme ../docs/console.png
