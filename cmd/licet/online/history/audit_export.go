@@ -179,7 +179,7 @@ func (e *export) fileRows(dir string, after uint64) (err error) {
 func clusterRows(s *command.Session, after uint64, e *export) error {
 	_, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.AuditList], error) {
 		after = e.skip(s.Ctx(), c, after, o)
-		before, last := chainBefore(s, c, after), uint64(0)
+		before, last := chainBefore(s, c, after, o), uint64(0)
 		for {
 			a, err := c.Audit(s.Ctx(), client.AuditPage{After: &after, Limit: exportRows, Whole: true}, o...)
 			if err != nil {
@@ -252,11 +252,11 @@ func chainAfter(before *audit.Hash, after uint64, w *trail.Write) *audit.Hash {
 }
 
 // chainBefore is the chain at a row, nil if nobody has it any more.
-func chainBefore(s *command.Session, c *client.Client, row uint64) *audit.Hash {
+func chainBefore(s *command.Session, c *client.Client, row uint64, o []client.ReadOption) *audit.Hash {
 	if row == 0 {
 		return new(audit.Hash)
 	}
-	a, err := c.AuditRow(s.Ctx(), row)
+	a, err := c.AuditRow(s.Ctx(), row, o...)
 	if err != nil {
 		return nil
 	}
