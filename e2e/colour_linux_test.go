@@ -81,7 +81,7 @@ func TestLastKnownStateInATerminal(t *testing.T) {
 		`next: Add --stale`:   {"backup", t.TempDir()},
 		`next: Wait`:          {"pool", "update", "design", "--size", "3", "--timeout", "1s"},
 	} {
-		x := startTerminal(t, 40, 200, env, args...)
+		x := startTerminal(t, 40, 200, env, append([]string{program}, args...)...)
 		if shown := x.reads(want); args[1] == "update" && strings.Contains(shown, "last known") {
 			t.Errorf("a change was based on stale data:\n%s", shown)
 		}
