@@ -417,7 +417,11 @@ func (x *mixedStep) losses() string {
 	charged := l.Held.Charge.Contracts
 	ended := slices.IndexFunc(charged, func(q *fsmpb.Quantity) bool { return x.now.ContractNamed(q.Name).HasEnded(x.now.Now) })
 	from := x.contract(charged[max(ended, 0)].Name)
+	old := x.was.ContractNamed(from.Key())
 	for _, id := range x.serving(p, x.asks[l.ID]) {
+		if id == old.Key() && old.EndsMs() < from.StartMs() {
+			continue // One late Expire has both ended the contract and, after a gap, begun its renewal.
+		}
 		if seats.SameSeat(x.contract(id), from, l.Product) && x.hasRoom(x.after, p, id, x.asks[l.ID], true) {
 			return fmt.Sprintf("lease %d has ended, and %s has room", l.ID, id)
 		}
