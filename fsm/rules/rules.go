@@ -214,6 +214,10 @@ const (
 	NewTermsCheckAllInvitations Change = OfActivation
 )
 
+// OvertakenInvitationsEnd withdraws the offer of the last place on a shared seat when a ticket ahead of it gets that
+// place. Both had an offer before, and only one could claim it (H3).
+const OvertakenInvitationsEnd Change = OfEntitlements
+
 // ForceOverridesAnchors lets a forced revocation free shared resources without waiting for the lease's home
 // nodes (S4, V8).
 const ForceOverridesAnchors Change = OfActivation

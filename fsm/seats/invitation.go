@@ -87,7 +87,8 @@ func (s *State) wronglyInvited(p *Pool, of holdingRef, project string, readAll b
 		if fits != x.IsInvited() && !s.ticketExpired(x) {
 			wrong = append(wrong, x)
 		}
-		return room > 0 || x.IsInvited() || readAll
+		// A ticket that gets the last place may have overtaken one that was invited to it.
+		return room > 0 || x.IsInvited() || readAll || fits && s.Follows(rules.OvertakenInvitationsEnd)
 	})
 	return wrong
 }
