@@ -68,9 +68,17 @@ func (s *State) Step(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	if kindFor(body).leaderOnly {
 		s.trail().DropOldWrites()
 		outcome := s.execute(c, body)
-		s.trail().RecordWrite(trail.RequestKey("", ""), "", c.Body, outcome, false)
+		// Nodes renew their standby seats every few seconds, which concerns nobody else.
+		if outcome.GetStandbyKept() == nil || len(outcome.SeatChanges)+len(outcome.Followed) > 0 {
+			s.trail().RecordWrite(trail.RequestKey("", ""), "", c.Body, outcome, false)
+		}
 		return outcome
 	}
+	return s.stepRequest(c, body)
+}
+
+// stepRequest applies a command that has a caller and a request id.
+func (s *State) stepRequest(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	if err := trail.CheckCaller(c); err != nil {
 		return s.base().RefusedOutcome(refusals.BadInput(err))
 	}
@@ -85,6 +93,9 @@ func (s *State) Step(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	}
 	s.trail().DropOldWrites()
 	if outcome == nil {
+		if recalled := s.recallStandby(c, body); recalled != nil {
+			return recalled
+		}
 		outcome = s.execute(c, body)
 	}
 	if s.Follows(rules.OutcomesTellMore) && c.ActorName != "" && plain.CheckLine("actor name", c.ActorName) == nil {

@@ -154,6 +154,9 @@ func init() {
 
 	// What nodes propose by themselves.
 	register((*body).GetExpire, (*State).expire).fromLeader()
+	register((*body).GetKeepStandby, (*seats.State).KeepStandby).fromLeader().minRules(rules.OfEntitlements)
+	// A report has a request id, so that a retry counts nothing twice.
+	register((*body).GetReportOutage, (*seats.State).ReportOutage).minRules(rules.OfEntitlements)
 	registerRaw((*body).GetInitialise, func(s *State, o *fsmpb.Outcome, cmd *fsmpb.Initialise) {
 		o.Refusal = s.initialise(cmd)
 	}).fromLeader().minRulesFunc((*fsmpb.Initialise).GetRules)

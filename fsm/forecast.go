@@ -10,7 +10,7 @@ import (
 // what pools lose by it (rule K7). A pending revision is judged at its start, with the seats that
 // are in use now. A pool's own definition counts as a loss only if more is in use than it allows.
 func (v *View) Losses(c *fsmpb.Command, body *fsmpb.Body, nowMs int64) (list []seats.Loss) {
-	before, after := v.Fork(), v.Fork()
+	before, after := v.afterRecall(), v.afterRecall()
 	before.base().Tick(nowMs, 0)
 	after.base().Tick(nowMs, 0)
 	o := after.Step(c, body)

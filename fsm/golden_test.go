@@ -147,7 +147,8 @@ func goldenLog(t tb) []goldenEntry {
 		goldenBindings(t), goldenRenewal(t), goldenRules(t), goldenApplications(t), goldenPrivacy(), goldenDormancy(),
 		goldenClock(), goldenGroups(), goldenVendors(t), goldenSeats(t), goldenMoves(), goldenAnchors(),
 		goldenColleagues(), goldenCounts(t), goldenOwnSeats(), goldenSecondMonth(), goldenWatching(),
-		goldenCustomers(), goldenBatches(), goldenEvents(), goldenConfirmations(token), goldenBlocks())
+		goldenCustomers(), goldenBatches(), goldenEvents(), goldenConfirmations(token), goldenBlocks(),
+		goldenStandby())
 }
 
 // goldenColleagues covers a role for a person's company account, and commands that name the revision

@@ -9,6 +9,7 @@ import (
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/seats"
 )
 
 // Verdict is the result of an authorisation check.
@@ -169,6 +170,8 @@ func (v *View) judgeClient(p roles.Principal, t target) (Verdict, string) {
 		return Granted, ""
 	case t.choice == nil && (!seen || !v.ScopeCoversPool(p.Scope, pool)):
 		return Denied, "the caller has no access to this pool"
+	case user == seats.UnnamedUser && t.needsHandle && t.right == roles.MayHaveSeats:
+		// The cluster may not know yet who has a standby seat (rule S10).
 	case p.Scope.User != "" && user != "" && !isOwnUser(p, user):
 		return Denied, "the caller is limited to a different user"
 	case t.right == roles.MayEndSeats && p.Scope.User == "":

@@ -21,10 +21,13 @@ func bookOf(v *View) seatBook {
 	b := seatBook{map[[2]string]int64{}, map[string]string{}}
 	for _, u := range v.PoolUses.Values() {
 		for _, x := range u.Products {
-			b.take(u.Pool.Name, x.Product, int64(x.Used))
+			b.take(u.Pool.Name, x.Product, int64(x.InUse()))
 		}
 	}
 	for _, l := range v.LeaseTable.Rows.Values() {
+		if l.Standby() != nil {
+			continue
+		}
 		r := l.Record(new(fsmpb.LeaseRecord))
 		b.holders[fmt.Sprint("lease ", l.ID)] = fmt.Sprint(l.Pool, l.User, l.Client, l.Project, r.CostCentre, l.SinceMs, l.Lingering)
 	}
@@ -55,7 +58,7 @@ func (b seatBook) follow(c *fsmpb.SeatChange) bool {
 	}
 	was := b.holders[key]
 	switch c.Event {
-	case seats.LeaseBegan, seats.LeaseSeen, seats.TicketBegan:
+	case seats.LeaseBegan, seats.LeaseSeen, seats.StandbyGranted, seats.TicketBegan:
 		b.holders[key] = as(false)
 		return was == ""
 	case seats.LeaseLingers, seats.OfferMade:

@@ -346,6 +346,7 @@ var mixedAnchor = seats.AnchorName("lyon", "lyon", 0)
 func (m *mixedRun) stepFrom(t *rapid.T, body *fsmpb.Body) {
 	c := mustCommand(t, "", body)
 	c.Ip, c.Anchor = pick(t, "address", "10.1.2.3", "192.0.2.1"), pick(t, "anchor", mixedAnchor, "")
+	c.MayRecall = m.s.StandbyCount() > 0 && MayNeedStandby(body) && oneIn(t, 2, "may recall")
 	c.Proof = m.s.Meta.Rules >= rules.OfCounts && oneIn(t, 5, "proof")
 	m.command(c)
 }
@@ -436,6 +437,7 @@ func playMixed(t *rapid.T, met map[[2]string]bool) {
 	}
 	if m.asks != nil {
 		actions["activate"] = m.activate
+		actions["standby"] = m.tendStandby
 	}
 	for range 3 {
 		t.Repeat(actions)

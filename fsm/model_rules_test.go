@@ -160,6 +160,11 @@ func rowsOut(v *View) (list []seatsOfRow) {
 	return list
 }
 
+func withoutStandby(out []seatsOfRow) []seatsOfRow {
+	onStandby := func(x seatsOfRow) bool { return len(x.leases) == 1 && x.leases[0].Standby() != nil }
+	return slices.DeleteFunc(slices.Clone(out), onStandby)
+}
+
 // sumOf adds up the seats that match. An empty name matches all.
 func sumOf(out []seatsOfRow, pool, contract, line string) (n uint64) {
 	for _, x := range out {
@@ -309,7 +314,7 @@ func (x *mixedStep) resumed() bool {
 // seats count with one of them.
 func limitsOf(v *View, out []seatsOfRow) (used, most map[string]uint64) {
 	used, most = map[string]uint64{}, map[string]uint64{}
-	for _, x := range out {
+	for _, x := range withoutStandby(out) {
 		p, _ := v.PoolTable.Get(x.pool)
 		var quotas []seats.LimitCounter
 		if x.offer != nil {
@@ -348,6 +353,9 @@ func (x *mixedStep) growth() string {
 				return fmt.Sprintf("%v has %d out of %d", what, used, of)
 			}
 		}
+	}
+	if x.body.GetReportOutage() != nil {
+		return "" // an isolated node may have exceeded a limit (S10)
 	}
 	// The limits and the groups are today's, for both counts.
 	before, _ := limitsOf(x.now, slices.DeleteFunc(slices.Clone(x.before), func(y seatsOfRow) bool { return !x.hasPool(y.pool) }))
@@ -559,7 +567,7 @@ func (x *mixedStep) free() string {
 			if ask.Count == 0 || len(p.Limits) > 0 {
 				continue
 			}
-			if refusal := (&seats.Request{Tables: &x.now.Fork().Tables, Ask: ask}).Decide(seats.PhaseCheckout); seats.LacksSeats(refusal) {
+			if refusal := (&seats.Request{Tables: &x.now.afterRecall().Tables, Ask: ask}).Decide(seats.PhaseCheckout); seats.LacksSeats(refusal) {
 				return fmt.Sprintf("%d of %s in %s: %v", ask.Count, product.Name, p.Name, refusal)
 			}
 		}
@@ -591,7 +599,7 @@ func (x *mixedStep) usage() string {
 	now := x.now.Now.Wall()
 	for _, c := range x.now.ContractTable.Rows.Values() {
 		for _, row := range x.now.Metered(c, base.MonthOf(now), now) {
-			if used := sumOf(x.after, "", c.Key(), row.Product); row.Peak < used {
+			if used := sumOf(withoutStandby(x.after), "", c.Key(), row.Product); row.Peak < used {
 				return fmt.Sprintf("%s has a peak of %d %s, and %d are in use", c.Key(), row.Peak, row.Product, used)
 			}
 		}

@@ -115,7 +115,7 @@ func (x *mixedStep) mirrors() string {
 	return ""
 }
 
-var watchedSettings = seatmix.Without("follow", "purchases", "stricter seat", "idle", "size", "borrowing")
+var watchedSettings = seatmix.Without("standby", "follow", "purchases", "stricter seat", "idle", "size", "borrowing")
 
 func playWatched(t *rapid.T, met map[[2]string]bool) {
 	m := &mixedRun{

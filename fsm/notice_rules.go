@@ -171,7 +171,7 @@ func (t *tables) checkPoolUsage(name string) noticeCheck {
 	if !ok || t.PoolHasEnded(p) {
 		return t.checkUsage(subject, 0, 0, notices.Notice{})
 	}
-	used := t.UseOf(p).Used
+	used := t.UseOf(p).InUse()
 	product := ""
 	if len(p.Products) == 1 {
 		product = p.Products[0].Name

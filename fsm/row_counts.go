@@ -28,9 +28,11 @@ func (v *View) Counts() []Count {
 	}
 }
 
-// LeaseCount returns the number of leases, without lingering ones. An expired lease counts until an
+// LeaseCount returns the number of leases, without lingering and standby ones. An expired lease counts until an
 // Expire command removes it. Like the other counts, it takes constant time.
-func (v *View) LeaseCount() int { return v.LeaseTable.Len() - v.LingeringLeases.Keys.Len() }
+func (v *View) LeaseCount() int {
+	return v.LeaseTable.Len() - v.LingeringLeases.Keys.Len() - v.StandbyCount()
+}
 
 // WaitingCount returns the number of tickets that wait for an offer.
 func (v *View) WaitingCount() int { return v.WaitingTickets.Keys.Len() - v.ExtraQueueEntries }

@@ -18,6 +18,9 @@ type View struct {
 	forkMu sync.Mutex
 	// whole is set by Of. It is the view with which this one shares its trees.
 	whole *View
+	// standbyFree caches the result of withStandbyFree.
+	standbyFree *tables
+	freeOnce    sync.Once
 }
 
 // DryRun returns the outcome that a command would have at wall time nowMs. It changes nothing (rule
@@ -27,7 +30,7 @@ func (v *View) DryRun(c *fsmpb.Command, nowMs int64) (*fsmpb.Outcome, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := v.Fork()
+	s := v.afterRecall()
 	s.base().Tick(nowMs, 0)
 	o := s.Step(c, body)
 	// Leave a repeated outcome as it was recorded. Its pool may no longer exist.
@@ -47,7 +50,7 @@ func withItems(o *fsmpb.Outcome) []*fsmpb.Outcome {
 
 // After returns the view that a command would leave at wall time nowMs.
 func (v *View) After(c *fsmpb.Command, body *fsmpb.Body, nowMs int64) *View {
-	s := v.Fork()
+	s := v.afterRecall()
 	s.base().Tick(nowMs, 0)
 	s.Step(c, body)
 	return s.View()
@@ -77,13 +80,13 @@ func (v *View) StartLocally(x seats.LocalStart) *fsmpb.Outcome {
 // failure where it can (rule K7). It takes the address and the vouched groups from cmd. It returns
 // an error for a malformed request.
 func (v *View) Explain(cmd *fsmpb.Checkout, actor string, nowMs int64) ([]seats.Condition, error) {
-	return v.Fork().seats().ExplainCheckout(cmd, actor, nowMs)
+	return v.afterRecall().seats().ExplainCheckout(cmd, actor, nowMs)
 }
 
 // ExplainChoice is Explain for a checkout that names no pool. It returns the answer of each pool in
 // the order of trying, or a refusal if the request is malformed or no pool can be chosen.
 func (v *View) ExplainChoice(cmd *fsmpb.Checkout, actor string, nowMs int64) ([]seats.PoolAnswer, *fsmpb.Refusal) {
-	return v.Fork().seats().ExplainPoolChoice(cmd, actor, nowMs)
+	return v.afterRecall().seats().ExplainPoolChoice(cmd, actor, nowMs)
 }
 
 // At returns a copy of the view with its clock advanced to wall time nowMs.

@@ -127,6 +127,7 @@ var elsewhere = map[string]string{
 	// Nor for cuts.
 	"S2": "TestExtensions and TestAnchorRidesOutTheLossOfTheMajority", "S3": "TestExtendOrConfirm",
 	"S7": "TestIsolatedNodeResumesOnlyTheSameSeats",
+	"S8": "TestStandbySeatsAreNotUsage", "S9": "TestStandbySeatsGiveWay", "S10": "TestStandbySeatsAreGrantedOnce",
 	"S5": "TestDarkSite", "nothing_anchored": "TestDarkSite",
 	// Nor for the logs of monitored servers, or the members' addresses.
 	"O8": "TestLogFillsTheTimeBetweenObservations and TestYearOfLog", "log_cursor_moved": "TestLogEventsCountOnce",

@@ -17,7 +17,7 @@ import (
 const mixPool = "mix"
 
 // mixSettings lacks a pool's end, because the witness takes any lease that ends early for a fault.
-var mixSettings = seatmix.Without("fixed", "end")
+var mixSettings = seatmix.Without("standby", "fixed", "end")
 
 func mixWorld(rng *rand.Rand) seatmix.World {
 	dice := func(_ string, n int) int { return rng.IntN(n) }

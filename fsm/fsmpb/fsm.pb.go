@@ -141,8 +141,11 @@ type Command struct {
 	Away bool `protobuf:"varint,10,opt,name=away,proto3" json:"away,omitempty"`
 	// The customer and the site to which the caller is limited (rule M1). They are no part of the fingerprint. Nodes
 	// set them only under revision 5 of the rules, and not on commands for seats.
-	Customer      string `protobuf:"bytes,11,opt,name=customer,proto3" json:"customer,omitempty"`
-	Site          string `protobuf:"bytes,12,opt,name=site,proto3" json:"site,omitempty"`
+	Customer string `protobuf:"bytes,11,opt,name=customer,proto3" json:"customer,omitempty"`
+	Site     string `protobuf:"bytes,12,opt,name=site,proto3" json:"site,omitempty"`
+	// The node will send the command again if standby seats are in its way (rule S9). It is no part of the
+	// fingerprint, and nodes set it only while a pool has standby seats.
+	MayRecall     bool `protobuf:"varint,13,opt,name=may_recall,json=mayRecall,proto3" json:"may_recall,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -268,6 +271,13 @@ func (x *Command) GetSite() string {
 	return ""
 }
 
+func (x *Command) GetMayRecall() bool {
+	if x != nil {
+		return x.MayRecall
+	}
+	return false
+}
+
 type Body struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Types that are valid to be assigned to Kind:
@@ -315,6 +325,8 @@ type Body struct {
 	//	*Body_PutPools
 	//	*Body_ConfirmBorrow
 	//	*Body_BlockPerson
+	//	*Body_KeepStandby
+	//	*Body_ReportOutage
 	//	*Body_ChangeGroup
 	//	*Body_DeclareDark
 	//	*Body_CreateToken
@@ -771,6 +783,24 @@ func (x *Body) GetBlockPerson() *BlockPerson {
 	if x != nil {
 		if x, ok := x.Kind.(*Body_BlockPerson); ok {
 			return x.BlockPerson
+		}
+	}
+	return nil
+}
+
+func (x *Body) GetKeepStandby() *KeepStandby {
+	if x != nil {
+		if x, ok := x.Kind.(*Body_KeepStandby); ok {
+			return x.KeepStandby
+		}
+	}
+	return nil
+}
+
+func (x *Body) GetReportOutage() *ReportOutage {
+	if x != nil {
+		if x, ok := x.Kind.(*Body_ReportOutage); ok {
+			return x.ReportOutage
 		}
 	}
 	return nil
@@ -1240,6 +1270,14 @@ type Body_BlockPerson struct {
 	BlockPerson *BlockPerson `protobuf:"bytes,57,opt,name=block_person,json=blockPerson,proto3,oneof"`
 }
 
+type Body_KeepStandby struct {
+	KeepStandby *KeepStandby `protobuf:"bytes,58,opt,name=keep_standby,json=keepStandby,proto3,oneof"`
+}
+
+type Body_ReportOutage struct {
+	ReportOutage *ReportOutage `protobuf:"bytes,59,opt,name=report_outage,json=reportOutage,proto3,oneof"`
+}
+
 type Body_ChangeGroup struct {
 	ChangeGroup *ChangeGroup `protobuf:"bytes,160,opt,name=change_group,json=changeGroup,proto3,oneof"`
 }
@@ -1453,6 +1491,10 @@ func (*Body_PutPools) isBody_Kind() {}
 func (*Body_ConfirmBorrow) isBody_Kind() {}
 
 func (*Body_BlockPerson) isBody_Kind() {}
+
+func (*Body_KeepStandby) isBody_Kind() {}
+
+func (*Body_ReportOutage) isBody_Kind() {}
 
 func (*Body_ChangeGroup) isBody_Kind() {}
 
@@ -2558,6 +2600,8 @@ type Outcome struct {
 	//	*Outcome_Block
 	//	*Outcome_Group
 	//	*Outcome_Dark
+	//	*Outcome_StandbyKept
+	//	*Outcome_StandbyRecalled
 	//	*Outcome_Token
 	//	*Outcome_VendorKeys
 	//	*Outcome_SigningKey
@@ -2899,6 +2943,24 @@ func (x *Outcome) GetDark() *DarkSite {
 	return nil
 }
 
+func (x *Outcome) GetStandbyKept() *AnchorStatus {
+	if x != nil {
+		if x, ok := x.Result.(*Outcome_StandbyKept); ok {
+			return x.StandbyKept
+		}
+	}
+	return nil
+}
+
+func (x *Outcome) GetStandbyRecalled() *StandbyRecalled {
+	if x != nil {
+		if x, ok := x.Result.(*Outcome_StandbyRecalled); ok {
+			return x.StandbyRecalled
+		}
+	}
+	return nil
+}
+
 func (x *Outcome) GetToken() *TokenRecord {
 	if x != nil {
 		if x, ok := x.Result.(*Outcome_Token); ok {
@@ -3095,6 +3157,14 @@ type Outcome_Dark struct {
 	Dark *DarkSite `protobuf:"bytes,140,opt,name=dark,proto3,oneof"`
 }
 
+type Outcome_StandbyKept struct {
+	StandbyKept *AnchorStatus `protobuf:"bytes,220,opt,name=standby_kept,json=standbyKept,proto3,oneof"`
+}
+
+type Outcome_StandbyRecalled struct {
+	StandbyRecalled *StandbyRecalled `protobuf:"bytes,221,opt,name=standby_recalled,json=standbyRecalled,proto3,oneof"`
+}
+
 type Outcome_Token struct {
 	Token *TokenRecord `protobuf:"bytes,60,opt,name=token,proto3,oneof"`
 }
@@ -3184,6 +3254,10 @@ func (*Outcome_Block) isOutcome_Result() {}
 func (*Outcome_Group) isOutcome_Result() {}
 
 func (*Outcome_Dark) isOutcome_Result() {}
+
+func (*Outcome_StandbyKept) isOutcome_Result() {}
+
+func (*Outcome_StandbyRecalled) isOutcome_Result() {}
 
 func (*Outcome_Token) isOutcome_Result() {}
 
@@ -6200,13 +6274,13 @@ var File_fsm_fsmpb_fsm_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\n" +
-	"\x13fsm/fsmpb/fsm.proto\x12\flicet.fsm.v1\x1a\x17fsm/fsmpb/account.proto\x1a\x16fsm/fsmpb/anchor.proto\x1a\x15fsm/fsmpb/clock.proto\x1a\x18fsm/fsmpb/customer.proto\x1a\x15fsm/fsmpb/group.proto\x1a\x13fsm/fsmpb/key.proto\x1a\x15fsm/fsmpb/lease.proto\x1a\x16fsm/fsmpb/notice.proto\x1a\x16fsm/fsmpb/person.proto\x1a\x14fsm/fsmpb/pool.proto\x1a\x18fsm/fsmpb/quantity.proto\x1a\x15fsm/fsmpb/queue.proto\x1a\x1bfsm/fsmpb/restoration.proto\x1a\x1bfsm/fsmpb/seat_change.proto\x1a\x15fsm/fsmpb/token.proto\x1a\x16fsm/fsmpb/vendor.proto\x1a\x15fsm/fsmpb/watch.proto\"\x9a\x01\n" +
+	"\x13fsm/fsmpb/fsm.proto\x12\flicet.fsm.v1\x1a\x17fsm/fsmpb/account.proto\x1a\x16fsm/fsmpb/anchor.proto\x1a\x15fsm/fsmpb/clock.proto\x1a\x18fsm/fsmpb/customer.proto\x1a\x15fsm/fsmpb/group.proto\x1a\x13fsm/fsmpb/key.proto\x1a\x15fsm/fsmpb/lease.proto\x1a\x16fsm/fsmpb/notice.proto\x1a\x16fsm/fsmpb/person.proto\x1a\x14fsm/fsmpb/pool.proto\x1a\x18fsm/fsmpb/quantity.proto\x1a\x15fsm/fsmpb/queue.proto\x1a\x1bfsm/fsmpb/restoration.proto\x1a\x1bfsm/fsmpb/seat_change.proto\x1a\x17fsm/fsmpb/standby.proto\x1a\x15fsm/fsmpb/token.proto\x1a\x16fsm/fsmpb/vendor.proto\x1a\x15fsm/fsmpb/watch.proto\"\x9a\x01\n" +
 	"\x05Entry\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\rR\x06format\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x17\n" +
 	"\awall_ms\x18\x03 \x01(\x03R\x06wallMs\x12\x19\n" +
 	"\bpause_ms\x18\x04 \x01(\x03R\apauseMs\x121\n" +
-	"\bcommands\x18\x05 \x03(\v2\x15.licet.fsm.v1.CommandR\bcommands\"\xca\x02\n" +
+	"\bcommands\x18\x05 \x03(\v2\x15.licet.fsm.v1.CommandR\bcommands\"\xe9\x02\n" +
 	"\aCommand\x12\x14\n" +
 	"\x05actor\x18\x01 \x01(\tR\x05actor\x12\x1d\n" +
 	"\n" +
@@ -6223,7 +6297,9 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x04away\x18\n" +
 	" \x01(\bR\x04away\x12\x1a\n" +
 	"\bcustomer\x18\v \x01(\tR\bcustomer\x12\x12\n" +
-	"\x04site\x18\f \x01(\tR\x04site\"\xe4&\n" +
+	"\x04site\x18\f \x01(\tR\x04site\x12\x1d\n" +
+	"\n" +
+	"may_recall\x18\r \x01(\bR\tmayRecall\"\xe7'\n" +
 	"\x04Body\x12:\n" +
 	"\n" +
 	"initialise\x18\x01 \x01(\v2\x18.licet.fsm.v1.InitialiseH\x00R\n" +
@@ -6278,7 +6354,9 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\aobserve\x186 \x01(\v2\x15.licet.fsm.v1.ObserveH\x00R\aobserve\x125\n" +
 	"\tput_pools\x187 \x01(\v2\x16.licet.fsm.v1.PutPoolsH\x00R\bputPools\x12D\n" +
 	"\x0econfirm_borrow\x188 \x01(\v2\x1b.licet.fsm.v1.ConfirmBorrowH\x00R\rconfirmBorrow\x12>\n" +
-	"\fblock_person\x189 \x01(\v2\x19.licet.fsm.v1.BlockPersonH\x00R\vblockPerson\x12?\n" +
+	"\fblock_person\x189 \x01(\v2\x19.licet.fsm.v1.BlockPersonH\x00R\vblockPerson\x12>\n" +
+	"\fkeep_standby\x18: \x01(\v2\x19.licet.fsm.v1.KeepStandbyH\x00R\vkeepStandby\x12A\n" +
+	"\rreport_outage\x18; \x01(\v2\x1a.licet.fsm.v1.ReportOutageH\x00R\freportOutage\x12?\n" +
 	"\fchange_group\x18\xa0\x01 \x01(\v2\x19.licet.fsm.v1.ChangeGroupH\x00R\vchangeGroup\x12?\n" +
 	"\fdeclare_dark\x18\x8c\x01 \x01(\v2\x19.licet.fsm.v1.DeclareDarkH\x00R\vdeclareDark\x12>\n" +
 	"\fcreate_token\x18< \x01(\v2\x19.licet.fsm.v1.CreateTokenH\x00R\vcreateToken\x12>\n" +
@@ -6400,7 +6478,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x0f_pseudonym_daysB\x16\n" +
 	"\x14_missed_per_thousandB\x13\n" +
 	"\x11_job_wait_minutesB\v\n" +
-	"\t_currency\"\x94\x13\n" +
+	"\t_currency\"\xa3\x14\n" +
 	"\aOutcome\x12/\n" +
 	"\arefusal\x18\x01 \x01(\v2\x15.licet.fsm.v1.RefusalR\arefusal\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x1a\n" +
@@ -6439,7 +6517,9 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x06borrow\x18. \x01(\v2\x1a.licet.fsm.v1.BorrowStatusH\x00R\x06borrow\x122\n" +
 	"\x05block\x18/ \x01(\v2\x1a.licet.fsm.v1.BlockChangedH\x00R\x05block\x123\n" +
 	"\x05group\x18\xa0\x01 \x01(\v2\x1a.licet.fsm.v1.GroupChangedH\x00R\x05group\x12-\n" +
-	"\x04dark\x18\x8c\x01 \x01(\v2\x16.licet.fsm.v1.DarkSiteH\x00R\x04dark\x121\n" +
+	"\x04dark\x18\x8c\x01 \x01(\v2\x16.licet.fsm.v1.DarkSiteH\x00R\x04dark\x12@\n" +
+	"\fstandby_kept\x18\xdc\x01 \x01(\v2\x1a.licet.fsm.v1.AnchorStatusH\x00R\vstandbyKept\x12K\n" +
+	"\x10standby_recalled\x18\xdd\x01 \x01(\v2\x1d.licet.fsm.v1.StandbyRecalledH\x00R\x0fstandbyRecalled\x121\n" +
 	"\x05token\x18< \x01(\v2\x19.licet.fsm.v1.TokenRecordH\x00R\x05token\x12B\n" +
 	"\vvendor_keys\x18? \x01(\v2\x1f.licet.fsm.v1.VendorKeysChangedH\x00R\n" +
 	"vendorKeys\x12A\n" +
@@ -6814,93 +6894,97 @@ var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*PutPools)(nil),              // 70: licet.fsm.v1.PutPools
 	(*ConfirmBorrow)(nil),         // 71: licet.fsm.v1.ConfirmBorrow
 	(*BlockPerson)(nil),           // 72: licet.fsm.v1.BlockPerson
-	(*ChangeGroup)(nil),           // 73: licet.fsm.v1.ChangeGroup
-	(*DeclareDark)(nil),           // 74: licet.fsm.v1.DeclareDark
-	(*CreateToken)(nil),           // 75: licet.fsm.v1.CreateToken
-	(*RevokeToken)(nil),           // 76: licet.fsm.v1.RevokeToken
-	(*NoteTokenUses)(nil),         // 77: licet.fsm.v1.NoteTokenUses
-	(*ChangeVendorKeys)(nil),      // 78: licet.fsm.v1.ChangeVendorKeys
-	(*AddSigningKey)(nil),         // 79: licet.fsm.v1.AddSigningKey
-	(*RetireSigningKey)(nil),      // 80: licet.fsm.v1.RetireSigningKey
-	(*ExportSigningKey)(nil),      // 81: licet.fsm.v1.ExportSigningKey
-	(*PostNotices)(nil),           // 82: licet.fsm.v1.PostNotices
-	(*NoteDelivery)(nil),          // 83: licet.fsm.v1.NoteDelivery
-	(*ResendDelivery)(nil),        // 84: licet.fsm.v1.ResendDelivery
-	(*PutWebhook)(nil),            // 85: licet.fsm.v1.PutWebhook
-	(*DeleteWebhook)(nil),         // 86: licet.fsm.v1.DeleteWebhook
-	(*TestNotice)(nil),            // 87: licet.fsm.v1.TestNotice
-	(*StageRestoration)(nil),      // 88: licet.fsm.v1.StageRestoration
-	(*CompleteRestoration)(nil),   // 89: licet.fsm.v1.CompleteRestoration
-	(*PutShare)(nil),              // 90: licet.fsm.v1.PutShare
-	(*LimitToken)(nil),            // 91: licet.fsm.v1.LimitToken
-	(*NoteAccess)(nil),            // 92: licet.fsm.v1.NoteAccess
-	(*ForgetPerson)(nil),          // 93: licet.fsm.v1.ForgetPerson
-	(*SetClock)(nil),              // 94: licet.fsm.v1.SetClock
-	(*BlockDormant)(nil),          // 95: licet.fsm.v1.BlockDormant
-	(*PutDormancyRule)(nil),       // 96: licet.fsm.v1.PutDormancyRule
-	(*ExemptAccount)(nil),         // 97: licet.fsm.v1.ExemptAccount
-	(*AdmitVendor)(nil),           // 98: licet.fsm.v1.AdmitVendor
-	(*RenameVendor)(nil),          // 99: licet.fsm.v1.RenameVendor
-	(*RemoveVendor)(nil),          // 100: licet.fsm.v1.RemoveVendor
-	(*ChangeCustomer)(nil),        // 101: licet.fsm.v1.ChangeCustomer
-	(*Confirmation)(nil),          // 102: licet.fsm.v1.Confirmation
-	(*Order)(nil),                 // 103: licet.fsm.v1.Order
-	(*Quantity)(nil),              // 104: licet.fsm.v1.Quantity
-	(*SeatChange)(nil),            // 105: licet.fsm.v1.SeatChange
-	(*PoolRecord)(nil),            // 106: licet.fsm.v1.PoolRecord
-	(*AccountStatus)(nil),         // 107: licet.fsm.v1.AccountStatus
-	(*ImportDone)(nil),            // 108: licet.fsm.v1.ImportDone
-	(*StageDone)(nil),             // 109: licet.fsm.v1.StageDone
-	(*SyncDone)(nil),              // 110: licet.fsm.v1.SyncDone
-	(*LicenseRequestRecord)(nil),  // 111: licet.fsm.v1.LicenseRequestRecord
-	(*ResponsibleStatus)(nil),     // 112: licet.fsm.v1.ResponsibleStatus
-	(*PoolChanged)(nil),           // 113: licet.fsm.v1.PoolChanged
-	(*LeaseStatus)(nil),           // 114: licet.fsm.v1.LeaseStatus
-	(*LeaseEnded)(nil),            // 115: licet.fsm.v1.LeaseEnded
-	(*TicketStatus)(nil),          // 116: licet.fsm.v1.TicketStatus
-	(*ProjectStatus)(nil),         // 117: licet.fsm.v1.ProjectStatus
-	(*Observed)(nil),              // 118: licet.fsm.v1.Observed
-	(*BorrowStatus)(nil),          // 119: licet.fsm.v1.BorrowStatus
-	(*BlockChanged)(nil),          // 120: licet.fsm.v1.BlockChanged
-	(*GroupChanged)(nil),          // 121: licet.fsm.v1.GroupChanged
-	(*DarkSite)(nil),              // 122: licet.fsm.v1.DarkSite
-	(*TokenRecord)(nil),           // 123: licet.fsm.v1.TokenRecord
-	(*VendorKeysChanged)(nil),     // 124: licet.fsm.v1.VendorKeysChanged
-	(*SigningKeyStatus)(nil),      // 125: licet.fsm.v1.SigningKeyStatus
-	(*DeliveryRecord)(nil),        // 126: licet.fsm.v1.DeliveryRecord
-	(*WebhookRecord)(nil),         // 127: licet.fsm.v1.WebhookRecord
-	(*NoticeRecord)(nil),          // 128: licet.fsm.v1.NoticeRecord
-	(*ShareRecord)(nil),           // 129: licet.fsm.v1.ShareRecord
-	(*PersonForgotten)(nil),       // 130: licet.fsm.v1.PersonForgotten
-	(*ClockSet)(nil),              // 131: licet.fsm.v1.ClockSet
-	(*DormantAccounts)(nil),       // 132: licet.fsm.v1.DormantAccounts
-	(*VendorStatus)(nil),          // 133: licet.fsm.v1.VendorStatus
-	(*CustomerRecord)(nil),        // 134: licet.fsm.v1.CustomerRecord
-	(*AccountRecord)(nil),         // 135: licet.fsm.v1.AccountRecord
-	(*StageRecord)(nil),           // 136: licet.fsm.v1.StageRecord
-	(*ResponsibleRecord)(nil),     // 137: licet.fsm.v1.ResponsibleRecord
-	(*EpisodeRecord)(nil),         // 138: licet.fsm.v1.EpisodeRecord
-	(*LeaseRecord)(nil),           // 139: licet.fsm.v1.LeaseRecord
-	(*ProjectRecord)(nil),         // 140: licet.fsm.v1.ProjectRecord
-	(*TicketRecord)(nil),          // 141: licet.fsm.v1.TicketRecord
-	(*UsageRecord)(nil),           // 142: licet.fsm.v1.UsageRecord
-	(*PaceRecord)(nil),            // 143: licet.fsm.v1.PaceRecord
-	(*MeterRecord)(nil),           // 144: licet.fsm.v1.MeterRecord
-	(*EndingRecord)(nil),          // 145: licet.fsm.v1.EndingRecord
-	(*SightingRecord)(nil),        // 146: licet.fsm.v1.SightingRecord
-	(*FormerPoolRecord)(nil),      // 147: licet.fsm.v1.FormerPoolRecord
-	(*BlockRecord)(nil),           // 148: licet.fsm.v1.BlockRecord
-	(*ToldRecord)(nil),            // 149: licet.fsm.v1.ToldRecord
-	(*ShortageRecord)(nil),        // 150: licet.fsm.v1.ShortageRecord
-	(*RestorationPartRecord)(nil), // 151: licet.fsm.v1.RestorationPartRecord
-	(*GroupRecord)(nil),           // 152: licet.fsm.v1.GroupRecord
-	(*BackupRecord)(nil),          // 153: licet.fsm.v1.BackupRecord
-	(*ForgottenRecord)(nil),       // 154: licet.fsm.v1.ForgottenRecord
-	(*VendorRecord)(nil),          // 155: licet.fsm.v1.VendorRecord
-	(*VendorKeyRecord)(nil),       // 156: licet.fsm.v1.VendorKeyRecord
-	(*Erasure)(nil),               // 157: licet.fsm.v1.Erasure
-	(*ClockSetback)(nil),          // 158: licet.fsm.v1.ClockSetback
-	(*OwnSeats)(nil),              // 159: licet.fsm.v1.OwnSeats
+	(*KeepStandby)(nil),           // 73: licet.fsm.v1.KeepStandby
+	(*ReportOutage)(nil),          // 74: licet.fsm.v1.ReportOutage
+	(*ChangeGroup)(nil),           // 75: licet.fsm.v1.ChangeGroup
+	(*DeclareDark)(nil),           // 76: licet.fsm.v1.DeclareDark
+	(*CreateToken)(nil),           // 77: licet.fsm.v1.CreateToken
+	(*RevokeToken)(nil),           // 78: licet.fsm.v1.RevokeToken
+	(*NoteTokenUses)(nil),         // 79: licet.fsm.v1.NoteTokenUses
+	(*ChangeVendorKeys)(nil),      // 80: licet.fsm.v1.ChangeVendorKeys
+	(*AddSigningKey)(nil),         // 81: licet.fsm.v1.AddSigningKey
+	(*RetireSigningKey)(nil),      // 82: licet.fsm.v1.RetireSigningKey
+	(*ExportSigningKey)(nil),      // 83: licet.fsm.v1.ExportSigningKey
+	(*PostNotices)(nil),           // 84: licet.fsm.v1.PostNotices
+	(*NoteDelivery)(nil),          // 85: licet.fsm.v1.NoteDelivery
+	(*ResendDelivery)(nil),        // 86: licet.fsm.v1.ResendDelivery
+	(*PutWebhook)(nil),            // 87: licet.fsm.v1.PutWebhook
+	(*DeleteWebhook)(nil),         // 88: licet.fsm.v1.DeleteWebhook
+	(*TestNotice)(nil),            // 89: licet.fsm.v1.TestNotice
+	(*StageRestoration)(nil),      // 90: licet.fsm.v1.StageRestoration
+	(*CompleteRestoration)(nil),   // 91: licet.fsm.v1.CompleteRestoration
+	(*PutShare)(nil),              // 92: licet.fsm.v1.PutShare
+	(*LimitToken)(nil),            // 93: licet.fsm.v1.LimitToken
+	(*NoteAccess)(nil),            // 94: licet.fsm.v1.NoteAccess
+	(*ForgetPerson)(nil),          // 95: licet.fsm.v1.ForgetPerson
+	(*SetClock)(nil),              // 96: licet.fsm.v1.SetClock
+	(*BlockDormant)(nil),          // 97: licet.fsm.v1.BlockDormant
+	(*PutDormancyRule)(nil),       // 98: licet.fsm.v1.PutDormancyRule
+	(*ExemptAccount)(nil),         // 99: licet.fsm.v1.ExemptAccount
+	(*AdmitVendor)(nil),           // 100: licet.fsm.v1.AdmitVendor
+	(*RenameVendor)(nil),          // 101: licet.fsm.v1.RenameVendor
+	(*RemoveVendor)(nil),          // 102: licet.fsm.v1.RemoveVendor
+	(*ChangeCustomer)(nil),        // 103: licet.fsm.v1.ChangeCustomer
+	(*Confirmation)(nil),          // 104: licet.fsm.v1.Confirmation
+	(*Order)(nil),                 // 105: licet.fsm.v1.Order
+	(*Quantity)(nil),              // 106: licet.fsm.v1.Quantity
+	(*SeatChange)(nil),            // 107: licet.fsm.v1.SeatChange
+	(*PoolRecord)(nil),            // 108: licet.fsm.v1.PoolRecord
+	(*AccountStatus)(nil),         // 109: licet.fsm.v1.AccountStatus
+	(*ImportDone)(nil),            // 110: licet.fsm.v1.ImportDone
+	(*StageDone)(nil),             // 111: licet.fsm.v1.StageDone
+	(*SyncDone)(nil),              // 112: licet.fsm.v1.SyncDone
+	(*LicenseRequestRecord)(nil),  // 113: licet.fsm.v1.LicenseRequestRecord
+	(*ResponsibleStatus)(nil),     // 114: licet.fsm.v1.ResponsibleStatus
+	(*PoolChanged)(nil),           // 115: licet.fsm.v1.PoolChanged
+	(*LeaseStatus)(nil),           // 116: licet.fsm.v1.LeaseStatus
+	(*LeaseEnded)(nil),            // 117: licet.fsm.v1.LeaseEnded
+	(*TicketStatus)(nil),          // 118: licet.fsm.v1.TicketStatus
+	(*ProjectStatus)(nil),         // 119: licet.fsm.v1.ProjectStatus
+	(*Observed)(nil),              // 120: licet.fsm.v1.Observed
+	(*BorrowStatus)(nil),          // 121: licet.fsm.v1.BorrowStatus
+	(*BlockChanged)(nil),          // 122: licet.fsm.v1.BlockChanged
+	(*GroupChanged)(nil),          // 123: licet.fsm.v1.GroupChanged
+	(*DarkSite)(nil),              // 124: licet.fsm.v1.DarkSite
+	(*AnchorStatus)(nil),          // 125: licet.fsm.v1.AnchorStatus
+	(*StandbyRecalled)(nil),       // 126: licet.fsm.v1.StandbyRecalled
+	(*TokenRecord)(nil),           // 127: licet.fsm.v1.TokenRecord
+	(*VendorKeysChanged)(nil),     // 128: licet.fsm.v1.VendorKeysChanged
+	(*SigningKeyStatus)(nil),      // 129: licet.fsm.v1.SigningKeyStatus
+	(*DeliveryRecord)(nil),        // 130: licet.fsm.v1.DeliveryRecord
+	(*WebhookRecord)(nil),         // 131: licet.fsm.v1.WebhookRecord
+	(*NoticeRecord)(nil),          // 132: licet.fsm.v1.NoticeRecord
+	(*ShareRecord)(nil),           // 133: licet.fsm.v1.ShareRecord
+	(*PersonForgotten)(nil),       // 134: licet.fsm.v1.PersonForgotten
+	(*ClockSet)(nil),              // 135: licet.fsm.v1.ClockSet
+	(*DormantAccounts)(nil),       // 136: licet.fsm.v1.DormantAccounts
+	(*VendorStatus)(nil),          // 137: licet.fsm.v1.VendorStatus
+	(*CustomerRecord)(nil),        // 138: licet.fsm.v1.CustomerRecord
+	(*AccountRecord)(nil),         // 139: licet.fsm.v1.AccountRecord
+	(*StageRecord)(nil),           // 140: licet.fsm.v1.StageRecord
+	(*ResponsibleRecord)(nil),     // 141: licet.fsm.v1.ResponsibleRecord
+	(*EpisodeRecord)(nil),         // 142: licet.fsm.v1.EpisodeRecord
+	(*LeaseRecord)(nil),           // 143: licet.fsm.v1.LeaseRecord
+	(*ProjectRecord)(nil),         // 144: licet.fsm.v1.ProjectRecord
+	(*TicketRecord)(nil),          // 145: licet.fsm.v1.TicketRecord
+	(*UsageRecord)(nil),           // 146: licet.fsm.v1.UsageRecord
+	(*PaceRecord)(nil),            // 147: licet.fsm.v1.PaceRecord
+	(*MeterRecord)(nil),           // 148: licet.fsm.v1.MeterRecord
+	(*EndingRecord)(nil),          // 149: licet.fsm.v1.EndingRecord
+	(*SightingRecord)(nil),        // 150: licet.fsm.v1.SightingRecord
+	(*FormerPoolRecord)(nil),      // 151: licet.fsm.v1.FormerPoolRecord
+	(*BlockRecord)(nil),           // 152: licet.fsm.v1.BlockRecord
+	(*ToldRecord)(nil),            // 153: licet.fsm.v1.ToldRecord
+	(*ShortageRecord)(nil),        // 154: licet.fsm.v1.ShortageRecord
+	(*RestorationPartRecord)(nil), // 155: licet.fsm.v1.RestorationPartRecord
+	(*GroupRecord)(nil),           // 156: licet.fsm.v1.GroupRecord
+	(*BackupRecord)(nil),          // 157: licet.fsm.v1.BackupRecord
+	(*ForgottenRecord)(nil),       // 158: licet.fsm.v1.ForgottenRecord
+	(*VendorRecord)(nil),          // 159: licet.fsm.v1.VendorRecord
+	(*VendorKeyRecord)(nil),       // 160: licet.fsm.v1.VendorKeyRecord
+	(*Erasure)(nil),               // 161: licet.fsm.v1.Erasure
+	(*ClockSetback)(nil),          // 162: licet.fsm.v1.ClockSetback
+	(*OwnSeats)(nil),              // 163: licet.fsm.v1.OwnSeats
 }
 var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	1,   // 0: licet.fsm.v1.Entry.commands:type_name -> licet.fsm.v1.Command
@@ -6947,170 +7031,174 @@ var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	70,  // 41: licet.fsm.v1.Body.put_pools:type_name -> licet.fsm.v1.PutPools
 	71,  // 42: licet.fsm.v1.Body.confirm_borrow:type_name -> licet.fsm.v1.ConfirmBorrow
 	72,  // 43: licet.fsm.v1.Body.block_person:type_name -> licet.fsm.v1.BlockPerson
-	73,  // 44: licet.fsm.v1.Body.change_group:type_name -> licet.fsm.v1.ChangeGroup
-	74,  // 45: licet.fsm.v1.Body.declare_dark:type_name -> licet.fsm.v1.DeclareDark
-	75,  // 46: licet.fsm.v1.Body.create_token:type_name -> licet.fsm.v1.CreateToken
-	76,  // 47: licet.fsm.v1.Body.revoke_token:type_name -> licet.fsm.v1.RevokeToken
-	77,  // 48: licet.fsm.v1.Body.note_token_uses:type_name -> licet.fsm.v1.NoteTokenUses
-	78,  // 49: licet.fsm.v1.Body.change_vendor_keys:type_name -> licet.fsm.v1.ChangeVendorKeys
-	79,  // 50: licet.fsm.v1.Body.add_signing_key:type_name -> licet.fsm.v1.AddSigningKey
-	80,  // 51: licet.fsm.v1.Body.retire_signing_key:type_name -> licet.fsm.v1.RetireSigningKey
-	81,  // 52: licet.fsm.v1.Body.export_signing_key:type_name -> licet.fsm.v1.ExportSigningKey
-	82,  // 53: licet.fsm.v1.Body.post_notices:type_name -> licet.fsm.v1.PostNotices
-	83,  // 54: licet.fsm.v1.Body.note_delivery:type_name -> licet.fsm.v1.NoteDelivery
-	84,  // 55: licet.fsm.v1.Body.resend_delivery:type_name -> licet.fsm.v1.ResendDelivery
-	85,  // 56: licet.fsm.v1.Body.put_webhook:type_name -> licet.fsm.v1.PutWebhook
-	86,  // 57: licet.fsm.v1.Body.delete_webhook:type_name -> licet.fsm.v1.DeleteWebhook
-	87,  // 58: licet.fsm.v1.Body.test_notice:type_name -> licet.fsm.v1.TestNotice
-	88,  // 59: licet.fsm.v1.Body.stage_restoration:type_name -> licet.fsm.v1.StageRestoration
-	89,  // 60: licet.fsm.v1.Body.complete_restoration:type_name -> licet.fsm.v1.CompleteRestoration
-	5,   // 61: licet.fsm.v1.Body.adopt_rules:type_name -> licet.fsm.v1.AdoptRules
-	7,   // 62: licet.fsm.v1.Body.note_setback:type_name -> licet.fsm.v1.NoteSetback
-	6,   // 63: licet.fsm.v1.Body.recount:type_name -> licet.fsm.v1.Recount
-	90,  // 64: licet.fsm.v1.Body.put_share:type_name -> licet.fsm.v1.PutShare
-	91,  // 65: licet.fsm.v1.Body.limit_token:type_name -> licet.fsm.v1.LimitToken
-	92,  // 66: licet.fsm.v1.Body.note_access:type_name -> licet.fsm.v1.NoteAccess
-	93,  // 67: licet.fsm.v1.Body.forget_person:type_name -> licet.fsm.v1.ForgetPerson
-	94,  // 68: licet.fsm.v1.Body.set_clock:type_name -> licet.fsm.v1.SetClock
-	95,  // 69: licet.fsm.v1.Body.block_dormant:type_name -> licet.fsm.v1.BlockDormant
-	96,  // 70: licet.fsm.v1.Body.put_dormancy_rule:type_name -> licet.fsm.v1.PutDormancyRule
-	97,  // 71: licet.fsm.v1.Body.exempt_account:type_name -> licet.fsm.v1.ExemptAccount
-	98,  // 72: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
-	99,  // 73: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
-	100, // 74: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
-	101, // 75: licet.fsm.v1.Body.change_customer:type_name -> licet.fsm.v1.ChangeCustomer
-	2,   // 76: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
-	102, // 77: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
-	17,  // 78: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
-	103, // 79: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
-	104, // 80: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	104, // 81: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	104, // 82: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
-	104, // 83: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
-	22,  // 84: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
-	105, // 85: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
-	59,  // 86: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
-	19,  // 87: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
-	19,  // 88: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
-	106, // 89: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
-	106, // 90: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
-	24,  // 91: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
-	25,  // 92: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
-	17,  // 93: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
-	26,  // 94: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
-	21,  // 95: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
-	107, // 96: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
-	108, // 97: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
-	109, // 98: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
-	110, // 99: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
-	111, // 100: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	112, // 101: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	113, // 102: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
-	114, // 103: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
-	115, // 104: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
-	116, // 105: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
-	117, // 106: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
-	118, // 107: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
-	119, // 108: licet.fsm.v1.Outcome.borrow:type_name -> licet.fsm.v1.BorrowStatus
-	120, // 109: licet.fsm.v1.Outcome.block:type_name -> licet.fsm.v1.BlockChanged
-	121, // 110: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
-	122, // 111: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
-	123, // 112: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
-	124, // 113: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
-	125, // 114: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
-	126, // 115: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	127, // 116: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	128, // 117: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
-	129, // 118: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
-	130, // 119: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
-	131, // 120: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
-	132, // 121: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	133, // 122: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
-	134, // 123: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
-	106, // 124: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
-	37,  // 125: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
-	135, // 126: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
-	17,  // 127: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
-	20,  // 128: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
-	112, // 129: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	129, // 130: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
-	123, // 131: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
-	127, // 132: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	104, // 133: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
-	104, // 134: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
-	18,  // 135: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
-	23,  // 136: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
-	104, // 137: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
-	37,  // 138: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
-	104, // 139: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
-	104, // 140: licet.fsm.v1.InstanceStatus.limits:type_name -> licet.fsm.v1.Quantity
-	104, // 141: licet.fsm.v1.InstanceStatus.key_limits:type_name -> licet.fsm.v1.Quantity
-	132, // 142: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	132, // 143: licet.fsm.v1.Expired.waiting:type_name -> licet.fsm.v1.DormantAccounts
-	28,  // 144: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
-	33,  // 145: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
-	37,  // 146: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
-	38,  // 147: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
-	32,  // 148: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
-	135, // 149: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
-	136, // 150: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
-	111, // 151: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	137, // 152: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
-	138, // 153: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
-	128, // 154: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
-	106, // 155: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
-	139, // 156: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
-	140, // 157: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
-	141, // 158: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
-	142, // 159: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
-	143, // 160: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
-	144, // 161: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
-	145, // 162: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
-	146, // 163: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
-	147, // 164: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
-	148, // 165: licet.fsm.v1.Record.block:type_name -> licet.fsm.v1.BlockRecord
-	123, // 166: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
-	126, // 167: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	127, // 168: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	149, // 169: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
-	40,  // 170: licet.fsm.v1.Record.denial:type_name -> licet.fsm.v1.DenialRecord
-	150, // 171: licet.fsm.v1.Record.shortage:type_name -> licet.fsm.v1.ShortageRecord
-	151, // 172: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
-	129, // 173: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
-	123, // 174: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
-	152, // 175: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
-	153, // 176: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
-	154, // 177: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
-	155, // 178: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
-	33,  // 179: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
-	134, // 180: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
-	17,  // 181: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
-	156, // 182: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
-	31,  // 183: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
-	157, // 184: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
-	158, // 185: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
-	29,  // 186: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
-	30,  // 187: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
-	33,  // 188: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
-	159, // 189: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
-	36,  // 190: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
-	33,  // 191: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
-	34,  // 192: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
-	104, // 193: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
-	103, // 194: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
-	35,  // 195: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
-	35,  // 196: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
-	104, // 197: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
-	104, // 198: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
-	104, // 199: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
-	104, // 200: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
-	104, // 201: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
-	22,  // 202: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
-	203, // [203:203] is the sub-list for method output_type
-	203, // [203:203] is the sub-list for method input_type
-	203, // [203:203] is the sub-list for extension type_name
-	203, // [203:203] is the sub-list for extension extendee
-	0,   // [0:203] is the sub-list for field type_name
+	73,  // 44: licet.fsm.v1.Body.keep_standby:type_name -> licet.fsm.v1.KeepStandby
+	74,  // 45: licet.fsm.v1.Body.report_outage:type_name -> licet.fsm.v1.ReportOutage
+	75,  // 46: licet.fsm.v1.Body.change_group:type_name -> licet.fsm.v1.ChangeGroup
+	76,  // 47: licet.fsm.v1.Body.declare_dark:type_name -> licet.fsm.v1.DeclareDark
+	77,  // 48: licet.fsm.v1.Body.create_token:type_name -> licet.fsm.v1.CreateToken
+	78,  // 49: licet.fsm.v1.Body.revoke_token:type_name -> licet.fsm.v1.RevokeToken
+	79,  // 50: licet.fsm.v1.Body.note_token_uses:type_name -> licet.fsm.v1.NoteTokenUses
+	80,  // 51: licet.fsm.v1.Body.change_vendor_keys:type_name -> licet.fsm.v1.ChangeVendorKeys
+	81,  // 52: licet.fsm.v1.Body.add_signing_key:type_name -> licet.fsm.v1.AddSigningKey
+	82,  // 53: licet.fsm.v1.Body.retire_signing_key:type_name -> licet.fsm.v1.RetireSigningKey
+	83,  // 54: licet.fsm.v1.Body.export_signing_key:type_name -> licet.fsm.v1.ExportSigningKey
+	84,  // 55: licet.fsm.v1.Body.post_notices:type_name -> licet.fsm.v1.PostNotices
+	85,  // 56: licet.fsm.v1.Body.note_delivery:type_name -> licet.fsm.v1.NoteDelivery
+	86,  // 57: licet.fsm.v1.Body.resend_delivery:type_name -> licet.fsm.v1.ResendDelivery
+	87,  // 58: licet.fsm.v1.Body.put_webhook:type_name -> licet.fsm.v1.PutWebhook
+	88,  // 59: licet.fsm.v1.Body.delete_webhook:type_name -> licet.fsm.v1.DeleteWebhook
+	89,  // 60: licet.fsm.v1.Body.test_notice:type_name -> licet.fsm.v1.TestNotice
+	90,  // 61: licet.fsm.v1.Body.stage_restoration:type_name -> licet.fsm.v1.StageRestoration
+	91,  // 62: licet.fsm.v1.Body.complete_restoration:type_name -> licet.fsm.v1.CompleteRestoration
+	5,   // 63: licet.fsm.v1.Body.adopt_rules:type_name -> licet.fsm.v1.AdoptRules
+	7,   // 64: licet.fsm.v1.Body.note_setback:type_name -> licet.fsm.v1.NoteSetback
+	6,   // 65: licet.fsm.v1.Body.recount:type_name -> licet.fsm.v1.Recount
+	92,  // 66: licet.fsm.v1.Body.put_share:type_name -> licet.fsm.v1.PutShare
+	93,  // 67: licet.fsm.v1.Body.limit_token:type_name -> licet.fsm.v1.LimitToken
+	94,  // 68: licet.fsm.v1.Body.note_access:type_name -> licet.fsm.v1.NoteAccess
+	95,  // 69: licet.fsm.v1.Body.forget_person:type_name -> licet.fsm.v1.ForgetPerson
+	96,  // 70: licet.fsm.v1.Body.set_clock:type_name -> licet.fsm.v1.SetClock
+	97,  // 71: licet.fsm.v1.Body.block_dormant:type_name -> licet.fsm.v1.BlockDormant
+	98,  // 72: licet.fsm.v1.Body.put_dormancy_rule:type_name -> licet.fsm.v1.PutDormancyRule
+	99,  // 73: licet.fsm.v1.Body.exempt_account:type_name -> licet.fsm.v1.ExemptAccount
+	100, // 74: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
+	101, // 75: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
+	102, // 76: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
+	103, // 77: licet.fsm.v1.Body.change_customer:type_name -> licet.fsm.v1.ChangeCustomer
+	2,   // 78: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
+	104, // 79: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
+	17,  // 80: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
+	105, // 81: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
+	106, // 82: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	106, // 83: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	106, // 84: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
+	106, // 85: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
+	22,  // 86: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
+	107, // 87: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
+	59,  // 88: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
+	19,  // 89: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
+	19,  // 90: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
+	108, // 91: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
+	108, // 92: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
+	24,  // 93: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
+	25,  // 94: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
+	17,  // 95: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
+	26,  // 96: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
+	21,  // 97: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
+	109, // 98: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
+	110, // 99: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
+	111, // 100: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
+	112, // 101: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
+	113, // 102: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	114, // 103: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	115, // 104: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
+	116, // 105: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
+	117, // 106: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
+	118, // 107: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
+	119, // 108: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
+	120, // 109: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
+	121, // 110: licet.fsm.v1.Outcome.borrow:type_name -> licet.fsm.v1.BorrowStatus
+	122, // 111: licet.fsm.v1.Outcome.block:type_name -> licet.fsm.v1.BlockChanged
+	123, // 112: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
+	124, // 113: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
+	125, // 114: licet.fsm.v1.Outcome.standby_kept:type_name -> licet.fsm.v1.AnchorStatus
+	126, // 115: licet.fsm.v1.Outcome.standby_recalled:type_name -> licet.fsm.v1.StandbyRecalled
+	127, // 116: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
+	128, // 117: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
+	129, // 118: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
+	130, // 119: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	131, // 120: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	132, // 121: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
+	133, // 122: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
+	134, // 123: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
+	135, // 124: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
+	136, // 125: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	137, // 126: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
+	138, // 127: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
+	108, // 128: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
+	37,  // 129: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
+	139, // 130: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
+	17,  // 131: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
+	20,  // 132: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
+	114, // 133: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	133, // 134: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
+	127, // 135: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
+	131, // 136: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	106, // 137: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
+	106, // 138: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
+	18,  // 139: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
+	23,  // 140: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
+	106, // 141: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
+	37,  // 142: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
+	106, // 143: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
+	106, // 144: licet.fsm.v1.InstanceStatus.limits:type_name -> licet.fsm.v1.Quantity
+	106, // 145: licet.fsm.v1.InstanceStatus.key_limits:type_name -> licet.fsm.v1.Quantity
+	136, // 146: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	136, // 147: licet.fsm.v1.Expired.waiting:type_name -> licet.fsm.v1.DormantAccounts
+	28,  // 148: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
+	33,  // 149: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
+	37,  // 150: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
+	38,  // 151: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
+	32,  // 152: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
+	139, // 153: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
+	140, // 154: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
+	113, // 155: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	141, // 156: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
+	142, // 157: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
+	132, // 158: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
+	108, // 159: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
+	143, // 160: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
+	144, // 161: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
+	145, // 162: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
+	146, // 163: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
+	147, // 164: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
+	148, // 165: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
+	149, // 166: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
+	150, // 167: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
+	151, // 168: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
+	152, // 169: licet.fsm.v1.Record.block:type_name -> licet.fsm.v1.BlockRecord
+	127, // 170: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
+	130, // 171: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	131, // 172: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	153, // 173: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
+	40,  // 174: licet.fsm.v1.Record.denial:type_name -> licet.fsm.v1.DenialRecord
+	154, // 175: licet.fsm.v1.Record.shortage:type_name -> licet.fsm.v1.ShortageRecord
+	155, // 176: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
+	133, // 177: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
+	127, // 178: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
+	156, // 179: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
+	157, // 180: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
+	158, // 181: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
+	159, // 182: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
+	33,  // 183: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
+	138, // 184: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
+	17,  // 185: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
+	160, // 186: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
+	31,  // 187: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
+	161, // 188: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
+	162, // 189: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
+	29,  // 190: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
+	30,  // 191: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
+	33,  // 192: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
+	163, // 193: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
+	36,  // 194: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
+	33,  // 195: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
+	34,  // 196: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
+	106, // 197: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
+	105, // 198: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
+	35,  // 199: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
+	35,  // 200: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
+	106, // 201: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
+	106, // 202: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
+	106, // 203: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
+	106, // 204: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
+	106, // 205: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
+	22,  // 206: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
+	207, // [207:207] is the sub-list for method output_type
+	207, // [207:207] is the sub-list for method input_type
+	207, // [207:207] is the sub-list for extension type_name
+	207, // [207:207] is the sub-list for extension extendee
+	0,   // [0:207] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_fsm_proto_init() }
@@ -7132,6 +7220,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 	file_fsm_fsmpb_queue_proto_init()
 	file_fsm_fsmpb_restoration_proto_init()
 	file_fsm_fsmpb_seat_change_proto_init()
+	file_fsm_fsmpb_standby_proto_init()
 	file_fsm_fsmpb_token_proto_init()
 	file_fsm_fsmpb_vendor_proto_init()
 	file_fsm_fsmpb_watch_proto_init()
@@ -7179,6 +7268,8 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Body_PutPools)(nil),
 		(*Body_ConfirmBorrow)(nil),
 		(*Body_BlockPerson)(nil),
+		(*Body_KeepStandby)(nil),
+		(*Body_ReportOutage)(nil),
 		(*Body_ChangeGroup)(nil),
 		(*Body_DeclareDark)(nil),
 		(*Body_CreateToken)(nil),
@@ -7236,6 +7327,8 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Outcome_Block)(nil),
 		(*Outcome_Group)(nil),
 		(*Outcome_Dark)(nil),
+		(*Outcome_StandbyKept)(nil),
+		(*Outcome_StandbyRecalled)(nil),
 		(*Outcome_Token)(nil),
 		(*Outcome_VendorKeys)(nil),
 		(*Outcome_SigningKey)(nil),

@@ -1170,6 +1170,7 @@ type LeaseRecord struct {
 	Outside bool `protobuf:"varint,80,opt,name=outside,proto3" json:"outside,omitempty"`
 	// The line of an outside lease, or the lines that fill another one (rule O3). Outcomes don't have them.
 	Lines         []*LineSeats `protobuf:"bytes,81,rep,name=lines,proto3" json:"lines,omitempty"`
+	Standby       *Standby     `protobuf:"bytes,220,opt,name=standby,proto3" json:"standby,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1498,6 +1499,77 @@ func (x *LeaseRecord) GetLines() []*LineSeats {
 	return nil
 }
 
+func (x *LeaseRecord) GetStandby() *Standby {
+	if x != nil {
+		return x.Standby
+	}
+	return nil
+}
+
+// Standby marks a lease that a node holds for its site, and whose user is not known (rule S8).
+type Standby struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The node, as in Anchor.
+	Node string `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	// When a command first needed the seat, on the lease clock, or 0 (rule S9).
+	RecalledMs int64 `protobuf:"varint,2,opt,name=recalled_ms,json=recalledMs,proto3" json:"recalled_ms,omitempty"`
+	// The node no longer has the handle.
+	Abandoned     bool `protobuf:"varint,3,opt,name=abandoned,proto3" json:"abandoned,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Standby) Reset() {
+	*x = Standby{}
+	mi := &file_fsm_fsmpb_lease_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Standby) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Standby) ProtoMessage() {}
+
+func (x *Standby) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_lease_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Standby.ProtoReflect.Descriptor instead.
+func (*Standby) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_lease_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *Standby) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *Standby) GetRecalledMs() int64 {
+	if x != nil {
+		return x.RecalledMs
+	}
+	return 0
+}
+
+func (x *Standby) GetAbandoned() bool {
+	if x != nil {
+		return x.Abandoned
+	}
+	return false
+}
+
 // ProjectRecord is a holding: seats that several leases share. Projects had the first ones.
 type ProjectRecord struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -1521,7 +1593,7 @@ type ProjectRecord struct {
 
 func (x *ProjectRecord) Reset() {
 	*x = ProjectRecord{}
-	mi := &file_fsm_fsmpb_lease_proto_msgTypes[13]
+	mi := &file_fsm_fsmpb_lease_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1533,7 +1605,7 @@ func (x *ProjectRecord) String() string {
 func (*ProjectRecord) ProtoMessage() {}
 
 func (x *ProjectRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_lease_proto_msgTypes[13]
+	mi := &file_fsm_fsmpb_lease_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1546,7 +1618,7 @@ func (x *ProjectRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProjectRecord.ProtoReflect.Descriptor instead.
 func (*ProjectRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_lease_proto_rawDescGZIP(), []int{13}
+	return file_fsm_fsmpb_lease_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ProjectRecord) GetPool() string {
@@ -1642,7 +1714,7 @@ type ProjectStatus struct {
 
 func (x *ProjectStatus) Reset() {
 	*x = ProjectStatus{}
-	mi := &file_fsm_fsmpb_lease_proto_msgTypes[14]
+	mi := &file_fsm_fsmpb_lease_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1654,7 +1726,7 @@ func (x *ProjectStatus) String() string {
 func (*ProjectStatus) ProtoMessage() {}
 
 func (x *ProjectStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_lease_proto_msgTypes[14]
+	mi := &file_fsm_fsmpb_lease_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1667,7 +1739,7 @@ func (x *ProjectStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProjectStatus.ProtoReflect.Descriptor instead.
 func (*ProjectStatus) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_lease_proto_rawDescGZIP(), []int{14}
+	return file_fsm_fsmpb_lease_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ProjectStatus) GetProject() *ProjectRecord {
@@ -1701,7 +1773,7 @@ type EndingRecord struct {
 
 func (x *EndingRecord) Reset() {
 	*x = EndingRecord{}
-	mi := &file_fsm_fsmpb_lease_proto_msgTypes[15]
+	mi := &file_fsm_fsmpb_lease_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1713,7 +1785,7 @@ func (x *EndingRecord) String() string {
 func (*EndingRecord) ProtoMessage() {}
 
 func (x *EndingRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_lease_proto_msgTypes[15]
+	mi := &file_fsm_fsmpb_lease_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1726,7 +1798,7 @@ func (x *EndingRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndingRecord.ProtoReflect.Descriptor instead.
 func (*EndingRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_lease_proto_rawDescGZIP(), []int{15}
+	return file_fsm_fsmpb_lease_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *EndingRecord) GetLease() uint64 {
@@ -1893,7 +1965,7 @@ const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\aalready\x18\x02 \x01(\bR\aalready\x12\"\n" +
 	"\rheld_until_ms\x18\x03 \x01(\x03R\vheldUntilMs\x12\x12\n" +
 	"\x04kept\x18( \x01(\bR\x04kept\x122\n" +
-	"\x06anchor\x18F \x01(\v2\x1a.licet.fsm.v1.AnchorStatusR\x06anchor\"\xaa\t\n" +
+	"\x06anchor\x18F \x01(\v2\x1a.licet.fsm.v1.AnchorStatusR\x06anchor\"\xdc\t\n" +
 	"\vLeaseRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04pool\x18\x02 \x01(\tR\x04pool\x12\x18\n" +
@@ -1939,7 +2011,13 @@ const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\x06charge\x182 \x01(\v2\x14.licet.fsm.v1.ChargeR\x06charge\x125\n" +
 	"\tanchorage\x18F \x01(\v2\x17.licet.fsm.v1.AnchorageR\tanchorage\x12\x18\n" +
 	"\aoutside\x18P \x01(\bR\aoutside\x12-\n" +
-	"\x05lines\x18Q \x03(\v2\x17.licet.fsm.v1.LineSeatsR\x05lines\"\xdc\x02\n" +
+	"\x05lines\x18Q \x03(\v2\x17.licet.fsm.v1.LineSeatsR\x05lines\x120\n" +
+	"\astandby\x18\xdc\x01 \x01(\v2\x15.licet.fsm.v1.StandbyR\astandby\"\\\n" +
+	"\aStandby\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1f\n" +
+	"\vrecalled_ms\x18\x02 \x01(\x03R\n" +
+	"recalledMs\x12\x1c\n" +
+	"\tabandoned\x18\x03 \x01(\bR\tabandoned\"\xdc\x02\n" +
 	"\rProjectRecord\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x18\n" +
 	"\aproject\x18\x02 \x01(\tR\aproject\x12\x18\n" +
@@ -1978,7 +2056,7 @@ func file_fsm_fsmpb_lease_proto_rawDescGZIP() []byte {
 	return file_fsm_fsmpb_lease_proto_rawDescData
 }
 
-var file_fsm_fsmpb_lease_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_fsm_fsmpb_lease_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
 var file_fsm_fsmpb_lease_proto_goTypes = []any{
 	(*Checkout)(nil),       // 0: licet.fsm.v1.Checkout
 	(*Replaced)(nil),       // 1: licet.fsm.v1.Replaced
@@ -1993,31 +2071,33 @@ var file_fsm_fsmpb_lease_proto_goTypes = []any{
 	(*LeaseStatus)(nil),    // 10: licet.fsm.v1.LeaseStatus
 	(*LeaseEnded)(nil),     // 11: licet.fsm.v1.LeaseEnded
 	(*LeaseRecord)(nil),    // 12: licet.fsm.v1.LeaseRecord
-	(*ProjectRecord)(nil),  // 13: licet.fsm.v1.ProjectRecord
-	(*ProjectStatus)(nil),  // 14: licet.fsm.v1.ProjectStatus
-	(*EndingRecord)(nil),   // 15: licet.fsm.v1.EndingRecord
-	(*AnchorStatus)(nil),   // 16: licet.fsm.v1.AnchorStatus
-	(*Charge)(nil),         // 17: licet.fsm.v1.Charge
-	(*Anchorage)(nil),      // 18: licet.fsm.v1.Anchorage
-	(*LineSeats)(nil),      // 19: licet.fsm.v1.LineSeats
+	(*Standby)(nil),        // 13: licet.fsm.v1.Standby
+	(*ProjectRecord)(nil),  // 14: licet.fsm.v1.ProjectRecord
+	(*ProjectStatus)(nil),  // 15: licet.fsm.v1.ProjectStatus
+	(*EndingRecord)(nil),   // 16: licet.fsm.v1.EndingRecord
+	(*AnchorStatus)(nil),   // 17: licet.fsm.v1.AnchorStatus
+	(*Charge)(nil),         // 18: licet.fsm.v1.Charge
+	(*Anchorage)(nil),      // 19: licet.fsm.v1.Anchorage
+	(*LineSeats)(nil),      // 20: licet.fsm.v1.LineSeats
 }
 var file_fsm_fsmpb_lease_proto_depIdxs = []int32{
 	1,  // 0: licet.fsm.v1.Checkout.replaces:type_name -> licet.fsm.v1.Replaced
 	2,  // 1: licet.fsm.v1.Checkout.choice:type_name -> licet.fsm.v1.Choice
 	0,  // 2: licet.fsm.v1.ConfirmBorrow.ask:type_name -> licet.fsm.v1.Checkout
 	12, // 3: licet.fsm.v1.LeaseStatus.lease:type_name -> licet.fsm.v1.LeaseRecord
-	16, // 4: licet.fsm.v1.LeaseStatus.anchor:type_name -> licet.fsm.v1.AnchorStatus
-	16, // 5: licet.fsm.v1.LeaseEnded.anchor:type_name -> licet.fsm.v1.AnchorStatus
-	17, // 6: licet.fsm.v1.LeaseRecord.charge:type_name -> licet.fsm.v1.Charge
-	18, // 7: licet.fsm.v1.LeaseRecord.anchorage:type_name -> licet.fsm.v1.Anchorage
-	19, // 8: licet.fsm.v1.LeaseRecord.lines:type_name -> licet.fsm.v1.LineSeats
-	17, // 9: licet.fsm.v1.ProjectRecord.charge:type_name -> licet.fsm.v1.Charge
-	13, // 10: licet.fsm.v1.ProjectStatus.project:type_name -> licet.fsm.v1.ProjectRecord
-	11, // [11:11] is the sub-list for method output_type
-	11, // [11:11] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	17, // 4: licet.fsm.v1.LeaseStatus.anchor:type_name -> licet.fsm.v1.AnchorStatus
+	17, // 5: licet.fsm.v1.LeaseEnded.anchor:type_name -> licet.fsm.v1.AnchorStatus
+	18, // 6: licet.fsm.v1.LeaseRecord.charge:type_name -> licet.fsm.v1.Charge
+	19, // 7: licet.fsm.v1.LeaseRecord.anchorage:type_name -> licet.fsm.v1.Anchorage
+	20, // 8: licet.fsm.v1.LeaseRecord.lines:type_name -> licet.fsm.v1.LineSeats
+	13, // 9: licet.fsm.v1.LeaseRecord.standby:type_name -> licet.fsm.v1.Standby
+	18, // 10: licet.fsm.v1.ProjectRecord.charge:type_name -> licet.fsm.v1.Charge
+	14, // 11: licet.fsm.v1.ProjectStatus.project:type_name -> licet.fsm.v1.ProjectRecord
+	12, // [12:12] is the sub-list for method output_type
+	12, // [12:12] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_lease_proto_init() }
@@ -2035,7 +2115,7 @@ func file_fsm_fsmpb_lease_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_lease_proto_rawDesc), len(file_fsm_fsmpb_lease_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   16,
+			NumMessages:   17,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -837,8 +837,10 @@ type PoolProduct struct {
 	IdleAfter uint32 `protobuf:"varint,42,opt,name=idle_after,json=idleAfter,proto3" json:"idle_after,omitempty"`
 	// Who may borrow, among those who may have seats (rule W1).
 	BorrowRestriction *Restriction `protobuf:"bytes,60,opt,name=borrow_restriction,json=borrowRestriction,proto3" json:"borrow_restriction,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// The number of standby seats for each site, sorted by site (rule S8).
+	Standby       []*Quantity `protobuf:"bytes,220,rep,name=standby,proto3" json:"standby,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PoolProduct) Reset() {
@@ -937,6 +939,13 @@ func (x *PoolProduct) GetIdleAfter() uint32 {
 func (x *PoolProduct) GetBorrowRestriction() *Restriction {
 	if x != nil {
 		return x.BorrowRestriction
+	}
+	return nil
+}
+
+func (x *PoolProduct) GetStandby() []*Quantity {
+	if x != nil {
+		return x.Standby
 	}
 	return nil
 }
@@ -2184,7 +2193,7 @@ const file_fsm_fsmpb_pool_proto_rawDesc = "" +
 	"\x0f_out_of_service\"5\n" +
 	"\tSeatValue\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value\"\x91\x03\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value\"\xc4\x03\n" +
 	"\vPoolProduct\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03cap\x18\x02 \x01(\x04R\x03cap\x12*\n" +
@@ -2196,7 +2205,8 @@ const file_fsm_fsmpb_pool_proto_rawDesc = "" +
 	"\bsessions\x18) \x01(\rR\bsessions\x12\x1d\n" +
 	"\n" +
 	"idle_after\x18* \x01(\rR\tidleAfter\x12H\n" +
-	"\x12borrow_restriction\x18< \x01(\v2\x19.licet.fsm.v1.RestrictionR\x11borrowRestriction\"\xf1\x03\n" +
+	"\x12borrow_restriction\x18< \x01(\v2\x19.licet.fsm.v1.RestrictionR\x11borrowRestriction\x121\n" +
+	"\astandby\x18\xdc\x01 \x03(\v2\x16.licet.fsm.v1.QuantityR\astandby\"\xf1\x03\n" +
 	"\vRestriction\x12'\n" +
 	"\x0finclude_domains\x18\x01 \x03(\tR\x0eincludeDomains\x12'\n" +
 	"\x0fexclude_domains\x18\x02 \x03(\tR\x0eexcludeDomains\x12%\n" +
@@ -2342,9 +2352,9 @@ var file_fsm_fsmpb_pool_proto_goTypes = []any{
 	(*MeterRecord)(nil),      // 19: licet.fsm.v1.MeterRecord
 	(*PutShare)(nil),         // 20: licet.fsm.v1.PutShare
 	(*ShareRecord)(nil),      // 21: licet.fsm.v1.ShareRecord
-	(*Stock)(nil),            // 22: licet.fsm.v1.Stock
-	(*Watch)(nil),            // 23: licet.fsm.v1.Watch
-	(*Quantity)(nil),         // 24: licet.fsm.v1.Quantity
+	(*Quantity)(nil),         // 22: licet.fsm.v1.Quantity
+	(*Stock)(nil),            // 23: licet.fsm.v1.Stock
+	(*Watch)(nil),            // 24: licet.fsm.v1.Watch
 }
 var file_fsm_fsmpb_pool_proto_depIdxs = []int32{
 	6,  // 0: licet.fsm.v1.PutPool.pool:type_name -> licet.fsm.v1.Pool
@@ -2358,21 +2368,22 @@ var file_fsm_fsmpb_pool_proto_depIdxs = []int32{
 	10, // 8: licet.fsm.v1.PoolProduct.restriction:type_name -> licet.fsm.v1.Restriction
 	11, // 9: licet.fsm.v1.PoolProduct.reservations:type_name -> licet.fsm.v1.Reservation
 	10, // 10: licet.fsm.v1.PoolProduct.borrow_restriction:type_name -> licet.fsm.v1.Restriction
-	16, // 11: licet.fsm.v1.PoolChanged.pool:type_name -> licet.fsm.v1.PoolRecord
-	14, // 12: licet.fsm.v1.PoolChanged.use:type_name -> licet.fsm.v1.PoolUse
-	15, // 13: licet.fsm.v1.PoolUse.products:type_name -> licet.fsm.v1.ProductUse
-	6,  // 14: licet.fsm.v1.PoolRecord.pool:type_name -> licet.fsm.v1.Pool
-	22, // 15: licet.fsm.v1.PoolRecord.stock:type_name -> licet.fsm.v1.Stock
-	23, // 16: licet.fsm.v1.PoolRecord.watch:type_name -> licet.fsm.v1.Watch
-	24, // 17: licet.fsm.v1.UsageRecord.denials:type_name -> licet.fsm.v1.Quantity
-	21, // 18: licet.fsm.v1.PutShare.share:type_name -> licet.fsm.v1.ShareRecord
-	24, // 19: licet.fsm.v1.ShareRecord.areas:type_name -> licet.fsm.v1.Quantity
-	24, // 20: licet.fsm.v1.ShareRecord.products:type_name -> licet.fsm.v1.Quantity
-	21, // [21:21] is the sub-list for method output_type
-	21, // [21:21] is the sub-list for method input_type
-	21, // [21:21] is the sub-list for extension type_name
-	21, // [21:21] is the sub-list for extension extendee
-	0,  // [0:21] is the sub-list for field type_name
+	22, // 11: licet.fsm.v1.PoolProduct.standby:type_name -> licet.fsm.v1.Quantity
+	16, // 12: licet.fsm.v1.PoolChanged.pool:type_name -> licet.fsm.v1.PoolRecord
+	14, // 13: licet.fsm.v1.PoolChanged.use:type_name -> licet.fsm.v1.PoolUse
+	15, // 14: licet.fsm.v1.PoolUse.products:type_name -> licet.fsm.v1.ProductUse
+	6,  // 15: licet.fsm.v1.PoolRecord.pool:type_name -> licet.fsm.v1.Pool
+	23, // 16: licet.fsm.v1.PoolRecord.stock:type_name -> licet.fsm.v1.Stock
+	24, // 17: licet.fsm.v1.PoolRecord.watch:type_name -> licet.fsm.v1.Watch
+	22, // 18: licet.fsm.v1.UsageRecord.denials:type_name -> licet.fsm.v1.Quantity
+	21, // 19: licet.fsm.v1.PutShare.share:type_name -> licet.fsm.v1.ShareRecord
+	22, // 20: licet.fsm.v1.ShareRecord.areas:type_name -> licet.fsm.v1.Quantity
+	22, // 21: licet.fsm.v1.ShareRecord.products:type_name -> licet.fsm.v1.Quantity
+	22, // [22:22] is the sub-list for method output_type
+	22, // [22:22] is the sub-list for method input_type
+	22, // [22:22] is the sub-list for extension type_name
+	22, // [22:22] is the sub-list for extension extendee
+	0,  // [0:22] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_pool_proto_init() }

@@ -771,6 +771,20 @@ func (m *PoolProduct) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.Standby) > 0 {
+		for iNdEx := len(m.Standby) - 1; iNdEx >= 0; iNdEx-- {
+			size, err := m.Standby[iNdEx].MarshalToSizedBufferVTStrict(dAtA[:i])
+			if err != nil {
+				return 0, err
+			}
+			i -= size
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+			i--
+			dAtA[i] = 0xd
+			i--
+			dAtA[i] = 0xe2
+		}
+	}
 	if m.BorrowRestriction != nil {
 		size, err := m.BorrowRestriction.MarshalToSizedBufferVTStrict(dAtA[:i])
 		if err != nil {
@@ -2277,6 +2291,12 @@ func (m *PoolProduct) SizeVT() (n int) {
 	if m.BorrowRestriction != nil {
 		l = m.BorrowRestriction.SizeVT()
 		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if len(m.Standby) > 0 {
+		for _, e := range m.Standby {
+			l = e.SizeVT()
+			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
 	}
 	n += len(m.unknownFields)
 	return n
@@ -4865,6 +4885,40 @@ func (m *PoolProduct) UnmarshalVT(dAtA []byte) error {
 				m.BorrowRestriction = &Restriction{}
 			}
 			if err := m.BorrowRestriction.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+				return err
+			}
+			iNdEx = postIndex
+		case 220:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Standby", wireType)
+			}
+			var msglen int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				msglen |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			if msglen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + msglen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.Standby = append(m.Standby, &Quantity{})
+			if err := m.Standby[len(m.Standby)-1].UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
 				return err
 			}
 			iNdEx = postIndex

@@ -51,6 +51,9 @@ const (
 	SeatEvent_SEAT_EVENT_DENIAL_SEEN     SeatEvent = 24
 	SeatEvent_SEAT_EVENT_QUEUEING_SEEN   SeatEvent = 25
 	SeatEvent_SEAT_EVENT_DEQUEUEING_SEEN SeatEvent = 26
+	// An isolated node has granted a standby seat, or denied a request, at since_ms (rule S10).
+	SeatEvent_SEAT_EVENT_STANDBY_GRANTED SeatEvent = 27
+	SeatEvent_SEAT_EVENT_OUTAGE_DENIAL   SeatEvent = 28
 )
 
 // Enum value maps for SeatEvent.
@@ -72,6 +75,8 @@ var (
 		24: "SEAT_EVENT_DENIAL_SEEN",
 		25: "SEAT_EVENT_QUEUEING_SEEN",
 		26: "SEAT_EVENT_DEQUEUEING_SEEN",
+		27: "SEAT_EVENT_STANDBY_GRANTED",
+		28: "SEAT_EVENT_OUTAGE_DENIAL",
 	}
 	SeatEvent_value = map[string]int32{
 		"SEAT_EVENT_UNSPECIFIED":       0,
@@ -90,6 +95,8 @@ var (
 		"SEAT_EVENT_DENIAL_SEEN":       24,
 		"SEAT_EVENT_QUEUEING_SEEN":     25,
 		"SEAT_EVENT_DEQUEUEING_SEEN":   26,
+		"SEAT_EVENT_STANDBY_GRANTED":   27,
+		"SEAT_EVENT_OUTAGE_DENIAL":     28,
 	}
 )
 
@@ -387,7 +394,7 @@ const file_fsm_fsmpb_seat_change_proto_rawDesc = "" +
 	"\bsince_ms\x18\f \x01(\x03R\asinceMs\x12\x19\n" +
 	"\bheard_ms\x18\r \x01(\x03R\aheardMs\x12\x14\n" +
 	"\x05lacks\x18\x0e \x01(\tR\x05lacks\x12\x14\n" +
-	"\x05asked\x18\x0f \x01(\x04R\x05asked*\xe3\x03\n" +
+	"\x05asked\x18\x0f \x01(\x04R\x05asked*\xa1\x04\n" +
 	"\tSeatEvent\x12\x1a\n" +
 	"\x16SEAT_EVENT_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16SEAT_EVENT_LEASE_BEGAN\x10\x01\x12\x1c\n" +
@@ -404,7 +411,9 @@ const file_fsm_fsmpb_seat_change_proto_rawDesc = "" +
 	"\x15SEAT_EVENT_LEASE_SEEN\x10\x17\x12\x1a\n" +
 	"\x16SEAT_EVENT_DENIAL_SEEN\x10\x18\x12\x1c\n" +
 	"\x18SEAT_EVENT_QUEUEING_SEEN\x10\x19\x12\x1e\n" +
-	"\x1aSEAT_EVENT_DEQUEUEING_SEEN\x10\x1a*\x85\x02\n" +
+	"\x1aSEAT_EVENT_DEQUEUEING_SEEN\x10\x1a\x12\x1e\n" +
+	"\x1aSEAT_EVENT_STANDBY_GRANTED\x10\x1b\x12\x1c\n" +
+	"\x18SEAT_EVENT_OUTAGE_DENIAL\x10\x1c*\x85\x02\n" +
 	"\tSeatCause\x12\x1a\n" +
 	"\x16SEAT_CAUSE_UNSPECIFIED\x10\x00\x12\x17\n" +
 	"\x13SEAT_CAUSE_RETURNED\x10\x01\x12\x16\n" +

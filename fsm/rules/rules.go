@@ -285,6 +285,9 @@ const DenialsAreListed Change = OfEntitlements
 // leases from coming back with a backup. A checkout can ask for the shared resources that it had (K14).
 const HoldersLearnOfRestores Change = OfEntitlements
 
+// SitesKeepStandbySeats adds the pool setting standby, and the commands KeepStandby and ReportOutage (S8 to S10).
+const SitesKeepStandbySeats Change = OfEntitlements
+
 // LeaversLoseReservations frees the reservations of a person whose name is erased (R4).
 const LeaversLoseReservations Change = OfEntitlements
 

@@ -14,8 +14,6 @@ type LocalStart struct {
 	// Lease is the lease to use, and Holder is the hash of its handle.
 	Lease  uint64
 	Holder []byte
-	// AnyUser is true if the lease need not belong to the request's user and host.
-	AnyUser bool
 	// Extend extends the lease at the node, or returns nil (rule S2). It is called only if all checks have passed.
 	Extend func(*fsmpb.Renew) *fsmpb.Outcome
 }
@@ -34,7 +32,7 @@ func (s *State) StartLocally(x LocalStart) *fsmpb.Outcome {
 		ask.Pool, ask.Choice = p.Name, nil
 	}
 	r := &Request{Tables: s.Tables, Ask: ask}
-	if !p.hasSeatsFor(l, ask) || !x.AnyUser && r.isForeign(l) {
+	if !p.hasSeatsFor(l, ask) || r.isForeign(l) {
 		return nil
 	}
 	// The seats are counted already, so the request has to meet only the conditions of a waiting ticket.

@@ -15,6 +15,7 @@ const (
 	LeaseLingers     = fsmpb.SeatEvent_SEAT_EVENT_LEASE_LINGERS
 	LeaseEnded       = fsmpb.SeatEvent_SEAT_EVENT_LEASE_ENDED
 	LeaseWithdrawn   = fsmpb.SeatEvent_SEAT_EVENT_LEASE_WITHDRAWN
+	StandbyGranted   = fsmpb.SeatEvent_SEAT_EVENT_STANDBY_GRANTED
 	TicketBegan      = fsmpb.SeatEvent_SEAT_EVENT_TICKET_BEGAN
 	OfferMade        = fsmpb.SeatEvent_SEAT_EVENT_OFFER_MADE
 	OfferWithdrawn   = fsmpb.SeatEvent_SEAT_EVENT_OFFER_WITHDRAWN
@@ -119,7 +120,7 @@ func (s *State) recordGrant(r *Request, l *Lease) {
 
 // recordLease records what happens to a lease after its grant. taken is negative if seats are freed.
 func (s *State) recordLease(event fsmpb.SeatEvent, cause fsmpb.SeatCause, l *Lease, taken int64) {
-	if s.Recorder.Out == nil {
+	if s.Recorder.Out == nil || l.Standby() != nil {
 		return
 	}
 	c := s.Recorder.add()

@@ -30,6 +30,9 @@ const (
 func (t *Tables) indexProducts(d store.Direction, p *Pool) {
 	for _, x := range p.Products {
 		store.UpdateIndex(&t.byProduct, d, store.OwnedName{Owner: x.Name, Name: p.Name})
+		for _, site := range x.Standby {
+			store.UpdateIndex(&t.standbyPools, d, store.OwnedName{Owner: site.Name, Name: p.Name})
+		}
 	}
 }
 

@@ -16,6 +16,8 @@ import (
 type use struct {
 	// Used counts the seats held by leases, project tokens, lingering leases and offers.
 	Used, Offered, borrowed uint64
+	// standby is the part of Used that standby leases have.
+	standby uint64
 	// Waiting is the number of tickets without an offer.
 	Waiting uint64
 	// unused is the number of reserved seats that are free.
@@ -30,7 +32,13 @@ func (u *use) add(delta useDelta) {
 	store.AddSigned(&u.Offered, delta.offered)
 	store.AddSigned(&u.borrowed, delta.borrowed)
 	store.AddSigned(&u.Waiting, delta.waiting)
+	if delta.standby {
+		store.AddSigned(&u.standby, delta.used)
+	}
 }
+
+// InUse returns the seats that count as usage, which standby seats don't (rule S8).
+func (u *use) InUse() uint64 { return u.Used - u.standby }
 
 // Equal compares the counts, and not the cache.
 func (u use) Equal(other use) bool {
@@ -124,6 +132,8 @@ func (u *PoolUse) edit(product string) (*PoolUse, *productUse) {
 type Draw struct {
 	// promised counts the seats that unshared pools promise, and Used those in use in all pools.
 	promised, Used uint64
+	// standby is the part of Used that standby leases have.
+	standby uint64
 	// shared and excess count what pools use beyond their promises. excess is that of unshared pools without
 	// a stock, which have some only after a reduction.
 	shared, excess uint64
@@ -136,6 +146,15 @@ type Draw struct {
 	// MonthEnds and Peak cache the latest meter row, to save a lookup.
 	MonthEnds int64
 	Peak      uint64
+}
+
+func (d *Draw) inUse() uint64 { return d.Used - d.standby }
+
+func (d *Draw) add(n int64, standby bool) {
+	store.AddSigned(&d.Used, n)
+	if standby {
+		store.AddSigned(&d.standby, n)
+	}
 }
 
 func (d *Draw) isZero() bool {
@@ -177,7 +196,7 @@ func (t *Tables) UseOf(p *Pool) *PoolUse {
 func (t *Tables) EachGrantedCount(visit func(pool, product string, seats uint64)) {
 	for _, u := range t.PoolUses.Scan {
 		for _, x := range u.Products {
-			visit(u.Pool.Name, x.Product, x.Used-x.Offered)
+			visit(u.Pool.Name, x.Product, x.InUse()-x.Offered)
 		}
 	}
 }
@@ -215,6 +234,7 @@ type useDelta struct {
 	reservation                      string
 	reserved                         int64
 	charge                           *fsmpb.Charge
+	standby                          bool
 }
 
 // plus adds two changes. They must not refer to different reservations.
@@ -231,7 +251,7 @@ func (x useDelta) plus(y useDelta) useDelta {
 }
 
 func (x useDelta) negative() useDelta {
-	return useDelta{-x.used, -x.offered, -x.borrowed, -x.waiting, x.reservation, -x.reserved, x.charge}
+	return useDelta{-x.used, -x.offered, -x.borrowed, -x.waiting, x.reservation, -x.reserved, x.charge, x.standby}
 }
 
 // addUse applies a change to a product's counts, in the pool and in its contracts.
@@ -271,7 +291,7 @@ func (t *Tables) addContractUse(p *Pool, u *PoolUse, product string, delta useDe
 		now := was
 		store.AddSigned(&now, n)
 		d := store.Edit(t.ContractDraw(x.Name, line))
-		store.AddSigned(&d.Used, n)
+		d.add(n, delta.standby)
 		*d.beyondPromise(p) += contracts.Excess(now, promised) - contracts.Excess(was, promised)
 		t.setDraw(x.Name, line, d)
 		if delta.charge != nil {
@@ -279,8 +299,10 @@ func (t *Tables) addContractUse(p *Pool, u *PoolUse, product string, delta useDe
 		}
 		if line != product {
 			d = store.Edit(t.ContractDraw(x.Name, product))
-			store.AddSigned(&d.units, n)
-			store.AddSigned(&d.Used, sign*int64(seatsIn(delta.charge, x.N))) //nolint:gosec // G115: as above
+			if !delta.standby {
+				store.AddSigned(&d.units, n)
+			}
+			d.add(sign*int64(seatsIn(delta.charge, x.N)), delta.standby) //nolint:gosec // G115: as above
 			t.setDraw(x.Name, product, d)
 		}
 	}
@@ -351,19 +373,19 @@ func (s *State) changeUse(p *Pool, product string, delta useDelta) {
 	} else {
 		s.MarkPoolChanged(p)
 	}
-	if delta.used == 0 {
-		s.addUse(p, product, delta)
-		return
-	}
-	s.endEpisode(p, product)
-	before := s.UseOf(p)
-	units := delta.charge.GetUnits()
 	if delta.used < 0 {
 		s.markFreedContracts(p, product)
 		if p.Oversized {
 			s.MarkFollowers(FollowMark{Pool: p.Name})
 		}
 	}
+	if delta.used == 0 || delta.standby {
+		s.addUse(p, product, delta)
+		return
+	}
+	s.endEpisode(p, product)
+	before := s.UseOf(p)
+	units := delta.charge.GetUnits()
 	type metered struct {
 		contract       string
 		product, units *Draw
@@ -377,14 +399,14 @@ func (s *State) changeUse(p *Pool, product string, delta useDelta) {
 		was = append(was, m)
 	}
 	s.addUse(p, product, delta)
-	s.noteUse(p, product, before.ofProduct(product).Used)
+	s.noteUse(p, product, before.ofProduct(product).InUse())
 	if len(p.Products) > 1 {
-		s.noteUse(p, "", before.Used)
+		s.noteUse(p, "", before.InUse())
 	}
 	for _, m := range was {
-		s.meterUse(m.contract, product, m.product.Used)
+		s.meterUse(m.contract, product, m.product.inUse())
 		if units != "" {
-			s.meterUse(m.contract, units, m.units.Used)
+			s.meterUse(m.contract, units, m.units.inUse())
 			inUnits := &Meter{Contract: m.contract, Product: product + contracts.UnitsSuffix}
 			s.updateMeter(inUnits, m.product.units, s.ContractDraw(m.contract, product).units)
 		}

@@ -52,6 +52,7 @@
 //	ticket, queue, settle            tickets, their order, and making offers
 //	borrow                           seats for offline use
 //	anchor, withdrawal               home nodes, which extend leases during a network partition
+//	standby                          seats that a node holds, to grant them during a network partition
 //	pool, contract, customer, site   defining pools, what they have of their contracts, and quotas
 //	who                              groups, access rules and limits
 //	own                              shared resources, such as test rigs

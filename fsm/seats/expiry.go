@@ -31,7 +31,9 @@ func (s *State) ExpireLeaseOrTicket(next base.LeaseDeadline, done *fsmpb.Expired
 		default:
 			s.EndLease(l, CauseRanOut)
 		}
-		done.Leases = append(done.Leases, next.ID())
+		if l.Standby() == nil {
+			done.Leases = append(done.Leases, next.ID())
+		}
 		return
 	}
 	t, _ := s.TicketTable.Get(next.ID())

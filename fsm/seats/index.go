@@ -54,6 +54,12 @@ func (t *Tables) indexLeaseEnd(d store.Direction, l *Lease) {
 	if l.Anchorage != nil {
 		t.indexAnchors(d, l)
 	}
+	if x := l.Standby(); x != nil {
+		store.UpdateIndex(&t.standby, d, PoolKey{Pool: l.PoolID, ID: l.ID})
+		if !x.Abandoned {
+			store.UpdateCount(t.standbyCounts, d, standbyKey(l.Pool, l.Product, l.Client), 1)
+		}
+	}
 }
 
 // indexTicket adds or removes the index entries that stay the same during a ticket's life.

@@ -72,11 +72,13 @@ type LeaseDetails struct {
 	locked      bool
 	// otherLogins have earlier tokens for the borrow of their machine (rule K11).
 	otherLogins []string
+	// standby is set while a node holds the lease for its site, which Client then names (rule S8).
+	standby *fsmpb.Standby
 }
 
 // NewLeaseDetails returns a pointer to a copy of x, or nil if x has nothing worth storing.
 func NewLeaseDetails(x LeaseDetails) *LeaseDetails {
-	if x.CostCentre == "" && x.Job == "" && x.ip == "" && x.machine == "" && x.fingerprint == "" &&
+	if x.CostCentre == "" && x.Job == "" && x.ip == "" && x.machine == "" && x.fingerprint == "" && x.standby == nil &&
 		x.releasedMs == 0 && !x.proof && len(x.Groups)+len(x.vouched)+len(x.numbers)+len(x.lines) == 0 {
 		return nil
 	}
@@ -117,7 +119,7 @@ func (l *Lease) Record(into *fsmpb.LeaseRecord) *fsmpb.LeaseRecord {
 		into.Ip, into.VouchedGroups, into.SpelledClient = d.ip, d.vouched, d.machine
 		into.SeatNumbers = d.numbers
 		into.ReleasedMs, into.Proof, into.TrustedKeys = d.releasedMs, d.proof, d.trusted
-		into.Outside, into.Lines = d.outside, d.lines
+		into.Outside, into.Lines, into.Standby = d.outside, d.lines, d.standby
 		into.Fingerprint, into.Locked, into.OtherLogins = d.fingerprint, d.locked, d.otherLogins
 	}
 	if l.session != nil {
@@ -152,7 +154,7 @@ func leaseFromProto(r *fsmpb.LeaseRecord, p *Pool) *Lease {
 			ip: r.Ip, vouched: r.VouchedGroups, machine: r.SpelledClient,
 			numbers:    r.SeatNumbers,
 			releasedMs: r.ReleasedMs, proof: r.Proof, trusted: r.TrustedKeys,
-			outside: r.Outside, lines: r.Lines,
+			outside: r.Outside, lines: r.Lines, standby: r.Standby,
 			fingerprint: r.Fingerprint, locked: r.Locked, otherLogins: r.OtherLogins,
 		}),
 	}
@@ -176,6 +178,7 @@ func (l *Lease) useDelta() useDelta {
 	if l.Borrow {
 		delta.borrowed = delta.used
 	}
+	delta.standby = l.Standby() != nil
 	return delta
 }
 
@@ -342,6 +345,7 @@ func (s *State) Renew(cmd *fsmpb.Renew) (fsmpb.Result, *fsmpb.Refusal) {
 	if refusal != nil {
 		return nil, refusal
 	}
+	l = s.useUnreported(p, l)
 	next := store.Edit(l)
 	next.TTL = ttl
 	// A shorter TTL never brings forward the end that was already promised.
@@ -421,7 +425,7 @@ func (s *State) releaseLease(l *Lease) {
 		s.reclaimIdle(l)
 		return
 	}
-	if p.Linger == 0 || l.Project != "" || s.sharesWithOthers(l) || s.lingerWouldStarve(p) {
+	if p.Linger == 0 || l.Project != "" || l.Standby() != nil || s.sharesWithOthers(l) || s.lingerWouldStarve(p) {
 		s.EndLease(l, CauseReturned)
 		return
 	}

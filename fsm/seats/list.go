@@ -26,7 +26,7 @@ type LeaseFilter struct {
 
 func (f *LeaseFilter) matches(l *Lease) bool {
 	return (f.InPool == nil || f.InPool(l.Pool)) &&
-		l.ID > f.After &&
+		l.ID > f.After && l.Standby() == nil &&
 		(f.Pool == "" || l.Pool == f.Pool) &&
 		(len(f.Users) == 0 || slices.Contains(f.Users, l.User)) &&
 		(f.Project == "" || l.Project == f.Project) &&

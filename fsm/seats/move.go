@@ -282,6 +282,7 @@ func (h occupant) useDelta() useDelta {
 	} else if h.lease != nil && h.lease.Borrow {
 		by.borrowed = by.used
 	}
+	by.standby = h.lease != nil && h.lease.Standby() != nil
 	return by
 }
 

@@ -31,6 +31,11 @@ func checkOwnPool(p *fsmpb.Pool, watched *Pool) error {
 			p.Name, contracts.OwnContract(p.Name))
 	case len(p.Products) != 1:
 		return errors.New("products: a resource pool has exactly one product; create a separate pool for each product")
+	case hasStandby(p.Products[0]) && watched != nil:
+		return errors.New("standby: a monitored pool can't have standby seats, because another server grants its seats")
+	case hasStandby(p.Products[0]):
+		return errors.New("standby: a resource pool can't have standby seats, " +
+			"because licet doesn't know which resources a site can reach")
 	case watched != nil:
 		return checkMonitoredChange(watched, p)
 	case p.Products[0].Seat != "" || p.IdleAfter+p.Products[0].IdleAfter != 0:

@@ -146,7 +146,8 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serve func()) 
 	if o.Refusal != nil {
 		return nil
 	}
-	o.Refusal = cmp.Or(s.termsRefusal(old, &Pool{Pool: spec}), s.poolChangeBorrowRefusal(old, spec))
+	o.Refusal = cmp.Or(s.termsRefusal(old, &Pool{Pool: spec}), s.poolChangeBorrowRefusal(old, spec),
+		s.standbyRefusal(old, next))
 	if o.Refusal != nil {
 		return nil
 	}
@@ -203,11 +204,13 @@ func (s *State) moveUse(from string, p *Pool) {
 		target := store.Edit(s.ContractDraw(p.Contract, u.Product))
 		source.Used -= u.Used
 		target.Used += u.Used
+		source.standby -= u.standby
+		target.standby += u.standby
 		s.setDraw(from, u.Product, source)
 		s.setDraw(p.Contract, u.Product, target)
-		s.meterUse(p.Contract, u.Product, target.Used-u.Used)
+		s.meterUse(p.Contract, u.Product, target.inUse()-u.InUse())
 		if s.Follows(rules.MetersHaveDetails) {
-			s.meterUse(from, u.Product, source.Used+u.Used)
+			s.meterUse(from, u.Product, source.inUse()+u.InUse())
 		}
 	}
 }
@@ -379,7 +382,8 @@ func (s *State) DeletePool(cmd *fsmpb.DeletePool) (fsmpb.Result, *fsmpb.Refusal)
 	}
 	if (s.hasLeases(p) || s.HasTickets(p)) && !cmd.Force {
 		total := s.UseOf(p)
-		facts := []any{"pool", p.Name, "used", total.Used, "offered", total.Offered, "waiting", total.Waiting}
+		facts := []any{"pool", p.Name, "used", cmp.Or(total.InUse(), total.Used),
+			"offered", total.Offered, "waiting", total.Waiting}
 		if p.Watch != nil {
 			facts = append(facts, "server", p.Watch.Server)
 		}
@@ -419,7 +423,7 @@ func (s *State) DrainPool(p *Pool, done *fsmpb.Expired, limit int) (withdrawn []
 		leases = s.leasesByUser(p)[:len(leases)]
 	}
 	for _, l := range leases {
-		if !l.isDrained(p) && !s.recallLease(p, l, done) {
+		if !l.isDrained(p) && !s.recallLease(p, l, done) && l.Standby() == nil {
 			withdrawn = append(withdrawn, l.ID)
 		}
 	}
@@ -483,7 +487,7 @@ func (s *State) FindExcludedHolders(p *Pool, changed *fsmpb.PoolChanged) {
 	previousUser := ""
 	for _, l := range s.leasesByUser(p) {
 		product, holder := p.Product(l.Product), s.HolderOf(p, l)
-		if l.IsExternal() ||
+		if l.IsExternal() || l.Standby() != nil ||
 			product != nil && holder.ExcludedBy(p.Restriction) == "" && holder.ExcludedBy(product.Restriction) == "" {
 			continue
 		}
@@ -518,11 +522,11 @@ func (t *Tables) pool(name string) (*Pool, *fsmpb.Refusal) {
 
 func (t *Tables) poolUse(p *Pool) *fsmpb.PoolUse {
 	total := t.UseOf(p)
-	out := &fsmpb.PoolUse{Used: total.Used, Offered: total.Offered, Waiting: total.Waiting}
+	out := &fsmpb.PoolUse{Used: total.InUse(), Offered: total.Offered, Waiting: total.Waiting}
 	for _, x := range p.Products {
 		u := total.ofProduct(x.Name)
 		out.Products = append(out.Products, &fsmpb.ProductUse{
-			Name: x.Name, Used: u.Used, Offered: u.Offered, Borrowed: u.borrowed, Waiting: u.Waiting,
+			Name: x.Name, Used: u.InUse(), Offered: u.Offered, Borrowed: u.borrowed, Waiting: u.Waiting,
 		})
 	}
 	return out

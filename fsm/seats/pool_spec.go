@@ -131,6 +131,7 @@ func normalProduct(field string, x *fsmpb.PoolProduct) (reserved uint64, err err
 		plain.CheckRange(field+".low_water", x.LowWater, 0, signed.MaxQuantity),
 		plain.CheckRange(field+".max_checkout_days", uint64(x.MaxCheckoutDays), 0, MaxCheckoutDays),
 		plain.CheckRange(field+": number of reservations", uint64(len(x.Reservations)), 0, MaxReservations),
+		normalStandby(field+".standby", x),
 		usersErr,
 		borrowersErr,
 	); err != nil {
@@ -194,7 +195,7 @@ func normalLoginDomain(p *fsmpb.Pool) error {
 // RulesForPool returns the revision of the rules that a pool's definition needs. p may be nil.
 func RulesForPool(p *fsmpb.Pool) uint32 {
 	revision := rulesForPoolFields(p)
-	if p != nil && p.Follow != nil {
+	if p != nil && p.Follow != nil || slices.ContainsFunc(p.GetProducts(), hasStandby) {
 		return max(revision, rules.OfEntitlements)
 	}
 	if len(p.GetSeats()) > 0 || p != nil && p.Fixed != nil {

@@ -181,8 +181,8 @@ func (t *Tables) Products(c *contracts.Contract) []ProductStatus {
 		line, _ := c.ProductLine(name)
 		d := t.ContractDraw(c.Key(), name)
 		return ProductStatus{
-			Name: name, Product: line, Promised: d.promised, Used: d.Used,
-			Over: contracts.Excess(d.promised, line.Quantity), Overdrawn: c.Overdrawn(name, d.Used),
+			Name: name, Product: line, Promised: d.promised, Used: d.inUse(),
+			Over: contracts.Excess(d.promised, line.Quantity), Overdrawn: c.Overdrawn(name, d.inUse()),
 		}
 	})
 }

@@ -97,7 +97,8 @@ func (t *Tables) supplies(p *Pool) (list []Supply) {
 			}
 		}
 		t.UseOf(p).eachDrawn(func(contract, line string, used uint64) {
-			if contract == x.Contract {
+			used -= t.standbyOn(p, contract, line)
+			if contract == x.Contract && used > 0 {
 				x.Used = append(x.Used, base.Quantity{Name: line, N: used})
 			}
 		})

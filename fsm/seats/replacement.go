@@ -95,6 +95,10 @@ func (r *Request) keepsContracts(l *Lease) bool {
 func (r *Request) isForeign(l *Lease) bool {
 	t := r.Tables
 	p := t.PoolByID(l.PoolID)
+	if l.User == UnnamedUser && p.Watch == nil && t.Follows(rules.SitesKeepStandbySeats) {
+		// Only the handle says whose standby seat this is.
+		return false
+	}
 	return t.personIn(p, l.User) != t.personIn(p, r.Ask.User) ||
 		ShortHostName(t.HolderOf(p, l).machine) != ShortHostName(machineOf(r.Ask))
 }

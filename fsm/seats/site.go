@@ -59,7 +59,7 @@ func (t *Tables) IsolatedSites(leaseMs int64, isolated func(node string, overdue
 // if no program renews at that node.
 func (t *Tables) FirstLossMs(node string, leaseMs int64) (first int64) {
 	for _, l := range t.leasesAnchoredAt(node) {
-		if l.Anchorage.Anchors[0].Node != node || l.latestEndMs() <= leaseMs || l.Withdrawn() {
+		if l.Anchorage.Anchors[0].Node != node || l.latestEndMs() <= leaseMs || l.Withdrawn() || l.Standby() != nil {
 			continue
 		}
 		until := t.anchorStatus(t.PoolByID(l.PoolID), l).UntilMs
@@ -199,7 +199,7 @@ func (t *Tables) Exposure() (x Exposure) {
 	}
 	seen := seatCounter{}
 	t.LeaseTable.Rows.Scan(func(_ uint64, l *Lease) bool {
-		if l.Borrow || l.Lingering || l.Withdrawn() || l.IsExternal() {
+		if l.Borrow || l.Lingering || l.Withdrawn() || l.IsExternal() || l.Standby() != nil {
 			return true
 		}
 		n := seen.add(t, l).number()

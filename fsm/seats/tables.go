@@ -85,6 +85,11 @@ type Tables struct {
 	borrows, Borrowers store.Index[PoolKey]
 	// anchored holds the leases of each home node.
 	anchored store.Index[anchorKey]
+	// standby holds the standby leases, and standbyCounts counts those that are not abandoned, by standbyKey.
+	// standbyPools lists the pools that want standby seats at each site.
+	standby       store.Index[PoolKey]
+	standbyCounts store.Ordered[string, uint64]
+	standbyPools  store.Index[store.OwnedName]
 	// endingAge orders the endings by their time, and ticketPlaces the tickets by project or machine.
 	endingAge    store.Index[base.LeaseDeadline]
 	ticketPlaces store.Index[ticketKey]
@@ -152,6 +157,9 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.Keys("endedBorrows", &t.endedBorrows, PoolKey.less))
 	visit(store.Keys("borrowers", &t.Borrowers, PoolKey.less))
 	visit(store.Keys("anchored", &t.anchored, anchorKey.less))
+	visit(store.Keys("standby", &t.standby, PoolKey.less))
+	visit(store.Values("standbyCounts", &t.standbyCounts))
+	visit(store.Keys("standbyPools", &t.standbyPools, store.OwnedName.Less))
 	visit(store.Keys("endingAge", &t.endingAge, base.LeaseDeadline.Less))
 	visit(store.Keys("ticketPlaces", &t.ticketPlaces, ticketKey.less))
 	visit(store.Keys("ticketsByPool", &t.TicketsByPool, PoolKey.less))

@@ -84,7 +84,7 @@ func (s *State) CurrentHour() int64 { return s.Now.WallMs / base.HourMs }
 // change.
 func (s *State) noteUse(p *Pool, product string, before uint64) {
 	u := s.UseOf(p).countsOf(product)
-	if u.hour == s.CurrentHour() && u.Used <= u.highWater {
+	if u.hour == s.CurrentHour() && u.InUse() <= u.highWater {
 		return
 	}
 	key := UsageKey(p.Name, product, s.CurrentHour())
@@ -92,9 +92,9 @@ func (s *State) noteUse(p *Pool, product string, before uint64) {
 	if !ok {
 		row = s.newUsage(p, product, before)
 	}
-	if !ok || u.Used > row.HighWater {
+	if !ok || u.InUse() > row.HighWater {
 		row = store.Edit(row)
-		row.HighWater = max(row.HighWater, u.Used)
+		row.HighWater = max(row.HighWater, u.InUse())
 		// A mark that has just risen is likely to rise again, so caching it would not pay.
 		s.UsageTable.Set(&s.Checksum, key, row)
 		return
@@ -181,7 +181,7 @@ func (s *State) countDenial(p *Pool, product string, code string) {
 	key := UsageKey(p.Name, product, s.CurrentHour())
 	row, ok := s.UsageTable.Get(key)
 	if !ok {
-		row = s.newUsage(p, product, s.UseOf(p).countsOf(product).Used)
+		row = s.newUsage(p, product, s.UseOf(p).countsOf(product).InUse())
 	}
 	row = store.Edit(row)
 	row.Denials = row.Denials.Plus(base.Quantities{{Name: code, N: 1}})

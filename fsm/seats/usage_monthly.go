@@ -85,10 +85,10 @@ func MonthBegins(month int64) time.Time {
 func (s *State) meterUse(contract, product string, before uint64) {
 	d := s.ContractDraw(contract, product)
 	cached := !s.Follows(rules.MetersHaveDetails)
-	if s.Meta.Rules == 0 || cached && s.Now.WallMs < d.MonthEnds && d.Used <= d.Peak {
+	if s.Meta.Rules == 0 || cached && s.Now.WallMs < d.MonthEnds && d.inUse() <= d.Peak {
 		return
 	}
-	row := s.updateMeter(&Meter{Contract: contract, Product: product}, before, d.Used)
+	row := s.updateMeter(&Meter{Contract: contract, Product: product}, before, d.inUse())
 	if cached && !d.isZero() {
 		d = store.Edit(d)
 		d.MonthEnds = MonthBegins(row.Month + 1).UnixMilli()
@@ -274,7 +274,7 @@ func (t *Tables) meteredUse(of *Meter) uint64 {
 	if product, ok := of.UnitsOf(); ok {
 		return t.ContractDraw(of.Contract, product).units
 	}
-	return t.ContractDraw(of.Contract, of.Product).Used
+	return t.ContractDraw(of.Contract, of.Product).inUse()
 }
 
 // EarlierTime returns the earlier of two times, where 0 stands for the present.

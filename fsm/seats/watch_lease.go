@@ -20,6 +20,7 @@ import (
 const maxEndedJobs = 1000
 
 // UnnamedUser is the user of the seats that a server counts as in use, but lists no status line for.
+// It also stands for the unknown user of a standby seat.
 const UnnamedUser = "(unnamed)"
 
 // IsExternal reports whether the lease stands for a checkout at a monitored server.
@@ -123,7 +124,7 @@ const Substituted refusals.Code = "got_another_feature"
 func (s *State) RecordLoggedRequest(p *Pool, e *fsmpb.LogEvent, event fsmpb.SeatEvent, code refusals.Code) {
 	ask := &fsmpb.Checkout{Product: e.Feature, User: plain.Lower(e.User), Client: e.Client}
 	switch event {
-	case fsmpb.SeatEvent_SEAT_EVENT_DENIAL_SEEN:
+	case fsmpb.SeatEvent_SEAT_EVENT_DENIAL_SEEN, fsmpb.SeatEvent_SEAT_EVENT_OUTAGE_DENIAL:
 		s.noteDenial(p, ask, refusals.New(code), min(e.AtMs, s.Now.WallMs))
 	case fsmpb.SeatEvent_SEAT_EVENT_QUEUEING_SEEN:
 		s.noteQueued(p, ask.Product, ask.User)

@@ -144,7 +144,7 @@ func (a *Requester) tally(d store.Direction, product string, count uint64, of ho
 // tallyLease adds a lease to the limits of its pool, or removes it. Its holding must exist.
 func (t *Tables) tallyLease(d store.Direction, l *Lease) {
 	p := t.PoolByID(l.PoolID)
-	if len(p.Limits) == 0 {
+	if len(p.Limits) == 0 || l.Standby() != nil {
 		return
 	}
 	count, of := l.Held.Count, holdingRef{key: l.HoldingKey()}

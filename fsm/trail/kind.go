@@ -66,7 +66,7 @@ var (
 	// must not see license keys, borrow tokens, API token hashes or personal data.
 	documentKinds = kindsNamed(
 		"put_contract", "activate_instance", "put_profile", "note_login",
-		"return_borrow", "confirm_borrow", "create_token", "forget_person", "observe",
+		"return_borrow", "confirm_borrow", "create_token", "forget_person", "observe", "keep_standby", "report_outage",
 	)
 	// addressKinds lists the command kinds that can contain a webhook's secret URL.
 	addressKinds = kindsNamed("put_webhook", "note_delivery")

@@ -175,6 +175,9 @@ var orderedSettings = []Setting{
 		p.IdleAlways = p.IdleAfter > 0 && w.OneIn(2, "always")
 	}, func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.IdleAfter > 0 }},
 	plain("ride out"),
+	{"standby", func(w World, _ *fsmpb.Pool, x *fsmpb.PoolProduct) {
+		x.Standby = Pick(w.Dice, "standby", nil, []*fsmpb.Quantity{{Name: "lyon", N: 2}})
+	}, func(_ *fsmpb.Pool, x *fsmpb.PoolProduct) bool { return len(x.Standby) > 0 }},
 	{"login domain", func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
 		p.LoginDomain = Pick(w.Dice, "login domain", "", "x.org", "x.org", "z.org")
 	}, func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.LoginDomain != "" }},

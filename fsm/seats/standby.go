@@ -1,0 +1,252 @@
+package seats
+
+import (
+	"cmp"
+	"errors"
+	"iter"
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/store"
+)
+
+// A standby seat is a one-seat lease that a node holds, so that it can give the handle to a user while it is isolated
+// (rule S8). The lease takes its seat like any other, but is not usage until it has a user.
+
+const (
+	// MaxStandby is the maximum number of standby seats in a cluster.
+	MaxStandby = 1000
+	// StandbyMs is how long a standby lease lasts without a renewal. It is short, because a node that has crashed
+	// can't release the leases of its former process.
+	StandbyMs = 15_000
+	// beforeMoveMs is how long before the end of a contract standby seats make room for that contract's leases.
+	beforeMoveMs = 60_000
+)
+
+// Standby returns nil unless the lease is a standby seat without a known user.
+func (l *Lease) Standby() *fsmpb.Standby {
+	if l.Details == nil {
+		return nil
+	}
+	return l.Details.standby
+}
+
+// StandbyLeases yields all standby leases, by pool and then by age.
+func (t *Tables) StandbyLeases() iter.Seq[*Lease] {
+	return store.RowsBy(t.LeaseTable, t.standby, PoolKey{}, func(k PoolKey) (uint64, bool) { return k.ID, true })
+}
+
+// StandbyAt returns the standby leases of a node, by pool and then by age.
+func (t *Tables) StandbyAt(node string) []*Lease {
+	return slices.Collect(lists.Where(t.StandbyLeases(), func(l *Lease) bool { return l.Standby().Node == node }))
+}
+
+// StandbyCount returns the number of standby leases.
+func (t *Tables) StandbyCount() int { return t.standby.Keys.Len() }
+
+// WantsStandby reports whether any pool has the setting.
+func (t *Tables) WantsStandby() bool { return t.standbyPools.Keys.Len() > 0 }
+
+// StandbySeats counts a site's standby seats of a product: those that its node renews, and those that are only kept
+// because the node may have granted them.
+func (t *Tables) StandbySeats(p *Pool, product, site string) (ready, unconfirmed uint64) {
+	for l := range rowsIn(t.LeaseTable, t.standby, PoolKey{Pool: p.ID}) {
+		switch {
+		case l.Product != product || l.Client != site:
+		case t.isRecallable(l):
+			ready++
+		default:
+			unconfirmed++
+		}
+	}
+	return ready, unconfirmed
+}
+
+// standbyOn returns how much of a contract's line the standby leases of a pool have.
+func (t *Tables) standbyOn(p *Pool, contract, line string) (n uint64) {
+	for l := range rowsIn(t.LeaseTable, t.standby, PoolKey{Pool: p.ID}) {
+		if cmp.Or(l.Held.Charge.GetUnits(), l.Product) == line {
+			n += base.QuantitiesFromProto(p.ChargedTo(l.Held.Charge, l.Held.Count)).Get(contract)
+		}
+	}
+	return n
+}
+
+func hasStandby(x *fsmpb.PoolProduct) bool { return len(x.GetStandby()) > 0 }
+
+// standbyFor returns how many standby seats of a product a site should have. x may be nil.
+func standbyFor(x *fsmpb.PoolProduct, site string) uint64 {
+	return base.QuantitiesFromProto(x.GetStandby()).Get(site)
+}
+
+// normalStandby sorts and validates a product's setting in place.
+func normalStandby(field string, x *fsmpb.PoolProduct) error {
+	x.Standby = slices.DeleteFunc(x.Standby, func(q *fsmpb.Quantity) bool { return q.GetN() == 0 })
+	slices.SortFunc(x.Standby, func(a, b *fsmpb.Quantity) int { return strings.Compare(a.Name, b.Name) })
+	err := plain.CheckRange(field+": number of sites", uint64(len(x.Standby)), 0, signed.MaxAreas)
+	for i, q := range x.Standby {
+		err = cmp.Or(err,
+			signed.CheckName(field, q.Name),
+			plain.CheckRange(field+"."+q.Name, q.N, 0, MaxStandby),
+			plain.ErrorIf(i > 0 && x.Standby[i-1].Name == q.Name, "%s: %s appears twice", field, q.Name))
+	}
+	return err
+}
+
+// standbyRefusal keeps a hosted customer from using up the cluster's standby seats. old may be nil.
+func (s *State) standbyRefusal(old, next *Pool) *fsmpb.Refusal {
+	for _, x := range next.Products {
+		raised := func(q *fsmpb.Quantity) bool { return old == nil || q.N > standbyFor(old.Product(x.Name), q.Name) }
+		if s.Command.GetCustomer() != "" && slices.ContainsFunc(x.Standby, raised) {
+			return refusals.BadInput(errors.New("standby: only the operator of the license server can set this"))
+		}
+	}
+	return nil
+}
+
+// KeepStandby releases, renews and takes a node's standby seats. It is safe to repeat. The result has the lease clock.
+func (s *State) KeepStandby(cmd *fsmpb.KeepStandby) (fsmpb.Result, *fsmpb.Refusal) {
+	node := strings.Clone(s.Command.GetAnchor())
+	err := cmp.Or(
+		plain.CheckRange("number of seats to keep", uint64(len(cmd.Keep)), 0, MaxStandby),
+		plain.ErrorIf(node == "", "anchor: the value is missing"))
+	if err != nil {
+		return nil, refusals.BadInput(err)
+	}
+	listed, released := map[string]bool{}, map[string]bool{}
+	for _, x := range cmd.Keep {
+		listed[string(x.GetHolder())] = true
+	}
+	for _, holder := range cmd.Release {
+		released[string(holder)] = true
+	}
+	for _, l := range s.StandbyAt(node) {
+		holder := string(l.Holder[:])
+		switch {
+		case l.Withdrawn():
+			// It ends when the node has confirmed that (rule S4).
+		case released[holder]:
+			s.EndLease(l, CauseReturned)
+		case !s.LeaseHasEnded(l):
+			s.renewStandby(l, listed[holder])
+		}
+		delete(listed, holder)
+	}
+	s.ServeQueues()
+	for _, x := range cmd.Keep {
+		if listed[string(x.GetHolder())] && len(x.GetHolder()) == HolderSize {
+			s.takeStandby(node, x)
+			delete(listed, string(x.Holder))
+		}
+	}
+	return &fsmpb.Outcome_StandbyKept{StandbyKept: &fsmpb.AnchorStatus{ClockMs: s.Now.LeaseMs()}}, nil
+}
+
+// renewStandby renews a lease if its node still has the handle. Otherwise the lease is left to expire, because a user
+// may have got the handle before the node restarted.
+func (s *State) renewStandby(l *Lease, hasHandle bool) {
+	next := l.editStandby()
+	next.Standby().Abandoned = !hasHandle
+	if hasHandle {
+		next.EndsMs = max(l.EndsMs, s.Now.LeaseMs()+StandbyMs)
+		s.addAnchor(s.PoolByID(l.PoolID), next)
+	}
+	s.ReplaceLease(l, next)
+}
+
+// editStandby returns a copy of a standby lease whose details may be changed.
+func (l *Lease) editStandby() *Lease {
+	next := store.Edit(l)
+	next.Details = &LeaseDetails{standby: store.Clone(l.Standby())}
+	return next
+}
+
+// takeStandby creates a standby lease if the node's site lacks one and a seat is spare, and reports whether it did.
+func (s *State) takeStandby(node string, x *fsmpb.StandbySeat) bool {
+	site, _, _ := SplitAnchor(node)
+	r := s.spareSeat(site, x.Pool, x.Product)
+	if r == nil || s.StandbyCount() >= MaxStandby {
+		return false
+	}
+	r.Ask.User, r.Ask.Client, r.Ask.Holder = UnnamedUser, site, x.Holder
+	// The lease joins no holding (rule H1), because each standby seat may go to another person.
+	l := s.newLease(r, r.seats)
+	l.Details = &LeaseDetails{standby: &fsmpb.Standby{Node: node}}
+	l.EndsMs, l.Anchorage = s.Now.LeaseMs()+StandbyMs, nil
+	s.addAnchor(r.pool, l)
+	s.storeLease(r.pool, l)
+	return true
+}
+
+// spareSeat returns a request with a purchased seat that nobody has reserved or is waiting for. It returns nil if
+// there is none, or if the site needs no further standby seat.
+func (t *Tables) spareSeat(site, pool, product string) *Request {
+	p := t.PoolDefinition(pool)
+	if p == nil || p.RideOut == 0 || t.expectsMoves(p) {
+		return nil
+	}
+	has, _ := t.standbyCounts.Get(standbyKey(pool, product, site))
+	r, _ := t.anonymousRequest(p, product)
+	if r == nil || r.model != signed.Floating || has >= standbyFor(r.product, site) {
+		return nil
+	}
+	// Prefer a contract that serves every program.
+	for _, releasedMs := range []int64{t.Now.WallMs, 0} {
+		r.Ask.ReleasedMs, r.Ask.Proof = releasedMs, releasedMs != 0
+		if r.findSeats(nil) == nil && r.checkQueue() == nil && t.isPurchased(p, product, r.seats) {
+			return r
+		}
+	}
+	return nil
+}
+
+func standbyKey(pool, product, site string) string { return pool + "\x00" + product + "\x00" + site }
+
+// expectsMoves reports whether leases will soon need room, because one of a pool's contracts ends (rule U1).
+func (t *Tables) expectsMoves(p *Pool) bool {
+	return len(p.MoreContracts) > 0 && slices.ContainsFunc(t.ContractsOfPool(p), func(c *contracts.Contract) bool {
+		return !c.Ended && c.EndsMs() < t.Now.WallMs+beforeMoveMs
+	})
+}
+
+// isPurchased reports whether seats that are not counted yet would need no overdraft.
+func (t *Tables) isPurchased(p *Pool, product string, held SeatCount) bool {
+	return !slices.ContainsFunc(p.ChargedTo(held.Charge, held.Count), func(x *fsmpb.Quantity) bool {
+		return t.newSource(p, t.ContractNamed(x.Name), product, held.Charge.GetCost()).free[boughtSeats] < x.N
+	})
+}
+
+// PlanStandby returns the standby leases that a node should keep, and the seats that it should take. It changes the
+// state, which must be a fork.
+func (s *State) PlanStandby(node string) (keep []*Lease, take []*fsmpb.StandbySeat) {
+	site, _, _ := SplitAnchor(node)
+	unusable := func(l *Lease) bool { return l.Standby().Abandoned || s.LeaseHasEnded(l) }
+	own := slices.DeleteFunc(s.StandbyAt(node), unusable)
+	// A seat stays only if the node could take it again now.
+	for _, l := range own {
+		s.EndLease(l, CauseReturned)
+	}
+	s.ServeQueues()
+	for _, l := range own {
+		r := s.spareSeat(site, l.Pool, l.Product)
+		if r != nil && l.Standby().RecalledMs == 0 && s.isPurchased(r.pool, l.Product, l.Held) {
+			s.storeLease(r.pool, l)
+			keep = append(keep, l)
+		}
+	}
+	for _, p := range s.poolsIn(s.standbyPools, site) {
+		for _, x := range p.Products {
+			for s.takeStandby(node, &fsmpb.StandbySeat{Pool: p.Name, Product: x.Name}) {
+				take = append(take, &fsmpb.StandbySeat{Pool: p.Name, Product: x.Name})
+			}
+		}
+	}
+	return keep, take
+}

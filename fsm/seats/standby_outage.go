@@ -1,0 +1,120 @@
+package seats
+
+import (
+	"bytes"
+	"cmp"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/store"
+)
+
+// An isolated node chooses standby seats on a copy of its state, and tells the cluster afterwards who got them. The
+// count of seats never depends on that report (rule S10).
+
+// MaxOutageRequests is the maximum number of requests in one ReportOutage.
+const MaxOutageRequests = 50
+
+// SiteIsolated is the reason of a denial by an isolated node that had no suitable standby seat.
+const SiteIsolated refusals.Code = "site_isolated"
+
+// StandbyRequests returns the current command's checkout once for each pool that has standby seats at a site, and
+// whose rules allow it. It returns a denial only if no other pool could have served the user.
+func (s *State) StandbyRequests(cmd *fsmpb.Checkout, site string) (asks []*fsmpb.Checkout, _ *fsmpb.Refusal) {
+	from, err := NormaliseCheckout(cmd)
+	if err != nil {
+		return nil, nil
+	}
+	s.AddObservedOrigin(from)
+	from.Replaces = nil
+	pools := []*Pool{s.PoolDefinition(from.Pool)}
+	if from.Choice != nil {
+		_, pools, _ = s.ChoosePool(from, s.Actor)
+	}
+	for _, p := range pools {
+		if p == nil || standbyFor(p.Product(from.Product), site) == 0 {
+			continue
+		}
+		r := &Request{Tables: s.Tables, Ask: store.Clone(from), token: s.TokenWithLimits(s.Actor)}
+		r.Ask.Pool, r.Ask.Choice = p.Name, nil
+		// Like an offer, a standby seat is counted already.
+		refusal := r.Decide(phaseClaim)
+		if refusal == nil {
+			asks = append(asks, r.Ask)
+		} else if len(pools) == 1 && !r.mayWait(refusal) {
+			return nil, refusal
+		}
+	}
+	return asks, nil
+}
+
+// ReportOutage records the grants and denials of a node that was isolated.
+func (s *State) ReportOutage(cmd *fsmpb.ReportOutage) (fsmpb.Result, *fsmpb.Refusal) {
+	err := plain.CheckRange("number of requests", uint64(len(cmd.Requests)), 1, MaxOutageRequests)
+	for _, x := range cmd.Requests {
+		_, invalid := NormaliseCheckout(x.GetAsk())
+		err = cmp.Or(err, invalid, plain.ErrorIf(x.GetAsk().GetPool() == "", "pool: the value is missing"))
+	}
+	if err != nil {
+		return nil, refusals.BadInput(err)
+	}
+	for _, x := range cmd.Requests {
+		if x.Lease != 0 {
+			s.AssignStandby(x)
+		} else if p := s.PoolDefinition(x.Ask.Pool); p != nil {
+			e := &fsmpb.LogEvent{
+				Feature: x.Ask.Product, User: x.Ask.User, Client: x.Ask.Client, Seats: x.Ask.Count, AtMs: x.AtMs,
+			}
+			s.RecordLoggedRequest(p, e, fsmpb.SeatEvent_SEAT_EVENT_OUTAGE_DENIAL, SiteIsolated)
+		}
+	}
+	return nil, nil
+}
+
+// AssignStandby gives a standby lease its user. If the lease has ended, it only records who had it.
+func (s *State) AssignStandby(x *fsmpb.OutageRequest) {
+	ask := x.Ask
+	old, exists := s.LeaseTable.Get(x.Lease)
+	l := &Lease{ID: x.Lease, Pool: ask.Pool, Product: ask.Product}
+	if exists {
+		l = store.Edit(old)
+	}
+	l.User, l.Client = plain.Lower(ask.User), ask.Client
+	l.SinceMs = min(x.AtMs, s.Now.WallMs)
+	l.HeardMs = min(max(x.HeardMs, l.HeardMs), s.Now.WallMs)
+	switch {
+	case !exists:
+		s.recordLease(StandbyGranted, NoCause, l, 0)
+		s.recordLease(LeaseEnded, CauseRanOut, l, 0)
+	case old.User == UnnamedUser && !old.IsExternal() && bytes.Equal(old.Holder[:], ask.Holder):
+		p := s.PoolByID(l.PoolID)
+		l.Details = leaseDetailsOf(&Request{Tables: s.Tables, Ask: ask, pool: p, contract: s.leadContract(p, ask)})
+		l.TTL = cmp.Or(ask.Ttl, l.TTL)
+		l.apiToken = s.TokenWithLimits(x.Actor).IDOrZero()
+		s.beginUse(p, old, l)
+		if s.BlockedIn(p.Pool, l.User) {
+			_, _ = s.Revoke(&fsmpb.Revoke{Lease: l.ID, Reason: "an administrator has blocked this user"}) // it exists
+		}
+	}
+}
+
+// beginUse replaces a standby lease with the same lease in use.
+func (s *State) beginUse(p *Pool, old, next *Lease) {
+	s.RemoveLease(p, old, CauseReplaced)
+	s.storeLease(p, next)
+	s.UpdateEndingPools(p)
+	s.recordLease(StandbyGranted, NoCause, next, next.useDelta().used)
+}
+
+// useUnreported counts a standby lease as in use if a program renews it, and its node has failed to report the user.
+// The first renewal may just have overtaken the report. It returns the updated lease.
+func (s *State) useUnreported(p *Pool, l *Lease) *Lease {
+	if l.Standby() == nil || l.Renewals == 0 && !l.Standby().Abandoned {
+		return l
+	}
+	next := store.Edit(l)
+	next.Details, next.SinceMs = nil, s.Now.WallMs
+	s.beginUse(p, l, next)
+	return next
+}

@@ -1,0 +1,91 @@
+package seats
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
+)
+
+// Only its node knows that a standby seat is unused. So the cluster never takes one back by itself, but recalls it,
+// and the node releases it (rule S9).
+
+// recallMs is how long commands wait for a node to release a recalled seat.
+const recallMs = 2000
+
+// ignoresRecall reports whether a standby lease's node should have released it by now.
+func (t *Tables) ignoresRecall(l *Lease) bool {
+	x := l.Standby()
+	return x.RecalledMs != 0 && !x.Abandoned && t.Now.LeaseMs() >= x.RecalledMs+recallMs
+}
+
+// isRecallable reports whether a standby lease's node can be expected to release it.
+func (t *Tables) isRecallable(l *Lease) bool {
+	return !l.Standby().Abandoned && !l.Withdrawn() && t.Now.LeaseMs() < l.EndsMs && !t.ignoresRecall(l)
+}
+
+// RecallableStandby returns the standby leases of the nodes that seem to be connected.
+func (t *Tables) RecallableStandby() []*Lease {
+	silent := map[string]bool{}
+	for l := range lists.Where(t.StandbyLeases(), t.ignoresRecall) {
+		silent[l.Standby().Node] = true
+	}
+	responds := func(l *Lease) bool { return t.isRecallable(l) && !silent[l.Standby().Node] }
+	return slices.Collect(lists.Where(t.StandbyLeases(), responds))
+}
+
+// StandbyNear returns the recallable leases that may compete with a pool or a product, the most likely ones first.
+// Either name may be empty.
+func (t *Tables) StandbyNear(pool, product string) []*Lease {
+	p := t.PoolDefinition(pool)
+	list := slices.DeleteFunc(t.RecallableStandby(), func(l *Lease) bool {
+		return p != nil && l.Product != product && !slices.ContainsFunc(p.Contracts(), t.PoolByID(l.PoolID).DrawsOn)
+	})
+	distance := func(l *Lease) (n int) {
+		// A lease that is already recalled is meant for another request.
+		for _, far := range []bool{l.Product != product, l.Pool != pool, l.Standby().RecalledMs != 0} {
+			n *= 2
+			if far {
+				n++
+			}
+		}
+		return n
+	}
+	slices.SortStableFunc(list, func(a, b *Lease) int { return distance(a) - distance(b) })
+	return list
+}
+
+// Recall asks a standby lease's node to release it.
+func (s *State) Recall(l *Lease) {
+	next := l.editStandby()
+	next.Standby().RecalledMs = cmp.Or(l.Standby().RecalledMs, s.Now.LeaseMs())
+	s.ReplaceLease(l, next)
+}
+
+// LacksPurchasedSeats reports whether a checkout would find no seats, or only an overdraft. It changes nothing.
+func (s *State) LacksPurchasedSeats(cmd *fsmpb.Checkout) bool {
+	ask, err := NormaliseCheckout(cmd)
+	if err != nil {
+		return false
+	}
+	s.AddObservedOrigin(ask)
+	if ask.Choice != nil {
+		ask, _, _ = s.ChoosePool(ask, s.Actor)
+	}
+	if ask == nil {
+		return false
+	}
+	s.chooseBorrowDays(ask, s.Actor)
+	r := &Request{Tables: s.Tables, Ask: ask}
+	refusal := r.Decide(PhaseCheckout)
+	return LacksSeats(refusal) || refusal == nil && !s.isPurchased(r.pool, ask.Product, r.seats)
+}
+
+// IsOverdrawn reports whether a lease is charged to a contract whose overdraft is in use. l may be nil.
+func (t *Tables) IsOverdrawn(l *fsmpb.LeaseRecord) bool {
+	line := cmp.Or(l.GetCharge().GetUnits(), l.GetProduct())
+	return slices.ContainsFunc(l.GetCharge().GetContracts(), func(x *fsmpb.Quantity) bool {
+		return t.ContractNamed(x.Name).Overdrawn(line, t.ContractDraw(x.Name, line).inUse()) > 0
+	})
+}

@@ -1,0 +1,116 @@
+package fsm
+
+import (
+	"cmp"
+	"slices"
+	"sort"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/store"
+)
+
+// MayNeedStandby reports whether standby seats can be in a command's way (rule S9).
+func MayNeedStandby(body *fsmpb.Body) bool {
+	switch body.GetKind().(type) {
+	case *fsmpb.Body_Checkout, *fsmpb.Body_ConvertProject, *fsmpb.Body_ConfirmBorrow,
+		*fsmpb.Body_PutPool, *fsmpb.Body_PutPools, *fsmpb.Body_MoveSeats, *fsmpb.Body_DeletePool:
+		return true
+	}
+	return slices.ContainsFunc(body.GetBulk().GetItems(), MayNeedStandby)
+}
+
+// recallStandby recalls the standby seats without which a command would fare better, or returns nil. The command
+// stays undecided and leaves no audit entry, so its node can send it again with the same request id (rule S9).
+func (s *State) recallStandby(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
+	ask := body.GetCheckout()
+	if !c.MayRecall || ask != nil && !s.seats().LacksPurchasedSeats(ask) {
+		return nil
+	}
+	leases := s.StandbyNear(cmp.Or(ask.GetPool(), body.GetDeletePool().GetPool()), ask.GetProduct())
+	if len(leases) == 0 {
+		return nil
+	}
+	v := s.View()
+	fewest := v.without(leases).countSetbacks(c, body)
+	needed := sort.Search(len(leases), func(n int) bool {
+		return v.without(leases[:n]).countSetbacks(c, body) <= fewest
+	})
+	if needed == 0 {
+		return nil
+	}
+	recalled := new(fsmpb.StandbyRecalled)
+	for _, l := range leases[:needed] {
+		s.seats().Recall(l)
+		recalled.Leases = append(recalled.Leases, l.ID)
+	}
+	result := &fsmpb.Outcome_StandbyRecalled{StandbyRecalled: recalled}
+	return &fsmpb.Outcome{Index: s.LastIndex, Term: s.LastTerm, Result: result}
+}
+
+// without returns a fork in which some standby leases have been released.
+func (v *View) without(leases []*seats.Lease) *State {
+	s := v.Fork()
+	for _, l := range leases {
+		s.seats().EndLease(l, seats.CauseReturned)
+	}
+	s.seats().ServeQueues()
+	return s
+}
+
+// countSetbacks runs a command on a fork, and weighs what its sender would dislike.
+func (s *State) countSetbacks(c *fsmpb.Command, body *fsmpb.Body) (n int) {
+	s.Actor, s.Command = c.Actor, c
+	for _, o := range withItems(s.execute(c, store.Clone(body))) {
+		if o.Refusal != nil || o.GetTicket() != nil || o.GetBorrow() != nil {
+			n += 2
+		} else if s.IsOverdrawn(o.GetLease().GetLease()) {
+			n++
+		}
+	}
+	return n
+}
+
+// afterRecall returns a fork on which a command gets the outcome that it would get after a recall.
+func (v *View) afterRecall() *State { return v.without(v.RecallableStandby()) }
+
+// withStandbyFree returns the tables with recallable standby seats counted as free, as a checkout would find them.
+func (v *View) withStandbyFree() *tables {
+	if v.StandbyCount() == 0 {
+		return &v.tables
+	}
+	v.freeOnce.Do(func() {
+		s := v.afterRecall()
+		s.OnlyCustomer = v.OnlyCustomer
+		v.standbyFree = &s.tables
+	})
+	return v.standbyFree
+}
+
+// Pool is seats.Tables.Pool, with standby seats counted as free.
+func (v *View) Pool(name string) (seats.PoolStatus, *fsmpb.Refusal) {
+	return v.withStandbyFree().Pool(name)
+}
+
+// Pools is seats.Tables.Pools, with standby seats counted as free.
+func (v *View) Pools(contract, after string, limit int) []seats.PoolStatus {
+	return v.withStandbyFree().Pools(contract, after, limit)
+}
+
+// PlanStandby returns the standby leases that a node should keep at wall time nowMs, and the seats that it should take.
+func (v *View) PlanStandby(node string, nowMs int64) (keep []*seats.Lease, take []*fsmpb.StandbySeat) {
+	return v.At(nowMs).Fork().seats().PlanStandby(node)
+}
+
+// StandbyRequests is seats.State.StandbyRequests at an isolated node. Its earlier grants count towards limits.
+func (v *View) StandbyRequests(node string, c *fsmpb.Command, cmd *fsmpb.Checkout, grants []*fsmpb.OutageRequest) (
+	[]*fsmpb.Checkout, *fsmpb.Refusal,
+) {
+	s := v.Fork()
+	for _, x := range grants {
+		s.seats().AssignStandby(x)
+	}
+	s.Actor, s.Command = c.Actor, c
+	site, _, _ := seats.SplitAnchor(node)
+	return s.seats().StandbyRequests(cmd, site)
+}
