@@ -80,7 +80,7 @@ func auditSeatOf(c *fsmpb.SeatChange) apiv1.AuditSeat {
 		Since:      momentOf(c.SinceMs),
 		LastHeard:  momentOf(c.HeardMs),
 	}
-	if c.Event == fsmpb.SeatEvent_SEAT_EVENT_DENIAL_SEEN {
+	if c.Event == fsmpb.SeatEvent_SEAT_EVENT_DENIAL_SEEN || c.Event == fsmpb.SeatEvent_SEAT_EVENT_OUTAGE_DENIAL {
 		x.Cause = c.Lacks
 	}
 	if c.Cause != fsmpb.SeatCause_SEAT_CAUSE_UNSPECIFIED {

@@ -131,6 +131,9 @@ func converterOf(x *noun.Field, from, to reflect.Type) converter {
 			to.Set(reflect.New(to.Type().Elem()))
 			show(from, to.Elem())
 		}
+	case from == reflect.TypeFor[fsmpb.Quantity]():
+		n := fieldNamed(from, "n").Index[0]
+		return func(from, to reflect.Value) { to.SetUint(from.Field(n).Uint()) }
 	case from == reflect.TypeFor[fsmpb.SeatValue]():
 		value := fieldNamed(from, "value").Index[0]
 		return func(from, to reflect.Value) { to.SetString(from.Field(value).String()) }

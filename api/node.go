@@ -35,6 +35,9 @@ type Node interface {
 	AnchorAnswers(ctx context.Context, anchor string) bool
 	// Extend answers a renewal that could not be committed, or returns nil if it may not (rule S2).
 	Extend(renewal *fsmpb.Renew) *fsmpb.Outcome
+	// GrantStandby answers a checkout while the node is isolated. The outcome is nil if the request's pools keep no
+	// standby seats at this site (rule S10).
+	GrantStandby(origin *fsmpb.Command, ask *fsmpb.Checkout) (o *fsmpb.Outcome, handle string)
 	// Note proposes a command on the node's own behalf.
 	Note(ctx context.Context, body *fsmpb.Body) error
 	// View returns the state that this node has applied so far. It never blocks.

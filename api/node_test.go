@@ -476,6 +476,10 @@ func (n *fakeNode) Anchor() string { return seats.AnchorName("", n.ID(), 0) }
 
 func (n *fakeNode) AnchorAnswers(context.Context, string) bool { return n.anchorsAnswer }
 
+func (n *fakeNode) GrantStandby(*fsmpb.Command, *fsmpb.Checkout) (*fsmpb.Outcome, string) {
+	return nil, ""
+}
+
 func (n *fakeNode) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
 	v := n.View()
 	o, _ := v.Extend(renewal, seats.Extension{Node: n.Anchor(), LeaseMs: n.now.UnixMilli() - v.Clock().PauseMs, WallMs: n.now.UnixMilli()})

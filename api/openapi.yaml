@@ -8785,7 +8785,7 @@ components:
       description: An event that affected a lease, a ticket or a request for seats.
       required: [event, pool, product, user, client]
       properties:
-        event: {type: string, description: "What happened: `lease_began`, `lease_seen`, `lease_lingers`, `lease_withdrawn`, `lease_ended`, `ticket_began`, `offer_made`, `offer_withdrawn`, `ticket_ended`, `cost_changed`, `project_converted` or `refused` (a denial). A monitored server's log adds `denial_seen`, `queueing_seen` and `dequeueing_seen`. Later versions may add other values."}
+        event: {type: string, description: "What happened: `lease_began`, `lease_seen`, `lease_lingers`, `lease_withdrawn`, `lease_ended`, `ticket_began`, `offer_made`, `offer_withdrawn`, `ticket_ended`, `cost_changed`, `project_converted` or `refused` (a denial). A monitored server's log adds `denial_seen`, `queueing_seen` and `dequeueing_seen`. A node that was isolated adds `standby_granted` and `outage_denial`. Later versions may add other values."}
         cause: {type: string, description: "Why the lease or ticket ended: `returned`, `revoked`, `idle`, `ran_out`, `lingered`, `replaced`, `pool_ended`, `impossible` or `claimed`. For a denial, the error code.", x-go-type-skip-optional-pointer: true}
         seats: {type: integer, format: int64, description: "The change in the number of the product's seats in use, including offered seats.", x-go-type-skip-optional-pointer: true}
         lease: {type: integer, format: uint64, minimum: 1, x-go-type-skip-optional-pointer: true}
@@ -11293,6 +11293,12 @@ components:
         cap: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: "The maximum number of seats of this product that can be in use at once, or units if the pool counts units. The default, 0, means that only the pool's size limits the product (rule P2).", x-go-type-skip-optional-pointer: true}
         max_checkout_days: {type: integer, format: uint32, minimum: 0, maximum: 3650, description: "The maximum number of days for which a seat of this product can be borrowed for offline use. The default, 0, turns borrowing off (rule P4).", x-go-type-skip-optional-pointer: true}
         low_water: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: "The number of seats of this product that can't be borrowed, so that they stay available to users who are online. The default, 0, lets users borrow all seats (rule K4).", x-go-type-skip-optional-pointer: true}
+        standby:
+          type: object
+          maxProperties: 64
+          additionalProperties: {type: integer, format: uint64, minimum: 0, maximum: 1000}
+          description: "The number of standby seats for each site, such as `{lyon: 3}`. The site's node keeps that many free seats, and grants them while a network partition isolates it. At other times, anybody who needs them gets them. The pool needs a partition grace period (`ride_out`). By default there are none (rule S8)."
+          x-go-type-skip-optional-pointer: true
         seat: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "What counts as one seat: `session` (each running program), `person_machine` (one user on one machine), `person` or `machine`. Defaults to what the contract says. A pool can count more strictly than its contract, but never more generously (rule H2).", x-go-type-skip-optional-pointer: true}
         sessions: {type: integer, format: uint32, minimum: 0, maximum: 10000, description: "The maximum number of sessions (running programs) that can share one seat. It can't exceed what the contract allows. The default, 0, uses the contract's limit (rule H2).", x-go-type-skip-optional-pointer: true}
         idle_after: {type: integer, format: uint32, minimum: 10, maximum: 31622400, description: "The idle timeout for this product, in seconds: how long a program can go unused before licet may reclaim its seat. Defaults to the pool's `idle_after`.", x-go-type-skip-optional-pointer: true}
@@ -11452,6 +11458,17 @@ components:
       description: The state of a pool. An `active` pool grants seats. An `inactive` pool grants none until you activate it (rule P6). An `ended` pool has expired, and grants none until you extend `valid_until` or the contract. A `deleting` pool disappears once its leases and tickets have ended.
       type: string
       enum: [inactive, active, ended, deleting]
+    StandbySeats:
+      type: object
+      additionalProperties: false
+      description: The standby seats of one product at one site (rule S8).
+      required: [product, site, ready, unconfirmed]
+      properties:
+        product: {type: string, description: "The product's name."}
+        site: {type: string, description: "The site's name."}
+        ready: {type: integer, format: uint64, minimum: 0, description: "The seats that the site's node could grant if it were isolated now."}
+        unconfirmed: {type: integer, format: uint64, minimum: 0, description: "The seats that may be in use, because their node is unreachable or has just restarted."}
+      example: {product: cad, site: lyon, ready: 3, unconfirmed: 0}
     ProductUse:
       type: object
       additionalProperties: false
@@ -11498,6 +11515,11 @@ components:
         free: {type: integer, format: uint64, minimum: 0, description: The largest number of seats of any one product that a user without a reservation could check out now (rule P9). Omitted in responses to writes.}
         capacity: {type: integer, format: uint64, minimum: 0, description: The number of seats or units that can be in use while other pools keep what they have (rule P9). Omitted in responses to writes.}
         limited_by: {$ref: "#/components/schemas/LimitedBy"}
+        standby:
+          type: array
+          items: {$ref: "#/components/schemas/StandbySeats"}
+          description: The standby seats, which don't count as in use. Omitted in lists and in responses to writes.
+          x-go-type-skip-optional-pointer: true
         products:
           type: object
           additionalProperties: {$ref: "#/components/schemas/ProductUse"}

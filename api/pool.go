@@ -71,6 +71,9 @@ func (s *service) showPool(c *call, v *fsm.View, name string) (*cachedPool, erro
 		return nil, refusal(refused)
 	}
 	pool := poolStatusOf(x)
+	if c.customer == "" {
+		pool.Use.Standby = standbyOf(v, x.Pool)
+	}
 	if c.principal.WhyNot(roles.MayReadUse) != "" {
 		hidePeople(&pool.Definition)
 	}
@@ -169,13 +172,13 @@ func (s *service) changePool(c *call, body *fsmpb.Body) (*answer, error) {
 	if spec := x.GetPool().GetPool(); x.GetDeleted() && spec.GetRideOut() != 0 {
 		s.awaitAnchors(c, o, func(v *fsm.View) bool { return v.PoolIsDeleting(spec.Name) })
 	}
-	change := s.poolChangeOf(o, body.GetPutPool())
+	change := s.poolChangeOf(c, o, body.GetPutPool())
 	change.Losses = s.losses(c, body)
 	return ok(change), nil
 }
 
 // poolChangeOf converts the result of a command about a pool. put is nil unless the command has defined the pool.
-func (s *service) poolChangeOf(o *fsmpb.Outcome, put *fsmpb.PutPool) apiv1.PoolChange {
+func (s *service) poolChangeOf(c *call, o *fsmpb.Outcome, put *fsmpb.PutPool) apiv1.PoolChange {
 	x := o.GetPool()
 	return apiv1.PoolChange{
 		Pool: poolOf(x.GetPool(), x.GetUse()), Deleted: x.GetDeleted(),
@@ -183,7 +186,7 @@ func (s *service) poolChangeOf(o *fsmpb.Outcome, put *fsmpb.PutPool) apiv1.PoolC
 		Leases: append([]uint64{}, x.GetLeases()...), LeasesTotal: x.GetLeasesTotal(),
 		Users: append([]string{}, x.GetUsers()...), UsersTotal: x.GetUsersTotal(),
 		Warnings: slices.Concat(followWarnings(put.GetPool(), o), domainWarnings(put.GetPool()), capWarnings(o),
-			unreservedWarnings(s.Node.View(), put.GetPool())),
+			unreservedWarnings(s.Node.View(), put.GetPool()), s.standbyWarnings(c, put.GetPool())),
 		NoClient: put.GetCreate() && !s.Node.View().HasClient(x.GetPool().GetPool()),
 	}
 }

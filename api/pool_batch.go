@@ -30,7 +30,7 @@ func (s *service) applyPools(c *call) (*answer, error) {
 	}
 	var result apiv1.PoolBatchResult
 	for _, put := range puts {
-		result.Pools = append(result.Pools, s.poolChangeOf(changed[put.Pool.Name], put))
+		result.Pools = append(result.Pools, s.poolChangeOf(c, changed[put.Pool.Name], put))
 	}
 	for _, loss := range s.losses(c, body) {
 		if i := slices.IndexFunc(puts, func(put *fsmpb.PutPool) bool { return put.Pool.Name == loss.Pool }); i >= 0 {

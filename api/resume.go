@@ -42,7 +42,7 @@ func (s *service) checkoutAlone(c *call, ask *fsmpb.Checkout, cause error) (_ *f
 		return nil, "", cause
 	}
 	if c.resumes == nil {
-		return nil, "", cause
+		return s.grantStandby(c, ask, cause)
 	}
 	start := s.localStart(c, ask)
 	start.Lease, start.Holder = c.resumes.lease, holder(c.resumes.handle)

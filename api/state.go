@@ -107,7 +107,7 @@ func (s *service) decide(c *call, body *fsmpb.Body) (*fsmpb.Outcome, error) {
 	if err := s.expect(c, command, body); err != nil {
 		return nil, err
 	}
-	o, err := s.proposeWithin(c, command, body)
+	o, err := s.proposeAfterRecall(c, command, body)
 	if err == nil && o.GetRefusal().GetCode() == string(refusals.IdempotencyMismatch) {
 		if before := s.recordedBody(c, o.Index, body); before != nil {
 			command.Body = before

@@ -49,7 +49,12 @@ func (n *Node) Read(ctx context.Context, r Read) (*fsm.View, time.Duration, erro
 func (n *Node) Anchor() string { return n.rideout.Name() }
 
 // Extend answers a renewal that could not be committed, from this node's own state (rule S2).
-func (n *Node) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome { return n.rideout.Extend(renewal) }
+func (n *Node) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome { return n.standby.Extend(renewal) }
+
+// GrantStandby answers a checkout with a standby seat while this node is isolated (rule S10).
+func (n *Node) GrantStandby(origin *fsmpb.Command, ask *fsmpb.Checkout) (o *fsmpb.Outcome, handle string) {
+	return n.standby.Grant(origin, ask)
+}
 
 // AnchorAnswers reports whether the node behind an anchor's name answers this one.
 func (n *Node) AnchorAnswers(ctx context.Context, anchor string) bool {

@@ -34,6 +34,7 @@ import (
 	"github.com/licet/licet/cluster/internal/replica"
 	"github.com/licet/licet/cluster/internal/rideout"
 	"github.com/licet/licet/cluster/internal/rights"
+	"github.com/licet/licet/cluster/internal/standby"
 	"github.com/licet/licet/cluster/internal/term"
 	"github.com/licet/licet/cluster/internal/timekeeper"
 	"github.com/licet/licet/cluster/internal/upgrade"
@@ -58,6 +59,7 @@ type Node struct {
 	reader     *reader.Reader
 	rideout    *rideout.Rideout
 	writer     *writer.Writer
+	standby    *standby.Keeper
 	keys       *keys.Keys
 	members    *members.Manager
 	joining    *joining.Joiner
@@ -100,6 +102,7 @@ func newNode(o Options) *Node {
 	n.reader = reader.New(n.core, n.guard)
 	n.rideout = rideout.New(n.core, n.timekeeper, n.guard)
 	n.writer = writer.New(n.core, n.upgrade, n.timekeeper, n.guard, n.rights, n.rideout)
+	n.standby = standby.New(n.core, n.timekeeper, n.rideout, n.writer)
 	n.keys = keys.New(n.core, n.upgrade, n.guard, n.rights, n.writer)
 	n.members = members.New(n.core, n.upgrade, n.guard, n.rights, n.keys)
 	n.joining = joining.New(n.core, n.guard)
@@ -235,6 +238,7 @@ func (n *Node) run() {
 	n.start(n.term.Duties)
 	n.start(n.timekeeper.WatchContact)
 	n.start(n.rideout.WatchAnchor)
+	n.start(n.standby.Run)
 	n.start(n.guard.WatchProgress)
 	n.start(n.reader.WatchLog)
 	n.start(n.members.WatchSpace)

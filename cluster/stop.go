@@ -28,6 +28,9 @@ func (n *Node) HandOver() { n.handOver(context.Background()) }
 // Stop stops the node. A leader first hands over leadership, and a node that has left its seats.
 // Stop returns within stopTimeout, or sooner if ctx ends.
 func (n *Node) Stop(ctx context.Context) error {
+	if ctx.Err() == nil {
+		n.standby.Close()
+	}
 	if n.core.Stopping.Swap(true) {
 		<-n.core.Stopped
 		return nil

@@ -1397,7 +1397,7 @@ type AuditSeat struct {
 	Client     string `json:"client"`
 	CostCentre string `json:"cost_centre,omitempty"`
 
-	// Event What happened: `lease_began`, `lease_seen`, `lease_lingers`, `lease_withdrawn`, `lease_ended`, `ticket_began`, `offer_made`, `offer_withdrawn`, `ticket_ended`, `cost_changed`, `project_converted` or `refused` (a denial). A monitored server's log adds `denial_seen`, `queueing_seen` and `dequeueing_seen`. Later versions may add other values.
+	// Event What happened: `lease_began`, `lease_seen`, `lease_lingers`, `lease_withdrawn`, `lease_ended`, `ticket_began`, `offer_made`, `offer_withdrawn`, `ticket_ended`, `cost_changed`, `project_converted` or `refused` (a denial). A monitored server's log adds `denial_seen`, `queueing_seen` and `dequeueing_seen`. A node that was isolated adds `standby_granted` and `outage_denial`. Later versions may add other values.
 	Event string `json:"event"`
 
 	// LastHeard For a lease that ended, when its holder last contacted the cluster.
@@ -4120,6 +4120,9 @@ type PoolProduct struct {
 
 	// Sessions The maximum number of sessions (running programs) that can share one seat. It can't exceed what the contract allows. The default, 0, uses the contract's limit (rule H2).
 	Sessions uint32 `json:"sessions,omitempty"`
+
+	// Standby The number of standby seats for each site, such as `{lyon: 3}`. The site's node keeps that many free seats, and grants them while a network partition isolates it. At other times, anybody who needs them gets them. The pool needs a partition grace period (`ride_out`). By default there are none (rule S8).
+	Standby map[string]uint64 `json:"standby,omitempty"`
 }
 
 // PoolRequest The definition of a pool in a request, with all fields of `PoolDefinition`. It needs a size, unless `follow` is true.
@@ -4173,6 +4176,9 @@ type PoolUse struct {
 
 	// Products The usage of each product, by product name.
 	Products map[string]ProductUse `json:"products"`
+
+	// Standby The standby seats, which don't count as in use. Omitted in lists and in responses to writes.
+	Standby []StandbySeats `json:"standby,omitempty"`
 
 	// Used The seats in use, including offered and lingering seats.
 	Used uint64 `json:"used"`
@@ -5131,6 +5137,23 @@ type StagedList struct {
 
 	// Staging The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Staging Name `json:"staging"`
+}
+
+// StandbySeats The standby seats of one product at one site (rule S8).
+//
+// Example: {"product":"cad","ready":3,"site":"lyon","unconfirmed":0}
+type StandbySeats struct {
+	// Product The product's name.
+	Product string `json:"product"`
+
+	// Ready The seats that the site's node could grant if it were isolated now.
+	Ready uint64 `json:"ready"`
+
+	// Site The site's name.
+	Site string `json:"site"`
+
+	// Unconfirmed The seats that may be in use, because their node is unreachable or has just restarted.
+	Unconfirmed uint64 `json:"unconfirmed"`
 }
 
 // StateSummary A summary of a node's copy of the replicated state.

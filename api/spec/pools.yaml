@@ -395,6 +395,19 @@ schemas:
           online. The default, 0, lets users borrow all seats (rule K4).
         label: Seats of PRODUCT that can't be borrowed
         hint: These seats stay available to users who are online. Leave empty to let users borrow all seats.
+      standby:
+        type: object
+        maxProperties: 64
+        additionalProperties: {type: integer, format: uint64, minimum: 0, maximum: 1000}
+        description: >-
+          The number of standby seats for each site, such as `{lyon: 3}`. The site's node keeps that many free seats,
+          and grants them while a network partition isolates it. At other times, anybody who needs them gets them. The
+          pool needs a partition grace period (`ride_out`). By default there are none (rule S8).
+        label: Standby seats of PRODUCT
+        hint: >-
+          For example lyon=3, paris=2. Users at these sites can start that many programs during a network outage. At
+          other times, the seats are available to everybody.
+        words: standby seats
       seat:
         type: string
         minLength: 1
@@ -944,6 +957,18 @@ schemas:
     type: string
     enum: [inactive, active, ended, deleting]
 
+  StandbySeats:
+    description: The standby seats of one product at one site (rule S8).
+    required: [product, site, ready, unconfirmed]
+    properties:
+      product: {type: string, description: The product's name.}
+      site: {type: string, description: The site's name.}
+      ready: {type: integer, format: uint64, minimum: 0,
+        description: The seats that the site's node could grant if it were isolated now.}
+      unconfirmed: {type: integer, format: uint64, minimum: 0,
+        description: "The seats that may be in use, because their node is unreachable or has just restarted."}
+    example: {product: cad, site: lyon, ready: 3, unconfirmed: 0}
+
   ProductUse:
     description: The current usage of one product in a pool.
     required: [used, offered, borrowed, waiting]
@@ -1059,6 +1084,8 @@ schemas:
           The number of seats or units that can be in use while other pools keep what they have (rule P9). Omitted in
           responses to writes.
       limited_by: LimitedBy
+      standby: {type: array, items: StandbySeats,
+        description: "The standby seats, which don't count as in use. Omitted in lists and in responses to writes."}
       products: {type: object, additionalProperties: ProductUse,
         description: "The usage of each product, by product name."}
 

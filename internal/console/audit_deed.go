@@ -177,6 +177,8 @@ var deeds = []deed{
 	},
 	{kind: "revoke_token", verb: "revoked/revoke", what: "token {name|token}"},
 	{kind: "limit_token", verb: "changed/change", what: "token {result.name|token}"},
+	{kind: "keep_standby", verb: "released/release", what: "standby seats"},
+	{kind: "report_outage", verb: "recorded/record", what: "the requests during a network outage"},
 	{kind: "note_token_uses", verb: "recorded/record", what: "which tokens were used"},
 	{kind: "add_signing_key", verb: "added/add", what: "a new signing key to the cluster"},
 	{kind: "retire_signing_key", verb: "retired/retire", what: "the signing key {key}"},

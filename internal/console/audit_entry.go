@@ -21,6 +21,8 @@ var plainEvents = map[string]badge{
 	"lease_ended lingered":  {Text: "Released"},
 	"lease_seen":            {Text: "Seen in use"},
 	"refused":               {"Denied", "fail"},
+	"standby_granted":       {"Standby seat", "ok"},
+	"outage_denial":         {"Denied", "fail"},
 	"denial_seen":           {"Denied", "fail"},
 	"ticket_began":          {"Queued", "warn"},
 	"queueing_seen":         {"Queued", "warn"},

@@ -12,7 +12,7 @@ import (
 func (v *visit) hosted() bool { return v.who.Customer != "" && v.who.Site == "" }
 
 // clusterFields are the fields that a hosted customer's forms lack. Saving a form keeps their values.
-var clusterFields = []string{"site", "ride_out"}
+var clusterFields = []string{"site", "ride_out", "standby"}
 
 // hostedWords replace the errors that explain the cluster.
 var hostedWords = []string{

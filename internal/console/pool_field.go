@@ -95,6 +95,9 @@ func (in *poolInputs) field(of *noun.Field, into any) *field {
 		x.Hint = of.Hint
 		return x
 	}
+	if product, ok := into.(*apiv1.PoolProduct); ok && of.Name == "standby" {
+		return in.standbyField(of, product)
+	}
 	x := in.input(in.f, of, into)
 	switch {
 	case x == nil:
@@ -110,6 +113,21 @@ func (in *poolInputs) field(of *noun.Field, into any) *field {
 		x.checked(of)
 	}
 	return x
+}
+
+func (in *poolInputs) standbyField(of *noun.Field, x *apiv1.PoolProduct) *field {
+	if !in.offers(of) || contracts.IsOwn(in.d.Contract) {
+		return nil
+	}
+	input := in.f.add("text", of.Name, of.Label, noun.StandbyText(*x), func(typed string) string {
+		x.Standby = nil
+		if err := noun.ReadStandby(typed, x); err != nil && typed != "" {
+			return sentence(err.Error())
+		}
+		return ""
+	})
+	input.Hint = of.Hint
+	return input
 }
 
 // checked has a text say at once what the API would refuse in it.

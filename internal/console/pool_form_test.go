@@ -41,8 +41,9 @@ func TestPoolFormKeepsAllRules(t *testing.T) {
 		t.Error("the form offers the units as a program")
 	}
 	send("POST", "/pools/cae/change", "revision=7&size=100&order=2&pass_for=10+min&idle_after=15+min&idle_always=on"+
+		"&products.solver.standby=lyon%3D3,+paris%3D0"+
 		"&products.solver=on&products.solver.low_water=42&products.solver.seat=person_machine&products.solver.sessions=2&products.solver.idle_after=30+min")
-	err := json.Unmarshal([]byte(strings.Replace(ruledDefinition, "1200", "1800", 1)), &want)
+	err := json.Unmarshal([]byte(strings.Replace(ruledDefinition, "1200", `1800,"standby":{"lyon":3}`, 1)), &want)
 	if err != nil || !reflect.DeepEqual(sent, want) {
 		t.Errorf("the form sent %+v (%v)", sent, err)
 	}

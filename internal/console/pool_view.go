@@ -59,6 +59,9 @@ func (v *visit) poolSeats(p *page, x *apiv1.Pool) error {
 	default:
 		p.note("fail", nil, "This pool %s.", noun.PoolState(*x).Words)
 	}
+	if state := noun.StandbyState(*x); state != "" {
+		p.Lead += " Standby seats of " + state + "."
+	}
 	v.noteLimits(p, x)
 	for _, w := range noun.PoolWarnings(*x, v.now) {
 		p.note("warn", nil, "%s %s", sentence(w.What), w.Next)

@@ -14,6 +14,8 @@ var seatEvents = map[string]string{
 	"lease_began":             "{user} checked out {what} from {pool} on {machine}{times}",
 	"lease_seen":              "{user} was seen using {what} in {pool} on {machine}{times}",
 	"denial_seen":             "{user} was denied {what} on {machine} by the server of {pool}{times}",
+	"standby_granted":         "{user} got a standby seat of {what} on {machine} during a network outage",
+	"outage_denial":           "{user} was denied {what} on {machine} during a network outage{times}",
 	"queueing_seen":           "{user} joined the server's queue for {what} in {pool}{times}",
 	"dequeueing_seen":         "{user} left the server's queue for {what} in {pool}{times}",
 	"lease_lingers":           "{user} checked in {what} on {machine}{times}; {pool} held it for the linger time",

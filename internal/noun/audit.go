@@ -23,6 +23,7 @@ var seatEvents = map[string]string{
 	"lease_began":             "checked out",
 	"lease_seen":              "seen on the monitored server",
 	"denial_seen":             "denied by the monitored server",
+	"outage_denial":           "denied at an isolated site",
 	"queueing_seen":           "queued at the monitored server",
 	"dequeueing_seen":         "left the monitored server's queue",
 	"lease_withdrawn":         "revoked, but held until its program has stopped",
@@ -53,6 +54,8 @@ func SeatEvent(x apiv1.AuditSeat, when func(time.Time) string) string {
 	switch {
 	case x.Event == "refused":
 		return text + " (" + Spoken(x.Cause) + ")"
+	case x.Event == "standby_granted" && x.Since != nil:
+		return "checked out as a standby seat at " + when(*x.Since)
 	case x.Event == "project_converted":
 		return either(x.Seats < 0, "project token released", "project token taken")
 	case x.LastHeard != nil && x.Cause != "returned" && x.Cause != "replaced":

@@ -78,6 +78,7 @@ var PoolProductFields = Fields{
 	{Name: "cap", Kind: KindNumber, Min: 0, Max: 1000000000, Label: "Maximum seats of PRODUCT", Hint: "Leave empty to allow all seats of the pool."},
 	{Name: "max_checkout_days", Kind: KindNumber, Min: 0, Max: 3650, Label: "Maximum days to borrow PRODUCT", Hint: "Leave empty to turn borrowing off."},
 	{Name: "low_water", Kind: KindNumber, Min: 0, Max: 1000000000, Label: "Seats of PRODUCT that can't be borrowed", Hint: "These seats stay available to users who are online. Leave empty to let users borrow all seats."},
+	{Name: "standby", Kind: KindMap, Min: 0, Max: 64, Of: &Field{Kind: KindNumber, Min: 0, Max: 1000}, Label: "Standby seats of PRODUCT", Hint: "For example lyon=3, paris=2. Users at these sites can start that many programs during a network outage. At other times, the seats are available to everybody."},
 	{Name: "seat", Kind: KindName, Min: 1, Max: 64, Label: "What counts as one seat of PRODUCT", Hint: "Leave empty to follow the contract. To count more strictly, enter session or person_machine."},
 	{Name: "sessions", Kind: KindNumber, Min: 0, Max: 10000, Label: "Maximum sessions per seat of PRODUCT", Hint: "Leave empty to follow the contract."},
 	{Name: "idle_after", Kind: KindNumber, Min: 10, Max: 31622400, Label: "Idle timeout for PRODUCT", Hint: "For example 30 minutes. Leave empty to use the pool's idle timeout, below."},
@@ -149,6 +150,7 @@ var SettingsChangeFields = Fields{
 
 // FieldWords has what the audit trail calls a field, by the field's name.
 var FieldWords = map[string]string{
+	"standby":             "standby seats",
 	"size":                "size",
 	"shared":              "shared with other pools",
 	"follow":              "follows its contracts",

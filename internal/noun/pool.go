@@ -65,6 +65,7 @@ var poolColumns = Table[pool]{
 	}},
 	settingColumn("linger"),
 	settingColumn("ride_out"),
+	{"standby seats", inDetails, "", func(x pool) any { return StandbyState(x) }},
 	{"idle seats", inDetails, "", func(x pool) any { return idleSeats(x.Definition) }},
 	{"one seat|one seat per", inDetails, "", func(x pool) any { return stricterSeats(x.Definition) }},
 	{"queue", inDetails, "", func(x pool) any {

@@ -238,7 +238,7 @@ func (l *Ledger) change(c *fsmpb.SeatChange, ask *fsmpb.Checkout, o *fsmpb.Outco
 		if x := o.GetLease(); x.GetLease() != nil && ask != nil {
 			l.begin(x, c.Seats, ask, c.Ticket)
 		}
-	case fsmpb.SeatEvent_SEAT_EVENT_LEASE_SEEN:
+	case fsmpb.SeatEvent_SEAT_EVENT_LEASE_SEEN, seats.StandbyGranted:
 		l.beginOutside(c)
 	case fsmpb.SeatEvent_SEAT_EVENT_LEASE_LINGERS:
 		if lease != nil {
@@ -248,7 +248,7 @@ func (l *Ledger) change(c *fsmpb.SeatChange, ask *fsmpb.Checkout, o *fsmpb.Outco
 	case fsmpb.SeatEvent_SEAT_EVENT_LEASE_ENDED:
 		l.endAt(c.Lease, l.endOf(lease, c))
 	case fsmpb.SeatEvent_SEAT_EVENT_DENIAL_SEEN, fsmpb.SeatEvent_SEAT_EVENT_QUEUEING_SEEN,
-		fsmpb.SeatEvent_SEAT_EVENT_DEQUEUEING_SEEN:
+		fsmpb.SeatEvent_SEAT_EVENT_DEQUEUEING_SEEN, fsmpb.SeatEvent_SEAT_EVENT_OUTAGE_DENIAL:
 		l.requestSeen(c)
 	case fsmpb.SeatEvent_SEAT_EVENT_TICKET_BEGAN:
 		l.enqueue(o.GetTicket(), refusals.Code(c.Lacks))

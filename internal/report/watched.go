@@ -51,12 +51,15 @@ func (l *Ledger) watch(o *fsmpb.Outcome, made bool) {
 	}
 }
 
-// beginOutside adds a lease that the other server has granted.
+// beginOutside adds a lease that the other server, or an isolated node, has granted.
 func (l *Ledger) beginOutside(c *fsmpb.SeatChange) {
 	x := &fsmpb.LeaseStatus{EndsMs: latest, Lease: &fsmpb.LeaseRecord{
 		Id: c.Lease, Pool: c.Pool, Product: c.Product, User: c.User, Client: c.Client, Count: uint64(max(c.Seats, 0)),
-		SinceMs: c.SinceMs, Outside: true,
+		SinceMs: c.SinceMs, Outside: c.Event == fsmpb.SeatEvent_SEAT_EVENT_LEASE_SEEN, CostCentre: c.CostCentre,
 	}}
+	if !x.Lease.Outside {
+		x.EndsMs, x.Lease.Count = l.End.UnixMilli(), 1
+	}
 	l.begin(x, c.Seats, &fsmpb.Checkout{Pool: c.Pool, Product: c.Product, User: c.User, Client: c.Client, Count: x.Lease.Count}, 0)
 }
 
@@ -71,6 +74,7 @@ func (l *Ledger) endOf(x *Lease, c *fsmpb.SeatChange) time.Time {
 // loggedKinds has the kind of event for each request in a monitored server's log.
 var loggedKinds = map[fsmpb.SeatEvent]Kind{
 	fsmpb.SeatEvent_SEAT_EVENT_DENIAL_SEEN:     Denied,
+	fsmpb.SeatEvent_SEAT_EVENT_OUTAGE_DENIAL:   Denied,
 	fsmpb.SeatEvent_SEAT_EVENT_QUEUEING_SEEN:   queuedThere,
 	fsmpb.SeatEvent_SEAT_EVENT_DEQUEUEING_SEEN: dequeuedThere,
 }

@@ -1,6 +1,7 @@
 package anchor
 
 import (
+	"cmp"
 	"sync"
 	"time"
 
@@ -54,7 +55,7 @@ func (c *leaseClock) resume(node Node, p promises) {
 // Answered notes the outcome of a request that may have anchored a lease here. wall and steady are
 // the node's clocks before it sent the request.
 func (a *Anchor) Answered(o *fsmpb.Outcome, wall, steady time.Time) {
-	x, c := o.GetLease().GetAnchor(), &a.clock
+	x, c := cmp.Or(o.GetLease().GetAnchor(), o.GetStandbyKept()), &a.clock
 	if x == nil {
 		return
 	}

@@ -15,6 +15,7 @@ products:
     cap: 3                      # maximum seats of this product in use at once (default: the pool's size)
     max_checkout_days: 7        # users can borrow a seat for up to this many days (default 0: no borrowing)
     low_water: 1                # this many seats can't be borrowed
+    #standby: {lyon: 2}         # seats that a site can grant while a network partition isolates it
     #seat: person_machine       # what counts as one seat, if stricter than the contract: person_machine or session
     #sessions: 2                # how many sessions can share one seat, if fewer than the contract allows
     reservations:               # seats kept for certain users, domains, groups, machines or networks

@@ -40,6 +40,10 @@ func ruleFlags() []cli.Flag {
 		&cli.StringSliceFlag{Name: "clear-group", Usage: "remove `GROUP` from the allow and deny lists"},
 		&cli.StringSliceFlag{Name: "clear-domain", Usage: "remove `DOMAIN` from the allow and deny lists"},
 		&cli.StringFlag{Name: "borrow-days", Usage: "let users borrow a seat for up to `N` days; 0 turns that off"},
+		&cli.StringSliceFlag{
+			Name:  "standby",
+			Usage: "keep N seats that a site can grant while it is isolated, as `SITE=N`; 0 turns that off",
+		},
 		&cli.StringFlag{Name: "for-product", Usage: "apply the rules above to `PRODUCT` only"},
 	}
 }
@@ -56,7 +60,7 @@ const (
 
 func (p party) is(entry string) bool { return strings.EqualFold(entry, p.name) }
 
-// flagRules applies the flags that reserve, allow, deny and clear, and the one for borrowing.
+// flagRules applies the flags that reserve, allow, deny and clear, and those for borrowing and standby seats.
 func flagRules(s *command.Session, d *apiv1.PoolDefinition) error {
 	if s.IsSet("for-product") {
 		if err := checkProduct(s, "--for-product", d, s.String("for-product")); err != nil {
@@ -74,7 +78,21 @@ func flagRules(s *command.Session, d *apiv1.PoolDefinition) error {
 			}
 		}
 	}
-	return flagBorrowDays(s, d)
+	return cmp.Or(flagBorrowDays(s, d), flagStandby(s, d))
+}
+
+func flagStandby(s *command.Session, d *apiv1.PoolDefinition) error {
+	for name, x := range d.Products {
+		if !s.IsSet("standby") || s.IsSet("for-product") && name != s.String("for-product") {
+			continue
+		}
+		x.Standby = maps.Clone(x.Standby)
+		if err := noun.ReadStandby(strings.Join(s.StringSlice("standby"), ","), &x); err != nil {
+			return s.Usagef("--standby: %v", err)
+		}
+		d.Products[name] = x
+	}
+	return nil
 }
 
 func flagBorrowDays(s *command.Session, d *apiv1.PoolDefinition) error {

@@ -34,6 +34,7 @@ func (d *doctor) examineNames(c *client.Client, members []apiv1.Member) {
 	}
 	for _, x := range pools.Value.Pools {
 		d.examineLists(x.Definition)
+		d.examineStandby(x.Definition, noun.Sites(members))
 		for _, w := range append(noun.PoolWarnings(x, time.Now()), noun.Stopped(x)...) {
 			d.warn("pools", w.Next, "%s", w.What)
 		}

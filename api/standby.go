@@ -1,0 +1,109 @@
+package api
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/noun"
+)
+
+// maxRecalls is how often one request waits for standby seats. In a burst, others may take those that it has recalled.
+const maxRecalls = 8
+
+// proposeAfterRecall proposes a command. If standby seats are in its way, it waits until their node has released them,
+// and proposes the command again (rule S9).
+func (s *service) proposeAfterRecall(c *call, command *fsmpb.Command, body *fsmpb.Body) (*fsmpb.Outcome, error) {
+	v := s.Node.View()
+	if !v.WantsStandby() && v.StandbyCount() == 0 || c.dryRun || !fsm.MayNeedStandby(body) {
+		return s.proposeWithin(c, command, body)
+	}
+	deadline, _ := c.ctx.Deadline()
+	reserve := time.Until(deadline) / 3
+	for recalls := 0; ; recalls++ {
+		attempt := proto.CloneOf(command)
+		attempt.MayRecall = recalls < maxRecalls && time.Until(deadline) > reserve
+		o, err := s.proposeWithin(c, attempt, body)
+		recalled := o.GetStandbyRecalled()
+		if recalled == nil {
+			return o, err
+		}
+		s.awaitAnchors(c, o, func(v *fsm.View) bool {
+			return slices.ContainsFunc(recalled.Leases, func(id uint64) bool { return v.LeaseLastsUntil(id, 0) })
+		})
+	}
+}
+
+// grantStandby serves a checkout at an isolated node with a standby seat, or returns cause (rule S10).
+func (s *service) grantStandby(c *call, ask *fsmpb.Checkout, cause error) (_ *fsmpb.Outcome, handle string, _ error) {
+	if home, known := s.isHome(c); known && !home {
+		return nil, "", cause
+	}
+	origin := s.localStart(c, ask).Origin
+	origin.Actor, origin.RequestId = c.actor, c.requestKey
+	o, handle := s.Node.GrantStandby(origin, ask)
+	if refusals.Code(o.GetRefusal().GetCode()) == seats.SiteIsolated {
+		p := problemOf(cause)
+		p.detail += " The site has no standby seat left for this request."
+		return nil, "", p
+	}
+	o, err := c.localOutcome(o, cause)
+	return o, handle, err
+}
+
+// standbyOf lists a pool's standby seats by product and site.
+func standbyOf(v *fsm.View, p *seats.Pool) (list []apiv1.StandbySeats) {
+	for _, product := range p.Products {
+		for _, site := range product.Standby {
+			entry := apiv1.StandbySeats{Product: product.Name, Site: site.Name}
+			entry.Ready, entry.Unconfirmed = v.StandbySeats(p, product.Name, site.Name)
+			list = append(list, entry)
+		}
+	}
+	return list
+}
+
+// standbyWarnings says why a pool will have fewer standby seats than its definition asks for. p may be nil.
+func (s *service) standbyWarnings(c *call, p *fsmpb.Pool) (list []string) {
+	for _, x := range p.GetProducts() {
+		for _, site := range x.Standby {
+			if why := s.whyNoStandby(c, p, x, site); why != "" {
+				list = append(list, fmt.Sprintf("Site %s won't get %s of %s, because %s.",
+					site.Name, noun.Count(site.N, "standby seat"), x.Name, why))
+			}
+		}
+	}
+	return list
+}
+
+func (s *service) whyNoStandby(c *call, p *fsmpb.Pool, x *fsmpb.PoolProduct, site *fsmpb.Quantity) string {
+	if c.customer != "" || site.N == 0 {
+		return ""
+	}
+	members, err := s.Node.Members(c.ctx)
+	sites := noun.Sites(members.Members)
+	most := seats.UsableSeats(p, x.Name)
+	var model signed.Model
+	if contract := s.Node.View().ContractNamed(p.Contract); contract != nil {
+		model = contract.Doc.Products[x.Name].Model
+	}
+	switch {
+	case err == nil && !slices.Contains(sites, site.Name):
+		return "no node is at that site. The cluster's sites are: " + noun.Some(sites)
+	case p.RideOut == 0:
+		return "the pool has no partition grace period. Set one with `licet pool update " + p.Name + " --ride-out 24h`"
+	case model == signed.Mono || model == signed.Team:
+		return "project tokens always need a quorum"
+	case most != 0 && site.N > most:
+		return "the pool has only " + noun.Number(most)
+	}
+	return ""
+}

@@ -1,0 +1,55 @@
+package noun
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/signed"
+)
+
+// ReadStandby applies a text such as "lyon=3, paris=0" to a product's standby seats.
+func ReadStandby(typed string, x *apiv1.PoolProduct) error {
+	for item := range strings.SplitSeq(typed, ",") {
+		site, number, found := strings.Cut(item, "=")
+		site = strings.TrimSpace(site)
+		if !found || signed.CheckName("site", site) != nil {
+			return fmt.Errorf("%.80q is not a site with a number of seats, such as lyon=3", strings.TrimSpace(item))
+		}
+		n, err := Whole(strings.TrimSpace(number), 0, PoolProductFields.Named("standby").Of.Max)
+		if err != nil {
+			return fmt.Errorf("site %s: %w", site, err)
+		}
+		if x.Standby == nil {
+			x.Standby = map[string]uint64{}
+		}
+		x.Standby[site] = n
+		if n == 0 {
+			delete(x.Standby, site)
+		}
+	}
+	return nil
+}
+
+// StandbyText is the reverse of ReadStandby.
+func StandbyText(x apiv1.PoolProduct) string {
+	var items []string
+	for _, site := range sorted(x.Standby) {
+		items = append(items, fmt.Sprintf("%s=%d", site, x.Standby[site]))
+	}
+	return strings.Join(items, ", ")
+}
+
+// StandbyState says how many of a pool's standby seats are ready, or returns "" if it has none.
+func StandbyState(x apiv1.Pool) string {
+	var items []string
+	for _, s := range x.Use.Standby {
+		wanted := x.Definition.Products[s.Product].Standby[s.Site]
+		text := fmt.Sprintf("%s at %s: %d of %d ready", s.Product, s.Site, s.Ready, wanted)
+		if s.Unconfirmed > 0 {
+			text += fmt.Sprintf(", %d held until the site confirms whether they are in use", s.Unconfirmed)
+		}
+		items = append(items, text)
+	}
+	return strings.Join(items, "; ")
+}
