@@ -34,13 +34,9 @@ func (c *Client) leaveAlone(ctx context.Context, t *rotation, h *history) {
 	all.Wait()
 }
 
-// isAlone reports whether a node refused because it has been isolated for a while, and not because of an
-// election.
-func isAlone(e *Error) bool {
+// Isolated reports whether a node refused because it has been isolated for a while, and not because of an
+// election. A Stale read at Meta.Endpoint still works.
+func (e *Error) Isolated() bool {
 	_, alone := e.Facts["alone_seconds"]
 	return alone && e.Code == apiv1.CodeNoLeader
 }
-
-// Isolated reports whether the node has been without a quorum for longer than an election takes. A Stale read at
-// Meta.Endpoint still works.
-func (e *Error) Isolated() bool { return isAlone(e) }

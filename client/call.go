@@ -177,7 +177,7 @@ func (c *Client) turnAway(ctx context.Context, t *rotation, s *stop, r *request,
 		if i := slices.Index(c.endpoints, deserted.answers); !t.stops[i].out {
 			t.turn = i
 		}
-	case r.hurried && isAlone(f.Error):
+	case r.hurried && f.Isolated():
 		s.out = true
 		r.isolated = append(r.isolated, s.endpoint)
 		c.leaveAlone(ctx, t, h)

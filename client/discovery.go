@@ -1,7 +1,9 @@
 package client
 
 import (
+	"context"
 	"errors"
+	"net"
 	"net/http"
 	"net/url"
 	"slices"
@@ -11,6 +13,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/internal/connection"
+	"github.com/licet/licet/internal/dial"
 )
 
 // discovery follows the cluster's members through the headers of its responses (rule E5). It is
@@ -148,4 +151,24 @@ func (c *Client) dismissStranger(endpoint string, f *fault) *fault {
 	}
 	e := &Error{Code: CodeUnreachable, Detail: cause.Error(), Meta: Meta{Endpoint: endpoint}, cause: cause}
 	return &fault{Error: e, again: true, elsewhere: true}
+}
+
+// lookupHost is replaced in tests.
+var lookupHost = net.DefaultResolver.LookupHost
+
+// newDial returns the function that opens a client's connections. members may be nil.
+func newDial(o Options, members *discovery) func(context.Context, string, string) (net.Conn, error) {
+	plain := slices.ContainsFunc(o.Endpoints, func(e string) bool { return !strings.HasPrefix(e, "https:") })
+	d := &dial.Dialer{Dir: o.MembersDir, Lookup: lookupHost, Verified: !plain}
+	if members == nil {
+		return d.DialContext
+	}
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		for _, endpoint := range members.latest.Load().endpoints {
+			if u, err := url.Parse(endpoint); err == nil && u.Host != address {
+				d.Prepare(ctx, u.Hostname())
+			}
+		}
+		return d.DialContext(ctx, network, address)
+	}
 }

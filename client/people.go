@@ -73,7 +73,7 @@ func (e *Error) adviceOnServer() string {
 	if e.Status != 0 && ended(e) && e.Facts["user_blocked"] == (apiv1.Fact{}) {
 		return "Save your work, and start the program again."
 	}
-	if e.Code == apiv1.CodeUnsupported || isAlone(e) || e.Next == waitForNetwork {
+	if e.Code == apiv1.CodeUnsupported || e.Isolated() || e.Next == waitForNetwork {
 		return ""
 	}
 	if e.Code.Valid() && (e.Status >= 500 || e.Status == http.StatusTooManyRequests) {

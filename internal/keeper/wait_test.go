@@ -26,7 +26,8 @@ func TestEachOutageIsReportedOnce(t *testing.T) {
 	}
 	queued := line{"waiting", "position", "3", "ahead", "2"}
 	delayed := slices.Concat(queued, line{"message", outageMessage})
-	if got, want := w.k.out.pending, []line{queued, delayed, queued, delayed}; !slices.EqualFunc(got, want, slices.Equal) {
+	got, want := w.k.out.pending, []line{queued, delayed, queued, delayed}
+	if !slices.EqualFunc(got, want, slices.Equal) {
 		t.Errorf("sent %q, want %q", got, want)
 	}
 }
