@@ -9112,7 +9112,7 @@ components:
         voter: {type: boolean, description: "True if the member votes. A new member doesn't vote until it has caught up."}
         replica: {type: boolean, description: "True if the member is a replica, which never votes.", x-go-type-skip-optional-pointer: true}
         leader: {type: boolean}
-        healthy: {type: boolean, description: True if the member responds and keeps up with the leader.}
+        healthy: {type: boolean, description: True if the member responds to this node or to another one and keeps up with the leader.}
         last_contact_ms: {type: integer, format: int64, minimum: 0, description: "The time since the member last heard from the leader, in milliseconds."}
         index: {type: integer, format: uint64, minimum: 0, description: "The index of the last entry in the member's Raft log."}
         clock_offset_ms: {type: integer, format: int64, description: "How far the member's clock is ahead of the responding node's, in milliseconds. Omitted if the member is unreachable."}
@@ -9120,7 +9120,23 @@ components:
         safeguards: {$ref: "#/components/schemas/Safeguards"}
         rollback: {$ref: "#/components/schemas/Rollback"}
         gossip: {$ref: "#/components/schemas/MemberGossip"}
+        links: {$ref: "#/components/schemas/MemberLinks"}
         miscounted: {type: string, description: "The internal counters that the member has found to be wrong, separated by commas. Omitted once the cluster has rebuilt them.", x-go-type-skip-optional-pointer: true}
+    MemberLinks:
+      type: object
+      additionalProperties: false
+      description: Which other members a member can connect to on the node port. The link to a member in neither list is unknown. Omitted if the member has not reported its links recently, or runs a release before 0.6.0.
+      properties:
+        reaches:
+          type: array
+          items: {type: string}
+          description: The ids of the members that respond to it.
+          x-go-type-skip-optional-pointer: true
+        unreachable:
+          type: array
+          items: {type: string}
+          description: The ids of the members that have not responded to it for at least four seconds.
+          x-go-type-skip-optional-pointer: true
     MemberGossip:
       type: object
       additionalProperties: false
@@ -12072,6 +12088,7 @@ components:
         revoked: {type: integer, format: uint64, minimum: 0, description: How many of the leases will end as soon as the site is reachable again.}
         until: {type: string, format: date-time, description: When the last of the leases ends if the site stays isolated.}
         here: {type: boolean, description: True if the responding node is itself the isolated one.}
+        running: {type: boolean, description: "True if some member still reaches the home node of these leases, so the site has not lost power.", x-go-type-skip-optional-pointer: true}
         gone: {type: boolean, description: "True if the site is not isolated, but the home node of these leases was removed or replaced. Their seats stay taken until the grace period is over, or the site is marked as down.", x-go-type-skip-optional-pointer: true}
     AccessRole:
       description: The role of a token, certificate or user.

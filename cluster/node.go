@@ -144,7 +144,7 @@ func (n *Node) open() error {
 	r.Readable, r.Members = n.upgrade.SnapshotReadable, n.guard.NoteMembers
 	r.Counts = &recount.Checker{Log: n.core.Log, Pacer: n.core.Pacer(), Found: n.core.Metrics.Miscounts.Inc}
 	n.core.Peers = peers.New(o.Certificates, n.core.Refusals, n.core.Locate, n.core.Clock.Steady)
-	n.core.Peers.Heard, n.core.Peers.Dial, n.core.Peers.Identity = n.hear, o.Dial, n.core.Identity
+	n.core.Peers.Heard, n.core.Peers.Dial, n.core.Peers.Identity = n.watch.Hear, o.Dial, n.core.Identity
 	if err := n.openRaft(); err != nil {
 		return err
 	}
@@ -219,6 +219,7 @@ func (n *Node) run() {
 	o := n.core.Options
 	n.core.Leader = leaderwatch.New(n.core.Ctx, n.core.Raft, 3*(o.HeartbeatTimeout+o.ElectionTimeout), n.core.TellLeader)
 	n.core.Leader.Site = cmp.Or(o.Site, o.ID)
+	n.core.Leader.Links = n.core.Links
 	n.members.ConnectPilot()
 	n.writer.Start()
 	n.reader.Start()
@@ -247,16 +248,11 @@ func (n *Node) run() {
 	n.start(n.upgrade.WatchRollback)
 	n.start(n.watchCounts)
 	n.start(n.endpoints.Watch)
+	n.start(n.watch.WatchLinks)
 	n.start(func() {
 		n.joining.Form(n.core.Ctx)
 		n.watch.WatchMembership()
 	})
-}
-
-// hear passes a probe reply to the parts that learn from it.
-func (n *Node) hear(r *clusterpb.ProbeReply) {
-	n.guard.Meet(r)
-	n.endpoints.Hear(r)
 }
 
 // Endpoints returns the URLs of the members' APIs, and a digest that changes with them.
@@ -281,7 +277,7 @@ func (n *Node) Ready() error {
 		return failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", n.core.Options.ID)
 	case n.core.View().ClusterID() == "":
 		return failure.Errorf(failure.NotReady, "The cluster is not initialised yet.")
-	case n.core.Leader.Address() == "":
+	case n.core.Leader.Address() == "" || n.core.Leader.Outage() > 0:
 		return n.watch.Leaderless()
 	}
 	return n.reader.Behind()

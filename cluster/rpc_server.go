@@ -54,6 +54,10 @@ func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*c
 	reply.CertificateEndsMs = n.core.CertificateEndsMs()
 	reply.Miscounted = n.core.Replica.Counts.Wrong(view)
 	reply.QuorumLost = n.watch.QuorumLost()
+	if !reply.Differs {
+		reply.Links = n.core.Links.Rows()
+		reply.Links[reply.Node].Healthy = n.core.Leader.IsFollowed()
+	}
 	if n.core.Gossip != nil {
 		reply.Gossip = n.core.Gossip.State()
 	}

@@ -3122,7 +3122,7 @@ type Member struct {
 	// Gossip Where a member gossips, and which other members it can't reach that way.
 	Gossip *MemberGossip `json:"gossip,omitempty"`
 
-	// Healthy True if the member responds and keeps up with the leader.
+	// Healthy True if the member responds to this node or to another one and keeps up with the leader.
 	Healthy bool `json:"healthy"`
 
 	// HTTP The URL at which the member serves the API.
@@ -3137,6 +3137,9 @@ type Member struct {
 	// LastContactMs The time since the member last heard from the leader, in milliseconds.
 	LastContactMs *int64 `json:"last_contact_ms,omitempty"`
 	Leader        bool   `json:"leader"`
+
+	// Links Which other members a member can connect to on the node port. The link to a member in neither list is unknown. Omitted if the member has not reported its links recently, or runs a release before 0.6.0.
+	Links *MemberLinks `json:"links,omitempty"`
 
 	// Miscounted The internal counters that the member has found to be wrong, separated by commas. Omitted once the cluster has rebuilt them.
 	Miscounted string `json:"miscounted,omitempty"`
@@ -3184,6 +3187,15 @@ type MemberGossipKey struct {
 
 	// Other A second key that the member accepts during a rotation.
 	Other string `json:"other,omitempty"`
+}
+
+// MemberLinks Which other members a member can connect to on the node port. The link to a member in neither list is unknown. Omitted if the member has not reported its links recently, or runs a release before 0.6.0.
+type MemberLinks struct {
+	// Reaches The ids of the members that respond to it.
+	Reaches []string `json:"reaches,omitempty"`
+
+	// Unreachable The ids of the members that have not responded to it for at least four seconds.
+	Unreachable []string `json:"unreachable,omitempty"`
 }
 
 // MemberList Example: {"leader":"lyon","members":[{"address":"127.0.0.1:7101","clock_offset_ms":-3,"healthy":true,"http":"http://127.0.0.1:7001","id":"bordeaux","index":1742,"last_contact_ms":12,"leader":false,"site":"bordeaux","voter":true},{"address":"127.0.0.1:7102","healthy":true,"http":"http://127.0.0.1:7002","id":"lyon","index":1742,"last_contact_ms":0,"leader":true,"site":"lyon","voter":true}]}
@@ -4658,6 +4670,9 @@ type RidingSite struct {
 
 	// Revoked How many of the leases will end as soon as the site is reachable again.
 	Revoked uint64 `json:"revoked"`
+
+	// Running True if some member still reaches the home node of these leases, so the site has not lost power.
+	Running bool   `json:"running,omitempty"`
 	Seats   uint64 `json:"seats"`
 
 	// Site The name of the site, or the id of a node that has no site.

@@ -257,7 +257,8 @@ schemas:
       voter: {type: boolean, description: "True if the member votes. A new member doesn't vote until it has caught up."}
       replica: {type: boolean, description: "True if the member is a replica, which never votes."}
       leader: {type: boolean}
-      healthy: {type: boolean, description: True if the member responds and keeps up with the leader.}
+      healthy: {type: boolean,
+        description: True if the member responds to this node or to another one and keeps up with the leader.}
       last_contact_ms: {type: integer, format: int64, minimum: 0, pointer: true,
         description: "The time since the member last heard from the leader, in milliseconds."}
       index: {type: integer, format: uint64, minimum: 0, pointer: true,
@@ -274,11 +275,21 @@ schemas:
       safeguards: Safeguards
       rollback: Rollback
       gossip: MemberGossip
+      links: MemberLinks
       miscounted:
         type: string
         description: >-
           The internal counters that the member has found to be wrong, separated by commas. Omitted once the cluster has
           rebuilt them.
+
+  MemberLinks:
+    description: >-
+      Which other members a member can connect to on the node port. The link to a member in neither list is unknown.
+      Omitted if the member has not reported its links recently, or runs a release before 0.6.0.
+    properties:
+      reaches: {type: array, items: {type: string}, description: The ids of the members that respond to it.}
+      unreachable: {type: array, items: {type: string},
+        description: The ids of the members that have not responded to it for at least four seconds.}
 
   MemberGossip:
     description: Where a member gossips, and which other members it can't reach that way.

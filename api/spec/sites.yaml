@@ -81,6 +81,8 @@ schemas:
       until: {type: string, format: date-time,
         description: When the last of the leases ends if the site stays isolated.}
       here: {type: boolean, description: True if the responding node is itself the isolated one.}
+      running: {type: boolean,
+        description: "True if some member still reaches the home node of these leases, so the site has not lost power."}
       gone:
         type: boolean
         description: >-

@@ -571,7 +571,9 @@ type ProbeReply struct {
 	// If too many voters have lost their data for a leader to be elected, a sentence that says so.
 	QuorumLost string `protobuf:"bytes,106,opt,name=quorum_lost,json=quorumLost,proto3" json:"quorum_lost,omitempty"`
 	// Absent if the node doesn't gossip.
-	Gossip        *GossipState `protobuf:"bytes,107,opt,name=gossip,proto3" json:"gossip,omitempty"`
+	Gossip *GossipState `protobuf:"bytes,107,opt,name=gossip,proto3" json:"gossip,omitempty"`
+	// The node's table of links, by member id. Empty before 0.6.0.
+	Links         map[string]*LinkRow `protobuf:"bytes,108,rep,name=links,proto3" json:"links,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -921,6 +923,100 @@ func (x *ProbeReply) GetGossip() *GossipState {
 	return nil
 }
 
+func (x *ProbeReply) GetLinks() map[string]*LinkRow {
+	if x != nil {
+		return x.Links
+	}
+	return nil
+}
+
+// LinkRow says which members one member can call on the node port. A member in neither list is unknown.
+type LinkRow struct {
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Site        string                 `protobuf:"bytes,1,opt,name=site,proto3" json:"site,omitempty"`
+	Reaches     []string               `protobuf:"bytes,2,rep,name=reaches,proto3" json:"reaches,omitempty"`
+	Unreachable []string               `protobuf:"bytes,3,rep,name=unreachable,proto3" json:"unreachable,omitempty"`
+	// True if the member has caught up with a leader.
+	Healthy bool `protobuf:"varint,4,opt,name=healthy,proto3" json:"healthy,omitempty"`
+	// How long ago the member wrote the row.
+	AgeMs         int64  `protobuf:"varint,5,opt,name=age_ms,json=ageMs,proto3" json:"age_ms,omitempty"`
+	HttpAddress   string `protobuf:"bytes,6,opt,name=http_address,json=httpAddress,proto3" json:"http_address,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LinkRow) Reset() {
+	*x = LinkRow{}
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LinkRow) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LinkRow) ProtoMessage() {}
+
+func (x *LinkRow) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LinkRow.ProtoReflect.Descriptor instead.
+func (*LinkRow) Descriptor() ([]byte, []int) {
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *LinkRow) GetSite() string {
+	if x != nil {
+		return x.Site
+	}
+	return ""
+}
+
+func (x *LinkRow) GetReaches() []string {
+	if x != nil {
+		return x.Reaches
+	}
+	return nil
+}
+
+func (x *LinkRow) GetUnreachable() []string {
+	if x != nil {
+		return x.Unreachable
+	}
+	return nil
+}
+
+func (x *LinkRow) GetHealthy() bool {
+	if x != nil {
+		return x.Healthy
+	}
+	return false
+}
+
+func (x *LinkRow) GetAgeMs() int64 {
+	if x != nil {
+		return x.AgeMs
+	}
+	return 0
+}
+
+func (x *LinkRow) GetHttpAddress() string {
+	if x != nil {
+		return x.HttpAddress
+	}
+	return ""
+}
+
 // GossipState says where a node gossips, and which members it can't reach that way.
 type GossipState struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -935,7 +1031,7 @@ type GossipState struct {
 
 func (x *GossipState) Reset() {
 	*x = GossipState{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[8]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -947,7 +1043,7 @@ func (x *GossipState) String() string {
 func (*GossipState) ProtoMessage() {}
 
 func (x *GossipState) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[8]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -960,7 +1056,7 @@ func (x *GossipState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GossipState.ProtoReflect.Descriptor instead.
 func (*GossipState) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{8}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *GossipState) GetAddress() string {
@@ -1002,7 +1098,7 @@ type Safeguards struct {
 
 func (x *Safeguards) Reset() {
 	*x = Safeguards{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[9]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1014,7 +1110,7 @@ func (x *Safeguards) String() string {
 func (*Safeguards) ProtoMessage() {}
 
 func (x *Safeguards) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[9]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1027,7 +1123,7 @@ func (x *Safeguards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Safeguards.ProtoReflect.Descriptor instead.
 func (*Safeguards) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{9}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Safeguards) GetBackupMs() int64 {
@@ -1106,7 +1202,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[10]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1118,7 +1214,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[10]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1131,7 +1227,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{10}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Rollback) GetVersion() string {
@@ -1170,7 +1266,7 @@ type Recovery struct {
 
 func (x *Recovery) Reset() {
 	*x = Recovery{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[11]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1182,7 +1278,7 @@ func (x *Recovery) String() string {
 func (*Recovery) ProtoMessage() {}
 
 func (x *Recovery) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[11]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1195,7 +1291,7 @@ func (x *Recovery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recovery.ProtoReflect.Descriptor instead.
 func (*Recovery) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{11}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Recovery) GetAtMs() int64 {
@@ -1237,7 +1333,7 @@ type CompareLogsRequest struct {
 
 func (x *CompareLogsRequest) Reset() {
 	*x = CompareLogsRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[12]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1249,7 +1345,7 @@ func (x *CompareLogsRequest) String() string {
 func (*CompareLogsRequest) ProtoMessage() {}
 
 func (x *CompareLogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[12]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1262,7 +1358,7 @@ func (x *CompareLogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompareLogsRequest.ProtoReflect.Descriptor instead.
 func (*CompareLogsRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{12}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *CompareLogsRequest) GetAdmission() uint64 {
@@ -1303,7 +1399,7 @@ type CompareLogsReply struct {
 
 func (x *CompareLogsReply) Reset() {
 	*x = CompareLogsReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[13]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1315,7 +1411,7 @@ func (x *CompareLogsReply) String() string {
 func (*CompareLogsReply) ProtoMessage() {}
 
 func (x *CompareLogsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[13]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1328,7 +1424,7 @@ func (x *CompareLogsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompareLogsReply.ProtoReflect.Descriptor instead.
 func (*CompareLogsReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{13}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *CompareLogsReply) GetNode() string {
@@ -1422,7 +1518,7 @@ type PromiseRequest struct {
 
 func (x *PromiseRequest) Reset() {
 	*x = PromiseRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[14]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1434,7 +1530,7 @@ func (x *PromiseRequest) String() string {
 func (*PromiseRequest) ProtoMessage() {}
 
 func (x *PromiseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[14]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1447,7 +1543,7 @@ func (x *PromiseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PromiseRequest.ProtoReflect.Descriptor instead.
 func (*PromiseRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{14}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *PromiseRequest) GetCluster() string {
@@ -1488,7 +1584,7 @@ type PromiseReply struct {
 
 func (x *PromiseReply) Reset() {
 	*x = PromiseReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[15]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1500,7 +1596,7 @@ func (x *PromiseReply) String() string {
 func (*PromiseReply) ProtoMessage() {}
 
 func (x *PromiseReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[15]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1513,7 +1609,7 @@ func (x *PromiseReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PromiseReply.ProtoReflect.Descriptor instead.
 func (*PromiseReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{15}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *PromiseReply) GetPromised() bool {
@@ -1549,7 +1645,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[16]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1561,7 +1657,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[16]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1574,7 +1670,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{16}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *JoinRequest) GetNode() string {
@@ -1639,7 +1735,7 @@ type JoinReply struct {
 
 func (x *JoinReply) Reset() {
 	*x = JoinReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[17]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1651,7 +1747,7 @@ func (x *JoinReply) String() string {
 func (*JoinReply) ProtoMessage() {}
 
 func (x *JoinReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[17]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1664,7 +1760,7 @@ func (x *JoinReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinReply.ProtoReflect.Descriptor instead.
 func (*JoinReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{17}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *JoinReply) GetFault() *Fault {
@@ -1729,7 +1825,7 @@ type RemoveRequest struct {
 
 func (x *RemoveRequest) Reset() {
 	*x = RemoveRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[18]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1741,7 +1837,7 @@ func (x *RemoveRequest) String() string {
 func (*RemoveRequest) ProtoMessage() {}
 
 func (x *RemoveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[18]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1754,7 +1850,7 @@ func (x *RemoveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveRequest.ProtoReflect.Descriptor instead.
 func (*RemoveRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{18}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RemoveRequest) GetNode() string {
@@ -1787,7 +1883,7 @@ type RemoveReply struct {
 
 func (x *RemoveReply) Reset() {
 	*x = RemoveReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[19]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1799,7 +1895,7 @@ func (x *RemoveReply) String() string {
 func (*RemoveReply) ProtoMessage() {}
 
 func (x *RemoveReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[19]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1812,7 +1908,7 @@ func (x *RemoveReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveReply.ProtoReflect.Descriptor instead.
 func (*RemoveReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{19}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RemoveReply) GetFault() *Fault {
@@ -1836,7 +1932,7 @@ type TransferRequest struct {
 
 func (x *TransferRequest) Reset() {
 	*x = TransferRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[20]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1848,7 +1944,7 @@ func (x *TransferRequest) String() string {
 func (*TransferRequest) ProtoMessage() {}
 
 func (x *TransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[20]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1861,7 +1957,7 @@ func (x *TransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferRequest.ProtoReflect.Descriptor instead.
 func (*TransferRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{20}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *TransferRequest) GetNode() string {
@@ -1894,7 +1990,7 @@ type TransferReply struct {
 
 func (x *TransferReply) Reset() {
 	*x = TransferReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[21]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1906,7 +2002,7 @@ func (x *TransferReply) String() string {
 func (*TransferReply) ProtoMessage() {}
 
 func (x *TransferReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[21]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1919,7 +2015,7 @@ func (x *TransferReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferReply.ProtoReflect.Descriptor instead.
 func (*TransferReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{21}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *TransferReply) GetFault() *Fault {
@@ -1938,7 +2034,7 @@ type ForwardRequest struct {
 
 func (x *ForwardRequest) Reset() {
 	*x = ForwardRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[22]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1950,7 +2046,7 @@ func (x *ForwardRequest) String() string {
 func (*ForwardRequest) ProtoMessage() {}
 
 func (x *ForwardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[22]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1963,7 +2059,7 @@ func (x *ForwardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardRequest.ProtoReflect.Descriptor instead.
 func (*ForwardRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{22}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ForwardRequest) GetCommands() []*Forwarded {
@@ -1991,7 +2087,7 @@ type Forwarded struct {
 
 func (x *Forwarded) Reset() {
 	*x = Forwarded{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[23]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2003,7 +2099,7 @@ func (x *Forwarded) String() string {
 func (*Forwarded) ProtoMessage() {}
 
 func (x *Forwarded) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[23]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2016,7 +2112,7 @@ func (x *Forwarded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forwarded.ProtoReflect.Descriptor instead.
 func (*Forwarded) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{23}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Forwarded) GetCommand() *fsmpb.Command {
@@ -2070,7 +2166,7 @@ type Principal struct {
 
 func (x *Principal) Reset() {
 	*x = Principal{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[24]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2082,7 +2178,7 @@ func (x *Principal) String() string {
 func (*Principal) ProtoMessage() {}
 
 func (x *Principal) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[24]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2095,7 +2191,7 @@ func (x *Principal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Principal.ProtoReflect.Descriptor instead.
 func (*Principal) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{24}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Principal) GetKind() string {
@@ -2136,7 +2232,7 @@ type ForwardReply struct {
 
 func (x *ForwardReply) Reset() {
 	*x = ForwardReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[25]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2148,7 +2244,7 @@ func (x *ForwardReply) String() string {
 func (*ForwardReply) ProtoMessage() {}
 
 func (x *ForwardReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[25]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2161,7 +2257,7 @@ func (x *ForwardReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardReply.ProtoReflect.Descriptor instead.
 func (*ForwardReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{25}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ForwardReply) GetResults() []*ForwardResult {
@@ -2182,7 +2278,7 @@ type ForwardResult struct {
 
 func (x *ForwardResult) Reset() {
 	*x = ForwardResult{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[26]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2194,7 +2290,7 @@ func (x *ForwardResult) String() string {
 func (*ForwardResult) ProtoMessage() {}
 
 func (x *ForwardResult) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[26]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2207,7 +2303,7 @@ func (x *ForwardResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardResult.ProtoReflect.Descriptor instead.
 func (*ForwardResult) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{26}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ForwardResult) GetOutcome() *fsmpb.Outcome {
@@ -2236,7 +2332,7 @@ type ReadIndexRequest struct {
 
 func (x *ReadIndexRequest) Reset() {
 	*x = ReadIndexRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[27]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2248,7 +2344,7 @@ func (x *ReadIndexRequest) String() string {
 func (*ReadIndexRequest) ProtoMessage() {}
 
 func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[27]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2261,7 +2357,7 @@ func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexRequest.ProtoReflect.Descriptor instead.
 func (*ReadIndexRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{27}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ReadIndexRequest) GetTerm() uint64 {
@@ -2288,7 +2384,7 @@ type ReadIndexReply struct {
 
 func (x *ReadIndexReply) Reset() {
 	*x = ReadIndexReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[28]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2300,7 +2396,7 @@ func (x *ReadIndexReply) String() string {
 func (*ReadIndexReply) ProtoMessage() {}
 
 func (x *ReadIndexReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[28]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2313,7 +2409,7 @@ func (x *ReadIndexReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexReply.ProtoReflect.Descriptor instead.
 func (*ReadIndexReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{28}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ReadIndexReply) GetIndex() uint64 {
@@ -2340,7 +2436,7 @@ type VouchRequest struct {
 
 func (x *VouchRequest) Reset() {
 	*x = VouchRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[29]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2352,7 +2448,7 @@ func (x *VouchRequest) String() string {
 func (*VouchRequest) ProtoMessage() {}
 
 func (x *VouchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[29]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2365,7 +2461,7 @@ func (x *VouchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VouchRequest.ProtoReflect.Descriptor instead.
 func (*VouchRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{29}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *VouchRequest) GetAdmission() uint64 {
@@ -2385,7 +2481,7 @@ type VouchReply struct {
 
 func (x *VouchReply) Reset() {
 	*x = VouchReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[30]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2397,7 +2493,7 @@ func (x *VouchReply) String() string {
 func (*VouchReply) ProtoMessage() {}
 
 func (x *VouchReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[30]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2410,7 +2506,7 @@ func (x *VouchReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VouchReply.ProtoReflect.Descriptor instead.
 func (*VouchReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{30}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *VouchReply) GetTerm() uint64 {
@@ -2436,7 +2532,7 @@ type Keyring struct {
 
 func (x *Keyring) Reset() {
 	*x = Keyring{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[31]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2448,7 +2544,7 @@ func (x *Keyring) String() string {
 func (*Keyring) ProtoMessage() {}
 
 func (x *Keyring) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[31]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2461,7 +2557,7 @@ func (x *Keyring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Keyring.ProtoReflect.Descriptor instead.
 func (*Keyring) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{31}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Keyring) GetGeneration() uint64 {
@@ -2506,7 +2602,7 @@ type KeyringState struct {
 
 func (x *KeyringState) Reset() {
 	*x = KeyringState{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[32]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2518,7 +2614,7 @@ func (x *KeyringState) String() string {
 func (*KeyringState) ProtoMessage() {}
 
 func (x *KeyringState) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[32]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2531,7 +2627,7 @@ func (x *KeyringState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyringState.ProtoReflect.Descriptor instead.
 func (*KeyringState) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{32}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *KeyringState) GetGeneration() uint64 {
@@ -2570,7 +2666,7 @@ type GetKeyringRequest struct {
 
 func (x *GetKeyringRequest) Reset() {
 	*x = GetKeyringRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[33]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2582,7 +2678,7 @@ func (x *GetKeyringRequest) String() string {
 func (*GetKeyringRequest) ProtoMessage() {}
 
 func (x *GetKeyringRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[33]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2595,7 +2691,7 @@ func (x *GetKeyringRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetKeyringRequest.ProtoReflect.Descriptor instead.
 func (*GetKeyringRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{33}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{34}
 }
 
 type GetKeyringReply struct {
@@ -2608,7 +2704,7 @@ type GetKeyringReply struct {
 
 func (x *GetKeyringReply) Reset() {
 	*x = GetKeyringReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[34]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2620,7 +2716,7 @@ func (x *GetKeyringReply) String() string {
 func (*GetKeyringReply) ProtoMessage() {}
 
 func (x *GetKeyringReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[34]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2633,7 +2729,7 @@ func (x *GetKeyringReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetKeyringReply.ProtoReflect.Descriptor instead.
 func (*GetKeyringReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{34}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *GetKeyringReply) GetFault() *Fault {
@@ -2659,7 +2755,7 @@ type PutKeyringRequest struct {
 
 func (x *PutKeyringRequest) Reset() {
 	*x = PutKeyringRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[35]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2671,7 +2767,7 @@ func (x *PutKeyringRequest) String() string {
 func (*PutKeyringRequest) ProtoMessage() {}
 
 func (x *PutKeyringRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[35]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2684,7 +2780,7 @@ func (x *PutKeyringRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutKeyringRequest.ProtoReflect.Descriptor instead.
 func (*PutKeyringRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{35}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *PutKeyringRequest) GetKeyring() *Keyring {
@@ -2703,7 +2799,7 @@ type PutKeyringReply struct {
 
 func (x *PutKeyringReply) Reset() {
 	*x = PutKeyringReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[36]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2715,7 +2811,7 @@ func (x *PutKeyringReply) String() string {
 func (*PutKeyringReply) ProtoMessage() {}
 
 func (x *PutKeyringReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[36]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2728,7 +2824,7 @@ func (x *PutKeyringReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutKeyringReply.ProtoReflect.Descriptor instead.
 func (*PutKeyringReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{36}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *PutKeyringReply) GetFault() *Fault {
@@ -2748,7 +2844,7 @@ type RotateKeyringRequest struct {
 
 func (x *RotateKeyringRequest) Reset() {
 	*x = RotateKeyringRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[37]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2760,7 +2856,7 @@ func (x *RotateKeyringRequest) String() string {
 func (*RotateKeyringRequest) ProtoMessage() {}
 
 func (x *RotateKeyringRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[37]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2773,7 +2869,7 @@ func (x *RotateKeyringRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateKeyringRequest.ProtoReflect.Descriptor instead.
 func (*RotateKeyringRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{37}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *RotateKeyringRequest) GetPrincipal() *Principal {
@@ -2797,7 +2893,7 @@ type RotateKeyringReply struct {
 
 func (x *RotateKeyringReply) Reset() {
 	*x = RotateKeyringReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[38]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2809,7 +2905,7 @@ func (x *RotateKeyringReply) String() string {
 func (*RotateKeyringReply) ProtoMessage() {}
 
 func (x *RotateKeyringReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[38]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2822,7 +2918,7 @@ func (x *RotateKeyringReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateKeyringReply.ProtoReflect.Descriptor instead.
 func (*RotateKeyringReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{38}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *RotateKeyringReply) GetFault() *Fault {
@@ -2863,7 +2959,7 @@ type MissedNode struct {
 
 func (x *MissedNode) Reset() {
 	*x = MissedNode{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[39]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2875,7 +2971,7 @@ func (x *MissedNode) String() string {
 func (*MissedNode) ProtoMessage() {}
 
 func (x *MissedNode) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[39]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2888,7 +2984,7 @@ func (x *MissedNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MissedNode.ProtoReflect.Descriptor instead.
 func (*MissedNode) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{39}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *MissedNode) GetNode() string {
@@ -2915,7 +3011,7 @@ type GetSigningKeyRequest struct {
 
 func (x *GetSigningKeyRequest) Reset() {
 	*x = GetSigningKeyRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[40]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2927,7 +3023,7 @@ func (x *GetSigningKeyRequest) String() string {
 func (*GetSigningKeyRequest) ProtoMessage() {}
 
 func (x *GetSigningKeyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[40]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2940,7 +3036,7 @@ func (x *GetSigningKeyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSigningKeyRequest.ProtoReflect.Descriptor instead.
 func (*GetSigningKeyRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{40}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *GetSigningKeyRequest) GetKey() string {
@@ -2961,7 +3057,7 @@ type GetSigningKeyReply struct {
 
 func (x *GetSigningKeyReply) Reset() {
 	*x = GetSigningKeyReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[41]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2973,7 +3069,7 @@ func (x *GetSigningKeyReply) String() string {
 func (*GetSigningKeyReply) ProtoMessage() {}
 
 func (x *GetSigningKeyReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[41]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2986,7 +3082,7 @@ func (x *GetSigningKeyReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSigningKeyReply.ProtoReflect.Descriptor instead.
 func (*GetSigningKeyReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{41}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *GetSigningKeyReply) GetFault() *Fault {
@@ -3013,7 +3109,7 @@ type PutSigningKeyRequest struct {
 
 func (x *PutSigningKeyRequest) Reset() {
 	*x = PutSigningKeyRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[42]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3025,7 +3121,7 @@ func (x *PutSigningKeyRequest) String() string {
 func (*PutSigningKeyRequest) ProtoMessage() {}
 
 func (x *PutSigningKeyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[42]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3038,7 +3134,7 @@ func (x *PutSigningKeyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutSigningKeyRequest.ProtoReflect.Descriptor instead.
 func (*PutSigningKeyRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{42}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *PutSigningKeyRequest) GetSigningKey() []byte {
@@ -3057,7 +3153,7 @@ type PutSigningKeyReply struct {
 
 func (x *PutSigningKeyReply) Reset() {
 	*x = PutSigningKeyReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[43]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3069,7 +3165,7 @@ func (x *PutSigningKeyReply) String() string {
 func (*PutSigningKeyReply) ProtoMessage() {}
 
 func (x *PutSigningKeyReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[43]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3082,7 +3178,7 @@ func (x *PutSigningKeyReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutSigningKeyReply.ProtoReflect.Descriptor instead.
 func (*PutSigningKeyReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{43}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *PutSigningKeyReply) GetFault() *Fault {
@@ -3104,7 +3200,7 @@ type RotateSigningKeyRequest struct {
 
 func (x *RotateSigningKeyRequest) Reset() {
 	*x = RotateSigningKeyRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[44]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3116,7 +3212,7 @@ func (x *RotateSigningKeyRequest) String() string {
 func (*RotateSigningKeyRequest) ProtoMessage() {}
 
 func (x *RotateSigningKeyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[44]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3129,7 +3225,7 @@ func (x *RotateSigningKeyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateSigningKeyRequest.ProtoReflect.Descriptor instead.
 func (*RotateSigningKeyRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{44}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *RotateSigningKeyRequest) GetPrincipal() *Principal {
@@ -3161,7 +3257,7 @@ type RotateSigningKeyReply struct {
 
 func (x *RotateSigningKeyReply) Reset() {
 	*x = RotateSigningKeyReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[45]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3173,7 +3269,7 @@ func (x *RotateSigningKeyReply) String() string {
 func (*RotateSigningKeyReply) ProtoMessage() {}
 
 func (x *RotateSigningKeyReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[45]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3186,7 +3282,7 @@ func (x *RotateSigningKeyReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateSigningKeyReply.ProtoReflect.Descriptor instead.
 func (*RotateSigningKeyReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{45}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *RotateSigningKeyReply) GetFault() *Fault {
@@ -3228,7 +3324,7 @@ type ReplaceRequest struct {
 
 func (x *ReplaceRequest) Reset() {
 	*x = ReplaceRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[46]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3240,7 +3336,7 @@ func (x *ReplaceRequest) String() string {
 func (*ReplaceRequest) ProtoMessage() {}
 
 func (x *ReplaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[46]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3253,7 +3349,7 @@ func (x *ReplaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{46}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ReplaceRequest) GetNode() string {
@@ -3279,7 +3375,7 @@ type ReplaceReply struct {
 
 func (x *ReplaceReply) Reset() {
 	*x = ReplaceReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[47]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3291,7 +3387,7 @@ func (x *ReplaceReply) String() string {
 func (*ReplaceReply) ProtoMessage() {}
 
 func (x *ReplaceReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[47]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3304,7 +3400,7 @@ func (x *ReplaceReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceReply.ProtoReflect.Descriptor instead.
 func (*ReplaceReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{47}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ReplaceReply) GetFault() *Fault {
@@ -3325,7 +3421,7 @@ type Fault struct {
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[48]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3337,7 +3433,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[48]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3350,7 +3446,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{48}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Fault) GetCode() string {
@@ -3402,7 +3498,7 @@ const file_cluster_clusterpb_node_proto_rawDesc = "" +
 	"\acluster\x18F \x01(\tR\acluster\x12\x18\n" +
 	"\aaddress\x18G \x01(\tR\aaddress\x12!\n" +
 	"\frecovered_ms\x18H \x01(\x03R\vrecoveredMs\x12\x1a\n" +
-	"\bthorough\x18I \x01(\bR\bthorough\"\xfb\v\n" +
+	"\bthorough\x18I \x01(\bR\bthorough\"\x8f\r\n" +
 	"\n" +
 	"ProbeReply\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
@@ -3460,8 +3556,20 @@ const file_cluster_clusterpb_node_proto_rawDesc = "" +
 	"miscounted\x12\x1f\n" +
 	"\vquorum_lost\x18j \x01(\tR\n" +
 	"quorumLost\x125\n" +
-	"\x06gossip\x18k \x01(\v2\x1d.licet.cluster.v1.GossipStateR\x06gossipB\x11\n" +
-	"\x0f_rules_known_ms\"U\n" +
+	"\x06gossip\x18k \x01(\v2\x1d.licet.cluster.v1.GossipStateR\x06gossip\x12=\n" +
+	"\x05links\x18l \x03(\v2'.licet.cluster.v1.ProbeReply.LinksEntryR\x05links\x1aS\n" +
+	"\n" +
+	"LinksEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12/\n" +
+	"\x05value\x18\x02 \x01(\v2\x19.licet.cluster.v1.LinkRowR\x05value:\x028\x01B\x11\n" +
+	"\x0f_rules_known_ms\"\xad\x01\n" +
+	"\aLinkRow\x12\x12\n" +
+	"\x04site\x18\x01 \x01(\tR\x04site\x12\x18\n" +
+	"\areaches\x18\x02 \x03(\tR\areaches\x12 \n" +
+	"\vunreachable\x18\x03 \x03(\tR\vunreachable\x12\x18\n" +
+	"\ahealthy\x18\x04 \x01(\bR\ahealthy\x12\x15\n" +
+	"\x06age_ms\x18\x05 \x01(\x03R\x05ageMs\x12!\n" +
+	"\fhttp_address\x18\x06 \x01(\tR\vhttpAddress\"U\n" +
 	"\vGossipState\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x15\n" +
 	"\x06no_tcp\x18\x02 \x03(\tR\x05noTcp\x12\x15\n" +
@@ -3677,7 +3785,7 @@ func file_cluster_clusterpb_node_proto_rawDescGZIP() []byte {
 }
 
 var file_cluster_clusterpb_node_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_cluster_clusterpb_node_proto_msgTypes = make([]protoimpl.MessageInfo, 50)
+var file_cluster_clusterpb_node_proto_msgTypes = make([]protoimpl.MessageInfo, 52)
 var file_cluster_clusterpb_node_proto_goTypes = []any{
 	(KeyringStep)(0),                // 0: licet.cluster.v1.KeyringStep
 	(*HandOverSeatsRequest)(nil),    // 1: licet.cluster.v1.HandOverSeatsRequest
@@ -3688,137 +3796,141 @@ var file_cluster_clusterpb_node_proto_goTypes = []any{
 	(*ConfirmReply)(nil),            // 6: licet.cluster.v1.ConfirmReply
 	(*ProbeRequest)(nil),            // 7: licet.cluster.v1.ProbeRequest
 	(*ProbeReply)(nil),              // 8: licet.cluster.v1.ProbeReply
-	(*GossipState)(nil),             // 9: licet.cluster.v1.GossipState
-	(*Safeguards)(nil),              // 10: licet.cluster.v1.Safeguards
-	(*Rollback)(nil),                // 11: licet.cluster.v1.Rollback
-	(*Recovery)(nil),                // 12: licet.cluster.v1.Recovery
-	(*CompareLogsRequest)(nil),      // 13: licet.cluster.v1.CompareLogsRequest
-	(*CompareLogsReply)(nil),        // 14: licet.cluster.v1.CompareLogsReply
-	(*PromiseRequest)(nil),          // 15: licet.cluster.v1.PromiseRequest
-	(*PromiseReply)(nil),            // 16: licet.cluster.v1.PromiseReply
-	(*JoinRequest)(nil),             // 17: licet.cluster.v1.JoinRequest
-	(*JoinReply)(nil),               // 18: licet.cluster.v1.JoinReply
-	(*RemoveRequest)(nil),           // 19: licet.cluster.v1.RemoveRequest
-	(*RemoveReply)(nil),             // 20: licet.cluster.v1.RemoveReply
-	(*TransferRequest)(nil),         // 21: licet.cluster.v1.TransferRequest
-	(*TransferReply)(nil),           // 22: licet.cluster.v1.TransferReply
-	(*ForwardRequest)(nil),          // 23: licet.cluster.v1.ForwardRequest
-	(*Forwarded)(nil),               // 24: licet.cluster.v1.Forwarded
-	(*Principal)(nil),               // 25: licet.cluster.v1.Principal
-	(*ForwardReply)(nil),            // 26: licet.cluster.v1.ForwardReply
-	(*ForwardResult)(nil),           // 27: licet.cluster.v1.ForwardResult
-	(*ReadIndexRequest)(nil),        // 28: licet.cluster.v1.ReadIndexRequest
-	(*ReadIndexReply)(nil),          // 29: licet.cluster.v1.ReadIndexReply
-	(*VouchRequest)(nil),            // 30: licet.cluster.v1.VouchRequest
-	(*VouchReply)(nil),              // 31: licet.cluster.v1.VouchReply
-	(*Keyring)(nil),                 // 32: licet.cluster.v1.Keyring
-	(*KeyringState)(nil),            // 33: licet.cluster.v1.KeyringState
-	(*GetKeyringRequest)(nil),       // 34: licet.cluster.v1.GetKeyringRequest
-	(*GetKeyringReply)(nil),         // 35: licet.cluster.v1.GetKeyringReply
-	(*PutKeyringRequest)(nil),       // 36: licet.cluster.v1.PutKeyringRequest
-	(*PutKeyringReply)(nil),         // 37: licet.cluster.v1.PutKeyringReply
-	(*RotateKeyringRequest)(nil),    // 38: licet.cluster.v1.RotateKeyringRequest
-	(*RotateKeyringReply)(nil),      // 39: licet.cluster.v1.RotateKeyringReply
-	(*MissedNode)(nil),              // 40: licet.cluster.v1.MissedNode
-	(*GetSigningKeyRequest)(nil),    // 41: licet.cluster.v1.GetSigningKeyRequest
-	(*GetSigningKeyReply)(nil),      // 42: licet.cluster.v1.GetSigningKeyReply
-	(*PutSigningKeyRequest)(nil),    // 43: licet.cluster.v1.PutSigningKeyRequest
-	(*PutSigningKeyReply)(nil),      // 44: licet.cluster.v1.PutSigningKeyReply
-	(*RotateSigningKeyRequest)(nil), // 45: licet.cluster.v1.RotateSigningKeyRequest
-	(*RotateSigningKeyReply)(nil),   // 46: licet.cluster.v1.RotateSigningKeyReply
-	(*ReplaceRequest)(nil),          // 47: licet.cluster.v1.ReplaceRequest
-	(*ReplaceReply)(nil),            // 48: licet.cluster.v1.ReplaceReply
-	(*Fault)(nil),                   // 49: licet.cluster.v1.Fault
-	nil,                             // 50: licet.cluster.v1.PutSecretsRequest.FilesEntry
-	(*fsmpb.Confirmation)(nil),      // 51: licet.fsm.v1.Confirmation
-	(*fsmpb.Command)(nil),           // 52: licet.fsm.v1.Command
-	(*fsmpb.TokenScope)(nil),        // 53: licet.fsm.v1.TokenScope
-	(*fsmpb.Outcome)(nil),           // 54: licet.fsm.v1.Outcome
+	(*LinkRow)(nil),                 // 9: licet.cluster.v1.LinkRow
+	(*GossipState)(nil),             // 10: licet.cluster.v1.GossipState
+	(*Safeguards)(nil),              // 11: licet.cluster.v1.Safeguards
+	(*Rollback)(nil),                // 12: licet.cluster.v1.Rollback
+	(*Recovery)(nil),                // 13: licet.cluster.v1.Recovery
+	(*CompareLogsRequest)(nil),      // 14: licet.cluster.v1.CompareLogsRequest
+	(*CompareLogsReply)(nil),        // 15: licet.cluster.v1.CompareLogsReply
+	(*PromiseRequest)(nil),          // 16: licet.cluster.v1.PromiseRequest
+	(*PromiseReply)(nil),            // 17: licet.cluster.v1.PromiseReply
+	(*JoinRequest)(nil),             // 18: licet.cluster.v1.JoinRequest
+	(*JoinReply)(nil),               // 19: licet.cluster.v1.JoinReply
+	(*RemoveRequest)(nil),           // 20: licet.cluster.v1.RemoveRequest
+	(*RemoveReply)(nil),             // 21: licet.cluster.v1.RemoveReply
+	(*TransferRequest)(nil),         // 22: licet.cluster.v1.TransferRequest
+	(*TransferReply)(nil),           // 23: licet.cluster.v1.TransferReply
+	(*ForwardRequest)(nil),          // 24: licet.cluster.v1.ForwardRequest
+	(*Forwarded)(nil),               // 25: licet.cluster.v1.Forwarded
+	(*Principal)(nil),               // 26: licet.cluster.v1.Principal
+	(*ForwardReply)(nil),            // 27: licet.cluster.v1.ForwardReply
+	(*ForwardResult)(nil),           // 28: licet.cluster.v1.ForwardResult
+	(*ReadIndexRequest)(nil),        // 29: licet.cluster.v1.ReadIndexRequest
+	(*ReadIndexReply)(nil),          // 30: licet.cluster.v1.ReadIndexReply
+	(*VouchRequest)(nil),            // 31: licet.cluster.v1.VouchRequest
+	(*VouchReply)(nil),              // 32: licet.cluster.v1.VouchReply
+	(*Keyring)(nil),                 // 33: licet.cluster.v1.Keyring
+	(*KeyringState)(nil),            // 34: licet.cluster.v1.KeyringState
+	(*GetKeyringRequest)(nil),       // 35: licet.cluster.v1.GetKeyringRequest
+	(*GetKeyringReply)(nil),         // 36: licet.cluster.v1.GetKeyringReply
+	(*PutKeyringRequest)(nil),       // 37: licet.cluster.v1.PutKeyringRequest
+	(*PutKeyringReply)(nil),         // 38: licet.cluster.v1.PutKeyringReply
+	(*RotateKeyringRequest)(nil),    // 39: licet.cluster.v1.RotateKeyringRequest
+	(*RotateKeyringReply)(nil),      // 40: licet.cluster.v1.RotateKeyringReply
+	(*MissedNode)(nil),              // 41: licet.cluster.v1.MissedNode
+	(*GetSigningKeyRequest)(nil),    // 42: licet.cluster.v1.GetSigningKeyRequest
+	(*GetSigningKeyReply)(nil),      // 43: licet.cluster.v1.GetSigningKeyReply
+	(*PutSigningKeyRequest)(nil),    // 44: licet.cluster.v1.PutSigningKeyRequest
+	(*PutSigningKeyReply)(nil),      // 45: licet.cluster.v1.PutSigningKeyReply
+	(*RotateSigningKeyRequest)(nil), // 46: licet.cluster.v1.RotateSigningKeyRequest
+	(*RotateSigningKeyReply)(nil),   // 47: licet.cluster.v1.RotateSigningKeyReply
+	(*ReplaceRequest)(nil),          // 48: licet.cluster.v1.ReplaceRequest
+	(*ReplaceReply)(nil),            // 49: licet.cluster.v1.ReplaceReply
+	(*Fault)(nil),                   // 50: licet.cluster.v1.Fault
+	nil,                             // 51: licet.cluster.v1.PutSecretsRequest.FilesEntry
+	nil,                             // 52: licet.cluster.v1.ProbeReply.LinksEntry
+	(*fsmpb.Confirmation)(nil),      // 53: licet.fsm.v1.Confirmation
+	(*fsmpb.Command)(nil),           // 54: licet.fsm.v1.Command
+	(*fsmpb.TokenScope)(nil),        // 55: licet.fsm.v1.TokenScope
+	(*fsmpb.Outcome)(nil),           // 56: licet.fsm.v1.Outcome
 }
 var file_cluster_clusterpb_node_proto_depIdxs = []int32{
-	51, // 0: licet.cluster.v1.HandOverSeatsRequest.confirmed:type_name -> licet.fsm.v1.Confirmation
-	50, // 1: licet.cluster.v1.PutSecretsRequest.files:type_name -> licet.cluster.v1.PutSecretsRequest.FilesEntry
-	51, // 2: licet.cluster.v1.ConfirmRequest.asked:type_name -> licet.fsm.v1.Confirmation
-	51, // 3: licet.cluster.v1.ConfirmReply.confirmed:type_name -> licet.fsm.v1.Confirmation
-	33, // 4: licet.cluster.v1.ProbeReply.keyring:type_name -> licet.cluster.v1.KeyringState
-	12, // 5: licet.cluster.v1.ProbeReply.recovery:type_name -> licet.cluster.v1.Recovery
-	10, // 6: licet.cluster.v1.ProbeReply.safeguards:type_name -> licet.cluster.v1.Safeguards
-	11, // 7: licet.cluster.v1.ProbeReply.rollback:type_name -> licet.cluster.v1.Rollback
-	9,  // 8: licet.cluster.v1.ProbeReply.gossip:type_name -> licet.cluster.v1.GossipState
-	49, // 9: licet.cluster.v1.JoinReply.fault:type_name -> licet.cluster.v1.Fault
-	12, // 10: licet.cluster.v1.JoinReply.recovery:type_name -> licet.cluster.v1.Recovery
-	25, // 11: licet.cluster.v1.RemoveRequest.principal:type_name -> licet.cluster.v1.Principal
-	49, // 12: licet.cluster.v1.RemoveReply.fault:type_name -> licet.cluster.v1.Fault
-	25, // 13: licet.cluster.v1.TransferRequest.principal:type_name -> licet.cluster.v1.Principal
-	49, // 14: licet.cluster.v1.TransferReply.fault:type_name -> licet.cluster.v1.Fault
-	24, // 15: licet.cluster.v1.ForwardRequest.commands:type_name -> licet.cluster.v1.Forwarded
-	52, // 16: licet.cluster.v1.Forwarded.command:type_name -> licet.fsm.v1.Command
-	25, // 17: licet.cluster.v1.Forwarded.principal:type_name -> licet.cluster.v1.Principal
-	53, // 18: licet.cluster.v1.Principal.scope:type_name -> licet.fsm.v1.TokenScope
-	27, // 19: licet.cluster.v1.ForwardReply.results:type_name -> licet.cluster.v1.ForwardResult
-	54, // 20: licet.cluster.v1.ForwardResult.outcome:type_name -> licet.fsm.v1.Outcome
-	49, // 21: licet.cluster.v1.ForwardResult.fault:type_name -> licet.cluster.v1.Fault
-	49, // 22: licet.cluster.v1.ReadIndexReply.fault:type_name -> licet.cluster.v1.Fault
-	0,  // 23: licet.cluster.v1.Keyring.step:type_name -> licet.cluster.v1.KeyringStep
-	0,  // 24: licet.cluster.v1.KeyringState.step:type_name -> licet.cluster.v1.KeyringStep
-	49, // 25: licet.cluster.v1.GetKeyringReply.fault:type_name -> licet.cluster.v1.Fault
-	32, // 26: licet.cluster.v1.GetKeyringReply.keyring:type_name -> licet.cluster.v1.Keyring
-	32, // 27: licet.cluster.v1.PutKeyringRequest.keyring:type_name -> licet.cluster.v1.Keyring
-	49, // 28: licet.cluster.v1.PutKeyringReply.fault:type_name -> licet.cluster.v1.Fault
-	25, // 29: licet.cluster.v1.RotateKeyringRequest.principal:type_name -> licet.cluster.v1.Principal
-	49, // 30: licet.cluster.v1.RotateKeyringReply.fault:type_name -> licet.cluster.v1.Fault
-	33, // 31: licet.cluster.v1.RotateKeyringReply.keyring:type_name -> licet.cluster.v1.KeyringState
-	40, // 32: licet.cluster.v1.RotateKeyringReply.missed:type_name -> licet.cluster.v1.MissedNode
-	49, // 33: licet.cluster.v1.GetSigningKeyReply.fault:type_name -> licet.cluster.v1.Fault
-	49, // 34: licet.cluster.v1.PutSigningKeyReply.fault:type_name -> licet.cluster.v1.Fault
-	25, // 35: licet.cluster.v1.RotateSigningKeyRequest.principal:type_name -> licet.cluster.v1.Principal
-	49, // 36: licet.cluster.v1.RotateSigningKeyReply.fault:type_name -> licet.cluster.v1.Fault
-	40, // 37: licet.cluster.v1.RotateSigningKeyReply.missed:type_name -> licet.cluster.v1.MissedNode
-	25, // 38: licet.cluster.v1.ReplaceRequest.principal:type_name -> licet.cluster.v1.Principal
-	49, // 39: licet.cluster.v1.ReplaceReply.fault:type_name -> licet.cluster.v1.Fault
-	7,  // 40: licet.cluster.v1.Node.Probe:input_type -> licet.cluster.v1.ProbeRequest
-	15, // 41: licet.cluster.v1.Node.Promise:input_type -> licet.cluster.v1.PromiseRequest
-	17, // 42: licet.cluster.v1.Node.Join:input_type -> licet.cluster.v1.JoinRequest
-	19, // 43: licet.cluster.v1.Node.Remove:input_type -> licet.cluster.v1.RemoveRequest
-	21, // 44: licet.cluster.v1.Node.Transfer:input_type -> licet.cluster.v1.TransferRequest
-	23, // 45: licet.cluster.v1.Node.Forward:input_type -> licet.cluster.v1.ForwardRequest
-	28, // 46: licet.cluster.v1.Node.ReadIndex:input_type -> licet.cluster.v1.ReadIndexRequest
-	30, // 47: licet.cluster.v1.Node.Vouch:input_type -> licet.cluster.v1.VouchRequest
-	34, // 48: licet.cluster.v1.Node.GetKeyring:input_type -> licet.cluster.v1.GetKeyringRequest
-	36, // 49: licet.cluster.v1.Node.PutKeyring:input_type -> licet.cluster.v1.PutKeyringRequest
-	38, // 50: licet.cluster.v1.Node.RotateKeyring:input_type -> licet.cluster.v1.RotateKeyringRequest
-	41, // 51: licet.cluster.v1.Node.GetSigningKey:input_type -> licet.cluster.v1.GetSigningKeyRequest
-	43, // 52: licet.cluster.v1.Node.PutSigningKey:input_type -> licet.cluster.v1.PutSigningKeyRequest
-	45, // 53: licet.cluster.v1.Node.RotateSigningKey:input_type -> licet.cluster.v1.RotateSigningKeyRequest
-	47, // 54: licet.cluster.v1.Node.Replace:input_type -> licet.cluster.v1.ReplaceRequest
-	13, // 55: licet.cluster.v1.Node.CompareLogs:input_type -> licet.cluster.v1.CompareLogsRequest
-	5,  // 56: licet.cluster.v1.Node.Confirm:input_type -> licet.cluster.v1.ConfirmRequest
-	1,  // 57: licet.cluster.v1.Node.HandOverSeats:input_type -> licet.cluster.v1.HandOverSeatsRequest
-	3,  // 58: licet.cluster.v1.Node.PutSecrets:input_type -> licet.cluster.v1.PutSecretsRequest
-	8,  // 59: licet.cluster.v1.Node.Probe:output_type -> licet.cluster.v1.ProbeReply
-	16, // 60: licet.cluster.v1.Node.Promise:output_type -> licet.cluster.v1.PromiseReply
-	18, // 61: licet.cluster.v1.Node.Join:output_type -> licet.cluster.v1.JoinReply
-	20, // 62: licet.cluster.v1.Node.Remove:output_type -> licet.cluster.v1.RemoveReply
-	22, // 63: licet.cluster.v1.Node.Transfer:output_type -> licet.cluster.v1.TransferReply
-	26, // 64: licet.cluster.v1.Node.Forward:output_type -> licet.cluster.v1.ForwardReply
-	29, // 65: licet.cluster.v1.Node.ReadIndex:output_type -> licet.cluster.v1.ReadIndexReply
-	31, // 66: licet.cluster.v1.Node.Vouch:output_type -> licet.cluster.v1.VouchReply
-	35, // 67: licet.cluster.v1.Node.GetKeyring:output_type -> licet.cluster.v1.GetKeyringReply
-	37, // 68: licet.cluster.v1.Node.PutKeyring:output_type -> licet.cluster.v1.PutKeyringReply
-	39, // 69: licet.cluster.v1.Node.RotateKeyring:output_type -> licet.cluster.v1.RotateKeyringReply
-	42, // 70: licet.cluster.v1.Node.GetSigningKey:output_type -> licet.cluster.v1.GetSigningKeyReply
-	44, // 71: licet.cluster.v1.Node.PutSigningKey:output_type -> licet.cluster.v1.PutSigningKeyReply
-	46, // 72: licet.cluster.v1.Node.RotateSigningKey:output_type -> licet.cluster.v1.RotateSigningKeyReply
-	48, // 73: licet.cluster.v1.Node.Replace:output_type -> licet.cluster.v1.ReplaceReply
-	14, // 74: licet.cluster.v1.Node.CompareLogs:output_type -> licet.cluster.v1.CompareLogsReply
-	6,  // 75: licet.cluster.v1.Node.Confirm:output_type -> licet.cluster.v1.ConfirmReply
-	2,  // 76: licet.cluster.v1.Node.HandOverSeats:output_type -> licet.cluster.v1.HandOverSeatsReply
-	4,  // 77: licet.cluster.v1.Node.PutSecrets:output_type -> licet.cluster.v1.PutSecretsReply
-	59, // [59:78] is the sub-list for method output_type
-	40, // [40:59] is the sub-list for method input_type
-	40, // [40:40] is the sub-list for extension type_name
-	40, // [40:40] is the sub-list for extension extendee
-	0,  // [0:40] is the sub-list for field type_name
+	53, // 0: licet.cluster.v1.HandOverSeatsRequest.confirmed:type_name -> licet.fsm.v1.Confirmation
+	51, // 1: licet.cluster.v1.PutSecretsRequest.files:type_name -> licet.cluster.v1.PutSecretsRequest.FilesEntry
+	53, // 2: licet.cluster.v1.ConfirmRequest.asked:type_name -> licet.fsm.v1.Confirmation
+	53, // 3: licet.cluster.v1.ConfirmReply.confirmed:type_name -> licet.fsm.v1.Confirmation
+	34, // 4: licet.cluster.v1.ProbeReply.keyring:type_name -> licet.cluster.v1.KeyringState
+	13, // 5: licet.cluster.v1.ProbeReply.recovery:type_name -> licet.cluster.v1.Recovery
+	11, // 6: licet.cluster.v1.ProbeReply.safeguards:type_name -> licet.cluster.v1.Safeguards
+	12, // 7: licet.cluster.v1.ProbeReply.rollback:type_name -> licet.cluster.v1.Rollback
+	10, // 8: licet.cluster.v1.ProbeReply.gossip:type_name -> licet.cluster.v1.GossipState
+	52, // 9: licet.cluster.v1.ProbeReply.links:type_name -> licet.cluster.v1.ProbeReply.LinksEntry
+	50, // 10: licet.cluster.v1.JoinReply.fault:type_name -> licet.cluster.v1.Fault
+	13, // 11: licet.cluster.v1.JoinReply.recovery:type_name -> licet.cluster.v1.Recovery
+	26, // 12: licet.cluster.v1.RemoveRequest.principal:type_name -> licet.cluster.v1.Principal
+	50, // 13: licet.cluster.v1.RemoveReply.fault:type_name -> licet.cluster.v1.Fault
+	26, // 14: licet.cluster.v1.TransferRequest.principal:type_name -> licet.cluster.v1.Principal
+	50, // 15: licet.cluster.v1.TransferReply.fault:type_name -> licet.cluster.v1.Fault
+	25, // 16: licet.cluster.v1.ForwardRequest.commands:type_name -> licet.cluster.v1.Forwarded
+	54, // 17: licet.cluster.v1.Forwarded.command:type_name -> licet.fsm.v1.Command
+	26, // 18: licet.cluster.v1.Forwarded.principal:type_name -> licet.cluster.v1.Principal
+	55, // 19: licet.cluster.v1.Principal.scope:type_name -> licet.fsm.v1.TokenScope
+	28, // 20: licet.cluster.v1.ForwardReply.results:type_name -> licet.cluster.v1.ForwardResult
+	56, // 21: licet.cluster.v1.ForwardResult.outcome:type_name -> licet.fsm.v1.Outcome
+	50, // 22: licet.cluster.v1.ForwardResult.fault:type_name -> licet.cluster.v1.Fault
+	50, // 23: licet.cluster.v1.ReadIndexReply.fault:type_name -> licet.cluster.v1.Fault
+	0,  // 24: licet.cluster.v1.Keyring.step:type_name -> licet.cluster.v1.KeyringStep
+	0,  // 25: licet.cluster.v1.KeyringState.step:type_name -> licet.cluster.v1.KeyringStep
+	50, // 26: licet.cluster.v1.GetKeyringReply.fault:type_name -> licet.cluster.v1.Fault
+	33, // 27: licet.cluster.v1.GetKeyringReply.keyring:type_name -> licet.cluster.v1.Keyring
+	33, // 28: licet.cluster.v1.PutKeyringRequest.keyring:type_name -> licet.cluster.v1.Keyring
+	50, // 29: licet.cluster.v1.PutKeyringReply.fault:type_name -> licet.cluster.v1.Fault
+	26, // 30: licet.cluster.v1.RotateKeyringRequest.principal:type_name -> licet.cluster.v1.Principal
+	50, // 31: licet.cluster.v1.RotateKeyringReply.fault:type_name -> licet.cluster.v1.Fault
+	34, // 32: licet.cluster.v1.RotateKeyringReply.keyring:type_name -> licet.cluster.v1.KeyringState
+	41, // 33: licet.cluster.v1.RotateKeyringReply.missed:type_name -> licet.cluster.v1.MissedNode
+	50, // 34: licet.cluster.v1.GetSigningKeyReply.fault:type_name -> licet.cluster.v1.Fault
+	50, // 35: licet.cluster.v1.PutSigningKeyReply.fault:type_name -> licet.cluster.v1.Fault
+	26, // 36: licet.cluster.v1.RotateSigningKeyRequest.principal:type_name -> licet.cluster.v1.Principal
+	50, // 37: licet.cluster.v1.RotateSigningKeyReply.fault:type_name -> licet.cluster.v1.Fault
+	41, // 38: licet.cluster.v1.RotateSigningKeyReply.missed:type_name -> licet.cluster.v1.MissedNode
+	26, // 39: licet.cluster.v1.ReplaceRequest.principal:type_name -> licet.cluster.v1.Principal
+	50, // 40: licet.cluster.v1.ReplaceReply.fault:type_name -> licet.cluster.v1.Fault
+	9,  // 41: licet.cluster.v1.ProbeReply.LinksEntry.value:type_name -> licet.cluster.v1.LinkRow
+	7,  // 42: licet.cluster.v1.Node.Probe:input_type -> licet.cluster.v1.ProbeRequest
+	16, // 43: licet.cluster.v1.Node.Promise:input_type -> licet.cluster.v1.PromiseRequest
+	18, // 44: licet.cluster.v1.Node.Join:input_type -> licet.cluster.v1.JoinRequest
+	20, // 45: licet.cluster.v1.Node.Remove:input_type -> licet.cluster.v1.RemoveRequest
+	22, // 46: licet.cluster.v1.Node.Transfer:input_type -> licet.cluster.v1.TransferRequest
+	24, // 47: licet.cluster.v1.Node.Forward:input_type -> licet.cluster.v1.ForwardRequest
+	29, // 48: licet.cluster.v1.Node.ReadIndex:input_type -> licet.cluster.v1.ReadIndexRequest
+	31, // 49: licet.cluster.v1.Node.Vouch:input_type -> licet.cluster.v1.VouchRequest
+	35, // 50: licet.cluster.v1.Node.GetKeyring:input_type -> licet.cluster.v1.GetKeyringRequest
+	37, // 51: licet.cluster.v1.Node.PutKeyring:input_type -> licet.cluster.v1.PutKeyringRequest
+	39, // 52: licet.cluster.v1.Node.RotateKeyring:input_type -> licet.cluster.v1.RotateKeyringRequest
+	42, // 53: licet.cluster.v1.Node.GetSigningKey:input_type -> licet.cluster.v1.GetSigningKeyRequest
+	44, // 54: licet.cluster.v1.Node.PutSigningKey:input_type -> licet.cluster.v1.PutSigningKeyRequest
+	46, // 55: licet.cluster.v1.Node.RotateSigningKey:input_type -> licet.cluster.v1.RotateSigningKeyRequest
+	48, // 56: licet.cluster.v1.Node.Replace:input_type -> licet.cluster.v1.ReplaceRequest
+	14, // 57: licet.cluster.v1.Node.CompareLogs:input_type -> licet.cluster.v1.CompareLogsRequest
+	5,  // 58: licet.cluster.v1.Node.Confirm:input_type -> licet.cluster.v1.ConfirmRequest
+	1,  // 59: licet.cluster.v1.Node.HandOverSeats:input_type -> licet.cluster.v1.HandOverSeatsRequest
+	3,  // 60: licet.cluster.v1.Node.PutSecrets:input_type -> licet.cluster.v1.PutSecretsRequest
+	8,  // 61: licet.cluster.v1.Node.Probe:output_type -> licet.cluster.v1.ProbeReply
+	17, // 62: licet.cluster.v1.Node.Promise:output_type -> licet.cluster.v1.PromiseReply
+	19, // 63: licet.cluster.v1.Node.Join:output_type -> licet.cluster.v1.JoinReply
+	21, // 64: licet.cluster.v1.Node.Remove:output_type -> licet.cluster.v1.RemoveReply
+	23, // 65: licet.cluster.v1.Node.Transfer:output_type -> licet.cluster.v1.TransferReply
+	27, // 66: licet.cluster.v1.Node.Forward:output_type -> licet.cluster.v1.ForwardReply
+	30, // 67: licet.cluster.v1.Node.ReadIndex:output_type -> licet.cluster.v1.ReadIndexReply
+	32, // 68: licet.cluster.v1.Node.Vouch:output_type -> licet.cluster.v1.VouchReply
+	36, // 69: licet.cluster.v1.Node.GetKeyring:output_type -> licet.cluster.v1.GetKeyringReply
+	38, // 70: licet.cluster.v1.Node.PutKeyring:output_type -> licet.cluster.v1.PutKeyringReply
+	40, // 71: licet.cluster.v1.Node.RotateKeyring:output_type -> licet.cluster.v1.RotateKeyringReply
+	43, // 72: licet.cluster.v1.Node.GetSigningKey:output_type -> licet.cluster.v1.GetSigningKeyReply
+	45, // 73: licet.cluster.v1.Node.PutSigningKey:output_type -> licet.cluster.v1.PutSigningKeyReply
+	47, // 74: licet.cluster.v1.Node.RotateSigningKey:output_type -> licet.cluster.v1.RotateSigningKeyReply
+	49, // 75: licet.cluster.v1.Node.Replace:output_type -> licet.cluster.v1.ReplaceReply
+	15, // 76: licet.cluster.v1.Node.CompareLogs:output_type -> licet.cluster.v1.CompareLogsReply
+	6,  // 77: licet.cluster.v1.Node.Confirm:output_type -> licet.cluster.v1.ConfirmReply
+	2,  // 78: licet.cluster.v1.Node.HandOverSeats:output_type -> licet.cluster.v1.HandOverSeatsReply
+	4,  // 79: licet.cluster.v1.Node.PutSecrets:output_type -> licet.cluster.v1.PutSecretsReply
+	61, // [61:80] is the sub-list for method output_type
+	42, // [42:61] is the sub-list for method input_type
+	42, // [42:42] is the sub-list for extension type_name
+	42, // [42:42] is the sub-list for extension extendee
+	0,  // [0:42] is the sub-list for field type_name
 }
 
 func init() { file_cluster_clusterpb_node_proto_init() }
@@ -3833,7 +3945,7 @@ func file_cluster_clusterpb_node_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_clusterpb_node_proto_rawDesc), len(file_cluster_clusterpb_node_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   50,
+			NumMessages:   52,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

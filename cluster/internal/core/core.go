@@ -18,6 +18,7 @@ import (
 	"github.com/licet/licet/cluster/internal/gossip"
 	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/cluster/internal/leaderwatch"
+	"github.com/licet/licet/cluster/internal/links"
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/raftnet"
 	"github.com/licet/licet/cluster/internal/raftstore"
@@ -46,6 +47,7 @@ type Core struct {
 	Stream    *transport.RaftLayer[raft.ServerAddress]
 	Transport raftnet.Transport
 	Peers     *peers.Pool
+	Links     *links.Table
 	Refusals  *peers.Refusals
 	overrides addressOverrides
 	Gossip    *gossip.Gossip
@@ -87,6 +89,7 @@ func New(o Options) *Core {
 	c.Ctx, c.Cancel = context.WithCancel(context.Background())
 	c.Stopped = c.Ctx.Done()
 	c.Clock = clock.New(o.Clock, o.MaxClockSkew)
+	c.Links = links.New(o.ID, o.Site, o.HTTPAdvertise, c.Clock.Steady)
 	c.SetPolicy(o.Policy)
 	return c
 }

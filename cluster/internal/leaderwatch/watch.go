@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/links"
 )
 
 // leaderTick is how often a request that waits for a leader tries again. It covers changes that
@@ -20,6 +21,8 @@ type Watch struct {
 	raft *raft.Raft
 	// Site is the node's site, or its id if it has none.
 	Site string
+	// Links shows whether the node can call its leader. Set it before Follow.
+	Links *links.Table
 	// maxWait is how long requests wait after the leader was lost. It is longer than an election,
 	// but short enough that an isolated node fails quickly.
 	maxWait time.Duration
@@ -32,6 +35,7 @@ type Watch struct {
 	id      string
 	since   time.Time // start of the current outage, or zero
 	lost    time.Time // start of the previous outage
+	changed time.Time // when the leader last changed
 	has     bool      // the node has caught up with the current leader
 	change  chan struct{}
 	// present is cancelled, by calling end, when the leader changes.
@@ -85,6 +89,7 @@ func (w *Watch) update(ctx context.Context) (leader string, without time.Duratio
 	without, other = w.without(), string(id) != w.id
 	w.current, w.id = string(address), string(id)
 	w.has = false
+	w.changed = time.Now()
 	if !w.since.IsZero() {
 		w.lost = w.since
 	}
@@ -106,11 +111,19 @@ func (w *Watch) without() time.Duration {
 	return time.Since(w.since)
 }
 
-// Outage returns how long there has been no leader.
+// Outage returns how long there has been no leader that this node can call. Over a one-way link, a node hears from
+// its leader but can forward nothing to it.
 func (w *Watch) Outage() time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.without()
+	if w.current == "" {
+		return w.without()
+	}
+	// Probes that failed before the leader was heard from may only mean that it was down.
+	if failing := min(w.Links.FailingFor(w.id), time.Since(w.changed)); failing >= links.BrokenAfter {
+		return failing
+	}
+	return 0
 }
 
 // Wake tells waiting requests to try again, because the leader has become ready.

@@ -43,6 +43,11 @@ type Member struct {
 	Rollback        *Rollback
 	// Gossip is nil if the member doesn't report it.
 	Gossip *clusterpb.GossipState
+	// Links is the member's row in the table of links, or nil if it has not reported one recently. Like Site, it may
+	// be known although the member is not Reachable.
+	Links *clusterpb.LinkRow
+	// HealthyElsewhere is set if this node's link to the member is broken, but other nodes report that it is healthy.
+	HealthyElsewhere bool
 }
 
 // takeUpkeep fills in what a member says about its certificates, backups and last upgrade.
@@ -77,9 +82,16 @@ func (mgr *Manager) Members(ctx context.Context) ([]Member, error) {
 	request.Thorough = true
 	answers := mgr.core.Peers.Probe(ctx, addresses, request)
 	leader := mgr.core.Leader.ID()
+	rows := mgr.core.Links.Rows()
 	list := make([]Member, len(servers))
 	for i, m := range servers {
 		list[i] = Member{ID: string(m.ID), Address: string(m.Address), Voter: m.Suffrage == raft.Voter, Leader: string(m.ID) == leader}
+		id := string(m.ID)
+		list[i].Site = rows[id].GetSite()
+		list[i].HealthyElsewhere = rows.Broken(mgr.core.Options.ID, id) && rows[id].GetHealthy()
+		if rows.Reports(id) {
+			list[i].Links = rows[id]
+		}
 		if a, ok := answers[string(m.Address)]; ok {
 			list[i].Reachable, list[i].Replica, list[i].Differs = true, a.Reply.Nonvoter, mgr.guard.Differs(a.Reply)
 			list[i].HTTPAddress, list[i].Site, list[i].Version = a.Reply.HttpAddress, a.Reply.Site, a.Reply.Version

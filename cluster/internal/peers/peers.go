@@ -40,8 +40,8 @@ type Pool struct {
 	locate func(address string) Peer
 	// steady reads the steady clock.
 	steady func() time.Time
-	// Heard is called with each probe reply. Set it before the first probe.
-	Heard func(*clusterpb.ProbeReply)
+	// Heard is called with the expected id and the result of each probe. Set it before the first probe.
+	Heard func(id string, result Probed)
 	// Identity belongs to the calling node, and is nil if no node is running. Set it before the
 	// first call.
 	Identity *identity.Identity
@@ -186,8 +186,8 @@ func (p *Pool) ProbeOne(ctx context.Context, to Peer, request *clusterpb.ProbeRe
 			p.refusals.AddOutgoing(to.Address, result.Err)
 		}
 	}
-	if result.Err == nil && p.Heard != nil {
-		p.Heard(result.Reply)
+	if p.Heard != nil {
+		p.Heard(to.ID, result)
 	}
 	return result
 }

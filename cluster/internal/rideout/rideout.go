@@ -5,6 +5,7 @@ package rideout
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
@@ -149,15 +150,17 @@ func (r *Rideout) AskAnchor(ctx context.Context, asked *fsmpb.Confirmation) (*fs
 	return reply.GetConfirmed(), err
 }
 
-// Answers reports whether the node behind an anchor's name answers. It is asked to confirm nothing.
+// Answers reports whether the node behind an anchor's name responds, to this node or to another one. It is asked
+// to confirm nothing.
 func (r *Rideout) Answers(ctx context.Context, anchor string) bool {
 	ctx, cancel := context.WithTimeout(ctx, peers.ProbeTimeout)
 	defer cancel()
 	_, err := r.AskAnchor(ctx, &fsmpb.Confirmation{Node: anchor})
-	return err == nil
+	_, id, _ := seats.SplitAnchor(anchor)
+	return err == nil || r.core.Links.Rows().Broken(r.core.Options.ID, id) && r.isRunning(anchor)
 }
 
-// Alone returns for how long the node has known no leader, or 0 if that is less than AloneAfter.
+// Alone returns for how long the node has reached no leader, or 0 if that is less than AloneAfter.
 func (r *Rideout) Alone() time.Duration {
 	if gone := r.core.Leader.Outage(); gone >= leaderwatch.AloneAfter && r.core.Formed() {
 		return gone
@@ -170,6 +173,8 @@ type Site struct {
 	seats.RidingSite
 	// Gone is set if the seats wait only for nodes that were removed or replaced, so no partition is to blame.
 	Gone bool
+	// Running is set if some member still reaches one of those home nodes.
+	Running bool
 	// FirstLossMs is the wall time at which the first program at the site loses its seat, or 0 if none will.
 	FirstLossMs int64
 }
@@ -180,14 +185,14 @@ type Site struct {
 func (r *Rideout) Riding() (sites []Site, here bool) {
 	var leaseMs int64
 	var cut func(name string, overdue bool) bool
-	here = r.Alone() > 0 || r.Anchor.Extending()
+	here = r.Alone() > 0 || r.Anchor.Extending() && !r.core.Links.Rows().Works(r.core.Options.ID, r.core.Leader.ID())
 	switch {
 	case here:
 		leaseMs, cut = r.Anchor.LeaseMs(), func(name string, _ bool) bool { return r.isAnchor(name) }
 	case r.core.Leader.Address() == "":
 		return nil, false
 	default:
-		leaseMs, cut = r.timekeeper.LeaseNowMs(), r.isSilent
+		leaseMs, cut = r.timekeeper.LeaseNowMs(), r.isIsolated
 	}
 	view, isolated := r.core.View(), map[string][]string{}
 	list := view.IsolatedSites(leaseMs, func(name string, overdue bool) bool {
@@ -202,7 +207,8 @@ func (r *Rideout) Riding() (sites []Site, here bool) {
 	})
 	for _, x := range list {
 		anchors := isolated[x.Site]
-		sites = append(sites, Site{x, len(anchors) == 0, firstLossMs(view, anchors, leaseMs)})
+		running := slices.ContainsFunc(anchors, r.isRunning)
+		sites = append(sites, Site{x, len(anchors) == 0, running, firstLossMs(view, anchors, leaseMs)})
 	}
 	return sites, here
 }
@@ -217,12 +223,25 @@ func firstLossMs(view *fsm.View, anchors []string, leaseMs int64) (first int64) 
 	return first
 }
 
-// isSilent reports whether an anchor has failed to confirm the end of a lease, or to respond to the last probe.
-func (r *Rideout) isSilent(name string, overdue bool) bool {
+// isIsolated reports whether a home node is gone, or has lost its link with the leader. An overdue confirmation
+// doesn't show that by itself, because a node that is back still waits for its extensions to expire.
+func (r *Rideout) isIsolated(name string, overdue bool) bool {
 	_, id, _ := seats.SplitAnchor(name)
-	answered := r.core.Clock.Compared().Others
-	_, answers := answered[id]
-	return overdue || answered != nil && !answers && id != r.core.Options.ID
+	if !r.isMember(name) {
+		_, replaced := r.core.Server(id)
+		return overdue || !replaced
+	}
+	rows, from := r.core.Links.Rows(), r.core.Leader.ID()
+	if !rows.Reports(from) {
+		from = r.core.Options.ID // the leader runs an older release
+	}
+	return rows.Broken(from, id) || rows.Broken(id, from) || overdue && !rows.Works(from, id)
+}
+
+// isRunning reports whether the table of links has recent news from a home node.
+func (r *Rideout) isRunning(name string) bool {
+	_, id, _ := seats.SplitAnchor(name)
+	return r.isMember(name) && r.core.Links.Rows().Reports(id)
 }
 
 // isMember reports whether an anchor's name stands for a current member, and not for its predecessor.

@@ -147,18 +147,28 @@ func (w *Watcher) QuorumLost() string {
 		"leader, but the data of %s is gone.", r.voters/2+1, r.voters, strings.Join(r.lost, " and "))
 }
 
-// Leaderless returns a NoLeader error that says how many voters are reachable.
+// Leaderless returns a NoLeader error that says why the node reaches no leader.
 func (w *Watcher) Leaderless() *failure.Error {
 	if lost := w.QuorumLost(); lost != "" {
 		return failure.LostQuorum(failure.NoLeader, lost)
+	}
+	id := w.core.Options.ID
+	rows := w.core.Links.Rows()
+	if leader := w.core.Leader.ID(); rows.Broken(id, leader) {
+		return failure.Errorf(failure.NoLeader,
+			"Node %s hears from leader %s, but can't connect to it to forward writes.", id, leader)
+	}
+	var missing string
+	if list := rows[id].Unreachable; list != nil {
+		missing = " It can't reach " + strings.Join(list, ", ") + "."
 	}
 	r := w.reached.Load()
 	if r == nil {
 		return failure.Errorf(failure.NoLeader, "Node %s has no leader.", w.core.Options.ID)
 	}
 	return failure.Errorf(failure.NoLeader,
-		"Node %s has no leader. It can reach %d of %d voting nodes, and a quorum of %d is needed to elect one.",
-		w.core.Options.ID, r.reached, r.voters, r.voters/2+1)
+		"Node %s has no leader. It can reach %d of %d voting nodes, and a quorum of %d is needed to elect one.%s",
+		id, r.reached, r.voters, r.voters/2+1, missing)
 }
 
 // probeLeader probes all known peers and members, and then the leaders that they name. It returns

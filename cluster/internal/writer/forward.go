@@ -110,7 +110,8 @@ func (w *Writer) attempt(ctx context.Context, who roles.Principal, c *fsmpb.Comm
 		}
 		return w.await(ctx, p)
 	}
-	if address := w.core.Leader.Address(); address == "" || address == w.core.Options.Advertise {
+	address := w.core.Leader.Address()
+	if address == "" || address == w.core.Options.Advertise || w.rideout.Alone() > 0 {
 		return answer{err: failure.Errorf(failure.NotLeader, "No leader is known.")}
 	}
 	if p.span != nil {

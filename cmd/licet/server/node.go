@@ -205,8 +205,9 @@ func (n Node) riding() *[]apiv1.RidingSite {
 			Revoked: x.Revoked,
 			Until:   time.UnixMilli(x.UntilMs).UTC(),
 			Here:    here,
+			Gone:    x.Gone,
+			Running: x.Running,
 		}
-		list[i].Gone = x.Gone
 	}
 	return &list
 }
@@ -271,6 +272,7 @@ func (n Node) Members(ctx context.Context) (apiv1.MemberList, error) {
 	}
 	list := apiv1.MemberList{Members: []apiv1.Member{}}
 	for _, m := range members {
+		keepsUp := m.Leader || m.Contact >= 0 && m.Contact < unhealthyAfter
 		member := apiv1.Member{
 			ID:         m.ID,
 			Address:    m.Address,
@@ -280,7 +282,7 @@ func (n Node) Members(ctx context.Context) (apiv1.MemberList, error) {
 			Voter:      m.Voter,
 			Replica:    m.Replica,
 			Leader:     m.Leader,
-			Healthy:    m.Reachable && !m.Differs && (m.Leader || m.Contact >= 0 && m.Contact < unhealthyAfter),
+			Healthy:    m.Reachable && !m.Differs && keepsUp || m.HealthyElsewhere,
 			Miscounted: strings.Join(m.Miscounted, ", "),
 		}
 		if m.Leader {
@@ -300,7 +302,7 @@ func (n Node) Members(ctx context.Context) (apiv1.MemberList, error) {
 	return list, nil
 }
 
-// addUpkeep fills in what a member says about its certificates, backups, gossip and last upgrade.
+// addUpkeep fills in what a member says about its certificates, backups, links, gossip and last upgrade.
 func addUpkeep(member *apiv1.Member, m cluster.Member) {
 	optional := func(t time.Time) *time.Time {
 		if t.IsZero() {
@@ -315,6 +317,9 @@ func addUpkeep(member *apiv1.Member, m cluster.Member) {
 			Copies: s.Copies, Copy: optional(s.Copy), CopyFault: s.CopyFault,
 			RecoveryFile: optional(s.RecoveryFile), RecoveryFileOutdated: s.RecoveryFileOutdated, HasAuthority: s.HasAuthority,
 		}
+	}
+	if row := m.Links; row != nil {
+		member.Links = &apiv1.MemberLinks{Reaches: row.Reaches, Unreachable: row.Unreachable}
 	}
 	if g := m.Gossip; g != nil {
 		member.Gossip = &apiv1.MemberGossip{Address: g.Address, NoTCP: g.NoTcp, NoUDP: g.NoUdp}

@@ -1,0 +1,130 @@
+// Package links keeps the table of which members reach which. A node fills in its own row from its probes. The
+// replies carry all the rows that the other node knows, so a row also finds its way around a broken link.
+package links
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/licet/licet/cluster/clusterpb"
+)
+
+const (
+	// BrokenAfter is how long all probes must fail before a link counts as broken. Until then, its state is unknown.
+	BrokenAfter = 4 * time.Second
+	// rowLifetime allows for two relays, at the five seconds between a follower's probes.
+	rowLifetime = 15 * time.Second
+)
+
+// Table is one node's copy of the table. It is safe for concurrent use.
+type Table struct {
+	id, site, url string
+	steady        func() time.Time
+
+	mu sync.Mutex
+	// probed has an entry for each member that was probed. The entry is zero if the last probe succeeded.
+	probed map[string]failures
+	rows   map[string]datedRow
+}
+
+// failures is an unbroken series of failed probes.
+type failures struct{ first, last time.Time }
+
+func (f failures) duration() time.Duration { return f.last.Sub(f.first) }
+
+type datedRow struct {
+	*clusterpb.LinkRow
+	written time.Time
+}
+
+// New returns an empty table for the node with this id, site and API URL. steady reads the steady clock.
+func New(id, site, url string, steady func() time.Time) *Table {
+	return &Table{
+		id: id, site: site, url: url, steady: steady, probed: map[string]failures{}, rows: map[string]datedRow{},
+	}
+}
+
+// Merge takes the newer rows of a reply. Rows are dated from when the probe was sent, so that passing a row back and
+// forth never makes it look newer.
+func (t *Table) Merge(reply *clusterpb.ProbeReply, sent time.Time) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	// Releases before 0.6.0 send no rows.
+	t.rows[reply.Node] = datedRow{&clusterpb.LinkRow{Site: reply.Site, HttpAddress: reply.HttpAddress}, sent}
+	for id, row := range reply.Links {
+		written := sent.Add(-time.Duration(row.GetAgeMs()) * time.Millisecond)
+		if id == reply.Node || written.After(t.rows[id].written) {
+			t.rows[id] = datedRow{row, written}
+		}
+	}
+}
+
+// Record notes whether a probe has reached a member.
+func (t *Table) Record(id string, reached bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	var f failures
+	if now := t.steady(); !reached {
+		f = failures{cmp.Or(t.probed[id].first, now), now}
+	}
+	t.probed[id] = f
+}
+
+// Keep forgets all nodes except these.
+func (t *Table) Keep(ids []string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	maps.DeleteFunc(t.probed, func(id string, _ failures) bool { return !slices.Contains(ids, id) })
+	maps.DeleteFunc(t.rows, func(id string, _ datedRow) bool { return !slices.Contains(ids, id) })
+}
+
+// FailingFor returns for how long all probes of a member have failed.
+func (t *Table) FailingFor(id string) time.Duration {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.probed[id].duration()
+}
+
+// Rows returns a copy of the table. It omits the links of a member that may have stopped since it wrote its row.
+func (t *Table) Rows() Rows {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	rows := Rows{}
+	for id, known := range t.rows {
+		age := t.steady().Sub(known.written)
+		row := &clusterpb.LinkRow{Site: known.GetSite(), HttpAddress: known.GetHttpAddress()}
+		row.AgeMs = age.Milliseconds() + 1 // rounded up, so that a copy never replaces its original
+		if age < rowLifetime && known.written.After(t.probed[id].first) {
+			row.Reaches, row.Unreachable, row.Healthy = known.GetReaches(), known.GetUnreachable(), known.GetHealthy()
+		}
+		rows[id] = row
+	}
+	own := &clusterpb.LinkRow{Site: t.site, HttpAddress: t.url}
+	for _, id := range slices.Sorted(maps.Keys(t.probed)) {
+		switch f := t.probed[id]; {
+		case f.first.IsZero():
+			own.Reaches = append(own.Reaches, id)
+		case f.duration() >= BrokenAfter:
+			own.Unreachable = append(own.Unreachable, id)
+		}
+	}
+	rows[t.id] = own
+	return rows
+}
+
+// Rows has the row of each member, by its id.
+type Rows map[string]*clusterpb.LinkRow
+
+// Works reports whether one member is known to reach another.
+func (r Rows) Works(from, to string) bool {
+	return from == to || slices.Contains(r[from].GetReaches(), to)
+}
+
+// Broken reports whether one member is known not to reach another.
+func (r Rows) Broken(from, to string) bool { return slices.Contains(r[from].GetUnreachable(), to) }
+
+// Reports says whether a member has recently reported its links, which shows that it is running.
+func (r Rows) Reports(id string) bool { return len(r[id].GetReaches())+len(r[id].GetUnreachable()) > 0 }

@@ -1,0 +1,49 @@
+package watch
+
+import (
+	"context"
+	"time"
+
+	"github.com/licet/licet/cluster/internal/identity"
+	"github.com/licet/licet/cluster/internal/links"
+	"github.com/licet/licet/cluster/internal/peers"
+	"github.com/licet/licet/internal/pace"
+)
+
+// Hear passes the result of a probe to the parts that learn from it. id is the member that was expected, if any. A
+// node without this cluster's data doesn't count as that member.
+func (w *Watcher) Hear(id string, result peers.Probed) {
+	if result.Err == nil {
+		w.guard.Meet(result.Reply)
+	}
+	own, _ := w.core.Identity.Cluster()
+	ours := result.Err == nil && !identity.OtherCluster(own, result.Reply.Cluster)
+	if ours {
+		w.core.Links.Merge(result.Reply, result.Asked)
+	}
+	if id != "" && id != w.core.Options.ID {
+		w.core.Links.Record(id, ours && result.Reply.Formed)
+	}
+}
+
+// WatchLinks probes the members while one of them is new or has missed a probe. It waits longer than other probes
+// do, so that a slow link doesn't count as broken.
+func (w *Watcher) WatchLinks() {
+	for pace.Beat(w.core.Ctx, time.Second) {
+		var ids, addresses []string
+		for _, m := range w.core.Members() {
+			if string(m.ID) != w.core.Options.ID {
+				ids = append(ids, string(m.ID))
+				addresses = append(addresses, string(m.Address))
+			}
+		}
+		if w.core.Leader.ID() != "" {
+			w.core.Links.Keep(ids)
+		}
+		if len(w.core.Links.Rows()[w.core.Options.ID].Reaches) < len(ids) {
+			ctx, cancel := context.WithTimeout(w.core.Ctx, links.BrokenAfter/2)
+			w.core.Peers.Probe(ctx, addresses, w.core.ProbeRequest())
+			cancel()
+		}
+	}
+}

@@ -1,0 +1,145 @@
+package cluster_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/licet/licet/cluster"
+	"github.com/licet/licet/e2e/sim/network"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/internal/pace"
+)
+
+func networkOf(t *testing.T) *network.Network {
+	simulated, _ := networks.Load(t)
+	return simulated.(*network.Network)
+}
+
+func (s *site) setCut(t *testing.T, cut bool, others ...*site) {
+	for _, other := range others {
+		link := network.Link{From: s.listen, To: other.listen}
+		networkOf(t).SetCut(cut, link, network.Link{From: link.To, To: link.From})
+	}
+}
+
+// awaitMember waits until this node's view of another member meets a condition.
+func (s *site) awaitMember(other *site, what string, condition func(cluster.Member) bool) {
+	s.t.Helper()
+	eventually(s.t, what, func() error {
+		list, err := s.node.Members(s.t.Context())
+		if slices.ContainsFunc(list, func(m cluster.Member) bool { return m.ID == other.options.ID && condition(m) }) {
+			return nil
+		}
+		return errors.Join(err, fmt.Errorf("%s shows %+v", s.options.ID, list))
+	})
+}
+
+func TestEveryNodeKnowsOfABrokenLink(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		list := followers(t, startAll(t, 3))
+		a, b := list[0], list[1]
+		a.setCut(t, true, b)
+		for _, s := range list {
+			s.awaitMember(b, "a healthy member with one broken link", func(m cluster.Member) bool {
+				return slices.Equal(m.Links.GetUnreachable(), []string{a.options.ID}) && (s != a || m.HealthyElsewhere)
+			})
+		}
+		if !a.node.AnchorAnswers(t.Context(), b.node.Anchor()) { // S5
+			t.Error("the site could be marked as down, although the leader reaches it")
+		}
+		b.stop()
+		a.awaitMember(b, "a stopped member keeps only its site", func(m cluster.Member) bool {
+			return m.Links == nil && !m.HealthyElsewhere && m.Site == b.options.Site
+		})
+	})
+}
+
+func TestNodeThatCannotForwardIsNotReady(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		list := sites(t, 3)
+		var firewalled sync.Map
+		for _, s := range list {
+			s.options.Dial = func(ctx context.Context, to string) (net.Conn, error) {
+				if _, blocked := firewalled.Load(s); blocked {
+					return nil, errors.New("the firewall allows no outgoing connections")
+				}
+				return dialFrom(t, s.listen)(ctx, to)
+			}
+			s.start()
+		}
+		s := followers(t, list)[0]
+		s.ready()
+		firewalled.Store(s, true)
+		networkOf(t).Reset(s.listen, leaderOf(t, list).listen)
+		eventually(t, "the node is isolated and not ready", func() error {
+			if x := s.node.Status(); x.Alone == 0 || !strings.Contains(fmt.Sprint(x.Fault), "to forward writes") {
+				return errors.Join(errors.New("it doesn't say so"), x.Fault)
+			}
+			return nil
+		})
+		c, _ := fsm.NewCommand("operator", "", putContract(t, 1))
+		if _, err := s.node.Propose(t.Context(), c); !strings.Contains(fmt.Sprint(err), "has isolated it") {
+			t.Errorf("a write ends with %v, want the error of an isolated node", err)
+		}
+		firewalled.Clear()
+		s.ready()
+	})
+}
+
+func TestSlowLinkIsNotBroken(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		s := followers(t, startAll(t, 3))[0]
+		networkOf(t).SetSlow(s.listen, 280*time.Millisecond) // a round trip outlasts an ordinary probe
+		for second := range 30 {
+			pace.Sleep(t.Context(), time.Second)
+			if err := s.node.Ready(); err != nil {
+				t.Fatalf("after %d s: %v; want the node to stay ready", second, err)
+			}
+		}
+	})
+}
+
+// S3: a node that is back confirms the end of a lease only when its extension has expired.
+func TestHealedSiteIsNotIsolated(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		list := followers(t, startAll(t, 3))
+		s := list[0]
+		s.putSeats()
+		pool := &fsmpb.Pool{Name: "far", Contract: "seats", Size: 1, TtlDefault: 120, RideOut: 3600}
+		pool.Products = []*fsmpb.PoolProduct{{Name: "cad"}}
+		s.propose(&fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Create: true, Pool: pool}}})
+		activate := &fsmpb.ActivatePool{Pool: "far", Active: true}
+		s.propose(&fsmpb.Body{Kind: &fsmpb.Body_ActivatePool{ActivatePool: activate}})
+		renewal := &fsmpb.Renew{Lease: s.anchor(seat("far", "ann")).Lease.Id, Holder: make([]byte, seats.HolderSize)}
+		sameDigests(t, list)
+		isolated := func(want int) func() error {
+			return func() error {
+				for _, asked := range list {
+					if got, _ := asked.node.Riding(); len(got) != want {
+						return fmt.Errorf("%s shows %+v", asked.options.ID, got)
+					}
+				}
+				return nil
+			}
+		}
+		s.setCut(t, true, list[1:]...)
+		for range 2 {
+			pace.Sleep(t.Context(), 65*time.Second)
+			if s.node.Extend(renewal).GetLease() == nil {
+				t.Fatal("the lease is not extended")
+			}
+		}
+		eventually(t, "one isolated site", isolated(1))
+		s.setCut(t, false, list[1:]...)
+		eventually(t, "no isolated site", isolated(0))
+	})
+}
