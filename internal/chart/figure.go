@@ -11,7 +11,7 @@ import (
 // vertical ones in pixels, so it fits any screen while its text keeps its size. Classes choose the
 // colours.
 type Figure struct {
-	// Label says what it shows. Its kind is timeline, week, curve, bars or future.
+	// Label says what it shows. Its kind is timeline, week, curve, bars, future or network.
 	Label, Kind string
 	Height      float64
 	Legend      []Key

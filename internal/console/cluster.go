@@ -25,7 +25,8 @@ func clusterPage(v *visit) (*page, error) {
 	restore := v.offer(roles.MayAdminister, link{Text: "Restore a backup", To: "/cluster/restore"})
 	p.Actions = append([]link{{Text: "Download a backup", To: "/cluster/backup"}}, restore...)
 	v.noteRides(p, a.Value)
-	s := p.table("Sites", "", noun.Members.Titles()...)
+	v.showSites(p)
+	s := p.table("Nodes", "", noun.Members.Titles()...)
 	members, err := v.members()
 	s.failed(err)
 	for _, m := range members {

@@ -51,6 +51,10 @@ func (v *visit) noteRides(p *page, status apiv1.NodeStatus) {
 		return
 	}
 	for _, x := range riding(status) {
+		if x.Running {
+			p.note("fail", nil, "%s Its license server is still running.", v.ride(x))
+			continue
+		}
 		p.note("fail", v.offer(roles.MayAdminister,
 			link{Text: "Mark as down", To: address("cluster", "sites", x.Site, "dark"), Of: x.Site}), "%s", v.ride(x))
 	}

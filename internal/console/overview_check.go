@@ -9,6 +9,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/topology"
 )
 
 // checkContracts also finds out which contracts belong to hosted customers.
@@ -179,11 +180,9 @@ func (s *survey) checkNodes() {
 		return
 	}
 	checks := []link{{Text: "View health checks", To: "/cluster/checks"}}
-	var down, expiring []string
+	down := topology.Cluster(members).Where(func(m apiv1.Member) bool { return !m.Healthy }).IDs()
+	var expiring []string
 	for _, m := range members {
-		if !m.Healthy {
-			down = append(down, m.ID)
-		}
 		if ends := m.CertificateEnds; ends != nil && time.Until(*ends) < noun.CertificateSoon {
 			expiring = append(expiring, "node "+m.ID+" on "+ends.In(s.zone).Format("2 Jan 2006"))
 		}
@@ -196,6 +195,7 @@ func (s *survey) checkNodes() {
 		s.alarms.note("fail", checks, either(len(down) == 1, "Node %s is", "Nodes %s are")+
 			" unreachable. The other sites keep working.", noun.Some(down))
 	}
+	noteLinks(&s.alarms, members)
 	if expiring != nil {
 		s.due.note("warn", checks, "Certificates expire soon: %s.", noun.Some(expiring))
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/licet/licet/config"
 	"github.com/licet/licet/internal/console"
 	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/topology"
 )
 
 // Doctor is `licet doctor`.
@@ -30,7 +31,9 @@ func Doctor() *cli.Command {
 			"  history     warns if the audit trail will cover fewer days than its target, at the current rate\n" +
 			"  time        fails if the cluster's time differs from the clocks of its nodes\n" +
 			"  members     warns if a member is missing\n" +
-			"  quorum      warns if one more failure would stop writes\n" +
+			"  quorum      warns if one more failure would stop writes, or broken links weaken the quorum\n" +
+			"  links       warns if a running node can't connect to another one\n" +
+			"  sites       says what the loss of each site would mean; warns if other sites would be affected\n" +
 			"  clocks      warns if clocks differ by more than a fifth of limits.max_clock_skew\n" +
 			"  versions    warns if nodes run different versions\n" +
 			"  counts      warns if a node's counts don't match its data\n" +
@@ -201,7 +204,16 @@ func (d *doctor) examineCluster(o client.Options) {
 	defer c.Close()
 	nodes := AskAll(d.Ctx(), c, d.EachNode(c))
 	members := membersOf(d.Ctx(), c, nodes)
-	nodes = append(nodes, AskAll(d.Ctx(), c, unasked(nodes, members))...)
+	var indirect diagnosis
+	for _, x := range AskAll(d.Ctx(), c, unasked(nodes, members)) {
+		healthy := func(m apiv1.Member) bool { return m.Healthy && m.HTTP == x.Endpoint }
+		if x.Value == nil && slices.ContainsFunc(members, healthy) {
+			indirect.add("This is normal behind a load balancer. Otherwise check the firewall and http.advertise.",
+				"the node at %s is healthy, but this command can't query it to check its disk", x.Endpoint)
+			continue
+		}
+		nodes = append(nodes, x)
+	}
 	d.excuseFormerPeers(members)
 	whole := examine(nodes, members, max(len(nodes), len(members)))
 	if whole.code != command.ExitOK {
@@ -209,6 +221,7 @@ func (d *doctor) examineCluster(o client.Options) {
 	} else {
 		d.ok("cluster", "%s", whole.summary)
 	}
+	d.warnOf("node", indirect)
 	if brief(nodes) == "" {
 		d.examineParts(c, nodes, members)
 	}
@@ -223,7 +236,7 @@ func (d *doctor) examineParts(c *client.Client, nodes []Asked, members []apiv1.M
 		d.fail("time", wrong.next, "%s", wrong.what)
 	}
 	var partitions diagnosis
-	partitions.cuts(nodes)
+	partitions.partitions(nodes)
 	if members == nil {
 		d.warnOf("cuts", partitions)
 		d.warn("members", "Fix the problem above first.",
@@ -242,7 +255,8 @@ func (d *doctor) examineParts(c *client.Client, nodes []Asked, members []apiv1.M
 	}
 	d.took("members", absent, "%s", present)
 	quorum.quorum(members)
-	d.took("quorum", quorum, "%s", quorumText(len(voters(members))))
+	d.took("quorum", quorum, "%s", quorumText(len(topology.Cluster(members).Voters())))
+	d.report(topology.Cluster(members).Findings())
 	clocks.clocks(allowedSkew(nodes), members)
 	d.took("clocks", clocks, "%s within %s of each other", noun.Count(len(members), "member"), worstClock(members))
 	versions := versionsOf(members)
@@ -253,7 +267,7 @@ func (d *doctor) examineParts(c *client.Client, nodes []Asked, members []apiv1.M
 		d.ok("versions", "all members run %s", strings.Join(versions, ""))
 	}
 	d.examineCounts(members)
-	d.examineSafeguards(members)
+	d.report(append(noun.Safeguards(members, time.Now()), noun.NotSetUp(members)...))
 	d.examineContracts(c)
 	d.examineTokens(c)
 	d.examineSetback(nodes)
@@ -263,8 +277,8 @@ func (d *doctor) examineParts(c *client.Client, nodes []Asked, members []apiv1.M
 	d.examineNames(c, members)
 }
 
-func (d *doctor) examineSafeguards(members []apiv1.Member) {
-	for _, line := range append(noun.Safeguards(members, time.Now()), noun.NotSetUp(members)...) {
+func (d *doctor) report(lines []noun.Upkeep) {
+	for _, line := range lines {
 		if line.Next == "" {
 			d.ok(line.Check, "%s", line.What)
 		} else {

@@ -12,15 +12,6 @@ import (
 	"github.com/licet/licet/internal/noun"
 )
 
-func voters(members []apiv1.Member) (list []string) {
-	for _, m := range members {
-		if m.Voter {
-			list = append(list, m.ID)
-		}
-	}
-	return list
-}
-
 func quorumText(voters int) string {
 	switch spare := voters - (voters/2 + 1); {
 	case voters == 1:

@@ -32,12 +32,13 @@ func TestDoctorOfACluster(t *testing.T) {
 			"ok    node          lyon is ready, leader\n", "ok    members       all 3 members are present\n",
 			"ok    quorum        3 voters are healthy; the cluster can tolerate the failure of 1\n",
 			"ok    clocks        3 members within 7 ms of each other\n", "ok    versions      all members run 1\n",
-			"6 checks: 6 ok, 0 warnings, 0 failed\n",
+			"ok    sites         if site lyon or nice or paris is lost, the other sites keep granting seats\n",
+			"8 checks: 8 ok, 0 warnings, 0 failed\n",
 		}},
 		{"one is missing", func(*apiv1.NodeStatus) {}, strings.Replace(well,
 			`"healthy":true,"version":"1","clock_offset_ms":4`, `"healthy":false`, 1), command.ExitOK, []string{
 			"warn  members       member paris is not responding to the leader\n      next: Start the node, or remove it with `licet cluster remove paris`",
-			"warn  quorum        2 of 3 voters are healthy", "2 warnings, 0 failed",
+			"warn  quorum        2 of 3 voters are healthy", "3 warnings, 0 failed",
 		}},
 		{
 			"a clock is off", func(*apiv1.NodeStatus) {}, strings.Replace(well, `offset_ms":4`, `offset_ms":1400`, 1),

@@ -12,6 +12,7 @@ import (
 	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/topology"
 )
 
 // lag is how many entries a node may be behind before it is worth a word.
@@ -69,7 +70,7 @@ func examine(nodes []Asked, members []apiv1.Member, expected int) diagnosis {
 		f.vitals(x.Value, time.Now())
 	}
 	contradictions := f.compare(nodes)
-	f.cuts(nodes)
+	f.partitions(nodes)
 	f.absent(nodes, members)
 	f.quorum(members)
 	f.clocks(allowedSkew(nodes), members)
@@ -128,7 +129,7 @@ func (f *diagnosis) readiness(v *apiv1.NodeStatus) {
 	case v.AloneSeconds > 0:
 		f.add("Repair the network between the nodes, or start the others. "+
 			"If they are gone for good, use `licet cluster recover`.",
-			"%s has been isolated for %s, and grants no new seats: %s",
+			"%s has been isolated for %s, and grants no new seats except standby seats: %s",
 			v.ID, noun.Lasting(time.Duration(v.AloneSeconds)*time.Second), v.NotReady) //nolint:gosec // G115: seconds since a start
 	case !v.Ready:
 		f.add("Wait a moment, then check its log.", "%s is not ready: %s", v.ID, cmp.Or(v.NotReady, "no reason given"))
@@ -171,13 +172,7 @@ func examineMembers(members []apiv1.Member) diagnosis {
 	f.absent(nil, members)
 	f.quorum(members)
 	f.clocks(usualSkew, members)
-	versions := map[string]string{}
-	for _, m := range members {
-		if m.Version != "" {
-			versions[m.Version] = m.ID
-		}
-	}
-	if len(versions) > 1 {
+	if versions := versionsOf(members); len(versions) > 1 {
 		f.add("Finish upgrading all nodes.", "the members run %d different versions", len(versions))
 	}
 	return f
@@ -246,6 +241,9 @@ func (f *diagnosis) absent(nodes []Asked, members []apiv1.Member) {
 		case LostData(m) && !asked:
 			f.add(replaceIt(m.ID), "member %s has lost its data", m.ID)
 		case LostData(m): // it says so itself
+		case !asked && !m.Healthy && topology.Running(m):
+			f.add("Check the network between the nodes, and the member's log.",
+				"member %s is running, but is not responding to the leader", m.ID)
 		case !asked && !m.Healthy:
 			f.add("Start the node, or remove it with `licet cluster remove "+m.ID+"` if it is permanently gone.",
 				"member %s is not responding to the leader", m.ID)

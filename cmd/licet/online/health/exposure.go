@@ -9,6 +9,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/topology"
 )
 
 // exposureOf asks what a network partition would do to the seats in use (rule S6). It returns nil if the cluster
@@ -55,13 +56,8 @@ func (f *diagnosis) exposure(x *apiv1.Exposure) {
 }
 
 // examinePartitions reports the partitions that are going on, and what another one would do.
-func (d *doctor) examinePartitions(ongoing diagnosis, x *apiv1.Exposure, members []apiv1.Member) {
-	var missing []string
-	for _, m := range members {
-		if !m.Healthy && m.Index == nil {
-			missing = append(missing, m.ID)
-		}
-	}
+func (d *doctor) examinePartitions(ongoing diagnosis, x *apiv1.Exposure, members topology.Cluster) {
+	missing := members.Where(func(m apiv1.Member) bool { return !m.Healthy && m.Index == nil }).IDs()
 	if x != nil && len(missing) > 0 && len(ongoing.wrong) == 0 {
 		ongoing.add("Start the missing nodes, or restore the network connection to them.",
 			"these nodes are down, or isolated by a network partition: %s", strings.Join(missing, ", "))

@@ -17,6 +17,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/topology"
 )
 
 // statusTimeout limits the wait for each node, so that one that is down doesn't hide the others. After the first
@@ -31,8 +32,8 @@ func Status() *cli.Command {
 	return command.Verb{
 		Name: "status", Usage: "show the health of the cluster", Run: showStatus,
 		Flags: command.WatchFlags(&cli.BoolFlag{Name: "all", Usage: "query all members, not only the endpoints"}),
-		About: "The command also shows how many seats would be lost if a network partition isolated their site\n" +
-			"and, after an upgrade, whether you can still roll back.\n" +
+		About: "The command also shows broken links between nodes, what the loss of each site would mean, how many\n" +
+			"seats would be lost in a network partition and, after an upgrade, whether you can still roll back.\n" +
 			"Exit code 6: no leader was found. Exit code 1: the nodes are inconsistent with each other.\n" +
 			"With -o json the output is {\"nodes\": [...]}. Each entry has the endpoint, and its status or\n" +
 			"the error.",
@@ -63,6 +64,14 @@ func showStatus(s *command.Session) error {
 	}
 	found := examine(nodes, members, expected)
 	shown, rollback := map[string]any{"nodes": nodes}, noun.Rollback(members, time.Now())
+	var outlook string
+	for _, line := range topology.Cluster(members).Findings() {
+		if line.Next != "" {
+			found.add(line.Next, "%s", line.What)
+		} else if line.Check == "sites" {
+			outlook = line.What
+		}
+	}
 	if x := exposureOf(s.Ctx(), c, nodes, members); x != nil {
 		shown["exposure"] = x
 		found.exposure(x)
@@ -72,6 +81,9 @@ func showStatus(s *command.Session) error {
 	}
 	err = s.PrintOwn(shown, func(p *command.Page) {
 		showNodes(p, nodes, found)
+		if p.Short && outlook != "" {
+			p.Line("Sites: %s.", command.Clean(outlook))
+		}
 		if rollback != "" {
 			p.Line("%s", command.Clean(rollback))
 		}
@@ -136,6 +148,11 @@ func askLed[T any](
 ) *T {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
+	// A node that is not ready may be unable to reach the others, and knows less.
+	ready := slices.DeleteFunc(slices.Clone(nodes), func(x Asked) bool { return x.Value == nil || !x.Value.Ready })
+	if len(ready) > 0 {
+		nodes = ready
+	}
 	for _, x := range nodes {
 		if x.Value == nil || x.Value.Leader == "" {
 			continue

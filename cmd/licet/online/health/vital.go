@@ -3,10 +3,12 @@ package health
 import (
 	"fmt"
 	"math"
+	"strings"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/topology"
 )
 
 // From where on something is worth a word. The alerts of deploy/prometheus/alerts.yaml have the same bounds.
@@ -90,19 +92,15 @@ func (f *diagnosis) clusterTime(nodes []Asked) {
 }
 
 // quorum reports how many voters may still fail.
-func (f *diagnosis) quorum(members []apiv1.Member) {
-	voters, healthy := 0, 0
-	for _, m := range members {
-		if m.Voter {
-			voters++
-			if m.Healthy {
-				healthy++
-			}
-		}
-	}
+func (f *diagnosis) quorum(members topology.Cluster) {
+	voters, healthy := len(members.Voters()), len(members.Voters().Healthy())
 	needed := voters/2 + 1
-	switch {
+	switch weak := members.WeakPoint(); {
 	case voters < 3:
+	case weak != nil:
+		f.add("Repair the links before you stop any node.",
+			"%d voters are healthy, but because of broken links the cluster would lose its quorum without %s",
+			healthy, strings.Join(weak, " and "))
 	case healthy < needed:
 		f.add("Start nodes, or repair the network between them.",
 			"%d of %d voters are healthy; writes need a quorum of %d", healthy, voters, needed)

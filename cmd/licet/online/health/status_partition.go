@@ -9,9 +9,9 @@ import (
 	"github.com/licet/licet/internal/noun"
 )
 
-// cuts reports the seats that are kept through a network partition, once for each site (rule S2). The quorum's
+// partitions reports the seats that are kept through a network partition, once for each site (rule S2). The quorum's
 // numbers take precedence, because an isolated node doesn't learn of revocations.
-func (f *diagnosis) cuts(nodes []Asked) {
+func (f *diagnosis) partitions(nodes []Asked) {
 	sites, alive := map[string]apiv1.RidingSite{}, map[string]bool{}
 	for _, x := range nodes {
 		if x.Value == nil || x.Value.Riding == nil {
@@ -21,7 +21,7 @@ func (f *diagnosis) cuts(nodes []Asked) {
 			if known, ok := sites[r.Site]; !ok || known.Here {
 				sites[r.Site] = r
 			}
-			alive[r.Site] = alive[r.Site] || r.Here
+			alive[r.Site] = alive[r.Site] || r.Here || r.Running
 		}
 	}
 	for _, site := range slices.Sorted(maps.Keys(sites)) {

@@ -1,0 +1,39 @@
+package console
+
+import (
+	"github.com/licet/licet/internal/chart"
+	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/topology"
+)
+
+// showSites draws the sites and their links. The table below the chart says the same in words.
+func (v *visit) showSites(p *page) {
+	a, err := v.api.Members(v.ctx)
+	if err != nil {
+		return // the table of nodes reports the error
+	}
+	cluster, sites := topology.Cluster(a.Value.Members), noun.Sites(a.Value.Members)
+	noteLinks(p, cluster)
+	s := p.table("Sites", "", "Site", "Nodes", "Links", "If this site is lost")
+	s.Figure = chart.Network(sites, cluster.Link)
+	for _, site := range sites {
+		var links []string
+		for _, other := range sites {
+			if other != site {
+				links = append(links, other+": "+cluster.Link(site, other))
+			}
+		}
+		effect, next := cluster.Loss(site)
+		loss := cell{Text: sentence(effect), Level: either(next == "", "", "warn")}
+		if v.cutOff {
+			loss = cell{Text: "Unknown during a network outage."}
+		}
+		s.add(site, noun.Some(cluster.At(site).IDs()), noun.Joined(", ", links...), loss)
+	}
+}
+
+func noteLinks(p *page, cluster topology.Cluster) {
+	for _, x := range cluster.BrokenLinks() {
+		p.advise("warn", "A link is broken: "+x.What, x.Next)
+	}
+}
