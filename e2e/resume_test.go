@@ -41,6 +41,7 @@ func startBranch(t testing.TB) (*office, client.Options) {
 // isolateLyon returns once the node knows that it is isolated.
 func (o *office) isolateLyon() {
 	o.Node("lyon").setLine(line.Cut)
+	o.t.Cleanup(func() { o.Node("lyon").setLine(line.Up) })
 	c := o.newClient(client.Options{Endpoints: o.endpoints})
 	eventually(o.t, "Lyon knows that it is isolated", func() error {
 		_, err := c.Checkout(client.WithDryRun(o.t.Context()), cadFor("eve"))
