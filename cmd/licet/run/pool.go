@@ -1,7 +1,7 @@
 package run
 
 import (
-	"cmp"
+	"context"
 	"errors"
 	"os/exec"
 
@@ -28,12 +28,7 @@ func findPoolBeforeDashes(s *command.Session) error {
 		return err
 	}
 	defer c.Close()
-	a, err := c.Pool(s.Ctx(), pool, client.FailIfIsolated())
-	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == apiv1.CodeNoLeader {
-		// The job may wait for the partition to end, and must not mistake its product for its program then.
-		node, _ := c.At(e.Meta.Endpoint) // the other nodes may be out of reach
-		a, err = cmp.Or(node, c).Pool(s.Ctx(), pool, client.Stale())
-	}
+	a, err := lookUpPool(s.Ctx(), c, pool)
 	switch code := client.CodeOf(err); {
 	case code == client.CodeUnreachable, code == client.CodeUntrusted:
 		return seatrequest.ForEndUser(err)
@@ -46,6 +41,24 @@ func findPoolBeforeDashes(s *command.Session) error {
 		}
 	}
 	return nil
+}
+
+// lookUpPool reads a pool at the first node that responds. If that node is isolated, its last known state will do, so
+// that a job which can start there doesn't wait for the other sites.
+func lookUpPool(ctx context.Context, c *client.Client, pool string) (*client.Answer[apiv1.Pool], error) {
+	known, err := c.Pool(ctx, pool, client.Stale())
+	var endpoint string
+	if e, failed := errors.AsType[*client.Error](err); failed {
+		endpoint = e.Meta.Endpoint
+	} else if err == nil {
+		endpoint = known.Endpoint
+	}
+	if node, invalid := c.At(endpoint); invalid == nil {
+		if current, err := node.Pool(ctx, pool, client.FailIfIsolated()); err == nil {
+			return current, nil
+		}
+	}
+	return known, err
 }
 
 func runnable(name string) bool {

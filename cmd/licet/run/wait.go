@@ -272,6 +272,8 @@ func (x *seatSet) returnSeat(seat *desktop.Seat) error {
 		if lease.SeatNumbers != nil {
 			next = fmt.Sprintf(". Your next job on this host may get it meanwhile. If no job will run here, "+
 				"`licet lease revoke %d --force` at a site that has a quorum frees it now", lease.ID)
+		} else if client.CodeOf(err) == apiv1.CodeNoLeader && lease.Project == "" && !lease.Watched {
+			next = ". Until then, you can start a program with it again on this host"
 		}
 		x.s.Note("the seat could not be released (%s); it stays taken until its lease has expired and its home "+
 			"node can reach the cluster, or until the partition grace period is over%s", withoutStop(err.Error()), next)
