@@ -106,8 +106,9 @@ func noteForce(s *command.Session, a *client.Answer[apiv1.LeaseEnded]) {
 			"only once the cluster's upgrade is finalised. If no programs are running at that site, use "+
 			"`licet cluster mark-down %[2]s`", x.Lease, x.WaitsFor)
 	case x.EndsBy != nil:
-		s.Note("the seat of lease %d stays taken while %s is isolated. If it is a shared resource and its job has "+
-			"stopped, `licet lease revoke %[1]d --force` frees it now", x.Lease, x.WaitsFor)
+		s.Note("the seat of lease %d stays taken while %s is isolated. If it is a shared resource whose job has "+
+			"stopped and whose runner is paused, `licet lease revoke %[1]d --force` frees it now",
+			x.Lease, x.WaitsFor)
 	case force:
 		s.Note("with --force, a job that is still running on lease %d can share its resource with the next job, "+
 			"until it reaches the cluster or its time runs out", x.Lease)
