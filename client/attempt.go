@@ -291,7 +291,7 @@ func (c *Client) askForAnchor(ctx context.Context, header http.Header, r *reques
 		header.Set("Licet-Ride-Out", "true")
 	}
 	if m := r.resumes; m != nil {
-		header.Set("Licet-Resume", fmt.Sprintf("%d.%s", m.Lease, m.Handle))
+		header.Set("Licet-Resume", fmt.Sprintf("%d.%s", m.ID, m.Handle))
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/internal/resume"
 	"github.com/licet/licet/internal/text"
 )
@@ -48,8 +49,8 @@ type Options struct {
 	// remembers them only in memory.
 	// FromEnvironment and FromFile set it to a directory of the user.
 	MembersDir string
-	// ResumeDir is a directory in which Hold remembers its leases, so that the program can be started
-	// again during a network partition. The default is in licet's directory for the user. Set it for a
+	// ResumeDir is a directory below which Hold remembers its leases, so that the program can be started
+	// again during a network partition. The default is licet's directory for the user. Set it for a
 	// service that has no home directory.
 	ResumeDir string
 	// Token is an API token, or a token from the nodes' configuration. The client sends it to every
@@ -168,7 +169,8 @@ func New(o Options) (*Client, error) {
 	}
 	timeout := cmp.Or(o.Timeout, DefaultTimeout)
 	token, currentToken := o.tokens()
-	marks := resume.Store{Dir: cmp.Or(o.ResumeDir, resume.Directory(os.Getenv)), Boot: resume.Boot(), Now: newClock()}
+	dir := cmp.Or(o.ResumeDir, connection.UserDirectory(os.Getenv))
+	marks := resume.Store{Dir: dir, Boot: resume.Boot(), Now: newClock()}
 	return &Client{
 		endpoints: endpoints, token: token, timeout: timeout, attempt: min(cmp.Or(o.Attempt, DefaultAttempt), timeout),
 		http: hc, waiting: o.Waiting, clock: newClock(), vendors: vendors, provable: o.ProvableSeats,

@@ -34,31 +34,18 @@ const maxGaps = 3
 func (c *Client) resumeOrCheckOut(
 	ctx context.Context, ask apiv1.Checkout, r *request,
 ) (*Answer[apiv1.CheckoutDone], error) {
-	if c.resumed == nil || awaitsStart(ctx) {
+	if c.resumed == nil {
 		return c.sendCheckout(ctx, ask, r)
 	}
 	search, err := c.marks.Search(ask, c.Nodes())
 	if err != nil {
-		return nil, &Error{
-			Code: apiv1.CodeLeaseNotReplaced, Status: http.StatusConflict, cause: err,
-			Detail: fmt.Sprintf("Lease %d can't be replaced, because another program is using it.", ask.Replaces.Lease),
-			Next:   "Check out without replacing the lease.",
-		}
+		return nil, refused(err)
 	}
 	defer search.Close()
 	a, err := c.offerEach(ctx, ask, r, search)
-	if !decidedByQuorum(a, err) {
-		return a, err
-	}
-	search.Forget()
-	// The link is back, so finish the check-in that the partition has prevented. The lease may be in the way.
-	if m := r.resumes; m != nil && m.Stopped {
-		brief, cancel := context.WithTimeout(withoutRequestID(ctx), leaveWithin)
-		defer cancel()
-		_, failed := c.Return(brief, m.Lease, m.Handle)
-		if err != nil && failed == nil && ctx.Value(requestIDKey{}) == nil {
-			return c.take(ctx, ask)
-		}
+	// Once the quorum has decided, the offered lease has been replaced or is about to expire.
+	if e, denied := errors.AsType[*Error](err); denied && e.Meta.Index != 0 || err == nil && !isLocal(a) {
+		search.Forget()
 	}
 	return a, err
 }
@@ -91,7 +78,9 @@ func (c *Client) offerEach(
 		if r.isolated == nil || r.resumes == nil && offered == nil {
 			return nil, failure
 		}
-		c = c.among(r.isolated)
+		near := c.only(r.isolated)
+		near.preferred = c.preferred
+		c = near
 	}
 }
 
@@ -116,13 +105,6 @@ func (w *waiting) waitOrResume(ctx context.Context, ask apiv1.Checkout) (*Answer
 	return resumed, nil
 }
 
-// among returns a client that doesn't wait for other nodes than these, and tells c which one has responded.
-func (c *Client) among(endpoints []string) *Client {
-	near := c.only(endpoints)
-	near.preferred = c.preferred
-	return near
-}
-
 // sendCheckout sends a checkout, and keeps programs from resuming the leases that it may have replaced.
 func (c *Client) sendCheckout(
 	ctx context.Context, ask apiv1.Checkout, r *request,
@@ -137,13 +119,6 @@ func (c *Client) sendCheckout(
 
 // isLocal reports whether an isolated node has served a checkout by extending a lease.
 func isLocal(a *Answer[apiv1.CheckoutDone]) bool { return a.Value.Lease != nil && a.Value.Lease.Riding }
-
-func decidedByQuorum(a *Answer[apiv1.CheckoutDone], err error) bool {
-	if e, ok := errors.AsType[*Error](err); ok {
-		return e.Meta.Index != 0 && e.Code != CodeUnproven && !isTemporary(err)
-	}
-	return err == nil && !isLocal(a)
-}
 
 // adoptLocal is the part of adopt for a lease from an isolated node.
 func (s *Seat) adoptLocal(sent time.Duration, lease *apiv1.Lease) {

@@ -23,7 +23,7 @@ type branch struct {
 	// next replaces the node's next response.
 	next step
 	// others is how often other programs renew between two of the Seat's renewals.
-	leases, renewals, others, checkIns uint64
+	leases, renewals, others uint64
 }
 
 func newBranch(t *testing.T) *branch {
@@ -53,7 +53,6 @@ func (x *branch) decide(r *http.Request) step {
 		x.renewals += 1 + x.others
 		return created(apiv1.Renewed{Lease: 1, TTL: 300, Anchor: "lyon", Renewals: x.renewals})
 	case strings.HasSuffix(r.URL.Path, "/return"):
-		x.checkIns++
 		return fine(seatBack)
 	default:
 		x.leases++
@@ -150,19 +149,6 @@ func TestWaitingRequestsLookAgain(t *testing.T) {
 			pass(5 * time.Second)
 		})
 	}
-}
-
-func TestNextStartFinishesTheCheckIn(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		x := closedInPartition(t, nil)
-		x.set(false, problem(409, "pool_full", "Licet-Index", "9"))
-		x.mustStart(t, askAnn, 2)
-		x.set(true, nil)
-		if x.checkIns != 1 {
-			t.Errorf("%d check-ins, want 1", x.checkIns)
-		}
-		x.mustNotStart(t, askAnn)
-	})
 }
 
 func TestCopiesOfAResumedLeaseStopAfterHealing(t *testing.T) {

@@ -36,7 +36,7 @@ func (s Store) BeforeCheckout(ask apiv1.Checkout) Ending {
 	// A borrow also ends the sessions that share the replaced seat, without their handles. A mark can be unreadable
 	// because its owner is writing it.
 	for _, m := range s.all() {
-		if !m.read() || m.Shared && m.Product == ask.Product {
+		if !m.read() || m.Seat != "" && m.Product == ask.Product {
 			e.suspend(m)
 		}
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/gofrs/flock"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/internal/names"
 	"github.com/licet/licet/internal/sharedfile"
 	"github.com/licet/licet/internal/text"
 )
@@ -31,31 +30,16 @@ type Mark struct {
 
 // record is the content of lease.json.
 type record struct {
-	Lease   uint64   `json:"lease"`
-	Handle  string   `json:"handle"`
-	Nodes   []string `json:"nodes"`
-	Pool    string   `json:"pool"`
-	Product string   `json:"product"`
-	User    string   `json:"user"`
-	Client  string   `json:"client"`
-	Count   uint64   `json:"count"`
-	// Shared is true if other sessions may share the seat (rule H1), and Resources if it has shared resources.
-	Shared    bool `json:"shared,omitempty"`
-	Resources bool `json:"resources,omitempty"`
-	// Seal ties the record to its boot and its lock.
-	Seal string `json:"seal"`
+	apiv1.Lease `json:"lease"`
+	Nodes       []string `json:"nodes"`
+	// Boot and LockID tell the mark from its copies.
+	Boot   string `json:"boot"`
+	LockID string `json:"lock_id"`
 	// Stopped is true if the program is known to have stopped. Otherwise it may outlive the mark's owner by Delay.
 	// Abandoned is when a process first found that the owner had died.
 	Stopped   bool           `json:"stopped,omitempty"`
 	Delay     time.Duration  `json:"delay_ns,omitempty"`
 	Abandoned *time.Duration `json:"abandoned_ns,omitempty"`
-}
-
-func recordOf(l apiv1.Lease, nodes []string) record {
-	return record{
-		Lease: l.ID, Handle: l.Handle, Nodes: nodes, Pool: l.Pool, Product: l.Product, Count: l.Count,
-		User: names.Key(l.User), Client: names.Machine(l.Client), Shared: l.Seat != "", Resources: l.SeatNumbers != nil,
-	}
 }
 
 func (m *Mark) lockPath() string   { return filepath.Join(m.dir, "lock") }
@@ -68,23 +52,6 @@ func (m *Mark) tryLock(flag int) error {
 		return ErrInUse
 	}
 	return err
-}
-
-func (m *Mark) create() bool {
-	if m.tryLock(os.O_CREATE) != nil {
-		return false
-	}
-	m.Seal = m.seal()
-	return m.Seal != "" && m.write(os.O_CREATE)
-}
-
-// seal returns "" if the lock has no identity.
-func (m *Mark) seal() string {
-	id := fileID(m.lockPath())
-	if id == "" {
-		return ""
-	}
-	return digest(m.store.Boot + id + m.Handle)
 }
 
 func (m *Mark) read() bool {
@@ -107,12 +74,13 @@ func (m *Mark) write(flag int) bool {
 func (m *Mark) isValid() bool {
 	files, err := os.ReadDir(m.dir)
 	suspends := func(file os.DirEntry) bool { return strings.HasPrefix(file.Name(), endingPrefix) }
-	return err == nil && !slices.ContainsFunc(files, suspends) && m.read() && m.Seal == m.seal()
+	return err == nil && !slices.ContainsFunc(files, suspends) && m.read() &&
+		m.Boot == m.store.Boot && m.LockID != "" && m.LockID == fileID(m.lockPath())
 }
 
 // hasStopped reports whether the last program can't be running any more. The caller has the lock.
 func (m *Mark) hasStopped() bool {
-	if m.Stopped || m.Resources {
+	if m.Stopped || m.SeatNumbers != nil {
 		// What a job has started on a rig may go on without the job.
 		return m.Stopped
 	}

@@ -70,7 +70,8 @@ func (x *Search) matches(m *Mark) bool {
 	ask := x.ask
 	known := func(node string) bool { return slices.Contains(x.nodes, node) }
 	return m.Product == ask.Product && m.Count == max(ask.Count, 1) && (ask.Pool == "" || m.Pool == ask.Pool) &&
-		m.User == names.Key(ask.User) && m.Client == names.Machine(ask.Client) && slices.ContainsFunc(m.Nodes, known)
+		names.Key(m.User) == names.Key(ask.User) && names.Machine(m.Client) == names.Machine(ask.Client) &&
+		slices.ContainsFunc(m.Nodes, known)
 }
 
 // Start reports whether the program may start with a mark from Next, whose lease a node has extended. The caller then

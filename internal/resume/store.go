@@ -23,32 +23,17 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/internal/connection"
 )
 
-const (
-	// maxMarks is the number of leases that a store remembers. Each checkout reads them all.
-	maxMarks = 256
-	// staleAfter is how long the marks of another boot stay. They may belong to another machine that shares the
-	// user's directory.
-	staleAfter = 90 * 24 * time.Hour
-)
+// maxMarks is the number of leases that a store remembers. Each checkout reads them all.
+const maxMarks = 256
 
 // Store has a user's marks. The zero Store remembers nothing. Several goroutines and processes may use it at once.
 type Store struct {
-	// Dir is the directory for all boots, and Boot identifies the current boot of this machine.
+	// Dir is the user's directory, and Boot identifies the current boot of this machine.
 	Dir, Boot string
 	// Now reads a clock that all processes of this boot share.
 	Now func() time.Duration
-}
-
-// Directory returns the user's directory for marks, or "" if the environment names no home.
-func Directory(getenv func(string) string) string {
-	dir := connection.UserDirectory(getenv)
-	if dir == "" {
-		return ""
-	}
-	return filepath.Join(dir, "resume")
 }
 
 // Boot identifies the current boot of this machine. It returns "" if the system doesn't say.
@@ -56,7 +41,7 @@ var Boot = sync.OnceValue(bootID)
 
 func (s Store) isOff() bool { return s.Dir == "" || s.Boot == "" }
 
-func (s Store) bootDir() string { return filepath.Join(s.Dir, digest(s.Boot)) }
+func (s Store) bootDir() string { return filepath.Join(s.Dir, "resume", digest(s.Boot)) }
 
 func (s Store) markOf(handle string) *Mark {
 	return &Mark{store: s, dir: filepath.Join(s.bootDir(), digest(handle))}
@@ -87,46 +72,23 @@ func (s Store) Keep(l apiv1.Lease, nodes []string, delay time.Duration) *Mark {
 		return nil
 	}
 	m := s.markOf(l.Handle)
-	if os.Mkdir(m.dir, 0o700) != nil {
+	if os.MkdirAll(s.bootDir(), 0o700) != nil || os.Mkdir(m.dir, 0o700) != nil || m.tryLock(os.O_CREATE) != nil {
 		return nil
 	}
-	m.record = recordOf(l, nodes)
-	m.Delay = delay
-	if !m.create() {
-		m.Forget()
-		return nil
-	}
+	l.OwnSeats = nil // their values may be secret
+	m.record = record{Lease: l, Nodes: nodes, Boot: s.Boot, LockID: fileID(m.lockPath()), Delay: delay}
+	m.write(os.O_CREATE)
 	return m
 }
 
-// makeRoom creates this boot's directory. If that is full, it removes a mark that has no owner.
+// makeRoom reports whether a further mark fits. If the store is full, it removes one that has no owner.
 func (s Store) makeRoom() bool {
 	marks := s.all()
-	if len(marks) == 0 {
-		s.removeStaleBoots()
-	}
-	if len(marks) < maxMarks {
-		return os.MkdirAll(s.bootDir(), 0o700) == nil
-	}
 	for _, m := range marks {
-		if m.tryLock(os.O_CREATE) == nil {
+		if len(marks) >= maxMarks && m.tryLock(os.O_CREATE) == nil {
 			m.Forget()
 			return true
 		}
 	}
-	return false
-}
-
-func (s Store) removeStaleBoots() {
-	boots, _ := os.ReadDir(s.Dir)
-	for _, boot := range boots {
-		// An application may have named a directory that has other files too.
-		_, foreign := hex.DecodeString(boot.Name())
-		if foreign != nil || len(boot.Name()) != len(digest("")) {
-			continue
-		}
-		if info, err := boot.Info(); err == nil && time.Since(info.ModTime()) > staleAfter {
-			_ = os.RemoveAll(filepath.Join(s.Dir, boot.Name()))
-		}
-	}
+	return len(marks) < maxMarks
 }

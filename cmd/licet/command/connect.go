@@ -12,7 +12,6 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/connection"
-	"github.com/licet/licet/internal/resume"
 	"github.com/licet/licet/internal/text"
 )
 
@@ -82,7 +81,7 @@ func (s *Session) ClientOptions() (o client.Options, err error) {
 		o.Discover = saved.Endpoints != nil
 	}
 	o.MembersDir = connection.MembersDirectory(s.Getenv)
-	o.ResumeDir = resume.Directory(s.Getenv)
+	o.ResumeDir = connection.UserDirectory(s.Getenv)
 	o.Timeout, err = s.Timeout()
 	if err != nil {
 		return o, err

@@ -1,7 +1,6 @@
 package run
 
 import (
-	"context"
 	"errors"
 	"os/exec"
 
@@ -28,7 +27,12 @@ func findPoolBeforeDashes(s *command.Session) error {
 		return err
 	}
 	defer c.Close()
-	a, err := lookUpPool(s.Ctx(), c, pool)
+	// Only one node is asked, so that a job at an isolated site doesn't wait for the others. That node may be behind.
+	a, err := c.Pool(s.Ctx(), pool, client.Stale())
+	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == apiv1.CodePoolNotFound {
+		node, _ := c.At(e.Meta.Endpoint) // it has just responded
+		a, err = node.Pool(s.Ctx(), pool, client.FailIfIsolated())
+	}
 	switch code := client.CodeOf(err); {
 	case code == client.CodeUnreachable, code == client.CodeUntrusted:
 		return seatrequest.ForEndUser(err)
@@ -41,24 +45,6 @@ func findPoolBeforeDashes(s *command.Session) error {
 		}
 	}
 	return nil
-}
-
-// lookUpPool reads a pool at the first node that responds. If that node is isolated, its last known state will do, so
-// that a job which can start there doesn't wait for the other sites.
-func lookUpPool(ctx context.Context, c *client.Client, pool string) (*client.Answer[apiv1.Pool], error) {
-	known, err := c.Pool(ctx, pool, client.Stale())
-	var endpoint string
-	if e, failed := errors.AsType[*client.Error](err); failed {
-		endpoint = e.Meta.Endpoint
-	} else if err == nil {
-		endpoint = known.Endpoint
-	}
-	if node, invalid := c.At(endpoint); invalid == nil {
-		if current, err := node.Pool(ctx, pool, client.FailIfIsolated()); err == nil {
-			return current, nil
-		}
-	}
-	return known, err
 }
 
 func runnable(name string) bool {

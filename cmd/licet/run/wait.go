@@ -159,7 +159,10 @@ func (x *seatSet) take(
 	ctx context.Context, ask apiv1.Checkout, log *waitLog, send func(seatNews),
 ) (*desktop.Seat, error) {
 	ctx, refuse := context.WithCancelCause(client.WithOutageHandler(ctx, x.outage))
-	ctx = resume.WithDelay(ctx, outlivesLicet(x.s))
+	ctx = resume.WithDelay(ctx, desktop.AfterKill)
+	if x.s.String("on-loss") == lossWarn {
+		ctx = resume.WithDelay(ctx, resume.Never)
+	}
 	var hopeless error
 	onTicket := func(t apiv1.Ticket) {
 		log.kind.queued.Store(&t.Pool)
@@ -200,14 +203,6 @@ func (x *seatSet) take(
 		return nil, hopeless
 	}
 	return seat, err
-}
-
-// outlivesLicet returns how long the job may keep running if licet is killed.
-func outlivesLicet(s *command.Session) time.Duration {
-	if s.String("on-loss") == lossWarn {
-		return resume.Never
-	}
-	return desktop.AfterKill
 }
 
 // waitsInVain returns an error if a request could only be served with seats that this job or one around it holds.
