@@ -3,6 +3,8 @@ package client
 import (
 	"sync"
 	"time"
+
+	"github.com/licet/licet/internal/uptime"
 )
 
 // clock returns the time elapsed since an arbitrary start. Unlike Go's monotonic clock on most
@@ -11,9 +13,9 @@ import (
 type clock func() time.Duration
 
 func newClock() clock {
-	if _, ok := bootTime(); ok {
+	if _, ok := uptime.Read(); ok {
 		return func() time.Duration {
-			now, _ := bootTime()
+			now, _ := uptime.Read()
 			return now
 		}
 	}

@@ -1,4 +1,4 @@
-package client
+package uptime
 
 import (
 	"time"
@@ -6,8 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// bootTime returns the time since the machine booted, including time spent asleep.
-func bootTime() (time.Duration, bool) {
+// read returns the time since the machine booted, including time spent asleep.
+func read() (time.Duration, bool) {
 	var now unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_BOOTTIME, &now); err != nil {
 		return 0, false
