@@ -35,6 +35,8 @@ type Node interface {
 	AnchorAnswers(ctx context.Context, anchor string) bool
 	// Extend answers a renewal that could not be committed, or returns nil if it may not (rule S2).
 	Extend(renewal *fsmpb.Renew) *fsmpb.Outcome
+	// MayResume reports whether the node can be sure that it has not given up a lease before a restart (rule S7).
+	MayResume(lease uint64) bool
 	// GrantStandby answers a checkout while the node is isolated. The outcome is nil if the request's pools keep no
 	// standby seats at this site (rule S10).
 	GrantStandby(origin *fsmpb.Command, ask *fsmpb.Checkout) (o *fsmpb.Outcome, handle string)

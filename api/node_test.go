@@ -476,6 +476,8 @@ func (n *fakeNode) Anchor() string { return seats.AnchorName("", n.ID(), 0) }
 
 func (n *fakeNode) AnchorAnswers(context.Context, string) bool { return n.anchorsAnswer }
 
+func (n *fakeNode) MayResume(uint64) bool { return true }
+
 func (n *fakeNode) GrantStandby(*fsmpb.Command, *fsmpb.Checkout) (*fsmpb.Outcome, string) {
 	return nil, ""
 }

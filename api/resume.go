@@ -44,6 +44,9 @@ func (s *service) checkoutAlone(c *call, ask *fsmpb.Checkout, cause error) (_ *f
 	if c.resumes == nil {
 		return s.grantStandby(c, ask, cause)
 	}
+	if !s.Node.MayResume(c.resumes.lease) {
+		return nil, "", cause
+	}
 	start := s.localStart(c, ask)
 	start.Lease, start.Holder = c.resumes.lease, holder(c.resumes.handle)
 	o, err := c.localOutcome(s.Node.View().StartLocally(start), cause)

@@ -51,6 +51,9 @@ func (n *Node) Anchor() string { return n.rideout.Name() }
 // Extend answers a renewal that could not be committed, from this node's own state (rule S2).
 func (n *Node) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome { return n.standby.Extend(renewal) }
 
+// MayResume reports whether this node can be sure that it has not given up a lease before a restart (rule S7).
+func (n *Node) MayResume(lease uint64) bool { return n.rideout.Anchor.MayResume(lease) }
+
 // GrantStandby answers a checkout with a standby seat while this node is isolated (rule S10).
 func (n *Node) GrantStandby(origin *fsmpb.Command, ask *fsmpb.Checkout) (o *fsmpb.Outcome, handle string) {
 	return n.standby.Grant(origin, ask)

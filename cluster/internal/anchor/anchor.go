@@ -102,6 +102,10 @@ type Anchor struct {
 	running map[uint64]extension
 	// forgotten is when the extensions of the previous process have run out.
 	forgotten time.Time
+	// inherited is the last answer that the previous process saved. Until this process has one of its own, extended
+	// has the leases that it has extended.
+	inherited Entry
+	extended  map[uint64]bool
 }
 
 // Open reads the promises in a data directory.
@@ -117,6 +121,7 @@ func Open(dir string, node Node) (*Anchor, error) {
 	}
 	_, steady := node.Now()
 	a.forgotten = steady.Add(withDrift(a.promised.Owed))
+	a.inherited, a.extended = a.promised.Answered, map[uint64]bool{}
 	a.clock.resume(node, a.promised)
 	return a, nil
 }
@@ -151,6 +156,9 @@ func (a *Anchor) extend(renewal *fsmpb.Renew, name string) (*fsmpb.Outcome, uint
 	if x == nil {
 		return o, 0
 	}
+	if !a.hasAnswer() {
+		a.extended[renewal.Lease] = true
+	}
 	ttl := time.Duration(x.Lease.Ttl) * time.Second
 	x.EndsMs, x.Anchor.UntilMs = wall.Add(ttl).UnixMilli(), wall.Unix()*1000+int64(x.Anchor.RideFor)*1000
 	a.clock.extended(steady.Add(ttl))
@@ -168,6 +176,17 @@ func (a *Anchor) extend(renewal *fsmpb.Renew, name string) (*fsmpb.Outcome, uint
 	a.running[renewal.Lease] = given
 	return o, a.owedIn
 }
+
+// MayResume reports whether a new program may start with a lease (rule S7). A node that has restarted during a
+// partition may have an old copy of its disk, with leases whose end it has confirmed since. So it trusts only those
+// that a running program has renewed.
+func (a *Anchor) MayResume(lease uint64) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.hasAnswer() || a.extended[lease]
+}
+
+func (a *Anchor) hasAnswer() bool { return a.clock.committed()[1] != a.inherited }
 
 // Confirm promises as much of what is asked as the running extensions allow. An error means that
 // the disk has failed.
