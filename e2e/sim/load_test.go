@@ -17,16 +17,18 @@ type load struct {
 	three int
 }
 
-// loads are all that there are, by name: twenty requests a second, one a second, one in three seconds. "cuts" has
-// holders and faults of its own.
+// loads are all that there are, by name: twenty requests a second, one a second, one in three seconds. "cuts" and
+// "desks" have their own clients and faults.
 var loads = map[string]load{
 	"busy":  {"busy", time.Minute, 1, 1, 300 * time.Millisecond, 20 * time.Millisecond, 1},
 	"day":   {"day", 4 * time.Minute, 25, 8, time.Second, 50 * time.Millisecond, 1},
 	"night": {"night", 450 * time.Second, 100, 20, 2 * time.Second, 250 * time.Millisecond, 5},
 	"cuts":  {"cuts", 50 * time.Second, 0, 0, 2 * time.Second, 100 * time.Millisecond, 19},
+	"desks": {"desks", 2 * time.Minute, 0, 0, time.Second, 100 * time.Millisecond, 19},
 }
 
-// soaked is the load of a seed in a soak: of twenty, one is busy, one a day, four have cuts and fourteen are nights.
+// soaked is the load of a seed in a soak. Of twenty seeds, one is "busy", one "day", four are "cuts", two "desks" and
+// twelve "night".
 func soaked(seed uint64) load {
 	switch seed % 20 {
 	case 0:
@@ -35,6 +37,8 @@ func soaked(seed uint64) load {
 		return loads["day"]
 	case 2, 3, 4, 5:
 		return loads["cuts"]
+	case 6, 7:
+		return loads["desks"]
 	}
 	return loads["night"]
 }

@@ -119,7 +119,7 @@ func runSeedOf(t *testing.T, program string, most time.Duration, of run) result 
 	defer os.RemoveAll(c.Dir)
 	// With one processor, and a fixed seed for Raft's timeouts, two runs of a seed begin alike. Collecting garbage seldom saves time.
 	c.Env = []string{"GOMAXPROCS=1", "GODEBUG=randautoseed=0", "GOGC=400"}
-	if of.load.name == "cuts" {
+	if of.load.name == "cuts" || of.load.name == "desks" {
 		// These runs are so short that fresh memory and the exchange of keys cost most.
 		c.Env = []string{"GOMAXPROCS=1", "GODEBUG=randautoseed=0,tlsmlkem=0"}
 	}

@@ -25,7 +25,7 @@ import (
 
 var (
 	seedFlag = flag.Uint64("seed", 0, "run this seed alone, in this process")
-	loadFlag = flag.String("load", "", "how much goes on in a run: busy, day, night or cuts; as a rule busy, and in a soak by the seed")
+	loadFlag = flag.String("load", "", "how much goes on in a run: busy, day, night, cuts or desks; as a rule busy, and in a soak by the seed")
 	spanFlag = flag.Duration("span", 0, "for how long, in virtual time, things go wrong in a run; as a rule by the load")
 	keepFlag = flag.String("keep", "all", "have only these faults happen, by their numbers: 1,3,8")
 	verbose  = flag.Bool("events", false, "print all events and the nodes' logs")
@@ -74,9 +74,12 @@ func simulate(t *testing.T, r run, journal io.Writer) (w *world) {
 		if w, err = newWorld(r.seed, r.load, dir, journal); err != nil {
 			t.Fatal(err)
 		}
-		if r.load.name == "cuts" {
+		switch r.load.name {
+		case "cuts":
 			w.rideOut(r)
-		} else {
+		case "desks":
+			w.workAtDesks(r)
+		default:
 			w.run(r)
 		}
 	})

@@ -167,6 +167,9 @@ func (s *site) launch() (*process, error) {
 		// As a leader with that setting, it would take removed nodes in again.
 		p.node.SetPolicy(policy(false))
 	}
+	if s.world.company != nil {
+		s.serveAPI(p)
+	}
 	s.world.mu.Lock()
 	defer s.world.mu.Unlock()
 	s.process = p

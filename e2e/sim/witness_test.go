@@ -155,6 +155,9 @@ func (x *witness) apply(s *site) {
 		b.entry(x.view, outcomes)
 		return
 	}
+	if x.world.company != nil {
+		return
+	}
 	x.checkSeats()
 	x.checkQueue()
 	x.checkLines()
@@ -183,6 +186,9 @@ func (x *witness) decide(c *fsmpb.Command, o *fsmpb.Outcome) {
 	if err != nil {
 		x.world.violate("a command that can't be read: %v", err)
 		return
+	}
+	if o.GetStandbyRecalled() != nil {
+		return // the command is undecided, and will be sent again (rule S9)
 	}
 	if key := c.Actor + "/" + c.RequestId; c.RequestId != "" && !o.Repeated {
 		if n := len(x.decided[key]); n > 0 && !x.since(x.decided[key][n-1].Index, o.Index) {

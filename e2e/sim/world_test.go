@@ -47,6 +47,8 @@ type world struct {
 	chronicle *chronicle
 	// beliefs is nil unless the load is "cuts".
 	beliefs *beliefs
+	// company is nil unless the load is "desks".
+	company *company
 	began   time.Time
 	// ctx ends with the run.
 	ctx    context.Context

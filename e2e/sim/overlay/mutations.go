@@ -402,6 +402,30 @@ var mutations = []mutation{
 	{name: "a ticket holds back contracts that it can't use", edits: []edit{
 		{"fsm/seats/queue.go", "if !servedLast || len(b.of.MoreContracts) == 0 {", "if !servedLast || b.of != nil {"},
 	}, test: "./fsm TestTogether.*"},
+	// Starting programs at an isolated site.
+	{name: "isolated: a lease is resumed although its check-in is in doubt", edits: []edit{
+		{"client/lease.go", "r.ending.Finish(err == nil || r.inDoubt)", "r.ending.Finish(err == nil)"},
+	}, test: "./e2e/sim TestLostCheckInIsNotResumed"},
+	{name: "isolated: a lease to replace is taken for one to resume", edits: []edit{
+		{
+			"api/resume.go", "\tif c.resumes == nil {\n",
+			"\tif x := ask.Replaces; x != nil && c.resumes == nil {\n" +
+				"start := s.localStart(c, ask)\n" +
+				"start.Lease, start.Holder = x.Lease, x.Holder\n" +
+				"o, err := c.localOutcome(s.Node.View().StartLocally(start), cause)\n" +
+				"return o, \"\", err\n}\n\tif c.resumes == nil {\n",
+		},
+	}, test: "./e2e/sim TestLostCheckInIsNotResumed"},
+	{name: "isolated: a session is resumed although a borrow has ended it", edits: []edit{
+		{"internal/resume/ending.go", "if ask.BorrowDays == 0 {", "if e != nil {"},
+	}, test: "./e2e/sim TestSessionEndedByBorrowIsNotResumed"},
+	{name: "isolated: standby leases share a seat", edits: []edit{
+		{
+			"fsm/seats/standby.go", "l := s.newLease(r, r.seats)\n",
+			"r.checkHolding()\n\tsession := s.createLease(r, r.seats)\n\tl := store.Edit(session)\n",
+		},
+		{"fsm/seats/standby.go", "s.storeLease(r.pool, l)\n\treturn true", "s.ReplaceLease(session, l)\n\treturn true"},
+	}, test: "./e2e/sim TestBranchKeepsWorking"},
 	// Raft and its store.
 	{name: "heartbeats overtake votes", edits: []edit{
 		{

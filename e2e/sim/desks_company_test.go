@@ -1,0 +1,287 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/licet/licet/e2e/sim/network"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/uptime"
+)
+
+const (
+	deskPool = "office"
+	// deskTTL is the pool's lease time, and startWithin is longer than a client tries to get a seat.
+	deskTTL     = 30 * time.Second
+	startWithin = 20 * time.Second
+	// noticeWithin is how soon a node knows that it is isolated.
+	noticeWithin = 15 * time.Second
+)
+
+// purchase is what a company has bought, and how many of the seats are standby seats at its branch.
+type purchase struct {
+	seats, standby uint64
+	// perUser is true if all programs of a user share one seat (rule H1).
+	perUser bool
+}
+
+// company has users at a branch, whose link fails, and at the head office. It counts their running programs.
+type company struct {
+	*world
+	purchase
+	branch, head *site
+	desks        []*desk
+	processes    atomic.Int64
+	// rolledBack is true from the rollback of the branch's node until its disk is replaced.
+	rolledBack atomic.Bool
+
+	counting sync.Mutex
+	running  []*program
+	// allowed is how many seats may be in use. If the contract shrinks, it follows as the quorum gets seats back.
+	allowed uint64
+	// used has the leases with which programs have started.
+	used map[uint64]bool
+}
+
+// newCompany starts the cluster, and returns once the branch has its standby seats.
+func newCompany(w *world, bought purchase) *company {
+	c := &company{
+		world: w, purchase: bought, branch: w.sites[0], head: w.sites[1],
+		allowed: bought.seats, used: map[uint64]bool{},
+	}
+	w.company = c
+	uptime.Read = func() (time.Duration, bool) { return time.Hour + time.Since(w.began), true }
+	for _, s := range w.members() {
+		s.start()
+	}
+	ttl := uint32(deskTTL / time.Second)
+	pool := &fsmpb.Pool{
+		Name: deskPool, Contract: "r", Size: c.seats, RideOut: 4 * 3600, TtlMin: ttl, TtlDefault: ttl, TtlMax: ttl,
+		QueueLimit: 5, OfferTtl: 3, TicketTtl: 12,
+		Products: []*fsmpb.PoolProduct{
+			{Name: "f", MaxCheckoutDays: 2, Standby: []*fsmpb.Quantity{{Name: c.branch.id, N: c.standby}}},
+		},
+	}
+	c.must(newClient(w, "operator").carryOut([]*fsmpb.Body{
+		c.revision(1, c.seats),
+		{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Pool: pool, Create: true}}},
+		{Kind: &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: deskPool, Active: true}}},
+	}))
+	go func() {
+		for sleep(w.ctx, w.load.look) == nil {
+			c.check()
+		}
+	}()
+	w.wait(3 * time.Second)
+	return c
+}
+
+func (c *company) must(err error) {
+	if err != nil && !c.over() {
+		c.violate("want no error: %v", err)
+	}
+}
+
+func (c *company) revision(number, quantity uint64) *fsmpb.Body {
+	o := &outage{world: c.world}
+	if c.perUser {
+		o.terms.Seat = signed.SeatPerson
+	}
+	return o.contract("r", number, quantity, never)
+}
+
+// shrink loads a revision of the contract with fewer seats.
+func (c *company) shrink(to uint64) {
+	c.must(newClient(c.world, "buyer").carryOut([]*fsmpb.Body{c.revision(2, to)}))
+	c.counting.Lock()
+	defer c.counting.Unlock()
+	c.seats = to
+}
+
+// hire adds desks at a site. The link must be up.
+func (c *company) hire(s *site, n int) (added []*desk) {
+	for range n {
+		d := &desk{company: c, user: fmt.Sprint(s.id, "-user", len(c.desks)), site: s}
+		c.desks = append(c.desks, d)
+		added = append(added, d)
+	}
+	return added
+}
+
+// nodeLinks returns the links between the branch's node and the other nodes.
+func (c *company) nodeLinks(in, out bool) []network.Link {
+	return between([]*site{c.branch}, c.members(), in, out)
+}
+
+// siteLinks also returns the links between desks and the nodes on the other side.
+func (c *company) siteLinks(in, out bool) []network.Link {
+	links := c.nodeLinks(in, out)
+	for _, d := range c.desks {
+		for _, s := range c.members() {
+			inside, outside := d.user, s.apiHost()
+			if s == c.branch {
+				inside, outside = outside, inside
+			}
+			crosses := (d.site == c.branch) != (s == c.branch)
+			if crosses && in {
+				links = append(links, network.Link{From: outside, To: inside})
+			}
+			if crosses && out {
+				links = append(links, network.Link{From: inside, To: outside})
+			}
+		}
+	}
+	return links
+}
+
+// isolate breaks links, and returns once the branch's node has noticed.
+func (c *company) isolate(links []network.Link) {
+	c.note("%d links fail", len(links))
+	c.network.SetCut(true, links...)
+	c.wait(noticeWithin)
+}
+
+func (c *company) reconnect() {
+	c.note("the links are back")
+	c.network.SetCut(false, c.siteLinks(true, true)...)
+}
+
+// copyDisk copies the disk of the branch's node, and returns a function that restarts the node from that copy.
+// The function first isolates the branch, because the other nodes would detect the rollback.
+func (c *company) copyDisk() (rollBack func()) {
+	s := c.branch
+	quiesce()
+	files, err := readFiles(s.dir)
+	c.must(err)
+	log := s.disk.copy()
+	return func() {
+		c.rolledBack.Store(true)
+		c.network.SetCut(true, c.siteLinks(true, true)...)
+		s.crash(true)
+		s.disk.put(log)
+		c.must(writeFiles(s.dir, files))
+		s.start()
+	}
+}
+
+func (c *company) allPrograms() []*program {
+	c.counting.Lock()
+	defer c.counting.Unlock()
+	return slices.Clone(c.running)
+}
+
+func (c *company) started(p *program) {
+	lease := p.seat.Lease()
+	how := "starts with a quorum"
+	c.counting.Lock()
+	switch {
+	case lease.Borrow:
+		how = "starts on a borrowed seat"
+	case c.used[lease.ID]:
+		how = "resumptions"
+	case lease.Riding:
+		how = "standby grants"
+	}
+	c.used[lease.ID] = true
+	c.running = append(c.running, p)
+	c.counting.Unlock()
+	c.count(how)
+	c.note("%s starts a program with lease %d (%s)", p.desk.user, lease.ID, how)
+	c.check()
+}
+
+func (c *company) stopped(p *program) {
+	c.counting.Lock()
+	defer c.counting.Unlock()
+	if i := slices.Index(c.running, p); i >= 0 {
+		c.note("%s stops the program with lease %d", p.desk.user, p.seat.Lease().ID)
+		c.running = slices.Delete(c.running, i, i+1)
+	}
+}
+
+// mayLose reports whether a program has no node at its own site that could extend its lease.
+func (c *company) mayLose(p *program) bool {
+	return !p.wire.hasHome.Load() || p.desk.site == c.branch && c.rolledBack.Load()
+}
+
+// check compares the running programs with the contract, and with what the committed log has granted.
+func (c *company) check() {
+	c.counting.Lock()
+	defer c.counting.Unlock()
+	var users []string
+	for _, p := range c.running {
+		d := p.desk
+		shares := (c.perUser || d.borrows.Load()) && slices.Contains(users, d.user)
+		switch {
+		case p.isLost() && !c.mayLose(p):
+			c.violate("want the program of %s to keep running: %v", d.user, p.seat.Err())
+		case p.isLost():
+			c.count("programs lost without a home node")
+			go p.kill()
+		case !shares:
+			users = append(users, d.user)
+		}
+	}
+	granted := c.granted()
+	c.allowed = max(c.seats, min(c.allowed, granted))
+	if uint64(len(users)) > min(c.allowed, granted) && !c.over() {
+		c.violate("programs use %d seats, but the contract allows %d and the quorum has granted %d: %v",
+			len(users), c.allowed, granted, users)
+	}
+}
+
+// granted returns the seats that are taken according to the committed log, including offers and standby seats.
+func (c *company) granted() uint64 {
+	x := c.witness
+	x.look()
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	n := uint64(x.view.StandbyCount())
+	for _, p := range x.view.Pools("", "", 1) {
+		n += p.Use.Used
+	}
+	return n
+}
+
+// mustStart starts a program at each desk.
+func (c *company) mustStart(desks ...*desk) {
+	for _, d := range desks {
+		if _, err := d.start(startWithin); err != nil && !c.over() {
+			c.violate("want a seat for %s: %v", d.user, err)
+		}
+	}
+}
+
+// tryStart starts a program at each desk that gets a seat. The count of programs shows whether that was right.
+func (c *company) tryStart(desks ...*desk) {
+	for _, d := range desks {
+		_, _ = d.start(startWithin)
+	}
+}
+
+// closeDown ends the partition. The programs must keep running, and all seats must be free once they are closed.
+func (c *company) closeDown() {
+	c.reconnect()
+	c.wait(deskTTL + recovery)
+	for _, p := range c.allPrograms() {
+		if !p.seat.CutUntil().IsZero() {
+			c.violate("want the quorum to renew the lease of %s again", p.desk.user)
+		}
+		if p.seat.Lease().Riding {
+			c.count("local starts that outlived the partition")
+		}
+		c.must(p.close())
+	}
+	for _, d := range c.desks {
+		if d.borrows.Load() {
+			c.must(d.returnBorrow())
+		}
+	}
+	c.mustStart(c.hire(c.head, int(c.seats))...)
+	c.tryStart(c.hire(c.head, 1)...)
+	c.agree()
+}

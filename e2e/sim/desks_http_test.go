@@ -1,0 +1,104 @@
+package sim
+
+import (
+	"context"
+	"io"
+	"net"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/licet/licet/api"
+	"github.com/licet/licet/cmd/licet/server"
+)
+
+const (
+	deskToken = "the-token-that-all-simulated-desks-share"
+	// betweenSites is how much longer a request to another site takes.
+	betweenSites = 30 * time.Millisecond
+)
+
+// apiHost is the name of a node's HTTP port in the simulated network.
+func (s *site) apiHost() string { return s.id + ":80" }
+
+// serveAPI serves the real HTTP API until the node's process ends.
+func (s *site) serveAPI(p *process) {
+	const timeout = 3 * time.Second
+	handler, err := api.New(api.Options{
+		Node:           server.Node{Node: p.node, Left: func() {}},
+		Tokens:         []api.Token{api.NewToken("desks", deskToken)},
+		RequestTimeout: timeout,
+	})
+	if err != nil {
+		s.world.violate("the API of %s: %v", s.id, err)
+		return
+	}
+	web := api.Server(handler, api.DefaultTimeouts(timeout), nil)
+	listener := s.world.network.Listen(s.apiHost())
+	go func() { _ = web.Serve(listener) }()
+	go func() {
+		<-p.ended
+		s.world.network.Lose(s.apiHost(), true)
+		_ = web.Close()
+	}()
+}
+
+// wire connects one process at a desk to the simulated network.
+type wire struct {
+	*http.Transport
+	desk *desk
+	// alive ends when the process dies.
+	alive context.Context
+	// deaf is true if the process gets no response to a successful check-in.
+	deaf atomic.Bool
+	// hasHome is true once the node at the desk's own site has granted or renewed the lease (rule S1).
+	hasHome atomic.Bool
+}
+
+func newWire(alive context.Context, d *desk) *wire {
+	dial := func(_ context.Context, _, address string) (net.Conn, error) {
+		ctx, cancel := context.WithTimeout(alive, 5*time.Second)
+		defer cancel()
+		conn, err := d.network.Dial(ctx, d.user, address)
+		if err == nil {
+			context.AfterFunc(alive, func() { _ = conn.Close() })
+		}
+		return conn, err
+	}
+	return &wire{Transport: &http.Transport{DialContext: dial}, desk: d, alive: alive}
+}
+
+func (x *wire) RoundTrip(r *http.Request) (*http.Response, error) {
+	if x.alive.Err() != nil {
+		// A final error ends the goroutines of a dead process at once.
+		return &http.Response{
+			StatusCode: http.StatusForbidden,
+			Header:     http.Header{"Content-Type": {"application/problem+json"}},
+			Body:       io.NopCloser(strings.NewReader(`{"code": "forbidden"}`)),
+		}, nil
+	}
+	response, err := x.Transport.RoundTrip(r)
+	if err != nil {
+		x.desk.note("%s: %s: %v", x.desk.user, r.URL, err)
+		return nil, err
+	}
+	if r.URL.Host != x.desk.site.id {
+		pause(betweenSites)
+	}
+	if r.Method == http.MethodGet {
+		return response, nil
+	}
+	x.desk.note("%s: %s: %s, index %s", x.desk.user, r.URL, response.Status, response.Header.Get("Licet-Index"))
+	isLease := response.StatusCode == http.StatusCreated && r.URL.RawQuery == "" ||
+		response.StatusCode == http.StatusOK && strings.HasSuffix(r.URL.Path, "/renew")
+	if isLease && r.URL.Host == x.desk.site.id {
+		x.hasHome.Store(true)
+	}
+	if x.deaf.Load() && response.StatusCode == http.StatusOK {
+		x.desk.count("responses lost")
+		_ = response.Body.Close()
+		return nil, io.ErrUnexpectedEOF
+	}
+	return response, nil
+}
