@@ -13,8 +13,8 @@ import (
 )
 
 // jobScript locks a file for its seat, so that the kernel and not licet says whether a seat is in use twice. A
-// vendor's seats have no numbers, so any of the two files will do. It runs until its file NAME.quit exists.
-const jobScript = `for seat in ${LICET_SEAT:-a b}; do
+// vendor's seats have no numbers, so any of the files in SEATS will do. It runs until its file NAME.quit exists.
+const jobScript = `for seat in ${LICET_SEAT:-${SEATS:-a b}}; do
 	exec 9>"seat.$seat"
 	flock -n 9 || continue
 	touch "$0.started"
@@ -86,16 +86,33 @@ func startPrograms(c *Cluster) *programs {
 
 // start starts a job, which may have to wait for its seat.
 func (p *programs) start(pool string, excuses ...string) *runningJob {
+	p.c.t.Helper()
+	j := p.launch(host{}, pool, "--user", p.nextName(pool))
+	j.excuses = excuses
+	eventually(p.c.t, j.name+" runs or waits", func() error {
+		if strings.Contains(p.said(j), "waiting") {
+			return nil
+		}
+		return p.hasStarted(j)
+	})
+	return j
+}
+
+func (p *programs) nextName(pool string) string { return fmt.Sprint(pool, "-", len(p.all)) }
+
+// launch starts licet run on a host, and returns at once.
+func (p *programs) launch(on host, pool string, flags ...string) *runningJob {
 	t := p.c.t
 	t.Helper()
-	j := &runningJob{name: fmt.Sprint(pool, "-", len(p.all)), excuses: excuses}
+	j := &runningJob{name: p.nextName(pool)}
 	errs, err := os.Create(p.c.path(j.name + ".err"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer errs.Close()
-	cmd := exec.CommandContext(t.Context(), program,
-		"run", pool, pool, "--user", j.name, "--", "sh", "-c", jobScript, j.name)
+	args := slices.Concat(on.enter, []string{program, "run", pool, pool}, flags)
+	args = append(args, "--", "sh", "-c", jobScript, j.name)
+	cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)
 	cmd.Dir = p.c.dir
 	cmd.Stderr = errs
 	j.process, err = start(j.name, cmd, p.env...)
@@ -104,12 +121,6 @@ func (p *programs) start(pool string, excuses ...string) *runningJob {
 	}
 	t.Cleanup(j.kill)
 	p.all = append(p.all, j)
-	eventually(t, j.name+" runs or waits", func() error {
-		if strings.Contains(p.said(j), "waiting") {
-			return nil
-		}
-		return p.hasStarted(j)
-	})
 	return j
 }
 
