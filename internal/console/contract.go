@@ -84,11 +84,8 @@ func (v *visit) noteExpiry(p *page, same []apiv1.Contract) {
 		ids = append(ids, x.ID)
 	}
 	x, one := same[0], len(same) == 1
-	var order []link
-	if slices.ContainsFunc(same, func(x apiv1.Contract) bool { return len(x.Products) > 0 }) {
-		to := renewalLink.To + either(one, asking("contract", x.ID), "")
-		order = v.offer(roles.MayReport, link{Text: "What to order", To: to, Of: noun.Some(ids)})
-	}
+	to := renewalLink.To + either(one, asking("contract", x.ID), "")
+	order := v.offer(roles.MayReport, link{Text: "What to order", To: to, Of: noun.Some(ids)})
 	p.note("warn", append(order, v.loadLink()...),
 		either(one, "Contract %s expires", "Contracts %s expire")+" in %s, on %s%s. No renewal has been loaded.",
 		noun.Some(ids), noun.Lasting(x.Expiry.Sub(v.now)), noun.LastDay(x.Expiry), graceOf(x))

@@ -172,15 +172,12 @@ func (c *catalogue) addVerdict(verdict *report.Verdict, listed bool) {
 // catalogue returns the products of a name, or all if it is empty. judge gives their verdicts.
 func (v *visit) catalogue(name string, judge func() []report.Verdict) ([]*product, error) {
 	c := &catalogue{only: name, all: map[[2]string]*product{}, vendors: map[string]string{}}
-	for page, more := (client.ContractPage{Limit: mostListed}), v.may(roles.MayReadContracts); more; more = page.After != "" {
-		a, err := v.api.Contracts(v.ctx, page, local)
-		if err != nil {
-			return nil, err
-		}
-		for _, x := range a.Value.Contracts {
-			c.addContract(x)
-		}
-		page.After = a.Value.Next
+	readable, err := v.allContracts()
+	if err != nil {
+		return nil, err
+	}
+	for _, x := range readable {
+		c.addContract(x)
 	}
 	// The pools come before the verdict, so that their revisions vouch for what it is based on.
 	pools, err := v.allPools()
@@ -206,6 +203,19 @@ func (v *visit) catalogue(name string, judge func() []report.Verdict) ([]*produc
 		}
 	}
 	return list, nil
+}
+
+// allContracts returns the contracts that the visitor may read.
+func (v *visit) allContracts() (all []apiv1.Contract, err error) {
+	page := client.ContractPage{Limit: mostListed}
+	for more := v.may(roles.MayReadContracts); more; more = page.After != "" {
+		a, err := v.api.Contracts(v.ctx, page, local)
+		if err != nil {
+			return nil, err
+		}
+		all, page.After = append(all, a.Value.Contracts...), a.Value.Next
+	}
+	return all, nil
 }
 
 // allPools returns the pools that the visitor may list.

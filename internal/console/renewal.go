@@ -18,7 +18,7 @@ import (
 )
 
 // ErrNoProducts says that a page for a renewal would be empty.
-var ErrNoProducts = errors.New("your selection has no products to renew, or you don't have access to them")
+var ErrNoProducts = errors.New("your selection has nothing to renew, or you don't have access to it")
 
 var renewalLink = link{Text: "Prepare the renewal", To: "/reports/renewal"}
 
@@ -44,7 +44,8 @@ func Renewal(ctx context.Context, c *client.Client, of RenewalOf) ([]byte, error
 func renewalPage(v *visit) (*page, error) {
 	p := &page{Title: "Renewal", Filter: &form{Verb: "Show"}}
 	all, err := v.catalogue("", func() []report.Verdict { return nil })
-	if err != nil {
+	withUsers, usersErr := v.userContracts()
+	if err := cmp.Or(err, usersErr); err != nil {
 		return nil, err
 	}
 	vendors, seenContracts, servers := map[string]bool{"": true}, map[string]bool{"": true}, map[string]bool{"": true}
@@ -56,6 +57,10 @@ func renewalPage(v *visit) (*page, error) {
 		for _, pool := range x.pools {
 			servers[serverOf(pool)] = true
 		}
+	}
+	for _, c := range withUsers {
+		vendors[cmp.Or(c.Vendor, contracts.FirstVendor)] = true
+		seenContracts[c.ID] = true
 	}
 	vendor, contract := v.query.Get("vendor"), v.query.Get("contract")
 	p.Filter.choice("vendor", "Vendor", &vendor, sorted(vendors)...).Words = map[string]string{
@@ -88,7 +93,8 @@ func (v *visit) renewal(p *page, of RenewalOf) error {
 	}
 	all, err := v.catalogue("", func() []report.Verdict { return a.Verdicts })
 	all = slices.DeleteFunc(all, func(x *product) bool { return !x.isRenewedWith(of) })
-	if err != nil || len(all) == 0 {
+	areas, areasErr := v.renewedAreas(of)
+	if err := cmp.Or(err, areasErr); err != nil || len(all)+len(areas) == 0 {
 		return cmp.Or(err, ErrNoProducts)
 	}
 	if of.Server != "" {
@@ -99,6 +105,10 @@ func (v *visit) renewal(p *page, of RenewalOf) error {
 	}
 	decisionsFirst(all)
 	p.Title = noun.Joined(" of server ", noun.Joined(" of contract ", "Renewal", contract), of.Server)
+	if len(all) == 0 {
+		renewalUsers(p, areas)
+		return nil
+	}
 	p.Title = noun.Joined(" with ", p.Title, either(vendor == "", "", all[0].maker()))
 	if slices.ContainsFunc(a.Verdicts, lacksCurves) {
 		p.Lead = "This report came from a node with an earlier version, which doesn't recommend seats to drop. " +
@@ -109,6 +119,7 @@ func (v *visit) renewal(p *page, of RenewalOf) error {
 			noun.FirstDay(a.Until.Truncate(day)), reportnoun.Aim(a.Verdicts[0].Target))
 	}
 	v.renewalTable(p, all, a.Currency).Footnote = noted(r.notes)
+	renewalUsers(p, areas)
 	v.renewalDetails(p, all, a.From, of.Server)
 	return nil
 }

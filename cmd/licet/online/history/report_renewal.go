@@ -37,8 +37,8 @@ func renewalCommand() *cli.Command {
 	return command.Verb{
 		Name: "renewal", Usage: "save the console's renewal page, with its charts", Args: []string{"FILE"}, Run: reportRenewal,
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "vendor", Usage: "only the products of `VENDOR`"},
-			&cli.StringFlag{Name: "contract", Usage: "only the products of `CONTRACT`"},
+			&cli.StringFlag{Name: "vendor", Usage: "only the products and named users of `VENDOR`"},
+			&cli.StringFlag{Name: "contract", Usage: "only the products and named users of `CONTRACT`"},
 			&cli.StringFlag{Name: "server", Usage: "only the features of the monitored server `NAME`"},
 		},
 		About: "FILE is a self-contained HTML page. Open it in a browser to print it on A4, or to save it as PDF.",
