@@ -1,8 +1,11 @@
 package api
 
 import (
+	"strings"
+
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 )
 
@@ -11,11 +14,25 @@ func (s *service) activate(c *call) (*answer, error) {
 	if c.form.has("active") {
 		command.Reports = true
 		command.Active = c.form.quantities("active", 0)
+		command.Sender = s.reportSender(c)
 	}
 	if err := c.form.done(); err != nil {
 		return nil, err
 	}
 	return s.decideReport(c, &fsmpb.Body{Kind: &fsmpb.Body_ActivateInstance{ActivateInstance: command}})
+}
+
+// reportSender reads the Licet-Sender header (rule I13). It returns "" until all nodes can store a sender.
+func (s *service) reportSender(c *call) string {
+	const name = "Licet-Sender"
+	sender := strings.Join(c.Header[name], ", ")
+	if err := signed.CheckName(name, sender); err != nil && c.Header[name] != nil {
+		c.form.fault(name, err.Error())
+	}
+	if !s.Node.View().Follows(rules.ReportsNameSenders) {
+		return ""
+	}
+	return sender
 }
 
 func (s *service) addReported(c *call) (*answer, error) {

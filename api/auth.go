@@ -110,7 +110,7 @@ func (s *service) identify(c *call) (roles.Principal, error) {
 // isJWT reports whether a token has the two dots of a JSON Web Token (RFC 7515, section 7.1).
 func isJWT(token string) bool { return strings.Count(token, ".") == 2 }
 
-// byLicenseKey authenticates an instance by its license key. It accepts any revision of the key, so
+// byLicenseKey authenticates an instance by its license key. It accepts a stale key too, so
 // that an application can fetch the current one itself (rule I4).
 func (s *service) byLicenseKey(text string) (roles.Principal, error) {
 	v := s.Node.View()
@@ -125,6 +125,11 @@ func (s *service) byLicenseKey(text string) (roles.Principal, error) {
 	if err != nil {
 		p := unauthorized(challengeInvalid, "The license key is incomplete, was altered, or is not from this license server.")
 		p.next = "Copy the whole key again, or ask your license administrator for a new one."
+		return roles.Principal{}, p
+	}
+	if v.KeyReplaced(key) {
+		p := unauthorized(challengeInvalid, "This license key of instance %d has been replaced.", key.Serial)
+		p.next = "Ask your license administrator for the new key."
 		return roles.Principal{}, p
 	}
 	return roles.LicenseeOf(key.Serial), nil

@@ -184,12 +184,13 @@ func contractOf(v *fsm.View, c accounts.ContractStatus, whole bool) apiv1.Contra
 		}
 	}
 	for area, most := range doc.Users {
-		x.Areas[area] = apiv1.ContractArea{Max: most, Free: most}
+		x.Areas[area] = apiv1.ContractArea{Max: most, Free: most, Overdraft: doc.UserOverdraft[area]}
 	}
 	for _, used := range c.Allocated {
 		most := doc.Users[used.Name]
 		area := apiv1.ContractArea{
 			Max:       most,
+			Overdraft: doc.UserOverdraft[used.Name],
 			Allocated: used.N,
 			Free:      most - min(most, used.N),
 			Over:      used.N - min(most, used.N),

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
@@ -59,13 +60,14 @@ func bindingEnd(c *contracts.Contract) time.Time {
 	return c.Ends()
 }
 
-// waitingWarnings names the instances in which users wait although licenses are free. licet can't know whether the
-// directory still lists those users, so an order doesn't activate them (rule A3).
+// waitingWarnings names the instances in which users from lists wait although licenses are free. licet can't know
+// whether the directory still lists those users, so an order doesn't activate them (rule A3).
 func (o *order) waitingWarnings() (list []string) {
 	for _, i := range o.state.InstancesOf(o.state.GroupOf(o.contract.Key()), math.MaxInt) {
 		status, _ := o.state.Instance(i.Serial)
 		for _, free := range o.state.Limits(i).Above(status.Active) {
-			if n := min(free.N, o.state.Shortage(i.Serial, free.Name).Waiting); n > 0 {
+			served := min(free.N, o.state.Shortage(i.Serial, free.Name).Waiting)
+			if n := contracts.Excess(served, o.state.CountAccounts(i.Serial, accounts.QueuedIn, free.Name)); n > 0 {
 				list = append(list, fmt.Sprintf("In area %s of instance %s, %s can now get a license, "+
 					"with the next sync or with \"Activate waiting users\" in the console.",
 					free.Name, i.Name, noun.Count(n, "waiting user")))

@@ -9,7 +9,9 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/noun"
@@ -71,6 +73,12 @@ func (s *service) getInstanceKey(c *call) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
+	if c.principal.Kind == roles.ByLicenseKey {
+		// This node may have learnt only during the read that the caller's key was replaced (rule I14).
+		if _, err := s.identify(c); err != nil {
+			return nil, err
+		}
+	}
 	key, err := s.Node.SignLicenseKey(c.ctx, x.LicenseKey(v.ClusterID()))
 	if err != nil {
 		return nil, err
@@ -117,6 +125,12 @@ func (s *service) resizeInstance(c *call) (*answer, error) {
 	return ok(x), nil
 }
 
+func (s *service) replaceInstanceKey(c *call) (*answer, error) {
+	command := &fsmpb.ReplaceLicenseKey{Serial: c.pathNumber("serial")}
+	x, err := s.decideWithKey(c, &fsmpb.Body{Kind: &fsmpb.Body_ReplaceLicenseKey{ReplaceLicenseKey: command}})
+	return ok(x), err
+}
+
 func (s *service) removeInstance(c *call) (*answer, error) {
 	command := &fsmpb.RemoveInstance{Serial: c.pathNumber("serial")}
 	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_RemoveInstance{RemoveInstance: command}})
@@ -160,20 +174,28 @@ func (s *service) decideWithKey(c *call, body *fsmpb.Body) (apiv1.Instance, erro
 func instanceOf(x accounts.InstanceStatus) apiv1.Instance {
 	excess := x.Excess()
 	out := apiv1.Instance{
-		Serial:      x.Serial,
-		Contract:    x.Contract,
-		Name:        x.Name,
-		Site:        x.Site,
-		Note:        x.Note,
-		DormantDays: x.DormantDays,
-		State:       apiv1.InstanceStateActive,
-		Areas:       make(map[string]apiv1.InstanceArea, len(x.Allocation)),
-		KeyRevision: x.KeyRevision,
-		Revision:    x.Revision(),
-		Expiry:      x.Expiry,
-		GraceDays:   x.GraceDays,
-		Ends:        x.LicenseKey("").Ends(),
-		Created:     time.UnixMilli(x.CreatedMs).UTC(),
+		Serial:          x.Serial,
+		Contract:        x.Contract,
+		Name:            x.Name,
+		Site:            x.Site,
+		Note:            x.Note,
+		DormantDays:     x.DormantDays,
+		SendersDisagree: x.Disputed,
+		State:           apiv1.InstanceStateActive,
+		Areas:           make(map[string]apiv1.InstanceArea, len(x.Allocation)),
+		KeyRevision:     x.KeyRevision,
+		Revision:        x.Revision(),
+		Expiry:          x.Expiry,
+		GraceDays:       x.GraceDays,
+		Ends:            x.LicenseKey("").Ends(),
+		Created:         time.UnixMilli(x.CreatedMs).UTC(),
+	}
+	for _, r := range x.Senders {
+		out.Senders = append(out.Senders, apiv1.SenderReport{
+			Sender:   r.Sender,
+			Active:   base.QuantitiesFromProto(r.Active).Map(),
+			Reported: time.UnixMilli(r.ReportedMs).UTC(),
+		})
 	}
 	for _, q := range x.Allocation {
 		out.Areas[q.Name] = apiv1.InstanceArea{Allocation: q.N}
@@ -193,9 +215,13 @@ func instanceOf(x accounts.InstanceStatus) apiv1.Instance {
 		area.Blocked = q.N
 		out.Areas[q.Name] = area
 	}
-	for _, q := range x.Lowered {
+	for _, q := range x.Adjusted {
 		area := out.Areas[q.Name]
-		area.Limit = &q.N
+		if q.N < area.Allocation {
+			area.Limit = &q.N
+		} else {
+			area.Overdraft = q.N - area.Allocation
+		}
 		out.Areas[q.Name] = area
 	}
 	if x.ActivatedMs != 0 {

@@ -104,7 +104,7 @@ func (s *service) getPermit(c *call) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := apiv1.Permit{Activate: x.ActivatedRevision != x.KeyRevision}
+	out := apiv1.Permit{Activate: x.MustActivate()}
 	if c.principal.Role.Has(roles.MayReadInstance) {
 		out.Accounts = v.ActiveAccountNames(x.Serial)
 	}

@@ -1051,6 +1051,7 @@ paths:
         "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down, superseded]
         "504": [outcome_unknown, timeout]
       parameters:
+        - {$ref: "#/components/parameters/Sender"}
         - {$ref: "#/components/parameters/DryRun"}
         - {$ref: "#/components/parameters/IdempotencyKey"}
         - {$ref: "#/components/parameters/Timeout"}
@@ -3287,7 +3288,7 @@ paths:
       operationId: createScimUser
       tags: [directories]
       summary: Creates a named user.
-      description: "If no license is free, the user is created as blocked, and the response has `active: false`. If a user in the area has the same `externalId` under another name, that user is renamed instead. A blocked user with the same name but a different `externalId` is replaced (rules A1, A3)."
+      description: If no license is free, the user waits for one. A user in another area is moved (rule A10). If a user has the same `externalId` under another name, that user is renamed instead. A blocked user with the same name but a different `externalId` is replaced (rules A1, A3).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -3403,7 +3404,7 @@ paths:
       operationId: replaceScimUser
       tags: [directories]
       summary: Replaces the attributes of a named user, which can block, unblock or rename them.
-      description: "A different `userName` renames the user, whose id stays the same. If you activate a user while no license is free, the user waits for one, and the response has `active: false` (rules A3, A4)."
+      description: "A different `userName` renames the user, whose id stays the same. If you activate a user while no license is free, the user waits for one, and the response has `active: true` (rules A10, A11)."
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -4072,6 +4073,49 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "410": {$ref: "#/components/responses/Gone"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
+    post:
+      operationId: replaceInstanceKey
+      tags: [instances]
+      summary: Replaces the license key of an instance (rule I14).
+      description: All earlier keys stop working, and can't fetch the new one. The instance keeps its users and tokens.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "404": [instance_not_found]
+        "410": [instance_removed]
+        "422": [idempotency_mismatch, invalid]
+        "500": [internal]
+        "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down, superseded]
+        "504": [outcome_unknown, timeout]
+      parameters:
+        - {$ref: "#/components/parameters/Serial"}
+        - {$ref: "#/components/parameters/DryRun"}
+        - {$ref: "#/components/parameters/IdempotencyKey"}
+        - {$ref: "#/components/parameters/Timeout"}
+      responses:
+        "200":
+          description: The instance, with its new key.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
+            Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Instance"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
         "500": {$ref: "#/components/responses/Internal"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/TimedOut"}
@@ -7634,6 +7678,11 @@ components:
       description: The number of the part, starting at 1.
       schema: {type: integer, format: uint32, minimum: 1, maximum: 1000}
       example: 1
+    Sender:
+      name: Licet-Sender
+      in: header
+      description: Names the copy of the application that reports `active`, for example by its host name. The highest count among the senders applies. Report again whenever the permit has `activate`, because a report that another sender has contradicted is dropped after 10 minutes (rule I13).
+      schema: {$ref: "#/components/schemas/Name"}
     AfterRow:
       name: after
       in: query
@@ -8406,7 +8455,7 @@ components:
           items: {$ref: "#/components/schemas/AccountName"}
           description: The active users. The permit contains a hash of their names, in this order.
           x-go-type-skip-optional-pointer: true
-        activate: {type: boolean, description: "True if the instance hasn't been activated with its current license key yet."}
+        activate: {type: boolean, description: "True if the instance hasn't been activated with its current license key yet, or should report its counts again (rule I13)."}
         messages:
           type: array
           items: {type: string}
@@ -9439,6 +9488,7 @@ components:
       required: [max, allocated, free, over]
       properties:
         max: {$ref: "#/components/schemas/Count"}
+        overdraft: {type: integer, format: uint64, minimum: 0, description: "The number of users who may be active beyond `max`, and whom the vendor bills later (rule I15).", x-go-type-skip-optional-pointer: true}
         allocated: {type: integer, format: uint64, minimum: 0, description: The total that is allocated to instances. Contracts that add up each show their part of it.}
         free: {$ref: "#/components/schemas/Count"}
         over: {type: integer, format: uint64, minimum: 0, description: The amount by which `allocated` exceeds `max` (rule C4).}
@@ -9865,7 +9915,7 @@ components:
           items: {type: string}
         id: {type: string, x-go-name: ID, description: The id that licet assigned. It stays the same for as long as the user exists.}
         userName: {type: string, description: "The user's name in licet.", x-go-type-skip-optional-pointer: true}
-        active: {type: boolean, description: "True if the user is active, or is dormant and therefore blocked only until their next login (rule A9)."}
+        active: {type: boolean, description: "True if the user is enabled in this area, even if they are dormant or wait for a license (rules A9, A10)."}
         externalId: {type: string, description: "The directory's own id for the user.", x-go-name: ExternalID, x-go-type-skip-optional-pointer: true}
         name: {$ref: "#/components/schemas/ScimName"}
         displayName: {type: string, x-go-type-skip-optional-pointer: true}
@@ -10114,11 +10164,21 @@ components:
       properties:
         allocation: {$ref: "#/components/schemas/Count"}
         limit: {type: integer, format: uint64, minimum: 0, description: "The number of users who may be active, if the contracts leave the instance less than its allocation (rule C4). Otherwise omitted."}
+        overdraft: {type: integer, format: uint64, minimum: 0, description: "The number of users who may be active beyond the allocation, including those who are (rule I15).", x-go-type-skip-optional-pointer: true}
         active: {type: integer, format: uint64, minimum: 0, description: "The number of active users that licet stores for the instance, or that the instance last reported. Omitted if licet stores none and the instance has never reported a count."}
         blocked: {type: integer, format: uint64, minimum: 0, description: "The number of blocked users that licet stores for the instance, if any.", x-go-type-skip-optional-pointer: true}
         waiting: {type: integer, format: uint64, minimum: 0, description: The number of blocked users who are waiting for a license (rule A3). Omitted in responses to writes., x-go-type-skip-optional-pointer: true}
         short_since: {type: string, format: date-time, description: "When the current shortage began, which is the first time that the full area denied a user (rule A6). Omitted in responses to writes."}
         must_remove: {type: integer, format: uint64, minimum: 0, description: The number of active users who must be removed or blocked to fit the allocation or `limit` (rule I5).}
+    SenderReport:
+      type: object
+      additionalProperties: false
+      description: The user counts that one copy of an application has last reported (rule I13).
+      required: [active, reported]
+      properties:
+        sender: {type: string, maxLength: 64, description: The value of `Licet-Sender`. Omitted if the report had none., x-go-type-skip-optional-pointer: true}
+        active: {$ref: "#/components/schemas/Quantities"}
+        reported: {type: string, format: date-time}
     Instance:
       type: object
       additionalProperties: false
@@ -10136,6 +10196,13 @@ components:
           type: object
           additionalProperties: {$ref: "#/components/schemas/InstanceArea"}
           description: All areas that have an allocation or a reported count, by area name.
+        senders:
+          type: array
+          items: {$ref: "#/components/schemas/SenderReport"}
+          maxItems: 16
+          description: The reports that count, once one has named its sender. Omitted in responses to writes.
+          x-go-type-skip-optional-pointer: true
+        senders_disagree: {type: boolean, description: True if the senders have disagreed for 30 minutes or more., x-go-type-skip-optional-pointer: true}
         key_revision: {type: integer, format: uint64, minimum: 1, description: The revision of the current license key (rule I4).}
         key: {type: string, description: The signed license key. Only returned when you create or change the instance., x-go-type-skip-optional-pointer: true}
         expiry: {type: string, format: date-time, description: "When the last of the instance's contracts expires (rule I8)."}

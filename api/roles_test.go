@@ -70,7 +70,7 @@ var access = map[string]string{
 	"listContracts": "ouav", "getContract": "ouav", "getContractTotals": "ouav", "getContractUsage": "ouav",
 	"getResponsible": "ouav", "putContract": "ov", "setResponsible": "o", "resetResponsible": "o",
 	"listDeliveries": "oa", "listWebhooks": "oa", "testNotice": "o", "resendDelivery": "o", "putWebhook": "o", "deleteWebhook": "o",
-	"logIn": "osui", "getPermit": "osuai", "addReported": "osui", "forgetReport": "osui",
+	"logIn": "osui", "getPermit": "osuai", "addReported": "osui", "forgetReport": "osui", "replaceInstanceKey": "osu",
 	"listRequests": "ouaiv", "getRequest": "ouaiv", "openRequest": "oui", "closeRequest": "ouv",
 	"listInstances": "osua", "getInstance": "osuai", "getInstanceKey": "osui", "getInstanceTotals": "osuai",
 	"createInstance": "osu", "resizeInstance": "osu", "removeInstance": "osu",

@@ -92,6 +92,7 @@ var routes = []route{
 	{method: "PATCH", path: "/v1/instances/{serial}", kind: write, right: roles.MayManageInstances, scopeParam: "serial", body: requiredBody, takesIfMatch: true, params: []string{"dry_run"}, handle: (*service).resizeInstance},
 	{method: "DELETE", path: "/v1/instances/{serial}", kind: write, right: roles.MayManageInstances, scopeParam: "serial", params: []string{"dry_run"}, handle: (*service).removeInstance},
 	{method: "GET", path: "/v1/instances/{serial}/key", kind: read, right: roles.MayReadKey, scopeParam: "serial", params: []string{"consistency", "min_index"}, handle: (*service).getInstanceKey},
+	{method: "POST", path: "/v1/instances/{serial}/key", kind: write, right: roles.MayManageInstances, scopeParam: "serial", params: []string{"dry_run"}, handle: (*service).replaceInstanceKey},
 	{method: "GET", path: "/v1/keys", kind: read, right: roles.MaySelf, params: []string{"consistency", "min_index"}, handle: (*service).getKeys},
 	{method: "GET", path: "/v1/vendor-keys", kind: read, right: roles.MayReadVendorKeys, params: []string{"consistency", "min_index"}, handle: (*service).listVendorKeys},
 	{method: "POST", path: "/v1/vendor-keys", kind: write, right: roles.MayChangeVendorKeys, body: requiredBody, params: []string{"dry_run"}, handle: (*service).changeVendorKeys},

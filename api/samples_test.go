@@ -140,10 +140,11 @@ var samples = map[string]request{
 		header: http.Header{"Licet-Timeout-Ms": {"100"}},
 	},
 
-	"logIn":        {method: "POST", path: "/v1/instances/2/logins", body: `{"name":"bob"}`},
-	"getPermit":    {method: "GET", path: "/v1/instances/2/permit"},
-	"addReported":  {method: "POST", path: "/v1/instances/1/additions", body: `{"area":"primary"}`},
-	"forgetReport": {method: "DELETE", path: "/v1/instances/1/report"},
+	"logIn":              {method: "POST", path: "/v1/instances/2/logins", body: `{"name":"bob"}`},
+	"getPermit":          {method: "GET", path: "/v1/instances/2/permit"},
+	"addReported":        {method: "POST", path: "/v1/instances/1/additions", body: `{"area":"primary"}`},
+	"forgetReport":       {method: "DELETE", path: "/v1/instances/1/report"},
+	"replaceInstanceKey": {method: "POST", path: "/v1/instances/1/key"},
 
 	"getMySeats":    {method: "GET", path: "/v1/me/seats"},
 	"listMyPools":   {method: "GET", path: "/v1/me/pools?after=aaa&limit=10"},

@@ -43,7 +43,7 @@ func TestScimSameIDIsSamePerson(t *testing.T) {
 	for _, a := range []*reply{
 		f.scim("POST", "/Users", identified("zoe.berg", "1")), f.scim("POST", "/Users", identified("bob", "1")),
 		f.scim("PUT", bob, identified("bob", "1")),
-		f.do(request{method: "POST", path: "/scim/v2/instances/2/extranet/Users", body: identified("zoe", "1")}),
+		f.do(request{method: "POST", path: "/scim/v2/instances/2/extranet/Users", body: identified("zoe.berg", "2")}),
 	} {
 		if got := a.outcome(); got != "409 uniqueness" {
 			t.Errorf("%s: %s", a, got)
@@ -87,4 +87,16 @@ func TestScimReturnerWaits(t *testing.T) {
 	f.wantStates("ann@acme.example, bob limit, wim limit, xia, yan")
 	f.scim("DELETE", yan, "").want(204)
 	f.wantStates("ann@acme.example, bob, wim limit, xia")
+}
+
+// A10
+func TestScimMovesARenamedPerson(t *testing.T) {
+	f, _ := newAccountFixture(t)
+	zoe := f.provision("zoe", "1")
+	const extranet = "/scim/v2/instances/2/extranet"
+	f.do(request{method: "POST", path: extranet + "/Users", body: identified("zoe.berg", "1")}).want(201)
+	left := f.scim("PUT", zoe, `{"userName":"zoe","active":false}`).outcome()
+	if joined := f.get(extranet + zoe).outcome(); left != "200 zoe.berg false" || joined != "200 zoe.berg true" {
+		t.Errorf("old area: %s, new area: %s; want zoe.berg, active only in the new one", left, joined)
+	}
 }

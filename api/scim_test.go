@@ -11,6 +11,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/rules"
 )
 
 // scimBase is the base URL of the area that the samples provision.
@@ -92,14 +93,14 @@ func TestScimProviders(t *testing.T) {
 			{"PATCH", "/Users/zoe", entraPatch(`{"op":"Replace","path":"emails[type eq \"work\"].value","value":"z@acme.example"},{"op":"Replace","path":"name.familyName","value":"Y"},
 				{"op":"Add","path":"urn:ietf:params:scim:schemas:extension:enterprise:2.0:User:department","value":"IT"}`), "200 zoe true"},
 			// The seats are all taken.
-			{"POST", "/Users", strings.Replace(fmt.Sprintf(entraUser, "yan"), "0a21f0f2", "1b32a1a3", 1), "201 yan false"},
+			{"POST", "/Users", strings.Replace(fmt.Sprintf(entraUser, "yan"), "0a21f0f2", "1b32a1a3", 1), "201 yan true"},
 			{"PATCH", "/Users/zoe", entraPatch(`{"op":"Replace","path":"active","value":"False"}`), "200 zoe false"},
 			{"GET", "/Users/yan", "", "200 yan true"},
-			{"PATCH", "/Users/zoe", entraPatch(`{"op":"Replace","path":"active","value":"True"}`), "200 zoe false"},
-			{"PATCH", "/Users/zoe", entraPatch(`{"op":"Replace","path":"userName","value":"zoe.y"}`), "200 zoe.y false"},
+			{"PATCH", "/Users/zoe", entraPatch(`{"op":"Replace","path":"active","value":"True"}`), "200 zoe true"},
+			{"PATCH", "/Users/zoe", entraPatch(`{"op":"Replace","path":"userName","value":"zoe.y"}`), "200 zoe.y true"},
 			{"GET", "/Users?filter=userName+eq+%22zoe%22", "", "200, 0"},
 			{"PATCH", "/Users/zoe", entraPatch(`{"op":"Replace","path":"userName","value":"bob"}`), "409 uniqueness"},
-			{"PATCH", "/Users/zoe", entraPatch(`{"op":"Replace","path":"userName","value":"zoe"}`), "200 zoe false"},
+			{"PATCH", "/Users/zoe", entraPatch(`{"op":"Replace","path":"userName","value":"zoe"}`), "200 zoe true"},
 			{"DELETE", "/Users/yan", "", "204"},
 			{"GET", "/Users/yan", "", "404"},
 			{"DELETE", "/Users/yan", "", "404"},
@@ -121,7 +122,7 @@ func TestScimProviders(t *testing.T) {
 			},
 			{"PATCH", "/Users/eve@acme.example", entraPatch(`{"op":"replace","value":{"active":false}}`), "200 eve@acme.example false"},
 			{"POST", "/Users", `{"userName":"dan"}`, "201 dan true"},
-			{"PUT", "/Users/eve@acme.example", fmt.Sprintf(oktaUser, "", "true"), "200 eve@acme.example false"},
+			{"PUT", "/Users/eve@acme.example", fmt.Sprintf(oktaUser, "", "true"), "200 eve@acme.example true"},
 			{"PUT", "/Users/dan", `{"userName":"dan","active":false}`, "200 dan false"},
 			{"PATCH", "/Users/eve@acme.example", entraPatch(`{"op":"replace","value":{"active":true}}`), "200 eve@acme.example true"},
 		},
@@ -173,7 +174,7 @@ func TestScimSeatsWhoWaits(t *testing.T) {
 	}
 	// Additional seats go to waiting accounts before new ones.
 	f.do(request{method: "PATCH", path: "/v1/instances/2", body: `{"allocation":{"primary":5,"extranet":2}}`}).want(200)
-	if got := f.scim("POST", "/Users", `{"userName":"tom"}`).outcome(); got != "201 tom false" {
+	if got := f.scim("POST", "/Users", `{"userName":"tom"}`).outcome(); got != "201 tom true" {
 		t.Error(got)
 	}
 	if got, want := f.states(), "ann@acme.example, tom limit, ute, wim, xia, yan admin, zoe"; got != want {
@@ -186,8 +187,14 @@ func TestScimSeatsWhoWaits(t *testing.T) {
 }
 
 // Another request may change the state between a node's read and its command.
+// Until the upgrade is finalised, creating a waiting user takes two commands.
 func TestScimRaces(t *testing.T) {
-	f, _ := newAccountFixture(t)
+	f := newFixtureWith(t, rules.OfActivation)
+	f.putContract("acme", 1, map[string]uint64{"primary": 30}, sampleProducts)
+	f.create("acme", "bordeaux", 15).want(201)
+	f.create("acme", "lyon", 3).want(201)
+	f.scim("POST", "/Users", `{"userName":"ann@acme.example"}`).want(201)
+	f.scim("POST", "/Users", `{"userName":"bob"}`).want(201)
 	f.scim("POST", "/Users", `{"userName":"zoe"}`).want(201)
 	f.scim("POST", "/Users", `{"userName":"yan"}`).want(201)
 	once := func(do *fsmpb.Body) {
@@ -227,7 +234,8 @@ func TestScimRepeats(t *testing.T) {
 		if name == "yan" {
 			// The account got no seat, and has been deleted since.
 			f.scim("DELETE", "/Users/"+scimID(name), "").want(204)
-			f.do(r).want(404).refused(apiv1.CodeAccountNotFound)
+			f.do(r).want(201)
+			f.scim("GET", "/Users/"+scimID(name), "").want(404)
 		}
 	}
 }
@@ -244,7 +252,7 @@ func TestScimDryRuns(t *testing.T) {
 	}
 	try("POST", "/Users", `{"userName":"zoe"}`, "200 zoe true")
 	f.scim("POST", "/Users", `{"userName":"zoe"}`).want(201)
-	try("POST", "/Users", `{"userName":"yan"}`, "200 yan false")
+	try("POST", "/Users", `{"userName":"yan"}`, "200 yan true")
 	f.scim("POST", "/Users", `{"userName":"yan"}`).want(201)
 	try("PATCH", "/Users/"+scimID("bob"), active("false"), "200 bob false")
 	try("DELETE", "/Users/"+scimID("bob"), "", "204")
@@ -439,6 +447,7 @@ func TestScimIDs(t *testing.T) {
 	} {
 		f.do(request{method: "GET", path: scimBase + "/Users/" + id}.bad()).want(404)
 	}
+	f.scim("PATCH", "/Users/"+bob, active("true")).want(200) // records the area
 	f.do(request{method: "GET", path: "/scim/v2/instances/2/extranet/Users/" + bob}).want(404).refused(apiv1.CodeAccountNotFound)
 	f.scim("DELETE", "/Users/"+bob, "").want(204)
 	f.node.setNow(epoch.Add(1e9))

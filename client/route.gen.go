@@ -81,6 +81,7 @@ const (
 	routeResizeInstance     route = "PATCH /v1/instances/{serial}"
 	routeRemoveInstance     route = "DELETE /v1/instances/{serial}"
 	routeGetInstanceKey     route = "GET /v1/instances/{serial}/key"
+	routeReplaceInstanceKey route = "POST /v1/instances/{serial}/key"
 	routeGetKeys            route = "GET /v1/keys"
 	routeListVendorKeys     route = "GET /v1/vendor-keys"
 	routeChangeVendorKeys   route = "POST /v1/vendor-keys"
@@ -373,6 +374,11 @@ func (c *Client) ChangeInstance(ctx context.Context, serial uint64, change apiv1
 // RemoveInstance removes an instance (rule I3). The answer holds the instance as it was before.
 func (c *Client) RemoveInstance(ctx context.Context, serial uint64) (*Answer[apiv1.Instance], error) {
 	return call[apiv1.Instance](ctx, c, routeRemoveInstance.write(ctx, serial))
+}
+
+// ReplaceInstanceKey gives an instance a new license key, and revokes all earlier ones (rule I14).
+func (c *Client) ReplaceInstanceKey(ctx context.Context, serial uint64) (*Answer[apiv1.Instance], error) {
+	return call[apiv1.Instance](ctx, c, routeReplaceInstanceKey.write(ctx, serial))
 }
 
 // Keys returns the public keys of the accepted vendors and of the cluster.

@@ -227,7 +227,7 @@ func TestEveryRoute(t *testing.T) {
 		second(c.Pools(ctx, client.PoolPage{}, client.Search("a"), client.OnlyFull())),
 		second(c.Audit(ctx, client.AuditPage{Pool: "a", User: "ann", Lease: 7, WithoutRenewals: true})),
 		second(c.LogIn(ctx, 7, "ann", read...)), second(c.Permit(ctx, 7, read...)),
-		second(c.AddReported(ctx, 7, "primary")), second(c.ForgetReport(ctx, 7)),
+		second(c.AddReported(ctx, 7, "primary")), second(c.ForgetReport(ctx, 7)), second(c.ReplaceInstanceKey(ctx, 7)),
 		second(c.Accounts(ctx, 7, client.AccountPage{}, client.DormantFor(90))),
 		second(c.Accounts(ctx, 7, client.AccountPage{}, client.WaitingIn("primary"))),
 		second(c.BlockDormant(dry, 7, 90)), second(c.SetDormancyRule(ctx, 7, 90)), second(c.RemoveDormancyRule(ctx, 7)),

@@ -119,6 +119,7 @@ var badContractCalls = map[string][]badCall{
 	"instance key":    {{2, ""}, {2, "x"}, {2, "1 2"}, {4, "99"}},
 
 	"instance forget-report": {{2, ""}, {2, "x"}, {2, "1 2"}, {4, "99"}},
+	"instance replace-key":   {{2, ""}, {2, "1 2"}, {4, "99"}},
 
 	"instance activate": {
 		{2, ""},

@@ -161,6 +161,7 @@ var routes = []route{
 	{"GET", "/v1/instances/99/permit", "", false},
 	{"POST", "/v1/instances/99/additions", `{"area": "primary"}`, false},
 	{"DELETE", "/v1/instances/99/report", "", false},
+	{"POST", "/v1/instances/99/key", "", false},
 	{"GET", "/v1/me/seats", "", false},
 	{"GET", "/v1/me/pools", "", false},
 	{"DELETE", "/v1/me/leases/99", "", false},

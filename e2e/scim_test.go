@@ -43,8 +43,8 @@ func TestScim(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if !*users[0].Active || !*users[1].Active || *users[2].Active {
-		t.Errorf("two seats, and %v", users)
+	if a, err := c.http.Account(t.Context(), serial, users[2].UserName); err != nil || a.Value.Reason != "limit" {
+		t.Errorf("want the third user to wait for one of two licenses: %v, %v", a, err)
 	}
 	leader := c.Leader()
 	leader.Kill()
@@ -54,9 +54,9 @@ func TestScim(t *testing.T) {
 			`{"Operations":[{"op":"Replace","path":"active","value":"False"}]}`); err != nil {
 			return err
 		}
-		u, err := provider(left, "GET", "/Users/"+users[2].ID, "")
-		if err == nil && !*u.Active {
-			err = fmt.Errorf("%s is not active", u.UserName)
+		a, err := c.http.Account(t.Context(), serial, users[2].UserName)
+		if err == nil && a.Value.State != apiv1.AccountStateActive {
+			err = fmt.Errorf("%s is not active", a.Value.Name)
 		}
 		return err
 	})

@@ -35,7 +35,7 @@ func TestAccountsAreFoundWithoutAWalk(t *testing.T) {
 	v := r.s.View()
 	rows := &countedAccounts{Ordered: v.AccountTable.Rows}
 	v.AccountTable.Rows = rows
-	for term, skip := range map[accounts.Term]int{accounts.InArea: 300, accounts.WaitingIn: 0} {
+	for term, skip := range map[accounts.Term]int{accounts.ListedIn: 300, accounts.WaitingIn: 0} {
 		rows.read = 0
 		var first *accounts.Account
 		for first = range v.FindAccounts(1, term, "primary", skip) {

@@ -136,6 +136,7 @@ func (s *State) execute(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	// A refused command must not raise the rules revision.
 	switch {
 	case o.Refusal == nil:
+		s.accounts().ScheduleReviews()
 	case unmigrated != nil:
 		s.tables = unmigrated.tables
 		o.SeatChanges, o.Followed = nil, nil

@@ -73,6 +73,8 @@ func init() {
 		requires(roles.MayManageInstances, resizeTarget).checksRevision(replacedInstance).recordsDiff(instanceVersion)
 	register((*body).GetRemoveInstance, (*accounts.State).RemoveInstance).
 		requires(roles.MayManageInstances, instanceTarget)
+	register((*body).GetReplaceLicenseKey, (*accounts.State).ReplaceLicenseKey).
+		requires(roles.MayManageInstances, instanceTarget).minRules(uint32(rules.KeysCanBeReplaced))
 	register((*body).GetActivateInstance, (*accounts.State).ActivateInstance).
 		requires(roles.MayActivate, licenseKeyTarget)
 	register((*body).GetAddReported, (*accounts.State).AddReported).requires(roles.MayActivate, instanceTarget)

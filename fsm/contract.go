@@ -227,6 +227,7 @@ func (s *State) putShare(cmd *fsmpb.PutShare) (fsmpb.Result, *fsmpb.Refusal) {
 		return nil, refusals.New(refusals.ContractNotFound, "contract", x.Contract)
 	}
 	if cmd.Remove {
+		s.accounts().ReviewGroup(x.Contract)
 		s.ShareTable.Delete(&s.Checksum, store.NameKey(x.Contract, x.Site))
 		s.seats().RestockSite(x)
 		return nil, nil

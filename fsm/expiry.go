@@ -30,6 +30,8 @@ func (s *State) expire(cmd *fsmpb.Expire) (fsmpb.Result, *fsmpb.Refusal) {
 		s.applyDeadline(next, done)
 	}
 	s.accounts().FollowContracts(done)
+	s.accounts().ScheduleReviews()
+	s.accounts().ReviewInstances(done)
 	// The leases and tickets of pools that have ended.
 	for left := base.ExpireLimit; left > 0 && !s.seats().Recorder.NearlyFull(); {
 		name, _, ok := s.EndingPools.Min()
@@ -110,7 +112,9 @@ func (t *tables) nextDue() (ms int64, ok bool) {
 	}
 	next, ok := t.Deadlines.Keys.Min()
 	ms = next.Ms
-	for _, due := range []func() (int64, bool){t.StagingsDue, t.restorationDue, t.retentionDue, t.NextDormancy} {
+	for _, due := range []func() (int64, bool){
+		t.StagingsDue, t.restorationDue, t.retentionDue, t.NextDormancy, t.NextReview,
+	} {
 		if at, some := due(); some && (!ok || at < ms) {
 			ms, ok = at, true
 		}

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -62,6 +63,9 @@ func plainOutcome(o *fsmpb.Outcome) *fsmpb.Outcome {
 		slices.Sort(r.Expired.Leases)
 		slices.Sort(r.Expired.Offers)
 		slices.Sort(r.Expired.Tickets)
+		slices.SortFunc(r.Expired.Activated, func(a, b *fsmpb.DormantAccounts) int {
+			return cmp.Compare(a.Serial, b.Serial)
+		})
 	case *fsmpb.Outcome_Bulk:
 		for i, item := range r.Bulk.Outcomes {
 			r.Bulk.Outcomes[i] = plainOutcome(item)

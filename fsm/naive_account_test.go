@@ -464,3 +464,29 @@ func (n *naive) activate(i *naiveInstance, list []*fsmpb.ListedAccount, results 
 		results[best] = "activated"
 	}
 }
+
+// nextServed returns the waiting account from SCIM that gets a free license next, or nil (A11).
+func (i *naiveInstance) nextServed() (next *naiveAccount) {
+	for at, a := range i.accounts {
+		if a.blocked != accounts.BlockedByLimit || a.profile == "" || i.full(a.area) {
+			continue
+		}
+		if next == nil || a.area < next.area || a.area == next.area && a.since < next.since {
+			next = &i.accounts[at]
+		}
+	}
+	return next
+}
+
+func (n *naive) serveWaiting(done *fsmpb.Expired) {
+	for _, i := range n.instances {
+		step := &fsmpb.DormantAccounts{Serial: i.serial}
+		for a := i.nextServed(); a != nil; a = i.nextServed() {
+			n.seat(a)
+			step.Names = append(step.Names, a.name)
+		}
+		if len(step.Names) > 0 {
+			done.Activated = append(done.Activated, step)
+		}
+	}
+}

@@ -17,6 +17,7 @@ func (n *naive) expire() *fsmpb.Expired {
 	n.expireDormant(done)
 	for n.expireDated(done) {
 	}
+	n.serveWaiting(done)
 	slices.SortFunc(n.pools, func(a, b *naivePool) int { return cmp.Compare(a.Name, b.Name) })
 	for _, p := range n.pools {
 		if n.over(p) && n.undrained(p.Name) {
@@ -99,7 +100,7 @@ func (n *naive) expireLeased(done *fsmpb.Expired) bool {
 // due returns when the next Expire is due, or 0 for never (D4).
 func (n *naive) due() int64 {
 	next := int64(math.MaxInt64)
-	if n.leftovers {
+	if n.leftovers || slices.ContainsFunc(n.instances, func(i *naiveInstance) bool { return i.nextServed() != nil }) {
 		next = n.wall
 	}
 	if i, ms := n.nextDormancy(); i != nil {

@@ -222,6 +222,8 @@ func (t *tables) checkAreaUsage(serial uint64, area string) noticeCheck {
 	if n.Active > n.Allocation && t.Meta.Rules >= rules.OfApplications {
 		return noticeCheck{} // checkAreaExcess reports this case
 	}
+	// Warn before the overdraft is used, because the vendor bills it.
+	n.Allocation = min(n.Allocation, i.Allocation.Get(area))
 	return t.checkUsage(subject, n.Active, n.Allocation, *n)
 }
 

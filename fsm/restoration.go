@@ -115,7 +115,7 @@ func (s *State) completeRestoration(c *fsmpb.Command, cmd *fsmpb.CompleteRestora
 //   - The present API tokens stay, so revoked ones stay revoked. Another cluster without a permanent
 //     operator token takes the backup's tokens instead.
 //   - The present records of hosted customers stay, so suspended and removed ones stay so.
-//   - People who are blocked stay blocked (rule R7).
+//   - People who are blocked stay blocked (rule R7), and replaced license keys stay invalid (rule I14).
 //   - Later revisions of contracts stay. So do later contracts, if the backup is the cluster's own (rule C3).
 //   - The cluster id and vendor keys stay, but keys that the backup has revoked are revoked too.
 //     Vendors that only the backup has are added. If the present state has revoked a contract's
@@ -184,6 +184,8 @@ func (s *State) TakeOverFrom(present *View, r Restoration) error {
 	s.keepBlocks(present, !foreign && present.Counters.LastWrite >= backupRow)
 	s.forgetAgain(present, backupRow)
 	s.enforceBlocks()
+	s.accounts().KeepKeyRevisions(present.Instances("", 0, present.InstanceTable.Len()))
+	s.accounts().ScheduleReviews()
 	if back != nil {
 		s.base().RecordClockSetback(back)
 	}

@@ -1866,6 +1866,9 @@ type ContractArea struct {
 
 	// Over The amount by which `allocated` exceeds `max` (rule C4).
 	Over uint64 `json:"over"`
+
+	// Overdraft The number of users who may be active beyond `max`, and whom the vendor bills later (rule I15).
+	Overdraft uint64 `json:"overdraft,omitempty"`
 }
 
 // ContractImport Example: {"document":"licet-contract-v1.9f86d081884c7d65.eyJpZCI6ImFjbWUtMjAyNiJ9.c2lnbmF0dXJl"}
@@ -2623,7 +2626,13 @@ type Instance struct {
 
 	// Revision A checksum of the object's editable fields, for use in `If-Match` (rule E4). Compare revisions only for equality.
 	Revision Revision `json:"revision,omitempty"`
-	Serial   uint64   `json:"serial"`
+
+	// Senders The reports that count, once one has named its sender. Omitted in responses to writes.
+	Senders []SenderReport `json:"senders,omitempty"`
+
+	// SendersDisagree True if the senders have disagreed for 30 minutes or more.
+	SendersDisagree bool   `json:"senders_disagree,omitempty"`
+	Serial          uint64 `json:"serial"`
 
 	// Site The site that the pool or instance belongs to. Site operators of this site may then manage it. By default, it belongs to no site, and a token that is limited to a site can't access it.
 	Site string `json:"site,omitempty"`
@@ -2648,6 +2657,9 @@ type InstanceArea struct {
 
 	// MustRemove The number of active users who must be removed or blocked to fit the allocation or `limit` (rule I5).
 	MustRemove uint64 `json:"must_remove"`
+
+	// Overdraft The number of users who may be active beyond the allocation, including those who are (rule I15).
+	Overdraft uint64 `json:"overdraft,omitempty"`
 
 	// ShortSince When the current shortage began, which is the first time that the full area denied a user (rule A6). Omitted in responses to writes.
 	ShortSince *time.Time `json:"short_since,omitempty"`
@@ -3633,7 +3645,7 @@ type Permit struct {
 	// Accounts The active users. The permit contains a hash of their names, in this order.
 	Accounts []AccountName `json:"accounts,omitempty"`
 
-	// Activate True if the instance hasn't been activated with its current license key yet.
+	// Activate True if the instance hasn't been activated with its current license key yet, or should report its counts again (rule I13).
 	Activate bool `json:"activate"`
 
 	// Messages Messages to show to the application's administrator.
@@ -4785,7 +4797,7 @@ type ScimPatch = map[string]any
 //
 // Example: {"active":true,"emails":[{"primary":true,"type":"work","value":"ann@acme.example"}],"id":"mf0t4-YW5u","meta":{"created":"2026-09-01T08:01:00Z","lastModified":"2026-09-01T08:01:00Z","location":"/scim/v2/instances/1/primary/Users/mf0t4-YW5u","resourceType":"User"},"name":{"familyName":"Acker","givenName":"Ann"},"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"ann"}
 type ScimUser struct {
-	// Active True if the user is active, or is dormant and therefore blocked only until their next login (rule A9).
+	// Active True if the user is enabled in this area, even if they are dormant or wait for a license (rules A9, A10).
 	Active      *bool       `json:"active,omitempty"`
 	DisplayName string      `json:"displayName,omitempty"`
 	Emails      []ScimEmail `json:"emails,omitempty"`
@@ -4876,6 +4888,18 @@ type SeatMoves struct {
 
 	// Product The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Product Name `json:"product"`
+}
+
+// SenderReport The user counts that one copy of an application has last reported (rule I13).
+type SenderReport struct {
+	// Active A map from area name to a number, with up to 64 entries. Area names follow the same rules as other names.
+	//
+	// Example: {"extranet":20,"primary":15}
+	Active   Quantities `json:"active"`
+	Reported time.Time  `json:"reported"`
+
+	// Sender The value of `Licet-Sender`. Omitted if the report had none.
+	Sender string `json:"sender,omitempty"`
 }
 
 // Settings The settings that apply to the whole cluster.
@@ -5968,6 +5992,9 @@ type Search = Line
 // Seen defines model for Seen.
 type Seen = uint64
 
+// Sender The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
+type Sender = Name
+
 // Serial defines model for Serial.
 type Serial = uint64
 
@@ -6304,6 +6331,9 @@ type ReplaceScimUserParams struct {
 type ActivateParams struct {
 	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
+
+	// LicetSender Names the copy of the application that reports `active`, for example by its host name. The highest count among the senders applies. Report again whenever the permit has `activate`, because a report that another sender has contradicted is dropped after 10 minutes (rule I13).
+	LicetSender *Sender `json:"Licet-Sender,omitempty"`
 
 	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
@@ -7294,6 +7324,18 @@ type GetInstanceKeyParams struct {
 
 	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`. With `3`, an offline permit has the format `licet-permit-v2`, and its proof may be for a later contract of the instance.
 	LicetProofVersion *ProofVersion `json:"Licet-Proof-Version,omitempty"`
+
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
+// ReplaceInstanceKeyParams defines parameters for ReplaceInstanceKey.
+type ReplaceInstanceKeyParams struct {
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
+	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
+
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
 	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`

@@ -49,7 +49,7 @@ var userAttributes = map[string]struct {
 }{
 	"id":                {exact, func(x person) []string { return []string{x.DirectoryID()} }},
 	"username":          {anyCase, func(x person) []string { return []string{names.LowerASCII(names.Person(x.Name))} }},
-	"active":            {boolean, func(x person) []string { return []string{strconv.FormatBool(enabled(x.Account))} }},
+	"active":            {boolean, func(x person) []string { return []string{strconv.FormatBool(x.enabled)} }},
 	"schemas":           {anyCase, func(person) []string { return []string{names.LowerASCII(userSchema)} }},
 	"meta.resourcetype": {anyCase, func(person) []string { return []string{"user"} }},
 	"meta.created":      {dateTime, func(x person) []string { return []string{sortableTime(time.UnixMilli(x.CreatedMs))} }},

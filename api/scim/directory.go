@@ -6,6 +6,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
 )
 
 // directory is the area that a request is about, in one view of the state.
@@ -43,6 +44,14 @@ func (r *Request) directoryIn(v *fsm.View, serial uint64, area string) (*directo
 	return nil, refuse(refusals.AreaNotFound, serial, "area", area)
 }
 
+// scimArea returns the area for a command's field of that name, or "" until all nodes can read the field (rule A10).
+func (d *directory) scimArea() string {
+	if !d.view.Follows(rules.ProvidersAssignAreas) {
+		return ""
+	}
+	return d.area
+}
+
 // account looks up the account named in the path.
 func (r *Request) account() (*directory, *accounts.Account, error) {
 	d, err := r.directory()
@@ -51,7 +60,7 @@ func (r *Request) account() (*directory, *accounts.Account, error) {
 	}
 	id := r.PathValue("user")
 	a, refused := d.view.AccountByID(d.serial, id)
-	if refused != nil || a.Area != d.area {
+	if refused != nil || !a.KnownAt(d.area) {
 		return nil, nil, refuse(refusals.AccountNotFound, d.serial, "account", id[:min(len(id), 80)])
 	}
 	return d, a, nil
@@ -61,16 +70,17 @@ func (r *Request) account() (*directory, *accounts.Account, error) {
 // all.
 func (d *directory) page(f filter, skip, count int) (found []*accounts.Account, total int, err error) {
 	if f.match == nil {
-		for a := range d.view.FindAccounts(d.serial, accounts.InArea, d.area, skip) {
+		for a := range d.view.FindAccounts(d.serial, accounts.ListedIn, d.area, skip) {
 			if len(found) == count {
 				break
 			}
 			found = append(found, a)
 		}
-		return found, int(d.totals.Active + d.totals.Blocked), nil //nolint:gosec // G115: a count is far below 2^63
+		listed := d.view.CountAccounts(d.serial, accounts.ListedIn, d.area)
+		return found, int(listed), nil //nolint:gosec // G115: a count is far below 2^63
 	}
 	err = d.candidates(f, func(a *accounts.Account) {
-		if !f.match(personOf(a)) {
+		if !f.match(personOf(a, d.area)) {
 			return
 		}
 		total++
@@ -89,7 +99,7 @@ func (d *directory) candidates(f filter, visit func(*accounts.Account)) error {
 		if id != "" {
 			a, refused = d.view.AccountByID(d.serial, id)
 		}
-		if refused == nil && a.Area == d.area {
+		if refused == nil && a.ListedAt(d.area) {
 			visit(a)
 		}
 		return nil
@@ -99,7 +109,7 @@ func (d *directory) candidates(f filter, visit func(*accounts.Account)) error {
 		if err := d.Context.Err(); err != nil {
 			return err
 		}
-		if a.Area == d.area {
+		if a.ListedAt(d.area) {
 			visit(a)
 		}
 	}
@@ -114,5 +124,5 @@ func bestIndex(f filter, area string) (accounts.Term, string) {
 	if email := cmp.Or(f.equal["emails.value"], f.equal["emails"]); email != "" {
 		return accounts.WithEmail, email
 	}
-	return accounts.InArea, area
+	return accounts.ListedIn, area
 }

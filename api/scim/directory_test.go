@@ -17,8 +17,8 @@ func TestSearchesUseAnIndex(t *testing.T) {
 		{`emails[type eq "work"].value eq "ZOE@acme.example"`, accounts.WithEmail, "ZOE@acme.example"},
 		{`active eq true and emails eq "zoe@acme.example"`, accounts.WithEmail, "zoe@acme.example"},
 		{`externalId eq "7"`, accounts.WithExternalID, "7"},
-		{`externalId eq "7" or active eq true`, accounts.InArea, "primary"},
-		{`displayName eq "Zoe Z"`, accounts.InArea, "primary"},
+		{`externalId eq "7" or active eq true`, accounts.ListedIn, "primary"},
+		{`displayName eq "Zoe Z"`, accounts.ListedIn, "primary"},
 	} {
 		f, err := parseFilter(x.filter)
 		if term, text := bestIndex(f, "primary"); err != nil || term != x.term || text != x.text {

@@ -95,7 +95,7 @@ func schemaOfUsers(base string) object {
 		"attributes": []object{
 			userName,
 			describeAttribute("active", "boolean",
-				"True if the user is not blocked. It stays false while no license is free."),
+				"True if the user is enabled, even while they wait for a license."),
 			describeAttribute("name", "complex", "The parts of the person's name.",
 				describeAttribute("formatted", "string", "The full name."),
 				describeAttribute("familyName", "string", "The last name."),

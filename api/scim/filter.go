@@ -34,10 +34,13 @@ type filter struct {
 // person is an account, together with the e-mail addresses that a filter should consider.
 type person struct {
 	*accounts.Account
-	emails []*fsmpb.Email
+	enabled bool
+	emails  []*fsmpb.Email
 }
 
-func personOf(a *accounts.Account) person { return person{a, a.Profile.GetEmails()} }
+func personOf(a *accounts.Account, area string) person {
+	return person{a, a.EnabledAt(area), a.Profile.GetEmails()}
+}
 
 // anyEmail returns a filter that matches if one e-mail address passes both f and valueFilter.
 func (f filter) anyEmail(valueFilter *filter) filter {
@@ -50,7 +53,7 @@ func (f filter) anyEmail(valueFilter *filter) filter {
 	}
 	return filter{equal: equal, match: func(x person) bool {
 		return slices.ContainsFunc(x.emails, func(e *fsmpb.Email) bool {
-			one := person{x.Account, []*fsmpb.Email{e}}
+			one := person{x.Account, x.enabled, []*fsmpb.Email{e}}
 			return valueFilter.match(one) && f.match(one)
 		})
 	}}

@@ -59,8 +59,8 @@ func FuzzFilter(f *testing.F) {
 		}
 		not, err := parseFilter("not (" + text + ")")
 		for _, a := range sampleAccounts {
-			matches := parsed.match(personOf(a))
-			if err == nil && not.match(personOf(a)) == matches {
+			matches := parsed.match(personOf(a, a.Area))
+			if err == nil && not.match(personOf(a, a.Area)) == matches {
 				t.Errorf("%s: the filter and its opposite are both %t", a.Name, matches)
 			}
 			name, id := parsed.equal["username"], parsed.equal["id"]

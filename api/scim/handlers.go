@@ -97,8 +97,14 @@ func CreateUser(r *Request) (*Response, error) {
 	switch own := d.owner(asked); {
 	case own == nil || own == d.named(asked.name):
 		a, err = d.add(asked)
-	case own.Area == d.area:
+	case own.ListedAt(d.area):
 		a, err = d.apply(own, asked)
+	case d.scimArea() != "" && *asked.active:
+		// The person changes both their name and their area.
+		if own, err = d.rename(own, asked.name); err == nil {
+			asked.name = own.Name
+			a, err = d.add(asked)
+		}
 	default:
 		err = taken(own)
 	}
@@ -108,10 +114,10 @@ func CreateUser(r *Request) (*Response, error) {
 	if r.DryRun {
 		return ok(d.user(a)), nil
 	}
-	return &Response{Status: http.StatusCreated, Location: location(a), Body: d.user(a)}, nil
+	return &Response{Status: http.StatusCreated, Location: location(a, d.area), Body: d.user(a)}, nil
 }
 
-// add creates the account of a new user.
+// add creates the account of a new user, or takes it over from another area (rule A10).
 func (d *directory) add(asked *change) (*accounts.Account, error) {
 	if err := d.vacate(asked, nil); err != nil {
 		return nil, err
@@ -174,7 +180,7 @@ func (d *directory) apply(a *accounts.Account, asked *change) (_ *accounts.Accou
 	}
 	if a.Dormant() && a.BelongsToAnother(asked.externalID()) && !asked.deactivates() {
 		// The provider can't see a dormant block, so it would never lift it for the new person.
-		a, err = d.unblock(a)
+		a, err = d.unblock(a, "")
 	} else {
 		a, err = d.setActive(a, asked.active)
 	}
@@ -182,6 +188,10 @@ func (d *directory) apply(a *accounts.Account, asked *change) (_ *accounts.Accou
 		return nil, err
 	}
 	if asked.deactivates() {
+		if len(a.EnabledBesides(d.area)) > 0 {
+			// The name and the profile now come from the user's new area.
+			return a, nil
+		}
 		a, _ = d.rename(a, asked.name)
 	}
 	a = d.putProfile(a, asked.profile)
@@ -197,7 +207,7 @@ func DeleteUser(r *Request) (*Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	o, err := r.Cluster.Decide(d.deleteCommand(a.Name))
+	o, err := r.Cluster.Decide(d.deleteCommand(a.Name, d.scimArea()))
 	if err != nil {
 		return nil, err
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/accounts"
+	"github.com/licet/licet/fsm/refusals"
 )
 
 // externalID returns the person's permanent id after the change, or "".
@@ -40,15 +41,19 @@ func taken(own *accounts.Account) error {
 }
 
 // vacate deletes the blocked account of a previous holder of the requested name, so that the new
-// person inherits nothing (rule A3). own is the account that the request changes, or nil.
+// person inherits nothing (rule A3). It fails if the holder is still there. own is the account that
+// the request changes, or nil.
 func (d *directory) vacate(asked *change, own *accounts.Account) error {
 	earlier := d.named(asked.name)
-	if earlier == nil || earlier == own || earlier.Active() || !earlier.BelongsToAnother(asked.externalID()) {
+	if earlier == nil || earlier == own || !earlier.BelongsToAnother(asked.externalID()) {
 		return nil
+	}
+	if earlier.Active() || earlier.Blocked == accounts.BlockedByLimit && earlier.AssignedTo(earlier.Area) {
+		return refuse(refusals.AccountExists, d.serial, "account", asked.name)
 	}
 	if i, _ := d.view.Instance(d.serial); i.Ended {
 		// The newcomer would be refused after the deletion.
 		return nil
 	}
-	return d.Cluster.Prepare(d.stepID("vacate"), d.deleteCommand(earlier.Name))
+	return d.Cluster.Prepare(d.stepID("vacate"), d.deleteCommand(earlier.Name, ""))
 }

@@ -17,10 +17,10 @@ import (
 // maxActivated is how many waiting accounts one request activates. They must fit into one command.
 const maxActivated = 1000
 
-// create creates an account. If no seat is free, it syncs this one account instead, so that it is
-// created blocked and waits for a seat (rule A3).
+// create creates an account. Without a SCIM area, the command is refused if no license is free. create
+// then syncs this one account instead, so that it is created blocked and waits (rule A3).
 func (d *directory) create(name string, active bool) (*accounts.Account, error) {
-	command := &fsmpb.CreateAccount{Serial: d.serial, Name: name, Area: d.area, Blocked: !active}
+	command := &fsmpb.CreateAccount{Serial: d.serial, Name: name, Area: d.area, Blocked: !active, ScimArea: d.scimArea()}
 	body := &fsmpb.Body{Kind: &fsmpb.Body_CreateAccount{CreateAccount: command}}
 	o, err := d.Cluster.Decide(body)
 	if hasCode(err, apiv1.CodePersonBlocked) {
@@ -104,26 +104,32 @@ func (d *directory) putProfile(a *accounts.Account, p *fsmpb.Profile) *accounts.
 // setActive blocks or unblocks an account. Nil leaves it as it is.
 func (d *directory) setActive(a *accounts.Account, active *bool) (*accounts.Account, error) {
 	switch {
-	case active == nil, *active && enabled(a), !*active && a.Reason() == "admin":
+	case active == nil, d.isAlready(a, *active):
 		d.activateWaitingAfter(0)
 		return a, nil
 	case *active:
-		return d.unblock(a)
+		return d.unblock(a, d.scimArea())
 	}
 	return d.block(a)
+}
+
+// isAlready reports whether setting "active" would change neither the account's state nor its recorded areas.
+func (d *directory) isAlready(a *accounts.Account, active bool) bool {
+	if active {
+		return a.Enabled() && (a.AssignedTo(d.area) || d.scimArea() == "")
+	}
+	return a.Blocked == accounts.BlockedByAdmin && !a.AssignedTo(d.area)
 }
 
 // unblock activates an account. If no seat is free, the account waits for one and there is no error
 // (rule A3). Providers would treat an error as a broken connection and stop provisioning. For the same reason,
 // a blocked person's account just stays blocked (rule R7).
-func (d *directory) unblock(a *accounts.Account) (*accounts.Account, error) {
-	if err := d.activateWaiting(); err != nil {
-		return nil, err
-	}
+func (d *directory) unblock(a *accounts.Account, scimArea string) (*accounts.Account, error) {
+	d.activateWaitingAfter(0)
 	o, err := d.Cluster.Decide(&fsmpb.Body{Kind: &fsmpb.Body_UnblockAccount{UnblockAccount: &fsmpb.UnblockAccount{
 		// Under earlier rules, an older version may still take over, so don't set Wait. The account
 		// then stays blocked.
-		Serial: a.Serial, Name: a.Name, Wait: d.view.Follows(rules.ReturningPeopleWait),
+		Serial: a.Serial, Name: a.Name, Wait: d.view.Follows(rules.ReturningPeopleWait), ScimArea: scimArea,
 	}}})
 	switch {
 	case hasCode(err, apiv1.CodeSeatLimitReached), hasCode(err, apiv1.CodePersonBlocked):
@@ -136,7 +142,7 @@ func (d *directory) unblock(a *accounts.Account) (*accounts.Account, error) {
 
 // block blocks an account. An account that was waiting for a seat stops waiting.
 func (d *directory) block(a *accounts.Account) (*accounts.Account, error) {
-	command := &fsmpb.BlockAccount{Serial: a.Serial, Name: a.Name}
+	command := &fsmpb.BlockAccount{Serial: a.Serial, Name: a.Name, ScimArea: d.scimArea()}
 	o, err := d.Cluster.Decide(&fsmpb.Body{Kind: &fsmpb.Body_BlockAccount{BlockAccount: command}})
 	if err != nil {
 		return nil, err
@@ -145,8 +151,8 @@ func (d *directory) block(a *accounts.Account) (*accounts.Account, error) {
 	return accountOf(o, a.Profile), nil
 }
 
-// activateWaiting gives free seats to the accounts that have waited longest. Normally a sync does
-// this, but SCIM directories never send one, so each of their changes does it (rule A3).
+// activateWaiting gives free seats to the accounts that have waited longest. The state machine does
+// this only for those that it knows to come from SCIM (rule A11), so each change does it for all.
 func (d *directory) activateWaiting() error {
 	free := d.totals.Maximum - min(d.totals.Active, d.totals.Maximum)
 	if d.DryRun || free == 0 || d.totals.Blocked == 0 {
@@ -167,7 +173,7 @@ func (d *directory) activateWaiting() error {
 		if err == nil && created(result) {
 			// The account was deleted after this node read it, and the sync has recreated it.
 			// Delete it again.
-			_, err = d.Cluster.DecideExtra(ulid.Make().String(), d.deleteCommand(list[i].Name))
+			_, err = d.Cluster.DecideExtra(ulid.Make().String(), d.deleteCommand(list[i].Name, ""))
 		}
 	}
 	return err
@@ -208,8 +214,8 @@ func (d *directory) syncCommand(list []*fsmpb.ListedAccount) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_SyncAccounts{SyncAccounts: command}}
 }
 
-func (d *directory) deleteCommand(name string) *fsmpb.Body {
-	command := &fsmpb.DeleteAccount{Serial: d.serial, Name: name}
+func (d *directory) deleteCommand(name, scimArea string) *fsmpb.Body {
+	command := &fsmpb.DeleteAccount{Serial: d.serial, Name: name, ScimArea: scimArea}
 	return &fsmpb.Body{Kind: &fsmpb.Body_DeleteAccount{DeleteAccount: command}}
 }
 

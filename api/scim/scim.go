@@ -7,7 +7,7 @@
 //
 // A SCIM user is an account. One request can become several commands, for example to rename an
 // account, block it and store its profile. A lack of seats is never an error: the account stays
-// blocked until a later change finds a free seat (rule A3).
+// blocked until a license is free (rule A11).
 package scim
 
 import (

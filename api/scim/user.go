@@ -11,13 +11,8 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
-// enabled returns the value of a user's "active" attribute. A dormant account counts as active
-// (rule A9). Otherwise the provider would keep activating it, or send the false back as a
-// deactivation.
-func enabled(a *accounts.Account) bool { return a.Active() || a.Dormant() }
-
-func location(a *accounts.Account) string {
-	return baseURL(strconv.FormatUint(a.Serial, 10), a.Area) + "/Users/" + a.DirectoryID()
+func location(a *accounts.Account, area string) string {
+	return baseURL(strconv.FormatUint(a.Serial, 10), area) + "/Users/" + a.DirectoryID()
 }
 
 // selection says which attributes a response has besides schemas and id (RFC 7644, section 3.9). It
@@ -52,20 +47,20 @@ func (d *directory) users(accounts ...*accounts.Account) []apiv1.ScimUser {
 	selected := selectionOf(d.Query)
 	users := make([]apiv1.ScimUser, len(accounts))
 	for i, a := range accounts {
-		users[i] = selected.show(a, d.Cluster.Login(d.view, a))
+		users[i] = selected.show(a, d.area, d.Cluster.Login(d.view, a))
 	}
 	return users
 }
 
 func (d *directory) user(a *accounts.Account) apiv1.ScimUser { return d.users(a)[0] }
 
-func (x selection) show(a *accounts.Account, login *apiv1.Login) apiv1.ScimUser {
+func (x selection) show(a *accounts.Account, area string, login *apiv1.Login) apiv1.ScimUser {
 	u := apiv1.ScimUser{Schemas: []string{userSchema}, ID: a.DirectoryID()}
 	if x.has("username") {
 		u.UserName = a.Name
 	}
 	if x.has("active") {
-		active := enabled(a)
+		active := a.EnabledAt(area)
 		u.Active = &active
 	}
 	if x.exclude {
@@ -79,7 +74,7 @@ func (x selection) show(a *accounts.Account, login *apiv1.Login) apiv1.ScimUser 
 			ResourceType: "User",
 			Created:      time.UnixMilli(a.CreatedMs).UTC(),
 			LastModified: time.UnixMilli(a.ChangedMs).UTC(),
-			Location:     location(a),
+			Location:     location(a, area),
 		}
 	}
 	x.showProfile(&u, a.Profile)

@@ -392,7 +392,7 @@ schemas:
       accounts: {type: array, items: AccountName,
         description: "The active users. The permit contains a hash of their names, in this order."}
       activate: {type: boolean,
-        description: "True if the instance hasn't been activated with its current license key yet."}
+        description: "True if the instance hasn't been activated with its current license key yet, or should report its counts again (rule I13)."}
       messages: {type: array, items: {type: string},
         description: "Messages to show to the application's administrator."}
     example: {permit: {document: licet-permit-v1.9f86d081884c7d65.e30.c2lnbmF0dXJl}, accounts: [ann], activate: false, messages: ["primary: 29 of 30 left."]}

@@ -8,6 +8,7 @@ routes:
       omit keep their last count. The response says how many users must be removed or blocked in each area (rules I4,
       I5, I6). Counts above the allocation are accepted and recorded; only a cluster that was upgraded less than a day
       ago rejects them with `area_over_allocation`. You can use the license key itself as the bearer token.
+    parameters: [Sender]
     body: {schema: Activation}
     responses:
       200: {description: The instance., schema: Instance}
@@ -44,6 +45,16 @@ routes:
       // ForgetReport clears the user counts that an instance has reported, so that licet can store its
       // named users instead (rule I5).
       ForgetReport(serial uint64)
+
+parameters:
+  Sender:
+    name: Licet-Sender
+    in: header
+    description: >-
+      Names the copy of the application that reports `active`, for example by its host name. The highest count among the
+      senders applies. Report again whenever the permit has `activate`, because a report that another sender has
+      contradicted is dropped after 10 minutes (rule I13).
+    schema: Name
 
 schemas:
   Addition:

@@ -155,6 +155,8 @@ schemas:
     required: [max, allocated, free, over]
     properties:
       max: Count
+      overdraft: {type: integer, format: uint64, minimum: 0,
+        description: "The number of users who may be active beyond `max`, and whom the vendor bills later (rule I15)."}
       allocated: {type: integer, format: uint64, minimum: 0,
         description: "The total that is allocated to instances. Contracts that add up each show their part of it."}
       free: Count

@@ -90,7 +90,7 @@ routes:
     kinds: [write, scim, MayKeepAccounts, scoped]
     summary: Creates a named user.
     description: >-
-      If no license is free, the user is created as blocked, and the response has `active: false`. If a user in the area
+      If no license is free, the user waits for one. A user in another area is moved (rule A10). If a user
       has the same `externalId` under another name, that user is renamed instead. A blocked user with the same name but
       a different `externalId` is replaced (rules A1, A3).
     parameters: [Serial, ScimArea, ScimAttributes, ScimExcluded]
@@ -117,7 +117,7 @@ routes:
     summary: Replaces the attributes of a named user, which can block, unblock or rename them.
     description: >-
       A different `userName` renames the user, whose id stays the same. If you activate a user while no license is free,
-      the user waits for one, and the response has `active: false` (rules A3, A4).
+      the user waits for one, and the response has `active: true` (rules A10, A11).
     parameters: [Serial, ScimArea, ScimID, ScimAttributes, ScimExcluded]
     body: {schema: ScimUserRequest}
     responses:
@@ -228,7 +228,7 @@ schemas:
       active:
         type: boolean
         description: >-
-          True if the user is active, or is dormant and therefore blocked only until their next login (rule A9).
+          True if the user is enabled in this area, even if they are dormant or wait for a license (rules A9, A10).
         pointer: true
       externalId: {type: string, description: The directory's own id for the user., x-go-name: ExternalID}
       name: ScimName

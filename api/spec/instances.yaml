@@ -74,6 +74,19 @@ routes:
       200: {description: The license key., schema: LicenseKey}
     problems: [instance_not_found, instance_removed]
 
+  - route: POST /v1/instances/{serial}/key
+    operationId: replaceInstanceKey
+    kinds: [write, MayManageInstances, scoped]
+    summary: Replaces the license key of an instance (rule I14).
+    description: All earlier keys stop working, and can't fetch the new one. The instance keeps its users and tokens.
+    parameters: [Serial]
+    responses:
+      200: {description: "The instance, with its new key.", schema: Instance}
+    problems: [instance_not_found, instance_removed]
+    client: |
+      // ReplaceInstanceKey gives an instance a new license key, and revokes all earlier ones (rule I14).
+      ReplaceInstanceKey(serial uint64)
+
 parameters:
   AfterInstance:
     name: after
@@ -138,6 +151,8 @@ schemas:
           The number of users who may be active, if the contracts leave the instance less than its allocation (rule C4).
           Otherwise omitted.
         pointer: true
+      overdraft: {type: integer, format: uint64, minimum: 0,
+        description: "The number of users who may be active beyond the allocation, including those who are (rule I15)."}
       active:
         type: integer
         format: uint64
@@ -159,6 +174,14 @@ schemas:
       must_remove: {type: integer, format: uint64, minimum: 0,
         description: The number of active users who must be removed or blocked to fit the allocation or `limit` (rule I5).}
 
+  SenderReport:
+    description: The user counts that one copy of an application has last reported (rule I13).
+    required: [active, reported]
+    properties:
+      sender: {type: string, maxLength: 64, description: The value of `Licet-Sender`. Omitted if the report had none.}
+      active: Quantities
+      reported: {type: string, format: date-time}
+
   Instance:
     description: One installation of an application, with its allocation of a contract's named users.
     required: [serial, contract, name, state, areas, key_revision, expiry, grace_days, ends, created]
@@ -179,6 +202,9 @@ schemas:
       state: InstanceState
       areas: {type: object, additionalProperties: InstanceArea,
         description: "All areas that have an allocation or a reported count, by area name."}
+      senders: {type: array, items: SenderReport, maxItems: 16,
+        description: "The reports that count, once one has named its sender. Omitted in responses to writes."}
+      senders_disagree: {type: boolean, description: True if the senders have disagreed for 30 minutes or more.}
       key_revision: {type: integer, format: uint64, minimum: 1,
         description: The revision of the current license key (rule I4).}
       key: {type: string, description: The signed license key. Only returned when you create or change the instance.}

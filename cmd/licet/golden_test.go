@@ -90,6 +90,10 @@ var goldens = []golden{
 		request: "DELETE /v1/instances/1/report",
 	},
 	{
+		name: "instance-replace-key", args: "instance replace-key 1", answer: commandtest.InstanceAnswer,
+		request: "POST /v1/instances/1/key",
+	},
+	{
 		name: "instance-key", args: "instance key 1", answer: `{"serial":1,"revision":2,"key":"licet-key-v1.a.b.c"}`,
 		request: "GET /v1/instances/1/key",
 	},

@@ -94,6 +94,8 @@ func describeContract(ts *testscript.TestScript, c *signed.Contract, name, value
 		c.GraceDays = uint32(Number(ts, value))
 	case "application":
 		c.Application = value
+	case "user-overdraft":
+		c.UserOverdraft = map[string]uint64{"primary": Number(ts, value)}
 	case "trial":
 		c.TrialDays = uint32(Number(ts, value))
 	case "answers":

@@ -6,6 +6,7 @@ import (
 	"context"
 	"crypto/ed25519"
 	"errors"
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
@@ -48,6 +49,8 @@ type playerKey struct{}
 // are what no client can do.
 type target interface {
 	client(ts *testscript.TestScript, token string) *client.Client
+	// endpoint is for the requests that the client has no method for.
+	endpoint(ts *testscript.TestScript) (url string, via http.RoundTripper)
 	now() time.Time
 	signingKey() ed25519.PrivateKey
 	// view has all writes that were acknowledged.

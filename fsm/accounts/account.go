@@ -57,6 +57,11 @@ type Account struct {
 	FixedID string
 	// blockedAs is the NameHash by which a person's block has matched the account, or "" (rule R7).
 	blockedAs string
+	// scimAreas holds the areas whose SCIM addresses list the account. enabledIn holds those at which the identity
+	// provider has enabled it, latest last (rule A10).
+	scimAreas, enabledIn []string
+	// blockedByHand tells an administrator's block from a provider's deactivation, which has the same reason.
+	blockedByHand bool
 	store.Hashed
 }
 
@@ -90,6 +95,9 @@ func (a *Account) Proto() *fsmpb.AccountRecord {
 		Profile:       a.Profile,
 		Id:            a.FixedID,
 		BlockedAs:     a.blockedAs,
+		ScimAreas:     a.scimAreas,
+		EnabledIn:     a.enabledIn,
+		BlockedByHand: a.blockedByHand,
 		LoginMs:       a.LoginMs,
 		ActivatedMs:   a.ActivatedMs,
 		ExemptUntilMs: a.ExemptMs,
@@ -99,19 +107,22 @@ func (a *Account) Proto() *fsmpb.AccountRecord {
 // AccountFromProto converts the account record of an outcome or snapshot.
 func AccountFromProto(r *fsmpb.AccountRecord) *Account {
 	return &Account{
-		Serial:      r.GetSerial(),
-		Name:        r.GetName(),
-		Area:        r.GetArea(),
-		Blocked:     r.GetBlocked(),
-		BlockedSeq:  r.GetBlockedSeq(),
-		CreatedMs:   r.GetCreatedMs(),
-		ChangedMs:   r.GetChangedMs(),
-		Profile:     r.GetProfile(),
-		FixedID:     r.GetId(),
-		blockedAs:   r.GetBlockedAs(),
-		LoginMs:     r.GetLoginMs(),
-		ActivatedMs: r.GetActivatedMs(),
-		ExemptMs:    r.GetExemptUntilMs(),
+		Serial:        r.GetSerial(),
+		Name:          r.GetName(),
+		Area:          r.GetArea(),
+		Blocked:       r.GetBlocked(),
+		BlockedSeq:    r.GetBlockedSeq(),
+		CreatedMs:     r.GetCreatedMs(),
+		ChangedMs:     r.GetChangedMs(),
+		Profile:       r.GetProfile(),
+		FixedID:       r.GetId(),
+		blockedAs:     r.GetBlockedAs(),
+		scimAreas:     r.GetScimAreas(),
+		enabledIn:     r.GetEnabledIn(),
+		blockedByHand: r.GetBlockedByHand(),
+		LoginMs:       r.GetLoginMs(),
+		ActivatedMs:   r.GetActivatedMs(),
+		ExemptMs:      r.GetExemptUntilMs(),
 	}
 }
 
@@ -253,6 +264,7 @@ func (s *State) setBlockReason(a *Account, reason fsmpb.BlockReason) {
 		a.BlockedSeq = s.Counters.LastBlock
 	}
 	a.Blocked = reason
+	a.blockedByHand = a.blockedByHand && reason == BlockedByAdmin
 }
 
 // putAccount stores next and updates the totals. old is the account that it replaces, or nil. If next is a blocked

@@ -6,6 +6,7 @@ import (
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
@@ -23,11 +24,14 @@ func (s *State) CreateAccount(cmd *fsmpb.CreateAccount) (fsmpb.Result, *fsmpb.Re
 	if refusal := checkArea(i, cmd.Area); refusal != nil {
 		return nil, refusal
 	}
-	if _, taken := s.AccountTable.Get(AccountKey(cmd.Serial, cmd.Name)); taken {
-		return nil, refusals.New(refusals.AccountExists, "serial", cmd.Serial, "account", cmd.Name)
+	if a, taken := s.AccountTable.Get(AccountKey(cmd.Serial, cmd.Name)); taken {
+		return s.createAgain(i, a, cmd)
 	}
 	if refusal := s.checkAccountQuota(i, nil, &fsmpb.ListedAccount{Name: cmd.Name}); refusal != nil {
 		return nil, refusal
+	}
+	if cmd.ScimArea != "" && !cmd.Blocked {
+		return s.enable(i, s.NewAccount(i, cmd.Name, cmd.Area, BlockedByAdmin), cmd.Area)
 	}
 	if !cmd.Blocked {
 		if refusal := s.blockRefusal(i, &Account{Name: cmd.Name}); refusal != nil {
@@ -48,10 +52,12 @@ func (s *State) BlockAccount(cmd *fsmpb.BlockAccount) (fsmpb.Result, *fsmpb.Refu
 	if refusal != nil {
 		return nil, refusal
 	}
-	next := s.changeAccount(i, a, a.Area, BlockedByAdmin)
-	if a.Active() {
-		s.EndEpisode(i, a.Area)
+	if cmd.ScimArea != "" {
+		return s.disable(i, a, cmd.ScimArea)
 	}
+	next := store.Edit(s.changeAndVacate(i, a, a.Area, BlockedByAdmin))
+	next.blockedByHand = s.Follows(rules.ProvidersAssignAreas)
+	s.SetAccount(next)
 	return s.accountResult(i, next), nil
 }
 
@@ -59,6 +65,9 @@ func (s *State) BlockAccount(cmd *fsmpb.BlockAccount) (fsmpb.Result, *fsmpb.Refu
 // the account waits for one.
 func (s *State) UnblockAccount(cmd *fsmpb.UnblockAccount) (fsmpb.Result, *fsmpb.Refusal) {
 	i, a, refusal := s.findInstanceAndAccount(cmd.Serial, cmd.Name)
+	if refusal == nil && cmd.ScimArea != "" {
+		return s.enable(i, a, cmd.ScimArea)
+	}
 	if refusal == nil {
 		refusal = s.blockRefusal(i, a)
 	}
@@ -91,11 +100,16 @@ func (s *State) MoveAccount(cmd *fsmpb.MoveAccount) (fsmpb.Result, *fsmpb.Refusa
 	if refusal != nil {
 		return nil, refusal
 	}
-	next := s.changeAccount(i, a, cmd.Area, a.Blocked)
-	if a.Active() && a.Area != next.Area {
+	return s.accountResult(i, s.changeAndVacate(i, a, cmd.Area, a.Blocked)), nil
+}
+
+// changeAndVacate is like changeAccount, and ends the episode of an area in which the change frees a license.
+func (s *State) changeAndVacate(i *Instance, a *Account, area string, blocked fsmpb.BlockReason) *Account {
+	next := s.changeAccount(i, a, area, blocked)
+	if a.Active() && next != a {
 		s.EndEpisode(i, a.Area)
 	}
-	return s.accountResult(i, next), nil
+	return next
 }
 
 // DeleteAccount removes an account for good. It works even after the contract has ended (rule A4).
@@ -103,6 +117,10 @@ func (s *State) DeleteAccount(cmd *fsmpb.DeleteAccount) (fsmpb.Result, *fsmpb.Re
 	i, a, refusal := s.findInstanceAndAccount(cmd.Serial, cmd.Name)
 	if refusal != nil {
 		return nil, refusal
+	}
+	if others := a.EnabledBesides(cmd.ScimArea); len(others) > 0 {
+		a = s.setScimAreas(i, a, without(a.scimAreas, cmd.ScimArea), others)
+		return s.accountResult(i, s.leave(i, a, cmd.ScimArea)), nil
 	}
 	s.removeAccount(i, a)
 	if a.Active() {
@@ -210,6 +228,7 @@ func (s *State) accountResult(i *Instance, a *Account) *fsmpb.Outcome_Account {
 	// Leave out personal data, because the audit trail keeps the outcome.
 	shown.Profile = nil
 	shown.BlockedAs = ""
+	shown.BlockedByHand = false
 	shown.LoginMs = 0
 	shown.ActivatedMs = 0
 	return &fsmpb.Outcome_Account{Account: &fsmpb.AccountStatus{

@@ -73,10 +73,7 @@ func (s *State) reactivateDormant(i *Instance, a *Account) *Account {
 }
 
 // HasRecordedLogins reports whether some account of an instance has a login on record.
-func (t *Tables) HasRecordedLogins(serial uint64) bool {
-	first, ok := t.accountTerms.From(accountTerm{serial: serial, term: loggedIn})
-	return ok && first.serial == serial && first.term == loggedIn
-}
+func (t *Tables) HasRecordedLogins(serial uint64) bool { return t.hasAccountsWith(serial, loggedIn) }
 
 // dormancyRuleApplies reports whether an instance has a standing rule that may block accounts. The rule waits
 // for the first recorded login. If the application never reported logins, everybody would look dormant, and

@@ -47,6 +47,14 @@ type Instance struct {
 	IdleByMs int64
 	// FirstLoginMs is the day of the instance's first login, if a standing rule was waiting for it.
 	FirstLoginMs int64
+	// Senders holds the last report of each sender, oldest first, once a report has named one. Disputed is true from
+	// the notification that they disagree until they agree (rule I13).
+	Senders  []*fsmpb.SenderReport
+	Disputed bool
+	// minKeyRevision is the revision of the oldest license key that hasn't been replaced (rule I14).
+	minKeyRevision uint64
+	// reviewMs is the wall time at which ReviewInstances has work to do for the instance, or 0.
+	reviewMs int64
 	store.Hashed
 }
 
@@ -73,6 +81,10 @@ func (i *Instance) record(into *fsmpb.InstanceRecord, allocation, active []*fsmp
 		DormantDays:       i.DormantDays,
 		IdleByMs:          i.IdleByMs,
 		FirstLoginMs:      i.FirstLoginMs,
+		Senders:           i.Senders,
+		Disputed:          i.Disputed,
+		MinKeyRevision:    i.minKeyRevision,
+		ReviewMs:          i.reviewMs,
 	}
 	if len(i.promised) > 0 {
 		into.Promised, into.PromisedMs = i.promised.Proto(), i.PromisedMs
@@ -99,6 +111,10 @@ func instanceFromProto(r *fsmpb.InstanceRecord) *Instance {
 		DormantDays:       r.GetDormantDays(),
 		IdleByMs:          r.GetIdleByMs(),
 		FirstLoginMs:      r.GetFirstLoginMs(),
+		Senders:           r.GetSenders(),
+		Disputed:          r.GetDisputed(),
+		minKeyRevision:    r.GetMinKeyRevision(),
+		reviewMs:          r.GetReviewMs(),
 	}
 }
 
@@ -130,6 +146,7 @@ func (t *Tables) IndexInstance(i *Instance) {
 	t.InstancesByContract.Keys.Set(store.OwnedID{Owner: i.Contract, ID: i.Serial})
 	t.InstancesByName.Set(store.NameKey(i.Contract, i.Name), i.Serial)
 	t.indexPromises(i)
+	t.indexReview(i)
 	if len(i.Active) > 0 {
 		t.addAccountCounts(i, Counts{Active: i.Active})
 	}
@@ -140,6 +157,8 @@ func (t *Tables) unindexInstance(i *Instance) {
 	t.reallocate(i.Contract, i.Allocation, nil)
 	t.InstancesByContract.Keys.Delete(store.OwnedID{Owner: i.Contract, ID: i.Serial})
 	t.promising.Keys.Delete(store.OwnedID{Owner: i.Contract, ID: i.Serial})
+	t.pending.Keys.Delete(store.OwnedID{Owner: i.Contract, ID: i.Serial})
+	t.reviewsDue.Keys.Delete(i.review())
 	t.InstancesByName.Delete(store.NameKey(i.Contract, i.Name))
 	t.ScheduleDormancy(i.Serial)
 }
@@ -176,15 +195,15 @@ type InstanceStatus struct {
 	GraceDays   uint32
 	// Ended is true if all its contracts are past expiry and grace (rule C5).
 	Ended bool
-	// Lowered holds the limits that are below the allocation (rule C4).
-	Lowered base.Quantities
+	// Adjusted holds the limits that differ from the allocation (rules C4, I15).
+	Adjusted base.Quantities
 	// keyLimits holds what the contracts grant, where that is below the allocation. Unlike a limit, a license key
 	// must not change whenever another instance gains a user.
 	keyLimits base.Quantities
 }
 
 // Limits returns how many users may be active in each area.
-func (x InstanceStatus) Limits() base.Quantities { return x.Allocation.With(x.Lowered) }
+func (x InstanceStatus) Limits() base.Quantities { return x.Allocation.With(x.Adjusted) }
 
 // Excess returns the number of active accounts above the limit, by area (rule I5).
 func (x InstanceStatus) Excess() base.Quantities { return x.Active.Above(x.Limits()) }
@@ -211,7 +230,7 @@ func (t *Tables) instanceStatus(i *Instance) InstanceStatus {
 		Expiry:      c.Doc.Expiry,
 		GraceDays:   c.Doc.GraceDays,
 		Ended:       t.GroupOf(i.Contract).Leading(t.Now).HasEnded(t.Now),
-		Lowered:     lowered(i.Allocation, t.Limits(i)),
+		Adjusted:    adjusted(i.Allocation, t.Limits(i)),
 	}
 	if grant := c.UserGrant; grant != nil {
 		status.Expiry = time.UnixMilli(grant.ExpiryMs).UTC()
@@ -236,7 +255,7 @@ func InstanceStatusFromProto(p *fsmpb.InstanceStatus) InstanceStatus {
 		Expiry:      time.UnixMilli(p.GetExpiryMs()).UTC(),
 		GraceDays:   p.GetGraceDays(),
 		Ended:       p.GetEnded(),
-		Lowered:     base.QuantitiesFromProto(p.GetLimits()),
+		Adjusted:    base.QuantitiesFromProto(p.GetLimits()),
 		keyLimits:   base.QuantitiesFromProto(p.GetKeyLimits()),
 	}
 }

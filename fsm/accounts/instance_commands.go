@@ -60,6 +60,7 @@ func (s *State) CreateInstance(cmd *fsmpb.CreateInstance) (fsmpb.Result, *fsmpb.
 	s.Counters.LastSerial++
 	s.InstanceTable.Set(&s.Checksum, i.Serial, i)
 	s.IndexInstance(i)
+	s.ReviewGroup(i.Contract)
 	return s.instanceResult(i), nil
 }
 
@@ -133,6 +134,7 @@ func (s *State) ResizeInstance(cmd *fsmpb.ResizeInstance) (fsmpb.Result, *fsmpb.
 		s.reallocate(i.Contract, i.Allocation, next.Allocation)
 		s.endEpisodesAfterResize(next, i.Allocation)
 	}
+	s.ReviewGroup(i.Contract)
 	s.InstanceTable.Set(&s.Checksum, next.Serial, next)
 	return s.instanceResult(next), nil
 }
@@ -168,6 +170,7 @@ func (s *State) ActivateInstance(cmd *fsmpb.ActivateInstance) (fsmpb.Result, *fs
 	active, err := base.CheckAreas("active", cmd.Active)
 	err = cmp.Or(err, plain.ErrorIf(!cmd.Reports && len(active) > 0,
 		"active: only an instance that reports its own users can send this"))
+	err = cmp.Or(err, plain.CheckOptional(signed.CheckName, "sender", cmd.Sender))
 	if err != nil {
 		return nil, refusals.BadInput(err)
 	}
@@ -186,13 +189,13 @@ func (s *State) ActivateInstance(cmd *fsmpb.ActivateInstance) (fsmpb.Result, *fs
 		return nil, refusal
 	}
 	next := store.Edit(i)
-	next.ActivatedMs = s.Now.WallMs
-	next.ActivatedRevision = key.Revision
 	if cmd.Reports {
-		if refusal := s.applyReport(next, active); refusal != nil {
+		if refusal := s.applyReport(next, cmd.Sender, active); refusal != nil {
 			return nil, refusal
 		}
 	}
+	next.ActivatedMs = s.Now.WallMs
+	next.ActivatedRevision = key.Revision
 	s.InstanceTable.Set(&s.Checksum, next.Serial, next)
 	return s.instanceResult(next), nil
 }
@@ -241,8 +244,11 @@ func (s *State) instanceResult(i *Instance) *fsmpb.Outcome_Instance {
 		GraceDays:   x.GraceDays,
 		Ended:       x.Ended,
 		Blocked:     x.Blocked.Proto(),
-		Limits:      x.Lowered.Proto(),
+		Limits:      x.Adjusted.Proto(),
 		KeyLimits:   x.keyLimits.Proto(),
 	}
+	// The audit trail keeps the outcome, and already has each report.
+	result.shown.Senders = nil
+	result.shown.ReviewMs = 0
 	return &result.Outcome_Instance
 }

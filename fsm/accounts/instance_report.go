@@ -17,10 +17,13 @@ import (
 const promiseMs = 60_000
 
 // applyReport applies a report to next, a copy of an instance that the caller then stores (rule I5).
-func (s *State) applyReport(next *Instance, active base.Quantities) *fsmpb.Refusal {
+func (s *State) applyReport(next *Instance, sender string, active base.Quantities) *fsmpb.Refusal {
 	before := next.Active
+	if sender != "" || len(next.Senders) > 0 {
+		s.recordSender(next, sender, active)
+	}
 	next.Reports = true
-	next.Active = before.With(active)
+	next.Active = before.With(active).With(highestCounts(next.Senders))
 	if s.Meta.Rules >= rules.OfApplications {
 		// Drop empty areas without an allocation: callers could invent any number of them.
 		unused := func(x base.Quantity) bool { return x.N == 0 && !next.Allocation.Has(x.Name) }
@@ -38,11 +41,13 @@ func (s *State) applyReport(next *Instance, active base.Quantities) *fsmpb.Refus
 }
 
 // updateReportedCounts updates the totals after an instance has reported new counts (rule A5). It ends the
-// episodes of the areas in which a license has become free.
+// episodes of the areas in which a license has become free. The caller then stores i.
 func (s *State) updateReportedCounts(i *Instance, before base.Quantities) {
 	s.SubtractAccountCounts(i, Counts{Active: before})
 	s.addAccountCounts(i, Counts{Active: i.Active})
 	s.indexPromises(i)
+	s.indexPending(i)
+	s.trackDispute(i)
 	for _, x := range before.Above(i.Active) {
 		s.EndEpisode(i, x.Name)
 	}
@@ -121,6 +126,7 @@ func (s *State) ForgetReport(cmd *fsmpb.ForgetReport) (fsmpb.Result, *fsmpb.Refu
 	next := store.Edit(i)
 	next.Reports = false
 	next.Active = nil
+	next.Senders = nil
 	next.promised = nil
 	next.PromisedMs = 0
 	s.updateReportedCounts(next, i.Active)

@@ -9,6 +9,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -48,8 +49,8 @@ func (t *Tables) leadingContract(contract string) string {
 	return contract
 }
 
-// ceilings returns up to how many users each area of an instance may grow. That is its allocation, unless the
-// contracts have less left after the users of their other instances (rule C4).
+// ceilings returns up to how many users each area of an instance may grow. That is its allocation and the usable
+// overdraft, unless the contracts have less left after the users of their other instances (rules C4, I15).
 func (t *Tables) ceilings(i *Instance) base.Quantities {
 	if !t.Follows(rules.InstancesFollowContracts) {
 		return i.Allocation
@@ -60,11 +61,33 @@ func (t *Tables) ceilings(i *Instance) base.Quantities {
 	limits := i.Allocation
 	for _, area := range i.Allocation {
 		others := taken.Get(area.Name) - t.activeIn(i, area.Name)
-		if left := contracts.Excess(granted.Get(area.Name), others); left < area.N {
-			limits = limits.With(base.Quantities{{Name: area.Name, N: left}})
+		overdraft := g.Overdraft(area.Name, t.Now)
+		left := contracts.Excess(granted.Get(area.Name)+overdraft, others)
+		ceiling := min(left, area.N+t.usableOverdraft(g, i, area.Name, overdraft), signed.MaxQuantity)
+		if ceiling != area.N {
+			limits = limits.With(base.Quantities{{Name: area.Name, N: ceiling}})
 		}
 	}
 	return limits
+}
+
+// usableOverdraft returns how much of an area's overdraft the other instances leave to i (rule I15). It is 0 where
+// an administrator limits the instance: by keeping licenses unallocated, by an allocation of 0, or by a site's quota.
+func (t *Tables) usableOverdraft(g contracts.Group, i *Instance, area string, overdraft uint64) uint64 {
+	if overdraft == 0 || i.Allocation.Get(area) == 0 {
+		return 0
+	}
+	if t.allocatedIn(g).Get(area) < g.Users(t.Now).Get(area) || t.siteQuota(i.Contract, i.Site) != nil {
+		return 0
+	}
+	var used uint64
+	for _, other := range t.InstancesOf(g, math.MaxInt) {
+		if other.Serial != i.Serial {
+			taken := max(t.activeIn(other, area), t.promisedCounts(other).Get(area))
+			used += contracts.Excess(taken, other.Allocation.Get(area))
+		}
+	}
+	return contracts.Excess(overdraft, used)
 }
 
 // Limits returns how many users may be active in each area of an instance. If all instances together have too many,
@@ -99,7 +122,7 @@ func (t *Tables) promisedToOthers(g contracts.Group, i *Instance) (sum base.Quan
 // but none below its proportion of the grant. So an instance that has done its part isn't asked again.
 func (t *Tables) partOfReduction(i *Instance, area string) uint64 {
 	g := t.GroupOf(i.Contract)
-	granted := g.Users(t.Now).Get(area)
+	granted := g.MaxUsers(area, t.Now)
 	allocated := t.allocatedIn(g).Get(area)
 	if allocated <= granted {
 		return 0
@@ -151,6 +174,14 @@ func lowered(allocation, limits base.Quantities) base.Quantities {
 		list[n].N = limits.Get(list[n].Name)
 	}
 	return list
+}
+
+// adjusted returns the limits that differ from the allocation.
+func adjusted(allocation, limits base.Quantities) base.Quantities {
+	if limits.Equal(allocation) {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(limits), func(x base.Quantity) bool { return x.N == allocation.Get(x.Name) })
 }
 
 // keyLimits is like lowered, with a group's total as the limit. It runs for each login, so it doesn't convert the list.

@@ -57,14 +57,16 @@ func (s *State) EndEpisode(i *Instance, area string) {
 }
 
 // EndSharedEpisodes ends the episodes of instances for which another instance has freed a license, in a contract
-// that was used up before the current command.
+// that has an overdraft, or was used up before the current command.
 func (s *State) EndSharedEpisodes() {
 	if s.EpisodeTable.Len() == 0 || !s.Follows(rules.InstancesFollowContracts) {
 		return
 	}
 	for _, before := range s.RecountedContracts {
-		for _, area := range areaNames(before.Active.Above(s.ActiveAccounts(before.Contract))) {
-			if before.Active.Get(area) < s.ContractNamed(before.Contract).Users.Get(area) {
+		c := s.ContractNamed(before.Contract)
+		freed := before.Active.Above(s.ActiveAccounts(before.Contract))
+		for _, area := range areaNames(freed.Plus(base.QuantitiesOf(c.Doc.UserOverdraft))) {
+			if before.Active.Get(area) < c.Users.Get(area) && c.Doc.UserOverdraft[area] == 0 {
 				continue
 			}
 			for _, i := range s.InstancesOf(s.GroupOf(before.Contract), math.MaxInt) {
@@ -123,9 +125,7 @@ type Shortage struct {
 
 // Shortage returns the shortage of an area, without reading its accounts.
 func (t *Tables) Shortage(serial uint64, area string) Shortage {
-	from := accountTerm{serial: serial, term: WaitingIn, text: area}
-	to := accountTerm{serial: serial, term: WaitingIn, text: area + "\x00"}
-	shortage := Shortage{Waiting: t.termsBetween(from, to)}
+	shortage := Shortage{Waiting: t.CountAccounts(serial, WaitingIn, area)}
 	if e, open := t.EpisodeTable.Get(InstanceKey(serial, area)); open {
 		shortage.SinceMs = e.SinceMs
 	}

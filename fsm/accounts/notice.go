@@ -47,5 +47,5 @@ func (t *Tables) concernsOperators(n *notices.Notice) bool {
 		return false
 	}
 	g := t.GroupOf(n.Contract)
-	return t.IsHosted(g[0].Customer()) && t.countsIn(g).Active.Get(n.Area) > g.Users(t.Now).Get(n.Area)
+	return t.IsHosted(g[0].Customer()) && t.countsIn(g).Active.Get(n.Area) > g.MaxUsers(n.Area, t.Now)
 }

@@ -73,6 +73,8 @@ func mergeAccounts(into, from *Account) *Account {
 	next.ActivatedMs = max(into.ActivatedMs, from.ActivatedMs)
 	next.ExemptMs = max(into.ExemptMs, from.ExemptMs)
 	next.blockedAs = cmp.Or(into.blockedAs, from.blockedAs)
+	next.scimAreas = directoryAccount(from, into).scimAreas
+	next.enabledIn = directoryAccount(from, into).enabledIn
 	switch {
 	case into.Active():
 		// The result is already active in the right area.
@@ -85,5 +87,6 @@ func mergeAccounts(into, from *Account) *Account {
 		next.Blocked = min(into.Blocked, from.Blocked)
 		next.BlockedSeq = min(into.BlockedSeq, from.BlockedSeq)
 	}
+	next.blockedByHand = !next.Active() && (into.blockedByHand || from.blockedByHand)
 	return next
 }

@@ -16,8 +16,8 @@ type Term uint8
 
 // The search terms for accounts.
 const (
-	// InArea finds all accounts of an area.
-	InArea Term = iota
+	// ListedIn finds the accounts that an area's SCIM address lists (rule A10).
+	ListedIn Term = iota
 	// WaitingIn finds the accounts that wait for a license in an area, longest waiting first.
 	WaitingIn
 	// WithEmail finds the accounts whose profile has an e-mail address, ignoring case.
@@ -28,6 +28,8 @@ const (
 	idle
 	// loggedIn finds the accounts with a login on record.
 	loggedIn
+	// QueuedIn is like WaitingIn, for the accounts that get a license without a sync (rule A11).
+	QueuedIn
 )
 
 // accountTerm is an entry in the search index for accounts.
@@ -61,7 +63,12 @@ func (a *Account) appendTerms(terms []accountTerm, key string) []accountTerm {
 	if a == nil {
 		return terms
 	}
-	terms = append(terms, accountTerm{a.Serial, InArea, a.Area, 0, key})
+	for _, area := range a.listedIn() {
+		terms = append(terms, accountTerm{a.Serial, ListedIn, area, 0, key})
+	}
+	if a.queued() {
+		terms = append(terms, accountTerm{a.Serial, QueuedIn, a.Area, a.BlockedSeq, key})
+	}
 	if a.Blocked == BlockedByLimit {
 		terms = append(terms, accountTerm{a.Serial, WaitingIn, a.Area, a.BlockedSeq, key})
 	}
@@ -97,6 +104,11 @@ func (t *Tables) indexAccount(key string, old, next *Account) {
 		}
 	}
 	t.ScheduleDormancy(cmp.Or(next, old).Serial)
+	if old.queued() != next.queued() {
+		if i, ok := t.InstanceTable.Get(cmp.Or(next, old).Serial); ok {
+			t.indexPending(i)
+		}
+	}
 }
 
 // termsBefore counts the index entries before from, without visiting them.
@@ -111,6 +123,19 @@ func (t *Tables) termsBefore(from accountTerm) int {
 // termsBetween counts the index entries in a range that includes from and excludes to.
 func (t *Tables) termsBetween(from, to accountTerm) uint64 {
 	return uint64(t.termsBefore(to) - t.termsBefore(from)) //nolint:gosec // G115: a count is not negative
+}
+
+// CountAccounts returns how many accounts of an instance match a term for an area, without reading them.
+func (t *Tables) CountAccounts(serial uint64, term Term, area string) uint64 {
+	from := accountTerm{serial: serial, term: term, text: area}
+	to := accountTerm{serial: serial, term: term, text: area + "\x00"}
+	return t.termsBetween(from, to)
+}
+
+// hasAccountsWith reports whether any account of an instance matches a term.
+func (t *Tables) hasAccountsWith(serial uint64, term Term) bool {
+	first, ok := t.accountTerms.From(accountTerm{serial: serial, term: term})
+	return ok && first.serial == serial && first.term == term
 }
 
 // FindAccounts yields the accounts of an instance that match a term. It jumps over the given number

@@ -46,7 +46,7 @@ func (s *State) followTrial(g contracts.Group, c *contracts.Contract, done *fsmp
 // done is full. It reports whether they fit. An instance that keeps its own users can only be asked to remove some.
 func (s *State) blockBeyondGrant(g contracts.Group, area string, done *fsmpb.Expired) bool {
 	instances := slices.DeleteFunc(s.InstancesOf(g, math.MaxInt), func(i *Instance) bool { return i.Reports })
-	granted := g.Users(s.Now).Get(area)
+	granted := g.MaxUsers(area, s.Now)
 	if lists.Sum(instances, func(i *Instance) uint64 { return s.activeIn(i, area) }) <= granted {
 		return true
 	}
@@ -79,10 +79,11 @@ func (s *State) blockBeyondGrant(g contracts.Group, area string, done *fsmpb.Exp
 }
 
 // activeByAge returns the active accounts of an area in the order in which they got their licenses. It reads the
-// whole area, because an index would cost memory for every user, and few trials exceed one batch.
+// instances in full, because an index would cost memory for every user, and few trials exceed one batch.
 func (t *Tables) activeByAge(instances []*Instance, area string) (list []*Account) {
+	active := func(a *Account) bool { return a.Active() && a.Area == area }
 	for _, i := range instances {
-		list = slices.AppendSeq(list, lists.Where(t.FindAccounts(i.Serial, InArea, area, 0), (*Account).Active))
+		list = slices.AppendSeq(list, lists.Where(t.InstanceAccounts(i.Serial), active))
 	}
 	slices.SortStableFunc(list, func(a, b *Account) int {
 		return cmp.Compare(max(a.CreatedMs, a.ActivatedMs), max(b.CreatedMs, b.ActivatedMs))

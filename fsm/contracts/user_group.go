@@ -123,6 +123,16 @@ func (g Group) Users(now base.Clock) base.Quantities {
 	return sum
 }
 
+// Overdraft returns by how many users the current contracts let an area exceed Users (rule I15).
+func (g Group) Overdraft(area string, now base.Clock) uint64 {
+	return lists.Sum(g.Current(now), func(c *Contract) uint64 { return c.Doc.UserOverdraft[area] })
+}
+
+// MaxUsers returns how many users may be active in an area, including the overdraft.
+func (g Group) MaxUsers(area string, now base.Clock) uint64 {
+	return g.Users(now).Get(area) + g.Overdraft(area, now)
+}
+
 // UsersAt returns the named users that the contracts and their pending revisions grant at a wall time.
 func (g Group) UsersAt(ms int64) (sum base.Quantities) {
 	for _, c := range g {
@@ -182,8 +192,8 @@ func (t *Tables) InstanceProver(contract string) string {
 }
 
 // Charge returns the part of a total for the whole group, such as its active users, that is charged to one contract.
-// The contracts are filled in order, and the first that contributes to an area also takes the excess. The result
-// doesn't depend on the clock, so that the usage statistics see each change.
+// The contracts are filled in order, and then their overdrafts. The first that contributes to an area takes the rest.
+// The result doesn't depend on the clock, so that the usage statistics see each change.
 func (g Group) Charge(contract string, total base.Quantities) (part base.Quantities) {
 	if len(g) < 2 {
 		return total
@@ -192,12 +202,18 @@ func (g Group) Charge(contract string, total base.Quantities) (part base.Quantit
 		payers := g.preferring(func(c *Contract) bool { return c.contribution().Has(area.Name) })
 		payers = payers.preferring(func(c *Contract) bool { return c.Users.Has(area.Name) })
 		var charged uint64
-		for _, c := range payers {
-			n := min(area.N, c.contribution().Get(area.Name))
+		fill := func(c *Contract, room uint64) {
+			n := min(area.N, room)
 			area.N -= n
 			if c.Key() == contract {
-				charged = n
+				charged += n
 			}
+		}
+		for _, c := range payers {
+			fill(c, c.contribution().Get(area.Name))
+		}
+		for _, c := range payers {
+			fill(c, c.Doc.UserOverdraft[area.Name])
 		}
 		if payers[0].Key() == contract {
 			charged += area.N

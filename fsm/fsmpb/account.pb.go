@@ -221,7 +221,10 @@ type CreateAccount struct {
 	Name   string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	Area   string                 `protobuf:"bytes,3,opt,name=area,proto3" json:"area,omitempty"`
 	// Create the account blocked, so that it takes no seat.
-	Blocked       bool `protobuf:"varint,4,opt,name=blocked,proto3" json:"blocked,omitempty"`
+	Blocked bool `protobuf:"varint,4,opt,name=blocked,proto3" json:"blocked,omitempty"`
+	// The area at whose SCIM address an identity provider has sent the change, or empty (rule A10).
+	// Nodes set it only under revision 7 of the rules.
+	ScimArea      string `protobuf:"bytes,5,opt,name=scim_area,json=scimArea,proto3" json:"scim_area,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -284,11 +287,20 @@ func (x *CreateAccount) GetBlocked() bool {
 	return false
 }
 
+func (x *CreateAccount) GetScimArea() string {
+	if x != nil {
+		return x.ScimArea
+	}
+	return ""
+}
+
 // BlockAccount keeps the account and frees its seat (rule A4).
 type BlockAccount struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Serial        uint64                 `protobuf:"varint,1,opt,name=serial,proto3" json:"serial,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Serial uint64                 `protobuf:"varint,1,opt,name=serial,proto3" json:"serial,omitempty"`
+	Name   string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// As in CreateAccount.
+	ScimArea      string `protobuf:"bytes,3,opt,name=scim_area,json=scimArea,proto3" json:"scim_area,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -337,12 +349,21 @@ func (x *BlockAccount) GetName() string {
 	return ""
 }
 
+func (x *BlockAccount) GetScimArea() string {
+	if x != nil {
+		return x.ScimArea
+	}
+	return ""
+}
+
 type UnblockAccount struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Serial uint64                 `protobuf:"varint,1,opt,name=serial,proto3" json:"serial,omitempty"`
 	Name   string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	// If no seat is free, make the account wait for one instead of refusing (rule A3).
-	Wait          bool `protobuf:"varint,3,opt,name=wait,proto3" json:"wait,omitempty"`
+	Wait bool `protobuf:"varint,3,opt,name=wait,proto3" json:"wait,omitempty"`
+	// As in CreateAccount.
+	ScimArea      string `protobuf:"bytes,4,opt,name=scim_area,json=scimArea,proto3" json:"scim_area,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -396,6 +417,13 @@ func (x *UnblockAccount) GetWait() bool {
 		return x.Wait
 	}
 	return false
+}
+
+func (x *UnblockAccount) GetScimArea() string {
+	if x != nil {
+		return x.ScimArea
+	}
+	return ""
 }
 
 // BlockDormant blocks the active accounts that have not logged in for some days (rule A9).
@@ -845,9 +873,11 @@ func (x *NoteLogin) GetName() string {
 
 // DeleteAccount removes the account for good (rule A4).
 type DeleteAccount struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Serial        uint64                 `protobuf:"varint,1,opt,name=serial,proto3" json:"serial,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Serial uint64                 `protobuf:"varint,1,opt,name=serial,proto3" json:"serial,omitempty"`
+	Name   string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// As in CreateAccount.
+	ScimArea      string `protobuf:"bytes,3,opt,name=scim_area,json=scimArea,proto3" json:"scim_area,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -892,6 +922,13 @@ func (x *DeleteAccount) GetSerial() uint64 {
 func (x *DeleteAccount) GetName() string {
 	if x != nil {
 		return x.Name
+	}
+	return ""
+}
+
+func (x *DeleteAccount) GetScimArea() string {
+	if x != nil {
+		return x.ScimArea
 	}
 	return ""
 }
@@ -2229,7 +2266,12 @@ type AccountRecord struct {
 	// The days without a login count from this time at the earliest. 0 if the account was never exempt.
 	ExemptUntilMs int64 `protobuf:"varint,12,opt,name=exempt_until_ms,json=exemptUntilMs,proto3" json:"exempt_until_ms,omitempty"`
 	// The hash of the blocked name that has matched the account, so that a rename doesn't lift the block (rule R7).
-	BlockedAs     string `protobuf:"bytes,13,opt,name=blocked_as,json=blockedAs,proto3" json:"blocked_as,omitempty"`
+	BlockedAs string `protobuf:"bytes,13,opt,name=blocked_as,json=blockedAs,proto3" json:"blocked_as,omitempty"`
+	// The areas whose SCIM addresses list the account, and those at which it is enabled, latest last (rule A10).
+	ScimAreas []string `protobuf:"bytes,14,rep,name=scim_areas,json=scimAreas,proto3" json:"scim_areas,omitempty"`
+	EnabledIn []string `protobuf:"bytes,15,rep,name=enabled_in,json=enabledIn,proto3" json:"enabled_in,omitempty"`
+	// True if an administrator has blocked the account under revision 7 of the rules, so that SCIM can't unblock it.
+	BlockedByHand bool `protobuf:"varint,16,opt,name=blocked_by_hand,json=blockedByHand,proto3" json:"blocked_by_hand,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2353,6 +2395,27 @@ func (x *AccountRecord) GetBlockedAs() string {
 		return x.BlockedAs
 	}
 	return ""
+}
+
+func (x *AccountRecord) GetScimAreas() []string {
+	if x != nil {
+		return x.ScimAreas
+	}
+	return nil
+}
+
+func (x *AccountRecord) GetEnabledIn() []string {
+	if x != nil {
+		return x.EnabledIn
+	}
+	return nil
+}
+
+func (x *AccountRecord) GetBlockedByHand() bool {
+	if x != nil {
+		return x.BlockedByHand
+	}
+	return false
 }
 
 // StageRecord is one part of a staged list.
@@ -3006,19 +3069,22 @@ var File_fsm_fsmpb_account_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_account_proto_rawDesc = "" +
 	"\n" +
-	"\x17fsm/fsmpb/account.proto\x12\flicet.fsm.v1\x1a\x18fsm/fsmpb/quantity.proto\"i\n" +
+	"\x17fsm/fsmpb/account.proto\x12\flicet.fsm.v1\x1a\x18fsm/fsmpb/quantity.proto\"\x86\x01\n" +
 	"\rCreateAccount\x12\x16\n" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
 	"\x04area\x18\x03 \x01(\tR\x04area\x12\x18\n" +
-	"\ablocked\x18\x04 \x01(\bR\ablocked\":\n" +
+	"\ablocked\x18\x04 \x01(\bR\ablocked\x12\x1b\n" +
+	"\tscim_area\x18\x05 \x01(\tR\bscimArea\"W\n" +
 	"\fBlockAccount\x12\x16\n" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x12\n" +
-	"\x04name\x18\x02 \x01(\tR\x04name\"P\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1b\n" +
+	"\tscim_area\x18\x03 \x01(\tR\bscimArea\"m\n" +
 	"\x0eUnblockAccount\x12\x16\n" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
-	"\x04wait\x18\x03 \x01(\bR\x04wait\":\n" +
+	"\x04wait\x18\x03 \x01(\bR\x04wait\x12\x1b\n" +
+	"\tscim_area\x18\x04 \x01(\tR\bscimArea\":\n" +
 	"\fBlockDormant\x12\x16\n" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x12\n" +
 	"\x04days\x18\x02 \x01(\rR\x04days\"=\n" +
@@ -3047,10 +3113,11 @@ const file_fsm_fsmpb_account_proto_rawDesc = "" +
 	"\akeep_id\x18\x05 \x01(\bR\x06keepId\"7\n" +
 	"\tNoteLogin\x12\x16\n" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x12\n" +
-	"\x04name\x18\x02 \x01(\tR\x04name\";\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\"X\n" +
 	"\rDeleteAccount\x12\x16\n" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x12\n" +
-	"\x04name\x18\x02 \x01(\tR\x04name\"i\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1b\n" +
+	"\tscim_area\x18\x03 \x01(\tR\bscimArea\"i\n" +
 	"\n" +
 	"PutProfile\x12\x16\n" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x12\n" +
@@ -3159,7 +3226,7 @@ const file_fsm_fsmpb_account_proto_rawDesc = "" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x1e\n" +
 	"\n" +
 	"overridden\x18\x03 \x01(\bR\n" +
-	"overridden\"\xa9\x03\n" +
+	"overridden\"\x8f\x04\n" +
 	"\rAccountRecord\x12\x16\n" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -3178,7 +3245,12 @@ const file_fsm_fsmpb_account_proto_rawDesc = "" +
 	"\factivated_ms\x18\v \x01(\x03R\vactivatedMs\x12&\n" +
 	"\x0fexempt_until_ms\x18\f \x01(\x03R\rexemptUntilMs\x12\x1d\n" +
 	"\n" +
-	"blocked_as\x18\r \x01(\tR\tblockedAs\"\xa9\x01\n" +
+	"blocked_as\x18\r \x01(\tR\tblockedAs\x12\x1d\n" +
+	"\n" +
+	"scim_areas\x18\x0e \x03(\tR\tscimAreas\x12\x1d\n" +
+	"\n" +
+	"enabled_in\x18\x0f \x03(\tR\tenabledIn\x12&\n" +
+	"\x0fblocked_by_hand\x18\x10 \x01(\bR\rblockedByHand\"\xa9\x01\n" +
 	"\vStageRecord\x12\x16\n" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x18\n" +
 	"\astaging\x18\x02 \x01(\tR\astaging\x12\x12\n" +

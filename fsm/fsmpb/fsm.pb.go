@@ -292,6 +292,7 @@ type Body struct {
 	//	*Body_ActivateInstance
 	//	*Body_AddReported
 	//	*Body_ForgetReport
+	//	*Body_ReplaceLicenseKey
 	//	*Body_CreateAccount
 	//	*Body_BlockAccount
 	//	*Body_UnblockAccount
@@ -486,6 +487,15 @@ func (x *Body) GetForgetReport() *ForgetReport {
 	if x != nil {
 		if x, ok := x.Kind.(*Body_ForgetReport); ok {
 			return x.ForgetReport
+		}
+	}
+	return nil
+}
+
+func (x *Body) GetReplaceLicenseKey() *ReplaceLicenseKey {
+	if x != nil {
+		if x, ok := x.Kind.(*Body_ReplaceLicenseKey); ok {
+			return x.ReplaceLicenseKey
 		}
 	}
 	return nil
@@ -1138,6 +1148,10 @@ type Body_ForgetReport struct {
 	ForgetReport *ForgetReport `protobuf:"bytes,10,opt,name=forget_report,json=forgetReport,proto3,oneof"`
 }
 
+type Body_ReplaceLicenseKey struct {
+	ReplaceLicenseKey *ReplaceLicenseKey `protobuf:"bytes,240,opt,name=replace_license_key,json=replaceLicenseKey,proto3,oneof"`
+}
+
 type Body_CreateAccount struct {
 	CreateAccount *CreateAccount `protobuf:"bytes,20,opt,name=create_account,json=createAccount,proto3,oneof"`
 }
@@ -1425,6 +1439,8 @@ func (*Body_ActivateInstance) isBody_Kind() {}
 func (*Body_AddReported) isBody_Kind() {}
 
 func (*Body_ForgetReport) isBody_Kind() {}
+
+func (*Body_ReplaceLicenseKey) isBody_Kind() {}
 
 func (*Body_CreateAccount) isBody_Kind() {}
 
@@ -2211,8 +2227,10 @@ type ActivateInstance struct {
 	// A license key.
 	Key string `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
 	// True if the instance keeps its own accounts and reports them.
-	Reports       bool        `protobuf:"varint,2,opt,name=reports,proto3" json:"reports,omitempty"`
-	Active        []*Quantity `protobuf:"bytes,3,rep,name=active,proto3" json:"active,omitempty"`
+	Reports bool        `protobuf:"varint,2,opt,name=reports,proto3" json:"reports,omitempty"`
+	Active  []*Quantity `protobuf:"bytes,3,rep,name=active,proto3" json:"active,omitempty"`
+	// The copy of the application that reports, or empty (rule I13). Nodes set it only under revision 7.
+	Sender        string `protobuf:"bytes,4,opt,name=sender,proto3" json:"sender,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2268,6 +2286,58 @@ func (x *ActivateInstance) GetActive() []*Quantity {
 	return nil
 }
 
+func (x *ActivateInstance) GetSender() string {
+	if x != nil {
+		return x.Sender
+	}
+	return ""
+}
+
+// ReplaceLicenseKey gives an instance a new license key, and revokes all earlier ones (rule I14).
+type ReplaceLicenseKey struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Serial        uint64                 `protobuf:"varint,1,opt,name=serial,proto3" json:"serial,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReplaceLicenseKey) Reset() {
+	*x = ReplaceLicenseKey{}
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReplaceLicenseKey) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReplaceLicenseKey) ProtoMessage() {}
+
+func (x *ReplaceLicenseKey) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReplaceLicenseKey.ProtoReflect.Descriptor instead.
+func (*ReplaceLicenseKey) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *ReplaceLicenseKey) GetSerial() uint64 {
+	if x != nil {
+		return x.Serial
+	}
+	return 0
+}
+
 // AddReported counts one more account for a reporting instance, if a seat is free (rule I6).
 type AddReported struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2279,7 +2349,7 @@ type AddReported struct {
 
 func (x *AddReported) Reset() {
 	*x = AddReported{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[15]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2291,7 +2361,7 @@ func (x *AddReported) String() string {
 func (*AddReported) ProtoMessage() {}
 
 func (x *AddReported) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[15]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2304,7 +2374,7 @@ func (x *AddReported) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddReported.ProtoReflect.Descriptor instead.
 func (*AddReported) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{15}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *AddReported) GetSerial() uint64 {
@@ -2331,7 +2401,7 @@ type ForgetReport struct {
 
 func (x *ForgetReport) Reset() {
 	*x = ForgetReport{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[16]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2343,7 +2413,7 @@ func (x *ForgetReport) String() string {
 func (*ForgetReport) ProtoMessage() {}
 
 func (x *ForgetReport) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[16]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2356,7 +2426,7 @@ func (x *ForgetReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetReport.ProtoReflect.Descriptor instead.
 func (*ForgetReport) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{16}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ForgetReport) GetSerial() uint64 {
@@ -2404,7 +2474,7 @@ type Settings struct {
 
 func (x *Settings) Reset() {
 	*x = Settings{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[17]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2416,7 +2486,7 @@ func (x *Settings) String() string {
 func (*Settings) ProtoMessage() {}
 
 func (x *Settings) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[17]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2429,7 +2499,7 @@ func (x *Settings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settings.ProtoReflect.Descriptor instead.
 func (*Settings) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{17}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Settings) GetRequestTtlSeconds() uint64 {
@@ -2621,7 +2691,7 @@ type Outcome struct {
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[18]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2633,7 +2703,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[18]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2646,7 +2716,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{18}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Outcome) GetRefusal() *Refusal {
@@ -3304,7 +3374,7 @@ type Version struct {
 
 func (x *Version) Reset() {
 	*x = Version{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[19]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3316,7 +3386,7 @@ func (x *Version) String() string {
 func (*Version) ProtoMessage() {}
 
 func (x *Version) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[19]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3329,7 +3399,7 @@ func (x *Version) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Version.ProtoReflect.Descriptor instead.
 func (*Version) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{19}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Version) GetKind() isVersion_Kind {
@@ -3493,7 +3563,7 @@ type ContractTerms struct {
 
 func (x *ContractTerms) Reset() {
 	*x = ContractTerms{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[20]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3505,7 +3575,7 @@ func (x *ContractTerms) String() string {
 func (*ContractTerms) ProtoMessage() {}
 
 func (x *ContractTerms) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[20]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3518,7 +3588,7 @@ func (x *ContractTerms) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContractTerms.ProtoReflect.Descriptor instead.
 func (*ContractTerms) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{20}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ContractTerms) GetRevision() uint64 {
@@ -3573,7 +3643,7 @@ type BulkDone struct {
 
 func (x *BulkDone) Reset() {
 	*x = BulkDone{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[21]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3585,7 +3655,7 @@ func (x *BulkDone) String() string {
 func (*BulkDone) ProtoMessage() {}
 
 func (x *BulkDone) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[21]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3598,7 +3668,7 @@ func (x *BulkDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BulkDone.ProtoReflect.Descriptor instead.
 func (*BulkDone) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{21}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *BulkDone) GetOutcomes() []*Outcome {
@@ -3620,7 +3690,7 @@ type Refusal struct {
 
 func (x *Refusal) Reset() {
 	*x = Refusal{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[22]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3632,7 +3702,7 @@ func (x *Refusal) String() string {
 func (*Refusal) ProtoMessage() {}
 
 func (x *Refusal) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[22]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3645,7 +3715,7 @@ func (x *Refusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refusal.ProtoReflect.Descriptor instead.
 func (*Refusal) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{22}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Refusal) GetCode() string {
@@ -3683,7 +3753,7 @@ type Fact struct {
 
 func (x *Fact) Reset() {
 	*x = Fact{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[23]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3695,7 +3765,7 @@ func (x *Fact) String() string {
 func (*Fact) ProtoMessage() {}
 
 func (x *Fact) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[23]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3708,7 +3778,7 @@ func (x *Fact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fact.ProtoReflect.Descriptor instead.
 func (*Fact) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{23}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Fact) GetName() string {
@@ -3775,7 +3845,7 @@ type ContractStatus struct {
 
 func (x *ContractStatus) Reset() {
 	*x = ContractStatus{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[24]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3787,7 +3857,7 @@ func (x *ContractStatus) String() string {
 func (*ContractStatus) ProtoMessage() {}
 
 func (x *ContractStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[24]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3800,7 +3870,7 @@ func (x *ContractStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContractStatus.ProtoReflect.Descriptor instead.
 func (*ContractStatus) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{24}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ContractStatus) GetId() string {
@@ -3849,7 +3919,7 @@ type InstanceStatus struct {
 	// The counts of blocked accounts, if the cluster manages the accounts (rule A1). The active
 	// counts are in instance.
 	Blocked []*Quantity `protobuf:"bytes,6,rep,name=blocked,proto3" json:"blocked,omitempty"`
-	// The areas in which the instance's limit, and the number in its license key, are below the allocation (rule C4).
+	// The areas in which the instance's limit, and the number in its license key, differ from the allocation.
 	Limits        []*Quantity `protobuf:"bytes,7,rep,name=limits,proto3" json:"limits,omitempty"`
 	KeyLimits     []*Quantity `protobuf:"bytes,8,rep,name=key_limits,json=keyLimits,proto3" json:"key_limits,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3858,7 +3928,7 @@ type InstanceStatus struct {
 
 func (x *InstanceStatus) Reset() {
 	*x = InstanceStatus{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[25]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3870,7 +3940,7 @@ func (x *InstanceStatus) String() string {
 func (*InstanceStatus) ProtoMessage() {}
 
 func (x *InstanceStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[25]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3883,7 +3953,7 @@ func (x *InstanceStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstanceStatus.ProtoReflect.Descriptor instead.
 func (*InstanceStatus) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{25}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *InstanceStatus) GetInstance() *InstanceRecord {
@@ -3960,6 +4030,8 @@ type Expired struct {
 	Dormant []*DormantAccounts `protobuf:"bytes,9,rep,name=dormant,proto3" json:"dormant,omitempty"`
 	// The accounts that wait for a license because a trial has ended (rule I10). Only serial and names are set.
 	Waiting []*DormantAccounts `protobuf:"bytes,10,rep,name=waiting,proto3" json:"waiting,omitempty"`
+	// The waiting accounts that got a license (rule A11). Only serial and names are set.
+	Activated []*DormantAccounts `protobuf:"bytes,240,rep,name=activated,proto3" json:"activated,omitempty"`
 	// How many leases, holdings and offers moved from an ended contract to another (rule U1).
 	Moved         uint64 `protobuf:"varint,50,opt,name=moved,proto3" json:"moved,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3968,7 +4040,7 @@ type Expired struct {
 
 func (x *Expired) Reset() {
 	*x = Expired{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[26]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3980,7 +4052,7 @@ func (x *Expired) String() string {
 func (*Expired) ProtoMessage() {}
 
 func (x *Expired) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[26]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3993,7 +4065,7 @@ func (x *Expired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expired.ProtoReflect.Descriptor instead.
 func (*Expired) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{26}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Expired) GetContracts() uint64 {
@@ -4066,6 +4138,13 @@ func (x *Expired) GetWaiting() []*DormantAccounts {
 	return nil
 }
 
+func (x *Expired) GetActivated() []*DormantAccounts {
+	if x != nil {
+		return x.Activated
+	}
+	return nil
+}
+
 func (x *Expired) GetMoved() uint64 {
 	if x != nil {
 		return x.Moved
@@ -4122,7 +4201,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[27]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4134,7 +4213,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[27]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4147,7 +4226,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{27}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Record) GetKind() isRecord_Kind {
@@ -4753,7 +4832,7 @@ type MetaRecord struct {
 
 func (x *MetaRecord) Reset() {
 	*x = MetaRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[28]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4765,7 +4844,7 @@ func (x *MetaRecord) String() string {
 func (*MetaRecord) ProtoMessage() {}
 
 func (x *MetaRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[28]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4778,7 +4857,7 @@ func (x *MetaRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetaRecord.ProtoReflect.Descriptor instead.
 func (*MetaRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{28}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *MetaRecord) GetClusterId() string {
@@ -4894,7 +4973,7 @@ type Forgotten struct {
 
 func (x *Forgotten) Reset() {
 	*x = Forgotten{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[29]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4906,7 +4985,7 @@ func (x *Forgotten) String() string {
 func (*Forgotten) ProtoMessage() {}
 
 func (x *Forgotten) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[29]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4919,7 +4998,7 @@ func (x *Forgotten) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forgotten.ProtoReflect.Descriptor instead.
 func (*Forgotten) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{29}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Forgotten) GetLeases() []*LeaseRange {
@@ -4954,7 +5033,7 @@ type LeaseRange struct {
 
 func (x *LeaseRange) Reset() {
 	*x = LeaseRange{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[30]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4966,7 +5045,7 @@ func (x *LeaseRange) String() string {
 func (*LeaseRange) ProtoMessage() {}
 
 func (x *LeaseRange) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[30]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4979,7 +5058,7 @@ func (x *LeaseRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseRange.ProtoReflect.Descriptor instead.
 func (*LeaseRange) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{30}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *LeaseRange) GetAfter() uint64 {
@@ -5009,7 +5088,7 @@ type Setback struct {
 
 func (x *Setback) Reset() {
 	*x = Setback{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[31]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5021,7 +5100,7 @@ func (x *Setback) String() string {
 func (*Setback) ProtoMessage() {}
 
 func (x *Setback) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[31]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5034,7 +5113,7 @@ func (x *Setback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Setback.ProtoReflect.Descriptor instead.
 func (*Setback) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{31}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Setback) GetSeen() uint64 {
@@ -5088,7 +5167,7 @@ type CountersRecord struct {
 
 func (x *CountersRecord) Reset() {
 	*x = CountersRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[32]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5100,7 +5179,7 @@ func (x *CountersRecord) String() string {
 func (*CountersRecord) ProtoMessage() {}
 
 func (x *CountersRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[32]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5113,7 +5192,7 @@ func (x *CountersRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountersRecord.ProtoReflect.Descriptor instead.
 func (*CountersRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{32}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *CountersRecord) GetLastSerial() uint64 {
@@ -5269,7 +5348,7 @@ type ContractRecord struct {
 
 func (x *ContractRecord) Reset() {
 	*x = ContractRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[33]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5281,7 +5360,7 @@ func (x *ContractRecord) String() string {
 func (*ContractRecord) ProtoMessage() {}
 
 func (x *ContractRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[33]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5294,7 +5373,7 @@ func (x *ContractRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContractRecord.ProtoReflect.Descriptor instead.
 func (*ContractRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{33}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ContractRecord) GetDocument() string {
@@ -5463,7 +5542,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[34]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5475,7 +5554,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[34]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5488,7 +5567,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{34}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Backlog) GetFloor() uint64 {
@@ -5539,7 +5618,7 @@ type LoadedRevision struct {
 
 func (x *LoadedRevision) Reset() {
 	*x = LoadedRevision{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[35]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5551,7 +5630,7 @@ func (x *LoadedRevision) String() string {
 func (*LoadedRevision) ProtoMessage() {}
 
 func (x *LoadedRevision) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[35]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5564,7 +5643,7 @@ func (x *LoadedRevision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoadedRevision.ProtoReflect.Descriptor instead.
 func (*LoadedRevision) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{35}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *LoadedRevision) GetRevision() uint64 {
@@ -5616,7 +5695,7 @@ type UserGrant struct {
 
 func (x *UserGrant) Reset() {
 	*x = UserGrant{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[36]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5628,7 +5707,7 @@ func (x *UserGrant) String() string {
 func (*UserGrant) ProtoMessage() {}
 
 func (x *UserGrant) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[36]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5641,7 +5720,7 @@ func (x *UserGrant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UserGrant.ProtoReflect.Descriptor instead.
 func (*UserGrant) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{36}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *UserGrant) GetGroup() string {
@@ -5719,14 +5798,22 @@ type InstanceRecord struct {
 	// time are due.
 	IdleByMs int64 `protobuf:"varint,16,opt,name=idle_by_ms,json=idleByMs,proto3" json:"idle_by_ms,omitempty"`
 	// The day of the instance's first login, if a standing rule was waiting for it (rule A9).
-	FirstLoginMs  int64 `protobuf:"varint,17,opt,name=first_login_ms,json=firstLoginMs,proto3" json:"first_login_ms,omitempty"`
+	FirstLoginMs int64 `protobuf:"varint,17,opt,name=first_login_ms,json=firstLoginMs,proto3" json:"first_login_ms,omitempty"`
+	// The last report of each sender, oldest first. Empty until a report names its sender (rule I13).
+	Senders []*SenderReport `protobuf:"bytes,18,rep,name=senders,proto3" json:"senders,omitempty"`
+	// True from the notification that the senders disagree until they agree.
+	Disputed bool `protobuf:"varint,19,opt,name=disputed,proto3" json:"disputed,omitempty"`
+	// License keys with a lower revision have been replaced (rule I14).
+	MinKeyRevision uint64 `protobuf:"varint,20,opt,name=min_key_revision,json=minKeyRevision,proto3" json:"min_key_revision,omitempty"`
+	// When an Expire command must look at the instance's waiting users and senders, or 0.
+	ReviewMs      int64 `protobuf:"varint,21,opt,name=review_ms,json=reviewMs,proto3" json:"review_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *InstanceRecord) Reset() {
 	*x = InstanceRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[37]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5738,7 +5825,7 @@ func (x *InstanceRecord) String() string {
 func (*InstanceRecord) ProtoMessage() {}
 
 func (x *InstanceRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[37]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5751,7 +5838,7 @@ func (x *InstanceRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstanceRecord.ProtoReflect.Descriptor instead.
 func (*InstanceRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{37}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *InstanceRecord) GetSerial() uint64 {
@@ -5873,6 +5960,113 @@ func (x *InstanceRecord) GetFirstLoginMs() int64 {
 	return 0
 }
 
+func (x *InstanceRecord) GetSenders() []*SenderReport {
+	if x != nil {
+		return x.Senders
+	}
+	return nil
+}
+
+func (x *InstanceRecord) GetDisputed() bool {
+	if x != nil {
+		return x.Disputed
+	}
+	return false
+}
+
+func (x *InstanceRecord) GetMinKeyRevision() uint64 {
+	if x != nil {
+		return x.MinKeyRevision
+	}
+	return 0
+}
+
+func (x *InstanceRecord) GetReviewMs() int64 {
+	if x != nil {
+		return x.ReviewMs
+	}
+	return 0
+}
+
+// SenderReport holds the counts that one copy of an application has reported (rule I13).
+type SenderReport struct {
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Sender     string                 `protobuf:"bytes,1,opt,name=sender,proto3" json:"sender,omitempty"`
+	Active     []*Quantity            `protobuf:"bytes,2,rep,name=active,proto3" json:"active,omitempty"`
+	ReportedMs int64                  `protobuf:"varint,3,opt,name=reported_ms,json=reportedMs,proto3" json:"reported_ms,omitempty"`
+	// When the report is dropped, on the lease clock. 0 until another sender contradicts it.
+	ExpiresMs int64 `protobuf:"varint,4,opt,name=expires_ms,json=expiresMs,proto3" json:"expires_ms,omitempty"`
+	// Since when the sender has repeated these counts although the senders disagree, on the lease clock, or 0.
+	DiffersMs     int64 `protobuf:"varint,5,opt,name=differs_ms,json=differsMs,proto3" json:"differs_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SenderReport) Reset() {
+	*x = SenderReport{}
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[39]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SenderReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SenderReport) ProtoMessage() {}
+
+func (x *SenderReport) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SenderReport.ProtoReflect.Descriptor instead.
+func (*SenderReport) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{39}
+}
+
+func (x *SenderReport) GetSender() string {
+	if x != nil {
+		return x.Sender
+	}
+	return ""
+}
+
+func (x *SenderReport) GetActive() []*Quantity {
+	if x != nil {
+		return x.Active
+	}
+	return nil
+}
+
+func (x *SenderReport) GetReportedMs() int64 {
+	if x != nil {
+		return x.ReportedMs
+	}
+	return 0
+}
+
+func (x *SenderReport) GetExpiresMs() int64 {
+	if x != nil {
+		return x.ExpiresMs
+	}
+	return 0
+}
+
+func (x *SenderReport) GetDiffersMs() int64 {
+	if x != nil {
+		return x.DiffersMs
+	}
+	return 0
+}
+
 // WriteRecord is one row of the audit trail: a command and its outcome. It also supplies the answer
 // when the request is repeated (rule E1).
 type WriteRecord struct {
@@ -5910,7 +6104,7 @@ type WriteRecord struct {
 
 func (x *WriteRecord) Reset() {
 	*x = WriteRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[38]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5922,7 +6116,7 @@ func (x *WriteRecord) String() string {
 func (*WriteRecord) ProtoMessage() {}
 
 func (x *WriteRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[38]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5935,7 +6129,7 @@ func (x *WriteRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteRecord.ProtoReflect.Descriptor instead.
 func (*WriteRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{38}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *WriteRecord) GetSeq() uint64 {
@@ -6051,7 +6245,7 @@ type SnapshotHeader struct {
 
 func (x *SnapshotHeader) Reset() {
 	*x = SnapshotHeader{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[39]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6063,7 +6257,7 @@ func (x *SnapshotHeader) String() string {
 func (*SnapshotHeader) ProtoMessage() {}
 
 func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[39]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6076,7 +6270,7 @@ func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotHeader.ProtoReflect.Descriptor instead.
 func (*SnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{39}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *SnapshotHeader) GetIndex() uint64 {
@@ -6151,7 +6345,7 @@ type DenialRecord struct {
 
 func (x *DenialRecord) Reset() {
 	*x = DenialRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[40]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6163,7 +6357,7 @@ func (x *DenialRecord) String() string {
 func (*DenialRecord) ProtoMessage() {}
 
 func (x *DenialRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[40]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6176,7 +6370,7 @@ func (x *DenialRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DenialRecord.ProtoReflect.Descriptor instead.
 func (*DenialRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{40}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *DenialRecord) GetPool() string {
@@ -6299,7 +6493,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\bcustomer\x18\v \x01(\tR\bcustomer\x12\x12\n" +
 	"\x04site\x18\f \x01(\tR\x04site\x12\x1d\n" +
 	"\n" +
-	"may_recall\x18\r \x01(\bR\tmayRecall\"\xe7'\n" +
+	"may_recall\x18\r \x01(\bR\tmayRecall\"\xbb(\n" +
 	"\x04Body\x12:\n" +
 	"\n" +
 	"initialise\x18\x01 \x01(\v2\x18.licet.fsm.v1.InitialiseH\x00R\n" +
@@ -6313,7 +6507,8 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x11activate_instance\x18\b \x01(\v2\x1e.licet.fsm.v1.ActivateInstanceH\x00R\x10activateInstance\x12>\n" +
 	"\fadd_reported\x18\t \x01(\v2\x19.licet.fsm.v1.AddReportedH\x00R\vaddReported\x12A\n" +
 	"\rforget_report\x18\n" +
-	" \x01(\v2\x1a.licet.fsm.v1.ForgetReportH\x00R\fforgetReport\x12D\n" +
+	" \x01(\v2\x1a.licet.fsm.v1.ForgetReportH\x00R\fforgetReport\x12R\n" +
+	"\x13replace_license_key\x18\xf0\x01 \x01(\v2\x1f.licet.fsm.v1.ReplaceLicenseKeyH\x00R\x11replaceLicenseKey\x12D\n" +
 	"\x0ecreate_account\x18\x14 \x01(\v2\x1b.licet.fsm.v1.CreateAccountH\x00R\rcreateAccount\x12A\n" +
 	"\rblock_account\x18\x15 \x01(\v2\x1a.licet.fsm.v1.BlockAccountH\x00R\fblockAccount\x12G\n" +
 	"\x0funblock_account\x18\x16 \x01(\v2\x1c.licet.fsm.v1.UnblockAccountH\x00R\x0eunblockAccount\x12>\n" +
@@ -6444,11 +6639,14 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x05_siteB\a\n" +
 	"\x05_note\"(\n" +
 	"\x0eRemoveInstance\x12\x16\n" +
-	"\x06serial\x18\x01 \x01(\x04R\x06serial\"n\n" +
+	"\x06serial\x18\x01 \x01(\x04R\x06serial\"\x86\x01\n" +
 	"\x10ActivateInstance\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x18\n" +
 	"\areports\x18\x02 \x01(\bR\areports\x12.\n" +
-	"\x06active\x18\x03 \x03(\v2\x16.licet.fsm.v1.QuantityR\x06active\"9\n" +
+	"\x06active\x18\x03 \x03(\v2\x16.licet.fsm.v1.QuantityR\x06active\x12\x16\n" +
+	"\x06sender\x18\x04 \x01(\tR\x06sender\"+\n" +
+	"\x11ReplaceLicenseKey\x12\x16\n" +
+	"\x06serial\x18\x01 \x01(\x04R\x06serial\"9\n" +
 	"\vAddReported\x12\x16\n" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x12\n" +
 	"\x04area\x18\x02 \x01(\tR\x04area\"&\n" +
@@ -6581,7 +6779,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\ablocked\x18\x06 \x03(\v2\x16.licet.fsm.v1.QuantityR\ablocked\x12.\n" +
 	"\x06limits\x18\a \x03(\v2\x16.licet.fsm.v1.QuantityR\x06limits\x125\n" +
 	"\n" +
-	"key_limits\x18\b \x03(\v2\x16.licet.fsm.v1.QuantityR\tkeyLimits\"\xd3\x02\n" +
+	"key_limits\x18\b \x03(\v2\x16.licet.fsm.v1.QuantityR\tkeyLimits\"\x91\x03\n" +
 	"\aExpired\x12\x1c\n" +
 	"\tcontracts\x18\x01 \x01(\x04R\tcontracts\x12\x12\n" +
 	"\x04more\x18\x02 \x01(\bR\x04more\x12\x14\n" +
@@ -6593,7 +6791,8 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x05lines\x18\b \x03(\tR\x05lines\x127\n" +
 	"\adormant\x18\t \x03(\v2\x1d.licet.fsm.v1.DormantAccountsR\adormant\x127\n" +
 	"\awaiting\x18\n" +
-	" \x03(\v2\x1d.licet.fsm.v1.DormantAccountsR\awaiting\x12\x14\n" +
+	" \x03(\v2\x1d.licet.fsm.v1.DormantAccountsR\awaiting\x12<\n" +
+	"\tactivated\x18\xf0\x01 \x03(\v2\x1d.licet.fsm.v1.DormantAccountsR\tactivated\x12\x14\n" +
 	"\x05moved\x182 \x01(\x04R\x05moved\"\xe0\x10\n" +
 	"\x06Record\x12.\n" +
 	"\x04meta\x18\x01 \x01(\v2\x18.licet.fsm.v1.MetaRecordH\x00R\x04meta\x12:\n" +
@@ -6741,7 +6940,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"grace_days\x18\x05 \x01(\rR\tgraceDays\x12\x1f\n" +
 	"\vtrial_areas\x18\x06 \x03(\tR\n" +
 	"trialAreas\x12\x15\n" +
-	"\x06due_ms\x18\a \x01(\x03R\x05dueMs\"\xca\x04\n" +
+	"\x06due_ms\x18\a \x01(\x03R\x05dueMs\"\xe3\x05\n" +
 	"\x0eInstanceRecord\x12\x16\n" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x1a\n" +
 	"\bcontract\x18\x02 \x01(\tR\bcontract\x12\x12\n" +
@@ -6765,7 +6964,20 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\fdormant_days\x18\x0f \x01(\rR\vdormantDays\x12\x1c\n" +
 	"\n" +
 	"idle_by_ms\x18\x10 \x01(\x03R\bidleByMs\x12$\n" +
-	"\x0efirst_login_ms\x18\x11 \x01(\x03R\ffirstLoginMs\"\xdf\x02\n" +
+	"\x0efirst_login_ms\x18\x11 \x01(\x03R\ffirstLoginMs\x124\n" +
+	"\asenders\x18\x12 \x03(\v2\x1a.licet.fsm.v1.SenderReportR\asenders\x12\x1a\n" +
+	"\bdisputed\x18\x13 \x01(\bR\bdisputed\x12(\n" +
+	"\x10min_key_revision\x18\x14 \x01(\x04R\x0eminKeyRevision\x12\x1b\n" +
+	"\treview_ms\x18\x15 \x01(\x03R\breviewMs\"\xb5\x01\n" +
+	"\fSenderReport\x12\x16\n" +
+	"\x06sender\x18\x01 \x01(\tR\x06sender\x12.\n" +
+	"\x06active\x18\x02 \x03(\v2\x16.licet.fsm.v1.QuantityR\x06active\x12\x1f\n" +
+	"\vreported_ms\x18\x03 \x01(\x03R\n" +
+	"reportedMs\x12\x1d\n" +
+	"\n" +
+	"expires_ms\x18\x04 \x01(\x03R\texpiresMs\x12\x1d\n" +
+	"\n" +
+	"differs_ms\x18\x05 \x01(\x03R\tdiffersMs\"\xdf\x02\n" +
 	"\vWriteRecord\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x1a\n" +
@@ -6819,7 +7031,7 @@ func file_fsm_fsmpb_fsm_proto_rawDescGZIP() []byte {
 	return file_fsm_fsmpb_fsm_proto_rawDescData
 }
 
-var file_fsm_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
+var file_fsm_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
 var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*Entry)(nil),                 // 0: licet.fsm.v1.Entry
 	(*Command)(nil),               // 1: licet.fsm.v1.Command
@@ -6836,155 +7048,157 @@ var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*ResizeInstance)(nil),        // 12: licet.fsm.v1.ResizeInstance
 	(*RemoveInstance)(nil),        // 13: licet.fsm.v1.RemoveInstance
 	(*ActivateInstance)(nil),      // 14: licet.fsm.v1.ActivateInstance
-	(*AddReported)(nil),           // 15: licet.fsm.v1.AddReported
-	(*ForgetReport)(nil),          // 16: licet.fsm.v1.ForgetReport
-	(*Settings)(nil),              // 17: licet.fsm.v1.Settings
-	(*Outcome)(nil),               // 18: licet.fsm.v1.Outcome
-	(*Version)(nil),               // 19: licet.fsm.v1.Version
-	(*ContractTerms)(nil),         // 20: licet.fsm.v1.ContractTerms
-	(*BulkDone)(nil),              // 21: licet.fsm.v1.BulkDone
-	(*Refusal)(nil),               // 22: licet.fsm.v1.Refusal
-	(*Fact)(nil),                  // 23: licet.fsm.v1.Fact
-	(*ContractStatus)(nil),        // 24: licet.fsm.v1.ContractStatus
-	(*InstanceStatus)(nil),        // 25: licet.fsm.v1.InstanceStatus
-	(*Expired)(nil),               // 26: licet.fsm.v1.Expired
-	(*Record)(nil),                // 27: licet.fsm.v1.Record
-	(*MetaRecord)(nil),            // 28: licet.fsm.v1.MetaRecord
-	(*Forgotten)(nil),             // 29: licet.fsm.v1.Forgotten
-	(*LeaseRange)(nil),            // 30: licet.fsm.v1.LeaseRange
-	(*Setback)(nil),               // 31: licet.fsm.v1.Setback
-	(*CountersRecord)(nil),        // 32: licet.fsm.v1.CountersRecord
-	(*ContractRecord)(nil),        // 33: licet.fsm.v1.ContractRecord
-	(*Backlog)(nil),               // 34: licet.fsm.v1.Backlog
-	(*LoadedRevision)(nil),        // 35: licet.fsm.v1.LoadedRevision
-	(*UserGrant)(nil),             // 36: licet.fsm.v1.UserGrant
-	(*InstanceRecord)(nil),        // 37: licet.fsm.v1.InstanceRecord
-	(*WriteRecord)(nil),           // 38: licet.fsm.v1.WriteRecord
-	(*SnapshotHeader)(nil),        // 39: licet.fsm.v1.SnapshotHeader
-	(*DenialRecord)(nil),          // 40: licet.fsm.v1.DenialRecord
-	(*CreateAccount)(nil),         // 41: licet.fsm.v1.CreateAccount
-	(*BlockAccount)(nil),          // 42: licet.fsm.v1.BlockAccount
-	(*UnblockAccount)(nil),        // 43: licet.fsm.v1.UnblockAccount
-	(*MoveAccount)(nil),           // 44: licet.fsm.v1.MoveAccount
-	(*DeleteAccount)(nil),         // 45: licet.fsm.v1.DeleteAccount
-	(*ImportAccounts)(nil),        // 46: licet.fsm.v1.ImportAccounts
-	(*StageAccounts)(nil),         // 47: licet.fsm.v1.StageAccounts
-	(*SyncAccounts)(nil),          // 48: licet.fsm.v1.SyncAccounts
-	(*OpenLicenseRequest)(nil),    // 49: licet.fsm.v1.OpenLicenseRequest
-	(*CloseLicenseRequest)(nil),   // 50: licet.fsm.v1.CloseLicenseRequest
-	(*SetResponsible)(nil),        // 51: licet.fsm.v1.SetResponsible
-	(*PutProfile)(nil),            // 52: licet.fsm.v1.PutProfile
-	(*RenameAccount)(nil),         // 53: licet.fsm.v1.RenameAccount
-	(*NoteLogin)(nil),             // 54: licet.fsm.v1.NoteLogin
-	(*DropStaged)(nil),            // 55: licet.fsm.v1.DropStaged
-	(*PutPool)(nil),               // 56: licet.fsm.v1.PutPool
-	(*ActivatePool)(nil),          // 57: licet.fsm.v1.ActivatePool
-	(*DeletePool)(nil),            // 58: licet.fsm.v1.DeletePool
-	(*Checkout)(nil),              // 59: licet.fsm.v1.Checkout
-	(*Renew)(nil),                 // 60: licet.fsm.v1.Renew
-	(*CheckIn)(nil),               // 61: licet.fsm.v1.CheckIn
-	(*ReturnBorrow)(nil),          // 62: licet.fsm.v1.ReturnBorrow
-	(*Revoke)(nil),                // 63: licet.fsm.v1.Revoke
-	(*ConvertProject)(nil),        // 64: licet.fsm.v1.ConvertProject
-	(*KeepTicket)(nil),            // 65: licet.fsm.v1.KeepTicket
-	(*ClaimOffer)(nil),            // 66: licet.fsm.v1.ClaimOffer
-	(*LeaveQueue)(nil),            // 67: licet.fsm.v1.LeaveQueue
-	(*MoveSeats)(nil),             // 68: licet.fsm.v1.MoveSeats
-	(*Observe)(nil),               // 69: licet.fsm.v1.Observe
-	(*PutPools)(nil),              // 70: licet.fsm.v1.PutPools
-	(*ConfirmBorrow)(nil),         // 71: licet.fsm.v1.ConfirmBorrow
-	(*BlockPerson)(nil),           // 72: licet.fsm.v1.BlockPerson
-	(*KeepStandby)(nil),           // 73: licet.fsm.v1.KeepStandby
-	(*ReportOutage)(nil),          // 74: licet.fsm.v1.ReportOutage
-	(*ChangeGroup)(nil),           // 75: licet.fsm.v1.ChangeGroup
-	(*DeclareDark)(nil),           // 76: licet.fsm.v1.DeclareDark
-	(*CreateToken)(nil),           // 77: licet.fsm.v1.CreateToken
-	(*RevokeToken)(nil),           // 78: licet.fsm.v1.RevokeToken
-	(*NoteTokenUses)(nil),         // 79: licet.fsm.v1.NoteTokenUses
-	(*ChangeVendorKeys)(nil),      // 80: licet.fsm.v1.ChangeVendorKeys
-	(*AddSigningKey)(nil),         // 81: licet.fsm.v1.AddSigningKey
-	(*RetireSigningKey)(nil),      // 82: licet.fsm.v1.RetireSigningKey
-	(*ExportSigningKey)(nil),      // 83: licet.fsm.v1.ExportSigningKey
-	(*PostNotices)(nil),           // 84: licet.fsm.v1.PostNotices
-	(*NoteDelivery)(nil),          // 85: licet.fsm.v1.NoteDelivery
-	(*ResendDelivery)(nil),        // 86: licet.fsm.v1.ResendDelivery
-	(*PutWebhook)(nil),            // 87: licet.fsm.v1.PutWebhook
-	(*DeleteWebhook)(nil),         // 88: licet.fsm.v1.DeleteWebhook
-	(*TestNotice)(nil),            // 89: licet.fsm.v1.TestNotice
-	(*StageRestoration)(nil),      // 90: licet.fsm.v1.StageRestoration
-	(*CompleteRestoration)(nil),   // 91: licet.fsm.v1.CompleteRestoration
-	(*PutShare)(nil),              // 92: licet.fsm.v1.PutShare
-	(*LimitToken)(nil),            // 93: licet.fsm.v1.LimitToken
-	(*NoteAccess)(nil),            // 94: licet.fsm.v1.NoteAccess
-	(*ForgetPerson)(nil),          // 95: licet.fsm.v1.ForgetPerson
-	(*SetClock)(nil),              // 96: licet.fsm.v1.SetClock
-	(*BlockDormant)(nil),          // 97: licet.fsm.v1.BlockDormant
-	(*PutDormancyRule)(nil),       // 98: licet.fsm.v1.PutDormancyRule
-	(*ExemptAccount)(nil),         // 99: licet.fsm.v1.ExemptAccount
-	(*AdmitVendor)(nil),           // 100: licet.fsm.v1.AdmitVendor
-	(*RenameVendor)(nil),          // 101: licet.fsm.v1.RenameVendor
-	(*RemoveVendor)(nil),          // 102: licet.fsm.v1.RemoveVendor
-	(*ChangeCustomer)(nil),        // 103: licet.fsm.v1.ChangeCustomer
-	(*Confirmation)(nil),          // 104: licet.fsm.v1.Confirmation
-	(*Order)(nil),                 // 105: licet.fsm.v1.Order
-	(*Quantity)(nil),              // 106: licet.fsm.v1.Quantity
-	(*SeatChange)(nil),            // 107: licet.fsm.v1.SeatChange
-	(*PoolRecord)(nil),            // 108: licet.fsm.v1.PoolRecord
-	(*AccountStatus)(nil),         // 109: licet.fsm.v1.AccountStatus
-	(*ImportDone)(nil),            // 110: licet.fsm.v1.ImportDone
-	(*StageDone)(nil),             // 111: licet.fsm.v1.StageDone
-	(*SyncDone)(nil),              // 112: licet.fsm.v1.SyncDone
-	(*LicenseRequestRecord)(nil),  // 113: licet.fsm.v1.LicenseRequestRecord
-	(*ResponsibleStatus)(nil),     // 114: licet.fsm.v1.ResponsibleStatus
-	(*PoolChanged)(nil),           // 115: licet.fsm.v1.PoolChanged
-	(*LeaseStatus)(nil),           // 116: licet.fsm.v1.LeaseStatus
-	(*LeaseEnded)(nil),            // 117: licet.fsm.v1.LeaseEnded
-	(*TicketStatus)(nil),          // 118: licet.fsm.v1.TicketStatus
-	(*ProjectStatus)(nil),         // 119: licet.fsm.v1.ProjectStatus
-	(*Observed)(nil),              // 120: licet.fsm.v1.Observed
-	(*BorrowStatus)(nil),          // 121: licet.fsm.v1.BorrowStatus
-	(*BlockChanged)(nil),          // 122: licet.fsm.v1.BlockChanged
-	(*GroupChanged)(nil),          // 123: licet.fsm.v1.GroupChanged
-	(*DarkSite)(nil),              // 124: licet.fsm.v1.DarkSite
-	(*AnchorStatus)(nil),          // 125: licet.fsm.v1.AnchorStatus
-	(*StandbyRecalled)(nil),       // 126: licet.fsm.v1.StandbyRecalled
-	(*TokenRecord)(nil),           // 127: licet.fsm.v1.TokenRecord
-	(*VendorKeysChanged)(nil),     // 128: licet.fsm.v1.VendorKeysChanged
-	(*SigningKeyStatus)(nil),      // 129: licet.fsm.v1.SigningKeyStatus
-	(*DeliveryRecord)(nil),        // 130: licet.fsm.v1.DeliveryRecord
-	(*WebhookRecord)(nil),         // 131: licet.fsm.v1.WebhookRecord
-	(*NoticeRecord)(nil),          // 132: licet.fsm.v1.NoticeRecord
-	(*ShareRecord)(nil),           // 133: licet.fsm.v1.ShareRecord
-	(*PersonForgotten)(nil),       // 134: licet.fsm.v1.PersonForgotten
-	(*ClockSet)(nil),              // 135: licet.fsm.v1.ClockSet
-	(*DormantAccounts)(nil),       // 136: licet.fsm.v1.DormantAccounts
-	(*VendorStatus)(nil),          // 137: licet.fsm.v1.VendorStatus
-	(*CustomerRecord)(nil),        // 138: licet.fsm.v1.CustomerRecord
-	(*AccountRecord)(nil),         // 139: licet.fsm.v1.AccountRecord
-	(*StageRecord)(nil),           // 140: licet.fsm.v1.StageRecord
-	(*ResponsibleRecord)(nil),     // 141: licet.fsm.v1.ResponsibleRecord
-	(*EpisodeRecord)(nil),         // 142: licet.fsm.v1.EpisodeRecord
-	(*LeaseRecord)(nil),           // 143: licet.fsm.v1.LeaseRecord
-	(*ProjectRecord)(nil),         // 144: licet.fsm.v1.ProjectRecord
-	(*TicketRecord)(nil),          // 145: licet.fsm.v1.TicketRecord
-	(*UsageRecord)(nil),           // 146: licet.fsm.v1.UsageRecord
-	(*PaceRecord)(nil),            // 147: licet.fsm.v1.PaceRecord
-	(*MeterRecord)(nil),           // 148: licet.fsm.v1.MeterRecord
-	(*EndingRecord)(nil),          // 149: licet.fsm.v1.EndingRecord
-	(*SightingRecord)(nil),        // 150: licet.fsm.v1.SightingRecord
-	(*FormerPoolRecord)(nil),      // 151: licet.fsm.v1.FormerPoolRecord
-	(*BlockRecord)(nil),           // 152: licet.fsm.v1.BlockRecord
-	(*ToldRecord)(nil),            // 153: licet.fsm.v1.ToldRecord
-	(*ShortageRecord)(nil),        // 154: licet.fsm.v1.ShortageRecord
-	(*RestorationPartRecord)(nil), // 155: licet.fsm.v1.RestorationPartRecord
-	(*GroupRecord)(nil),           // 156: licet.fsm.v1.GroupRecord
-	(*BackupRecord)(nil),          // 157: licet.fsm.v1.BackupRecord
-	(*ForgottenRecord)(nil),       // 158: licet.fsm.v1.ForgottenRecord
-	(*VendorRecord)(nil),          // 159: licet.fsm.v1.VendorRecord
-	(*VendorKeyRecord)(nil),       // 160: licet.fsm.v1.VendorKeyRecord
-	(*Erasure)(nil),               // 161: licet.fsm.v1.Erasure
-	(*ClockSetback)(nil),          // 162: licet.fsm.v1.ClockSetback
-	(*OwnSeats)(nil),              // 163: licet.fsm.v1.OwnSeats
+	(*ReplaceLicenseKey)(nil),     // 15: licet.fsm.v1.ReplaceLicenseKey
+	(*AddReported)(nil),           // 16: licet.fsm.v1.AddReported
+	(*ForgetReport)(nil),          // 17: licet.fsm.v1.ForgetReport
+	(*Settings)(nil),              // 18: licet.fsm.v1.Settings
+	(*Outcome)(nil),               // 19: licet.fsm.v1.Outcome
+	(*Version)(nil),               // 20: licet.fsm.v1.Version
+	(*ContractTerms)(nil),         // 21: licet.fsm.v1.ContractTerms
+	(*BulkDone)(nil),              // 22: licet.fsm.v1.BulkDone
+	(*Refusal)(nil),               // 23: licet.fsm.v1.Refusal
+	(*Fact)(nil),                  // 24: licet.fsm.v1.Fact
+	(*ContractStatus)(nil),        // 25: licet.fsm.v1.ContractStatus
+	(*InstanceStatus)(nil),        // 26: licet.fsm.v1.InstanceStatus
+	(*Expired)(nil),               // 27: licet.fsm.v1.Expired
+	(*Record)(nil),                // 28: licet.fsm.v1.Record
+	(*MetaRecord)(nil),            // 29: licet.fsm.v1.MetaRecord
+	(*Forgotten)(nil),             // 30: licet.fsm.v1.Forgotten
+	(*LeaseRange)(nil),            // 31: licet.fsm.v1.LeaseRange
+	(*Setback)(nil),               // 32: licet.fsm.v1.Setback
+	(*CountersRecord)(nil),        // 33: licet.fsm.v1.CountersRecord
+	(*ContractRecord)(nil),        // 34: licet.fsm.v1.ContractRecord
+	(*Backlog)(nil),               // 35: licet.fsm.v1.Backlog
+	(*LoadedRevision)(nil),        // 36: licet.fsm.v1.LoadedRevision
+	(*UserGrant)(nil),             // 37: licet.fsm.v1.UserGrant
+	(*InstanceRecord)(nil),        // 38: licet.fsm.v1.InstanceRecord
+	(*SenderReport)(nil),          // 39: licet.fsm.v1.SenderReport
+	(*WriteRecord)(nil),           // 40: licet.fsm.v1.WriteRecord
+	(*SnapshotHeader)(nil),        // 41: licet.fsm.v1.SnapshotHeader
+	(*DenialRecord)(nil),          // 42: licet.fsm.v1.DenialRecord
+	(*CreateAccount)(nil),         // 43: licet.fsm.v1.CreateAccount
+	(*BlockAccount)(nil),          // 44: licet.fsm.v1.BlockAccount
+	(*UnblockAccount)(nil),        // 45: licet.fsm.v1.UnblockAccount
+	(*MoveAccount)(nil),           // 46: licet.fsm.v1.MoveAccount
+	(*DeleteAccount)(nil),         // 47: licet.fsm.v1.DeleteAccount
+	(*ImportAccounts)(nil),        // 48: licet.fsm.v1.ImportAccounts
+	(*StageAccounts)(nil),         // 49: licet.fsm.v1.StageAccounts
+	(*SyncAccounts)(nil),          // 50: licet.fsm.v1.SyncAccounts
+	(*OpenLicenseRequest)(nil),    // 51: licet.fsm.v1.OpenLicenseRequest
+	(*CloseLicenseRequest)(nil),   // 52: licet.fsm.v1.CloseLicenseRequest
+	(*SetResponsible)(nil),        // 53: licet.fsm.v1.SetResponsible
+	(*PutProfile)(nil),            // 54: licet.fsm.v1.PutProfile
+	(*RenameAccount)(nil),         // 55: licet.fsm.v1.RenameAccount
+	(*NoteLogin)(nil),             // 56: licet.fsm.v1.NoteLogin
+	(*DropStaged)(nil),            // 57: licet.fsm.v1.DropStaged
+	(*PutPool)(nil),               // 58: licet.fsm.v1.PutPool
+	(*ActivatePool)(nil),          // 59: licet.fsm.v1.ActivatePool
+	(*DeletePool)(nil),            // 60: licet.fsm.v1.DeletePool
+	(*Checkout)(nil),              // 61: licet.fsm.v1.Checkout
+	(*Renew)(nil),                 // 62: licet.fsm.v1.Renew
+	(*CheckIn)(nil),               // 63: licet.fsm.v1.CheckIn
+	(*ReturnBorrow)(nil),          // 64: licet.fsm.v1.ReturnBorrow
+	(*Revoke)(nil),                // 65: licet.fsm.v1.Revoke
+	(*ConvertProject)(nil),        // 66: licet.fsm.v1.ConvertProject
+	(*KeepTicket)(nil),            // 67: licet.fsm.v1.KeepTicket
+	(*ClaimOffer)(nil),            // 68: licet.fsm.v1.ClaimOffer
+	(*LeaveQueue)(nil),            // 69: licet.fsm.v1.LeaveQueue
+	(*MoveSeats)(nil),             // 70: licet.fsm.v1.MoveSeats
+	(*Observe)(nil),               // 71: licet.fsm.v1.Observe
+	(*PutPools)(nil),              // 72: licet.fsm.v1.PutPools
+	(*ConfirmBorrow)(nil),         // 73: licet.fsm.v1.ConfirmBorrow
+	(*BlockPerson)(nil),           // 74: licet.fsm.v1.BlockPerson
+	(*KeepStandby)(nil),           // 75: licet.fsm.v1.KeepStandby
+	(*ReportOutage)(nil),          // 76: licet.fsm.v1.ReportOutage
+	(*ChangeGroup)(nil),           // 77: licet.fsm.v1.ChangeGroup
+	(*DeclareDark)(nil),           // 78: licet.fsm.v1.DeclareDark
+	(*CreateToken)(nil),           // 79: licet.fsm.v1.CreateToken
+	(*RevokeToken)(nil),           // 80: licet.fsm.v1.RevokeToken
+	(*NoteTokenUses)(nil),         // 81: licet.fsm.v1.NoteTokenUses
+	(*ChangeVendorKeys)(nil),      // 82: licet.fsm.v1.ChangeVendorKeys
+	(*AddSigningKey)(nil),         // 83: licet.fsm.v1.AddSigningKey
+	(*RetireSigningKey)(nil),      // 84: licet.fsm.v1.RetireSigningKey
+	(*ExportSigningKey)(nil),      // 85: licet.fsm.v1.ExportSigningKey
+	(*PostNotices)(nil),           // 86: licet.fsm.v1.PostNotices
+	(*NoteDelivery)(nil),          // 87: licet.fsm.v1.NoteDelivery
+	(*ResendDelivery)(nil),        // 88: licet.fsm.v1.ResendDelivery
+	(*PutWebhook)(nil),            // 89: licet.fsm.v1.PutWebhook
+	(*DeleteWebhook)(nil),         // 90: licet.fsm.v1.DeleteWebhook
+	(*TestNotice)(nil),            // 91: licet.fsm.v1.TestNotice
+	(*StageRestoration)(nil),      // 92: licet.fsm.v1.StageRestoration
+	(*CompleteRestoration)(nil),   // 93: licet.fsm.v1.CompleteRestoration
+	(*PutShare)(nil),              // 94: licet.fsm.v1.PutShare
+	(*LimitToken)(nil),            // 95: licet.fsm.v1.LimitToken
+	(*NoteAccess)(nil),            // 96: licet.fsm.v1.NoteAccess
+	(*ForgetPerson)(nil),          // 97: licet.fsm.v1.ForgetPerson
+	(*SetClock)(nil),              // 98: licet.fsm.v1.SetClock
+	(*BlockDormant)(nil),          // 99: licet.fsm.v1.BlockDormant
+	(*PutDormancyRule)(nil),       // 100: licet.fsm.v1.PutDormancyRule
+	(*ExemptAccount)(nil),         // 101: licet.fsm.v1.ExemptAccount
+	(*AdmitVendor)(nil),           // 102: licet.fsm.v1.AdmitVendor
+	(*RenameVendor)(nil),          // 103: licet.fsm.v1.RenameVendor
+	(*RemoveVendor)(nil),          // 104: licet.fsm.v1.RemoveVendor
+	(*ChangeCustomer)(nil),        // 105: licet.fsm.v1.ChangeCustomer
+	(*Confirmation)(nil),          // 106: licet.fsm.v1.Confirmation
+	(*Order)(nil),                 // 107: licet.fsm.v1.Order
+	(*Quantity)(nil),              // 108: licet.fsm.v1.Quantity
+	(*SeatChange)(nil),            // 109: licet.fsm.v1.SeatChange
+	(*PoolRecord)(nil),            // 110: licet.fsm.v1.PoolRecord
+	(*AccountStatus)(nil),         // 111: licet.fsm.v1.AccountStatus
+	(*ImportDone)(nil),            // 112: licet.fsm.v1.ImportDone
+	(*StageDone)(nil),             // 113: licet.fsm.v1.StageDone
+	(*SyncDone)(nil),              // 114: licet.fsm.v1.SyncDone
+	(*LicenseRequestRecord)(nil),  // 115: licet.fsm.v1.LicenseRequestRecord
+	(*ResponsibleStatus)(nil),     // 116: licet.fsm.v1.ResponsibleStatus
+	(*PoolChanged)(nil),           // 117: licet.fsm.v1.PoolChanged
+	(*LeaseStatus)(nil),           // 118: licet.fsm.v1.LeaseStatus
+	(*LeaseEnded)(nil),            // 119: licet.fsm.v1.LeaseEnded
+	(*TicketStatus)(nil),          // 120: licet.fsm.v1.TicketStatus
+	(*ProjectStatus)(nil),         // 121: licet.fsm.v1.ProjectStatus
+	(*Observed)(nil),              // 122: licet.fsm.v1.Observed
+	(*BorrowStatus)(nil),          // 123: licet.fsm.v1.BorrowStatus
+	(*BlockChanged)(nil),          // 124: licet.fsm.v1.BlockChanged
+	(*GroupChanged)(nil),          // 125: licet.fsm.v1.GroupChanged
+	(*DarkSite)(nil),              // 126: licet.fsm.v1.DarkSite
+	(*AnchorStatus)(nil),          // 127: licet.fsm.v1.AnchorStatus
+	(*StandbyRecalled)(nil),       // 128: licet.fsm.v1.StandbyRecalled
+	(*TokenRecord)(nil),           // 129: licet.fsm.v1.TokenRecord
+	(*VendorKeysChanged)(nil),     // 130: licet.fsm.v1.VendorKeysChanged
+	(*SigningKeyStatus)(nil),      // 131: licet.fsm.v1.SigningKeyStatus
+	(*DeliveryRecord)(nil),        // 132: licet.fsm.v1.DeliveryRecord
+	(*WebhookRecord)(nil),         // 133: licet.fsm.v1.WebhookRecord
+	(*NoticeRecord)(nil),          // 134: licet.fsm.v1.NoticeRecord
+	(*ShareRecord)(nil),           // 135: licet.fsm.v1.ShareRecord
+	(*PersonForgotten)(nil),       // 136: licet.fsm.v1.PersonForgotten
+	(*ClockSet)(nil),              // 137: licet.fsm.v1.ClockSet
+	(*DormantAccounts)(nil),       // 138: licet.fsm.v1.DormantAccounts
+	(*VendorStatus)(nil),          // 139: licet.fsm.v1.VendorStatus
+	(*CustomerRecord)(nil),        // 140: licet.fsm.v1.CustomerRecord
+	(*AccountRecord)(nil),         // 141: licet.fsm.v1.AccountRecord
+	(*StageRecord)(nil),           // 142: licet.fsm.v1.StageRecord
+	(*ResponsibleRecord)(nil),     // 143: licet.fsm.v1.ResponsibleRecord
+	(*EpisodeRecord)(nil),         // 144: licet.fsm.v1.EpisodeRecord
+	(*LeaseRecord)(nil),           // 145: licet.fsm.v1.LeaseRecord
+	(*ProjectRecord)(nil),         // 146: licet.fsm.v1.ProjectRecord
+	(*TicketRecord)(nil),          // 147: licet.fsm.v1.TicketRecord
+	(*UsageRecord)(nil),           // 148: licet.fsm.v1.UsageRecord
+	(*PaceRecord)(nil),            // 149: licet.fsm.v1.PaceRecord
+	(*MeterRecord)(nil),           // 150: licet.fsm.v1.MeterRecord
+	(*EndingRecord)(nil),          // 151: licet.fsm.v1.EndingRecord
+	(*SightingRecord)(nil),        // 152: licet.fsm.v1.SightingRecord
+	(*FormerPoolRecord)(nil),      // 153: licet.fsm.v1.FormerPoolRecord
+	(*BlockRecord)(nil),           // 154: licet.fsm.v1.BlockRecord
+	(*ToldRecord)(nil),            // 155: licet.fsm.v1.ToldRecord
+	(*ShortageRecord)(nil),        // 156: licet.fsm.v1.ShortageRecord
+	(*RestorationPartRecord)(nil), // 157: licet.fsm.v1.RestorationPartRecord
+	(*GroupRecord)(nil),           // 158: licet.fsm.v1.GroupRecord
+	(*BackupRecord)(nil),          // 159: licet.fsm.v1.BackupRecord
+	(*ForgottenRecord)(nil),       // 160: licet.fsm.v1.ForgottenRecord
+	(*VendorRecord)(nil),          // 161: licet.fsm.v1.VendorRecord
+	(*VendorKeyRecord)(nil),       // 162: licet.fsm.v1.VendorKeyRecord
+	(*Erasure)(nil),               // 163: licet.fsm.v1.Erasure
+	(*ClockSetback)(nil),          // 164: licet.fsm.v1.ClockSetback
+	(*OwnSeats)(nil),              // 165: licet.fsm.v1.OwnSeats
 }
 var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	1,   // 0: licet.fsm.v1.Entry.commands:type_name -> licet.fsm.v1.Command
@@ -6996,209 +7210,213 @@ var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	12,  // 6: licet.fsm.v1.Body.resize_instance:type_name -> licet.fsm.v1.ResizeInstance
 	13,  // 7: licet.fsm.v1.Body.remove_instance:type_name -> licet.fsm.v1.RemoveInstance
 	14,  // 8: licet.fsm.v1.Body.activate_instance:type_name -> licet.fsm.v1.ActivateInstance
-	15,  // 9: licet.fsm.v1.Body.add_reported:type_name -> licet.fsm.v1.AddReported
-	16,  // 10: licet.fsm.v1.Body.forget_report:type_name -> licet.fsm.v1.ForgetReport
-	41,  // 11: licet.fsm.v1.Body.create_account:type_name -> licet.fsm.v1.CreateAccount
-	42,  // 12: licet.fsm.v1.Body.block_account:type_name -> licet.fsm.v1.BlockAccount
-	43,  // 13: licet.fsm.v1.Body.unblock_account:type_name -> licet.fsm.v1.UnblockAccount
-	44,  // 14: licet.fsm.v1.Body.move_account:type_name -> licet.fsm.v1.MoveAccount
-	45,  // 15: licet.fsm.v1.Body.delete_account:type_name -> licet.fsm.v1.DeleteAccount
-	46,  // 16: licet.fsm.v1.Body.import_accounts:type_name -> licet.fsm.v1.ImportAccounts
-	47,  // 17: licet.fsm.v1.Body.stage_accounts:type_name -> licet.fsm.v1.StageAccounts
-	48,  // 18: licet.fsm.v1.Body.sync_accounts:type_name -> licet.fsm.v1.SyncAccounts
-	49,  // 19: licet.fsm.v1.Body.open_license_request:type_name -> licet.fsm.v1.OpenLicenseRequest
-	50,  // 20: licet.fsm.v1.Body.close_license_request:type_name -> licet.fsm.v1.CloseLicenseRequest
-	51,  // 21: licet.fsm.v1.Body.set_responsible:type_name -> licet.fsm.v1.SetResponsible
-	52,  // 22: licet.fsm.v1.Body.put_profile:type_name -> licet.fsm.v1.PutProfile
-	53,  // 23: licet.fsm.v1.Body.rename_account:type_name -> licet.fsm.v1.RenameAccount
-	54,  // 24: licet.fsm.v1.Body.note_login:type_name -> licet.fsm.v1.NoteLogin
-	55,  // 25: licet.fsm.v1.Body.drop_staged:type_name -> licet.fsm.v1.DropStaged
-	56,  // 26: licet.fsm.v1.Body.put_pool:type_name -> licet.fsm.v1.PutPool
-	57,  // 27: licet.fsm.v1.Body.activate_pool:type_name -> licet.fsm.v1.ActivatePool
-	58,  // 28: licet.fsm.v1.Body.delete_pool:type_name -> licet.fsm.v1.DeletePool
-	59,  // 29: licet.fsm.v1.Body.checkout:type_name -> licet.fsm.v1.Checkout
-	60,  // 30: licet.fsm.v1.Body.renew:type_name -> licet.fsm.v1.Renew
-	61,  // 31: licet.fsm.v1.Body.check_in:type_name -> licet.fsm.v1.CheckIn
-	62,  // 32: licet.fsm.v1.Body.return_borrow:type_name -> licet.fsm.v1.ReturnBorrow
-	63,  // 33: licet.fsm.v1.Body.revoke:type_name -> licet.fsm.v1.Revoke
-	64,  // 34: licet.fsm.v1.Body.convert_project:type_name -> licet.fsm.v1.ConvertProject
-	65,  // 35: licet.fsm.v1.Body.keep_ticket:type_name -> licet.fsm.v1.KeepTicket
-	66,  // 36: licet.fsm.v1.Body.claim_offer:type_name -> licet.fsm.v1.ClaimOffer
-	67,  // 37: licet.fsm.v1.Body.leave_queue:type_name -> licet.fsm.v1.LeaveQueue
-	3,   // 38: licet.fsm.v1.Body.bulk:type_name -> licet.fsm.v1.Bulk
-	68,  // 39: licet.fsm.v1.Body.move_seats:type_name -> licet.fsm.v1.MoveSeats
-	69,  // 40: licet.fsm.v1.Body.observe:type_name -> licet.fsm.v1.Observe
-	70,  // 41: licet.fsm.v1.Body.put_pools:type_name -> licet.fsm.v1.PutPools
-	71,  // 42: licet.fsm.v1.Body.confirm_borrow:type_name -> licet.fsm.v1.ConfirmBorrow
-	72,  // 43: licet.fsm.v1.Body.block_person:type_name -> licet.fsm.v1.BlockPerson
-	73,  // 44: licet.fsm.v1.Body.keep_standby:type_name -> licet.fsm.v1.KeepStandby
-	74,  // 45: licet.fsm.v1.Body.report_outage:type_name -> licet.fsm.v1.ReportOutage
-	75,  // 46: licet.fsm.v1.Body.change_group:type_name -> licet.fsm.v1.ChangeGroup
-	76,  // 47: licet.fsm.v1.Body.declare_dark:type_name -> licet.fsm.v1.DeclareDark
-	77,  // 48: licet.fsm.v1.Body.create_token:type_name -> licet.fsm.v1.CreateToken
-	78,  // 49: licet.fsm.v1.Body.revoke_token:type_name -> licet.fsm.v1.RevokeToken
-	79,  // 50: licet.fsm.v1.Body.note_token_uses:type_name -> licet.fsm.v1.NoteTokenUses
-	80,  // 51: licet.fsm.v1.Body.change_vendor_keys:type_name -> licet.fsm.v1.ChangeVendorKeys
-	81,  // 52: licet.fsm.v1.Body.add_signing_key:type_name -> licet.fsm.v1.AddSigningKey
-	82,  // 53: licet.fsm.v1.Body.retire_signing_key:type_name -> licet.fsm.v1.RetireSigningKey
-	83,  // 54: licet.fsm.v1.Body.export_signing_key:type_name -> licet.fsm.v1.ExportSigningKey
-	84,  // 55: licet.fsm.v1.Body.post_notices:type_name -> licet.fsm.v1.PostNotices
-	85,  // 56: licet.fsm.v1.Body.note_delivery:type_name -> licet.fsm.v1.NoteDelivery
-	86,  // 57: licet.fsm.v1.Body.resend_delivery:type_name -> licet.fsm.v1.ResendDelivery
-	87,  // 58: licet.fsm.v1.Body.put_webhook:type_name -> licet.fsm.v1.PutWebhook
-	88,  // 59: licet.fsm.v1.Body.delete_webhook:type_name -> licet.fsm.v1.DeleteWebhook
-	89,  // 60: licet.fsm.v1.Body.test_notice:type_name -> licet.fsm.v1.TestNotice
-	90,  // 61: licet.fsm.v1.Body.stage_restoration:type_name -> licet.fsm.v1.StageRestoration
-	91,  // 62: licet.fsm.v1.Body.complete_restoration:type_name -> licet.fsm.v1.CompleteRestoration
-	5,   // 63: licet.fsm.v1.Body.adopt_rules:type_name -> licet.fsm.v1.AdoptRules
-	7,   // 64: licet.fsm.v1.Body.note_setback:type_name -> licet.fsm.v1.NoteSetback
-	6,   // 65: licet.fsm.v1.Body.recount:type_name -> licet.fsm.v1.Recount
-	92,  // 66: licet.fsm.v1.Body.put_share:type_name -> licet.fsm.v1.PutShare
-	93,  // 67: licet.fsm.v1.Body.limit_token:type_name -> licet.fsm.v1.LimitToken
-	94,  // 68: licet.fsm.v1.Body.note_access:type_name -> licet.fsm.v1.NoteAccess
-	95,  // 69: licet.fsm.v1.Body.forget_person:type_name -> licet.fsm.v1.ForgetPerson
-	96,  // 70: licet.fsm.v1.Body.set_clock:type_name -> licet.fsm.v1.SetClock
-	97,  // 71: licet.fsm.v1.Body.block_dormant:type_name -> licet.fsm.v1.BlockDormant
-	98,  // 72: licet.fsm.v1.Body.put_dormancy_rule:type_name -> licet.fsm.v1.PutDormancyRule
-	99,  // 73: licet.fsm.v1.Body.exempt_account:type_name -> licet.fsm.v1.ExemptAccount
-	100, // 74: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
-	101, // 75: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
-	102, // 76: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
-	103, // 77: licet.fsm.v1.Body.change_customer:type_name -> licet.fsm.v1.ChangeCustomer
-	2,   // 78: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
-	104, // 79: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
-	17,  // 80: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
-	105, // 81: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
-	106, // 82: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	106, // 83: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	106, // 84: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
-	106, // 85: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
-	22,  // 86: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
-	107, // 87: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
-	59,  // 88: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
-	19,  // 89: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
-	19,  // 90: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
-	108, // 91: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
-	108, // 92: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
-	24,  // 93: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
-	25,  // 94: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
-	17,  // 95: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
-	26,  // 96: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
-	21,  // 97: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
-	109, // 98: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
-	110, // 99: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
-	111, // 100: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
-	112, // 101: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
-	113, // 102: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	114, // 103: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	115, // 104: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
-	116, // 105: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
-	117, // 106: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
-	118, // 107: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
-	119, // 108: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
-	120, // 109: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
-	121, // 110: licet.fsm.v1.Outcome.borrow:type_name -> licet.fsm.v1.BorrowStatus
-	122, // 111: licet.fsm.v1.Outcome.block:type_name -> licet.fsm.v1.BlockChanged
-	123, // 112: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
-	124, // 113: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
-	125, // 114: licet.fsm.v1.Outcome.standby_kept:type_name -> licet.fsm.v1.AnchorStatus
-	126, // 115: licet.fsm.v1.Outcome.standby_recalled:type_name -> licet.fsm.v1.StandbyRecalled
-	127, // 116: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
-	128, // 117: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
-	129, // 118: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
-	130, // 119: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	131, // 120: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	132, // 121: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
-	133, // 122: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
-	134, // 123: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
-	135, // 124: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
-	136, // 125: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	137, // 126: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
-	138, // 127: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
-	108, // 128: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
-	37,  // 129: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
-	139, // 130: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
-	17,  // 131: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
-	20,  // 132: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
-	114, // 133: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	133, // 134: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
-	127, // 135: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
-	131, // 136: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	106, // 137: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
-	106, // 138: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
-	18,  // 139: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
-	23,  // 140: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
-	106, // 141: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
-	37,  // 142: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
-	106, // 143: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
-	106, // 144: licet.fsm.v1.InstanceStatus.limits:type_name -> licet.fsm.v1.Quantity
-	106, // 145: licet.fsm.v1.InstanceStatus.key_limits:type_name -> licet.fsm.v1.Quantity
-	136, // 146: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	136, // 147: licet.fsm.v1.Expired.waiting:type_name -> licet.fsm.v1.DormantAccounts
-	28,  // 148: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
-	33,  // 149: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
-	37,  // 150: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
-	38,  // 151: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
-	32,  // 152: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
-	139, // 153: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
-	140, // 154: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
-	113, // 155: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	141, // 156: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
-	142, // 157: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
-	132, // 158: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
-	108, // 159: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
-	143, // 160: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
-	144, // 161: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
-	145, // 162: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
-	146, // 163: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
-	147, // 164: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
-	148, // 165: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
-	149, // 166: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
-	150, // 167: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
-	151, // 168: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
-	152, // 169: licet.fsm.v1.Record.block:type_name -> licet.fsm.v1.BlockRecord
-	127, // 170: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
-	130, // 171: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	131, // 172: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	153, // 173: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
-	40,  // 174: licet.fsm.v1.Record.denial:type_name -> licet.fsm.v1.DenialRecord
-	154, // 175: licet.fsm.v1.Record.shortage:type_name -> licet.fsm.v1.ShortageRecord
-	155, // 176: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
-	133, // 177: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
-	127, // 178: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
-	156, // 179: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
-	157, // 180: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
-	158, // 181: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
-	159, // 182: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
-	33,  // 183: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
-	138, // 184: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
-	17,  // 185: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
-	160, // 186: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
-	31,  // 187: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
-	161, // 188: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
-	162, // 189: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
-	29,  // 190: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
-	30,  // 191: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
-	33,  // 192: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
-	163, // 193: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
-	36,  // 194: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
-	33,  // 195: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
-	34,  // 196: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
-	106, // 197: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
-	105, // 198: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
-	35,  // 199: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
-	35,  // 200: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
-	106, // 201: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
-	106, // 202: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
-	106, // 203: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
-	106, // 204: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
-	106, // 205: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
-	22,  // 206: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
-	207, // [207:207] is the sub-list for method output_type
-	207, // [207:207] is the sub-list for method input_type
-	207, // [207:207] is the sub-list for extension type_name
-	207, // [207:207] is the sub-list for extension extendee
-	0,   // [0:207] is the sub-list for field type_name
+	16,  // 9: licet.fsm.v1.Body.add_reported:type_name -> licet.fsm.v1.AddReported
+	17,  // 10: licet.fsm.v1.Body.forget_report:type_name -> licet.fsm.v1.ForgetReport
+	15,  // 11: licet.fsm.v1.Body.replace_license_key:type_name -> licet.fsm.v1.ReplaceLicenseKey
+	43,  // 12: licet.fsm.v1.Body.create_account:type_name -> licet.fsm.v1.CreateAccount
+	44,  // 13: licet.fsm.v1.Body.block_account:type_name -> licet.fsm.v1.BlockAccount
+	45,  // 14: licet.fsm.v1.Body.unblock_account:type_name -> licet.fsm.v1.UnblockAccount
+	46,  // 15: licet.fsm.v1.Body.move_account:type_name -> licet.fsm.v1.MoveAccount
+	47,  // 16: licet.fsm.v1.Body.delete_account:type_name -> licet.fsm.v1.DeleteAccount
+	48,  // 17: licet.fsm.v1.Body.import_accounts:type_name -> licet.fsm.v1.ImportAccounts
+	49,  // 18: licet.fsm.v1.Body.stage_accounts:type_name -> licet.fsm.v1.StageAccounts
+	50,  // 19: licet.fsm.v1.Body.sync_accounts:type_name -> licet.fsm.v1.SyncAccounts
+	51,  // 20: licet.fsm.v1.Body.open_license_request:type_name -> licet.fsm.v1.OpenLicenseRequest
+	52,  // 21: licet.fsm.v1.Body.close_license_request:type_name -> licet.fsm.v1.CloseLicenseRequest
+	53,  // 22: licet.fsm.v1.Body.set_responsible:type_name -> licet.fsm.v1.SetResponsible
+	54,  // 23: licet.fsm.v1.Body.put_profile:type_name -> licet.fsm.v1.PutProfile
+	55,  // 24: licet.fsm.v1.Body.rename_account:type_name -> licet.fsm.v1.RenameAccount
+	56,  // 25: licet.fsm.v1.Body.note_login:type_name -> licet.fsm.v1.NoteLogin
+	57,  // 26: licet.fsm.v1.Body.drop_staged:type_name -> licet.fsm.v1.DropStaged
+	58,  // 27: licet.fsm.v1.Body.put_pool:type_name -> licet.fsm.v1.PutPool
+	59,  // 28: licet.fsm.v1.Body.activate_pool:type_name -> licet.fsm.v1.ActivatePool
+	60,  // 29: licet.fsm.v1.Body.delete_pool:type_name -> licet.fsm.v1.DeletePool
+	61,  // 30: licet.fsm.v1.Body.checkout:type_name -> licet.fsm.v1.Checkout
+	62,  // 31: licet.fsm.v1.Body.renew:type_name -> licet.fsm.v1.Renew
+	63,  // 32: licet.fsm.v1.Body.check_in:type_name -> licet.fsm.v1.CheckIn
+	64,  // 33: licet.fsm.v1.Body.return_borrow:type_name -> licet.fsm.v1.ReturnBorrow
+	65,  // 34: licet.fsm.v1.Body.revoke:type_name -> licet.fsm.v1.Revoke
+	66,  // 35: licet.fsm.v1.Body.convert_project:type_name -> licet.fsm.v1.ConvertProject
+	67,  // 36: licet.fsm.v1.Body.keep_ticket:type_name -> licet.fsm.v1.KeepTicket
+	68,  // 37: licet.fsm.v1.Body.claim_offer:type_name -> licet.fsm.v1.ClaimOffer
+	69,  // 38: licet.fsm.v1.Body.leave_queue:type_name -> licet.fsm.v1.LeaveQueue
+	3,   // 39: licet.fsm.v1.Body.bulk:type_name -> licet.fsm.v1.Bulk
+	70,  // 40: licet.fsm.v1.Body.move_seats:type_name -> licet.fsm.v1.MoveSeats
+	71,  // 41: licet.fsm.v1.Body.observe:type_name -> licet.fsm.v1.Observe
+	72,  // 42: licet.fsm.v1.Body.put_pools:type_name -> licet.fsm.v1.PutPools
+	73,  // 43: licet.fsm.v1.Body.confirm_borrow:type_name -> licet.fsm.v1.ConfirmBorrow
+	74,  // 44: licet.fsm.v1.Body.block_person:type_name -> licet.fsm.v1.BlockPerson
+	75,  // 45: licet.fsm.v1.Body.keep_standby:type_name -> licet.fsm.v1.KeepStandby
+	76,  // 46: licet.fsm.v1.Body.report_outage:type_name -> licet.fsm.v1.ReportOutage
+	77,  // 47: licet.fsm.v1.Body.change_group:type_name -> licet.fsm.v1.ChangeGroup
+	78,  // 48: licet.fsm.v1.Body.declare_dark:type_name -> licet.fsm.v1.DeclareDark
+	79,  // 49: licet.fsm.v1.Body.create_token:type_name -> licet.fsm.v1.CreateToken
+	80,  // 50: licet.fsm.v1.Body.revoke_token:type_name -> licet.fsm.v1.RevokeToken
+	81,  // 51: licet.fsm.v1.Body.note_token_uses:type_name -> licet.fsm.v1.NoteTokenUses
+	82,  // 52: licet.fsm.v1.Body.change_vendor_keys:type_name -> licet.fsm.v1.ChangeVendorKeys
+	83,  // 53: licet.fsm.v1.Body.add_signing_key:type_name -> licet.fsm.v1.AddSigningKey
+	84,  // 54: licet.fsm.v1.Body.retire_signing_key:type_name -> licet.fsm.v1.RetireSigningKey
+	85,  // 55: licet.fsm.v1.Body.export_signing_key:type_name -> licet.fsm.v1.ExportSigningKey
+	86,  // 56: licet.fsm.v1.Body.post_notices:type_name -> licet.fsm.v1.PostNotices
+	87,  // 57: licet.fsm.v1.Body.note_delivery:type_name -> licet.fsm.v1.NoteDelivery
+	88,  // 58: licet.fsm.v1.Body.resend_delivery:type_name -> licet.fsm.v1.ResendDelivery
+	89,  // 59: licet.fsm.v1.Body.put_webhook:type_name -> licet.fsm.v1.PutWebhook
+	90,  // 60: licet.fsm.v1.Body.delete_webhook:type_name -> licet.fsm.v1.DeleteWebhook
+	91,  // 61: licet.fsm.v1.Body.test_notice:type_name -> licet.fsm.v1.TestNotice
+	92,  // 62: licet.fsm.v1.Body.stage_restoration:type_name -> licet.fsm.v1.StageRestoration
+	93,  // 63: licet.fsm.v1.Body.complete_restoration:type_name -> licet.fsm.v1.CompleteRestoration
+	5,   // 64: licet.fsm.v1.Body.adopt_rules:type_name -> licet.fsm.v1.AdoptRules
+	7,   // 65: licet.fsm.v1.Body.note_setback:type_name -> licet.fsm.v1.NoteSetback
+	6,   // 66: licet.fsm.v1.Body.recount:type_name -> licet.fsm.v1.Recount
+	94,  // 67: licet.fsm.v1.Body.put_share:type_name -> licet.fsm.v1.PutShare
+	95,  // 68: licet.fsm.v1.Body.limit_token:type_name -> licet.fsm.v1.LimitToken
+	96,  // 69: licet.fsm.v1.Body.note_access:type_name -> licet.fsm.v1.NoteAccess
+	97,  // 70: licet.fsm.v1.Body.forget_person:type_name -> licet.fsm.v1.ForgetPerson
+	98,  // 71: licet.fsm.v1.Body.set_clock:type_name -> licet.fsm.v1.SetClock
+	99,  // 72: licet.fsm.v1.Body.block_dormant:type_name -> licet.fsm.v1.BlockDormant
+	100, // 73: licet.fsm.v1.Body.put_dormancy_rule:type_name -> licet.fsm.v1.PutDormancyRule
+	101, // 74: licet.fsm.v1.Body.exempt_account:type_name -> licet.fsm.v1.ExemptAccount
+	102, // 75: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
+	103, // 76: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
+	104, // 77: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
+	105, // 78: licet.fsm.v1.Body.change_customer:type_name -> licet.fsm.v1.ChangeCustomer
+	2,   // 79: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
+	106, // 80: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
+	18,  // 81: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
+	107, // 82: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
+	108, // 83: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	108, // 84: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	108, // 85: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
+	108, // 86: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
+	23,  // 87: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
+	109, // 88: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
+	61,  // 89: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
+	20,  // 90: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
+	20,  // 91: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
+	110, // 92: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
+	110, // 93: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
+	25,  // 94: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
+	26,  // 95: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
+	18,  // 96: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
+	27,  // 97: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
+	22,  // 98: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
+	111, // 99: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
+	112, // 100: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
+	113, // 101: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
+	114, // 102: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
+	115, // 103: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	116, // 104: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	117, // 105: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
+	118, // 106: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
+	119, // 107: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
+	120, // 108: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
+	121, // 109: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
+	122, // 110: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
+	123, // 111: licet.fsm.v1.Outcome.borrow:type_name -> licet.fsm.v1.BorrowStatus
+	124, // 112: licet.fsm.v1.Outcome.block:type_name -> licet.fsm.v1.BlockChanged
+	125, // 113: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
+	126, // 114: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
+	127, // 115: licet.fsm.v1.Outcome.standby_kept:type_name -> licet.fsm.v1.AnchorStatus
+	128, // 116: licet.fsm.v1.Outcome.standby_recalled:type_name -> licet.fsm.v1.StandbyRecalled
+	129, // 117: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
+	130, // 118: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
+	131, // 119: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
+	132, // 120: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	133, // 121: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	134, // 122: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
+	135, // 123: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
+	136, // 124: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
+	137, // 125: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
+	138, // 126: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	139, // 127: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
+	140, // 128: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
+	110, // 129: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
+	38,  // 130: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
+	141, // 131: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
+	18,  // 132: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
+	21,  // 133: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
+	116, // 134: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	135, // 135: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
+	129, // 136: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
+	133, // 137: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	108, // 138: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
+	108, // 139: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
+	19,  // 140: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
+	24,  // 141: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
+	108, // 142: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
+	38,  // 143: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
+	108, // 144: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
+	108, // 145: licet.fsm.v1.InstanceStatus.limits:type_name -> licet.fsm.v1.Quantity
+	108, // 146: licet.fsm.v1.InstanceStatus.key_limits:type_name -> licet.fsm.v1.Quantity
+	138, // 147: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	138, // 148: licet.fsm.v1.Expired.waiting:type_name -> licet.fsm.v1.DormantAccounts
+	138, // 149: licet.fsm.v1.Expired.activated:type_name -> licet.fsm.v1.DormantAccounts
+	29,  // 150: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
+	34,  // 151: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
+	38,  // 152: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
+	40,  // 153: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
+	33,  // 154: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
+	141, // 155: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
+	142, // 156: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
+	115, // 157: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	143, // 158: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
+	144, // 159: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
+	134, // 160: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
+	110, // 161: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
+	145, // 162: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
+	146, // 163: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
+	147, // 164: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
+	148, // 165: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
+	149, // 166: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
+	150, // 167: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
+	151, // 168: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
+	152, // 169: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
+	153, // 170: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
+	154, // 171: licet.fsm.v1.Record.block:type_name -> licet.fsm.v1.BlockRecord
+	129, // 172: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
+	132, // 173: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	133, // 174: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	155, // 175: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
+	42,  // 176: licet.fsm.v1.Record.denial:type_name -> licet.fsm.v1.DenialRecord
+	156, // 177: licet.fsm.v1.Record.shortage:type_name -> licet.fsm.v1.ShortageRecord
+	157, // 178: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
+	135, // 179: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
+	129, // 180: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
+	158, // 181: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
+	159, // 182: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
+	160, // 183: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
+	161, // 184: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
+	34,  // 185: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
+	140, // 186: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
+	18,  // 187: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
+	162, // 188: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
+	32,  // 189: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
+	163, // 190: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
+	164, // 191: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
+	30,  // 192: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
+	31,  // 193: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
+	34,  // 194: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
+	165, // 195: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
+	37,  // 196: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
+	34,  // 197: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
+	35,  // 198: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
+	108, // 199: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
+	107, // 200: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
+	36,  // 201: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
+	36,  // 202: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
+	108, // 203: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
+	108, // 204: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
+	108, // 205: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
+	108, // 206: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
+	108, // 207: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
+	39,  // 208: licet.fsm.v1.InstanceRecord.senders:type_name -> licet.fsm.v1.SenderReport
+	108, // 209: licet.fsm.v1.SenderReport.active:type_name -> licet.fsm.v1.Quantity
+	23,  // 210: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
+	211, // [211:211] is the sub-list for method output_type
+	211, // [211:211] is the sub-list for method input_type
+	211, // [211:211] is the sub-list for extension type_name
+	211, // [211:211] is the sub-list for extension extendee
+	0,   // [0:211] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_fsm_proto_init() }
@@ -7235,6 +7453,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Body_ActivateInstance)(nil),
 		(*Body_AddReported)(nil),
 		(*Body_ForgetReport)(nil),
+		(*Body_ReplaceLicenseKey)(nil),
 		(*Body_CreateAccount)(nil),
 		(*Body_BlockAccount)(nil),
 		(*Body_UnblockAccount)(nil),
@@ -7304,8 +7523,8 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Body_ChangeCustomer)(nil),
 	}
 	file_fsm_fsmpb_fsm_proto_msgTypes[12].OneofWrappers = []any{}
-	file_fsm_fsmpb_fsm_proto_msgTypes[17].OneofWrappers = []any{}
-	file_fsm_fsmpb_fsm_proto_msgTypes[18].OneofWrappers = []any{
+	file_fsm_fsmpb_fsm_proto_msgTypes[18].OneofWrappers = []any{}
+	file_fsm_fsmpb_fsm_proto_msgTypes[19].OneofWrappers = []any{
 		(*Outcome_Contract)(nil),
 		(*Outcome_Instance)(nil),
 		(*Outcome_Settings)(nil),
@@ -7342,7 +7561,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Outcome_Vendor)(nil),
 		(*Outcome_Customer)(nil),
 	}
-	file_fsm_fsmpb_fsm_proto_msgTypes[19].OneofWrappers = []any{
+	file_fsm_fsmpb_fsm_proto_msgTypes[20].OneofWrappers = []any{
 		(*Version_Pool)(nil),
 		(*Version_Instance)(nil),
 		(*Version_Account)(nil),
@@ -7353,11 +7572,11 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Version_Token)(nil),
 		(*Version_Webhook)(nil),
 	}
-	file_fsm_fsmpb_fsm_proto_msgTypes[23].OneofWrappers = []any{
+	file_fsm_fsmpb_fsm_proto_msgTypes[24].OneofWrappers = []any{
 		(*Fact_Number)(nil),
 		(*Fact_Text)(nil),
 	}
-	file_fsm_fsmpb_fsm_proto_msgTypes[27].OneofWrappers = []any{
+	file_fsm_fsmpb_fsm_proto_msgTypes[28].OneofWrappers = []any{
 		(*Record_Meta)(nil),
 		(*Record_Contract)(nil),
 		(*Record_Instance)(nil),
@@ -7402,7 +7621,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_fsm_proto_rawDesc), len(file_fsm_fsmpb_fsm_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   41,
+			NumMessages:   43,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

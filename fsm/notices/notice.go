@@ -54,6 +54,8 @@ const (
 	// AccountsDormant means that accounts of an instance lose their licenses after Days without a
 	// login. Blocked holds their number (rule A9).
 	AccountsDormant NoticeKind = "accounts_dormant"
+	// SendersDisagree means that copies of an application keep reporting different numbers of users (rule I13).
+	SendersDisagree NoticeKind = "senders_disagree"
 	// ServerDown means that all pools of a monitored server are stale. LicensesExpire warns some days before
 	// licenses of such a server expire. Pool is one of the pools, and Size is their number (rule O9).
 	ServerDown     NoticeKind = "server_down"
@@ -68,7 +70,7 @@ func NoticeKinds() []NoticeKind {
 		SeatsDenied,
 		AreaLimit, AreaOver, AreaFilling, PoolFilling, ContractExpires, PoolExpires, PoolShrinks, RequestDone, NodeLost,
 		SeatsOffered, GraceBegun, ContractOver, TokenExpires, AccountsDormant, CertificateExpires, ServerDown,
-		LicensesExpire, RequestOpened,
+		LicensesExpire, RequestOpened, SendersDisagree,
 	}
 }
 
@@ -90,6 +92,7 @@ var occasions = map[NoticeKind]string{
 	ContractOver:       "A contract has expired",
 	TokenExpires:       "A token expires soon",
 	AccountsDormant:    "Dormant users are blocked",
+	SendersDisagree:    "Copies of an application report different numbers of users",
 	CertificateExpires: "A certificate expires soon",
 	ServerDown:         "A monitored server is down",
 	LicensesExpire:     "Licenses of a monitored server expire soon",

@@ -117,6 +117,9 @@ func RulesForWebhook(cmd *fsmpb.PutWebhook) uint32 {
 	if slices.Contains(cmd.GetKinds(), string(SeatsDenied)) {
 		return uint32(rules.DenialsAreListed)
 	}
+	if slices.Contains(cmd.GetKinds(), string(SendersDisagree)) {
+		return uint32(rules.ReportsNameSenders)
+	}
 	return 0
 }
 

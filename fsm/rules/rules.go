@@ -278,6 +278,16 @@ const (
 	SuspensionsHaveTimes Change = OfEntitlements
 )
 
+// These changes keep the named users of an instance right.
+const (
+	// ProvidersAssignAreas records where SCIM has enabled a user, and gives free licenses to such users (A10, A11).
+	ProvidersAssignAreas Change = OfEntitlements
+	// ReportsNameSenders counts the highest report among the copies of an application (I13).
+	ReportsNameSenders Change = OfEntitlements
+	// KeysCanBeReplaced adds the command ReplaceLicenseKey, and keeps a restore from lowering a key's revision (I14).
+	KeysCanBeReplaced Change = OfEntitlements
+)
+
 // DenialsAreListed keeps a list of recent denials, and sends notifications about shortages of seats (K16, K17).
 const DenialsAreListed Change = OfEntitlements
 

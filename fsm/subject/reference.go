@@ -137,7 +137,7 @@ func accountsOf(d Decision) (names []string) {
 	for _, step := range append(d.Outcome.GetExpired().GetDormant(), d.Outcome.GetDormant()) {
 		names = append(names, step.GetNames()...)
 	}
-	for _, step := range d.Outcome.GetExpired().GetWaiting() {
+	for _, step := range slices.Concat(d.Outcome.GetExpired().GetWaiting(), d.Outcome.GetExpired().GetActivated()) {
 		names = append(names, step.Names...)
 	}
 	if d.Body == nil {

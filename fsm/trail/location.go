@@ -263,12 +263,15 @@ func (w *Write) Within(b *fsmpb.Belongings) *Write {
 	o.SeatChanges = filterParts(b, &at, o.SeatChanges)
 	if !at.belongsTo(b) && len(o.GetBulk().GetOutcomes())+len(body.GetPutPools().GetPools()) == 0 {
 		// The command is not the customer's, so keep only its effects on the customer's seats and accounts.
-		dormant := filterParts(b, &at, o.GetExpired().GetDormant())
-		waiting := filterParts(b, &at, o.GetExpired().GetWaiting())
+		own := &fsmpb.Expired{
+			Dormant:   filterParts(b, &at, o.GetExpired().GetDormant()),
+			Waiting:   filterParts(b, &at, o.GetExpired().GetWaiting()),
+			Activated: filterParts(b, &at, o.GetExpired().GetActivated()),
+		}
 		body = nil
 		o = &fsmpb.Outcome{SeatChanges: o.SeatChanges}
-		if len(dormant)+len(waiting) > 0 {
-			o.Result = &fsmpb.Outcome_Expired{Expired: &fsmpb.Expired{Dormant: dormant, Waiting: waiting}}
+		if own.SizeVT() > 0 {
+			o.Result = &fsmpb.Outcome_Expired{Expired: own}
 		} else if len(o.SeatChanges) == 0 {
 			return nil
 		}

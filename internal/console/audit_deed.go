@@ -13,6 +13,7 @@ type deed struct {
 const (
 	thePool     = "{pool:pool.name|result.pool.pool.name}"
 	theInstance = "{instance:serial|result.serial|result.instance.serial|result.account.serial}"
+	byScim      = ", at the SCIM address of {scim_area}"
 	theAccount  = "user {person:name|result.account.name} on " + theInstance
 	theContract = "{contract:contract|result.contract}"
 	theGroup    = "{group:group|result.group}[ of customer {customer}]"
@@ -20,8 +21,9 @@ const (
 	theRole     = "[ {role}][ for {scope.only}][ at site {scope.site}][ for customer {scope.customer}]"
 
 	// expiryBeyondSeats are the results of an expiry that are not about single seats.
-	expiryBeyondSeats = "result.contracts|result.pools|result.renewed|result.lines|result.dormant|result.moved"
-	noteworthyExpiry  = expiryBeyondSeats + "|result.leases|result.offers|result.tickets"
+	expiryBeyondSeats = "result.contracts|result.pools|result.renewed|result.lines|result.dormant|" +
+		"result.activated|result.moved"
+	noteworthyExpiry = expiryBeyondSeats + "|result.leases|result.offers|result.tickets"
 )
 
 // deeds has a sentence for every kind of command. seatEvents describes the entries about seats.
@@ -45,6 +47,7 @@ var deeds = []deed{
 			"[; pools expired: {result.pools}][; renewals that took effect: {result.renewed}]" +
 			"[; contracts whose extra seats started or expired: {result.lines}]" +
 			"[; instances where dormant users were blocked: {count:result.dormant}]" +
+			"[; instances where waiting users got licenses: {count:result.activated}]" +
 			"[; seats moved to another contract: {result.moved}][; leases expired: {count:result.leases}]" +
 			"[; offers expired: {count:result.offers}][; tickets expired: {count:result.tickets}]",
 	},
@@ -102,11 +105,18 @@ var deeds = []deed{
 	{kind: "create_instance", verb: "created/create", what: "an instance[ {name}] of " + theContract},
 	{kind: "resize_instance", verb: "changed/change", what: theInstance},
 	{kind: "remove_instance", verb: "removed/remove", what: theInstance + "[ ({result.instance.name})]"},
-	{kind: "activate_instance", verb: "activated/activate", what: theInstance + "[, which reported users: {active}]"},
+	{kind: "replace_license_key", verb: "replaced/replace", what: "the license key of " + theInstance},
+	{
+		kind: "activate_instance", verb: "activated/activate",
+		what: theInstance + "[ from {sender}][, which reported users: {active}]",
+	},
 	{kind: "add_reported", verb: "counted/count", what: "one more user in {area} on " + theInstance},
 	{kind: "forget_report", verb: "discarded/discard", what: "the user counts that " + theInstance + " had reported"},
 
 	{kind: "create_account", verb: "created/create", what: theAccount + "[, in {area}]"},
+	{kind: "block_account", when: "scim_area", verb: "deactivated/deactivate", what: theAccount + byScim},
+	{kind: "unblock_account", when: "scim_area", verb: "enabled/enable", what: theAccount + byScim},
+	{kind: "delete_account", when: "scim_area", verb: "deleted/delete", what: theAccount + byScim},
 	{kind: "block_account", verb: "blocked/block", what: theAccount},
 	{kind: "unblock_account", verb: "unblocked/unblock", what: theAccount},
 	{kind: "move_account", verb: "moved/move", what: theAccount},

@@ -42,7 +42,7 @@ func instancesPage(v *visit) (*page, error) {
 func excess(x apiv1.Instance) (list []string) {
 	for _, area := range noun.AreasOf(x) {
 		if area.MustRemove > 0 {
-			bound := either(area.Limit == nil, "its allocation is", "the contracts leave it")
+			bound := either(area.Allowed() == area.Allocation, "its allocation is", "the contracts leave it")
 			list = append(list, fmt.Sprintf("Block or delete %s: %s has %d active in %s, but %s %d.",
 				noun.Count(area.MustRemove, "user"), x.Name, area.Accounts(), area.Name, bound, area.Allowed()))
 		}
@@ -82,6 +82,15 @@ func instancePage(v *visit) (*page, error) {
 			v.noteArea(p, x, area, contracts)
 		}
 	}
+	for _, words := range noun.InstanceWarnings(x) {
+		p.note("warn", nil, "%s", words)
+	}
+	if len(x.Senders) > 0 {
+		s = p.table("Copies of the application that report users", "", noun.Senders.Titles()...)
+		for _, r := range x.Senders {
+			v.add(s, noun.Senders.Values(r))
+		}
+	}
 	v.accountTable(p, x.Serial)
 	return p, nil
 }
@@ -118,15 +127,41 @@ func keyPage(v *visit) (*page, error) {
 	if v.query.Has("download") {
 		return v.download(fmt.Sprintf("instance-%d.key", v.id()), []byte(a.Value.Key+"\n"))
 	}
+	replace := link{Text: "Replace the key", To: address("instances", v.id(), "replace-key")}
 	return &page{
 		Title: fmt.Sprint("License key of instance ", v.id()),
 		Lead:  "Enter this key in the application. The key changes when the instance's allocation changes.",
-		Actions: []link{
+		Actions: append([]link{
 			{Text: "Download", To: v.with("download", "true")},
 			{Text: "Back to the instance", To: address("instances", v.id())},
-		},
+		}, v.offer(roles.MayManageInstances, replace)...),
 		Copy: &field{Label: "License key", Value: a.Value.Key},
 	}, nil
+}
+
+func replaceLicenseKey(v *visit) (*form, error) {
+	x, err := v.instance()
+	if err != nil {
+		return nil, err
+	}
+	f := &form{
+		Title:  "Replace the license key of " + x.Name + "?",
+		Verb:   "Replace the key",
+		Back:   address("instances", x.Serial, "key"),
+		atOnce: true,
+	}
+	f.try = func(dry context.Context) ([]string, error) {
+		_, err := v.api.ReplaceInstanceKey(dry, x.Serial)
+		return []string{
+			"All earlier keys will stop working. The instance will keep its users.",
+			"The instance's tokens can read the new key. If one has leaked too, revoke it first.",
+		}, err
+	}
+	f.do = func(ctx context.Context) (string, error) {
+		_, err := v.api.ReplaceInstanceKey(ctx, x.Serial)
+		return "The key was replaced. Enter the new one before the application's offline permit expires.", err
+	}
+	return f, nil
 }
 
 // withSharedUsers returns a copy of a contract with the named users of all contracts in force that add up with it

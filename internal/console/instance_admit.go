@@ -14,6 +14,10 @@ import (
 // noteShortages names the areas of an instance that keep people out (rules A3, A6). contracts keeps
 // those that were read for earlier instances.
 func (v *visit) noteShortages(p *page, x apiv1.Instance, contracts map[string]*apiv1.Contract) {
+	if x.SendersDisagree {
+		p.note("warn", []link{{Text: "See the senders", To: address("instances", x.Serial), Of: x.Name}},
+			"Copies of %s keep reporting different numbers of users.", x.Name)
+	}
 	for _, area := range noun.AreasOf(x) {
 		if x.State != apiv1.InstanceStateEnded && (area.Waiting > 0 || area.ShortSince != nil && room(area) == 0) {
 			v.noteArea(p, x, area, contracts)
@@ -124,7 +128,7 @@ func (a *admission) resize(ctx context.Context) error {
 
 // first lists those who get a seat, as many as one request can name.
 func (a *admission) first() (list []apiv1.ListedAccount, names []string, err error) {
-	free := a.users - min(a.users, a.area.Accounts())
+	free := a.users + a.area.Overdraft - min(a.users+a.area.Overdraft, a.area.Accounts())
 	most := min(free, a.area.Waiting, mostListed)
 	if most == 0 {
 		return nil, nil, nil
@@ -177,7 +181,8 @@ func (a *admission) do(ctx context.Context) (string, error) {
 	}
 	n := 0
 	for _, result := range done.Value.Results {
-		n += either(result == "activated", 1, 0)
+		// Users from SCIM may have got their licenses a moment earlier (rule A11).
+		n += either(result == "activated" || result == "unchanged", 1, 0)
 	}
 	users := either(n == 1, "1 user was", fmt.Sprint(n, " users were"))
 	return fmt.Sprintf("%s %s activated.", confirmation, users), nil

@@ -55,6 +55,7 @@ var routes = []route{
 	{path: "/instances", right: roles.MayList, page: instancesPage},
 	{path: "/instances/{id}", right: roles.MayReadInstance, page: instancePage},
 	{path: "/instances/{id}/key", right: roles.MayReadKey, page: keyPage},
+	{path: "/instances/{id}/replace-key", right: roles.MayManageInstances, form: replaceLicenseKey},
 	{path: "/instances/{id}/change", right: roles.MayManageInstances, form: changeInstance},
 	{path: "/instances/{id}/admit", right: roles.MayManageInstances, form: admit},
 	{path: "/instances/{id}/remove", right: roles.MayManageInstances, form: removeInstance},

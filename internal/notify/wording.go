@@ -44,8 +44,8 @@ func Word(n *notices.Notice) Wording {
 			fmt.Sprintf("Create a new token in the console or with `licet token create`, deploy it, "+
 				"and then revoke token %d.", n.Token),
 		}
-	case notices.AccountsDormant:
-		return dormantText(n)
+	case notices.AccountsDormant, notices.SendersDisagree:
+		return instanceText(n)
 	case notices.RequestDone:
 		return requestText(n)
 	case notices.RequestOpened:
@@ -186,7 +186,15 @@ func areaText(n *notices.Notice) Wording {
 	}
 }
 
-func dormantText(n *notices.Notice) Wording {
+func instanceText(n *notices.Notice) Wording {
+	if n.Kind == notices.SendersDisagree {
+		return Wording{
+			fmt.Sprintf("Copies of instance %s report different numbers of users", n.Instance),
+			fmt.Sprintf("Several installations report as instance %s (contract %s), and have disagreed "+
+				"for 30 minutes. The highest number counts.", n.Instance, n.Contract),
+			"The instance's page in the console lists the senders. " + noun.SeparateCopies,
+		}
+	}
 	users := noun.Count(n.Blocked, "user")
 	return Wording{
 		fmt.Sprintf("Instance %s: %s blocked as dormant", n.Instance, users),

@@ -166,7 +166,14 @@ func allocatedOf(c contract) (areas []string) {
 }
 
 // SharedUsers says which contracts' named users add up with those of c, or why they don't (rule I8).
+// It also names the overdrafts, which the instances share (rule I15).
 func SharedUsers(c apiv1.Contract) (lines []string) {
+	for _, a := range ContractAreasOf(c, nil) {
+		if a.Overdraft > 0 {
+			lines = append(lines, fmt.Sprintf("Area %s has an overdraft of %s, which its instances can use "+
+				"once all licenses are allocated.", a.Name, Count(a.Overdraft, "user")))
+		}
+	}
 	if len(c.AddsUpWith) > 0 {
 		lines = append(lines, fmt.Sprintf("Its named users add up with those of %s, for the same instances.",
 			Some(c.AddsUpWith)))

@@ -46,7 +46,7 @@ type InstanceArea struct {
 func (a InstanceArea) Accounts() uint64 { return *cmp.Or(a.Active, new(uint64)) }
 
 // Allowed is how many users may be active.
-func (a InstanceArea) Allowed() uint64 { return *cmp.Or(a.Limit, &a.Allocation) }
+func (a InstanceArea) Allowed() uint64 { return *cmp.Or(a.Limit, &a.Allocation) + a.Overdraft }
 
 // AreasOf lists the areas of an instance.
 func AreasOf(x apiv1.Instance) (list []InstanceArea) {
@@ -65,6 +65,31 @@ var InstanceAreas = Table[InstanceArea]{
 	{"", inConsole, "Blocked", func(x InstanceArea) any { return x.Blocked }},
 	{"", inConsole, "Blocked and waiting", func(x InstanceArea) any { return x.Waiting }},
 	{"must remove|over limit", inList, "", func(x InstanceArea) any { return x.MustRemove }},
+}
+
+// SeparateCopies says what to do about senders that disagree (rules I13, I14).
+const SeparateCopies = "Give a test or staging copy an instance of its own. " +
+	"If you don't know a sender, replace the license key and the instance's tokens."
+
+// Senders are the columns of a report by one copy of an application.
+var Senders = Table[apiv1.SenderReport]{
+	{"sender", inList, "Sender", func(x apiv1.SenderReport) any { return cmp.Or(x.Sender, "(unnamed)") }},
+	{"active", inList, "Active users", func(x apiv1.SenderReport) any { return byProduct(x.Active) }},
+	{"reported", inList, "Last report", func(x apiv1.SenderReport) any { return x.Reported }},
+}
+
+// InstanceWarnings says where an instance uses an overdraft, and whether its senders disagree.
+func InstanceWarnings(x apiv1.Instance) (lines []string) {
+	for _, a := range AreasOf(x) {
+		if a.Overdraft > 0 && a.Accounts() > a.Allocation {
+			lines = append(lines, fmt.Sprintf("Area %s has %s beyond its allocation, and may have %d. "+
+				"The vendor can bill this overdraft.", a.Name, Count(a.Accounts()-a.Allocation, "user"), a.Overdraft))
+		}
+	}
+	if x.SendersDisagree {
+		lines = append(lines, "The senders keep reporting different numbers, and the highest counts. "+SeparateCopies)
+	}
+	return lines
 }
 
 // allocated has the areas as "primary 10 (12)".

@@ -70,6 +70,14 @@ func Instance() *cli.Command {
 			Flags: command.ReadFlags(out(), command.ProofFlag()),
 			Run:   instanceKey,
 		}.Command(),
+		command.Verb{
+			Name: "replace-key", New: true, Usage: "replace a license key that has leaked", Args: []string{"INSTANCE"},
+			Flags: command.WriteFlags(out()),
+			Run:   instanceWrite("replace", "the license key of instance", (*client.Client).ReplaceInstanceKey),
+			About: "All earlier keys stop working, and the instance keeps its users. Install the new key in the\n" +
+				"application before its offline permit expires. If one of the instance's tokens has leaked too,\n" +
+				"revoke it first, because it can read the new key.",
+		}.Command(),
 		activateVerb().Command(),
 		command.Verb{
 			Name: "forget-report", Usage: "discard the user counts that an instance reported by mistake",
@@ -255,9 +263,8 @@ func instanceWrite(
 		change := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
 			return send(c, ctx, serial)
 		}
-		return command.ChangeAndPrint(s, change, command.BriefOr(func(p *command.Page, x apiv1.Instance) {
-			p.Done(verb, "%s %s", what, x.Name)
-		}, showInstance))
+		a, err := command.Change(s, change)
+		return printInstance(s, a, err, func(p *command.Page, x apiv1.Instance) { p.Done(verb, "%s %s", what, x.Name) })
 	}
 }
 
@@ -366,5 +373,12 @@ func showInstance(p *command.Page, x apiv1.Instance) {
 			p.Line("In area %s, the contracts leave this instance only %d of the %d licenses that are allocated to it.",
 				area.Name, *area.Limit, area.Allocation)
 		}
+	}
+	if len(x.Senders) > 0 && (p.Brief || x.SendersDisagree) {
+		p.Line("")
+		command.List(p, noun.Senders, x.Senders)
+	}
+	for _, line := range noun.InstanceWarnings(x) {
+		p.Line("%s", line)
 	}
 }

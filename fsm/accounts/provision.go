@@ -1,0 +1,141 @@
+package accounts
+
+import (
+	"slices"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/store"
+)
+
+// Each area has its own SCIM address, which an identity provider treats as a separate application. So the provider
+// moves a user with two requests, in either order, and an account records what each address was told (rule A10).
+
+// listedIn returns the areas whose SCIM addresses list the account.
+func (a *Account) listedIn() []string {
+	if len(a.scimAreas) == 0 {
+		return []string{a.Area}
+	}
+	return a.scimAreas
+}
+
+// ListedAt reports whether an area's SCIM address lists the account.
+func (a *Account) ListedAt(area string) bool { return slices.Contains(a.listedIn(), area) }
+
+// KnownAt reports whether the account's id is valid at an area's SCIM address. Without a recorded area it is valid at
+// all of them, because the account may have been moved since an earlier release provisioned it.
+func (a *Account) KnownAt(area string) bool {
+	return len(a.scimAreas) == 0 || a.Area == area || a.ListedAt(area)
+}
+
+// AssignedTo reports whether the provider is on record as having enabled the account at an area's SCIM address.
+func (a *Account) AssignedTo(area string) bool { return slices.Contains(a.enabledIn, area) }
+
+// Enabled reports whether the account has a license, or lacks nothing else.
+func (a *Account) Enabled() bool { return a.Active() || a.Dormant() || a.Blocked == BlockedByLimit }
+
+// EnabledAt returns the attribute "active" at an area's SCIM address. It is true for waiting and dormant accounts,
+// or the provider would send the false back as a deactivation.
+func (a *Account) EnabledAt(area string) bool {
+	return a.Enabled() && (len(a.enabledIn) == 0 || a.Area == area || a.AssignedTo(area))
+}
+
+// EnabledBesides returns the areas in which the account stays enabled after a deactivation at an area's SCIM address.
+// A deactivation at an address that never had the user is no part of a move, so it leaves none.
+func (a *Account) EnabledBesides(area string) []string {
+	if !a.ListedAt(area) {
+		return nil
+	}
+	return without(a.enabledIn, area)
+}
+
+// queued reports whether the account gets the next free license without a sync (rule A11). Earlier releases recorded no
+// area, but only SCIM stores more of a profile than the permanent id.
+func (a *Account) queued() bool {
+	if a == nil || a.Blocked != BlockedByLimit {
+		return false
+	}
+	fromList := fsmpb.Profile{ExternalId: a.Profile.GetExternalId()}
+	return len(a.scimAreas) > 0 || a.Profile.SizeVT() > fromList.SizeVT()
+}
+
+func without(areas []string, area string) []string {
+	return slices.DeleteFunc(slices.Clone(areas), func(x string) bool { return x == area })
+}
+
+func endingWith(areas []string, area string) []string { return append(without(areas, area), area) }
+
+func (s *State) setScimAreas(i *Instance, a *Account, listed, enabled []string) *Account {
+	next := store.Edit(a)
+	next.scimAreas, next.enabledIn = listed, enabled
+	s.putAccount(i, a, next)
+	return next
+}
+
+// createAgain refuses to create an account that exists, unless a provider is assigning it to another area.
+func (s *State) createAgain(i *Instance, a *Account, cmd *fsmpb.CreateAccount) (fsmpb.Result, *fsmpb.Refusal) {
+	present := a.AssignedTo(cmd.Area) || a.Area == cmd.Area && a.ListedAt(cmd.Area)
+	if cmd.ScimArea == "" || cmd.Blocked || present {
+		return nil, refusals.New(refusals.AccountExists, "serial", cmd.Serial, "account", cmd.Name)
+	}
+	return s.enable(i, s.setScimAreas(i, a, a.listedIn(), a.enabledIn), cmd.Area)
+}
+
+// enable applies a provider's activation at an area's SCIM address.
+func (s *State) enable(i *Instance, a *Account, area string) (fsmpb.Result, *fsmpb.Refusal) {
+	refusal := checkArea(i, area)
+	if refusal == nil && !a.Enabled() {
+		_, refusal = s.openManagedInstance(i.Serial)
+	}
+	if refusal != nil {
+		return nil, refusal
+	}
+	// An administrator's move lasts until the provider changes the user's area itself.
+	moves := !a.AssignedTo(area) && len(without(a.scimAreas, area)) > 0
+	a = s.setScimAreas(i, a, endingWith(a.scimAreas, area), endingWith(a.enabledIn, area))
+	// While the new area is full, an active user keeps their license in the old one.
+	if moves && (!a.Active() || s.freeLicenses(i, area) > 0) {
+		a = s.relocate(i, a, area)
+	}
+	if !a.Enabled() && !a.blockedByHand && s.blockRefusal(i, a) == nil {
+		a = s.activateOrQueue(i, a, a.Area)
+	}
+	return s.accountResult(i, a), nil
+}
+
+// disable applies a provider's deactivation at an area's SCIM address.
+func (s *State) disable(i *Instance, a *Account, area string) (fsmpb.Result, *fsmpb.Refusal) {
+	if refusal := checkArea(i, area); refusal != nil {
+		return nil, refusal
+	}
+	a = s.setScimAreas(i, a, endingWith(a.scimAreas, area), a.EnabledBesides(area))
+	return s.accountResult(i, s.leave(i, a, area)), nil
+}
+
+// leave moves an account out of an area in which it is no longer enabled, or blocks it if it is enabled nowhere.
+func (s *State) leave(i *Instance, a *Account, area string) *Account {
+	switch {
+	case len(a.enabledIn) == 0:
+		return s.changeAndVacate(i, a, a.Area, BlockedByAdmin)
+	case a.Area == area:
+		return s.relocate(i, a, a.enabledIn[len(a.enabledIn)-1])
+	}
+	return a
+}
+
+// relocate moves an account to an area, where it may have to wait for a license.
+func (s *State) relocate(i *Instance, a *Account, area string) *Account {
+	if a.Area != area && (a.Active() || a.Blocked == BlockedByLimit) {
+		return s.activateOrQueue(i, a, area)
+	}
+	return s.changeAccount(i, a, area, a.Blocked)
+}
+
+func (s *State) activateOrQueue(i *Instance, a *Account, area string) *Account {
+	if s.freeLicenses(i, area) > s.CountAccounts(i.Serial, QueuedIn, area) {
+		return s.changeAndVacate(i, a, area, NotBlocked)
+	}
+	a = s.changeAndVacate(i, a, area, BlockedByLimit)
+	s.BeginEpisode(i, area, refusals.SeatLimitReached)
+	return a
+}

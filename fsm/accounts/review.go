@@ -1,0 +1,126 @@
+package accounts
+
+import (
+	"math"
+	"slices"
+
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/store"
+)
+
+// A review is the part of an Expire command that gives an instance's free licenses to waiting users (rule A11), and
+// drops its silent senders (rule I13). Other commands only schedule it, however many licenses they free.
+
+func (i *Instance) review() base.Deadline { return base.Deadline{Ms: i.reviewMs, ID: i.Serial} }
+
+func (t *Tables) indexReview(i *Instance) {
+	store.UpdateIndex(&t.reviewsDue, store.AddIf(i.reviewMs != 0), i.review())
+	t.indexPending(i)
+}
+
+func (t *Tables) indexPending(i *Instance) {
+	counts, _ := t.AccountCounts.Get(i.Serial)
+	pending := i.reviewMs != 0 || i.sendersDiffer() || len(counts.Blocked) > 0 && t.hasAccountsWith(i.Serial, QueuedIn)
+	store.UpdateIndex(&t.pending, store.AddIf(pending), store.OwnedID{Owner: i.Contract, ID: i.Serial})
+}
+
+// NextReview returns the wall time at which ReviewInstances next has work to do, or false if it has none.
+func (t *Tables) NextReview() (ms int64, ok bool) {
+	due, ok := t.reviewsDue.Keys.Min()
+	return due.Ms, ok
+}
+
+// ReviewGroup takes note that the limits of a contract's group may change, although its users and contracts don't.
+func (s *State) ReviewGroup(contract string) {
+	if s.pending.Keys.Len() > 0 {
+		s.rememberActiveAccounts(contract)
+	}
+}
+
+// ScheduleReviews runs at the end of a command, for the groups whose users, limits or contracts it has changed.
+func (s *State) ScheduleReviews() {
+	if s.pending.Keys.Len() == 0 || !s.Follows(rules.ProvidersAssignAreas) {
+		return
+	}
+	for _, x := range s.RecountedContracts {
+		for _, i := range store.RowsOwned(s.InstanceTable, s.pending, []string{x.Contract}, 0, math.MaxInt) {
+			s.scheduleReview(i)
+		}
+	}
+}
+
+func (s *State) scheduleReview(i *Instance) {
+	var ms int64
+	if times := s.reviewTimes(i); len(times) > 0 {
+		ms = slices.Min(times)
+	}
+	if ms == i.reviewMs {
+		return
+	}
+	next := store.Edit(i)
+	next.reviewMs = ms
+	s.InstanceTable.Set(&s.Checksum, next.Serial, next)
+	s.reviewsDue.Keys.Delete(i.review())
+	s.indexReview(next)
+}
+
+// reviewTimes returns the wall times at which a review may have work to do, even if no other command comes first.
+func (t *Tables) reviewTimes(i *Instance) (times []int64) {
+	for _, r := range i.Senders {
+		if r.ExpiresMs != 0 {
+			times = append(times, r.ExpiresMs+t.Now.PauseMs)
+		}
+	}
+	if !t.hasAccountsWith(i.Serial, QueuedIn) {
+		return times
+	}
+	g := t.GroupOf(i.Contract)
+	if startMs := g.Leading(t.Now).StartMs(); startMs > t.Now.WallMs || len(t.nextInQueue(i, 1)) > 0 {
+		times = append(times, max(startMs, t.Now.WallMs))
+	}
+	for _, other := range store.RowsOwned(t.InstanceTable, t.promising, g.Keys(), 0, math.MaxInt) {
+		if len(t.promisedCounts(other)) > 0 {
+			times = append(times, other.PromisedMs+promiseMs)
+		}
+	}
+	return times
+}
+
+// nextInQueue returns up to limit waiting accounts for which licenses are free, the longest-waiting of each area first.
+func (t *Tables) nextInQueue(i *Instance, limit int) (list []*Account) {
+	if !t.GroupOf(i.Contract).Leading(t.Now).InForce(t.Now) {
+		return nil
+	}
+	ceilings := t.ceilings(i)
+	for _, area := range ceilings {
+		free := int(t.freeWithin(ceilings, i, area.Name)) //nolint:gosec // G115: at most MaxQuantity
+		queue := t.FindAccounts(i.Serial, QueuedIn, area.Name, 0)
+		list = append(list, lists.UpTo(min(free, limit-len(list)), queue)...)
+	}
+	return list
+}
+
+// ReviewInstances carries out the reviews that are due. It activates up to base.ExpireLimit accounts, and lists them.
+func (s *State) ReviewInstances(done *fsmpb.Expired) {
+	for left := base.ExpireLimit; left > 0; {
+		due, ok := s.reviewsDue.Keys.Min()
+		if !ok || due.Ms > s.Now.WallMs {
+			return
+		}
+		i, _ := s.InstanceTable.Get(due.ID)
+		i = s.dropSilentSenders(i)
+		step := &fsmpb.DormantAccounts{Serial: i.Serial}
+		for _, a := range s.nextInQueue(i, left) {
+			s.changeAccount(i, a, a.Area, NotBlocked)
+			step.Names = append(step.Names, a.Name)
+		}
+		if len(step.Names) > 0 {
+			done.Activated = append(done.Activated, step)
+		}
+		s.scheduleReview(i)
+		left -= max(len(step.Names), 1)
+	}
+}

@@ -1,0 +1,140 @@
+package accounts
+
+import (
+	"slices"
+
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/notices"
+	"github.com/licet/licet/fsm/store"
+)
+
+// Replicas, replaced containers and staging copies all report with the same license key, and the highest count applies
+// (rule I13). Applications report only changes, so a report ages only once another sender has contradicted it.
+const (
+	// MaxSenders is the number of senders whose reports an instance keeps.
+	MaxSenders = 16
+	// confirmMs is how long a contradicted sender has to report again. Applications ask every five minutes.
+	confirmMs = 10 * 60_000
+	// disputeMs is how long a sender must keep to its counts, against another, before the administrator is notified.
+	disputeMs = 30 * 60_000
+)
+
+func reported(r *fsmpb.SenderReport) base.Quantities { return base.QuantitiesFromProto(r.GetActive()) }
+
+// highestCounts returns the highest count of each area that a sender has reported, even if it is 0.
+func highestCounts(reports []*fsmpb.SenderReport) base.Quantities {
+	if len(reports) == 0 {
+		return nil
+	}
+	highest := map[string]uint64{}
+	for _, r := range reports {
+		for _, area := range r.Active {
+			highest[area.Name] = max(highest[area.Name], area.N)
+		}
+	}
+	return base.QuantitiesOf(highest)
+}
+
+// contradicts reports whether r has another number for one of the areas in counts.
+func contradicts(r *fsmpb.SenderReport, counts base.Quantities) bool {
+	return slices.ContainsFunc(r.Active, func(area *fsmpb.Quantity) bool {
+		return counts.Has(area.Name) && counts.Get(area.Name) != area.N
+	})
+}
+
+func (i *Instance) sendersDiffer() bool {
+	highest := highestCounts(i.Senders)
+	return slices.ContainsFunc(i.Senders, func(r *fsmpb.SenderReport) bool { return contradicts(r, highest) })
+}
+
+// MustActivate reports whether the application should activate again: with a new key, or to confirm its counts.
+func (x InstanceStatus) MustActivate() bool {
+	return x.ActivatedRevision != x.KeyRevision || x.sendersDiffer()
+}
+
+// recordSender stores a sender's report in next, a copy of an instance. Reports without a name count as one sender's.
+func (s *State) recordSender(next *Instance, sender string, active base.Quantities) {
+	if len(next.Senders) == 0 && len(next.Active) > 0 {
+		next.Senders = []*fsmpb.SenderReport{{Active: next.Active.Proto(), ReportedMs: next.ActivatedMs}}
+	}
+	own := &fsmpb.SenderReport{Sender: sender}
+	var reports []*fsmpb.SenderReport
+	for _, r := range next.Senders {
+		r = store.Clone(r)
+		if r.Sender == sender {
+			own = r
+			continue
+		}
+		if r.ExpiresMs == 0 && contradicts(r, active) {
+			r.ExpiresMs = s.Now.LeaseMs() + confirmMs
+		}
+		reports = append(reports, r)
+	}
+	// Replicas also differ for a few minutes after each change, but they then change their counts too.
+	if own.DiffersMs == 0 || contradicts(own, active) {
+		own.DiffersMs = s.Now.LeaseMs()
+	}
+	own.Active = next.updatedCounts(reported(own), active).Proto()
+	own.ReportedMs = s.Now.WallMs
+	own.ExpiresMs = 0
+	next.Senders = limitSenders(append(reports, own))
+}
+
+// updatedCounts is like before.With(changes), but keeps a count of 0 for each area that the instance has.
+func (i *Instance) updatedCounts(before, changes base.Quantities) base.Quantities {
+	counts := before.Map()
+	for _, area := range changes {
+		counts[area.Name] = area.N
+	}
+	return slices.DeleteFunc(base.QuantitiesOf(counts), func(area base.Quantity) bool {
+		return area.N == 0 && !i.Allocation.Has(area.Name) && !i.Active.Has(area.Name)
+	})
+}
+
+// limitSenders drops a report if there are too many, preferably the oldest on which no count depends.
+func limitSenders(reports []*fsmpb.SenderReport) []*fsmpb.SenderReport {
+	if len(reports) <= MaxSenders {
+		return reports
+	}
+	for n := range MaxSenders {
+		rest := slices.Concat(reports[:n], reports[n+1:])
+		if highestCounts(rest).Equal(highestCounts(reports)) {
+			return rest
+		}
+	}
+	return reports[1:]
+}
+
+// trackDispute notifies the contact address once if the senders keep disagreeing, and stops their timers if they agree.
+// next is a copy of an instance.
+func (s *State) trackDispute(next *Instance) {
+	if !next.sendersDiffer() {
+		next.Disputed = false
+		next.Senders = slices.Clone(next.Senders)
+		for n, r := range next.Senders {
+			next.Senders[n] = &fsmpb.SenderReport{Sender: r.Sender, Active: r.Active, ReportedMs: r.ReportedMs}
+		}
+		return
+	}
+	last := next.Senders[len(next.Senders)-1]
+	if !next.Disputed && s.Now.LeaseMs()-last.DiffersMs >= disputeMs {
+		next.Disputed = true
+		s.notices().AddNotice(s.AreaNotice(notices.SendersDisagree, next, ""))
+	}
+}
+
+// dropSilentSenders drops the reports that were contradicted and not repeated in time, and returns the stored instance.
+func (s *State) dropSilentSenders(i *Instance) *Instance {
+	next := store.Edit(i)
+	next.Senders = slices.DeleteFunc(slices.Clone(i.Senders), func(r *fsmpb.SenderReport) bool {
+		return r.ExpiresMs != 0 && r.ExpiresMs <= s.Now.LeaseMs()
+	})
+	if len(next.Senders) == len(i.Senders) {
+		return i
+	}
+	next.Active = i.Active.With(highestCounts(next.Senders))
+	s.updateReportedCounts(next, i.Active)
+	s.InstanceTable.Set(&s.Checksum, next.Serial, next)
+	return next
+}
