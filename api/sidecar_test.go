@@ -248,6 +248,29 @@ func TestServiceCountsOwnUsers(t *testing.T) {
 	}
 }
 
+// I12, I13: production keeps its count beside a staging copy, and keeps working when the license key is replaced.
+func TestServiceBesideACopy(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWebApp(t, 3)
+		w.ownUsers = true
+		w.restart()
+		w.wants("report", `{"active":{"primary":3}}`, 200, "")
+		staging := &webApp{fixture: w.fixture, options: w.options, secret: w.secret, ownUsers: true}
+		staging.options.Dir = t.TempDir()
+		if err := os.CopyFS(staging.options.Dir, os.DirFS(w.options.Dir)); err != nil {
+			t.Fatal(err)
+		}
+		staging.restart()
+		staging.wants("report", `{"active":{"primary":0}}`, 200, "")
+		w.wantInstances("3/3")
+		w.restart()
+		w.do(request{method: "POST", path: "/v1/instances/1/key"}).want(200)
+		w.wants("report", `{"active":{"primary":2}}`, 200, "")
+		w.wantInstances("2/3")
+		w.wants("add", `{"area":"primary","active":{"primary":2}}`, 200, "")
+	})
+}
+
 func TestServiceExplainsMalformedRequests(t *testing.T) {
 	w := newWebApp(t, 3)
 	w.restart()
