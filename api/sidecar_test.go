@@ -145,6 +145,7 @@ func TestServiceAdmitsTheSameUsersOffline(t *testing.T) {
 		// The service hears of these changes only through the logins.
 		w.send("POST", "/v1/instances/1/accounts", apiv1.AccountCreation{Name: "dan", Area: "primary"}).want(201)
 		w.send("PATCH", "/v1/instances/1/accounts/bob", apiv1.AccountChange{State: new(apiv1.AccountStateBlocked)}).want(200)
+		w.wants("add", `{"user":"bob","area":"primary"}`, 403, "account_exists")
 		w.wants("login", `{"user":"dan"}`, 200, `"area":"primary"`)
 		w.wants("login", `{"user":"gus"}`, 200, `"area":"guests"`)
 		<-time.After(2 * time.Second)
@@ -197,8 +198,10 @@ func TestServiceRejectsDamagedPermits(t *testing.T) {
 func TestServiceFollowsItsToken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWebApp(t, 3)
+		w.old.Store(true)
 		w.restart()
 		w.wants("add", `{"user":"ann","area":"primary"}`, 200, "")
+		w.wants("add", `{"user":"Ann","area":"primary"}`, 200, "")
 		w.orderUsers("chat", 1, 3)
 		w.create("chat", "chat", 3).want(201)
 		w.secret = w.token(`"name":"chat","role":"instance","instance":2`).Token

@@ -132,12 +132,14 @@ func (r *Roster) ask(ctx context.Context, key string) (loginResult, error) {
 // read-only.
 func (r *Roster) Add(ctx context.Context, name, area string) error {
 	_, err := r.client.CreateAccount(ctx, r.Serial(), apiv1.AccountCreation{Name: name, Area: area})
-	if err != nil && CodeOf(err) != apiv1.CodeAccountExists {
-		return err
+	if CodeOf(err) == apiv1.CodeAccountExists {
+		a, unread := r.client.Account(ctx, r.Serial(), name)
+		if unread != nil || a.Value.State == apiv1.AccountStateActive && strings.EqualFold(a.Value.Area, area) {
+			err = unread
+		}
 	}
-	_ = r.Renew(ctx) // Status reports the error
-	if listed := r.permit.Load().areaOf(names.Key(name)); listed != nil && strings.EqualFold(listed.Area, area) {
-		return nil
+	if err == nil {
+		_ = r.Renew(ctx) // Status reports the error
 	}
 	return err
 }
