@@ -57,32 +57,18 @@ func runServe(s *command.Session) error {
 	defer service.Close()
 	service.Secret = secret
 	fmt.Fprintf(s.Err, "The license service for instance %d is listening on %s.\n", service.Serial(), listener.Addr())
+	if problem := service.Status().Problem; problem != nil {
+		s.Note("the offline permit could not be renewed: %s", command.Clean(problem.Error()))
+	}
 	server := &http.Server{Handler: service, ReadTimeout: time.Minute}
 	failed := make(chan error, 1)
 	go func() { failed <- server.Serve(listener) }()
-	for noted := ""; ; {
-		noted = noteProblem(s, noted, service.Status().Problem)
-		select {
-		case err := <-failed:
-			return err
-		case <-s.Ctx().Done():
-			return server.Shutdown(context.WithoutCancel(s.Ctx()))
-		case <-time.After(time.Second):
-		}
+	select {
+	case err := <-failed:
+		return err
+	case <-s.Ctx().Done():
+		return server.Shutdown(context.WithoutCancel(s.Ctx()))
 	}
-}
-
-// noteProblem logs the result of the last renewal unless it is of the kind that was noted before. It returns its kind.
-func noteProblem(s *command.Session, noted string, problem error) (kind string) {
-	message := "the offline permit was renewed"
-	if problem != nil {
-		kind = cmp.Or(string(client.CodeOf(problem)), "other")
-		message = "the offline permit could not be renewed: " + problem.Error()
-	}
-	if kind != noted {
-		s.Note("%s", command.Clean(message))
-	}
-	return kind
 }
 
 func openService(s *command.Session) (*sidecar.Service, error) {
@@ -151,8 +137,5 @@ func listenOnLoopback(s *command.Session) (_ net.Listener, secret string, _ erro
 			"`openssl rand -hex 16` prints one", len(secret), minSecret)
 	}
 	listener, err := new(net.ListenConfig).Listen(s.Ctx(), "tcp", address.String())
-	if err != nil {
-		return nil, "", s.Usagef("--listen: %v", err)
-	}
-	return listener, secret, nil
+	return listener, secret, err
 }

@@ -10,3 +10,6 @@ import (
 func listenOnSocket(context.Context, string, string) (net.Listener, error) {
 	return nil, errors.New("on Windows, use --listen and --secret-file")
 }
+
+// detach has nothing to do: applications start this program with a console of its own.
+func detach() {}

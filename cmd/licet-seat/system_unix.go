@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"net"
 	"os"
+	"os/signal"
 	"os/user"
 	"strconv"
 	"syscall"
@@ -65,4 +66,11 @@ func shareWith(group, path string) error {
 		return fmt.Errorf("%w; this user must be a member of the group %s", err, group)
 	}
 	return os.Chmod(path, 0o660) //nolint:gosec // G302: the group must be able to connect.
+}
+
+// detach leaves the application's process group and terminal. What stops or kills the whole group
+// then spares this process, which must give the seat back.
+func detach() {
+	_, _ = syscall.Setsid() // it fails if the process has a group of its own already
+	signal.Ignore(syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGPIPE, syscall.SIGTSTP)
 }
