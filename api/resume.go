@@ -41,6 +41,10 @@ func (s *service) checkoutAlone(c *call, ask *fsmpb.Checkout, cause error) (_ *f
 	if !c.acceptsExtension || c.dryRun || !isAlone(cause) {
 		return nil, "", cause
 	}
+	// A node that isn't ready reports that in place of a missing right, so the cause says nothing about the scope.
+	if c.authoriseCommand(s.Node.View(), &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: ask}}) != nil {
+		return nil, "", cause
+	}
 	if c.resumes == nil {
 		return s.grantStandby(c, ask, cause)
 	}
