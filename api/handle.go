@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"crypto/subtle"
 	"fmt"
+	"strings"
 
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
@@ -16,6 +17,9 @@ const maxHandle = 128
 
 // holder returns the hash that the state stores in place of a secret handle (rule K6).
 func holder(handle string) []byte {
+	if strings.HasPrefix(handle, standbyPrefix) && signInHandle().MatchString(handle) {
+		handle = signInHandle().FindStringSubmatch(handle)[4]
+	}
 	sum := sha256.Sum256([]byte(handle))
 	return sum[:seats.HolderSize]
 }
@@ -31,7 +35,7 @@ func (s *service) newHandle(c *call, item int) (string, error) {
 	if !adopted {
 		return handle, err
 	}
-	return s.newSignInHandle(c, handle)
+	return s.newSignInHandle(c, signInPrefix, handle)
 }
 
 // visibleHandle hides the handle in a dry run, because the real request would get the same one.

@@ -25,19 +25,23 @@ import (
 //
 // Its parts are the id of the API token that gave the person their role (or 0), a pseudonym of the person, an
 // ordinary handle, and a MAC of all these.
-var signInHandle = lazy.Regexp(`^(oidc_(\d+)_([\w-]{12})[\w-]{32})([\w-]{22})$`)
+var signInHandle = lazy.Regexp(`^((?:oidc|site)_(\d+)_([\w-]{12})([\w-]{32}))([\w-]{22})$`)
+
+// These begin a signInHandle. A standby seat's hash was stored before its user was known, and covers only the
+// ordinary handle. So the other parts of its handle are genuine only if the MAC is right (rule S10).
+const signInPrefix, standbyPrefix = "oidc_", "site_"
 
 // maxHeldBody is how many bytes of a body are searched for a handle before the caller is known.
 const maxHeldBody = 1 << 10
 
 // newSignInHandle turns an ordinary handle into one that matches signInHandle.
-func (s *service) newSignInHandle(c *call, handle string) (string, error) {
+func (s *service) newSignInHandle(c *call, prefix, handle string) (string, error) {
 	// No actor's name has a space, so these values are nobody's handle.
 	pseudonym, err := s.Node.Handle("holder pseudonym", c.actor, 0)
 	if err != nil {
 		return "", err
 	}
-	content := fmt.Sprintf("oidc_%d_%.12s%s", c.roleToken, pseudonym, handle)
+	content := fmt.Sprintf("%s%d_%.12s%s", prefix, c.roleToken, pseudonym, handle)
 	mac, err := s.handleMAC(content)
 	return content + mac, err
 }
@@ -112,13 +116,14 @@ func (s *service) byHandle(handle string, seat fsm.Reach) (p roles.Principal, ok
 	if parts == nil {
 		return p, false
 	}
-	content, roleToken, pseudonym, mac := parts[1], parts[2], parts[3], parts[4]
+	content, roleToken, pseudonym, mac := parts[1], parts[2], parts[3], parts[5]
 	v := s.Node.View()
 	stored := v.HandleHash(seat.Lease, seat.Ticket)
+	matches := subtle.ConstantTimeCompare(holder(handle), stored) == 1
 	switch {
-	case subtle.ConstantTimeCompare(holder(handle), stored) == 1:
+	case matches && strings.HasPrefix(handle, signInPrefix):
 		// The stored hash outlasts a change of the cluster's keys.
-	case stored != nil && seat.Right == roles.MayReadSeats:
+	case !matches && stored != nil && seat.Right == roles.MayReadSeats:
 		return p, false
 	default:
 		// The MAC outlasts the seat, whose holder must learn why it has ended.

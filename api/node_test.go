@@ -48,6 +48,9 @@ var epoch = time.Date(2026, 6, 1, 12, 0, 0, 0, time.UTC)
 
 // fakeNode is a single replica with the real state machine and no Raft.
 type fakeNode struct {
+	// standby is the handle for GrantStandby.
+	standby string
+
 	anchorsAnswer bool
 	endpoints     []string
 	// rowsRead counts the audit rows read.
@@ -477,10 +480,6 @@ func (n *fakeNode) Anchor() string { return seats.AnchorName("", n.ID(), 0) }
 func (n *fakeNode) AnchorAnswers(context.Context, string) bool { return n.anchorsAnswer }
 
 func (n *fakeNode) MayResume(uint64) bool { return true }
-
-func (n *fakeNode) GrantStandby(*fsmpb.Command, *fsmpb.Checkout) (*fsmpb.Outcome, string) {
-	return nil, ""
-}
 
 func (n *fakeNode) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
 	v := n.View()

@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/noun"
@@ -56,6 +57,9 @@ func (s *service) grantStandby(c *call, ask *fsmpb.Checkout, cause error) (_ *fs
 		return nil, "", p
 	}
 	o, err := c.localOutcome(o, cause)
+	if err == nil && c.principal.Kind == roles.ByIssuer {
+		handle, err = s.newSignInHandle(c, standbyPrefix, handle)
+	}
 	return o, handle, err
 }
 

@@ -27,6 +27,8 @@ const (
 	tick, planEvery = 100 * time.Millisecond, 500 * time.Millisecond
 	renewEvery      = seats.StandbyMs * time.Millisecond / 3
 	commitTimeout   = 2 * time.Second
+	// handleLength is that of all ordinary handles.
+	handleLength = 32
 )
 
 // seat is a standby seat with its secret handle.
@@ -155,7 +157,7 @@ func (k *Keeper) plan(v *fsm.View) *fsmpb.KeepStandby {
 // command adds new seats to the unused ones, and lists them all. The caller holds k.mu.
 func (k *Keeper) command(take []*fsmpb.StandbySeat) *fsmpb.KeepStandby {
 	for _, x := range take {
-		handle := rand.Text()
+		handle := (rand.Text() + rand.Text())[:handleLength]
 		sum := sha256.Sum256([]byte(handle))
 		x.Holder = sum[:seats.HolderSize]
 		k.unused = append(k.unused, seat{x, handle})
