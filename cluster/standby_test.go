@@ -39,7 +39,9 @@ func TestStandbySeatsAreGrantedOnce(t *testing.T) {
 		}
 		want := func(request, user string, lease uint64, code string) {
 			t.Helper()
-			o, _ := lyon.node.GrantStandby(&fsmpb.Command{RequestId: request}, seat("far", user).GetCheckout())
+			ask := seat("far", user).GetCheckout()
+			ask.Queue = false
+			o, _ := lyon.node.GrantStandby(&fsmpb.Command{RequestId: request}, ask)
 			if o.GetLease().GetLease().GetId() != lease || o.GetRefusal().GetCode() != code {
 				t.Fatalf("request %s of %s got %v, want lease %d or the denial %q", request, user, o, lease, code)
 			}

@@ -13,7 +13,7 @@ func TestEveryKindHasARow(t *testing.T) {
 	undecided := []string{"export_signing_key", "stage_restoration", "complete_restoration"}
 	// Judge has its own way with the first four, and only root restores.
 	withoutRight := []string{
-		"bulk", "move_seats", "put_pools", "note_access", "stage_restoration", "complete_restoration",
+		"bulk", "move_seats", "put_pools", "note_access", "stage_restoration", "complete_restoration", "report_outage",
 	}
 	fields := new(fsmpb.Body).ProtoReflect().Descriptor().Fields()
 	for i := range fields.Len() {

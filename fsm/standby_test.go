@@ -237,6 +237,18 @@ func TestOutageIsRecorded(t *testing.T) {
 	checkDerived(t, r.s)
 }
 
+// S10: Ann has worked for half an hour, and Bob's only extension lasted a minute.
+func TestStandbySeatHoursCountFromTheGrant(t *testing.T) {
+	r := standbyReplica(t)
+	own := r.s.StandbyAt(atLyon)
+	ann, bob := r.grantOf(own[0], "ann"), r.grantOf(own[1], "bob")
+	r.after(30 * time.Minute)
+	ann.HeardMs = r.now.UnixMilli() - 1000
+	r.must(checkInBody(own[1].ID, own[1].Holder[:]))
+	r.must(outageBody(ann, bob))
+	equal(t, "the seat time", r.s.Metered(r.s.ContractNamed("acme"), base.MonthOf(r.now), r.now)[0].SeatMs, 31*60_000)
+}
+
 // S10: if the node has restarted, the program keeps its seat, and the other seats come free.
 func TestUnreportedStandbySeatBecomesUsage(t *testing.T) {
 	r := standbyReplica(t)

@@ -231,7 +231,9 @@ type SeatChange struct {
 	// server's log: its reason.
 	Lacks string `protobuf:"bytes,14,opt,name=lacks,proto3" json:"lacks,omitempty"`
 	// For a request in a monitored server's log: the seats that it asked for, if the log says so.
-	Asked         uint64 `protobuf:"varint,15,opt,name=asked,proto3" json:"asked,omitempty"`
+	Asked uint64 `protobuf:"varint,15,opt,name=asked,proto3" json:"asked,omitempty"`
+	// For a standby seat: its seats or units, multiplied by the milliseconds of its use before this change.
+	EarlierSeatMs uint64 `protobuf:"varint,16,opt,name=earlier_seat_ms,json=earlierSeatMs,proto3" json:"earlier_seat_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -371,11 +373,18 @@ func (x *SeatChange) GetAsked() uint64 {
 	return 0
 }
 
+func (x *SeatChange) GetEarlierSeatMs() uint64 {
+	if x != nil {
+		return x.EarlierSeatMs
+	}
+	return 0
+}
+
 var File_fsm_fsmpb_seat_change_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_seat_change_proto_rawDesc = "" +
 	"\n" +
-	"\x1bfsm/fsmpb/seat_change.proto\x12\flicet.fsm.v1\"\xa5\x03\n" +
+	"\x1bfsm/fsmpb/seat_change.proto\x12\flicet.fsm.v1\"\xcd\x03\n" +
 	"\n" +
 	"SeatChange\x12-\n" +
 	"\x05event\x18\x01 \x01(\x0e2\x17.licet.fsm.v1.SeatEventR\x05event\x12-\n" +
@@ -394,7 +403,8 @@ const file_fsm_fsmpb_seat_change_proto_rawDesc = "" +
 	"\bsince_ms\x18\f \x01(\x03R\asinceMs\x12\x19\n" +
 	"\bheard_ms\x18\r \x01(\x03R\aheardMs\x12\x14\n" +
 	"\x05lacks\x18\x0e \x01(\tR\x05lacks\x12\x14\n" +
-	"\x05asked\x18\x0f \x01(\x04R\x05asked*\xa1\x04\n" +
+	"\x05asked\x18\x0f \x01(\x04R\x05asked\x12&\n" +
+	"\x0fearlier_seat_ms\x18\x10 \x01(\x04R\rearlierSeatMs*\xa1\x04\n" +
 	"\tSeatEvent\x12\x1a\n" +
 	"\x16SEAT_EVENT_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16SEAT_EVENT_LEASE_BEGAN\x10\x01\x12\x1c\n" +

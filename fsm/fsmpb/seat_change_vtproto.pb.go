@@ -48,6 +48,13 @@ func (m *SeatChange) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.EarlierSeatMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.EarlierSeatMs))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0x80
+	}
 	if m.Asked != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Asked))
 		i--
@@ -197,6 +204,9 @@ func (m *SeatChange) SizeVT() (n int) {
 	}
 	if m.Asked != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Asked))
+	}
+	if m.EarlierSeatMs != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.EarlierSeatMs))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -603,6 +613,25 @@ func (m *SeatChange) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.Asked |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 16:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field EarlierSeatMs", wireType)
+			}
+			m.EarlierSeatMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.EarlierSeatMs |= uint64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

@@ -234,8 +234,10 @@ type OutageRequest struct {
 	// The standby lease that the caller got, or 0 for a denial.
 	Lease uint64 `protobuf:"varint,3,opt,name=lease,proto3" json:"lease,omitempty"`
 	// The wall times of the request, and of the holder's last renewal.
-	AtMs          int64 `protobuf:"varint,4,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
-	HeardMs       int64 `protobuf:"varint,5,opt,name=heard_ms,json=heardMs,proto3" json:"heard_ms,omitempty"`
+	AtMs    int64 `protobuf:"varint,4,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
+	HeardMs int64 `protobuf:"varint,5,opt,name=heard_ms,json=heardMs,proto3" json:"heard_ms,omitempty"`
+	// The lease's charge at the time.
+	Charge        *Charge `protobuf:"bytes,6,opt,name=charge,proto3" json:"charge,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -305,11 +307,18 @@ func (x *OutageRequest) GetHeardMs() int64 {
 	return 0
 }
 
+func (x *OutageRequest) GetCharge() *Charge {
+	if x != nil {
+		return x.Charge
+	}
+	return nil
+}
+
 var File_fsm_fsmpb_standby_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_standby_proto_rawDesc = "" +
 	"\n" +
-	"\x17fsm/fsmpb/standby.proto\x12\flicet.fsm.v1\x1a\x15fsm/fsmpb/lease.proto\"V\n" +
+	"\x17fsm/fsmpb/standby.proto\x12\flicet.fsm.v1\x1a\x15fsm/fsmpb/lease.proto\x1a\x15fsm/fsmpb/stock.proto\"V\n" +
 	"\vKeepStandby\x12-\n" +
 	"\x04keep\x18\x01 \x03(\v2\x19.licet.fsm.v1.StandbySeatR\x04keep\x12\x18\n" +
 	"\arelease\x18\x02 \x03(\fR\arelease\"S\n" +
@@ -320,13 +329,14 @@ const file_fsm_fsmpb_standby_proto_rawDesc = "" +
 	"\x0fStandbyRecalled\x12\x16\n" +
 	"\x06leases\x18\x01 \x03(\x04R\x06leases\"G\n" +
 	"\fReportOutage\x127\n" +
-	"\brequests\x18\x01 \x03(\v2\x1b.licet.fsm.v1.OutageRequestR\brequests\"\x95\x01\n" +
+	"\brequests\x18\x01 \x03(\v2\x1b.licet.fsm.v1.OutageRequestR\brequests\"\xc3\x01\n" +
 	"\rOutageRequest\x12(\n" +
 	"\x03ask\x18\x01 \x01(\v2\x16.licet.fsm.v1.CheckoutR\x03ask\x12\x14\n" +
 	"\x05actor\x18\x02 \x01(\tR\x05actor\x12\x14\n" +
 	"\x05lease\x18\x03 \x01(\x04R\x05lease\x12\x13\n" +
 	"\x05at_ms\x18\x04 \x01(\x03R\x04atMs\x12\x19\n" +
-	"\bheard_ms\x18\x05 \x01(\x03R\aheardMsB\"Z github.com/licet/licet/fsm/fsmpbb\x06proto3"
+	"\bheard_ms\x18\x05 \x01(\x03R\aheardMs\x12,\n" +
+	"\x06charge\x18\x06 \x01(\v2\x14.licet.fsm.v1.ChargeR\x06chargeB\"Z github.com/licet/licet/fsm/fsmpbb\x06proto3"
 
 var (
 	file_fsm_fsmpb_standby_proto_rawDescOnce sync.Once
@@ -348,16 +358,18 @@ var file_fsm_fsmpb_standby_proto_goTypes = []any{
 	(*ReportOutage)(nil),    // 3: licet.fsm.v1.ReportOutage
 	(*OutageRequest)(nil),   // 4: licet.fsm.v1.OutageRequest
 	(*Checkout)(nil),        // 5: licet.fsm.v1.Checkout
+	(*Charge)(nil),          // 6: licet.fsm.v1.Charge
 }
 var file_fsm_fsmpb_standby_proto_depIdxs = []int32{
 	1, // 0: licet.fsm.v1.KeepStandby.keep:type_name -> licet.fsm.v1.StandbySeat
 	4, // 1: licet.fsm.v1.ReportOutage.requests:type_name -> licet.fsm.v1.OutageRequest
 	5, // 2: licet.fsm.v1.OutageRequest.ask:type_name -> licet.fsm.v1.Checkout
-	3, // [3:3] is the sub-list for method output_type
-	3, // [3:3] is the sub-list for method input_type
-	3, // [3:3] is the sub-list for extension type_name
-	3, // [3:3] is the sub-list for extension extendee
-	0, // [0:3] is the sub-list for field type_name
+	6, // 3: licet.fsm.v1.OutageRequest.charge:type_name -> licet.fsm.v1.Charge
+	4, // [4:4] is the sub-list for method output_type
+	4, // [4:4] is the sub-list for method input_type
+	4, // [4:4] is the sub-list for extension type_name
+	4, // [4:4] is the sub-list for extension extendee
+	0, // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_standby_proto_init() }
@@ -366,6 +378,7 @@ func file_fsm_fsmpb_standby_proto_init() {
 		return
 	}
 	file_fsm_fsmpb_lease_proto_init()
+	file_fsm_fsmpb_stock_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 
+	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
@@ -77,15 +78,17 @@ func (s *State) AssignStandby(x *fsmpb.OutageRequest) {
 	ask := x.Ask
 	old, exists := s.LeaseTable.Get(x.Lease)
 	l := &Lease{ID: x.Lease, Pool: ask.Pool, Product: ask.Product}
+	l.Details = &LeaseDetails{CostCentre: ask.CostCentre}
 	if exists {
 		l = store.Edit(old)
 	}
 	l.User, l.Client = plain.Lower(ask.User), ask.Client
-	l.SinceMs = min(x.AtMs, s.Now.WallMs)
+	l.SinceMs = min(max(x.AtMs, 0), s.Now.WallMs)
 	l.HeardMs = min(max(x.HeardMs, l.HeardMs), s.Now.WallMs)
 	switch {
 	case !exists:
 		s.recordLease(StandbyGranted, NoCause, l, 0)
+		s.meterOutage(x, l, s.Now.WallMs)
 		s.recordLease(LeaseEnded, CauseRanOut, l, 0)
 	case old.User == UnnamedUser && !old.IsExternal() && bytes.Equal(old.Holder[:], ask.Holder):
 		p := s.PoolByID(l.PoolID)
@@ -93,9 +96,43 @@ func (s *State) AssignStandby(x *fsmpb.OutageRequest) {
 		l.TTL = cmp.Or(ask.Ttl, l.TTL)
 		l.apiToken = s.TokenWithLimits(x.Actor).IDOrZero()
 		s.beginUse(p, old, l)
+		countedFromMs := s.Now.WallMs
+		if old.Standby() == nil {
+			countedFromMs = old.SinceMs
+		}
+		s.meterOutage(x, l, countedFromMs)
 		if s.BlockedIn(p.Pool, l.User) {
 			_, _ = s.Revoke(&fsmpb.Revoke{Lease: l.ID, Reason: "an administrator has blocked this user"}) // it exists
 		}
+	}
+}
+
+// meterOutage adds the time for which a standby seat was used before it was counted, to the present month and to the
+// change that was recorded last. An earlier month's usage report may be signed already.
+func (s *State) meterOutage(x *fsmpb.OutageRequest, l *Lease, countedFromMs int64) {
+	if s.chargedContracts(l.Pool, x.Charge) == nil {
+		return
+	}
+	p := s.PoolDefinition(l.Pool)
+	extensionMs := int64(min(cmp.Or(x.Ask.Ttl, p.TtlDefault), MaxExtension)) * 1000
+	endMs := min(countedFromMs, max(l.SinceMs, l.HeardMs)+extensionMs)
+	ms := uint64(max(endMs-l.SinceMs, 0))
+	add := func(contract, line string, n uint64) {
+		of := &Meter{Contract: contract, Product: line}
+		row := store.Edit(s.updateMeter(of, s.meteredUse(of), s.meteredUse(of)))
+		row.SeatMs += n * ms
+		row.Peak = max(row.Peak, n)
+		s.MeterTable.Set(&s.Checksum, row.Key(), row)
+	}
+	for _, part := range p.ChargedTo(x.Charge, 1) {
+		add(part.Name, l.Product, 1)
+		if units := x.Charge.GetUnits(); units != "" {
+			add(part.Name, units, part.N)
+			add(part.Name, l.Product+contracts.UnitsSuffix, part.N)
+		}
+	}
+	if changes := s.Recorder.Out.GetSeatChanges(); len(changes) > 0 {
+		changes[len(changes)-1].EarlierSeatMs = max(x.Charge.GetCost(), 1) * ms
 	}
 }
 

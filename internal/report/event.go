@@ -21,6 +21,8 @@ type Event struct {
 	Repeats uint64
 	// Seats is by how many the seats in use changed, for Taken.
 	Seats int64
+	// earlierMs is seat time that has only now become known, for Taken (rule S10).
+	earlierMs uint64
 	// Code is why, for Denied, Queued and Moved.
 	Code refusals.Code
 	// Lease and Ticket are the numbers of what it is about, 0 if there is none.

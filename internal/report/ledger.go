@@ -207,6 +207,7 @@ func (l *Ledger) decided(kind uint32, body *fsmpb.Body, o *fsmpb.Outcome) {
 			l.flush()
 			l.change(c, ask, o)
 		}
+		l.addEarlierUse(c)
 	}
 	l.watch(o, false)
 	l.incomplete = l.incomplete || o.SeatChangesOmitted > 0
@@ -215,6 +216,15 @@ func (l *Ledger) decided(kind uint32, body *fsmpb.Body, o *fsmpb.Outcome) {
 	}
 	if o.Refusal != nil && ask != nil {
 		l.refuse(ask, body, o.Refusal)
+	}
+}
+
+// addEarlierUse books the time for which a standby seat was used at an isolated site.
+func (l *Ledger) addEarlierUse(c *fsmpb.SeatChange) {
+	if c.EarlierSeatMs > 0 {
+		e := l.taken(&holding{pool: c.Pool, product: c.Product, user: c.User, costCentre: c.CostCentre}, 0)
+		e.earlierMs = c.EarlierSeatMs
+		l.emit(e)
 	}
 }
 

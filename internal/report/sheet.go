@@ -121,6 +121,7 @@ func (sb *sheetBuilder) book(p *poolDay, e *Event) {
 	}
 	sb.count(p.accounts[key], e.At)
 	p.accounts[key].seats += e.Seats
+	p.accounts[key].ms += int64(e.earlierMs) //nolint:gosec // G115: it is far below 2^63
 }
 
 // count adds an account's seat time up to a moment, without the times of which rows are missing.

@@ -14,11 +14,11 @@ type change struct {
 	pool, product string
 	ms            int64
 	// seats and tickets are the changes in seats in use and in the length of the queue.
-	seats, tickets int64
-	denials        uint64
-	definition     *fsmpb.PoolRecord
-	scarce, queued bool
-	deleted        bool
+	seats, tickets     int64
+	denials, earlierMs uint64
+	definition         *fsmpb.PoolRecord
+	scarce, queued     bool
+	deleted            bool
 }
 
 func changeOf(e *Event) (c change, counts bool) {
@@ -27,7 +27,7 @@ func changeOf(e *Event) (c change, counts bool) {
 	case Defined:
 		c.definition, c.deleted = e.definition, e.deleted
 	case Taken:
-		c.seats = e.Seats
+		c.seats, c.earlierMs = e.Seats, e.earlierMs
 	case Queued:
 		c.tickets, c.queued = 1, scarce(e.Code)
 	case queuedThere:
@@ -136,6 +136,7 @@ func (t *tally) add(s *share, c *change, queued bool) {
 	s.seats, s.tickets = s.seats+c.seats, s.tickets+c.tickets
 	for _, m := range s.counters {
 		m.move(t.now, c.seats, c.tickets)
+		m.SeatMs += c.earlierMs
 		m.Denials += c.denials
 		if c.scarce {
 			m.Scarce += c.denials

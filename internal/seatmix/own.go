@@ -9,7 +9,7 @@ import (
 
 // OwnSettings holds the settings of a pool of the company's own seats. It has one contract, and no seat is shared or
 // idle, so these can't meet all of Settings.
-var OwnSettings = append(Without("follow", "purchases", "stricter seat", "idle"),
+var OwnSettings = append(Without("standby", "follow", "purchases", "stricter seat", "idle"),
 	Setting{"names", func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
 		p.Seats = nil
 		lists := [][]string{{"a", "b", "c"}, nil, {"c", "a"}, {"d", "b", "a", "c"}, {"b"}}

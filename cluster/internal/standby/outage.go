@@ -71,6 +71,7 @@ func (k *Keeper) giveAway(v *fsm.View, start seats.LocalStart, ask *fsmpb.Checko
 			o.GetLease().Lease.SinceMs = now
 			ask.Holder = x.Holder
 			entry := &fsmpb.OutageRequest{Ask: ask, Actor: start.Origin.Actor, Lease: l.ID, AtMs: now}
+			entry.Charge = l.Held.Charge
 			k.log = append(k.log, entry)
 			k.grants = append(k.grants, grant{entry, request, x.handle})
 			k.core.Log.Info("granted a standby seat", "pool", l.Pool, "product", l.Product, "lease", l.ID)
