@@ -128,7 +128,7 @@ func (s *service) byLicenseKey(text string) (roles.Principal, error) {
 		return roles.Principal{}, p
 	}
 	if v.KeyReplaced(key) {
-		p := unauthorized(challengeInvalid, "This license key of instance %d has been replaced.", key.Serial)
+		p := unauthorized(challengeInvalid, "The license key of instance %d has been replaced.", key.Serial)
 		p.next = "Ask your license administrator for the new key."
 		return roles.Principal{}, p
 	}

@@ -22,3 +22,16 @@ func TestExpiredContractOfContinuingGroup(t *testing.T) {
 	}
 	wantPage(t, send("GET", "/instances/1", ""), 200, "Instance 1 of contract next is active")
 }
+
+// I13, I14
+func TestInstanceWithUnknownSender(t *testing.T) {
+	replaced := answers(200, `{"serial":1,"key":"new"}`)
+	send := scripted(t, map[string]http.HandlerFunc{
+		"/v1/instances/1": answers(200, `{"serial":1,"name":"wiki","contract":"a","senders_disagree":true,
+			"senders":[{"sender":"laptop-7","active":{"primary":0}}]}`),
+		"/v1/instances/1/key": replaced,
+	})
+	wantPage(t, send("GET", "/instances/1", ""), 200, "laptop-7")
+	wantPage(t, send("GET", "/instances/1/key", ""), 200, "/instances/1/replace-key")
+	wantPage(t, send("GET", "/instances/1/replace-key", ""), 200, "All earlier keys will stop working")
+}

@@ -14,7 +14,10 @@ func TestRenewalOfNamedUsers(t *testing.T) {
 	year, month, _ := time.Now().UTC().Date()
 	ago := func(n time.Month) string { return time.Date(year, month-n, 1, 0, 0, 0, 0, time.UTC).Format("2006-01") }
 	send := scripted(t, map[string]http.HandlerFunc{
-		"/v1/reports/verdict": answers(200, `{"percent":100,"answer":{}}`+"\n"),
+		"/v1/reports/verdict": func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Content-Type", "application/x-ndjson")
+			fmt.Fprintln(w, `{"percent":100,"answer":{}}`)
+		},
 		"/v1/contracts": answers(200, `{"contracts":[
 			{"id":"more","ends":"2031-01-01T00:00:00Z","adds_up_with":["base","try"],"areas":{"primary":{"max":10}}},
 			{"id":"base","ends":"2030-01-01T00:00:00Z","adds_up_with":["more","try"],

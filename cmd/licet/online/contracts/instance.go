@@ -263,8 +263,12 @@ func instanceWrite(
 		change := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
 			return send(c, ctx, serial)
 		}
+		confirm := func(p *command.Page, x apiv1.Instance) { p.Done(verb, "%s %s", what, x.Name) }
+		if verb != "replace" { // Only a replacement issues a key.
+			return command.ChangeAndPrint(s, change, command.BriefOr(confirm, showInstance))
+		}
 		a, err := command.Change(s, change)
-		return printInstance(s, a, err, func(p *command.Page, x apiv1.Instance) { p.Done(verb, "%s %s", what, x.Name) })
+		return printInstance(s, a, err, confirm)
 	}
 }
 
