@@ -27,7 +27,7 @@ func (s *service) reportSender(c *call) string {
 	const name = "Licet-Sender"
 	sender := strings.Join(c.Header[name], ", ")
 	if err := signed.CheckName(name, sender); err != nil && c.Header[name] != nil {
-		c.form.fault(name, err.Error())
+		c.form.fault(name, "%s", err)
 	}
 	if !s.Node.View().Follows(rules.ReportsNameSenders) {
 		return ""

@@ -22,7 +22,8 @@ func (x *mixedStep) anchors() string {
 		if _, kept := x.now.LeaseTable.Get(l.ID); kept || x.body.GetCheckIn().GetLease() == l.ID {
 			continue
 		}
-		if slices.ContainsFunc(x.body.GetKeepStandby().GetRelease(), func(h []byte) bool { return string(h) == string(l.Holder[:]) }) {
+		isHolder := func(h []byte) bool { return string(h) == string(l.Holder[:]) }
+		if slices.ContainsFunc(x.body.GetKeepStandby().GetRelease(), isHolder) {
 			continue
 		}
 		if cmd := x.body.GetRevoke(); cmd.GetForce() && cmd.Lease == l.ID && contracts.IsOwn(x.was.PoolByID(l.PoolID).Contract) {

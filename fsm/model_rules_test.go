@@ -567,7 +567,8 @@ func (x *mixedStep) free() string {
 			if ask.Count == 0 || len(p.Limits) > 0 {
 				continue
 			}
-			if refusal := (&seats.Request{Tables: &x.now.afterRecall().Tables, Ask: ask}).Decide(seats.PhaseCheckout); seats.LacksSeats(refusal) {
+			request := &seats.Request{Tables: &x.now.afterRecall().Tables, Ask: ask}
+			if refusal := request.Decide(seats.PhaseCheckout); seats.LacksSeats(refusal) {
 				return fmt.Sprintf("%d of %s in %s: %v", ask.Count, product.Name, p.Name, refusal)
 			}
 		}

@@ -50,7 +50,8 @@ func (m *modelRun) varySeats(t *rapid.T) {
 	for _, old := range m.n.pools {
 		p := store.Clone(old.Pool)
 		p.TtlDefault, p.TicketTtl = pick[uint32](t, "ttl", 90, 30), pick[uint32](t, "ttl of tickets", 120, 40)
-		settings := seatmix.Without("standby", "fixed", "follow", "purchases", "ride out", "size", "cap", "shared", "end")
+		settings := seatmix.Without("standby", "fixed", "follow", "purchases",
+			"ride out", "size", "cap", "shared", "end")
 		for _, setting := range settings {
 			if oneIn(t, 3, setting.Name) {
 				setting.Draw(worldOf(t, m.now), p, pick(t, "product", p.Products...))

@@ -20,7 +20,9 @@ const maxActivated = 1000
 // create creates an account. Without a SCIM area, the command is refused if no license is free. create
 // then syncs this one account instead, so that it is created blocked and waits (rule A3).
 func (d *directory) create(name string, active bool) (*accounts.Account, error) {
-	command := &fsmpb.CreateAccount{Serial: d.serial, Name: name, Area: d.area, Blocked: !active, ScimArea: d.scimArea()}
+	command := &fsmpb.CreateAccount{
+		Serial: d.serial, Name: name, Area: d.area, Blocked: !active, ScimArea: d.scimArea(),
+	}
 	body := &fsmpb.Body{Kind: &fsmpb.Body_CreateAccount{CreateAccount: command}}
 	o, err := d.Cluster.Decide(body)
 	if hasCode(err, apiv1.CodePersonBlocked) {

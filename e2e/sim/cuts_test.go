@@ -126,8 +126,8 @@ func (o *outage) drawPools() {
 		o.terms.Uses, o.terms.Cost = "units", 2
 	}
 	o.mixed = &fsmpb.Pool{Products: []*fsmpb.PoolProduct{{Name: "f"}}}
-	for _, x := range seatmix.Without("standby", "fixed", "follow", "purchases", "end", "cap", "reservations", "restriction",
-		"borrowing", "stricter seat", "linger", "idle") {
+	for _, x := range seatmix.Without("standby", "fixed", "follow", "purchases", "end", "cap", "reservations",
+		"restriction", "borrowing", "stricter seat", "linger", "idle") {
 		x.Draw(w, o.mixed, o.mixed.Products[0])
 	}
 	for _, x := range o.mixed.Limits {

@@ -72,7 +72,7 @@ func newWire(alive context.Context, d *desk) *wire {
 func (x *wire) RoundTrip(r *http.Request) (*http.Response, error) {
 	if x.alive.Err() != nil {
 		// A final error ends the goroutines of a dead process at once.
-		return &http.Response{
+		return &http.Response{ //nolint:nilerr // the client would retry after a transport error
 			StatusCode: http.StatusForbidden,
 			Header:     http.Header{"Content-Type": {"application/problem+json"}},
 			Body:       io.NopCloser(strings.NewReader(`{"code": "forbidden"}`)),

@@ -382,8 +382,8 @@ func (s *State) DeletePool(cmd *fsmpb.DeletePool) (fsmpb.Result, *fsmpb.Refusal)
 	}
 	if (s.hasLeases(p) || s.HasTickets(p)) && !cmd.Force {
 		total := s.UseOf(p)
-		facts := []any{"pool", p.Name, "used", cmp.Or(total.InUse(), total.Used),
-			"offered", total.Offered, "waiting", total.Waiting}
+		used := cmp.Or(total.InUse(), total.Used)
+		facts := []any{"pool", p.Name, "used", used, "offered", total.Offered, "waiting", total.Waiting}
 		if p.Watch != nil {
 			facts = append(facts, "server", p.Watch.Server)
 		}

@@ -16,7 +16,8 @@ import (
 )
 
 const (
-	// patience is how long a dial waits for DNS if it knows the host, and for one address before it also tries the next.
+	// patience is how long a dial waits for DNS if it knows the host, and for one address before it also tries
+	// the next.
 	patience = 200 * time.Millisecond
 	// timeout limits a dial. A lookup may take longer, because its result serves the next dial.
 	timeout, lookupTimeout = 3 * time.Second, 20 * time.Second

@@ -104,10 +104,13 @@ func randomWorld(rng *rand.Rand) (w world) {
 	some := func() uint { return rng.UintN(1<<n) & rng.Uint() }
 	for i := range n {
 		w.sites += string("abcd"[rng.IntN(4)])
-		w.blocked[i] = (some() | some()) &^ (1 << i)
+		w.blocked[i] = (rng.UintN(1<<n)&rng.Uint() | some()) &^ (1 << i)
 	}
 	w.blocked[0] &= some()
-	w.replicas, w.down, w.lagging = some()&some()&^1, some()&some()&^1, w.blocked[0]
+	few := func() uint { return some() & rng.UintN(1<<n) & rng.Uint() }
+	w.replicas = few() &^ 1
+	w.down = few() &^ 1
+	w.lagging = w.blocked[0]
 	return w
 }
 

@@ -9,10 +9,11 @@ import (
 	"github.com/licet/licet/internal/noun"
 )
 
-// partitions reports the seats that are kept through a network partition, once for each site (rule S2). The quorum's
+// unreachableSites merges the nodes' reports, and says which of the sites are known to be running. The quorum's
 // numbers take precedence, because an isolated node doesn't learn of revocations.
-func (f *diagnosis) partitions(nodes []Asked) {
-	sites, alive := map[string]apiv1.RidingSite{}, map[string]bool{}
+func unreachableSites(nodes []Asked) (sites map[string]apiv1.RidingSite, alive map[string]bool) {
+	sites = map[string]apiv1.RidingSite{}
+	alive = map[string]bool{}
 	for _, x := range nodes {
 		if x.Value == nil || x.Value.Riding == nil {
 			continue
@@ -24,6 +25,12 @@ func (f *diagnosis) partitions(nodes []Asked) {
 			alive[r.Site] = alive[r.Site] || r.Here || r.Running
 		}
 	}
+	return sites, alive
+}
+
+// partitions reports the seats that are kept through a network partition, once for each site (rule S2).
+func (f *diagnosis) partitions(nodes []Asked) {
+	sites, alive := unreachableSites(nodes)
 	for _, site := range slices.Sorted(maps.Keys(sites)) {
 		r := sites[site]
 		markDown := "`licet cluster mark-down " + site + "` frees the seats."
