@@ -50,8 +50,9 @@ type wire struct {
 	desk *desk
 	// alive ends when the process dies.
 	alive context.Context
-	// deaf is true if the process gets no response to a successful check-in.
-	deaf atomic.Bool
+	// deaf is true if the process gets no response to a successful check-in or renewal. deafAtHome is the same,
+	// but only for the node at its own site.
+	deaf, deafAtHome atomic.Bool
 	// hasHome is true once the node at the desk's own site has granted or renewed the lease (rule S1).
 	hasHome atomic.Bool
 }
@@ -90,15 +91,21 @@ func (x *wire) RoundTrip(r *http.Request) (*http.Response, error) {
 		return response, nil
 	}
 	x.desk.note("%s: %s: %s, index %s", x.desk.user, r.URL, response.Status, response.Header.Get("Licet-Index"))
+	if x.loses(r, response) {
+		x.desk.count("responses lost")
+		_ = response.Body.Close()
+		return nil, io.ErrUnexpectedEOF
+	}
 	isLease := response.StatusCode == http.StatusCreated && r.URL.RawQuery == "" ||
 		response.StatusCode == http.StatusOK && strings.HasSuffix(r.URL.Path, "/renew")
 	if isLease && r.URL.Host == x.desk.site.id {
 		x.hasHome.Store(true)
 	}
-	if x.deaf.Load() && response.StatusCode == http.StatusOK {
-		x.desk.count("responses lost")
-		_ = response.Body.Close()
-		return nil, io.ErrUnexpectedEOF
-	}
 	return response, nil
+}
+
+// loses reports whether the response to a write gets lost.
+func (x *wire) loses(r *http.Request, response *http.Response) bool {
+	deaf := x.deaf.Load() || x.deafAtHome.Load() && r.URL.Host == x.desk.site.id
+	return deaf && response.StatusCode == http.StatusOK
 }

@@ -150,3 +150,20 @@ func TestOldDiskYieldsNoSeat(t *testing.T) {
 		})
 	}
 }
+
+// S7, E1: a renewal that reaches the quorum twice must not look like a second program with the same handle.
+func TestRetriedRenewalsStopNoResumedProgram(t *testing.T) {
+	inCompany(t, purchase{seats: 1}, map[string]int{"resumptions": 1}, func(c *company) {
+		ann := c.hire(c.branch, 1)[0]
+		c.mustStart(ann)
+		c.wait(time.Second)
+		c.isolate(c.siteLinks(true, true))
+		ann.killOldest()
+		c.mustStart(ann)
+		c.reconnect()
+		for _, p := range ann.programs() {
+			p.wire.deafAtHome.Store(true)
+		}
+		c.wait(deskTTL)
+	})
+}
