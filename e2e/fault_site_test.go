@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -14,6 +15,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -177,19 +179,30 @@ func TestFaultSiteStartsJobs(t *testing.T) {
 func TestFaultSiteLosesCheckIn(t *testing.T) {
 	s := startTwoSites(t)
 	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: s.paris.at(s.paris.httpPort)})
-	lossy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	var forwarded atomic.Bool
+	lossy := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/healthz" {
 			// Lyon must stay the nearest node.
 			pace.Sleep(r.Context(), 100*time.Millisecond)
 			return
 		}
-		if strings.HasSuffix(r.URL.Path, "/return") {
+		if strings.HasSuffix(r.URL.Path, "/return") && !forwarded.Swap(true) {
 			proxy.ServeHTTP(httptest.NewRecorder(), r)
+			w.WriteHeader(http.StatusBadGateway)
+			return
 		}
-		w.WriteHeader(http.StatusBadGateway)
+		// This status ends the retries, so that the client has to judge the check-in before licet run exits.
+		w.WriteHeader(http.StatusNotFound)
 	}))
+	// During the partition, a proxy on the lab's bridge is the job's only way to the quorum.
+	bridge, err := net.Listen("tcp", "10.77.0.1:0")
+	if err = errors.Join(err, lossy.Listener.Close()); err != nil {
+		t.Fatal(err)
+	}
+	lossy.Listener = bridge
+	lossy.Start()
 	defer lossy.Close()
-	runner := s.launch(host{}, "rigs", "--user", "ci", "--endpoints", s.lyon.URL()+","+lossy.URL)
+	runner := s.launch(s.lyon.host, "rigs", "--user", "ci", "--endpoints", s.lyon.URL()+","+lossy.URL)
 	s.awaitStart(runner)
 	first := s.mustStart(s.paris, "rigs", "pierre")
 	s.c.Settled()
