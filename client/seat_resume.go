@@ -43,11 +43,35 @@ func (c *Client) resumeOrCheckOut(
 	}
 	defer search.Close()
 	a, err := c.offerEach(ctx, ask, r, search)
-	// Once the quorum has decided, the offered lease has been replaced or is about to expire.
-	if e, denied := errors.AsType[*Error](err); denied && e.Meta.Index != 0 || err == nil && !isLocal(a) {
-		search.Forget()
+	if !decidedByQuorum(a, err) {
+		return a, err
+	}
+	search.Forget()
+	freed := c.finishCheckIn(ctx, r.resumes)
+	// A caller's own request id would only bring the same denial again (rule E1).
+	if err != nil && freed && ctx.Value(requestIDKey{}) == nil {
+		return c.take(ctx, ask)
 	}
 	return a, err
+}
+
+func decidedByQuorum(a *Answer[apiv1.CheckoutDone], err error) bool {
+	if e, ok := errors.AsType[*Error](err); ok {
+		return e.Meta.Index != 0 && e.Code != CodeUnproven && !isTemporary(err)
+	}
+	return err == nil && !isLocal(a)
+}
+
+// finishCheckIn releases the lease of a program that was closed during a partition, so that the lease doesn't keep its
+// own user waiting once the link is back. It reports whether it has done so. m may be nil.
+func (c *Client) finishCheckIn(ctx context.Context, m *resume.Mark) bool {
+	if m == nil || !m.Stopped || isDryRun(ctx) {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(withoutRequestID(ctx), leaveWithin)
+	defer cancel()
+	_, err := c.Return(ctx, m.ID, m.Handle)
+	return err == nil
 }
 
 // offerEach repeats a checkout with each lease of a search, and then with none, while only isolated nodes reject it.

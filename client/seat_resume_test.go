@@ -24,6 +24,8 @@ type branch struct {
 	next step
 	// others is how often other programs renew between two of the Seat's renewals.
 	leases, renewals, others uint64
+	// size is the number of seats, or 0 for no limit.
+	size, returned uint64
 }
 
 func newBranch(t *testing.T) *branch {
@@ -53,7 +55,13 @@ func (x *branch) decide(r *http.Request) step {
 		x.renewals += 1 + x.others
 		return created(apiv1.Renewed{Lease: 1, TTL: 300, Anchor: "lyon", Renewals: x.renewals})
 	case strings.HasSuffix(r.URL.Path, "/return"):
+		x.returned++
 		return fine(seatBack)
+	case x.size > 0 && x.leases-x.returned >= x.size:
+		return func(w http.ResponseWriter, r *http.Request) {
+			w.Header().Set("Licet-Index", "9")
+			problem(409, "pool_full")(w, r)
+		}
 	default:
 		x.leases++
 		l.ID = x.leases
@@ -132,6 +140,16 @@ func TestDoubtForfeitsResumption(t *testing.T) {
 			x.mustNotStart(t, askAnn)
 		})
 	}
+}
+
+func TestClosedProgramDoesNotLockItsUserOutAfterHealing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		x := closedInPartition(t, nil)
+		x.size = 1
+		x.set(false, nil)
+		x.mustStart(t, askAnn, 2)
+		x.mustNotStart(t, askAnn)
+	})
 }
 
 func TestWaitingRequestsLookAgain(t *testing.T) {
