@@ -28,6 +28,9 @@ import (
 // maxMarks is the number of leases that a store remembers. Each checkout reads them all.
 const maxMarks = 256
 
+// staleAfter is how long the marks of another boot stay. They may belong to a machine that shares the user's directory.
+const staleAfter = 90 * 24 * time.Hour
+
 // Store has a user's marks. The zero Store remembers nothing. Several goroutines and processes may use it at once.
 type Store struct {
 	// Dir is the user's directory, and Boot identifies the current boot of this machine.
@@ -84,6 +87,9 @@ func (s Store) Keep(l apiv1.Lease, nodes []string, delay time.Duration) *Mark {
 // makeRoom reports whether a further mark fits. If the store is full, it removes one that has no owner.
 func (s Store) makeRoom() bool {
 	marks := s.all()
+	if len(marks) == 0 {
+		s.removeStaleBoots()
+	}
 	for _, m := range marks {
 		if len(marks) >= maxMarks && m.tryLock(os.O_CREATE) == nil {
 			m.Forget()
@@ -91,4 +97,18 @@ func (s Store) makeRoom() bool {
 		}
 	}
 	return len(marks) < maxMarks
+}
+
+func (s Store) removeStaleBoots() {
+	parent := filepath.Dir(s.bootDir())
+	boots, _ := os.ReadDir(parent) // without a directory there is nothing to remove
+	for _, boot := range boots {
+		// An application may have named a directory that has other files too.
+		if _, err := hex.DecodeString(boot.Name()); err != nil || len(boot.Name()) != len(digest("")) {
+			continue
+		}
+		if info, err := boot.Info(); err == nil && time.Since(info.ModTime()) > staleAfter {
+			_ = os.RemoveAll(filepath.Join(parent, boot.Name())) // the next start tries again
+		}
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -125,5 +126,24 @@ func TestStoreIsBounded(t *testing.T) {
 	}
 	if n := len(s.all()); n != 256 || !running.isValid() {
 		t.Errorf("%d marks, want 256, including the running program's", n)
+	}
+}
+
+func TestOnlyStaleBootsAreRemoved(t *testing.T) {
+	s := Store{Dir: t.TempDir(), Boot: "today"}
+	days := map[string]int{digest("old"): 91, digest("recent"): 89, "photos": 91}
+	for name, age := range days {
+		dir := filepath.Join(s.Dir, "resume", name)
+		then := time.Now().AddDate(0, 0, -age)
+		if err := errors.Join(os.MkdirAll(dir, 0o700), os.Chtimes(dir, then, then)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s.Keep(apiv1.Lease{Handle: "h"}, nil, 0).Forget()
+	for name := range days {
+		_, err := os.Stat(filepath.Join(s.Dir, "resume", name))
+		if want := name != digest("old"); (err == nil) != want {
+			t.Errorf("directory %s exists: %t, want %t", name, err == nil, want)
+		}
 	}
 }
