@@ -83,6 +83,9 @@ func (f *form) fillList(x *noun.Field, list protoreflect.List) {
 	switch {
 	case x.Kind == noun.KindMap && x.Of.Kind == noun.KindNumber:
 		for _, q := range f.quantities(x.Name, int(x.Min)) { //nolint:gosec // G115: as above
+			if q.N > x.Of.Max {
+				f.fault(x.Name, "%s.%s: %d exceeds the limit of %d", x.Name, q.Name, q.N, x.Of.Max)
+			}
 			list.Append(protoreflect.ValueOfMessage(q.ProtoReflect()))
 		}
 	case x.Kind == noun.KindMap && x.Of.Kind == noun.KindNote:
