@@ -193,6 +193,7 @@ func (s *service) accountOf(a *accounts.Account) apiv1.Account {
 	if !a.Active() {
 		out.State = apiv1.AccountStateBlocked
 		out.Reason = a.Reason()
+		out.Deactivated = a.Deactivated()
 	}
 	if a.Dormant() {
 		// Released programs may rely on the fixed list of reasons, so don't add one.

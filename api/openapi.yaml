@@ -8433,7 +8433,7 @@ components:
         message: {type: string, description: "Why the login is denied, as a message to show to the user.", x-go-type-skip-optional-pointer: true}
         account: {type: string, description: "The user's name as licet stores it. The offline permit is valid only for this name.", x-go-type-skip-optional-pointer: true}
         permit: {$ref: "#/components/schemas/SignedPermit"}
-      example: {allowed: false, reason: waiting_for_seat, message: Your account is waiting for a free seat. Please ask your administrator.}
+      example: {allowed: false, reason: waiting_for_seat, message: Your account is waiting for a free license. Please ask your administrator.}
     SignedPermit:
       type: object
       additionalProperties: false
@@ -8487,6 +8487,7 @@ components:
           x-go-type: string
           x-go-type-skip-optional-pointer: true
         dormant: {type: boolean, description: "True if the user was blocked for not logging in, and only until their next login. `reason` is then `admin` (rule A9).", x-go-type-skip-optional-pointer: true}
+        deactivated: {type: boolean, description: True if the identity provider has deactivated the user with SCIM. `reason` is then `admin`., x-go-type-skip-optional-pointer: true}
         exempt: {type: boolean, description: True if the user is exempt from being blocked as dormant (rule A9)., x-go-type-skip-optional-pointer: true}
         exempt_until: {type: string, format: date-time, description: When the exemption expires. Omitted if it never does.}
         created: {type: string, format: date-time}

@@ -508,3 +508,15 @@ func TestScimDiscovery(t *testing.T) {
 		t.Errorf("%v", user)
 	}
 }
+
+func TestScimDeactivationIsNoAdministratorsBlock(t *testing.T) {
+	f, _ := newAccountFixture(t)
+	const path = "/v1/instances/2/accounts/zoe"
+	f.scim("POST", "/Users", `{"userName":"zoe"}`).want(201)
+	f.send("PATCH", path, apiv1.AccountChange{State: new(apiv1.AccountStateBlocked)}).want(200)
+	byHand := into[apiv1.Account](f.get(path).want(200))
+	f.scim("PATCH", "/Users/"+scimID("zoe"), active("false")).want(200)
+	if left := into[apiv1.Account](f.get(path).want(200)); byHand.Deactivated || !left.Deactivated {
+		t.Errorf("got %+v and then %+v, want only the second to be deactivated", byHand, left)
+	}
+}

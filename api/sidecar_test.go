@@ -145,7 +145,7 @@ func TestServiceAdmitsTheSameUsersOffline(t *testing.T) {
 		// The service hears of these changes only through the logins.
 		w.send("POST", "/v1/instances/1/accounts", apiv1.AccountCreation{Name: "dan", Area: "primary"}).want(201)
 		w.send("PATCH", "/v1/instances/1/accounts/bob", apiv1.AccountChange{State: new(apiv1.AccountStateBlocked)}).want(200)
-		w.wants("add", `{"user":"bob","area":"primary"}`, 403, "account_exists")
+		w.wants("add", `{"user":"bob","area":"primary"}`, 403, `They are blocked.","next":"Ask your license`)
 		w.wants("login", `{"user":"dan"}`, 200, `"area":"primary"`)
 		w.wants("login", `{"user":"gus"}`, 200, `"area":"guests"`)
 		<-time.After(2 * time.Second)
@@ -266,11 +266,69 @@ func TestServiceBesideACopy(t *testing.T) {
 		staging.restart()
 		staging.wants("report", `{"active":{"primary":0}}`, 200, "")
 		w.wantInstances("3/3")
+		// Even if production has been silent for too long, its count is back before it adds anybody.
+		w.daysPass(1)
+		w.wants("add", `{"area":"primary","active":{"primary":3}}`, 403, "seat_limit_reached")
 		w.restart()
 		w.do(request{method: "POST", path: "/v1/instances/1/key"}).want(200)
 		w.wants("report", `{"active":{"primary":2}}`, 200, "")
 		w.wantInstances("2/3")
 		w.wants("add", `{"area":"primary","active":{"primary":2}}`, 200, "")
+	})
+}
+
+func TestServiceRefusesMisspeltAreas(t *testing.T) {
+	w := newWebApp(t, 3)
+	w.ownUsers = true
+	w.restart()
+	w.wants("report", `{"active":{"primary":2}}`, 200, "")
+	w.wants("report", `{"active":{"primay":2}}`, 400, "no area primay")
+	w.wants("add", `{"area":"primay","active":{"primay":2}}`, 400, "no area primay")
+	w.wants("renew", "", 200, "primary: 1 of 3 left.")
+	w.wants("report", `{"active":{"primary":2,"former":1}}`, 200, "")
+	w.wants("report", `{"active":{"former":1}}`, 200, "")
+}
+
+// I15
+func TestServiceShowsTheOverdraft(t *testing.T) {
+	w := newWebApp(t, 2, func(c *signed.Contract) { c.UserOverdraft = map[string]uint64{"primary": 3} })
+	w.restart()
+	w.wants("status", "", 200, "2 of 2 left. Overdraft, which the vendor can bill: 0 of 3 in use.")
+	w.do(request{method: "POST", path: "/v1/instances/1/imports", body: threeUsers}).want(200)
+	w.wants("renew", "", 200, "0 of 2 left. Overdraft, which the vendor can bill: 1 of 3 in use.")
+	w.wants("status", "", 200, `{"allocation":2,"active":3,"overdraft":3}`)
+}
+
+// M8
+func TestServiceNamesTheContactOfASuspension(t *testing.T) {
+	_, admin, _ := hostedWithUsers(t)
+	w := &webApp{fixture: admin.f}
+	w.secret = w.token(`"name":"wiki","role":"instance","instance":1`).Token
+	key, _ := signed.EncodePublicKey(w.node.view().Meta.SigningKeys[0])
+	w.options = client.InstallationOptions{Keys: key, Dir: t.TempDir(), Now: w.node.Wall}
+	admin.operator().ask("POST", "customers/Bolt/suspend", `{"contact":"billing@north.example"}`).want(200)
+	w.restart()
+	const want = "Contact billing@north.example."
+	w.wants("add", `{"user":"bob","area":"primary"}`, 200, "")
+	w.wants("login", `{"user":"bob"}`, 403, want)
+	if got := w.ask("status", "").Body.String(); !strings.Contains(got, want) {
+		t.Errorf("the status is %s, want %q", got, want)
+	}
+}
+
+func TestServiceReportsAnOutageOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWebApp(t, 3)
+		var failing []bool
+		w.options.OnProblem = func(err error) { failing = append(failing, err != nil) }
+		w.restart()
+		for _, down := range []bool{false, true, true, false, false} {
+			w.down.Store(down)
+			w.ask("renew", "")
+		}
+		if !slices.Equal(failing, []bool{true, false}) {
+			t.Errorf("got %v, want one failure and one recovery", failing)
+		}
 	})
 }
 

@@ -37,6 +37,9 @@ type InstallationOptions struct {
 	Dir string
 	// Now returns the current time. Nil means time.Now.
 	Now func() time.Time
+	// OnProblem, if set, is called with the error when renewals of the permit start to fail, and with nil when they
+	// work again. The next renewal waits until it returns.
+	OnProblem func(error)
 }
 
 // Installation is the common part of Roster and Headcount. It activates the instance and stores an
@@ -50,11 +53,12 @@ type Installation struct {
 	// sender names this copy of a Headcount in its reports.
 	sender string
 	// byToken is true if the client's token is the only credential.
-	byToken  bool
-	given    string
-	instance *signed.LicenseKey
-	file     string
-	verifier *Verifier
+	byToken   bool
+	given     string
+	instance  *signed.LicenseKey
+	file      string
+	verifier  *Verifier
+	onProblem func(error)
 
 	permit  atomic.Pointer[permit]
 	renewal atomic.Pointer[permitRenewal]
@@ -93,6 +97,7 @@ func (x *Installation) open(ctx context.Context, o InstallationOptions) error {
 
 func (x *Installation) configure(o InstallationOptions) (err error) {
 	x.byToken = o.LicenseKey == nil
+	x.onProblem = o.OnProblem
 	if !x.byToken {
 		if err := x.useKey(string(text.Decode(o.LicenseKey))); err != nil {
 			return err
@@ -201,7 +206,10 @@ func (x *Installation) Status() InstallationStatus {
 	s := InstallationStatus{Permit: *p.Permit, Problem: x.renewal.Load().err}
 	s.Areas, s.Denial = maps.Clone(s.Areas), x.denies(p)
 	if s.Terms != nil {
-		s.Terms = &signed.PermitTerms{Purchase: x.Purchase(), Users: slices.Clone(s.Terms.Users)}
+		s.Terms = &signed.PermitTerms{
+			Purchase: x.Purchase(), Users: slices.Clone(s.Terms.Users),
+			Overdraft: maps.Clone(s.Terms.Overdraft), Contact: s.Terms.Contact,
+		}
 	}
 	if s.Problem != nil && s.Denial == "" {
 		s.Text = []string{"The license could not be renewed. Logins work until " + s.Until.Format("2006-01-02 15:04 UTC") + "."}

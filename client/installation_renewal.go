@@ -80,7 +80,11 @@ func (x *Installation) renew(ctx context.Context, report bool) error {
 	if p := x.permit.Load(); p != before && (before != nil || err == nil) {
 		err = errors.Join(err, x.store(p))
 	}
-	x.renewal.Store(&permitRenewal{x.verifier.Now(), err})
+	last := x.renewal.Swap(&permitRenewal{x.verifier.Now(), err})
+	changed := (err == nil) != (last.err == nil)
+	if changed && before != nil && x.onProblem != nil {
+		x.onProblem(err)
+	}
 	return err
 }
 

@@ -132,16 +132,34 @@ func (r *Roster) ask(ctx context.Context, key string) (loginResult, error) {
 // read-only.
 func (r *Roster) Add(ctx context.Context, name, area string) error {
 	_, err := r.client.CreateAccount(ctx, r.Serial(), apiv1.AccountCreation{Name: name, Area: area})
-	if CodeOf(err) == apiv1.CodeAccountExists {
-		a, unread := r.client.Account(ctx, r.Serial(), name)
-		if unread != nil || a.Value.State == apiv1.AccountStateActive && strings.EqualFold(a.Value.Area, area) {
-			err = unread
-		}
+	if e, ok := errors.AsType[*Error](err); ok && e.Code == apiv1.CodeAccountExists {
+		err = r.checkExisting(ctx, name, area, e)
 	}
 	if err == nil {
 		_ = r.Renew(ctx) // Status reports the error
 	}
 	return err
+}
+
+// checkExisting returns nil if a user is active in the area. Otherwise it adds the user's state to exists.
+func (r *Roster) checkExisting(ctx context.Context, name, area string, exists *Error) error {
+	a, err := r.client.Account(ctx, r.Serial(), name)
+	switch {
+	case err != nil:
+		return err
+	case a.Value.Reason == "limit":
+		exists.Detail += " They are waiting for a free license."
+		exists.Next = "Remove another user, or ask your license administrator for more licenses."
+	case a.Value.State != apiv1.AccountStateActive:
+		exists.Detail += " They are blocked."
+		exists.Next = "Ask your license administrator to unblock them."
+	case !strings.EqualFold(a.Value.Area, area):
+		exists.Detail += " They are in area " + a.Value.Area + "."
+		exists.Next = "Ask your license administrator to move them."
+	default:
+		return nil
+	}
+	return exists
 }
 
 // Remove deletes a user, if there is one, and frees their license (rule A4). It needs the same as Add.

@@ -187,3 +187,48 @@ func TestOverdraftIsBilledToTheContractThatAllowsIt(t *testing.T) {
 		equal(t, "peak and overdraft of "+id, [2]uint64{area.Peak, area.Overdraft}, want)
 	}
 }
+
+// A11, I10, I15
+func TestUsersOfAnEndedTrialGetFreeLicenses(t *testing.T) {
+	w := wiki{newReplica(t)}
+	w.buy("trial", 1, 5, wikiTrial)
+	w.install("trial", 5, 0)
+	for day, name := range []string{"eve", "dan", "cid", "bob", "ann"} {
+		w.onDay(day + 1)
+		w.must(accountBody(1, name, "primary"))
+	}
+	w.buy("paid", 1, 1, wikiOverdraft(1))
+	w.onDay(20)
+	equal(t, "after the trial", w.s.ActiveAccountNames(1), []string{"dan", "eve"})
+	w.buy("more", 1, 1)
+	equal(t, "with another license", w.s.ActiveAccountNames(1), []string{"cid", "dan", "eve"})
+	withoutBob := syncBody(1, listedIn("primary", "ann", "cid", "dan", "eve", "new"))
+	withoutBob.GetSyncAccounts().BlockMissing = 1
+	w.must(withoutBob)
+	w.buy("more", 2, 9)
+	equal(t, "after Bob has left", w.s.ActiveAccountNames(1), []string{"ann", "cid", "dan", "eve"})
+}
+
+// I11
+func TestLatestOrderDecidesTheEdition(t *testing.T) {
+	w := wiki{newReplica(t)}
+	sets := func(edition string) wikiTerm {
+		return func(c *signed.Contract) { c.Values = map[string]string{"edition": edition} }
+	}
+	edition := func() string { return w.s.GroupOf("v").Purchase(w.s.Now).Values["edition"] }
+	w.buy("v", 1, 5, sets("basic"))
+	backup := snapshotBytes(t, w.s.View())
+	w.buy("v2", 1, 5, sets("pro"))
+	w.buy("a2", 1, 5, sets("ent"))
+	equal(t, "with equal starts", edition(), "ent")
+	w.restoreOwn(backup)
+	equal(t, "after a restore", edition(), "ent")
+	w.buy("a2", 2, 0, sets("ent"))
+	w.buy("up", 1, 0, sets("max"), wikiDays(10, 20))
+	w.restoreOwn(backup)
+	equal(t, "after a refund", edition(), "pro")
+	w.onDay(10)
+	equal(t, "with an upgrade that has no users", edition(), "max")
+	w.onDay(90)
+	equal(t, "after that upgrade", edition(), "pro")
+}

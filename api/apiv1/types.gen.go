@@ -1135,6 +1135,9 @@ type Account struct {
 	Changed time.Time `json:"changed"`
 	Created time.Time `json:"created"`
 
+	// Deactivated True if the identity provider has deactivated the user with SCIM. `reason` is then `admin`.
+	Deactivated bool `json:"deactivated,omitempty"`
+
 	// Dormant True if the user was blocked for not logging in, and only until their next login. `reason` is then `admin` (rule A9).
 	Dormant bool `json:"dormant,omitempty"`
 
@@ -1152,7 +1155,7 @@ type Account struct {
 
 	// Login Whether a named user may log in (rule A8). `account` and `permit` are set only when `logIn` allows the login.
 	//
-	// Example: {"allowed":false,"message":"Your account is waiting for a free seat. Please ask your administrator.","reason":"waiting_for_seat"}
+	// Example: {"allowed":false,"message":"Your account is waiting for a free license. Please ask your administrator.","reason":"waiting_for_seat"}
 	Login *Login `json:"login,omitempty"`
 
 	// Name The name of a named user, which is a login name or an e-mail address. It has 1 to 254 bytes of printable UTF-8, starts with a letter, a digit or an underscore, and contains no slash. Lookups ignore differences in case and similar variations (rule N1).
@@ -3075,7 +3078,7 @@ type LogEvent struct {
 
 // Login Whether a named user may log in (rule A8). `account` and `permit` are set only when `logIn` allows the login.
 //
-// Example: {"allowed":false,"message":"Your account is waiting for a free seat. Please ask your administrator.","reason":"waiting_for_seat"}
+// Example: {"allowed":false,"message":"Your account is waiting for a free license. Please ask your administrator.","reason":"waiting_for_seat"}
 type Login struct {
 	// Account The user's name as licet stores it. The offline permit is valid only for this name.
 	Account string `json:"account,omitempty"`

@@ -366,7 +366,7 @@ schemas:
       account: {type: string,
         description: "The user's name as licet stores it. The offline permit is valid only for this name."}
       permit: SignedPermit
-    example: {allowed: false, reason: waiting_for_seat, message: Your account is waiting for a free seat. Please ask your administrator.}
+    example: {allowed: false, reason: waiting_for_seat, message: Your account is waiting for a free license. Please ask your administrator.}
 
   SignedPermit:
     description: >-
@@ -433,6 +433,9 @@ schemas:
         description: >-
           True if the user was blocked for not logging in, and only until their next login. `reason` is then `admin`
           (rule A9).
+      deactivated:
+        type: boolean
+        description: True if the identity provider has deactivated the user with SCIM. `reason` is then `admin`.
       exempt: {type: boolean, description: True if the user is exempt from being blocked as dormant (rule A9).}
       exempt_until: {type: string, format: date-time,
         description: When the exemption expires. Omitted if it never does.}

@@ -57,9 +57,6 @@ func runServe(s *command.Session) error {
 	defer service.Close()
 	service.Secret = secret
 	fmt.Fprintf(s.Err, "The license service for instance %d is listening on %s.\n", service.Serial(), listener.Addr())
-	if problem := service.Status().Problem; problem != nil {
-		s.Note("the offline permit could not be renewed: %s", command.Clean(problem.Error()))
-	}
 	server := &http.Server{Handler: service, ReadTimeout: time.Minute}
 	failed := make(chan error, 1)
 	go func() { failed <- server.Serve(listener) }()
@@ -89,7 +86,14 @@ func openService(s *command.Session) (*sidecar.Service, error) {
 	if s.Bool("own-users") {
 		open = sidecar.OpenHeadcount
 	}
-	service, err := open(s.Ctx(), c, client.InstallationOptions{Keys: keys, Dir: s.String("dir")})
+	log := func(problem error) {
+		if problem == nil {
+			s.Note("the offline permit was renewed again")
+		} else if s.Ctx().Err() == nil {
+			s.Note("the offline permit could not be renewed: %v", problem)
+		}
+	}
+	service, err := open(s.Ctx(), c, client.InstallationOptions{Keys: keys, Dir: s.String("dir"), OnProblem: log})
 	if e, ok := errors.AsType[*client.Error](err); ok {
 		// The whole text also says why the stored permit can't be used.
 		e.Detail = err.Error()

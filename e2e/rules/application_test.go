@@ -284,7 +284,7 @@ func yearOfTheIntranet(t *testing.T) {
 
 	y.sync("ann", "bob", "cid", "dan", "eve")
 	y.shows(app, "POST /login/Ann", "Welcome")
-	y.shows(app, "POST /login/eve", "waiting for a free seat")
+	y.shows(app, "POST /login/eve", "waiting for a free license")
 	y.sync("ann", "rob", "cid", "dan", "eve")
 	y.shows(app, "POST /login/rob", "Welcome")
 	y.shows(app, "POST /login/bob", "no account")
@@ -331,7 +331,7 @@ func yearOfTheDashboard(t *testing.T) {
 	other := make(chan string, 1)
 	go func() { other <- visit(worker, "PUT /admin/accounts/eve") }()
 	both := slices.Sorted(slices.Values([]string{visit(app, "PUT /admin/accounts/dan"), <-other}))
-	if !strings.Contains(both[0], "No seat is free") || !strings.Contains(both[1], "0 of 4 left") {
+	if !strings.Contains(both[0], "No license is free") || !strings.Contains(both[1], "0 of 4 left") {
 		t.Fatalf("two workers asked for the last seat: %q", both)
 	}
 	worker.Close()

@@ -62,6 +62,8 @@ type Account struct {
 	scimAreas, enabledIn []string
 	// blockedByHand tells an administrator's block from a provider's deactivation, which has the same reason.
 	blockedByHand bool
+	// afterTrial is true while the account waits for a license because a trial has ended (rule A11).
+	afterTrial bool
 	store.Hashed
 }
 
@@ -98,6 +100,7 @@ func (a *Account) Proto() *fsmpb.AccountRecord {
 		ScimAreas:     a.scimAreas,
 		EnabledIn:     a.enabledIn,
 		BlockedByHand: a.blockedByHand,
+		AfterTrial:    a.afterTrial,
 		LoginMs:       a.LoginMs,
 		ActivatedMs:   a.ActivatedMs,
 		ExemptUntilMs: a.ExemptMs,
@@ -120,6 +123,7 @@ func AccountFromProto(r *fsmpb.AccountRecord) *Account {
 		scimAreas:     r.GetScimAreas(),
 		enabledIn:     r.GetEnabledIn(),
 		blockedByHand: r.GetBlockedByHand(),
+		afterTrial:    r.GetAfterTrial(),
 		LoginMs:       r.GetLoginMs(),
 		ActivatedMs:   r.GetActivatedMs(),
 		ExemptMs:      r.GetExemptUntilMs(),
@@ -265,6 +269,7 @@ func (s *State) setBlockReason(a *Account, reason fsmpb.BlockReason) {
 	}
 	a.Blocked = reason
 	a.blockedByHand = a.blockedByHand && reason == BlockedByAdmin
+	a.afterTrial = a.afterTrial && reason == BlockedByLimit
 }
 
 // putAccount stores next and updates the totals. old is the account that it replaces, or nil. If next is a blocked

@@ -229,6 +229,7 @@ func (s *State) accountResult(i *Instance, a *Account) *fsmpb.Outcome_Account {
 	shown.Profile = nil
 	shown.BlockedAs = ""
 	shown.BlockedByHand = false
+	shown.AfterTrial = false
 	shown.LoginMs = 0
 	shown.ActivatedMs = 0
 	return &fsmpb.Outcome_Account{Account: &fsmpb.AccountStatus{

@@ -67,6 +67,9 @@ func (s *State) enterGroup(c *contracts.Contract) string {
 	}
 	next.UserGrant = store.Clone(next.UserGrant)
 	next.UserGrant.Group = name
+	for _, other := range others {
+		next.UserGrant.Position = max(next.UserGrant.Position, other.UserGrant.Position+1)
+	}
 	s.contracts().SetContract(next)
 	if len(others) > 0 {
 		// An application makes its requests under the instance's own contract.
@@ -80,9 +83,10 @@ func (t *Tables) firstGrant(c *contracts.Contract) *fsmpb.UserGrant {
 	allocated, _ := t.Allocated.Get(c.Key())
 	grant := &fsmpb.UserGrant{
 		// Earlier rules left the allocations and license keys as they were before a reduction.
-		Total:     c.Users.Plus(allocated.Above(c.Users)).Proto(),
-		ExpiryMs:  c.Doc.Expiry.UnixMilli(),
-		GraceDays: c.Doc.GraceDays,
+		Total:      c.Users.Plus(allocated.Above(c.Users)).Proto(),
+		ExpiryMs:   c.Doc.Expiry.UnixMilli(),
+		GraceDays:  c.Doc.GraceDays,
+		ValuesOnly: c.Users.Sum() == 0,
 	}
 	if c.Doc.TrialDays > 0 && len(allocated) > 0 {
 		grant.TrialAreas = areaNames(c.Users)
@@ -103,10 +107,12 @@ func (s *State) followGroup(g contracts.Group, done *fsmpb.Expired) {
 	current := g.Current(s.Now)
 	for _, c := range g {
 		grant := &fsmpb.UserGrant{
-			Group:     c.UserGrant.Group,
-			Total:     total.Proto(),
-			ExpiryMs:  dates.Expiry.UnixMilli(),
-			GraceDays: dates.GraceDays,
+			Group:      c.UserGrant.Group,
+			Total:      total.Proto(),
+			ExpiryMs:   dates.Expiry.UnixMilli(),
+			GraceDays:  dates.GraceDays,
+			Position:   c.UserGrant.Position,
+			ValuesOnly: c.UserGrant.ValuesOnly && c.Users.Sum() == 0,
 		}
 		if slices.Contains(current, c) {
 			grant.Own = c.Users.Proto()

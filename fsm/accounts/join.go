@@ -91,6 +91,15 @@ func (s *State) FollowRestoredContracts(present []*contracts.Contract) {
 		}
 	}
 	s.FollowAllContracts()
+	// The restore has loaded the later contracts in another order, and without their earlier revisions.
+	for _, x := range present {
+		if c := s.ContractNamed(x.Key()); c != nil && c.UserGrant != nil && x.UserGrant != nil {
+			grant := store.Clone(c.UserGrant)
+			grant.Position, grant.ValuesOnly = x.UserGrant.Position, x.UserGrant.ValuesOnly
+			s.setGrant(c, grant)
+		}
+	}
+	s.FollowContracts(nil)
 }
 
 // SeparateFrom returns the contracts whose instances a customer probably expects to get the users of a contract

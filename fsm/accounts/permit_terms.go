@@ -17,7 +17,10 @@ func (t *Tables) PermitTerms(x InstanceStatus, names []string, nowMs int64) (_ *
 	}
 	g := t.GroupOf(x.Contract)
 	now := t.Now.Tick(nowMs, 0)
-	terms := &signed.PermitTerms{Purchase: g.Purchase(now)}
+	terms := &signed.PermitTerms{Purchase: g.Purchase(now), Overdraft: x.Limits().Above(x.Allocation).Map()}
+	if customer := t.StoppedCustomer(x.Contract); customer != nil {
+		terms.Contact = t.VendorContact(customer)
+	}
 	for _, area := range slices.Sorted(maps.Keys(byArea)) {
 		users := signed.PermitUsers{Area: area, Count: uint64(len(byArea[area])), Ends: g.AreaEnds(area, now)}
 		terms.Users = append(terms.Users, users)

@@ -34,6 +34,11 @@ func (a *Account) AssignedTo(area string) bool { return slices.Contains(a.enable
 // Enabled reports whether the account has a license, or lacks nothing else.
 func (a *Account) Enabled() bool { return a.Active() || a.Dormant() || a.Blocked == BlockedByLimit }
 
+// Deactivated reports whether the account is blocked, and its identity provider has disabled it everywhere.
+func (a *Account) Deactivated() bool {
+	return a.Blocked == BlockedByAdmin && len(a.scimAreas) > 0 && len(a.enabledIn) == 0
+}
+
 // EnabledAt returns the attribute "active" at an area's SCIM address. It is true for waiting and dormant accounts,
 // or the provider would send the false back as a deactivation.
 func (a *Account) EnabledAt(area string) bool {
@@ -56,7 +61,7 @@ func (a *Account) queued() bool {
 		return false
 	}
 	fromList := fsmpb.Profile{ExternalId: a.Profile.GetExternalId()}
-	return len(a.scimAreas) > 0 || a.Profile.SizeVT() > fromList.SizeVT()
+	return a.afterTrial || len(a.scimAreas) > 0 || a.Profile.SizeVT() > fromList.SizeVT()
 }
 
 func without(areas []string, area string) []string {

@@ -122,7 +122,7 @@ type syncRun struct {
 	// newcomers holds the indexes in list of the entries that have no account yet.
 	newcomers []int
 	// missing holds the accounts to block because they are not in the list. It includes dormant
-	// ones, which could otherwise still log in.
+	// ones and those that wait after a trial, which could otherwise get a license back.
 	missing []*Account
 	renamed []renaming
 	// fullAreas holds the areas in which somebody got no license, without duplicates.
@@ -158,7 +158,7 @@ func (r *syncRun) findMissing(limit uint32, extraAreas []string) *fsmpb.Refusal 
 		areas[area] = true
 	}
 	for a := range r.s.InstanceAccounts(r.i.Serial) {
-		if (a.Active() || a.Dormant()) && areas[a.Area] && !named[a.key()] {
+		if (a.Active() || a.Dormant() || a.afterTrial) && areas[a.Area] && !named[a.key()] {
 			r.missing = append(r.missing, a)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/notices"
+	"github.com/licet/licet/fsm/store"
 )
 
 // trialIsOver reports whether a contract that has been a trial has ended, or has become a purchase.
@@ -57,14 +58,16 @@ func (s *State) blockBeyondGrant(g contracts.Group, area string, done *fsmpb.Exp
 	if done == nil || room == 0 {
 		return false
 	}
-	// The oldest of them are blocked first, so that they are also the first to get a license again (rule A3).
+	// The oldest of them are blocked first, so that they are also the first to get a license again (rule A11).
 	beyond := s.activeByAge(instances, area)[granted:]
 	batch := beyond[:min(len(beyond), room)]
 	for _, i := range instances {
 		step := &fsmpb.DormantAccounts{Serial: i.Serial}
 		for _, a := range batch {
 			if a.Serial == i.Serial {
-				s.changeAccount(i, a, area, BlockedByLimit)
+				next := store.Edit(s.changeAccount(i, a, area, BlockedByLimit))
+				next.afterTrial = true
+				s.SetAccount(next)
 				step.Names = append(step.Names, a.Name)
 			}
 		}

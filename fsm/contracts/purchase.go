@@ -1,6 +1,7 @@
 package contracts
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -12,13 +13,20 @@ import (
 // Purchase returns what the current contracts tell their application (rule I11). Trials count only if there is no
 // purchase. Each value comes from the latest contract that sets it, so an order for more users needn't repeat it.
 func (g Group) Purchase(now base.Clock) signed.Purchase {
-	g = slices.Clone(g.Current(now).preferring(func(c *Contract) bool { return c.Doc.TrialDays == 0 }))
-	slices.SortStableFunc(g, func(a, b *Contract) int { return a.Doc.Start.Compare(b.Doc.Start) })
-	values := map[string]string{}
-	for _, c := range g {
-		maps.Copy(values, c.Doc.Values)
+	current := g.Current(now).preferring(func(c *Contract) bool { return c.Doc.TrialDays == 0 })
+	first := current[0].Doc
+	purchase := signed.Purchase{Application: first.Application, Trial: first.TrialDays > 0, Values: map[string]string{}}
+	for _, c := range slices.SortedStableFunc(slices.Values(g), byStartAndArrival) {
+		upgrade := c.UserGrant.GetValuesOnly() && c.InForce(now) && c.Doc.TrialDays == 0
+		if upgrade || slices.Contains(current, c) {
+			maps.Copy(purchase.Values, c.Doc.Values)
+		}
 	}
-	return signed.Purchase{Application: g[0].Doc.Application, Trial: g[0].Doc.TrialDays > 0, Values: values}
+	return purchase
+}
+
+func byStartAndArrival(a, b *Contract) int {
+	return cmp.Or(a.Doc.Start.Compare(b.Doc.Start), cmp.Compare(a.UserGrant.GetPosition(), b.UserGrant.GetPosition()))
 }
 
 // AreaEnds returns when AreaHasEnded becomes true, unless further contracts are loaded.

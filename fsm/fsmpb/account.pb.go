@@ -2272,6 +2272,8 @@ type AccountRecord struct {
 	EnabledIn []string `protobuf:"bytes,15,rep,name=enabled_in,json=enabledIn,proto3" json:"enabled_in,omitempty"`
 	// True if an administrator has blocked the account under revision 7 of the rules, so that SCIM can't unblock it.
 	BlockedByHand bool `protobuf:"varint,16,opt,name=blocked_by_hand,json=blockedByHand,proto3" json:"blocked_by_hand,omitempty"`
+	// True while the account waits for a license because a trial has ended (rule A11).
+	AfterTrial    bool `protobuf:"varint,17,opt,name=after_trial,json=afterTrial,proto3" json:"after_trial,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2414,6 +2416,13 @@ func (x *AccountRecord) GetEnabledIn() []string {
 func (x *AccountRecord) GetBlockedByHand() bool {
 	if x != nil {
 		return x.BlockedByHand
+	}
+	return false
+}
+
+func (x *AccountRecord) GetAfterTrial() bool {
+	if x != nil {
+		return x.AfterTrial
 	}
 	return false
 }
@@ -3226,7 +3235,7 @@ const file_fsm_fsmpb_account_proto_rawDesc = "" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x1e\n" +
 	"\n" +
 	"overridden\x18\x03 \x01(\bR\n" +
-	"overridden\"\x8f\x04\n" +
+	"overridden\"\xb0\x04\n" +
 	"\rAccountRecord\x12\x16\n" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -3250,7 +3259,9 @@ const file_fsm_fsmpb_account_proto_rawDesc = "" +
 	"scim_areas\x18\x0e \x03(\tR\tscimAreas\x12\x1d\n" +
 	"\n" +
 	"enabled_in\x18\x0f \x03(\tR\tenabledIn\x12&\n" +
-	"\x0fblocked_by_hand\x18\x10 \x01(\bR\rblockedByHand\"\xa9\x01\n" +
+	"\x0fblocked_by_hand\x18\x10 \x01(\bR\rblockedByHand\x12\x1f\n" +
+	"\vafter_trial\x18\x11 \x01(\bR\n" +
+	"afterTrial\"\xa9\x01\n" +
 	"\vStageRecord\x12\x16\n" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x18\n" +
 	"\astaging\x18\x02 \x01(\tR\astaging\x12\x12\n" +

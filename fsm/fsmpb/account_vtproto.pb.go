@@ -1822,6 +1822,18 @@ func (m *AccountRecord) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.AfterTrial {
+		i--
+		if m.AfterTrial {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0x88
+	}
 	if m.BlockedByHand {
 		i--
 		if m.BlockedByHand {
@@ -3253,6 +3265,9 @@ func (m *AccountRecord) SizeVT() (n int) {
 		}
 	}
 	if m.BlockedByHand {
+		n += 3
+	}
+	if m.AfterTrial {
 		n += 3
 	}
 	n += len(m.unknownFields)
@@ -8487,6 +8502,26 @@ func (m *AccountRecord) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.BlockedByHand = bool(v != 0)
+		case 17:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field AfterTrial", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.AfterTrial = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

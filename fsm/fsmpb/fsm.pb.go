@@ -5688,7 +5688,11 @@ type UserGrant struct {
 	// The areas in which users may have got their licenses from this contract as a trial (rule I10).
 	TrialAreas []string `protobuf:"bytes,6,rep,name=trial_areas,json=trialAreas,proto3" json:"trial_areas,omitempty"`
 	// When an Expire command must look at the group again, or 0.
-	DueMs         int64 `protobuf:"varint,7,opt,name=due_ms,json=dueMs,proto3" json:"due_ms,omitempty"`
+	DueMs int64 `protobuf:"varint,7,opt,name=due_ms,json=dueMs,proto3" json:"due_ms,omitempty"`
+	// Orders the contracts by when they entered the group (rule I11).
+	Position uint64 `protobuf:"varint,8,opt,name=position,proto3" json:"position,omitempty"`
+	// True if the contract has never granted a user, which tells an upgrade from a refund (rule I11).
+	ValuesOnly    bool `protobuf:"varint,9,opt,name=values_only,json=valuesOnly,proto3" json:"values_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5770,6 +5774,20 @@ func (x *UserGrant) GetDueMs() int64 {
 		return x.DueMs
 	}
 	return 0
+}
+
+func (x *UserGrant) GetPosition() uint64 {
+	if x != nil {
+		return x.Position
+	}
+	return 0
+}
+
+func (x *UserGrant) GetValuesOnly() bool {
+	if x != nil {
+		return x.ValuesOnly
+	}
+	return false
 }
 
 type InstanceRecord struct {
@@ -6930,7 +6948,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\brevision\x18\x01 \x01(\x04R\brevision\x12\x1a\n" +
 	"\bdocument\x18\x02 \x01(\tR\bdocument\x12\x18\n" +
 	"\abinding\x18\x03 \x01(\tR\abinding\x12\x1b\n" +
-	"\tloaded_ms\x18\x04 \x01(\x03R\bloadedMs\"\xed\x01\n" +
+	"\tloaded_ms\x18\x04 \x01(\x03R\bloadedMs\"\xaa\x02\n" +
 	"\tUserGrant\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12(\n" +
 	"\x03own\x18\x02 \x03(\v2\x16.licet.fsm.v1.QuantityR\x03own\x12,\n" +
@@ -6940,7 +6958,10 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"grace_days\x18\x05 \x01(\rR\tgraceDays\x12\x1f\n" +
 	"\vtrial_areas\x18\x06 \x03(\tR\n" +
 	"trialAreas\x12\x15\n" +
-	"\x06due_ms\x18\a \x01(\x03R\x05dueMs\"\xe3\x05\n" +
+	"\x06due_ms\x18\a \x01(\x03R\x05dueMs\x12\x1a\n" +
+	"\bposition\x18\b \x01(\x04R\bposition\x12\x1f\n" +
+	"\vvalues_only\x18\t \x01(\bR\n" +
+	"valuesOnly\"\xe3\x05\n" +
 	"\x0eInstanceRecord\x12\x16\n" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x1a\n" +
 	"\bcontract\x18\x02 \x01(\tR\bcontract\x12\x12\n" +

@@ -396,11 +396,11 @@ var (
 		"Instance {serial} has no allocation for area {area}.",
 		"Use one of its areas, or add an allocation for this area with `licet instance update {serial}`.")
 	SeatLimitReached = newCode("seat_limit_reached", 409,
-		"No seat is free in area {area} of instance {serial} ({active} of {allocation} in use"+
+		"No license is free in area {area} of instance {serial} ({active} of {allocation} in use"+
 			"[blocked?, {blocked} user{blocked:s} blocked])."+
 			"[allocated? Its allocation is {allocated}, but the contracts grant {max} for all instances together.]",
 		"Block or delete users[allocated? in any of the instances|, increase the instance's allocation], "+
-			"or ask the vendor for more seats (`licet contract request create`).")
+			"or ask the vendor for more licenses (`licet contract request create`).")
 	AccountNotFound = newCode("account_not_found", 404,
 		"Instance {serial} has no user {account}.",
 		"`licet account list {serial}` shows its users.")

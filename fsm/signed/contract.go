@@ -315,7 +315,8 @@ func (c *Contract) Validate() error {
 		c.validateTerms(),
 		checkValues("values", c.Values),
 		faultIf(len(c.Values) > 0 && len(c.Users) == 0,
-			"values: the contract has no named users; put a product's values under that product"),
+			"values: the contract has no named users; to upgrade an application without further users, "+
+				"name it and add `users: {AREA: 0}`, or else put a product's values under that product"),
 		checkQuantities("user_overdraft", c.UserOverdraft),
 		checkEach(c.UserOverdraft, func(area string, n uint64) error {
 			users, granted := c.Users[area]

@@ -25,7 +25,7 @@ func TestValuesOfAnApplication(t *testing.T) {
 		t.Errorf("a limited key has the excess %+v, want values", excess)
 	}
 	c.Users = nil
-	if err := c.Validate(); err == nil || !strings.Contains(err.Error(), "values: the contract has no named users") {
+	if err := c.Validate(); err == nil || !strings.Contains(err.Error(), "add `users: {AREA: 0}`") {
 		t.Errorf("without users: %v, want an error about the values", err)
 	}
 }

@@ -44,6 +44,10 @@ type PermitTerms struct {
 	Purchase
 	// Users divides the permit's list of names into areas, in the order of that list.
 	Users []PermitUsers `json:"users,omitempty"`
+	// Overdraft is the part of each area's Allocation that the vendor bills if it is used (rule I15).
+	Overdraft map[string]uint64 `json:"overdraft,omitempty"`
+	// Contact is whom the users of a suspended customer should contact (rule M8).
+	Contact string `json:"contact,omitempty"`
 }
 
 // Purchase describes the contracts under which an instance works.

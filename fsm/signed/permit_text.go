@@ -37,9 +37,9 @@ var denials = map[Denial]string{
 	DeniedNotActivated: "This installation has not been activated with its license key.",
 	DeniedNoAccount:    "You have no account in this application.",
 	DeniedBlocked:      "An administrator has blocked your account.",
-	DeniedWaiting:      "Your account is waiting for a free seat.",
+	DeniedWaiting:      "Your account is waiting for a free license.",
 	DeniedNotListed:    "Your account is blocked because you are not listed in the company directory.",
-	DeniedDormant:      "Your account was blocked for inactivity. Logging in again reactivates it if a seat is free.",
+	DeniedDormant:      "Your account was blocked for inactivity. Logging in again reactivates it if a license is free.",
 	DeniedOffline:      "This installation has been out of contact with the license server for too long.",
 	DeniedUnconfirmed:  "The license server can't confirm your account at the moment.",
 	DeniedClock: "The license can't be checked, because this machine's clock was set back " +
@@ -52,6 +52,21 @@ func (d Denial) sentence() string {
 
 // Error returns the message to show to the person who can't log in.
 func (d Denial) Error() string { return d.sentence() + " Please ask your administrator." }
+
+// Explain is like d.Error, but names the vendor's contact during a suspension.
+func (p *Permit) Explain(d Denial) string {
+	if contact := p.contact(d); contact != "" {
+		return d.sentence() + contact
+	}
+	return d.Error()
+}
+
+func (p *Permit) contact(d Denial) string {
+	if d != DeniedSuspended || p.Terms == nil || p.Terms.Contact == "" {
+		return ""
+	}
+	return " Contact " + p.Terms.Contact + "."
+}
 
 // warnAhead is how long before the expiry Messages starts to warn.
 const warnAhead = 60 * 24 * time.Hour
@@ -66,7 +81,7 @@ func (p *Permit) Messages(now time.Time) []string {
 		list = append(list, fmt.Sprintf("The license expired on %s. Nobody can log in until the vendor renews it.",
 			p.Ends.Format(moment)))
 	case denial != "":
-		list = append(list, denial.sentence()+" Nobody can log in.")
+		list = append(list, denial.sentence()+" Nobody can log in."+p.contact(denial))
 	case !now.Before(p.Expiry):
 		list = append(list, fmt.Sprintf("The license has expired, and its grace period ends on %s. "+
 			"Ask the vendor to renew it.", p.Ends.Format(moment)))
@@ -76,12 +91,24 @@ func (p *Permit) Messages(now time.Time) []string {
 		list = append(list, fmt.Sprintf("The license expires on %s. Ask the vendor to renew it.", p.Expiry.Format(moment)))
 	}
 	for _, name := range slices.Sorted(maps.Keys(p.Areas)) {
-		list = append(list, fmt.Sprintf("%s: %s.", name, p.Areas[name]))
+		list = append(list, fmt.Sprintf("%s: %s.", name, p.describeArea(name)))
 	}
 	return list
 }
 
-// String describes how many seats are left, or how many users must be blocked.
+// describeArea keeps an area's overdraft apart from the licenses that are paid for.
+func (p *Permit) describeArea(name string) string {
+	a := p.Areas[name]
+	if p.Terms == nil || p.Terms.Overdraft[name] == 0 || a.Active > a.Allocation {
+		return a.String()
+	}
+	overdraft := p.Terms.Overdraft[name]
+	paid := PermitArea{Allocation: a.Allocation - overdraft}
+	paid.Active = min(a.Active, paid.Allocation)
+	return fmt.Sprintf("%s. Overdraft, which the vendor can bill: %d of %d in use", paid, a.Active-paid.Active, overdraft)
+}
+
+// String describes how many licenses are left, or how many users must be blocked.
 func (a PermitArea) String() string {
 	switch {
 	case a.Active <= a.Allocation:

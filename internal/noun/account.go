@@ -21,7 +21,8 @@ var Accounts = Table[account]{
 // AccountState says whether an account is blocked, and why.
 func AccountState(x apiv1.Account) Code {
 	reason := either(x.Dormant, "dormant", x.Reason)
-	return Code{string(x.State) + either(reason == "", "", " ("+reason+")"), Joined(": ", string(x.State), Spoken(reason))}
+	words := either(x.Deactivated, "by the identity provider", Spoken(reason))
+	return Code{string(x.State) + either(reason == "", "", " ("+reason+")"), Joined(": ", string(x.State), words)}
 }
 
 // SyncResults are the results of a sync, with "dormant" for the accounts that are blocked as that.

@@ -58,7 +58,7 @@ func (s *Service) respond(r *http.Request) (code int, body any) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), clusterTimeout)
 	defer cancel()
 	if body, err = op.run(ctx, asked); err != nil {
-		return failure(err)
+		return s.failure(err)
 	}
 	return http.StatusOK, body
 }
@@ -68,9 +68,10 @@ func rejection(code apiv1.Code, message, next string) result {
 }
 
 // failure never returns status 200, so an application that checks only the status lets nobody in by mistake.
-func failure(err error) (int, result) {
+func (s *Service) failure(err error) (int, result) {
 	if denial, ok := errors.AsType[signed.Denial](err); ok {
-		return http.StatusForbidden, result{Code: string(denial), Message: denial.Error()}
+		permit := s.Status().Permit
+		return http.StatusForbidden, result{Code: string(denial), Message: permit.Explain(denial)}
 	}
 	e, ok := errors.AsType[*client.Error](err)
 	if !ok {

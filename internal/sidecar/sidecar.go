@@ -3,8 +3,11 @@
 package sidecar
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -85,18 +88,27 @@ func licenseOf(p signed.Purchase, area string) license {
 
 type status struct {
 	license
-	Serial       uint64                       `json:"serial"`
-	Expiry       time.Time                    `json:"expiry"`
-	OfflineUntil time.Time                    `json:"offline_until"`
-	Areas        map[string]signed.PermitArea `json:"areas"`
-	Problem      string                       `json:"problem,omitempty"`
+	Serial       uint64                `json:"serial"`
+	Expiry       time.Time             `json:"expiry"`
+	OfflineUntil time.Time             `json:"offline_until"`
+	Areas        map[string]areaStatus `json:"areas"`
+	Problem      string                `json:"problem,omitempty"`
+}
+
+type areaStatus struct {
+	signed.PermitArea
+	Overdraft uint64 `json:"overdraft"`
 }
 
 func (s *Service) status() status {
 	x := s.Status()
-	out := status{licenseOf(s.Purchase(), ""), x.Serial, x.Expiry, x.Until, map[string]signed.PermitArea{}, ""}
+	out := status{licenseOf(s.Purchase(), ""), x.Serial, x.Expiry, x.Until, map[string]areaStatus{}, ""}
 	out.result = result{Allowed: x.Denial == "", Code: string(x.Denial), Message: strings.Join(x.Text, "\n")}
-	maps.Copy(out.Areas, x.Areas)
+	terms := cmp.Or(x.Terms, new(signed.PermitTerms))
+	for name, area := range x.Areas {
+		area.Allocation -= terms.Overdraft[name]
+		out.Areas[name] = areaStatus{area, terms.Overdraft[name]}
+	}
 	if x.Problem != nil {
 		out.Problem = x.Problem.Error()
 	}
@@ -119,6 +131,9 @@ func OpenHeadcount(ctx context.Context, c *client.Client, o client.InstallationO
 			return licenseOf(headcount.Purchase(), ""), headcount.MayLogIn()
 		}},
 		"/v1/add": {[]string{"active", "area"}, func(ctx context.Context, r request) (any, error) {
+			if err := checkAreas(r.active, headcount.Status().Areas); err != nil {
+				return nil, err
+			}
 			last.raise(r.active)
 			if err := headcount.Renew(ctx); err != nil {
 				return nil, err
@@ -127,10 +142,32 @@ func OpenHeadcount(ctx context.Context, c *client.Client, o client.InstallationO
 			return allowed, headcount.Add(ctx, r.area, func() error { return nil })
 		}},
 		"/v1/report": {[]string{"active"}, func(ctx context.Context, r request) (any, error) {
+			if err := checkAreas(r.active, headcount.Status().Areas); err != nil {
+				return nil, err
+			}
 			last.set(r.active)
 			return allowed, headcount.Renew(ctx)
 		}},
 	}), nil
+}
+
+// checkAreas refuses counts with an unknown area in place of an allocated one, which would get 0 users. An unknown
+// area beside all allocated ones passes: it may have just been bought, or have users without a license.
+func checkAreas(active apiv1.Quantities, areas map[string]signed.PermitArea) error {
+	unknown := slices.DeleteFunc(slices.Sorted(maps.Keys(active)), func(name string) bool {
+		_, known := areas[name]
+		return known || active[name] == 0
+	})
+	for _, name := range slices.Sorted(maps.Keys(areas)) {
+		if _, counted := active[name]; len(unknown) > 0 && !counted && areas[name].Allocation > 0 {
+			return &client.Error{
+				Code:   apiv1.CodeBadRequest,
+				Detail: fmt.Sprintf("The instance has no area %s, and its area %s has no count.", unknown[0], name),
+				Next:   "Correct the spelling, or send a count for each of the instance's areas, even if it is 0.",
+			}
+		}
+	}
+	return nil
 }
 
 // counts are the numbers of active users that the application has last sent.

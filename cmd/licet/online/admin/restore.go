@@ -84,6 +84,8 @@ func restore(s *command.Session) error {
 	}
 	s.Note("programs that started after the backup check out again at their next renewal. " +
 		"If they use pools that the backup lacks, create those now")
+	s.Note("named users who were blocked or deleted after the backup can log in again. Block these leavers again, " +
+		"and restart provisioning at your identity provider or repeat your last sync")
 	return command.PrintAnswer(s, a, func(p *command.Page, r apiv1.Restored) {
 		p.Line("Cluster %s was restored from the backup that node %s wrote at %s.", command.Clean(into),
 			command.Clean(r.Node), noun.When(r.Created))

@@ -273,7 +273,15 @@ func showAccountChange(p *command.Page, x apiv1.AccountChanged) {
 	showTotals(p, map[string]apiv1.AreaTotals{x.Account.Area: x.Totals})
 }
 
+// nameProvider tells a SCIM deactivation from an administrator's block on a terminal. Scripts rely on "admin".
+func nameProvider(p *command.Page, a *apiv1.Account) {
+	if p.Short && a.Deactivated {
+		a.Reason = "identity provider"
+	}
+}
+
 func showAccount(p *command.Page, a apiv1.Account, deleted bool) {
+	nameProvider(p, &a)
 	state := noun.AccountState(a).Code
 	if deleted {
 		state = "deleted"
@@ -334,6 +342,9 @@ func printAccounts(s *command.Session, serial uint64, only ...client.ReadOption)
 		}, func(l *apiv1.AccountList) string { return l.Next })
 	}
 	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.AccountList) {
+		for n := range list.Accounts {
+			nameProvider(p, &list.Accounts[n])
+		}
 		command.List(p, noun.Accounts, list.Accounts)
 	})
 }

@@ -85,7 +85,9 @@ func Instance() *cli.Command {
 			Run: instanceWrite("discard", "the report of instance", (*client.Client).ForgetReport),
 			About: "An instance either reports its own user counts or keeps its named users in licet. After this\n" +
 				"command, it can keep them in licet. To correct a wrong count, report it again with\n" +
-				"`licet instance activate` instead.",
+				"`licet instance activate` instead.\n\n" +
+				"Neither command lowers the month's peak and overdraft in `licet contract usage`.\n" +
+				"If a count was too high, tell the vendor before they bill it.",
 		}.Command(),
 	)
 }
