@@ -93,7 +93,10 @@ func TestScimProviders(t *testing.T) {
 			{"PATCH", "/Users/zoe", entraPatch(`{"op":"Replace","path":"emails[type eq \"work\"].value","value":"z@acme.example"},{"op":"Replace","path":"name.familyName","value":"Y"},
 				{"op":"Add","path":"urn:ietf:params:scim:schemas:extension:enterprise:2.0:User:department","value":"IT"}`), "200 zoe true"},
 			// The seats are all taken.
-			{"POST", "/Users", strings.Replace(fmt.Sprintf(entraUser, "yan"), "0a21f0f2", "1b32a1a3", 1), "201 yan true"},
+			{
+				"POST", "/Users", strings.Replace(fmt.Sprintf(entraUser, "yan"), "0a21f0f2", "1b32a1a3", 1),
+				"201 yan true",
+			},
 			{"PATCH", "/Users/zoe", entraPatch(`{"op":"Replace","path":"active","value":"False"}`), "200 zoe false"},
 			{"GET", "/Users/yan", "", "200 yan true"},
 			{"PATCH", "/Users/zoe", entraPatch(`{"op":"Replace","path":"active","value":"True"}`), "200 zoe true"},

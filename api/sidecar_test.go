@@ -102,7 +102,8 @@ func (w *webApp) wants(action, body string, status int, part string) {
 	w.t.Helper()
 	got := w.ask(action, body)
 	text := got.Body.String()
-	if got.Code != status || !strings.Contains(text, part) || strings.Contains(text, `"allowed":true`) != (status == 200) {
+	allowed := strings.Contains(text, `"allowed":true`)
+	if got.Code != status || !strings.Contains(text, part) || allowed != (status == 200) {
 		w.t.Errorf("%s %.80s: got %d %s, want %d and %s", action, body, got.Code, text, status, part)
 	}
 }
@@ -144,7 +145,8 @@ func TestServiceAdmitsTheSameUsersOffline(t *testing.T) {
 		w.restart()
 		// The service hears of these changes only through the logins.
 		w.send("POST", "/v1/instances/1/accounts", apiv1.AccountCreation{Name: "dan", Area: "primary"}).want(201)
-		w.send("PATCH", "/v1/instances/1/accounts/bob", apiv1.AccountChange{State: new(apiv1.AccountStateBlocked)}).want(200)
+		block := apiv1.AccountChange{State: new(apiv1.AccountStateBlocked)}
+		w.send("PATCH", "/v1/instances/1/accounts/bob", block).want(200)
 		w.wants("add", `{"user":"bob","area":"primary"}`, 403, `They are blocked.","next":"Ask your license`)
 		w.wants("login", `{"user":"dan"}`, 200, `"area":"primary"`)
 		w.wants("login", `{"user":"gus"}`, 200, `"area":"guests"`)
@@ -156,7 +158,8 @@ func TestServiceAdmitsTheSameUsersOffline(t *testing.T) {
 			"ann": true, " 'ANN' ": true, "dan": true, "ZOE\u0308 O\u2019NEIL": true,
 			"bob": false, "gus": false, "zoe o'neil": false, "ann@acme.example": false,
 		} {
-			online := into[apiv1.Login](w.send("POST", "/v1/instances/1/logins", apiv1.LoginQuestion{Name: name})).Allowed
+			login := w.send("POST", "/v1/instances/1/logins", apiv1.LoginQuestion{Name: name})
+			online := into[apiv1.Login](login).Allowed
 			offline := w.ask("login", `{"user":"`+name+`"}`).Code == http.StatusOK
 			if online != want || offline != want {
 				t.Errorf("%q: online %t, offline %t, want %t", name, online, offline, want)

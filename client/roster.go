@@ -110,7 +110,7 @@ func (r *Roster) ask(ctx context.Context, key string) (loginResult, error) {
 		p.accounts.Delete(key)
 		return loginResult{denial: cmp.Or(signed.Denial(a.Value.Reason), signed.DeniedUnconfirmed)}, nil
 	case a.Value.Permit == nil || names.Key(a.Value.Account) != key:
-		return loginResult{}, errors.New("the license server allowed the login, but sent no offline permit for this user")
+		return loginResult{}, errors.New("the license server allowed the login, but sent no offline permit for it")
 	}
 	own, err := r.verify(savedPermit{SignedPermit: *a.Value.Permit, Accounts: []string{a.Value.Account}})
 	if err != nil {

@@ -32,7 +32,7 @@ func serve() *cli.Command {
 			&cli.StringFlag{Name: "socket", Usage: "listen on the Unix socket `PATH` (default DIR/licet.sock)"},
 			&cli.StringFlag{Name: "group", Usage: "with --socket: let the members of `GROUP` use the socket too"},
 			&cli.StringFlag{Name: "listen", Usage: "listen on a loopback `ADDRESS` such as 127.0.0.1:7010 instead"},
-			&cli.StringFlag{Name: "secret-file", Usage: "with --listen: require the secret in `FILE` from each request"},
+			&cli.StringFlag{Name: "secret-file", Usage: "with --listen: require the secret in `FILE` from callers"},
 		},
 		About: "Set LICET_CONNECTION to the installation's connection file, which comes from\n" +
 			"`licet token create NAME --role instance --instance INSTANCE --connection FILE`.\n" +

@@ -11,7 +11,8 @@ import (
 // I11
 func TestValuesOfAnApplication(t *testing.T) {
 	c := &Contract{
-		ID: "wiki", Revision: 1, Customer: "Acme", Email: "it@acme.example", Start: time.Unix(1, 0).UTC(), Expiry: Never,
+		ID: "wiki", Revision: 1, Customer: "Acme", Email: "it@acme.example",
+		Start: time.Unix(1, 0).UTC(), Expiry: Never,
 		Users: map[string]uint64{"primary": 3}, Values: map[string]string{"edition": "pro"},
 	}
 	document, err := c.Sign(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)))

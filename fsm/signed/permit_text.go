@@ -39,7 +39,7 @@ var denials = map[Denial]string{
 	DeniedBlocked:      "An administrator has blocked your account.",
 	DeniedWaiting:      "Your account is waiting for a free license.",
 	DeniedNotListed:    "Your account is blocked because you are not listed in the company directory.",
-	DeniedDormant:      "Your account was blocked for inactivity. Logging in again reactivates it if a license is free.",
+	DeniedDormant:      "Your account was blocked for inactivity. Logging in reactivates it if a license is free.",
 	DeniedOffline:      "This installation has been out of contact with the license server for too long.",
 	DeniedUnconfirmed:  "The license server can't confirm your account at the moment.",
 	DeniedClock: "The license can't be checked, because this machine's clock was set back " +
@@ -105,7 +105,8 @@ func (p *Permit) describeArea(name string) string {
 	overdraft := p.Terms.Overdraft[name]
 	paid := PermitArea{Allocation: a.Allocation - overdraft}
 	paid.Active = min(a.Active, paid.Allocation)
-	return fmt.Sprintf("%s. Overdraft, which the vendor can bill: %d of %d in use", paid, a.Active-paid.Active, overdraft)
+	return fmt.Sprintf("%s. Overdraft, which the vendor can bill: %d of %d in use",
+		paid, a.Active-paid.Active, overdraft)
 }
 
 // String describes how many licenses are left, or how many users must be blocked.

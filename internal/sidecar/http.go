@@ -43,7 +43,8 @@ func (s *Service) respond(r *http.Request) (code int, body any) {
 		return http.StatusUnauthorized, rejection(apiv1.CodeUnauthorized, "The secret is missing or wrong.",
 			"Send the content of --secret-file in the header `Authorization: Bearer SECRET`.")
 	case !known:
-		return http.StatusNotFound, rejection(apiv1.CodeRouteNotFound, fmt.Sprintf("There is no path %.80q.", r.URL.Path),
+		return http.StatusNotFound, rejection(apiv1.CodeRouteNotFound,
+			fmt.Sprintf("There is no path %.80q.", r.URL.Path),
 			"Use one of "+strings.Join(slices.Sorted(maps.Keys(s.operations)), ", ")+".")
 	case r.Method != http.MethodPost && (r.Method != http.MethodGet || r.URL.Path != statusPath):
 		return http.StatusMethodNotAllowed, rejection(apiv1.CodeMethodNotAllowed,
