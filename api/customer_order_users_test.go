@@ -189,9 +189,14 @@ func TestUsersAfterAFurtherPurchaseAndARefund(t *testing.T) {
 	f.do(request{method: "POST", path: "/v1/instances/1/imports", body: threeUsers}).want(200)
 	f.orderUsers("app", 2, 1)
 	f.daysPass(1)
-	if warnings := f.orderUsers("app", 3, 2); !strings.Contains(warnings, "1 waiting user can now") {
+	// Two users of the trial get their licenses back at once. Only Dan has to wait for a sync.
+	list := &fsmpb.SyncAccounts{Serial: 1, Accounts: []*fsmpb.ListedAccount{{Name: "dan", Area: "primary"}}}
+	f.node.propose(t, &fsmpb.Body{Kind: &fsmpb.Body_SyncAccounts{SyncAccounts: list}})
+	if warnings := f.orderUsers("app", 3, 5); !strings.Contains(warnings, "1 waiting user can now") {
 		t.Errorf("the order doesn't mention the waiting user: %s", warnings)
 	}
+	f.daysPass(1)
+	f.wantInstances("3/5")
 	f.orderUsers("app", 4, 0)
 	v := f.node.view()
 	ann, _ := v.Account(1, "ann")
