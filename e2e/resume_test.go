@@ -20,7 +20,7 @@ import (
 func startBranch(t testing.TB) (*office, client.Options) {
 	c := startCluster(t, setup{prepare: func(n *Node) { n.setLine(line.Up) }})
 	binding := regexp.MustCompile(`cluster_key: \S+`).FindString(c.fails(0, "keys"))
-	const products = "\nproducts:\n  cad: {model: floating, quantity: 3}\n"
+	const products = "\nproducts:\n  cad: {model: floating, quantity: 3}\n  fem: {model: floating, quantity: 100}\n"
 	c.write("office.contract", c.sign(contractYAML("office", 1, 1)+binding+products))
 	c.fails(0, "contract", "apply", c.path("office.contract"))
 	for _, pool := range []string{
@@ -131,6 +131,10 @@ func (o *office) holdWithLibrary(t *testing.T, vendorKey []byte) *process {
 // is isolated. The program's first two addresses are silent, like those of other sites. The target is 3 seconds.
 func BenchmarkIsolatedStart(b *testing.B) {
 	o, options := startBranch(b)
+	o.write("pool.yaml", "{name: spare, contract: office, size: 100, ride_out: 14400, "+
+		"products: {fem: {standby: {lyon: 100}}}}")
+	o.fails(0, "pool", "apply", "-f", o.path("pool.yaml"))
+	o.awaitOutput("100 of 100 ready", "pool", "show", "spare")
 	seat, err := o.newClient(options).Hold(b.Context(), cadFor("ann"))
 	if err != nil {
 		b.Fatal(err)
@@ -151,13 +155,18 @@ func BenchmarkIsolatedStart(b *testing.B) {
 		want apiv1.Code
 	}{
 		{"resumed", cadFor("ann"), ""},
+		{"standby", apiv1.Checkout{Product: "fem", Client: "ws"}, ""},
 		{"denied", cadFor("bob"), apiv1.CodeNoLeader},
 	} {
 		b.Run(x.name, func(b *testing.B) {
 			var took []time.Duration
 			for b.Loop() {
+				ask := x.ask
+				if ask.User == "" {
+					ask.User = fmt.Sprint("newcomer", len(took))
+				}
 				begun := time.Now()
-				seat, err := o.newClient(options).Hold(b.Context(), x.ask)
+				seat, err := o.newClient(options).Hold(b.Context(), ask)
 				took = append(took, time.Since(begun))
 				if client.CodeOf(err) != x.want {
 					b.Fatalf("%v, want the code %q", err, x.want)

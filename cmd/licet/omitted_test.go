@@ -89,6 +89,7 @@ func TestRunWithPoolBeforeDashes(t *testing.T) {
 					t.Error(err)
 				}
 			}
+			r.URL.RawQuery = "" // a stale read gets the same page
 			pages.ServeHTTP(w, r)
 		}))
 		got := run(t, commandtest.At(node), strings.Fields("run "+line)...)
