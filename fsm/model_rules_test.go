@@ -94,8 +94,10 @@ func (m *mixedRun) checkRules(was *View, c *fsmpb.Command, o *fsmpb.Outcome) {
 		}
 	}
 	told := &transition{was: was, now: x.now, outcomes: []*fsmpb.Outcome{o}, kinds: map[string]bool{kindOf(body): true}}
-	// A restoration withdraws the offers of watched pools, and its row never tells of seats.
-	if fault := told.seatChanges(); fault != "" && (m.lines == nil || body.GetCompleteRestoration() == nil) {
+	// A restoration withdraws the offers of watched pools, and drops the tickets behind standby seats. Its row never
+	// tells of seats.
+	untold := body.GetCompleteRestoration() != nil && (m.lines != nil || was.StandbyCount() > 0)
+	if fault := told.seatChanges(); fault != "" && !untold {
 		m.t.Fatalf("R2: outcomes tell all that happened to seats: %s", fault)
 	}
 	x.reached("contract_in_use", o.Refusal.GetCode() == string(refusals.ContractInUse))

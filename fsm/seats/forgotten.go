@@ -23,7 +23,8 @@ func (t *Tables) Forgot(lease uint64) bool {
 	return slices.ContainsFunc(t.Meta.Forgotten.GetLeases(), covers)
 }
 
-// NoteForgotten records that the state lacks the leases after lastKnown, up to the last id issued by nowMs.
+// NoteForgotten records that the state lacks the leases after lastKnown, up to the last id issued by nowMs. It
+// also forgets the standby leases.
 func (s *State) NoteForgotten(lastKnown uint64, nowMs int64) {
 	if !s.Follows(rules.HoldersLearnOfRestores) {
 		return
@@ -33,9 +34,24 @@ func (s *State) NoteForgotten(lastKnown uint64, nowMs int64) {
 		ranges = append(ranges, &fsmpb.LeaseRange{After: lastKnown, Last: s.Counters.LastLease})
 	}
 	ranges = ranges[max(len(ranges)-MaxForgottenRanges, 0):]
+	// These come first, so that the next restore drops them before the range of an earlier one.
+	ranges = append(s.forgetStandby(), ranges...)
 	m := store.Edit(s.Meta)
 	m.Forgotten = &fsmpb.Forgotten{Leases: ranges, LastTicket: s.Counters.LastTicket, WallMs: nowMs}
 	s.BaseState(s.Current).SetMeta(m)
+}
+
+// forgetStandby ends all standby leases and returns their ids. Each of them may have been granted since, to a user
+// whom the state doesn't know.
+func (s *State) forgetStandby() (ranges []*fsmpb.LeaseRange) {
+	for _, l := range slices.Collect(s.StandbyLeases()) {
+		s.EndLease(l, CauseReturned)
+		ranges = append(ranges, &fsmpb.LeaseRange{After: l.ID - 1, Last: l.ID})
+	}
+	if len(ranges) > 0 {
+		s.ServeQueues()
+	}
+	return ranges
 }
 
 // supersededLease returns the lease that still has a shared resource only because its end was forgotten, or nil. The
