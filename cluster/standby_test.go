@@ -49,12 +49,13 @@ func TestStandbySeatsAreGrantedOnce(t *testing.T) {
 		await(2, 0)
 		list[0].stop()
 		list[2].stop()
-		eventually(t, "Lyon loses its leader", func() error {
+		isolated := func() error {
 			if lyon.node.Ready() == nil {
 				return fmt.Errorf("%s is ready", site)
 			}
 			return nil
-		})
+		}
+		eventually(t, "Lyon loses its leader", isolated)
 		want("a", "eve", 0, "user_barred")
 		want("b", "ann", 1, "")
 		want("b", "ann", 1, "")
@@ -69,8 +70,19 @@ func TestStandbySeatsAreGrantedOnce(t *testing.T) {
 			t.Errorf("the denials are %v, want one of cid", denials)
 		}
 		list[0].stop()
+		eventually(t, "Lyon loses its leader again", isolated)
 		lyon.stop()
 		lyon.start()
 		want("f", "dan", 0, "site_isolated")
+
+		// Ann's and Bob's extensions may still be running, so the node confirms no expiry. It has to release lease 3.
+		list[0].start()
+		eventually(t, "Lyon replaces its unused seat", func() error {
+			if own := lyon.node.View().StandbyAt(lyon.node.Anchor()); len(own) != 1 || own[0].ID == 3 {
+				return fmt.Errorf("it has %v", own)
+			}
+			return nil
+		})
+		await(1, 2)
 	})
 }

@@ -67,7 +67,9 @@ type Keeper struct {
 
 // New returns a Keeper without seats.
 func New(core *core.Core, timekeeper *timekeeper.Timekeeper, rideout *rideout.Rideout, writer *writer.Writer) *Keeper {
-	return &Keeper{core: core, timekeeper: timekeeper, rideout: rideout, writer: writer, denied: map[string]bool{}}
+	k := &Keeper{core: core, timekeeper: timekeeper, rideout: rideout, writer: writer, denied: map[string]bool{}}
+	k.loadUnreleased()
+	return k
 }
 
 // Run takes, renews and releases seats until the node stops.
@@ -82,7 +84,10 @@ func (k *Keeper) Run() {
 }
 
 // Close releases the unused seats before a graceful stop, and takes no more.
-func (k *Keeper) Close() { k.update(true) }
+func (k *Keeper) Close() {
+	k.update(true)
+	k.saveUnreleased()
+}
 
 func (k *Keeper) update(closing bool) {
 	k.updating.Lock()

@@ -1,0 +1,44 @@
+package standby
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/google/renameio/v2"
+
+	"github.com/licet/licet/fsm/seats"
+)
+
+// A node that stops without a quorum can't release its unused seats, so it leaves their hashes to its next process.
+// Nobody can ever get those handles, which makes even an old copy of the file safe. Without the file, the leases expire.
+
+func (k *Keeper) unreleasedFile() string {
+	return filepath.Join(k.core.Options.DataDir, "standby.unused")
+}
+
+// saveUnreleased destroys the remaining handles, and then saves the hashes of all that wait for their release.
+func (k *Keeper) saveUnreleased() {
+	k.updating.Lock()
+	defer k.updating.Unlock()
+	k.mu.Lock()
+	for _, x := range k.unused {
+		k.releasing = append(k.releasing, x.Holder)
+	}
+	k.unused = nil
+	k.mu.Unlock()
+	if len(k.releasing) == 0 {
+		return
+	}
+	if err := renameio.WriteFile(k.unreleasedFile(), bytes.Join(k.releasing, nil), 0o600); err != nil {
+		k.core.Log.Warn("the unused standby seats will stay taken for a few minutes after the next start", "reason", err)
+	}
+}
+
+func (k *Keeper) loadUnreleased() {
+	if hashes, err := os.ReadFile(k.unreleasedFile()); err == nil {
+		k.releasing = slices.Collect(slices.Chunk(hashes, seats.HolderSize))
+		_ = os.Remove(k.unreleasedFile()) // a second release has no effect
+	}
+}
