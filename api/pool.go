@@ -57,7 +57,13 @@ func (s *service) getPool(c *call) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	shown, err := s.poolCache.answer(c, v, name, func() (*cachedPool, error) { return s.showPool(c, v, name) })
+	var shown *cachedPool
+	if granted := s.Node.GrantedStandby(); len(granted) > 0 {
+		// These grants don't change the view, so the cache would miss them.
+		shown, err = s.showPool(c, v, name, granted)
+	} else {
+		shown, err = s.poolCache.answer(c, v, name, func() (*cachedPool, error) { return s.showPool(c, v, name, nil) })
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -65,14 +71,14 @@ func (s *service) getPool(c *call) (*answer, error) {
 	return ok(shown.body), nil
 }
 
-func (s *service) showPool(c *call, v *fsm.View, name string) (*cachedPool, error) {
+func (s *service) showPool(c *call, v *fsm.View, name string, granted []uint64) (*cachedPool, error) {
 	x, refused := v.Pool(name)
 	if refused != nil {
 		return nil, refusal(refused)
 	}
 	pool := poolStatusOf(x)
 	if c.customer == "" {
-		pool.Use.Standby = standbyOf(v, x.Pool)
+		pool.Use.Standby = standbyOf(v, x.Pool, granted)
 	}
 	if c.principal.WhyNot(roles.MayReadUse) != "" {
 		hidePeople(&pool.Definition)
@@ -186,7 +192,7 @@ func (s *service) poolChangeOf(c *call, o *fsmpb.Outcome, put *fsmpb.PutPool) ap
 		Leases: append([]uint64{}, x.GetLeases()...), LeasesTotal: x.GetLeasesTotal(),
 		Users: append([]string{}, x.GetUsers()...), UsersTotal: x.GetUsersTotal(),
 		Warnings: slices.Concat(followWarnings(put.GetPool(), o), domainWarnings(put.GetPool()), capWarnings(o),
-			unreservedWarnings(s.Node.View(), put.GetPool()), s.standbyWarnings(c, put.GetPool())),
+			unreservedWarnings(s.Node.View(), put.GetPool()), s.standbyWarnings(c, put, x.GetPool().GetPool())),
 		NoClient: put.GetCreate() && !s.Node.View().HasClient(x.GetPool().GetPool()),
 	}
 }

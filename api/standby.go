@@ -53,7 +53,11 @@ func (s *service) grantStandby(c *call, ask *fsmpb.Checkout, cause error) (_ *fs
 	o, handle := s.Node.GrantStandby(origin, ask)
 	if refusals.Code(o.GetRefusal().GetCode()) == seats.SiteIsolated {
 		p := problemOf(cause)
-		p.detail += " The site has no standby seat left for this request."
+		if ask.Count > 1 || ask.BorrowDays > 0 {
+			p.detail += " Standby seats serve only requests for one seat, and can't be borrowed."
+		} else {
+			p.detail += " The site has no standby seat left for this request."
+		}
 		return nil, "", p
 	}
 	o, err := c.localOutcome(o, cause)
@@ -64,19 +68,22 @@ func (s *service) grantStandby(c *call, ask *fsmpb.Checkout, cause error) (_ *fs
 }
 
 // standbyOf lists a pool's standby seats by product and site.
-func standbyOf(v *fsm.View, p *seats.Pool) (list []apiv1.StandbySeats) {
+func standbyOf(v *fsm.View, p *seats.Pool, granted []uint64) (list []apiv1.StandbySeats) {
 	for _, product := range p.Products {
 		for _, site := range product.Standby {
 			entry := apiv1.StandbySeats{Product: product.Name, Site: site.Name}
-			entry.Ready, entry.Unconfirmed = v.StandbySeats(p, product.Name, site.Name)
+			entry.Ready, entry.Unconfirmed = v.StandbySeats(p, product.Name, site.Name, granted)
 			list = append(list, entry)
 		}
 	}
 	return list
 }
 
-// standbyWarnings says why a pool will have fewer standby seats than its definition asks for. p may be nil.
-func (s *service) standbyWarnings(c *call, p *fsmpb.Pool) (list []string) {
+// standbyWarnings says why pool p will have fewer standby seats than it asks for, if put has defined it.
+func (s *service) standbyWarnings(c *call, put *fsmpb.PutPool, p *fsmpb.Pool) (list []string) {
+	if put == nil || c.customer != "" {
+		return nil
+	}
 	for _, x := range p.GetProducts() {
 		for _, site := range x.Standby {
 			if why := s.whyNoStandby(c, p, x, site); why != "" {
@@ -84,17 +91,33 @@ func (s *service) standbyWarnings(c *call, p *fsmpb.Pool) (list []string) {
 					site.Name, noun.Count(site.N, "standby seat"), x.Name, why))
 			}
 		}
+		if x.Cap != 0 && x.Cap < p.Size {
+			list = append(list, standbyShortfall("the cap of "+x.Name, x.Cap, x)...)
+		}
 	}
-	return list
+	return append(list, standbyShortfall("the pool's size", p.GetSize(), p.GetProducts()...)...)
+}
+
+// standbyShortfall warns if the standby seats and the reservations of some products exceed their common limit.
+func standbyShortfall(name string, limit uint64, products ...*fsmpb.PoolProduct) (s sentences) {
+	var wanted, reserved uint64
+	for _, x := range products {
+		for _, site := range x.Standby {
+			wanted += site.N
+		}
+		for _, r := range x.Reservations {
+			reserved += r.Seats
+		}
+	}
+	s.addIf(wanted > 0 && wanted+reserved > limit,
+		"A site will lack standby seats: the pool asks for %d in total, but %s is %d, with %d reserved. "+
+			"Ask for fewer standby seats, or make room for them.", wanted, name, limit, reserved)
+	return s
 }
 
 func (s *service) whyNoStandby(c *call, p *fsmpb.Pool, x *fsmpb.PoolProduct, site *fsmpb.Quantity) string {
-	if c.customer != "" || site.N == 0 {
-		return ""
-	}
 	members, err := s.Node.Members(c.ctx)
 	sites := noun.Sites(members.Members)
-	most := seats.UsableSeats(p, x.Name)
 	var model signed.Model
 	if contract := s.Node.View().ContractNamed(p.Contract); contract != nil {
 		model = contract.Doc.Products[x.Name].Model
@@ -106,8 +129,6 @@ func (s *service) whyNoStandby(c *call, p *fsmpb.Pool, x *fsmpb.PoolProduct, sit
 		return "the pool has no partition grace period. Set one with `licet pool update " + p.Name + " --ride-out 24h`"
 	case model == signed.Mono || model == signed.Team:
 		return "project tokens always need a quorum"
-	case most != 0 && site.N > most:
-		return "the pool has only " + noun.Number(most)
 	}
 	return ""
 }

@@ -54,6 +54,9 @@ func (n *Node) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome { return n.standby.Ex
 // MayResume reports whether this node can be sure that it has not given up a lease before a restart (rule S7).
 func (n *Node) MayResume(lease uint64) bool { return n.rideout.Anchor.MayResume(lease) }
 
+// GrantedStandby returns the standby leases that this node has granted, but not yet reported.
+func (n *Node) GrantedStandby() []uint64 { return n.standby.Granted() }
+
 // GrantStandby answers a checkout with a standby seat while this node is isolated (rule S10).
 func (n *Node) GrantStandby(origin *fsmpb.Command, ask *fsmpb.Checkout) (o *fsmpb.Outcome, handle string) {
 	return n.standby.Grant(origin, ask)

@@ -53,6 +53,7 @@ func standbyAtAnIsolatedSite(t *testing.T) {
 	if err != nil {
 		t.Fatalf("Ann wants the standby seat: %v", err)
 	}
+	o.awaitOutput("lyon: 0 of 1 ready", "pool", "show", "office", "--stale", "--endpoints", o.endpoints[0])
 	_ = first.Close() // the check-in fails
 	ann, err := o.newClient(verifying).Hold(t.Context(), cadFor("ann"))
 	if err != nil {

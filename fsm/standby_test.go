@@ -263,3 +263,49 @@ func TestUnreportedStandbySeatBecomesUsage(t *testing.T) {
 	r.wantUsed(1)
 	equal(t, "the listed leases", len(r.s.Leases(seats.LeaseFilter{Limit: 9})), 1)
 }
+
+// K14: whoever has got one of the backup's standby seats checks out again, unless their lease was revoked.
+func TestRestoreForgetsStandbySeats(t *testing.T) {
+	r := standbyReplica(t)
+	own := r.s.StandbyAt(atLyon)
+	backup := snapshotBytes(t, r.s.View())
+	r.must(outageBody(r.grantOf(own[0], "ann"), r.grantOf(own[1], "bob")))
+	r.revokeWith(own[1].ID, "")
+	for range 2 {
+		r.restoreOwn(backup)
+		r.restart()
+		for i, want := range []string{"forgotten", "revoked", "forgotten"} {
+			refusal := r.refused(refusals.LeaseEnded, renewalBody(own[i].ID, own[i].Holder[:]))
+			equal(t, fmt.Sprint("the cause of lease ", own[i].ID), refusals.Fact(refusal, "cause").GetText(), want)
+		}
+		r.wantUsed(0)
+		r.wantStandby(atLyon, 3)
+	}
+}
+
+// K14: the limit on remembered recoveries doesn't limit the standby seats of one.
+func TestRecoveryForgetsAllStandbySeats(t *testing.T) {
+	r := standbyReplica(t)
+	r.revise(2, 100, testEpoch.AddDate(1, 0, 0))
+	r.editPool(func(p *fsmpb.Pool) { p.Size, p.Products[0].Standby[0].N = 100, 100 })
+	r.wantStandby(atLyon, 100)
+	r.s.Recovered(r.now.UnixMilli())
+	for id := range uint64(101) {
+		r.wantCause(id+1, 1, "forgotten")
+	}
+	checkDerived(t, r.s)
+}
+
+// P9: an isolated site's standby seats are the reason, also if they exceed a reduced contract.
+func TestStandbySeatsExplainAFullPool(t *testing.T) {
+	r := standbyReplica(t)
+	r.take("p", 1, 2)
+	r.after(16 * time.Second)
+	for i, want := range []refusals.NoneFree{"standby", "standby", "overdrawn"} {
+		r.revise(uint64(2+i), uint64(5-2*i), testEpoch.AddDate(1, 0, 0))
+		pool, _ := r.s.View().Pool("p")
+		equal(t, "why no seat is free", pool.Free[0].Why, want)
+	}
+	ready, _ := r.s.StandbySeats(r.s.PoolDefinition("p"), "f", "lyon", nil)
+	equal(t, "the ready seats", ready, 0)
+}

@@ -1012,7 +1012,8 @@ schemas:
       The reason why `free` is 0. `inactive`: the pool is not active. `not_started`: the contract hasn't started.
       `ended`: the pool or contract has expired. `not_granted`: the contract doesn't include the product. `promised`:
       the seats are allocated to other pools. `too_small`: the pool has fewer units than one seat costs. `reserved`,
-      `offered` or `in_use`: the seats are reserved, offered or in use. `other_pools`: other pools are using the
+      `offered` or `in_use`: the seats are reserved, offered or in use. `standby`: they are standby seats of an
+      unreachable or restarted node. `other_pools`: other pools are using the
       contract's seats. `overdrawn`: more seats are in use than the contract grants. `share`: the site's quota is used
       up. `out_of_service`: the resources are out of service. `stale`: the data from the monitored server is out of
       date. `queue`: the seats are held for a queued request. `suspended`: the pool's customer is suspended. Later

@@ -20,6 +20,8 @@ const (
 	NoneShare      NoneFree = "share"
 	NoneStale      NoneFree = "stale"
 	NoneSuspended  NoneFree = "suspended"
+	// NoneStandby means that standby seats can't be recalled from their node (rule S9).
+	NoneStandby NoneFree = "standby"
 	// NoneInService means that shared resources are out of service (rule V7).
 	NoneInService NoneFree = "out_of_service"
 	// NoneCaps only limits a capacity: the caps of a pool's products add up to less than its size.

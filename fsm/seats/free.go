@@ -135,6 +135,8 @@ func (t *Tables) whyNoneFree(p *Pool, product string, short *Shortage) refusals.
 		return refusals.NoneReserved
 	case short.Code == refusals.QuantityReached && short.used > u.Used:
 		return refusals.NoneOtherPools
+	case u.standby > 0:
+		return refusals.NoneStandby
 	case u.Offered > 0:
 		return refusals.NoneOffered
 	}

@@ -56,7 +56,7 @@ func (t *Tables) lineSupplyOf(p *Pool, product string) lineSupply {
 		x.granted += granted
 		x.unpromised += min(p.PromiseIn(key, x.line)+contracts.Excess(granted, d.promised), granted)
 		own := t.contractQuantity(key, product)
-		x.overdrawn = x.overdrawn && (d.Used > granted || own > 0 && t.ContractDraw(key, product).Used > own)
+		x.overdrawn = x.overdrawn && (d.inUse() > granted || own > 0 && t.ContractDraw(key, product).inUse() > own)
 	}
 	x.current = min(x.current+x.free, x.maximum)
 	x.lineCurrent = min(x.lineCurrent, x.lineMaximum)
@@ -210,7 +210,7 @@ func lossesOfProducts(before, after PoolStatus, redefined bool) (list []Loss) {
 		loss.Stops = why != "" && why != refusals.NoneQueue
 		// These reasons stop a pool even if its capacity stays the same.
 		stopped := !redefined && why != oldWhy && (why == refusals.NoneOverdrawn || why == refusals.NoneTooSmall)
-		if stopped {
+		if stopped || why == refusals.NoneStandby {
 			loss.Why = why
 		}
 		if stopped || loss.To < loss.From && (!redefined || loss.To < loss.Used) {

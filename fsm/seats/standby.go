@@ -55,12 +55,12 @@ func (t *Tables) StandbyCount() int { return t.standby.Keys.Len() }
 func (t *Tables) WantsStandby() bool { return t.standbyPools.Keys.Len() > 0 }
 
 // StandbySeats counts a site's standby seats of a product: those that its node renews, and those that are only kept
-// because the node may have granted them.
-func (t *Tables) StandbySeats(p *Pool, product, site string) (ready, unconfirmed uint64) {
+// because the node may have granted them. granted has the leases that the caller knows to be granted.
+func (t *Tables) StandbySeats(p *Pool, product, site string, granted []uint64) (ready, unconfirmed uint64) {
 	for l := range rowsIn(t.LeaseTable, t.standby, PoolKey{Pool: p.ID}) {
 		switch {
 		case l.Product != product || l.Client != site:
-		case t.isRecallable(l):
+		case t.isRecallable(l) && !slices.Contains(granted, l.ID):
 			ready++
 		default:
 			unconfirmed++

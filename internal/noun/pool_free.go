@@ -21,6 +21,7 @@ var noneFree = map[string]string{
 	"in_use":         "all seats are in use",
 	"other_pools":    "other pools are using the seats",
 	"queue":          "the remaining seats are held for a queued request",
+	"standby":        "the remaining seats are standby seats of an unreachable or restarted node",
 	"overdrawn":      "more seats are in use than the contract grants",
 	"share":          "the site's quota is used up",
 	"too_small":      "a seat takes more units than the pool has",

@@ -2,6 +2,7 @@ package noun
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
@@ -52,4 +53,14 @@ func StandbyState(x apiv1.Pool) string {
 		items = append(items, text)
 	}
 	return strings.Join(items, "; ")
+}
+
+// StandbyNotes explains the pools that have no free seat, although not all of their seats count as in use.
+func StandbyNotes(pools []apiv1.Pool) (notes []string) {
+	for _, x := range pools {
+		if slices.ContainsFunc(ProductsOf(x), func(p PoolProduct) bool { return p.NoneFree == "standby" }) {
+			notes = append(notes, "pool "+x.Definition.Name+": "+noneFree["standby"])
+		}
+	}
+	return notes
 }

@@ -81,6 +81,16 @@ func (k *Keeper) giveAway(v *fsm.View, start seats.LocalStart, ask *fsmpb.Checko
 	return nil, ""
 }
 
+// Granted returns the leases that the node has granted, but not yet reported.
+func (k *Keeper) Granted() (leases []uint64) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for _, x := range k.grants {
+		leases = append(leases, x.Lease)
+	}
+	return leases
+}
+
 // noteDenial remembers a denied request once, however often it is retried.
 func (k *Keeper) noteDenial(ask *fsmpb.Checkout, request string) {
 	if ask.Queue {

@@ -60,7 +60,7 @@ func (f *diagnosis) partitions(nodes []Asked) {
 		if r.Revoked > 0 {
 			revoked = fmt.Sprintf("; %s will end when the site reconnects", noun.Count(r.Revoked, "revoked lease"))
 		}
-		f.add(next, "site %s is unreachable: %s %s in use for the partition grace period, until %s%s", site,
+		f.add(next, "site %s is unreachable: %s %s in use for the partition grace period, until %s at the latest%s", site,
 			noun.Count(r.Seats, "seat"), stay, noun.When(r.Until), revoked)
 	}
 }

@@ -35,7 +35,7 @@ func TestStatus(t *testing.T) {
 			s.AloneSeconds, s.Riding = 130, &[]apiv1.RidingSite{{Site: "paris", Seats: 1, Here: true, Until: time.Unix(7200, 0)}}
 		}, command.ExitOK, []string{
 			"paris has been isolated for 2 min",
-			"site paris is unreachable: 1 seat stays in use for the partition grace period, until 1970-01-01T02:00:00Z\n", "keep their programs open",
+			"site paris is unreachable: 1 seat stays in use for the partition grace period, until 1970-01-01T02:00:00Z at the latest\n", "keep their programs open",
 		}},
 		{"waiting for a site", func(s *apiv1.NodeStatus) {
 			s.Riding = &[]apiv1.RidingSite{{Site: "nice", Seats: 12, Revoked: 1}}

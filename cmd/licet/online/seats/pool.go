@@ -123,6 +123,9 @@ func poolList(s *command.Session) error {
 	}
 	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.PoolList) {
 		command.List(p, noun.Pools, list.Pools)
+		for _, note := range noun.StandbyNotes(list.Pools) {
+			s.Note("%s", note)
+		}
 	})
 }
 
