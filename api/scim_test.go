@@ -222,6 +222,12 @@ func TestScimRaces(t *testing.T) {
 	if got, want := f.states(), "ann@acme.example, bob, xia admin"; got != want || f.node.before != nil {
 		t.Errorf("%s\nwant %s", got, want)
 	}
+	// A retry arrives after its waiting user has been deleted.
+	f.scim("POST", "/Users", `{"userName":"vic"}`).want(201)
+	r := request{method: "POST", path: scimBase + "/Users", body: `{"userName":"wes"}`}.with("Idempotency-Key", "wes")
+	f.do(r).want(201)
+	f.scim("DELETE", "/Users/"+scimID("wes"), "").want(204)
+	f.do(r).want(404).refused(apiv1.CodeAccountNotFound)
 }
 
 // E1: a retry gets the recorded outcome, even for an account that got no seat.
