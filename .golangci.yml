@@ -192,6 +192,10 @@ linters:
       # Bounds come in pairs and share a line and a comment.
       - linters: [revive]
         text: should have its own declaration
+      # Package cluster calls Core.Cancel when the node stops.
+      - linters: [gosec]
+        text: G118
+        path: ^cluster/internal/core/core\.go$
       # Only the program writes files that the user names.
       - linters: [forbidigo]
         text: it replaces devices

@@ -307,7 +307,7 @@ func TestServiceNamesTheContactOfASuspension(t *testing.T) {
 	_, admin, _ := hostedWithUsers(t)
 	w := &webApp{fixture: admin.f}
 	w.secret = w.token(`"name":"wiki","role":"instance","instance":1`).Token
-	key, _ := signed.EncodePublicKey(w.node.view().Meta.SigningKeys[0])
+	key, _ := signed.EncodePublicKey(w.node.view().SigningKeys()[0])
 	w.options = client.InstallationOptions{Keys: key, Dir: t.TempDir(), Now: w.node.Wall}
 	admin.operator().ask("POST", "customers/Bolt/suspend", `{"contact":"billing@north.example"}`).want(200)
 	w.restart()

@@ -126,7 +126,8 @@ func (s *Seat) begin(now time.Duration) {
 // canWait reports whether all is well and there is time to spare: the wait is a small part of an
 // attempt, and three attempts fit before the seat ends.
 func (s *Seat) canWait(now time.Duration) bool {
-	return s.failed == 0 && s.cut.since == nil && !s.idle.warned && s.c.attempt >= 3*gathering && s.ends-now >= 3*s.c.attempt
+	return s.failed == 0 && s.cut.since == nil && !s.idle.warned &&
+		s.c.attempt >= 3*gathering && s.ends-now >= 3*s.c.attempt
 }
 
 func (s *Seat) renew(ctx context.Context, patient bool) renewal {

@@ -12,7 +12,7 @@ import (
 )
 
 // A node that stops without a quorum can't release its unused seats, so it leaves their hashes to its next process.
-// Nobody can ever get those handles, which makes even an old copy of the file safe. Without the file, the leases expire.
+// Nobody can ever get those handles, so even an old copy of the file is safe. Without the file, the leases expire.
 
 func (k *Keeper) unreleasedFile() string {
 	return filepath.Join(k.core.Options.DataDir, "standby.unused")
@@ -32,7 +32,7 @@ func (k *Keeper) saveUnreleased() {
 		return
 	}
 	if err := renameio.WriteFile(k.unreleasedFile(), bytes.Join(k.releasing, nil), 0o600); err != nil {
-		k.core.Log.Warn("the unused standby seats will stay taken for a few minutes after the next start", "reason", err)
+		k.core.Log.Warn("unused standby seats will stay taken for a few minutes after the next start", "reason", err)
 	}
 }
 
