@@ -223,7 +223,7 @@ linters:
       # Files that the command line or the configuration names. Whoever starts the program chooses them, and it has their rights.
       - linters: [gosec]
         text: G304
-        path: ^(cmd/licet|config|internal/text)/
+        path: ^(cmd/licet|config|internal/input/text)/
       # Files below node.data_dir, whose names licet makes, and files that the configuration names. No request, backup or message of another node names one.
       - linters: [gosec]
         text: G304

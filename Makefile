@@ -106,7 +106,7 @@ BUSY := TestAuditCopies|TestErasingLosesNoWrite|TestConsoleSessions|TestEventsSu
 CALM := TestNoRouteCrossesCustomers|TestAuditGivesWholeRows|TestBadInput|TestBodiesAreReadHoweverTheyAreSaved|TestEveryRouteWithoutARight|TestEveryVerbRefusesWhatItDoesNotKnow|TestFilesAreReadHoweverTheyAreSaved|TestPackedBodiesAreRefused|TestManualReports|TestDamagedBackupsAreRefused|TestEveryRouteWithEveryRole|TestLongTextsAreRefused|TestReportPictures
 # Nothing in these packages or their tests runs side by side.
 SERIAL := github.com/licet/licet $(addprefix github.com/licet/licet/,api/apiv1 api/scim api/spec cmd/licet/offline/% config e2e/cost e2e/history e2e/rules e2e/sim/overlay \
-          fsm/signed $(addprefix internal/,accountlist backup chart names noun report sheet text))
+          fsm/signed $(addprefix internal/,backup display/% humanize input/% report report/%))
 # Without GORACE, every process that ends well waits for a second.
 RACE = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 go test -race -parallel $(PARALLEL) -timeout $(TIMEOUT)
 # The state machine has no goroutines, so only its tests that read a view meanwhile can race.

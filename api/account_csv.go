@@ -12,9 +12,9 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
-	"github.com/licet/licet/internal/accountlist"
-	"github.com/licet/licet/internal/names"
-	"github.com/licet/licet/internal/text"
+	"github.com/licet/licet/internal/input/accountlist"
+	"github.com/licet/licet/internal/input/names"
+	"github.com/licet/licet/internal/input/text"
 )
 
 // maxRows is the maximum number of rejected rows that a problem lists.

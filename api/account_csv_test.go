@@ -13,7 +13,7 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/accountlist"
+	"github.com/licet/licet/internal/input/accountlist"
 )
 
 // FuzzReadAccounts checks that any input gives either valid accounts or a problem of limited size.

@@ -33,7 +33,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/intake"
+	"github.com/licet/licet/internal/system/intake"
 )
 
 // Default values for Options.

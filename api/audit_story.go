@@ -9,7 +9,7 @@ import (
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/subject"
 	"github.com/licet/licet/fsm/trail"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // addStory adds what a row did to seats, what it changed, and who signed in to send it.

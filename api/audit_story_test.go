@@ -13,7 +13,7 @@ import (
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // newStoryFixture serves the pool "lab" of the site lyon, with two seats of cad.

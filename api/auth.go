@@ -20,7 +20,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/tokens"
 	"github.com/licet/licet/internal/connection"
-	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // Token is a bearer token from the node's configuration, together with its principal.

@@ -15,7 +15,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/plain"
-	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // badCase is a request that must be refused before anything happens.

@@ -12,7 +12,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/contracts"
-	"github.com/licet/licet/internal/intake"
+	"github.com/licet/licet/internal/system/intake"
 )
 
 // The largest allowed body takes little memory to decode, whatever it contains.

@@ -11,7 +11,7 @@ import (
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/input/names"
 )
 
 func (s *service) confirmBorrow(c *call) (*answer, error) {

@@ -19,7 +19,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/tokens"
 	"github.com/licet/licet/internal/connection"
-	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // order sets a customer up. One command loads the contract and gives its seats their pools, and further ones create

@@ -10,7 +10,7 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // userWarnings says where the order's named users may not reach the installation that the vendor means (rule I8).

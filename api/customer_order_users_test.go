@@ -14,8 +14,8 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/notify"
-	"github.com/licet/licet/internal/noun"
 )
 
 func fortnightTrial(c *signed.Contract) { c.TrialDays, c.GraceDays = 14, 0 }

@@ -9,7 +9,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/pooling"
 	"github.com/licet/licet/fsm/seats"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // warnings says why the customer may not get all that the order's contract grants. An order doesn't undo what people

@@ -13,7 +13,7 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/seats"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // removal deletes what a customer has (rule M9). It reads from the state what is left, so it can be repeated.

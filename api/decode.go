@@ -16,8 +16,8 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/internal/intake"
-	"github.com/licet/licet/internal/text"
+	"github.com/licet/licet/internal/input/text"
+	"github.com/licet/licet/internal/system/intake"
 )
 
 // maxDepth limits the nesting of a JSON body. The deepest schema, PoolBatch, has 9 levels.

@@ -8,7 +8,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/subject"
 	"github.com/licet/licet/fsm/trail"
-	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // Event names that differ from the kind of their command. Clients rely on them, so they must not

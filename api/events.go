@@ -14,8 +14,8 @@ import (
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
-	"github.com/licet/licet/internal/names"
-	"github.com/licet/licet/internal/pace"
+	"github.com/licet/licet/internal/input/names"
+	"github.com/licet/licet/internal/system/pace"
 )
 
 const (

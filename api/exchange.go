@@ -16,7 +16,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/scim"
-	"github.com/licet/licet/internal/lazy"
+	"github.com/licet/licet/internal/system/lazy"
 )
 
 // exchange records one request and its response for the log, the metrics and the trace.

@@ -14,8 +14,8 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/subject"
-	"github.com/licet/licet/internal/intake"
-	"github.com/licet/licet/internal/pace"
+	"github.com/licet/licet/internal/system/intake"
+	"github.com/licet/licet/internal/system/pace"
 )
 
 // FillWaiters registers n waiters that never wake. who returns the actor and address of each.

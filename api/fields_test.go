@@ -11,7 +11,7 @@ import (
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // The state machine has its own fixed limits. It must accept the smallest and largest values that

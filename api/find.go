@@ -14,7 +14,7 @@ import (
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/audit"
-	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // maxFound is the length of each list that a search returns.

@@ -12,7 +12,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/text"
+	"github.com/licet/licet/internal/input/text"
 )
 
 // maxSerial is the largest integer that every JSON parser represents exactly.

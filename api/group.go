@@ -6,8 +6,8 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/seats"
-	"github.com/licet/licet/internal/names"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/input/names"
 )
 
 func (s *service) listGroups(c *call) (*answer, error) {

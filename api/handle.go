@@ -9,7 +9,7 @@ import (
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
-	"github.com/licet/licet/internal/lazy"
+	"github.com/licet/licet/internal/system/lazy"
 )
 
 // maxHandle is the maximum length of a handle in a request, in bytes. Real handles are shorter.

@@ -15,8 +15,8 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/lazy"
-	"github.com/licet/licet/internal/text"
+	"github.com/licet/licet/internal/input/text"
+	"github.com/licet/licet/internal/system/lazy"
 )
 
 // signInHandle matches the handle of a lease or ticket that was obtained with a company sign-in. Such a handle

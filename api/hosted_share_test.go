@@ -13,7 +13,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/intake"
+	"github.com/licet/licet/internal/system/intake"
 )
 
 // sharer has the credentials of a hosted customer. Only those of admin and client name the customer.

@@ -14,7 +14,7 @@ import (
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 func (s *service) listInstances(c *call) (*answer, error) {

@@ -13,8 +13,8 @@ import (
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/audit"
-	"github.com/licet/licet/internal/pace"
 	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/system/pace"
 )
 
 // Node is the API's view of the cluster node that it runs on. Its methods must be safe for

@@ -25,8 +25,8 @@ import (
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/audit"
-	"github.com/licet/licet/internal/pace"
 	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/system/pace"
 )
 
 // These keys have fixed seeds, so that signed documents are the same in every run.

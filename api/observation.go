@@ -11,7 +11,7 @@ import (
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/serverstatus"
+	"github.com/licet/licet/internal/monitor/serverstatus"
 )
 
 func (s *service) observeServer(c *call) (*answer, error) {

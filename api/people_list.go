@@ -8,8 +8,8 @@ import (
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/internal/accountlist"
-	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/input/accountlist"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // readPeople replaces e-mail recipients that were pasted into a command's lists of people with their

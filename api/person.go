@@ -28,7 +28,7 @@ import (
 	"github.com/licet/licet/fsm/tokens"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/audit"
-	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/input/names"
 )
 
 func (s *service) forgetPerson(c *call) (*answer, error) {

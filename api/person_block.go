@@ -11,8 +11,8 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
-	"github.com/licet/licet/internal/accountlist"
-	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/input/accountlist"
+	"github.com/licet/licet/internal/input/names"
 )
 
 var errNoPerson = errors.New("name: a block is for one person; to exclude a domain, use a pool's access rules")

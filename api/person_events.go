@@ -10,7 +10,7 @@ import (
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/subject"
 	"github.com/licet/licet/fsm/trail"
-	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/input/names"
 )
 
 const (

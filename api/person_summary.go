@@ -15,7 +15,7 @@ import (
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // maxChances is for how many recent products a summary says whether the person would get a seat.

@@ -11,7 +11,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // newWeekFixture has the full pool lab at Lyon, and the pool far at Paris. eve was refused three

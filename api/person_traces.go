@@ -14,7 +14,7 @@ import (
 	"github.com/licet/licet/fsm/subject"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/audit"
-	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // maxTraces bounds the former names, the machines and the sign-ins that are collected of a person.

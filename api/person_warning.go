@@ -13,8 +13,8 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
-	"github.com/licet/licet/internal/names"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // sentences collects the warnings about a block or an erasure. They must be true of a dry run too.

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // followWarnings says that a change has ended following, unless the given definition asked for that (rule P11).

@@ -12,7 +12,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // respelledPart is the number of accounts in each part of a restaged list. That many fit into a

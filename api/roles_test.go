@@ -15,7 +15,7 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/connection"
-	"github.com/licet/licet/internal/manual"
+	"github.com/licet/licet/internal/testsupport/manual"
 )
 
 // updateDocs makes TestManualRoles rewrite the table instead of comparing it.

@@ -8,7 +8,7 @@ import (
 	"github.com/licet/licet/fsm/subject"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/audit"
-	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // search reads the "search" parameter. It returns a function that reports whether a text contains

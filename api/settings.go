@@ -4,7 +4,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 func (s *service) getSettings(c *call) (*answer, error) {

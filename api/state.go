@@ -12,7 +12,7 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // view returns the state at the requested consistency, and sets the headers that describe it. It

@@ -18,7 +18,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/tokens"
 	"github.com/licet/licet/internal/connection"
-	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // defaultBootstrapName is the default name of the first token.

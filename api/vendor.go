@@ -9,7 +9,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/keyfile"
+	"github.com/licet/licet/internal/input/keyfile"
 )
 
 // maxKeyText is the length of the longest text with a vendor's keys, in bytes.

@@ -7,7 +7,7 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/audit"
-	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // visibility decides what a caller may see of people (rule R6). The search and a person's summary share

@@ -5,7 +5,7 @@ import (
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // sentNames holds a checkout's user and client exactly as they were sent. Programs compare the

@@ -11,7 +11,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // Longest is a value for Checkout.BorrowDays. It borrows the seat for as many days as the pool and

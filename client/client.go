@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"github.com/licet/licet/internal/connection"
-	"github.com/licet/licet/internal/resume"
-	"github.com/licet/licet/internal/text"
+	"github.com/licet/licet/internal/desktop/resume"
+	"github.com/licet/licet/internal/input/text"
 )
 
 // Default values for Options.

@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/licet/licet/internal/uptime"
+	"github.com/licet/licet/internal/system/uptime"
 )
 
 // clock returns the time elapsed since an arbitrary start. Unlike Go's monotonic clock on most

@@ -13,7 +13,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/internal/connection"
-	"github.com/licet/licet/internal/dial"
+	"github.com/licet/licet/internal/connection/dial"
 )
 
 // discovery follows the cluster's members through the headers of its responses (rule E5). It is

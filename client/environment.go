@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/internal/connection"
-	"github.com/licet/licet/internal/text"
+	"github.com/licet/licet/internal/input/text"
 )
 
 // FromEnvironment builds Options as the command line does: from the environment and the connection

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/keyfile"
+	"github.com/licet/licet/internal/input/keyfile"
 )
 
 // ErrLicenseEnded means that a genuine license key has expired and its grace period is over

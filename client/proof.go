@@ -14,7 +14,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // provenFor is the longest time that a seat is used on one proof. Without this limit, an operator could set

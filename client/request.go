@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/resume"
+	"github.com/licet/licet/internal/desktop/resume"
 )
 
 // request describes one API call. All attempts send the same.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // route is a method and a path, as api/spec has them. Its methods begin a request; their ids fill the

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/internal/rig"
+	"github.com/licet/licet/internal/desktop/rig"
 )
 
 // IsForgotten reports whether a request failed because the cluster has no record of its lease, as after the restore

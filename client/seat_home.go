@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/licet/licet/internal/nearest"
+	"github.com/licet/licet/internal/connection/nearest"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"sync"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/internal/rig"
+	"github.com/licet/licet/internal/desktop/rig"
 )
 
 // unreturned maps the handle of each lost lease of shared resources to the Seat that checks the lease in when it is

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/internal/resume"
+	"github.com/licet/licet/internal/desktop/resume"
 )
 
 // A Seat leaves a mark on its machine, with which the user's next program can have the same lease while the site is

@@ -14,8 +14,8 @@ import (
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/audit"
-	"github.com/licet/licet/internal/pace"
 	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/system/pace"
 )
 
 // These methods hand a call to the part that does the work. Its comment there has the details, such

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/licet/licet/internal/lazy"
+	"github.com/licet/licet/internal/system/lazy"
 )
 
 const exampleHead = `# Configuration of a licet node. This file lists every key with its default.

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/licet/licet/internal/text"
-	"github.com/licet/licet/internal/yamlfile"
+	"github.com/licet/licet/internal/input/text"
+	"github.com/licet/licet/internal/input/yamlfile"
 )
 
 // file takes the keys of the YAML file and reports whether it could be read to its end.

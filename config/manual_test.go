@@ -3,7 +3,7 @@ package config
 import (
 	"testing"
 
-	"github.com/licet/licet/internal/manual"
+	"github.com/licet/licet/internal/testsupport/manual"
 )
 
 func TestManualConfiguration(t *testing.T) {

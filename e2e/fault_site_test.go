@@ -21,7 +21,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
-	"github.com/licet/licet/internal/pace"
+	"github.com/licet/licet/internal/system/pace"
 )
 
 // twoSites runs jobs on the hosts of Lyon and Paris, so that a partition separates them as it does the nodes. The pool

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/licet/licet/internal/pace"
+	"github.com/licet/licet/internal/system/pace"
 )
 
 const (

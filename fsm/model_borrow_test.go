@@ -17,7 +17,7 @@ import (
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/seatmix"
+	"github.com/licet/licet/internal/testsupport/seatmix"
 )
 
 // laptop is a machine with the signed borrows that it got, each in the place of the one before. It may have kept

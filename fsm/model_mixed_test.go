@@ -14,7 +14,7 @@ import (
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
-	"github.com/licet/licet/internal/seatmix"
+	"github.com/licet/licet/internal/testsupport/seatmix"
 )
 
 // mixedRun is a random history in which all settings of pools and contracts meet, and change while seats are

@@ -11,7 +11,7 @@ import (
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
-	"github.com/licet/licet/internal/seatmix"
+	"github.com/licet/licet/internal/testsupport/seatmix"
 )
 
 // drawPool usually changes one field of an existing pool.

@@ -13,7 +13,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/tokens"
-	"github.com/licet/licet/internal/seatmix"
+	"github.com/licet/licet/internal/testsupport/seatmix"
 )
 
 // seatWorkload exercises pools, checkouts, borrows, projects and the queue, with all settings that the naive model

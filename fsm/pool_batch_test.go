@@ -12,7 +12,7 @@ import (
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
-	"github.com/licet/licet/internal/seatmix"
+	"github.com/licet/licet/internal/testsupport/seatmix"
 )
 
 func poolsBody(puts ...*fsmpb.PutPool) *fsmpb.Body {

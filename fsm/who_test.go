@@ -12,7 +12,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/trail"
-	"github.com/licet/licet/internal/seatmix"
+	"github.com/licet/licet/internal/testsupport/seatmix"
 )
 
 // W1, W2: until the cluster adopts revision 4, a pool decides as it did, and afterwards it goes on

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/licet/licet/internal/lazy"
+	"github.com/licet/licet/internal/system/lazy"
 )
 
 // Authority issues certificates. It is safe for concurrent use.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/licet/licet/internal/text"
+	"github.com/licet/licet/internal/input/text"
 )
 
 // Examined is what a certificate is good for.

@@ -7,7 +7,7 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/licet/licet/internal/lazy"
+	"github.com/licet/licet/internal/system/lazy"
 )
 
 // Role says what the holder of a certificate is to the cluster.

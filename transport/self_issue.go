@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/licet/licet/internal/text"
+	"github.com/licet/licet/internal/input/text"
 )
 
 // SelfIssue describes the certificate that a node issues for itself. The certificate and its key

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/internal/lazy"
-	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/input/names"
+	"github.com/licet/licet/internal/system/lazy"
 )
 
 // attributeName is the name of an attribute, in lower case.

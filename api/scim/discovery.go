@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // GetConfig answers GET /ServiceProviderConfig.

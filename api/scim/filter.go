@@ -11,8 +11,8 @@ import (
 
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/internal/lazy"
-	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/input/names"
+	"github.com/licet/licet/internal/system/lazy"
 )
 
 const (

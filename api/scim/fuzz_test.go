@@ -10,7 +10,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // sampleAccounts differ in the attributes that filters can use.

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // object is a JSON object.

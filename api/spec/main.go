@@ -1,5 +1,5 @@
 // Spec generates api/openapi.yaml, api/route.gen.go, client/route.gen.go and
-// internal/noun/fields.gen.go from the YAML files in this directory, and the files that follow from
+// internal/display/noun/fields.gen.go from the YAML files in this directory, and the files that follow from
 // the settings of pools (see setting_files.go). `make generate` runs it.
 //
 // document.yaml is the beginning of the document. Every other file can have the sections of
@@ -115,7 +115,7 @@ func generate(files fs.FS) (map[string][]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	made["internal/noun/fields.gen.go"] = nouns
+	made["internal/display/noun/fields.gen.go"] = nouns
 	made["api/route.gen.go"] = table
 	made["client/route.gen.go"] = client
 	for name, content := range map[string]any{"api/openapi.yaml": public, "api/apiv1/overlay.gen.yaml": overlay} {

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/licet/licet/internal/manual"
+	"github.com/licet/licet/internal/testsupport/manual"
 )
 
 func TestManualRoutes(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 )
 
 // nounKeys are the property keys that only package noun uses.
-// [github.com/licet/licet/internal/noun.Field] explains them, except for these two:
+// [github.com/licet/licet/internal/display/noun.Field] explains them, except for these two:
 //
 //   - `words` names the field in the console's audit trail.
 //   - `unit` makes a number a duration, which people read and type as 90s or 4h. It is one of the [timeUnits].

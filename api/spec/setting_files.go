@@ -28,10 +28,10 @@ func (s *source) settingFiles(files fs.FS) (map[string][]byte, error) {
 		"cmd/licet/offline/poolfile/pool.gen.yaml": []byte(generatedYAML + exampleFile(string(template), settings)),
 	}
 	for path, write := range map[string]func([]setting) string{
-		"fsm/seats/pool_fields.gen.go":        stateMachineTable,
-		"internal/noun/pool_setting.gen.go":   showLines,
-		"internal/report/replay_state.gen.go": replayFunctions,
-		"internal/seatmix/setting.gen.go":     workloadSettings,
+		"fsm/seats/pool_fields.gen.go":                stateMachineTable,
+		"internal/display/noun/pool_setting.gen.go":   showLines,
+		"internal/report/replay_state.gen.go":         replayFunctions,
+		"internal/testsupport/seatmix/setting.gen.go": workloadSettings,
 	} {
 		made[path], err = format.Source([]byte(generated + write(settings)))
 		if err != nil {

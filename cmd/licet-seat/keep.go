@@ -8,7 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/internal/keeper"
+	"github.com/licet/licet/internal/desktop/keeper"
 )
 
 func keep() *cli.Command {

@@ -15,8 +15,8 @@ import (
 
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/internal/sidecar"
-	"github.com/licet/licet/internal/text"
+	"github.com/licet/licet/internal/desktop/sidecar"
+	"github.com/licet/licet/internal/input/text"
 )
 
 // minSecret is the length of the shortest secret for --listen.

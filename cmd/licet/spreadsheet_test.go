@@ -11,7 +11,7 @@ import (
 
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/command/commandtest"
-	"github.com/licet/licet/internal/accountlist"
+	"github.com/licet/licet/internal/input/accountlist"
 )
 
 // Lists go into workbooks as they are, without a formula, and the list of accounts comes back out of one.

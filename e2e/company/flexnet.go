@@ -12,7 +12,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/monitoring"
 	"github.com/licet/licet/fsm/seats"
-	"github.com/licet/licet/internal/serverstatus"
+	"github.com/licet/licet/internal/monitor/serverstatus"
 )
 
 // Server is the name under which licet watches the FlexNet server.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/internal/serverlog"
-	"github.com/licet/licet/internal/serverstatus"
+	"github.com/licet/licet/internal/monitor/serverlog"
+	"github.com/licet/licet/internal/monitor/serverstatus"
 )
 
 // flexLog holds the lines of the debug log that are not in its file yet.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/pace"
+	"github.com/licet/licet/internal/system/pace"
 )
 
 const (

@@ -25,7 +25,7 @@ import (
 	"github.com/licet/licet/config"
 	"github.com/licet/licet/e2e/sim/network"
 	"github.com/licet/licet/internal/metrics"
-	"github.com/licet/licet/internal/pace"
+	"github.com/licet/licet/internal/system/pace"
 	"github.com/licet/licet/transport"
 )
 

@@ -16,7 +16,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 func (p *player) createAccount(ts *testscript.TestScript, args []string) send {

@@ -25,7 +25,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/pace"
+	"github.com/licet/licet/internal/system/pace"
 	"github.com/licet/licet/transport"
 )
 

@@ -31,8 +31,8 @@ import (
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/audit"
 	"github.com/licet/licet/internal/backup"
-	"github.com/licet/licet/internal/pace"
 	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/system/pace"
 )
 
 const machineCluster = "test-cluster"

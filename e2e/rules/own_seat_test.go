@@ -9,7 +9,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/e2e/rules"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // describeSeats reads seats=a,b,7 and out.SEAT=REASON. It reports whether the setting is one of these.

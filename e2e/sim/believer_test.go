@@ -13,7 +13,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/trail"
-	"github.com/licet/licet/internal/nearest"
+	"github.com/licet/licet/internal/connection/nearest"
 )
 
 // habit is how a program deals with the nodes.

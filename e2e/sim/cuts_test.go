@@ -14,7 +14,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/seatmix"
+	"github.com/licet/licet/internal/testsupport/seatmix"
 )
 
 // seatsBought is what the contracts grant. Two pools share it, so one lends what the other frees.

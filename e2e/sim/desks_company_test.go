@@ -10,7 +10,7 @@ import (
 	"github.com/licet/licet/e2e/sim/network"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/uptime"
+	"github.com/licet/licet/internal/system/uptime"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/internal/seatmix"
+	"github.com/licet/licet/internal/testsupport/seatmix"
 )
 
 // The pool "mix" has settings from the workload that mixes all, and they change while it is in use. The witness

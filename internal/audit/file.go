@@ -26,7 +26,7 @@ import (
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/trail"
-	"github.com/licet/licet/internal/text"
+	"github.com/licet/licet/internal/input/text"
 )
 
 const (

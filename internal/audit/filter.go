@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/licet/licet/fsm/trail"
-	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // filter is a Bloom filter over the terms of a block of rows. It has two bytes for each term, and

@@ -13,7 +13,7 @@ import (
 	"slices"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/internal/text"
+	"github.com/licet/licet/internal/input/text"
 )
 
 // File is the content of a connection file. Readers ignore fields that they don't know.

@@ -11,8 +11,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/licet/licet/internal/input/text"
 	"github.com/licet/licet/internal/sharedfile"
-	"github.com/licet/licet/internal/text"
 )
 
 // The words with which a client and a node talk about the cluster's members (rule E5).

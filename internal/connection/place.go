@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/text"
+	"github.com/licet/licet/internal/input/text"
 )
 
 // Variable names a connection file or a directory of them, or has a connection string.

@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/windows"
 
-	"github.com/licet/licet/internal/text"
+	"github.com/licet/licet/internal/input/text"
 )
 
 // readShared reads a file for everybody. Any user can create one under ProgramData, and so send the

@@ -10,7 +10,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // suggestedDays is what the pages suggest for an instance without a rule.

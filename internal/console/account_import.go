@@ -10,9 +10,9 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
-	"github.com/licet/licet/internal/accountlist"
-	"github.com/licet/licet/internal/names"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/input/accountlist"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // maxShownRows is how many rejected rows or blocked people a page names.

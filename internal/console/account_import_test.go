@@ -13,7 +13,7 @@ import (
 	"testing/iotest"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/internal/intake"
+	"github.com/licet/licet/internal/system/intake"
 )
 
 func TestImportAsksAndSaysWhatItRead(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 const (

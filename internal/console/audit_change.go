@@ -10,8 +10,8 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/base"
-	"github.com/licet/licet/internal/lazy"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/system/lazy"
 )
 
 // fieldWords name the fields of commands and of what they change.

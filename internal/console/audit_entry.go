@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // entryHead has the columns of the audit trail.

@@ -1,9 +1,9 @@
 package console
 
 import (
-	"github.com/licet/licet/internal/chart"
-	"github.com/licet/licet/internal/noun"
-	"github.com/licet/licet/internal/topology"
+	"github.com/licet/licet/internal/display/chart"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/health/topology"
 )
 
 // showSites draws the sites and their links. The table below the chart says the same in words.

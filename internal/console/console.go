@@ -20,8 +20,8 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/intake"
 	"github.com/licet/licet/internal/oidc"
+	"github.com/licet/licet/internal/system/intake"
 )
 
 // Options say what the console works with.

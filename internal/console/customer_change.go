@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 func changeCustomer(v *visit) (*form, error) {

@@ -4,7 +4,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // addRecentDenials adds the list of recent denials to a page, if the visitor may see it. An empty pool means all.

@@ -16,9 +16,9 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/accountlist"
-	"github.com/licet/licet/internal/noun"
-	"github.com/licet/licet/internal/text"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/input/accountlist"
+	"github.com/licet/licet/internal/input/text"
 )
 
 // field is an input of a form. Its name is the API's, so that an error of the API finds its field.

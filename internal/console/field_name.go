@@ -7,7 +7,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/lazy"
+	"github.com/licet/licet/internal/system/lazy"
 )
 
 var (

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/licet/licet/internal/accountlist"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/input/accountlist"
 )
 
 // people takes a list of people in any form that package accountlist reads, pasted or as a file. The form comes back with

@@ -3,7 +3,7 @@ package console
 import (
 	"cmp"
 
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // edit is a field whose value the visitor is about to replace. Of a list, it has the entries that go and that come.

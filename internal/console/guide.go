@@ -6,7 +6,7 @@ import (
 	"path"
 	"strings"
 
-	"github.com/licet/licet/internal/guide"
+	"github.com/licet/licet/internal/console/guide"
 )
 
 const (

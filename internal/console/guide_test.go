@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/guide"
+	"github.com/licet/licet/internal/console/guide"
 )
 
 var hrefPattern = regexp.MustCompile(`<a [^>]*href="([^"]*)"`)

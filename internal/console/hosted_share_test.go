@@ -12,7 +12,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/internal/intake"
+	"github.com/licet/licet/internal/system/intake"
 )
 
 // M6

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/licet/licet/internal/chart"
-	"github.com/licet/licet/internal/noun"
-	"github.com/licet/licet/internal/noun/reportnoun"
+	"github.com/licet/licet/internal/display/chart"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/display/reportnoun"
 	"github.com/licet/licet/internal/report"
 )
 

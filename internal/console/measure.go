@@ -3,7 +3,7 @@ package console
 import (
 	"fmt"
 
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // amount takes a number of a noun, with a unit if it is a duration or a size.

@@ -11,8 +11,8 @@ import (
 
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/noun"
-	"github.com/licet/licet/internal/noun/reportnoun"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/display/reportnoun"
 	"github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/report/remote"
 )

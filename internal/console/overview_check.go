@@ -8,8 +8,8 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/noun"
-	"github.com/licet/licet/internal/topology"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/health/topology"
 )
 
 // checkContracts also finds out which contracts belong to hosted customers.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // checkShortfalls notes the purchased seats that no pool can grant. A vendor also sees those of hosted customers.

@@ -12,10 +12,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/licet/licet/internal/chart"
-	"github.com/licet/licet/internal/lazy"
-	"github.com/licet/licet/internal/noun"
-	"github.com/licet/licet/internal/sheet"
+	"github.com/licet/licet/internal/display/chart"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/display/sheet"
+	"github.com/licet/licet/internal/system/lazy"
 )
 
 // page is what a visitor reads from the top: the state in a sentence, what needs attention, actions, and numbers.

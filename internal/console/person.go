@@ -10,7 +10,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // portrait is the page of a person, for the help desk or for that person.

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // blockPerson blocks somebody who leaves (rule R7).

@@ -7,7 +7,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // forgetPerson erases a name everywhere, or from what is the visitor's customer's (rule R4).

@@ -10,7 +10,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // verdict returns the problem that the person is most likely calling about, or nil if there is none. If the

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/lazy"
-	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/input/names"
+	"github.com/licet/licet/internal/system/lazy"
 )
 
 // phrase is a text in parts, of which some are links. Text from users is kept in separate parts, so that it

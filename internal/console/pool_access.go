@@ -7,7 +7,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 const accessRule = "An exclusion overrides an allow rule, but a rule for an address overrides a rule for its domain. " +

@@ -12,8 +12,8 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/seats"
-	"github.com/licet/licet/internal/noun"
-	"github.com/licet/licet/internal/pooldef"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/input/pooldef"
 )
 
 // poolInputs are the fields of a pool's form, which write into its definition.

@@ -11,8 +11,8 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/noun"
-	"github.com/licet/licet/internal/pooldef"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/input/pooldef"
 )
 
 func createPool(v *visit) (*form, error) {

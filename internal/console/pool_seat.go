@@ -9,7 +9,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/seats"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // ownSeats returns the seats of a resource pool, with their leases.

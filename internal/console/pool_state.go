@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // trouble is "fail" for an active pool that denies requests although some of its seats are free. It is "warn" for a

@@ -11,9 +11,9 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/chart"
-	"github.com/licet/licet/internal/noun"
-	"github.com/licet/licet/internal/noun/reportnoun"
+	"github.com/licet/licet/internal/display/chart"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/display/reportnoun"
 	"github.com/licet/licet/internal/report"
 )
 

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/internal/noun/reportnoun"
+	"github.com/licet/licet/internal/display/reportnoun"
 )
 
 func setPrice(v *visit) (*form, error) {

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/internal/lazy"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/system/lazy"
 )
 
 // refusal is why a request was refused, or would be.

@@ -12,8 +12,8 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/contracts"
-	"github.com/licet/licet/internal/noun"
-	"github.com/licet/licet/internal/noun/reportnoun"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/display/reportnoun"
 	"github.com/licet/licet/internal/report"
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // userContracts returns the contracts that grant named users, in the order of their ends.

@@ -13,7 +13,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/report/remote"
 )

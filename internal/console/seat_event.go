@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // seatEvents say what happened to a seat, by event or by event and cause.

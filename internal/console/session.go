@@ -17,9 +17,9 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/lazy"
+	"github.com/licet/licet/internal/input/text"
 	"github.com/licet/licet/internal/oidc"
-	"github.com/licet/licet/internal/text"
+	"github.com/licet/licet/internal/system/lazy"
 )
 
 const (

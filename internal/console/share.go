@@ -10,7 +10,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // ofArea marks the lines of a share that count users. The others count seats.

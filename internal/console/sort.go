@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/licet/licet/internal/lazy"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/system/lazy"
 )
 
 // maxSorted is the most rows that a page reads in order to sort them.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // A cluster that lacks a borrow may have lost it in a restore. So the machine presents the token, and deletes it only

@@ -8,8 +8,8 @@ import (
 	"sync"
 
 	"github.com/licet/licet/client"
-	"github.com/licet/licet/internal/names"
-	"github.com/licet/licet/internal/text"
+	"github.com/licet/licet/internal/input/names"
+	"github.com/licet/licet/internal/input/text"
 )
 
 // systemID is the id to which borrows are locked. It is empty if the system has none.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // Login returns the name of the user. A user id without a name, as containers have, is called what

@@ -15,7 +15,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
-	"github.com/licet/licet/internal/rig"
+	"github.com/licet/licet/internal/desktop/rig"
 )
 
 // The cluster can't keep the jobs on a borrow apart, so each shared resource has a lock in the store. The

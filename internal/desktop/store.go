@@ -20,8 +20,8 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/connection"
+	"github.com/licet/licet/internal/input/text"
 	"github.com/licet/licet/internal/sharedfile"
-	"github.com/licet/licet/internal/text"
 )
 
 // Store is a directory with a file for each seat. Several processes may use it at once.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
-	"github.com/licet/licet/internal/resume"
+	"github.com/licet/licet/internal/desktop/resume"
 )
 
 // glance is how long a borrow that may be another vendor's waits for the cluster to say so.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/licet/licet/internal/manual"
+	"github.com/licet/licet/internal/testsupport/manual"
 )
 
 // Dashboards and alert rules elsewhere rely on these names, so the manual lists every one.

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/licet/licet/fsm/notices"
-	"github.com/licet/licet/internal/lazy"
+	"github.com/licet/licet/internal/system/lazy"
 )
 
 // workflowPath is in the address of every Workflows webhook of Teams, whichever cloud hosts it.

@@ -18,7 +18,7 @@ import (
 	"golang.org/x/net/idna"
 
 	"github.com/licet/licet/fsm/notices"
-	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // Mail is the server that takes mail from this node.

@@ -10,7 +10,7 @@ import (
 	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // Wording is what a notification says to its reader.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // Role is what members of a group may do.

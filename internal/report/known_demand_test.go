@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/internal/monitor/serverlog"
 	"github.com/licet/licet/internal/report"
-	"github.com/licet/licet/internal/serverlog"
 )
 
 // These tests know what users wanted. A simulation that shares no code with the reports finds the seats that they

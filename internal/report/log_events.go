@@ -7,7 +7,7 @@ import (
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/monitoring"
-	"github.com/licet/licet/internal/serverlog"
+	"github.com/licet/licet/internal/monitor/serverlog"
 )
 
 // logPlayer keeps track of who has a feature's seats, and passes its entries on as events.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/licet/licet/internal/serverlog"
+	"github.com/licet/licet/internal/monitor/serverlog"
 )
 
 // loggedFeature is a feature of a log while it is analysed.

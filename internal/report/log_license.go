@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/serverlog"
+	"github.com/licet/licet/internal/monitor/serverlog"
 )
 
 // A company orders packages, while a log names their components. A checkout from a suite takes a seat of the suite

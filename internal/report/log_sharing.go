@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/licet/licet/internal/serverlog"
+	"github.com/licet/licet/internal/monitor/serverlog"
 )
 
 // A debug log has a line for each session, even if several sessions share a seat. The license file has the rule.

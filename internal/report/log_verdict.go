@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/licet/licet/internal/serverlog"
+	"github.com/licet/licet/internal/monitor/serverlog"
 )
 
 // recommend replays the feature's demand. If its seats are unknown, it starts from the peak.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // A sheet has the events of one day of UTC, with a page of each kind for each pool, so that a report unpacks only what

@@ -27,7 +27,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/metrics"
-	"github.com/licet/licet/internal/pace"
+	"github.com/licet/licet/internal/system/pace"
 	"github.com/licet/licet/transport"
 )
 

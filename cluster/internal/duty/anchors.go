@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/internal/pace"
+	"github.com/licet/licet/internal/system/pace"
 )
 
 const (

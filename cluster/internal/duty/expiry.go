@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/internal/pace"
+	"github.com/licet/licet/internal/system/pace"
 )
 
 // Retry is the pause before a failed duty is tried again.

@@ -11,8 +11,8 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/notices"
-	"github.com/licet/licet/internal/lazy"
-	"github.com/licet/licet/internal/pace"
+	"github.com/licet/licet/internal/system/lazy"
+	"github.com/licet/licet/internal/system/pace"
 )
 
 const (

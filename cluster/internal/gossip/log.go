@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/licet/licet/cluster/internal/repeats"
-	"github.com/licet/licet/internal/lazy"
+	"github.com/licet/licet/internal/system/lazy"
 )
 
 // gossipLog adapts memberlist's log. Memberlist logs an error for every message that it can't send

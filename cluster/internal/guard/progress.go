@@ -16,7 +16,7 @@ import (
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/peers"
-	"github.com/licet/licet/internal/pace"
+	"github.com/licet/licet/internal/system/pace"
 )
 
 // errRolledBack means that a data directory lacks entries that the node is known to have had.

@@ -11,8 +11,8 @@ import (
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/internal/audit"
-	"github.com/licet/licet/internal/pace"
 	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/system/pace"
 )
 
 const (

@@ -21,7 +21,7 @@ import (
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/signingkey"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/pace"
+	"github.com/licet/licet/internal/system/pace"
 	"github.com/licet/licet/transport"
 )
 

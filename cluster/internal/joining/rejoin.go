@@ -23,7 +23,7 @@ import (
 	"github.com/licet/licet/cluster/internal/raftstore"
 	"github.com/licet/licet/cluster/internal/rights"
 	"github.com/licet/licet/cluster/internal/timekeeper"
-	"github.com/licet/licet/internal/pace"
+	"github.com/licet/licet/internal/system/pace"
 )
 
 // rejoinWithin is how long a rejoining node looks for the others before it gives up.

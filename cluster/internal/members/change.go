@@ -19,7 +19,7 @@ import (
 	"github.com/licet/licet/cluster/internal/rights"
 	"github.com/licet/licet/cluster/internal/upgrade"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/pace"
+	"github.com/licet/licet/internal/system/pace"
 )
 
 // Manager is the part of a node that changes Raft's configuration and leader. It is safe for

@@ -9,7 +9,7 @@ import (
 
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/raftnet"
-	"github.com/licet/licet/internal/pace"
+	"github.com/licet/licet/internal/system/pace"
 )
 
 // followTick is how often a lagging node checks whether it has caught up with the leader.

@@ -21,7 +21,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/internal/metrics"
-	"github.com/licet/licet/internal/pace"
+	"github.com/licet/licet/internal/system/pace"
 )
 
 // Replica connects the state machine to Raft. Only Raft's goroutine and ApplyAhead change the state.

@@ -10,7 +10,7 @@ import (
 	"github.com/licet/licet/cluster/internal/clock"
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/fsm"
-	"github.com/licet/licet/internal/pace"
+	"github.com/licet/licet/internal/system/pace"
 )
 
 // ContactEvery is how often leader contact is recorded. An outage can look this much longer than it

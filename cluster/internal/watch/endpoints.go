@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/cluster/internal/core"
-	"github.com/licet/licet/internal/pace"
+	"github.com/licet/licet/internal/system/pace"
 )
 
 // Endpoints tracks the URLs at which the members serve the API. Raft's configuration doesn't have

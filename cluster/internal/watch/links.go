@@ -7,7 +7,7 @@ import (
 	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/cluster/internal/links"
 	"github.com/licet/licet/cluster/internal/peers"
-	"github.com/licet/licet/internal/pace"
+	"github.com/licet/licet/internal/system/pace"
 )
 
 // Hear passes the result of a probe to the parts that learn from it. id is the member that was expected, if any. A

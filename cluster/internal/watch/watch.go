@@ -20,7 +20,7 @@ import (
 	"github.com/licet/licet/cluster/internal/joining"
 	"github.com/licet/licet/cluster/internal/members"
 	"github.com/licet/licet/cluster/internal/peers"
-	"github.com/licet/licet/internal/pace"
+	"github.com/licet/licet/internal/system/pace"
 )
 
 // Watcher is the part of a node that watches its own membership. It is safe for concurrent use.

@@ -22,7 +22,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // Writer is the part of a node that gets commands into the log. It is safe for concurrent use.

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/licet/licet/client"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // Done confirms a change in one line, such as "Created pool cad.", or says what a dry run would do.

@@ -12,7 +12,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/connection"
-	"github.com/licet/licet/internal/text"
+	"github.com/licet/licet/internal/input/text"
 )
 
 // Client makes the client that the flags and the environment describe.

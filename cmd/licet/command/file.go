@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/text"
+	"github.com/licet/licet/internal/input/text"
 )
 
 // MaxInput bounds the files that commands read. No valid file comes near it.

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/licet/licet/internal/noun"
-	"github.com/licet/licet/internal/yamlfile"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/input/yamlfile"
 )
 
 // MaxYAML bounds the file of a pool or a contract. That is twice the longest command.

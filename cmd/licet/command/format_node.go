@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/licet/licet/internal/noun"
-	"github.com/licet/licet/internal/text"
-	"github.com/licet/licet/internal/yamlfile"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/input/text"
+	"github.com/licet/licet/internal/input/yamlfile"
 )
 
 // fields calls set for each field of a mapping; path is the mapping's own, with a dot.

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/noun"
-	"github.com/licet/licet/internal/yamlfile"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/input/yamlfile"
 )
 
 // member is a field of a struct as its tag describes it.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // Write prints a file from which Read gets the same value. Fields stand in the order of

@@ -8,7 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/licet/licet/client"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 const defaultEndpoints = "http://127.0.0.1:7001,http://127.0.0.1:7002,http://127.0.0.1:7003"

@@ -9,9 +9,9 @@ import (
 	"text/tabwriter"
 
 	"github.com/licet/licet/client"
-	"github.com/licet/licet/internal/noun"
-	"github.com/licet/licet/internal/sheet"
-	"github.com/licet/licet/internal/text"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/display/sheet"
+	"github.com/licet/licet/internal/input/text"
 )
 
 // Forms of output.

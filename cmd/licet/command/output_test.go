@@ -8,7 +8,7 @@ import (
 
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/command/commandtest"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // Scripts parse the released headings, keys and states, so only the short and the wide form show the current ones.

@@ -30,7 +30,7 @@ import (
 	"github.com/licet/licet/cmd/licet/offline/certs"
 	"github.com/licet/licet/cmd/licet/offline/signing"
 	"github.com/licet/licet/config"
-	"github.com/licet/licet/internal/text"
+	"github.com/licet/licet/internal/input/text"
 )
 
 // devSites are the nodes of a development cluster, in the order of their ports.

@@ -10,7 +10,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/server"
 	"github.com/licet/licet/config"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/transport"
 )
 

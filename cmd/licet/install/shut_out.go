@@ -19,8 +19,8 @@ import (
 	"github.com/licet/licet/cmd/licet/online/health"
 	"github.com/licet/licet/cmd/licet/server"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/noun"
-	"github.com/licet/licet/internal/pace"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/system/pace"
 )
 
 // stepTimeout is how long one step may take, with an election in between.

@@ -9,7 +9,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/online/health"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // lately is for how long a token must have been unused to count as replaced. Desktops are off at night and over a

@@ -15,7 +15,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/oidc"
 )
 

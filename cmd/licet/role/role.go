@@ -13,7 +13,7 @@ import (
 
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // Flags say which role somebody gets, and how far it reaches.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // prefixOf returns the prefix of the environment variables for one of a job's products.

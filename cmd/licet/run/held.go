@@ -12,7 +12,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/internal/desktop"
-	"github.com/licet/licet/internal/rig"
+	"github.com/licet/licet/internal/desktop/rig"
 )
 
 // held is what a job holds while it runs. The methods without a comment are those of client.Seat.

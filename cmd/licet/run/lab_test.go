@@ -28,7 +28,7 @@ import (
 	"github.com/licet/licet/e2e/seed"
 	"github.com/licet/licet/e2e/sim/network"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/pace"
+	"github.com/licet/licet/internal/system/pace"
 	"github.com/licet/licet/transport"
 )
 

@@ -13,8 +13,8 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/internal/desktop"
-	"github.com/licet/licet/internal/resume"
-	"github.com/licet/licet/internal/rig"
+	"github.com/licet/licet/internal/desktop/resume"
+	"github.com/licet/licet/internal/desktop/rig"
 )
 
 // await returns when the job has all its seats, a request is denied, the wait limit has passed, or a signal arrives.

@@ -5,7 +5,7 @@ import (
 	"encoding/pem"
 
 	"github.com/licet/licet/config"
-	"github.com/licet/licet/internal/text"
+	"github.com/licet/licet/internal/input/text"
 )
 
 // apiAuthority returns what a desktop must trust to reach the API, as PEM. It returns nil if the

@@ -21,7 +21,7 @@ import (
 	"github.com/licet/licet/config"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/internal/backup"
-	"github.com/licet/licet/internal/pace"
+	"github.com/licet/licet/internal/system/pace"
 )
 
 const (

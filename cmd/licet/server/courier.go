@@ -6,8 +6,8 @@ import (
 
 	"github.com/licet/licet/api"
 	"github.com/licet/licet/config"
+	"github.com/licet/licet/internal/input/text"
 	"github.com/licet/licet/internal/notify"
-	"github.com/licet/licet/internal/text"
 )
 
 // newCourier creates the sender of this node's notifications. It doesn't connect to anything yet.

@@ -17,7 +17,7 @@ import (
 	"github.com/licet/licet/config"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/text"
+	"github.com/licet/licet/internal/input/text"
 	"github.com/licet/licet/transport"
 )
 

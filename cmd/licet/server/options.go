@@ -12,7 +12,7 @@ import (
 	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/config"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/text"
+	"github.com/licet/licet/internal/input/text"
 )
 
 // nodeOptions reads what the configuration only names.

@@ -12,7 +12,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/licet/licet/config"
-	"github.com/licet/licet/internal/text"
+	"github.com/licet/licet/internal/input/text"
 )
 
 // reload is something that can be read anew while the node runs. What can't be

@@ -21,7 +21,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/config"
 	"github.com/licet/licet/internal/connection"
-	"github.com/licet/licet/internal/text"
+	"github.com/licet/licet/internal/input/text"
 	"github.com/licet/licet/transport"
 )
 

@@ -17,7 +17,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/trail"
-	"github.com/licet/licet/internal/pace"
+	"github.com/licet/licet/internal/system/pace"
 	"github.com/licet/licet/transport"
 )
 

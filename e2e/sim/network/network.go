@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/licet/licet/internal/pace"
+	"github.com/licet/licet/internal/system/pace"
 )
 
 // Network carries connections between hosts like TCP: bytes arrive whole, once and in order, or not at all. Writing never waits,

@@ -220,7 +220,7 @@ var mutations = []mutation{
 		{"fsm/seats/move.go", "s.recallSessions(p, h.holding.Key(), done)", "s.closeHolding(p, h, done)"},
 	}, test: "load cuts"},
 	{name: "an anchor must be twice as near as the others", edits: []edit{
-		{"internal/nearest/nearest.go", "least+sameSite <", "2*least-elsewhere+sameSite <"},
+		{"internal/connection/nearest/nearest.go", "least+sameSite <", "2*least-elsewhere+sameSite <"},
 	}, test: "load cuts"},
 	{name: "an anchored seat comes back late on ordinary days", edits: []edit{
 		{"cluster/internal/duty/anchors.go", "anchorTick = 100 * time.Millisecond", "anchorTick = 2 * time.Second"},
@@ -417,7 +417,7 @@ var mutations = []mutation{
 		},
 	}, test: "./e2e/sim TestLostCheckInIsNotResumed"},
 	{name: "isolated: a session is resumed although a borrow has ended it", edits: []edit{
-		{"internal/resume/ending.go", "if ask.BorrowDays == 0 {", "if e != nil {"},
+		{"internal/desktop/resume/ending.go", "if ask.BorrowDays == 0 {", "if e != nil {"},
 	}, test: "./e2e/sim TestSessionEndedByBorrowIsNotResumed"},
 	{name: "isolated: standby leases share a seat", edits: []edit{
 		{

@@ -14,7 +14,7 @@ import (
 
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/role"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/transport"
 )
 

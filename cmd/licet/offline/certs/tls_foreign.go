@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/internal/text"
+	"github.com/licet/licet/internal/input/text"
 	"github.com/licet/licet/transport"
 )
 

@@ -7,7 +7,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // tokenSummary is a token as a state has it, without its hash.

@@ -17,7 +17,7 @@ import (
 	"github.com/licet/licet/cmd/licet/offline/poolfile"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // Import is `licet pool from-flexnet`.

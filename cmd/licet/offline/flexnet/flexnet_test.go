@@ -12,7 +12,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/offline/poolfile"
-	"github.com/licet/licet/internal/manual"
+	"github.com/licet/licet/internal/testsupport/manual"
 )
 
 // The example in the guide shows what the program prints.

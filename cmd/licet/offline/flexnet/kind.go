@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // The words that begin the lines of files which people mistake for an options file.

@@ -8,8 +8,8 @@ import (
 
 	"golang.org/x/text/encoding/charmap"
 
-	"github.com/licet/licet/internal/names"
-	"github.com/licet/licet/internal/text"
+	"github.com/licet/licet/internal/input/names"
+	"github.com/licet/licet/internal/input/text"
 )
 
 // flexnetLine is one option, continued lines joined.

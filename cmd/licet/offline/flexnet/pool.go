@@ -9,7 +9,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // definition is the pool that the options come to. As in FlexNet, each feature has its own count:

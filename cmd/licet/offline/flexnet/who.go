@@ -7,8 +7,8 @@ import (
 
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/accountlist"
-	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/input/accountlist"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // entryKind says which of a pool's lists an entry goes into.

@@ -17,9 +17,9 @@ import (
 
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/internal/console"
+	"github.com/licet/licet/internal/monitor/serverlog"
+	"github.com/licet/licet/internal/monitor/serverstatus"
 	"github.com/licet/licet/internal/report"
-	"github.com/licet/licet/internal/serverlog"
-	"github.com/licet/licet/internal/serverstatus"
 )
 
 // Command is the verb.

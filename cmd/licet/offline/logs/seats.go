@@ -6,9 +6,9 @@ import (
 
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/monitor/serverstatus"
 	"github.com/licet/licet/internal/report"
-	"github.com/licet/licet/internal/serverstatus"
 )
 
 // ownedOf reads --status and --seats. Those of --seats come last, and so win.

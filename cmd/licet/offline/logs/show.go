@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/internal/noun"
-	"github.com/licet/licet/internal/noun/reportnoun"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/display/reportnoun"
 	"github.com/licet/licet/internal/report"
 )
 

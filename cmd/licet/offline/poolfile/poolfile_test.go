@@ -10,7 +10,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // The example names every field, and is right.

@@ -14,8 +14,8 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/names"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/input/names"
 )
 
 func ruleFlags() []cli.Flag {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // statementDays is how long a key rotation record is valid by default.

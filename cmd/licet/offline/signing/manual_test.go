@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/licet/licet/internal/manual"
+	"github.com/licet/licet/internal/testsupport/manual"
 )
 
 func TestManualContractFile(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // A vendor's record is a directory with each contract's text in NAME.yaml, and beside it what was signed last, in NAME.contract.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 const renewHelp = `LIST is a file in which each line has a contract id and its new expiry date, such as

@@ -15,9 +15,9 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/offline/poolfile"
 	"github.com/licet/licet/cmd/licet/online/directory"
-	"github.com/licet/licet/internal/accountlist"
-	"github.com/licet/licet/internal/names"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/input/accountlist"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // Group is `licet group`.

@@ -12,7 +12,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/offline/datadir"
 	"github.com/licet/licet/cmd/licet/online/health"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // Cluster is `licet cluster`.

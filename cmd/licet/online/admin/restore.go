@@ -16,7 +16,7 @@ import (
 	"github.com/licet/licet/cmd/licet/recovery"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/backup"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // Restore is `licet cluster restore`.

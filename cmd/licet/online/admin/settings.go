@@ -10,7 +10,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/base"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 func settingsHelp() (text string) {

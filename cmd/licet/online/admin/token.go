@@ -19,7 +19,7 @@ import (
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/tokens"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // Token is `licet token`.

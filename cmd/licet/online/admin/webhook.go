@@ -12,7 +12,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // Webhook is `licet settings webhook`.

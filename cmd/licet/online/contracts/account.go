@@ -14,9 +14,9 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/accountlist"
-	"github.com/licet/licet/internal/names"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/input/accountlist"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // Account is `licet account`.

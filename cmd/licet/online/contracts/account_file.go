@@ -18,9 +18,9 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/accountlist"
-	"github.com/licet/licet/internal/names"
-	"github.com/licet/licet/internal/sheet"
+	"github.com/licet/licet/internal/display/sheet"
+	"github.com/licet/licet/internal/input/accountlist"
+	"github.com/licet/licet/internal/input/names"
 )
 
 const (

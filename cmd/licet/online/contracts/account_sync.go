@@ -17,8 +17,8 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/online/directory"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/accountlist"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/input/accountlist"
 )
 
 func accountSyncVerb() command.Verb {

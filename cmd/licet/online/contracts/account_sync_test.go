@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/licet/licet/internal/accountlist"
+	"github.com/licet/licet/internal/input/accountlist"
 )
 
 // A3: the refusal of one permanent id in two rows names both lines of the file.

@@ -12,8 +12,8 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/online/directory"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/names"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // ldapArea is whom to put into an area.

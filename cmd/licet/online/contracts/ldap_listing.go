@@ -7,7 +7,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/cmd/licet/online/directory"
-	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // listing turns the entries of a directory into the list of a sync.

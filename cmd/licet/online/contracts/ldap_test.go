@@ -13,7 +13,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/command/commandtest"
 	"github.com/licet/licet/cmd/licet/online/directory"
-	"github.com/licet/licet/internal/manual"
+	"github.com/licet/licet/internal/testsupport/manual"
 )
 
 // people makes one of each "DN NAME", whose id is its DN. A DN that starts with a minus is disabled.

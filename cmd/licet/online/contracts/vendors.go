@@ -10,8 +10,8 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/noun"
-	"github.com/licet/licet/internal/text"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/input/text"
 )
 
 // Vendors is `licet vendors`.

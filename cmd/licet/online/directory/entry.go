@@ -9,8 +9,8 @@ import (
 	"github.com/go-ldap/ldap/v3"
 
 	"github.com/licet/licet/fsm/accounts"
-	"github.com/licet/licet/internal/accountlist"
-	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/input/accountlist"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // Person is the entry of somebody who can have a login.

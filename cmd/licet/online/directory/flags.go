@@ -12,8 +12,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/internal/lazy"
-	"github.com/licet/licet/internal/text"
+	"github.com/licet/licet/internal/input/text"
+	"github.com/licet/licet/internal/system/lazy"
 )
 
 // Flags returns the flags that say where a directory is, and whom to find there.

@@ -6,7 +6,7 @@ import (
 	"github.com/go-ldap/ldap/v3"
 
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/internal/lazy"
+	"github.com/licet/licet/internal/system/lazy"
 )
 
 var (

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/internal/lazy"
+	"github.com/licet/licet/internal/system/lazy"
 )
 
 // maxNoted is how many items a note shows.

@@ -15,8 +15,8 @@ import (
 	"github.com/licet/licet/cmd/licet/server"
 	"github.com/licet/licet/config"
 	"github.com/licet/licet/internal/console"
-	"github.com/licet/licet/internal/noun"
-	"github.com/licet/licet/internal/topology"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/health/topology"
 )
 
 // Doctor is `licet doctor`.

@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // examineTrust lists the pools that trust the groups in a request (rule W2). It warns only about

@@ -10,8 +10,8 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/internal/names"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // examineNames warns of people whom the cluster counts twice, because earlier builds distinguished names by their

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // standbyGrace is the partition grace period that covers a night and the next working day, in seconds.

@@ -12,7 +12,7 @@ import (
 	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/command/commandtest"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // Each thing that can be wrong with a cluster has a line of its own with what to do, and decides the exit code.

@@ -11,8 +11,8 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/internal/noun"
-	"github.com/licet/licet/internal/topology"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/health/topology"
 )
 
 // lag is how many entries a node may be behind before it is worth a word.

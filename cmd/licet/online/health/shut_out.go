@@ -11,7 +11,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // `licet cluster revoke-node` revokes all operators' tokens, but a cluster must keep one, or a backup would bring the others

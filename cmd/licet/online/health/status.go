@@ -16,8 +16,8 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/internal/noun"
-	"github.com/licet/licet/internal/topology"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/health/topology"
 )
 
 // statusTimeout limits the wait for each node, so that one that is down doesn't hide the others. After the first

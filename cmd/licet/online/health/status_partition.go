@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // unreachableSites merges the nodes' reports, and says which of the sites are known to be running. The quorum's

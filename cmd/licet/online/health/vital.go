@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/internal/noun"
-	"github.com/licet/licet/internal/topology"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/health/topology"
 )
 
 // From where on something is worth a word. The alerts of deploy/prometheus/alerts.yaml have the same bounds.

@@ -17,7 +17,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/audit"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // exportRows is how many rows are asked for at once.

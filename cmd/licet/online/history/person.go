@@ -13,7 +13,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/online/health"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // eraseTimeout is how long the command waits for the nodes to clear their disks. They go on without it.

@@ -8,8 +8,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/internal/chart"
-	"github.com/licet/licet/internal/noun/reportnoun"
+	"github.com/licet/licet/internal/display/chart"
+	"github.com/licet/licet/internal/display/reportnoun"
 	reports "github.com/licet/licet/internal/report"
 )
 

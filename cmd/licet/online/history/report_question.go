@@ -14,7 +14,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/audit"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 	reports "github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/report/remote"
 )

@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/internal/manual"
+	"github.com/licet/licet/internal/testsupport/manual"
 )
 
 // Each example in the guide shows what the program prints.

@@ -10,9 +10,9 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/internal/noun"
-	"github.com/licet/licet/internal/serverlog"
-	"github.com/licet/licet/internal/serverstatus"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/monitor/serverlog"
+	"github.com/licet/licet/internal/monitor/serverstatus"
 )
 
 // logSummary says what the command has found in the log.

@@ -13,8 +13,8 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/monitoring"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/noun"
-	"github.com/licet/licet/internal/serverstatus"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/monitor/serverstatus"
 )
 
 // Command is the verb.

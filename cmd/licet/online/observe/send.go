@@ -11,7 +11,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/seats"
-	"github.com/licet/licet/internal/serverstatus"
+	"github.com/licet/licet/internal/monitor/serverstatus"
 )
 
 // sender sends one status, and the lines that the server's log has gained.

@@ -17,7 +17,7 @@ import (
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/desktop"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // maxWait is the largest value of --wait.

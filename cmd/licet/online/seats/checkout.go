@@ -13,7 +13,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/online/seatrequest"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 func askFlags() []cli.Flag {

@@ -17,7 +17,7 @@ import (
 	"github.com/licet/licet/cmd/licet/online/seatrequest"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/desktop"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // The commands in this file are those of licet-seat. They work with a token that all desktops

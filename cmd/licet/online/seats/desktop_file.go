@@ -8,7 +8,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/online/seatrequest"
 	"github.com/licet/licet/internal/desktop"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // These steps of `licet-seat borrow` and `licet-seat return` serve a computer without a network.

@@ -19,8 +19,8 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/offline/poolfile"
 	"github.com/licet/licet/fsm/plain"
-	"github.com/licet/licet/internal/noun"
-	"github.com/licet/licet/internal/pooldef"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/input/pooldef"
 )
 
 func applyVerb() *cli.Command {

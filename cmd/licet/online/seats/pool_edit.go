@@ -14,7 +14,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/offline/poolfile"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 const editHeader = `# Save this file and close the editor to update the pool. Deleting a line removes the rule or restores the default.

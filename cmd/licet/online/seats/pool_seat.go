@@ -16,7 +16,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // seatGroup has the verbs for the single seats of a pool of shared resources (rules V6, V7).

@@ -16,7 +16,7 @@ import (
 
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/pace"
+	"github.com/licet/licet/internal/system/pace"
 )
 
 // Command is the group of commands for Slurm.

@@ -1,0 +1,133 @@
+// Package guide renders the manual that is embedded in the program, so that the console can serve it without the
+// internet. Its functions are safe for concurrent use.
+package guide
+
+import (
+	"bytes"
+	"encoding/base64"
+	"html/template"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/yuin/goldmark"
+	"github.com/yuin/goldmark/ast"
+	"github.com/yuin/goldmark/extension"
+	"github.com/yuin/goldmark/renderer/html"
+	"github.com/yuin/goldmark/text"
+
+	"github.com/licet/licet"
+	"github.com/licet/licet/internal/system/lazy"
+)
+
+// Page is a page of the manual. Its name is its path below docs, without ".md".
+type Page struct {
+	Name, Title string
+	Body        template.HTML
+}
+
+// Part is a group of pages, which have no bodies.
+type Part struct {
+	Title string
+	Pages []Page
+}
+
+var (
+	// navLine matches a part or a page in the nav of mkdocs.yml.
+	navLine    = lazy.Regexp(`(?m)^  - ([A-Z].*):$|^      - docs/(.*)\.md$`)
+	notInID    = lazy.Regexp(`[^\p{L}\p{N} _-]`)
+	imageTypes = map[string]string{".png": "image/png", ".svg": "image/svg+xml"}
+)
+
+// markdown is unsafe only in that it allows an SVG image as data. Read drops all raw HTML.
+var markdown = sync.OnceValue(func() goldmark.Markdown {
+	// The console's policy forbids style attributes.
+	tables := extension.NewTable(extension.WithTableCellAlignMethod(extension.TableCellAlignAttribute))
+	return goldmark.New(goldmark.WithExtensions(tables), goldmark.WithRendererOptions(html.WithUnsafe()))
+})
+
+// Contents lists the pages in the order of the website.
+func Contents() (parts []Part) {
+	site, _ := licet.Manual.ReadFile("mkdocs.yml") // it is embedded
+	for _, line := range navLine().FindAllStringSubmatch(string(site), -1) {
+		if line[1] != "" {
+			parts = append(parts, Part{Title: line[1]})
+		} else if title, _, err := open(line[2]); err == nil && parts != nil {
+			last := &parts[len(parts)-1]
+			last.Pages = append(last.Pages, Page{Name: line[2], Title: title})
+		}
+	}
+	return parts
+}
+
+// open splits a page into its first heading and the rest.
+func open(name string) (title string, rest []byte, err error) {
+	source, err := licet.Manual.ReadFile("docs/" + name + ".md")
+	_, source, _ = bytes.Cut(source, []byte("# "))
+	first, rest, _ := bytes.Cut(source, []byte("\n"))
+	return strings.ReplaceAll(string(first), "`", ""), rest, err
+}
+
+// Read renders a page, with links to the other pages below the path base. The error is fs.ErrNotExist if there is no
+// such page.
+func Read(name, base string) (Page, error) {
+	title, source, err := open(name)
+	if err != nil {
+		return Page{}, err
+	}
+	tree := markdown().Parser().Parse(text.NewReader(source))
+	dir, ids := path.Dir("docs/"+name), map[string]bool{}
+	for _, node := range descendants(tree) {
+		switch x := node.(type) {
+		case *ast.HTMLBlock, *ast.RawHTML:
+			x.Parent().RemoveChild(x.Parent(), x)
+		case *ast.Heading:
+			// Links name a heading as GitHub does. Of two with one name, they mean the first.
+			id := notInID().ReplaceAllString(strings.ToLower(string(x.Lines().Value(source))), "")
+			id = strings.ReplaceAll(id, " ", "-")
+			if !ids[id] {
+				x.SetAttributeString("id", id)
+			}
+			ids[id] = true
+		case *ast.Link:
+			relink(x, dir, base)
+		case *ast.Image:
+			file := path.Join(dir, string(x.Destination))
+			image, _ := licet.Manual.ReadFile(file) // TestLinks finds a missing one
+			kind := "data:" + imageTypes[path.Ext(file)] + ";base64,"
+			x.Destination = base64.StdEncoding.AppendEncode([]byte(kind), image)
+		}
+	}
+	var out bytes.Buffer
+	err = markdown().Renderer().Render(&out, source, tree)
+	return Page{name, title, template.HTML(out.String())}, err //nolint:gosec // G203: the pages are our own
+}
+
+// descendants lists nodes before any of them is changed.
+func descendants(parent ast.Node) (all []ast.Node) {
+	for x := parent.FirstChild(); x != nil; x = x.NextSibling() {
+		all = append(append(all, x), descendants(x)...)
+	}
+	return all
+}
+
+// relink points a link at the served page. A link to another file of the repository leaves only its text.
+func relink(x *ast.Link, dir, base string) {
+	file, heading, hasHeading := strings.Cut(string(x.Destination), "#")
+	if file == "" || strings.Contains(file, "://") {
+		return
+	}
+	name, inDocs := strings.CutPrefix(path.Join(dir, file), "docs/")
+	if name, isPage := strings.CutSuffix(name, ".md"); inDocs && isPage {
+		x.Destination = []byte(base + "/" + name)
+		if hasHeading {
+			x.Destination = slices.Concat(x.Destination, []byte("#"+heading))
+		}
+		return
+	}
+	for x.HasChildren() {
+		x.Parent().InsertBefore(x.Parent(), x, x.FirstChild())
+	}
+	x.Parent().RemoveChild(x.Parent(), x)
+}

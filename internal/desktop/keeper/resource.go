@@ -1,0 +1,115 @@
+package keeper
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/internal/desktop"
+	"github.com/licet/licet/internal/desktop/rig"
+)
+
+// An application may use its shared resources until it closes its seat, even after it has heard of a loss. So the
+// keeper doesn't check them in before that (rule V8), and never hands the application other ones.
+
+// begin records the application's first lease, if that has shared resources.
+func (k *keeper) begin(l apiv1.Lease) {
+	if l.SeatNumbers != nil {
+		k.began.Store(&l)
+	}
+}
+
+// hasResources reports whether the application was given shared resources, even if it has lost them since.
+func (k *keeper) hasResources() bool { return k.began.Load() != nil }
+
+// withResources adds the application's shared resources to a line. It leaves them out if the line would become too
+// long for the libraries to read.
+func (k *keeper) withResources(l line) line {
+	began := k.began.Load()
+	if began == nil {
+		return l
+	}
+	full := slices.Clone(l)
+	for i, x := range rig.Of(*began) {
+		prefix := fmt.Sprintf("resource.%d.", i)
+		full = append(full, prefix+"number", fmt.Sprint(x.Number), prefix+"name", rig.Name(x))
+		for _, name := range slices.Sorted(maps.Keys(x.Values)) {
+			full = append(full, prefix+"value."+name, x.Values[name])
+		}
+	}
+	if len(full.String()) > maxLine {
+		return l
+	}
+	return full
+}
+
+// wanted returns the request for the next seat. It asks for the shared resources that the application knows.
+func (k *keeper) wanted() desktop.Request {
+	r := k.Request
+	r.Waits = k.sayBorrowBusy
+	if began := k.began.Load(); began != nil {
+		r.Ask = rig.Again(r.Ask, *began)
+	}
+	return r
+}
+
+// sameResources asks for the resources of a forgotten lease that had several. A single one is asked for by name.
+func sameResources(l apiv1.Lease) *apiv1.Replaced {
+	if len(rig.Of(l)) < 2 {
+		return nil
+	}
+	return &apiv1.Replaced{Lease: l.ID, Handle: l.Handle, SeatNumbers: l.SeatNumbers}
+}
+
+// checkout gets a seat from the store or the cluster.
+func (k *keeper) checkout(ctx context.Context, c *client.Client, r desktop.Request) (*desktop.Seat, error) {
+	if k.activates {
+		seat, err := k.store.Activate(ctx, c, r)
+		// A program that is running goes on with an ordinary seat if it may no longer borrow.
+		if err == nil || !k.started || desktop.Unanswered(err) {
+			return k.onlySame(seat, err)
+		}
+	}
+	report := &waitReport{k: k}
+	ctx = client.WithOutageHandler(ctx, report.outage)
+	seat, err := k.store.Take(ctx, c, r, report.ticket)
+	if (r.Ask.Seat != k.Ask.Seat || r.Ask.Replaces != nil) && rig.CannotName(client.CodeOf(err)) {
+		r.Ask.Seat, r.Ask.Replaces = k.Ask.Seat, nil
+		seat, err = k.store.Take(ctx, c, r, report.ticket)
+	}
+	return k.onlySame(seat, err)
+}
+
+// onlySame passes on the result of getting a seat, unless the seat has other shared resources than the application
+// knows. It releases such a seat.
+func (k *keeper) onlySame(seat *desktop.Seat, err error) (*desktop.Seat, error) {
+	began := k.began.Load()
+	if seat == nil || began == nil {
+		return seat, err
+	}
+	if err := rig.CheckSame(*began, seat.Lease()); err != nil {
+		_ = seat.Close() // if this fails, the lease expires
+		return nil, &client.Error{
+			Code: apiv1.CodeLeaseEnded, Detail: "The seat can't be checked out again: " + err.Error() + ".",
+			Next: "Close the seat, and check out a new one.",
+		}
+	}
+	return seat, nil
+}
+
+// resourcesGone reports whether an error means that the application's shared resources won't come back by waiting.
+// A missing pool may, because an operator may still be repeating what a restore has undone.
+func (k *keeper) resourcesGone(err error) bool {
+	gone := []apiv1.Code{apiv1.CodeSeatNotFound, apiv1.CodePoolEnded}
+	return k.hasResources() && (endedOnPurpose(err) || slices.Contains(gone, client.CodeOf(err)))
+}
+
+// resourcesRevoked reports whether an error means that an operator has taken the application's shared resources.
+func (k *keeper) resourcesRevoked(err error) bool {
+	var e *client.Error
+	return k.hasResources() && errors.As(err, &e) && e.Facts["cause"] == apiv1.Text("revoked")
+}

@@ -1,0 +1,121 @@
+package resume
+
+import (
+	"encoding/json"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gofrs/flock"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/input/text"
+	"github.com/licet/licet/internal/sharedfile"
+)
+
+// ErrInUse means that another program owns a lease's handle.
+var ErrInUse = errors.New("another program is using the lease")
+
+// Mark is the right to start a program with a lease. Its methods are not safe for concurrent use. Stop, Unlock and
+// Forget do nothing on a nil Mark.
+type Mark struct {
+	record
+	store Store
+	dir   string
+	lock  *flock.Flock
+}
+
+// record is the content of lease.json.
+type record struct {
+	apiv1.Lease `json:"lease"`
+	Nodes       []string `json:"nodes"`
+	// Boot and LockID tell the mark from its copies.
+	Boot   string `json:"boot"`
+	LockID string `json:"lock_id"`
+	// Stopped is true if the program is known to have stopped. Otherwise it may outlive the mark's owner by Delay.
+	// Abandoned is when a process first found that the owner had died.
+	Stopped   bool           `json:"stopped,omitempty"`
+	Delay     time.Duration  `json:"delay_ns,omitempty"`
+	Abandoned *time.Duration `json:"abandoned_ns,omitempty"`
+}
+
+func (m *Mark) lockPath() string   { return filepath.Join(m.dir, "lock") }
+func (m *Mark) recordPath() string { return filepath.Join(m.dir, "lease.json") }
+
+func (m *Mark) tryLock(flag int) error {
+	m.lock = flock.New(m.lockPath(), flock.SetFlag(os.O_RDWR|flag))
+	locked, err := m.lock.TryLock()
+	if err == nil && !locked {
+		return ErrInUse
+	}
+	return err
+}
+
+func (m *Mark) read() bool {
+	m.record = record{}
+	saved, err := text.ReadFile(m.recordPath())
+	return err == nil && json.Unmarshal(saved, &m.record) == nil
+}
+
+// write changes the file in place, because a rename could bring back a mark that another process has removed.
+func (m *Mark) write(flag int) bool {
+	file, err := os.OpenFile(m.recordPath(), os.O_WRONLY|os.O_TRUNC|flag, 0o600)
+	if err != nil {
+		return false
+	}
+	err = json.NewEncoder(file).Encode(m.record)
+	return errors.Join(err, file.Close()) == nil
+}
+
+// isValid reports whether the mark is no copy, and no request can have ended its lease.
+func (m *Mark) isValid() bool {
+	files, err := os.ReadDir(m.dir)
+	suspends := func(file os.DirEntry) bool { return strings.HasPrefix(file.Name(), endingPrefix) }
+	return err == nil && !slices.ContainsFunc(files, suspends) && m.read() &&
+		m.Boot == m.store.Boot && m.LockID != "" && m.LockID == fileID(m.lockPath())
+}
+
+// hasStopped reports whether the last program can't be running any more. The caller has the lock.
+func (m *Mark) hasStopped() bool {
+	if m.Stopped || m.SeatNumbers != nil {
+		// What a job has started on a rig may go on without the job.
+		return m.Stopped
+	}
+	if m.Abandoned == nil {
+		m.Abandoned = new(m.store.Now())
+		m.write(0)
+	}
+	return m.store.Now()-*m.Abandoned >= m.Delay
+}
+
+// Stop records that the program has stopped, and lets the next one have the lease.
+func (m *Mark) Stop() {
+	if m != nil {
+		m.Stopped = true
+		m.write(0)
+		m.Unlock()
+	}
+}
+
+// Unlock leaves the mark as the death of its owner would.
+func (m *Mark) Unlock() {
+	if m != nil && m.lock != nil {
+		_ = m.lock.Close()
+	}
+}
+
+// Forget removes the mark, so that nobody resumes its lease.
+func (m *Mark) Forget() {
+	if m == nil {
+		return
+	}
+	// The record goes first, because the lock and the other files keep programs from using it.
+	err := sharedfile.Remove(m.recordPath())
+	m.Unlock()
+	if err == nil || errors.Is(err, os.ErrNotExist) {
+		_ = os.RemoveAll(m.dir)
+	}
+}

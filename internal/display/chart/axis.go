@@ -1,0 +1,65 @@
+package chart
+
+import (
+	"time"
+
+	"github.com/go-analyze/charts/chartdraw"
+
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/report"
+)
+
+// timeAxis has up to a dozen ticks, at whole hours, days or weeks.
+func timeAxis(points []report.Point, step time.Duration) chartdraw.XAxis {
+	begin, end := points[0].From, points[0].From.Add(step)
+	for _, p := range points {
+		begin, end = minTime(begin, p.From), maxTime(end, p.From.Add(step))
+	}
+	apart := 365 * day
+	intervals := []time.Duration{
+		time.Hour, 3 * time.Hour, 6 * time.Hour, 12 * time.Hour, day, 2 * day, 7 * day, 14 * day, 28 * day, 91 * day,
+	}
+	for _, d := range intervals {
+		if end.Sub(begin) <= 12*d {
+			apart = d
+			break
+		}
+	}
+	ticks := []chartdraw.Tick{{Value: float64(begin.Unix())}}
+	// Weeks begin on Mondays, as the time of Go does.
+	for at := begin.Truncate(apart); !at.After(end); at = at.Add(apart) {
+		if at.Before(begin) {
+			continue
+		}
+		label := at.Format("Jan 2")
+		if apart < day {
+			label = at.Format("Jan 2, 15:04")
+		}
+		ticks = append(ticks, chartdraw.Tick{Value: float64(at.Unix()), Label: label})
+	}
+	return chartdraw.XAxis{Name: "UTC", Ticks: append(ticks, chartdraw.Tick{Value: float64(end.Unix())})}
+}
+
+func minTime(a, b time.Time) time.Time {
+	if a.Before(b) {
+		return a
+	}
+	return b
+}
+
+func maxTime(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
+}
+
+// countAxis has up to ten ticks at whole numbers, and room above the highest.
+func countAxis(name string, most uint64) chartdraw.YAxis {
+	apart, _ := scale(most+1, 10)
+	axis := chartdraw.YAxis{Name: name, GridMajorStyle: chartdraw.Style{StrokeColor: grey.WithAlpha(50), StrokeWidth: 1}}
+	for n := uint64(0); n <= most+apart; n += apart {
+		axis.Ticks = append(axis.Ticks, chartdraw.Tick{Value: float64(n), Label: noun.Number(n)})
+	}
+	return axis
+}

@@ -1,0 +1,242 @@
+package chart
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/report"
+)
+
+// Step is the time that a column stands for, in the reader's calendar.
+type Step string
+
+// The steps.
+const (
+	Hourly  Step = "hour"
+	Daily   Step = "day"
+	Weekly  Step = "week"
+	Monthly Step = "month"
+)
+
+// stepFor returns the finest step whose columns are still distinguishable on a phone.
+func stepFor(length time.Duration) Step {
+	switch days := length.Hours() / 24; {
+	case days <= 3:
+		return Hourly
+	case days <= 70:
+		return Daily
+	case days <= 70*7:
+		return Weekly
+	}
+	return Monthly
+}
+
+// start returns when the step around a moment begins.
+func (s Step) start(t time.Time) time.Time {
+	year, month, day := t.Date()
+	switch s {
+	case Hourly:
+		// The figures are for hours of UTC, which some zones divide.
+		return t.Truncate(time.Hour)
+	case Weekly:
+		day -= (int(t.Weekday()) + 6) % 7
+	case Monthly:
+		day = 1
+	}
+	// Where summer time begins at midnight, that hour doesn't exist.
+	at := time.Date(year, month, day, 0, 0, 0, 0, t.Location())
+	if at.Hour() > 12 {
+		at = at.Add(time.Hour)
+	}
+	return at
+}
+
+// next returns the start of the following step. It aims well into that, because days differ in length.
+func (s Step) next(start time.Time) time.Time {
+	hours := map[Step]int{Hourly: 1, Daily: 36, Weekly: 8 * 24, Monthly: 32 * 24}[s]
+	return s.start(start.Add(time.Duration(hours) * time.Hour))
+}
+
+func (s Step) title(start time.Time) string {
+	layouts := map[Step]string{
+		Hourly:  "Mon 2 Jan, 15:04",
+		Daily:   "Mon 2 Jan 2006",
+		Weekly:  "Week of 2 Jan 2006",
+		Monthly: "January 2006",
+	}
+	return start.Format(layouts[s])
+}
+
+// Sum adds hourly points up to steps in a time zone. A step has the size of its last hour.
+func (s Step) Sum(hours []report.Point, zone *time.Location) (sums []report.Point) {
+	count := 0.0
+	for _, x := range hours {
+		if from := s.start(x.From.In(zone)); len(sums) == 0 || !from.Equal(sums[len(sums)-1].From) {
+			sums, count = append(sums, report.Point{From: from}), 0
+		}
+		last := &sums[len(sums)-1]
+		count++
+		last.Peak, last.Size, last.Denials = max(last.Peak, x.Peak), x.Size, last.Denials+x.Denials
+		last.Average += (x.Average - last.Average) / count
+	}
+	return sums
+}
+
+// The parts of a timeline, in pixels from its top. Refusals have a strip below the use.
+const (
+	plotTop, plotBottom   = 10.0, 190.0
+	stripTop, stripBottom = 202.0, 232.0
+)
+
+// timeline is a figure in the making, with a column for each start.
+type timeline struct {
+	Figure
+	step   Step
+	starts []time.Time
+	// top is the end of the vertical axis, and refusals the most that a column has.
+	top, refusals uint64
+	bottom        float64
+}
+
+// Timeline draws use against capacity from hourly points in order of time. measure is "seat" or
+// "unit". Times without points stay empty. It returns nil if there are none.
+func Timeline(hours []report.Point, zone *time.Location, measure string) *Figure {
+	if len(hours) == 0 {
+		return nil
+	}
+	// Whole days, so that a first hour is one column among 24.
+	from, to := Daily.start(hours[0].From.In(zone)), Daily.next(Daily.start(hours[len(hours)-1].From.In(zone)))
+	t := &timeline{step: stepFor(to.Sub(from)), bottom: plotBottom}
+	for at := t.step.start(from); at.Before(to); at = t.step.next(at) {
+		t.starts = append(t.starts, at)
+	}
+	sums := t.step.Sum(hours, zone)
+	for _, x := range sums {
+		t.top, t.refusals = max(t.top, x.Peak, x.Size), max(t.refusals, x.Denials)
+	}
+	t.Kind, t.Label = "timeline", fmt.Sprintf("Usage in %ss, per %s", measure, t.step)
+	t.Legend = []Key{{"peak", "peak"}, {"mean", "average"}, {"limit", "capacity"}}
+	if t.refusals > 0 {
+		t.Legend, t.bottom = append(t.Legend, Key{"refused", "denials"}), stripBottom
+	}
+	t.Height = t.bottom + 24
+	t.countAxis()
+	t.timeAxis()
+	for _, x := range sums {
+		i, _ := slices.BinarySearchFunc(t.starts, x.From, time.Time.Compare)
+		t.column(i, x)
+	}
+	// The capacity lasts for the rest of the last day.
+	t.Lines[len(t.Lines)-1].X2 = 100
+	return &t.Figure
+}
+
+func (t *timeline) x(column float64) Percent { return Percent(100 * column / float64(len(t.starts))) }
+
+func (t *timeline) y(n float64) float64 {
+	return rounded(plotBottom-(plotBottom-plotTop)*n/float64(t.top), 1)
+}
+
+func (t *timeline) countAxis() {
+	var apart uint64
+	apart, t.top = scale(t.top, 6)
+	tick := func(y float64, n uint64, class string) {
+		t.Boxes = append(t.Boxes, Box{Class: "grid", Width: 100, Y: y, Height: 1})
+		t.Texts = append(t.Texts, Text{Class: class, Text: short(n), Y: y + 4})
+	}
+	for n := uint64(0); n <= t.top; n += apart {
+		tick(t.y(float64(n)), n, "left")
+	}
+	if t.refusals > 0 {
+		t.Boxes = append(t.Boxes, Box{Class: "grid", Width: 100, Y: stripBottom, Height: 1})
+		t.Texts = append(t.Texts, Text{Class: "left refused", Text: short(t.refusals), Y: stripTop + 9})
+	}
+}
+
+// timeAxis labels up to 14 columns. Narrow screens leave out those that are minor.
+func (t *timeline) timeAxis() {
+	var labels []Text
+	for i := range t.starts {
+		if text := t.label(i); text != "" {
+			labels = append(labels, Text{Text: text, X: t.x(float64(i) + 0.5), Y: t.bottom + 18})
+		}
+	}
+	every := (len(labels) + 13) / 14
+	major := (len(labels) + 5*every - 1) / max(5*every, 1) * every
+	for i, x := range labels {
+		x.Class = "middle"
+		if i%major != 0 {
+			x.Class = "middle minor"
+		}
+		if i%every == 0 {
+			t.Texts, t.Boxes = append(t.Texts, x), append(t.Boxes, Box{Class: "tick", X: x.X, Y: t.bottom, Height: 5})
+		}
+	}
+}
+
+// label returns the text below a column, or nothing if the column begins no round time.
+func (t *timeline) label(i int) string {
+	at := t.starts[i]
+	switch t.step {
+	case Hourly:
+		if at.Hour() == 0 {
+			return at.Format("2 Jan")
+		} else if at.Hour()%(3*((len(t.starts)+22)/24)) == 0 {
+			return at.Format("15:04")
+		}
+	case Daily:
+		if len(t.starts) <= 14 {
+			return at.Format("Mon 2")
+		} else if at.Weekday() == time.Monday {
+			return at.Format("2 Jan")
+		}
+	case Weekly:
+		// A month begins with its first Thursday, so that its label is beside its first day.
+		if middle := at.AddDate(0, 0, 3); middle.Day() <= 7 && middle.Month() == time.January {
+			return middle.Format("Jan 2006")
+		} else if middle.Day() <= 7 {
+			return middle.Format("Jan")
+		}
+	case Monthly:
+		if at.Month()%3 == 1 {
+			return at.Format("Jan 2006")
+		}
+	}
+	return ""
+}
+
+func (t *timeline) column(i int, x report.Point) {
+	left, right := t.x(float64(i)), t.x(float64(i+1))
+	bar := func(class string, top, bottom float64) {
+		if top < bottom {
+			left, height := t.x(float64(i)+0.12), rounded(bottom-top, 1)
+			t.Boxes = append(t.Boxes, Box{Class: class, X: left, Width: t.x(0.76), Y: top, Height: height})
+		}
+	}
+	bar("peak", t.y(float64(x.Peak)), plotBottom)
+	bar("mean", t.y(x.Average), plotBottom)
+	words := []string{
+		t.step.title(x.From), fmt.Sprintf("peak %d of %d", x.Peak, x.Size), decimal(x.Average, 1) + " on average",
+	}
+	if x.Denials > 0 {
+		bar("refused", rounded(stripBottom-max(2, (stripBottom-stripTop)*float64(x.Denials)/float64(t.refusals)), 1), stripBottom)
+		words = append(words, noun.Count(x.Denials, "denial"))
+	}
+	t.limit(left, right, t.y(float64(x.Size)))
+	t.spot(Box{X: left, Width: right - left, Y: plotTop, Height: t.bottom - plotTop}, plotTop+12, words...)
+}
+
+// limit continues the line of the capacity, with a step where that has changed.
+func (t *timeline) limit(left, right Percent, y float64) {
+	if n := len(t.Lines); n > 0 && t.Lines[n-1].X2 == left {
+		last := &t.Lines[n-1]
+		if last.Y2 == y {
+			last.X2 = right
+			return
+		}
+		t.Lines = append(t.Lines, Line{"limit", left, left, last.Y2, y})
+	}
+	t.Lines = append(t.Lines, Line{"limit", left, right, y, y})
+}

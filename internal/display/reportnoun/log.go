@@ -1,0 +1,92 @@
+package reportnoun
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/report"
+)
+
+type feature = *report.FeatureUsage
+
+// LoggedFeatures are the main columns of the report on a server's log.
+var LoggedFeatures = table([]column[feature]{
+	{"feature", inList, "Feature", func(x feature) any { return x.Feature }},
+	{"checkouts", inList, "Checkouts", func(x feature) any { return x.Checkouts }},
+	{"denials", inList, "Denials", func(x feature) any { return x.Denials }},
+	{"true|true denials", inList, "True denials", func(x feature) any { return x.True }},
+	{"peak", inList, "Peak", func(x feature) any { return x.Peak }},
+	{"seats", inList, "You have", func(x feature) any { return only(x.Seats > 0, x.Seats) }},
+	{"|needed", inList, "You need", func(x feature) any { return LogNeed(x) }},
+	{"needed|", inList, "", func(x feature) any {
+		if x.Needed == nil {
+			return nil
+		}
+		return *x.Needed
+	}},
+	{"recommendation", inList, "What to do", func(x feature) any { return LogAdvice(x) }},
+})
+
+// LoggedDetails are the further columns that a spreadsheet has.
+var LoggedDetails = table([]column[feature]{
+	{"certainty", inList, "", func(x feature) any { return x.Sure }},
+	{"daemon", inList, "", func(x feature) any { return x.Daemon }},
+	{"users", inList, "", func(x feature) any { return x.Users }},
+	{"no seat", inList, "", func(x feature) any { return x.Scarce }},
+	{"substituted", inList, "", func(x feature) any { return x.Substituted }},
+	{"queued", inList, "", func(x feature) any { return x.Queued }},
+	{"first", inList, "", func(x feature) any { return only(!x.First.IsZero(), x.First.Format(time.DateOnly)) }},
+	{"last", inList, "", func(x feature) any { return only(!x.Last.IsZero(), x.Last.Format(time.DateOnly)) }},
+	{"why", inList, "", func(x feature) any { return noun.Joined(" ", x.Sentence, x.Why) }},
+})
+
+// LogAdvice is the recommendation for a feature in a few words.
+func LogAdvice(x feature) string {
+	switch {
+	case x.Package != "":
+		return "part of " + x.Package
+	case x.Advice == report.TooEarly:
+		return "too little history"
+	case x.Needed == nil:
+		return "can't tell"
+	case x.Range != nil && x.Seats > 0 && x.Range.Lowest > x.Seats:
+		return fmt.Sprint("buy at least ", x.Range.Lowest-x.Seats, " more")
+	case x.Range != nil && x.Range.Highest < x.Seats:
+		return fmt.Sprint("drop at least ", x.Seats-x.Range.Highest)
+	case x.Range != nil:
+		return "check " + strings.Join(x.Range.Topics, " and ") + " first"
+	case x.Seats == 0, *x.Needed == x.Seats:
+		return fmt.Sprint("renew ", *x.Needed)
+	case *x.Needed == 0:
+		return "don't renew"
+	case *x.Needed > x.Seats:
+		return fmt.Sprint("buy ", *x.Needed-x.Seats, " more")
+	}
+	return fmt.Sprint("drop ", x.Seats-*x.Needed)
+}
+
+// LogPeriod is "1 Jan 2026 to 31 Dec 2026".
+func LogPeriod(a *report.LogReport) string {
+	const layout = "2 Jan 2006"
+	return a.From.Format(layout) + " to " + a.Until.Format(layout)
+}
+
+// LogAim states what the recommendations for a log are based on.
+func LogAim(t report.Target) string {
+	return fmt.Sprintf("licet recommends the fewest seats with which at most %g %% of the requests in the last 12 months "+
+		"would have gone without a seat for more than 10 minutes. The last 13 weeks must meet that target too.",
+		float64(t.MissedPerThousand)/10)
+}
+
+// LogNeed is how many seats a feature needs, such as "12" or "5 to 10". It is empty without a recommendation.
+func LogNeed(x feature) string {
+	switch {
+	case x.Needed == nil:
+		return ""
+	case x.Range != nil:
+		return x.Range.String()
+	}
+	return fmt.Sprint(*x.Needed)
+}

@@ -1,0 +1,104 @@
+// Package sheet writes tables for spreadsheet programs, so that text stays text.
+package sheet
+
+import (
+	"archive/zip"
+	"bytes"
+	"encoding/xml"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/internal/system/lazy"
+)
+
+var (
+	// countable is what a spreadsheet may add up: no number of a phone or a document, whose zeros and digits count.
+	countable = lazy.Regexp(`^-?(0|[1-9][0-9]{0,10})(\.[0-9]+)?$`)
+	// formula begins a cell that a spreadsheet would compute, or one that it would take for the next cell after a semicolon.
+	formula = lazy.Regexp(`(^|;)([=+\-@＝＋－＠])`)
+)
+
+// Harmless is a cell of a CSV file that no spreadsheet takes for a formula.
+func Harmless(cell string) string {
+	if countable().MatchString(strings.TrimPrefix(cell, "+")) {
+		return cell
+	}
+	return formula().ReplaceAllString(cell, "$1'$2")
+}
+
+// workbookParts are what every workbook of one sheet has beside the sheet.
+var workbookParts = []struct{ name, text string }{
+	{"[Content_Types].xml", `<Types xmlns="http://schemas.openxmlformats.org/package/2006/content-types">` +
+		`<Default Extension="rels" ContentType="application/vnd.openxmlformats-package.relationships+xml"/>` +
+		`<Override PartName="/xl/workbook.xml" ContentType="application/vnd.openxmlformats-officedocument.spreadsheetml.sheet.main+xml"/>` +
+		`<Override PartName="/xl/worksheets/sheet1.xml" ` +
+		`ContentType="application/vnd.openxmlformats-officedocument.spreadsheetml.worksheet+xml"/></Types>`},
+	{"_rels/.rels", `<Relationships xmlns="http://schemas.openxmlformats.org/package/2006/relationships">` +
+		`<Relationship Id="rId1" ` +
+		`Type="http://schemas.openxmlformats.org/officeDocument/2006/relationships/officeDocument" ` +
+		`Target="xl/workbook.xml"/></Relationships>`},
+	{"xl/workbook.xml", `<workbook xmlns="http://schemas.openxmlformats.org/spreadsheetml/2006/main" ` +
+		`xmlns:r="http://schemas.openxmlformats.org/officeDocument/2006/relationships">` +
+		`<sheets><sheet name="licet" sheetId="1" r:id="rId1"/></sheets></workbook>`},
+	{"xl/_rels/workbook.xml.rels", `<Relationships xmlns="http://schemas.openxmlformats.org/package/2006/relationships">` +
+		`<Relationship Id="rId1" ` +
+		`Type="http://schemas.openxmlformats.org/officeDocument/2006/relationships/worksheet" ` +
+		`Target="worksheets/sheet1.xml"/></Relationships>`},
+}
+
+// nameHeads are the heads of the columns that hold names or free text, in lower case. Such a cell may look like a number,
+// but the cost centres 4100.1 and 4100.10 are two.
+var nameHeads = []string{
+	"account", "actor", "area", "asked by", "by", "client", "contract", "cost centre", "customer", "feature", "for", "from node",
+	"group", "host", "id", "instance", "job", "leader", "limit", "machine", "member", "name", "node", "note", "of", "person",
+	"pool", "pools", "product", "products", "program", "project", "reason", "reservation", "seat", "server", "site", "subject",
+	"taken by", "to", "user", "vendor", "version", "webhook", "who waits",
+}
+
+// writeTable writes rows, the first of which has the heads.
+func writeTable(sheet *bytes.Buffer, rows [][]string) {
+	names := map[int]bool{}
+	for n, row := range rows {
+		sheet.WriteString("<row>")
+		for i, cell := range row {
+			if n == 0 {
+				names[i] = slices.Contains(nameHeads, strings.ToLower(cell))
+			} else if !names[i] && countable().MatchString(cell) {
+				fmt.Fprintf(sheet, "<c><v>%s</v></c>", cell)
+				continue
+			}
+			sheet.WriteString(`<c t="inlineStr"><is><t xml:space="preserve">`)
+			_ = xml.EscapeText(sheet, []byte(cell)) // a Buffer takes everything
+			sheet.WriteString("</t></is></c>")
+		}
+		sheet.WriteString("</row>")
+	}
+}
+
+// Workbook is a workbook of Excel with one sheet, which has the tables below each other. Each begins with its heads.
+// Cells are texts or numbers, and never formulas.
+func Workbook(tables ...[][]string) ([]byte, error) {
+	var sheet, file bytes.Buffer
+	sheet.WriteString(`<worksheet xmlns="http://schemas.openxmlformats.org/spreadsheetml/2006/main"><sheetData>`)
+	for _, rows := range tables {
+		writeTable(&sheet, rows)
+	}
+	sheet.WriteString("</sheetData></worksheet>")
+	archive := zip.NewWriter(&file)
+	add := func(name, text string) error {
+		w, err := archive.Create(name)
+		if err != nil {
+			return err
+		}
+		_, err = w.Write([]byte(xml.Header + text))
+		return err
+	}
+	err := add("xl/worksheets/sheet1.xml", sheet.String())
+	for _, part := range workbookParts {
+		err = errors.Join(err, add(part.name, part.text))
+	}
+	err = errors.Join(err, archive.Close())
+	return file.Bytes(), err
+}

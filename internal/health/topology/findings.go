@@ -1,0 +1,91 @@
+package topology
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/display/noun"
+)
+
+// Findings describes the links, and what the loss of each site would mean. Problems have a next step.
+func (c Cluster) Findings() []noun.Upkeep {
+	lines := c.BrokenLinks()
+	if running := c.Where(Running); lines == nil && len(running) > 1 {
+		lines = append(lines, noun.Upkeep{Check: "links", What: running.describeLinks()})
+	}
+	return append(lines, c.losses()...)
+}
+
+// BrokenLinks has a line for each pair of running members of which one can't reach the other.
+func (c Cluster) BrokenLinks() (lines []noun.Upkeep) {
+	add := func(format string, from, to apiv1.Member) {
+		lines = append(lines, noun.Upkeep{
+			Check: "links", What: fmt.Sprintf(format, from.ID, to.ID),
+			Next: fmt.Sprintf("Check the routes and firewalls between %s and %s. "+
+				"Each node must be able to connect to every other node.", from.Address, to.Address),
+		})
+	}
+	running := c.Where(Running)
+	for i, a := range running {
+		for j, b := range running {
+			switch {
+			case !Broken(a, b):
+			case !Broken(b, a):
+				add("node %s can't connect to node %s", a, b)
+			case i < j:
+				add("nodes %s and %s can't reach each other", a, b)
+			}
+		}
+	}
+	return lines
+}
+
+func (c Cluster) describeLinks() string {
+	unknown := c.Where(func(from apiv1.Member) bool {
+		return slices.ContainsFunc(c, func(to apiv1.Member) bool { return !reaches(from, to) })
+	})
+	if len(unknown) == 0 {
+		return "nodes " + noun.Some(c.IDs()) + " all reach each other"
+	}
+	return "no link is known to be broken, but some links of " + noun.Some(unknown.IDs()) +
+		" are unknown (not measured yet, or a release before 0.6.0)"
+}
+
+// losses has one line for all the sites whose loss has the same effect.
+func (c Cluster) losses() (lines []noun.Upkeep) {
+	if len(noun.Sites(c)) < 2 {
+		return nil
+	}
+	sites := map[noun.Upkeep][]string{}
+	for _, site := range noun.Sites(c.Where(Running)) {
+		line := noun.Upkeep{Check: "sites"}
+		line.What, line.Next = c.Loss(site)
+		if sites[line] == nil {
+			lines = append(lines, line)
+		}
+		sites[line] = append(sites[line], site)
+	}
+	for i, line := range lines {
+		lines[i].What = "if site " + strings.Join(sites[line], " or ") + " is lost, " + line.What
+	}
+	return lines
+}
+
+// Loss says what would happen if a site were lost now. next is empty if the other sites would be unaffected.
+func (c Cluster) Loss(site string) (effect, next string) {
+	const noQuorum = "the cluster loses its quorum and stops granting seats"
+	const repair = "Bring back the missing nodes or links before you stop any node."
+	voters := c.Voters()
+	switch quorum, stranded := c.afterLoss(site); {
+	case len(voters)-len(voters.At(site)) < c.quorum():
+		return noQuorum, "Spread the voters over at least three sites, so that each site has fewer than half of " +
+			"them. If you have only two sites, see docs/high-availability.md."
+	case !quorum:
+		return noQuorum, repair
+	case stranded != nil:
+		return "the cluster keeps its quorum, but " + noun.Some(stranded) + " may be unable to grant seats", repair
+	}
+	return "the other sites keep granting seats", ""
+}

@@ -1,0 +1,135 @@
+// Package topology works out which failures a cluster survives, from the table of which members reach which.
+// `licet doctor`, `licet status` and the console all show its findings.
+package topology
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/display/noun"
+)
+
+// Cluster is a list of members with their links. A link whose state is unknown is assumed to work.
+type Cluster []apiv1.Member
+
+// Running reports whether a member is known to be running with its data, even if the leader can't reach it.
+func Running(m apiv1.Member) bool { return m.Healthy || m.Links != nil }
+
+// Broken reports whether one member is known to be unable to connect to another.
+func Broken(from, to apiv1.Member) bool {
+	return from.Links != nil && slices.Contains(from.Links.Unreachable, to.ID)
+}
+
+// Voters returns the members that vote.
+func (c Cluster) Voters() Cluster { return c.Where(func(m apiv1.Member) bool { return m.Voter }) }
+
+// Healthy returns the members that keep up with the leader.
+func (c Cluster) Healthy() Cluster { return c.Where(func(m apiv1.Member) bool { return m.Healthy }) }
+
+// Where returns the members that meet a condition.
+func (c Cluster) Where(keep func(apiv1.Member) bool) Cluster {
+	return slices.DeleteFunc(slices.Clone(c), func(m apiv1.Member) bool { return !keep(m) })
+}
+
+// At returns the members at a site.
+func (c Cluster) At(site string) Cluster {
+	return c.Where(func(m apiv1.Member) bool { return cmp.Or(m.Site, m.ID) == site })
+}
+
+// IDs returns the members' ids.
+func (c Cluster) IDs() (ids []string) {
+	for _, m := range c {
+		ids = append(ids, m.ID)
+	}
+	return ids
+}
+
+func (c Cluster) quorum() int { return len(c.Voters())/2 + 1 }
+
+// survivors returns the members that would be running after a loss.
+func (c Cluster) survivors(lost []string) Cluster {
+	return c.Where(func(m apiv1.Member) bool { return Running(m) && !slices.Contains(lost, m.ID) })
+}
+
+// leaders returns the members that could be the leader after a loss. In Raft, a leader needs an up-to-date log and
+// its own connections to a quorum. The current leader stays if it can.
+func (c Cluster) leaders(lost []string) (possible Cluster) {
+	voters := c.survivors(lost).Voters()
+	for _, candidate := range voters {
+		votes := voters.Where(func(m apiv1.Member) bool { return !Broken(candidate, m) })
+		switch {
+		case !candidate.Healthy || len(votes) < c.quorum():
+		case candidate.Leader:
+			return Cluster{candidate}
+		default:
+			possible = append(possible, candidate)
+		}
+	}
+	return possible
+}
+
+// afterLoss reports whether the cluster would have a quorum without a site. stranded lists the other sites that
+// might then have no node with a link to the leader in both directions, which a node needs to grant seats.
+func (c Cluster) afterLoss(site string) (quorum bool, stranded []string) {
+	lost := c.At(site).IDs()
+	leaders, left := c.leaders(lost), c.survivors(lost)
+	for _, other := range noun.Sites(c) {
+		strands := func(leader apiv1.Member) bool {
+			linked := func(m apiv1.Member) bool { return !Broken(leader, m) && !Broken(m, leader) }
+			return !slices.ContainsFunc(left.At(other), linked)
+		}
+		if other != site && slices.ContainsFunc(leaders, strands) {
+			stranded = append(stranded, other)
+		}
+	}
+	return len(leaders) > 0, stranded
+}
+
+// maxFailures bounds the search for a weak point. It is what the largest recommended cluster tolerates.
+const maxFailures = 4
+
+// WeakPoint returns a smallest set of voters whose failure would end the quorum only because links are broken. It
+// returns nil if the cluster tolerates as many failures as its number of healthy voters suggests.
+func (c Cluster) WeakPoint() []string {
+	spare := len(c.Voters().Healthy()) - c.quorum()
+	for size := 1; size <= min(spare, maxFailures); size++ {
+		if lost := c.fatalLoss(nil, c.Voters().IDs(), size); lost != nil {
+			return lost
+		}
+	}
+	return nil
+}
+
+// fatalLoss adds so many of the candidates to lost that no leader is possible. It returns nil if no choice does that.
+func (c Cluster) fatalLoss(lost, candidates []string, more int) []string {
+	if more == 0 && len(c.leaders(lost)) == 0 {
+		return lost
+	}
+	for i := 0; more > 0 && i < len(candidates); i++ {
+		if found := c.fatalLoss(append(lost, candidates[i]), candidates[i+1:], more-1); found != nil {
+			return found
+		}
+	}
+	return nil
+}
+
+// Link returns the worst state of the links between the nodes of two sites: broken, unknown or working.
+func (c Cluster) Link(site, other string) string {
+	state := "working"
+	for _, a := range c.At(site) {
+		for _, b := range c.At(other) {
+			if Broken(a, b) || Broken(b, a) {
+				return "broken"
+			}
+			if !reaches(a, b) || !reaches(b, a) {
+				state = "unknown"
+			}
+		}
+	}
+	return state
+}
+
+func reaches(from, to apiv1.Member) bool {
+	return from.ID == to.ID || from.Links != nil && slices.Contains(from.Links.Reaches, to.ID)
+}

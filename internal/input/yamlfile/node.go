@@ -1,0 +1,127 @@
+package yamlfile
+
+import (
+	"strings"
+
+	"github.com/goccy/go-yaml/ast"
+	"github.com/goccy/go-yaml/token"
+
+	"github.com/licet/licet/internal/input/text"
+)
+
+// Kind is what YAML takes a value for.
+type Kind uint8
+
+// The kinds.
+const (
+	Nothing Kind = iota
+	Text
+	Integer
+	Fraction
+	Bool
+	List
+	Mapping
+	// Merge is the key <<.
+	Merge
+	// Reference is an anchor, an alias or a tag.
+	Reference
+)
+
+// String names the kind in a message.
+func (k Kind) String() string {
+	return [...]string{
+		"nothing", "text", "a number", "a number", "true or false", "a list", "a mapping", "a merge key (<<)",
+		"an anchor, alias or tag",
+	}[k]
+}
+
+// Scalar reports whether the kind is a single value.
+func (k Kind) Scalar() bool { return Text <= k && k <= Bool }
+
+// Node is a value or a key.
+type Node struct {
+	Kind Kind
+	Line int
+	// Text is a scalar as it was written, without quotes.
+	Text  string
+	Items []*Node
+	Pairs []Pair
+}
+
+// Pair is one entry of a mapping.
+type Pair struct {
+	Key, Value *Node
+	// First is the line in which the mapping had this key before; 0 if it had not.
+	First int
+}
+
+func nodeOf(from ast.Node) *Node {
+	n := &Node{Kind: Reference, Line: lineOf(from), Text: from.GetToken().Value}
+	switch x := from.(type) {
+	case *ast.NullNode:
+		n.Kind = Nothing
+	case *ast.StringNode:
+		n.Kind, n.Text = Text, x.Value
+		if x.Token.Type == token.StringType {
+			// The library drops a tab between two words.
+			if written := strings.TrimSpace(x.Token.Origin); strings.ReplaceAll(written, "\t", "") == x.Value {
+				n.Text = strings.ReplaceAll(written, "\t", " ")
+			}
+			n.trim()
+		}
+	case *ast.LiteralNode:
+		n.Kind, n.Text = Text, x.Value.Value
+	case *ast.IntegerNode:
+		n.Kind = Integer
+	case *ast.FloatNode, *ast.InfinityNode, *ast.NanNode:
+		n.Kind = Fraction
+	case *ast.BoolNode:
+		n.Kind = Bool
+	case *ast.MergeKeyNode:
+		n.Kind = Merge
+	case *ast.SequenceNode:
+		n.Kind, n.Text = List, ""
+		for _, item := range x.Values {
+			n.Items = append(n.Items, nodeOf(item))
+		}
+	case ast.MapNode:
+		n.Kind, n.Text, n.Pairs = Mapping, "", pairsOf(x)
+	}
+	return n
+}
+
+func pairsOf(m ast.MapNode) (pairs []Pair) {
+	first := map[string]int{}
+	for it := m.MapRange(); it.Next(); {
+		key := nodeOf(it.Key())
+		pairs = append(pairs, Pair{key, nodeOf(it.Value()), first[key.Text]})
+		if first[key.Text] == 0 {
+			first[key.Text] = key.Line
+		}
+	}
+	return pairs
+}
+
+// trim takes pasted spaces off an unquoted value, as YAML does with plain ones.
+func (n *Node) trim() {
+	trimmed := text.Trim(n.Text)
+	if trimmed == n.Text {
+		return
+	}
+	n.Text = trimmed
+	switch kind := token.New(trimmed, trimmed, new(token.Position)).Type; {
+	case trimmed == "":
+		n.Kind = Nothing
+	case kind == token.IntegerType:
+		n.Kind = Integer
+	case kind == token.BoolType:
+		n.Kind = Bool
+	}
+}
+
+func lineOf(node ast.Node) int {
+	if t := node.GetToken(); t != nil && t.Position != nil {
+		return t.Position.Line
+	}
+	return 0
+}

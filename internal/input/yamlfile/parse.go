@@ -1,0 +1,95 @@
+// Package yamlfile reads the YAML files that people write, such as configurations and pools.
+//
+// It returns a tree of values with their lines, and keeps each scalar as it was written. The caller
+// decides what a value means, so 010 never becomes 8, and it can report every mistake at once.
+// Anchors, aliases and tags are not resolved.
+package yamlfile
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/goccy/go-yaml"
+	"github.com/goccy/go-yaml/ast"
+	"github.com/goccy/go-yaml/lexer"
+	"github.com/goccy/go-yaml/parser"
+
+	"github.com/licet/licet/internal/input/text"
+	"github.com/licet/licet/internal/system/lazy"
+)
+
+// Fault says why a file can't be read at all.
+type Fault struct {
+	// Line counts from 1. It is 0 if the fault is in no single line.
+	Line int
+	// Text may quote the file, always after a double quote.
+	Text string
+}
+
+// Parse returns the file's only document, or nil if the file is empty. The caller bounds its size.
+func Parse(saved []byte) (root *Node, fault *Fault) {
+	data := layout().ReplaceAllFunc(text.Decode(saved), func(spaces []byte) []byte { return []byte(text.Spaces(string(spaces))) })
+	lines := bytes.Split(data, []byte("\n"))
+	for i, line := range lines {
+		if !utf8.Valid(line) || bytes.IndexByte(line, 0) >= 0 {
+			return nil, &Fault{i + 1, "the file is not UTF-8 text; save it as UTF-8"}
+		}
+	}
+	// A bug in the library must not stop a node.
+	defer func() {
+		if recover() != nil {
+			root, fault = nil, &Fault{0, "the file can't be parsed as YAML"}
+		}
+	}()
+	tokens := lexer.Tokenize(string(data))
+	if fault := checkBounds(tokens); fault != nil {
+		return nil, fault
+	}
+	tree, err := parser.Parse(tokens, 0, parser.AllowDuplicateMapKey())
+	if err != nil {
+		return nil, syntaxFault(err, lines)
+	}
+	var body ast.Node
+	for _, document := range tree.Docs {
+		switch {
+		case document.Body == nil:
+		case body != nil:
+			return nil, &Fault{lineOf(document.Body), "a second YAML document begins here, " +
+				"but the file may have only one"}
+		default:
+			body = document.Body
+		}
+	}
+	if body == nil {
+		return nil, nil
+	}
+	return nodeOf(body), nil
+}
+
+// layout finds the places where YAML needs plain spaces, and a web page or a word processor puts
+// others: at the beginning of a line and behind its key.
+var layout = lazy.Regexp(`(?m)^[\p{Zs}\x{200b}-]*(?:[\w.-]+:\p{Zs}+)?`)
+
+// syntaxFault takes line and message from the library's error, without the lines around it.
+func syntaxFault(err error, lines [][]byte) *Fault {
+	var at yaml.Error
+	if !errors.As(err, &at) || at.GetToken() == nil || at.GetToken().Position == nil {
+		return &Fault{0, fmt.Sprintf("invalid YAML: %.200q", err)}
+	}
+	n := at.GetToken().Position.Line
+	var line string
+	if 0 < n && n <= len(lines) {
+		line = string(lines[n-1])
+	}
+	message := strings.ReplaceAll(strings.TrimSpace(at.GetMessage()), "\t", `\t`)
+	switch {
+	case strings.HasPrefix(strings.TrimLeft(line, " "), "\t"):
+		message = "the line is indented with a tab; use spaces"
+	case strings.HasPrefix(message, "mapping value is not allowed") && strings.Count(line+" ", ": ") > 1:
+		message = "the line has a second colon; put quotes around a value that contains a colon"
+	}
+	return &Fault{n, "invalid YAML: " + message}
+}

@@ -1,0 +1,238 @@
+package serverlog
+
+import (
+	"bufio"
+	"bytes"
+	"compress/gzip"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/licet/licet/internal/system/lazy"
+)
+
+// maxLine is how many bytes of a line are read. Servers write a few hundred.
+const maxLine = 64 << 10
+
+// MaxExamples is how many unreadable lines a Damage quotes.
+const MaxExamples = 5
+
+// Damage describes the lines that could not be read.
+type Damage struct {
+	Lines int
+	// Examples are the first of them, each with its place.
+	Examples []string
+}
+
+func (d *Damage) add(file, unit string, position int64, raw string) {
+	d.Lines++
+	if len(d.Examples) < MaxExamples {
+		d.Examples = append(d.Examples, fmt.Sprintf("%s, %s %d: %.100q", file, unit, position, printable(raw)))
+	}
+}
+
+// unpacked returns a file's content, and whether it was compressed with gzip.
+func unpacked(file io.Reader) (io.Reader, bool, error) {
+	buffered := bufio.NewReader(file)
+	if start, _ := buffered.Peek(2); !bytes.Equal(start, []byte{0x1f, 0x8b}) { // an error comes again with the text
+		return buffered, false, nil
+	}
+	content, err := gzip.NewReader(buffered)
+	return content, true, err
+}
+
+// eachLine visits the lines of a text, with the offset after each. A last line without a line end may still be
+// growing, so it is only visited if the text is complete. It stops at the first error of visit.
+func eachLine(r io.Reader, complete bool, visit func(raw string, end int64) error) error {
+	buffered, end := bufio.NewReaderSize(r, maxLine), int64(0)
+	for {
+		raw, err := buffered.ReadSlice('\n')
+		end += int64(len(raw))
+		switch {
+		case errors.Is(err, bufio.ErrBufferFull):
+			// A file that was truncated under the server begins with NULs, and its first line follows them.
+			continue
+		case err != nil && !errors.Is(err, io.EOF):
+			return err
+		case err == nil || complete && len(raw) > 0:
+			if err := visit(strings.Trim(string(raw), "\x00 \t\r\n"), end); err != nil {
+				return err
+			}
+		}
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+	}
+}
+
+// parser turns the lines of one file into entries.
+type parser struct {
+	clock
+	names *Names
+	// recognised counts the lines that begin like those of a log. rlm says of which format they are.
+	recognised int
+	rlm        bool
+	// stamped is true if the file has one of FlexNet's six-hourly TIMESTAMP lines.
+	stamped bool
+	// denial is the index after that of an RLM denial whose reason comes in the next line, or 0.
+	denial int
+	// suites, unless it is nil, collects the components of each suite. listing is the suite whose list is being read.
+	suites  map[Feature]map[string]bool
+	listing Feature
+	// announcements counts FlexNet's banners and rereads. listedAfter has that count at each daemon's last list of
+	// features.
+	announcements int
+	listedAfter   map[uint32]int
+}
+
+// take adds at most one entry for a line. It reports false if the line can't be read.
+func (p *parser) take(raw string) bool {
+	l, ok := splitLine(raw)
+	if !ok || p.recognised > 0 && (l.rlm != p.rlm || l.rlm && (l.date.year == 0) != p.yearless) {
+		return raw == "" || strings.HasPrefix(raw, "Shut down FlexNet ")
+	}
+	p.recognised, p.rlm = p.recognised+1, l.rlm
+	if p.denial > 0 && strings.Contains(raw, "All licenses in use") {
+		p.entries[p.denial-1].Kind = NoSeat
+	}
+	p.denial = 0
+	kind, rest := l.kind()
+	if kind == tick {
+		p.takeOther(l)
+		return true
+	}
+	r, ok := l.readRequest(rest)
+	if !ok {
+		return false
+	}
+	p.takeRequest(l, kind, r)
+	return true
+}
+
+func (p *parser) takeOther(l line) {
+	if l.date.month == 0 {
+		l.date = l.dateInText()
+	}
+	p.stamped = p.stamped || strings.HasPrefix(l.text, "TIMESTAMP ")
+	p.takeComponents(l)
+	e := Entry{At: p.advance(l.date, l.second)}
+	var feature string
+	if m := reservation().FindStringSubmatch(l.text); m != nil && len(l.text) <= maxName {
+		e.Kind, feature = Reserved, m[2]
+		e.Seats, e.Holder = max(seatCount(m[1]), 1), p.names.holder(m[3], "")
+	} else if p.startsDaemon(l) {
+		e.Kind = Started
+	} else if n := len(p.entries); n > 0 && p.entries[n-1].At == e.At {
+		return
+	}
+	e.Feature = p.names.feature(l.daemon, feature)
+	p.entries = append(p.entries, e)
+}
+
+// startsDaemon reports whether a line is the first sign of a vendor daemon's start. FlexNet also writes "Server started
+// on" after it has reread the license file, which frees no seats.
+func (p *parser) startsDaemon(l line) bool {
+	isBanner := banner().MatchString(l.text)
+	if isBanner || strings.HasPrefix(l.text, "Rereading license") {
+		p.announcements++
+	}
+	if !strings.HasPrefix(l.text, "Server started on") {
+		return isBanner
+	}
+	daemon := p.names.feature(l.daemon, "")
+	announced := p.listedAfter[daemon] < p.announcements
+	p.listedAfter[daemon] = p.announcements
+	return l.rlm || !announced
+}
+
+// takeComponents reads the lists that FlexNet writes when it starts, as in "suite (consisting of: a b)". A list can
+// take several lines.
+func (p *parser) takeComponents(l line) {
+	before, text, begins := strings.Cut(l.text, " (consisting of:")
+	switch {
+	case p.suites == nil, !begins && (p.listing.Name == "" || p.listing.Daemon != l.daemon):
+		return
+	case begins:
+		p.listing = p.names.Features[p.names.feature(l.daemon, before[strings.LastIndexAny(before, " \t")+1:])]
+	default:
+		text = l.text
+	}
+	if p.suites[p.listing] == nil {
+		p.suites[p.listing] = map[string]bool{}
+	}
+	text, _, ends := strings.Cut(text, ")")
+	for name := range strings.FieldsSeq(text) {
+		p.suites[p.listing][p.names.Features[p.names.feature(l.daemon, name)].Folded().Name] = true
+	}
+	if ends {
+		p.listing = Feature{}
+	}
+}
+
+func (p *parser) takeRequest(l line, kind Kind, r request) {
+	if !kind.IsDenial() && kind != Added {
+		r.seats = max(r.seats, 1)
+	}
+	at := p.advance(l.date, l.second)
+	p.entries = append(p.entries, Entry{
+		At: at, Kind: kind, Feature: p.names.feature(l.daemon, r.feature), Holder: p.names.holder(r.user, r.host),
+		Seats: uint32(r.seats), //nolint:gosec // G115: at most maxSeats
+	})
+	if l.rlm && kind == Denied {
+		p.denial = len(p.entries)
+	}
+}
+
+// otherArchive matches the beginning of a file in zip, bzip2, 7z or xz format.
+var otherArchive = lazy.Regexp(`^(PK\x03|BZh\d|7z|.7zXZ)`)
+
+// notALog returns the error for a file in which no line is one of a debug log.
+func notALog(name, firstLine string) error {
+	what := "is not a debug log of FlexNet or RLM"
+	switch {
+	case otherArchive().MatchString(firstLine):
+		return fmt.Errorf("%s is compressed, and licet can only unpack gzip; unpack it first", name)
+	case strings.HasPrefix(firstLine, "\xff\xfe"):
+		return fmt.Errorf("%s is in UTF-16, which only `licet report logs` can read; let the server write the log itself, "+
+			"instead of redirecting its output", name)
+	case beginsReportLog(firstLine):
+		what = "is a report log, which only `licet report logs` can read"
+	case strings.Contains(firstLine, "Report Log"), strings.Contains(firstLine, "REPORT_LOG"):
+		what = "is a report log of FlexNet, which is encrypted"
+	case strings.HasPrefix(firstLine, "lmutil"), strings.HasPrefix(firstLine, "rlmutil"):
+		return fmt.Errorf("%s is a server's status, and not its debug log; for a report, put --status before it", name)
+	}
+	return fmt.Errorf("%s %s: line 1 is %.60q, and no line looks like "+
+		`'9:05:01 (daemon) OUT: "solver" ann@ws-1'`, name, what, printable(firstLine))
+}
+
+const (
+	// substituteWithin is how soon a program checks out another feature if it can use that instead.
+	substituteWithin = 2
+	// retryWithin is how soon a user asks again if the other feature was no substitute after all.
+	retryWithin = 10 * minute
+)
+
+// markSubstitutes finds the denials that kept nobody from working: the program tries several features, such as a
+// product and then a suite that contains it, and stops at the first that it gets.
+func markSubstitutes(entries []Entry) {
+	type asker struct{ holder, feature uint32 }
+	nextOut, nextDenial := map[uint32]Entry{}, map[asker]int64{}
+	for i := len(entries) - 1; i >= 0; i-- {
+		e := &entries[i]
+		if e.Kind == Out {
+			nextOut[e.Holder] = *e
+		}
+		if !e.Kind.IsDenial() {
+			continue
+		}
+		out, served := nextOut[e.Holder]
+		again, retried := nextDenial[asker{e.Holder, e.Feature}]
+		if served && out.Feature != e.Feature && out.At-e.At <= substituteWithin && (!retried || again-e.At > retryWithin) {
+			e.Kind = Substituted
+		} else {
+			nextDenial[asker{e.Holder, e.Feature}] = e.At
+		}
+	}
+}

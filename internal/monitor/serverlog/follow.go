@@ -1,0 +1,254 @@
+package serverlog
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/internal/system/lazy"
+)
+
+const (
+	// firstLook is how much of a file's end the first run reads, to learn whose log it is.
+	firstLook = 1 << 20
+	// SilentAfter is for how long a log can go unwritten before it is taken to be the wrong one.
+	SilentAfter = maxSilence * time.Second
+)
+
+// News is what a live log has gained since a cursor.
+type News struct {
+	Names
+	// Entries have their real times, in the order of each file.
+	Entries    []Entry
+	Unreadable Damage
+	// From is the cursor that Follow was given. First is true if that was none, so that there are no entries.
+	From  string
+	First bool
+	// Written is when the log was last written.
+	Written time.Time
+
+	before, after cursor
+	stretches     []stretch
+	// starts has the offset of each entry's line.
+	starts []int64
+	now    time.Time
+}
+
+// stretch is the new part of one file. Its entries end before the index until.
+type stretch struct {
+	head  fileHead
+	end   int64
+	until int
+}
+
+type logFile struct {
+	name    string
+	written time.Time
+	// suffix is what follows a matching name, as in a rotated file. It is empty if the whole name matches.
+	suffix string
+}
+
+// rotationSuffix matches what logrotate and its like append to a name. A file with any other suffix may be another
+// server's log, so it counts only if the cursor knows its content.
+var rotationSuffix = lazy.Regexp(`^[._-](\d{1,3}|20\d\d-?\d\d-?\d\d[\d_T-]*|old)(\.gz)?$`)
+
+func (f logFile) rotated() bool { return f.suffix != "" }
+
+// Follow reads the complete lines that some files have gained since a cursor. Patterns are as for filepath.Glob. The
+// cursor knows files by their content, so they can be renamed, copied, compressed, truncated and replaced. Without
+// a cursor, Follow starts at their ends.
+func Follow(patterns []string, from string, now time.Time) (*News, error) {
+	n := &News{From: from, now: now}
+	if json.Unmarshal([]byte(from), &n.before) != nil || n.before.Written == 0 {
+		n.before, n.First = cursor{}, true
+	}
+	n.after = n.before
+	files, err := matchingFiles(patterns)
+	if err != nil {
+		return nil, err
+	}
+	for _, f := range files {
+		if !f.rotated() {
+			n.Written = f.written
+		}
+		if f.written.UnixNano() < n.before.Written {
+			continue
+		}
+		if err := n.read(f); err != nil {
+			return nil, err
+		}
+	}
+	n.after.Written = max(n.before.Written, min(n.Written.UnixNano(), now.UnixNano()), 1)
+	markSubstitutes(n.Entries)
+	return n, nil
+}
+
+// Daemons returns the vendor daemons whose checkouts are in the log, or none if the log is no longer written.
+func (n *News) Daemons() []string {
+	if n.now.Sub(n.Written) > SilentAfter {
+		return nil
+	}
+	return n.after.Daemons
+}
+
+// CursorBefore returns the cursor from which the entry with this index comes next. For len(Entries), it is at the end.
+func (n *News) CursorBefore(index int) string {
+	if index == len(n.Entries) {
+		return n.after.String()
+	}
+	c := n.before
+	c.Daemons = n.after.Daemons
+	for _, x := range n.stretches {
+		if index < x.until {
+			return c.advanced(x.head, n.starts[index]).String()
+		}
+		c = c.advanced(x.head, x.end)
+	}
+	return c.String()
+}
+
+// matchingFiles returns the files of the patterns, and their rotated predecessors. The oldest comes first.
+func matchingFiles(patterns []string) (files []logFile, err error) {
+	for _, pattern := range patterns {
+		matching, err := filepath.Glob(pattern)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", pattern, err)
+		}
+		longer, _ := filepath.Glob(pattern + "?*") // the pattern is valid
+		found := false
+		for i, name := range slices.Concat(matching, longer) {
+			info, err := os.Stat(name)
+			if err != nil || !info.Mode().IsRegular() {
+				continue
+			}
+			found = found || i < len(matching)
+			if !slices.ContainsFunc(files, func(f logFile) bool { return f.name == name && !f.rotated() }) {
+				files = append(files, logFile{name, info.ModTime(), suffixOf(name, matching)})
+			}
+		}
+		if !found {
+			return nil, fmt.Errorf("no file matches %s", pattern)
+		}
+	}
+	slices.SortStableFunc(files, func(a, b logFile) int {
+		return cmp.Or(a.written.Compare(b.written), cmp.Compare(len(b.name), len(a.name)))
+	})
+	return files, nil
+}
+
+// suffixOf returns what a name has after the longest of the matching names that it begins with.
+func suffixOf(name string, matching []string) string {
+	suffix := name
+	for _, start := range matching {
+		if rest, ok := strings.CutPrefix(name, start); ok && len(rest) < len(suffix) {
+			suffix = rest
+		}
+	}
+	return suffix
+}
+
+// read takes the new lines of one file.
+func (n *News) read(f logFile) error {
+	file, err := os.Open(f.name)
+	if errors.Is(err, os.ErrNotExist) || err != nil && f.rotated() {
+		return nil // it is being rotated, or belongs to somebody else
+	} else if err != nil {
+		return err
+	}
+	defer func() { _ = file.Close() }() // it was only read
+	content, packed, err := unpacked(file)
+	buffered := bufio.NewReaderSize(content, maxLine)
+	var head fileHead
+	if err == nil {
+		head, err = readHead(buffered)
+	}
+	start, wanted := n.startIn(f, head, packed)
+	switch {
+	case err != nil || !wanted:
+	case packed:
+		if _, err = io.CopyN(io.Discard, buffered, start-head.hole); err == nil {
+			err = n.parse(f, buffered, head, start)
+		}
+	default:
+		err = n.readFrom(f, file, head, start)
+	}
+	if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) { // gzip may still be at work
+		return fmt.Errorf("%s can't be read: %w", f.name, err)
+	}
+	return nil
+}
+
+// startIn returns the offset of a file's first new line, and false if the file can't have any.
+func (n *News) startIn(f logFile, head fileHead, packed bool) (int64, bool) {
+	if offset := n.after.offsetIn(head); offset > 0 {
+		return offset, true
+	}
+	olderCopy := n.before.offsetIn(head) > 0
+	ours := !f.rotated() || rotationSuffix().MatchString(f.suffix)
+	return head.hole, ours && !olderCopy && (!packed || !n.First && f.written.UnixNano() > n.before.Written)
+}
+
+func (n *News) readFrom(f logFile, file *os.File, head fileHead, start int64) error {
+	size, err := file.Seek(0, io.SeekEnd)
+	if err != nil {
+		return err
+	}
+	if n.First {
+		start = max(start, size-firstLook)
+	}
+	return n.parse(f, io.NewSectionReader(file, start, max(size-start, 0)), head, start)
+}
+
+func (n *News) parse(f logFile, content io.Reader, head fileHead, start int64) error {
+	p, end, lines := &parser{names: &n.Names, listedAfter: map[uint32]int{}}, start, 0
+	var starts []int64
+	err := eachLine(content, false, func(raw string, read int64) error {
+		if !p.take(raw) && !n.First {
+			n.Unreadable.add(f.name, "at byte", end, raw)
+		}
+		if len(p.entries) > len(starts) {
+			starts = append(starts, end)
+		}
+		end, lines = start+read, lines+1
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	if n.First && lines > 0 && p.recognised == 0 {
+		firstLine, _, _ := bytes.Cut(head.text, []byte("\n"))
+		return notALog(f.name, string(bytes.TrimSpace(firstLine)))
+	}
+	for _, e := range p.entries {
+		if e.Kind == Out {
+			n.after.addDaemon(n.Features[e.Feature].Daemon)
+		}
+	}
+	n.after = n.after.advanced(head, end)
+	if !n.First && len(p.entries) > 0 {
+		p.finish(f.written)
+		n.date(p.entries, f.written)
+		n.Entries, n.starts = append(n.Entries, p.entries...), append(n.starts, starts...)
+	}
+	n.stretches = append(n.stretches, stretch{head, end, len(n.Entries)})
+	return nil
+}
+
+// date takes the last line to be as old as the file. That needs neither a date in the log nor its time zone.
+func (n *News) date(entries []Entry, written time.Time) {
+	if written.UnixNano() == n.before.Written || written.After(n.now) {
+		// Windows doesn't always update the time of a file that stays open.
+		written = n.now
+	}
+	settle(entries, nil)
+	shift(entries, written.Unix()-entries[len(entries)-1].At)
+}

@@ -1,0 +1,148 @@
+package serverlog
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/internal/system/lazy"
+)
+
+// licenseLine is a FEATURE, INCREMENT or PACKAGE line of FlexNet, or a LICENSE line of RLM. UPGRADE lines only change
+// the versions of existing seats, so licet ignores them.
+type licenseLine struct {
+	Feature
+	keyword string
+	version float64
+	// seats is 0 for an uncounted license.
+	seats                  uint64
+	issued, start, lastDay time.Time
+	// options has the optional fields by their names in upper case.
+	options map[string]string
+	// files has the names of the files that contain the line.
+	files map[string]bool
+}
+
+var (
+	licenseKeyword = lazy.Regexp(`(?i)^(SERVER|HOST|VENDOR|DAEMON|ISV|FEATURE|INCREMENT|LICENSE|UPGRADE|PACKAGE)\s`)
+	licenseCount   = lazy.Regexp(`(?i)^(\d+|uncounted|single|meter|token\w*)$`)
+	licenseDate    = lazy.Regexp(`(?i)^(?:permanent|(\d\d?-[a-z]{3})-(\d{1,4})\b)`)
+)
+
+// LicenseDate reads a date such as 31-dec-2026 at the start of a text. It returns the zero time for never.
+func LicenseDate(text string) (time.Time, bool) {
+	m := licenseDate().FindStringSubmatch(text)
+	if m == nil {
+		at, err := time.Parse("2006-1-2", text)
+		return at, err == nil
+	}
+	// Vendors write the year 0 or 1900 for never, or a year that nobody will see.
+	if year := count(m[2]); year < 1970 || year > 2199 {
+		return time.Time{}, true
+	}
+	at, err := time.Parse("2-Jan-2006", m[0])
+	return at, err == nil
+}
+
+// statements joins the continued lines of a license file, and visits each result with its line number. FlexNet ends
+// a continued line with a backslash, while RLM continues until the next keyword.
+func statements(text string, visit func(number int, fields []string)) {
+	lines := strings.Split(text, "\n")
+	continues := func(i int) bool {
+		return strings.HasSuffix(lines[i-1], `\`) ||
+			lines[i] != "" && lines[i][0] != '#' && !licenseKeyword().MatchString(lines[i])
+	}
+	for i := 0; i < len(lines); i++ {
+		if !licenseKeyword().MatchString(lines[i]) {
+			continue
+		}
+		first := i
+		for i+1 < len(lines) && continues(i+1) {
+			i++
+		}
+		visit(first+1, quotedFields(printable(strings.ReplaceAll(strings.Join(lines[first:i+1], " "), `\`, " "))))
+	}
+}
+
+// readLicenseFile adds the licenses in a text, and reports whether there were any.
+func (l *Log) readLicenseFile(name, text string) (found bool) {
+	rlm := false
+	statements(text, func(number int, fields []string) {
+		keyword := strings.ToUpper(fields[0])
+		rlm = rlm || fields[0] == "ISV"
+		if rlm && keyword == "FEATURE" {
+			keyword = "LICENSE"
+		}
+		if !slices.Contains([]string{"FEATURE", "INCREMENT", "LICENSE", "PACKAGE"}, keyword) {
+			return
+		}
+		x, ok := readLicenseLine(keyword, fields)
+		whole := strings.Join(fields, " ")
+		switch {
+		case !ok && keyword == fields[0]: // anything else is the text of the vendor's e-mail
+			l.Unreadable.add(name, "line", int64(number), whole)
+		case l.licenseTexts[whole] != nil:
+			l.licenseTexts[whole][name] = true
+		case ok:
+			x.files = map[string]bool{name: true}
+			l.licenseTexts[whole] = x.files
+			l.licenseLines = append(l.licenseLines, x)
+		}
+		found = found || ok
+	})
+	return found
+}
+
+func readLicenseLine(keyword string, fields []string) (x licenseLine, ok bool) {
+	if len(fields) < 4 || max(len(fields[1]), len(fields[2])) > maxName {
+		return x, false
+	}
+	x = licenseLine{Feature: Feature{Name: fields[1], Daemon: fields[2]}, keyword: keyword}
+	x.options = map[string]string{}
+	if keyword == "LICENSE" {
+		x.Name, x.Daemon = x.Daemon, x.Name
+	}
+	for _, field := range fields[3:] {
+		key, value, _ := strings.Cut(field, "=")
+		x.options[strings.ToUpper(key)] = strings.Trim(value, `"`)
+	}
+	x.version, _ = strconv.ParseFloat(fields[3], 64) // a package needs no version
+	x.start, _ = LicenseDate(x.options["START"])
+	x.issued, _ = LicenseDate(cmp.Or(x.options["ISSUED"], x.options["START"]))
+	if keyword == "PACKAGE" || len(fields) < 6 {
+		return x, x.options["COMPONENTS"] != ""
+	}
+	x.seats = uint64(seatCount(fields[5]))
+	x.lastDay, ok = LicenseDate(fields[4])
+	return x, ok && licenseCount().MatchString(fields[5])
+}
+
+// supersedes returns the features whose earlier licenses the line replaces.
+func (x licenseLine) supersedes() []string {
+	option := "SUPERSEDE"
+	if x.keyword == "LICENSE" {
+		option = "REPLACE"
+	}
+	names, found := x.options[option]
+	if !found || x.keyword == "PACKAGE" {
+		return nil
+	}
+	return strings.Fields(strings.ReplaceAll(cmp.Or(names, x.Name), ",", " "))
+}
+
+// sharing returns nil if the rule depends only on details that a log doesn't have, such as the display.
+func (x licenseLine) sharing() *Sharing {
+	rule := strings.ToUpper(cmp.Or(x.options["SUITE_DUP_GROUP"], x.options["DUP_GROUP"], x.options["SHARE"], "NONE"))
+	letters, limit, _ := strings.Cut(rule, ":")
+	s := &Sharing{
+		Shared: letters != "NONE", Limit: uint64(seatCount(limit)),
+		User: strings.Contains(letters, "U"), Host: strings.Contains(letters, "H"),
+		Display: strings.Contains(letters, "D"),
+	}
+	if s.Shared && !s.User && !s.Host && letters != "SITE" {
+		return nil
+	}
+	return s
+}

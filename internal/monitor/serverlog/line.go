@@ -1,0 +1,238 @@
+package serverlog
+
+import (
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/internal/system/lazy"
+)
+
+// The lines of the two formats look like this. They are split by hand, because regular expressions would take most of
+// a report's time.
+//
+//	 9:05:01 (daemon) OUT: "solver" ann@ws-1  (4 licenses)
+//	2026-03-02 09:05:01 (daemon) DENIED: "solver" bob@ws-2  (Licensed number of users already reached. (-4,342))
+//	03/02 09:05 (isv) OUT: solver v2.0 by ann@ws-1 (4 licenses)
+//	03/02 09:05 (isv) DENIED: (1) solver v2.0 to bob@ws-2
+//	03/02 09:05 (isv)         All licenses in use
+
+const (
+	maxSeats = 1_000_000_000
+	// maxName bounds the names of daemons, features, users and hosts. A longer one means that a line is damaged.
+	maxName = 256
+)
+
+// date has zeros for what a line doesn't say.
+type date struct{ year, month, day int }
+
+func (d date) valid() bool {
+	validYear := d.year == 0 || d.year >= 1990 && d.year < 2100
+	return validYear && d.month >= 1 && d.month <= 12 && d.day >= 1 && d.day <= 31
+}
+
+// line is a line of a log, split into its time, its daemon and the rest.
+type line struct {
+	date date
+	// second counts from midnight.
+	second       int
+	daemon, text string
+	rlm          bool
+}
+
+// numbers reads up to three numbers between separators, and returns how many it found.
+func numbers(text string, separator byte) (found [3]int, n int) {
+	digits := 0
+	for i := range len(text) {
+		switch c := text[i]; {
+		case c >= '0' && c <= '9' && digits < 4:
+			found[n] = 10*found[n] + int(c-'0')
+			digits++
+		case c == separator && digits > 0 && n < 2:
+			n, digits = n+1, 0
+		default:
+			return found, 0
+		}
+	}
+	if digits == 0 {
+		return found, 0
+	}
+	return found, n + 1
+}
+
+// splitLine reports false if a line doesn't begin like one of a debug log.
+func splitLine(raw string) (l line, ok bool) {
+	stamp, rest, found := strings.Cut(raw, " (")
+	daemon, text, closed := strings.Cut(rest, ")")
+	if !found || !closed || len(daemon) > maxName {
+		return l, false
+	}
+	if strings.HasSuffix(daemon, "]") {
+		daemon, _, _ = strings.Cut(daemon, "[") // a process ID
+	}
+	l.daemon, l.text = daemon, strings.TrimSpace(text)
+	if i := strings.IndexAny(stamp, " T"); i >= 0 {
+		if !l.readDate(stamp[:i]) {
+			return l, false
+		}
+		stamp = strings.TrimSuffix(strings.TrimSpace(stamp[i+1:]), "Z")
+	}
+	clock, n := numbers(stamp, ':')
+	l.second = 3600*clock[0] + 60*clock[1] + clock[2]
+	return l, (n == 3 || n == 2 && l.rlm) && clock[0] < 24 && clock[1] < 60 && clock[2] <= 60
+}
+
+func (l *line) readDate(text string) bool {
+	if iso, n := numbers(text, '-'); n == 3 {
+		l.date = date{iso[0], iso[1], iso[2]}
+	} else if american, n := numbers(text, '/'); n >= 2 {
+		l.date, l.rlm = date{american[2], american[0], american[1]}, true
+	}
+	return l.date.valid()
+}
+
+// FlexNet dates its six-hourly timestamps, its banners and its blocks of statistics.
+var (
+	numericDate = lazy.Regexp(`^(?:TIMESTAMP |.* started on .*\()(\d\d?/\d\d?/\d{4})\b`)
+	spelledDate = lazy.Regexp(`^(?:\(@\S+@\) Time|Server's System Date and Time): \w+ (\w+ +\d+ \d{4})\b`)
+)
+
+// dateInText returns the date that a line of FlexNet gives for itself, or the zero date.
+func (l *line) dateInText() (d date) {
+	switch {
+	case strings.HasPrefix(l.text, "TIMESTAMP ") || strings.Contains(l.text, " started on "):
+		if m := numericDate().FindStringSubmatch(l.text); m != nil {
+			american, _ := numbers(m[1], '/')
+			d = date{american[2], american[0], american[1]}
+		}
+	case strings.Contains(l.text, "Time: "):
+		if m := spelledDate().FindStringSubmatch(l.text); m != nil {
+			at, _ := time.Parse("Jan 2 2006", m[1]) // the year 1 is not valid
+			d = date{at.Year(), int(at.Month()), at.Day()}
+		}
+	}
+	if d.year == 0 || !d.valid() {
+		return date{}
+	}
+	return d
+}
+
+// reservation matches "RESERVING 2 solver licenses for USER ann", and "RESERVE solver for USER ann" of old versions.
+var reservation = lazy.Regexp(`^RESERV(?:ING|E) +(?:(\d+) +)?"?([^\s/:"]+)(.*)`)
+
+// banner matches the first line that a vendor daemon of FlexNet writes.
+var banner = lazy.Regexp(`(?i)^flex(net licensing|lm) version`)
+
+// kind returns what the line reports about a feature, and the text after its keyword.
+func (l *line) kind() (Kind, string) {
+	keyword, rest, _ := strings.Cut(l.text, ":")
+	switch keyword {
+	case "OUT":
+		return Out, rest
+	case "IN":
+		return In, rest
+	case "UPGRADE":
+		return Added, rest
+	case "QUEUED":
+		return Queued, rest
+	case "DEQUEUED", "DE-QUEUED":
+		return Dequeued, rest
+	case "DENIED":
+		if strings.Contains(rest, "(-4,") {
+			return NoSeat, rest
+		}
+		return Denied, rest
+	}
+	return tick, ""
+}
+
+// request is who a line is about.
+type request struct {
+	feature, user, host string
+	// seats is 0 if the line has no count.
+	seats int
+}
+
+// readRequest reads the text after a line's keyword.
+func (l *line) readRequest(text string) (r request, ok bool) {
+	text = strings.TrimSpace(text)
+	// A denial can begin with its count, and RLM's check-in with a reason.
+	if inner, found := strings.CutPrefix(text, "("); found {
+		inner, text, _ = strings.Cut(inner, ") ")
+		r.seats = count(inner)
+	} else if first, rest, _ := strings.Cut(text, " "); !l.rlm && count(first) > 0 {
+		r.seats, text = count(first), rest
+	}
+	r.feature, text = l.cutFeature(text)
+	at := strings.IndexByte(text, '@')
+	if at < 0 || strings.Contains(r.feature, "@") {
+		return r, false
+	}
+	// A user can have spaces and an @, and a host can't.
+	host, tail, _ := strings.Cut(text[at:], " ")
+	last := strings.LastIndexByte(host, '@')
+	r.user, r.host = strings.TrimSpace(text[:at+last]), host[last+1:]
+	if seats := seatsIn(tail); seats > 0 {
+		r.seats = seats
+	}
+	return r, r.feature != "" && max(len(r.feature), len(r.user), len(r.host)) <= maxName
+}
+
+// cutFeature returns the feature at the start of a text, and what follows from the user on.
+func (l *line) cutFeature(text string) (feature, rest string) {
+	feature, rest, _ = strings.Cut(text, " ")
+	if l.rlm {
+		_, rest, _ = strings.Cut(rest, " ") // the version
+	}
+	if strings.HasPrefix(rest, "to ") || strings.HasPrefix(rest, "by ") {
+		rest = rest[len("to "):]
+	}
+	return strings.Trim(feature, `"`), rest
+}
+
+// seatsIn finds "(4 licenses)" in a text. For "(4->6 licenses)" it returns the difference. It returns 0 if there is none.
+func seatsIn(text string) int {
+	for {
+		before, after, found := strings.Cut(text, " license")
+		if !found {
+			return 0
+		}
+		from, to, grew := strings.Cut(before[strings.LastIndexByte(before, '(')+1:], "->")
+		switch {
+		case !strings.HasPrefix(strings.TrimPrefix(after, "s"), ")") || count(from) == 0:
+			text = after
+		case grew:
+			return max(count(to)-count(from), 0)
+		default:
+			return count(from)
+		}
+	}
+}
+
+// count returns 0 for a text that is not a number.
+func count(text string) int {
+	if text == "" || text[0] < '0' || text[0] > '9' {
+		return 0
+	}
+	n, _ := strconv.Atoi(text)
+	return min(n, maxSeats)
+}
+
+func seatCount(text string) uint32 { return uint32(count(text)) } //nolint:gosec // G115: at most maxSeats
+
+// quotedFields splits a text at the spaces outside double quotes. The fields keep their quotes.
+func quotedFields(text string) []string {
+	fields, start, quoted := make([]string, 0, 24), 0, false
+	for i := range len(text) + 1 {
+		switch {
+		case i == len(text) || text[i] == ' ' && !quoted:
+			if i > start {
+				fields = append(fields, text[start:i])
+			}
+			start = i + 1
+		case text[i] == '"':
+			quoted = !quoted
+		}
+	}
+	return fields
+}

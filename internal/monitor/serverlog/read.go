@@ -1,0 +1,224 @@
+package serverlog
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/internal/input/text"
+)
+
+// maxYears is the longest time that a log can cover. Anything longer comes from wrong dates.
+const maxYears = 40
+
+// limits bounds the input of one report. The bytes are counted after unpacking.
+type limits struct {
+	bytes                                  int64
+	lines, holders, features, licenseBytes int
+}
+
+var usualLimits = limits{bytes: 4 << 30, lines: 20_000_000, holders: 1_000_000, features: 20_000, licenseBytes: 8 << 20}
+
+// ErrTooLarge means that the files together exceed a limit.
+var ErrTooLarge = errors.New("the input is too large for one report")
+
+// Log is the content of some files, in order of time.
+type Log struct {
+	Names
+	Entries []Entry
+	// Periods has the times that the files cover, for each vendor daemon.
+	Periods map[string][]Period
+	// Lines counts all lines. Repeated counts the entries that were left out because two files have them.
+	Lines, Repeated int
+	Unreadable      Damage
+	// Guessed has the files whose dates or years come from the time at which they were last written. Truncated has
+	// those that could only be read in part.
+	Guessed, Truncated []string
+	// Replaced counts the entries of debug logs that were left out, because their daemon has a report log.
+	Replaced int
+
+	// licenseLines has the lines of the license files, and licenseTexts has their files by their text.
+	licenseLines []licenseLine
+	licenseTexts map[string]map[string]bool
+	suites       map[Feature]map[string]bool
+	// reported has the latest report log of each daemon.
+	reported map[string]*reportParser
+}
+
+// CountsSeats reports whether a daemon's entries come from report logs, which already allow for shared seats.
+func (l *Log) CountsSeats(daemon string) bool { return l.reported[daemon] != nil }
+
+// Period is a time without a gap in the log, in seconds since 1970.
+type Period struct{ From, Until int64 }
+
+// Reader collects the files of a Log. The zero value is ready to use.
+type Reader struct {
+	// Zone is the server's time zone. Without it, entries have the server's local time as if that were UTC.
+	Zone *time.Location
+
+	log Log
+	// pieces come from debug logs, and reportPieces from report logs.
+	pieces, reportPieces [][]Entry
+	most, read           limits
+	// stamped and rlm are true if they are for any file's parser.
+	stamped, rlm bool
+}
+
+// Read adds a log or a license file, which may be compressed with gzip. written is when it was last written. An empty
+// file adds nothing.
+func (r *Reader) Read(name string, file io.Reader, written time.Time) error {
+	content, _, err := unpacked(file)
+	if err != nil {
+		return fmt.Errorf("%s can't be read: %w", name, err)
+	}
+	if r.log.suites == nil {
+		r.most = cmp.Or(r.most, usualLimits)
+		r.log.suites = map[Feature]map[string]bool{}
+		r.log.licenseTexts = map[string]map[string]bool{}
+		r.log.reported = map[string]*reportParser{}
+	}
+	f := &inputFile{Reader: r, name: name, damage: r.log.Unreadable}
+	f.debug = parser{names: &r.log.Names, suites: r.log.suites, listedAfter: map[uint32]int{}}
+	limited := &io.LimitedReader{R: content, N: r.most.bytes - r.read.bytes + 1}
+	err = eachLine(text.NewReader(limited), true, f.take)
+	r.read.bytes = r.most.bytes + 1 - limited.N
+	switch err = cmp.Or(r.checkSize(), err); {
+	case errors.Is(err, io.ErrUnexpectedEOF):
+		r.log.Truncated = append(r.log.Truncated, fmt.Sprintf("%s, after line %d", name, f.lines))
+	case err != nil:
+		return fmt.Errorf("%s can't be read after line %d: %w", name, f.lines, err)
+	}
+	return f.finish(written)
+}
+
+func (r *Reader) checkSize() error {
+	switch {
+	case r.read.bytes > r.most.bytes:
+		return fmt.Errorf("%w: it has more than %d GiB", ErrTooLarge, r.most.bytes>>30)
+	case r.read.lines > r.most.lines:
+		return fmt.Errorf("%w: it has more than %d lines", ErrTooLarge, r.most.lines)
+	case len(r.log.Holders) > r.most.holders:
+		return fmt.Errorf("%w: it has more than %d pairs of user and host", ErrTooLarge, r.most.holders)
+	case len(r.log.Features) > r.most.features:
+		return fmt.Errorf("%w: it has more than %d features", ErrTooLarge, r.most.features)
+	case r.read.licenseBytes > r.most.licenseBytes:
+		return fmt.Errorf("%w: it has more than %d MiB of license files", ErrTooLarge, r.most.licenseBytes>>20)
+	}
+	return nil
+}
+
+// inputFile is a file while it is read. Only its content shows what kind of file it is.
+type inputFile struct {
+	*Reader
+	name, first string
+	lines       int
+	damage      Damage
+	debug       parser
+	report      *reportParser
+	// other has the text for as long as the file may be a license file.
+	other strings.Builder
+}
+
+func (f *inputFile) take(raw string, _ int64) error {
+	f.lines++
+	f.read.lines++
+	f.first = cmp.Or(f.first, raw)
+	if f.report == nil && f.debug.recognised == 0 {
+		if beginsReportLog(raw) {
+			f.report = newReportParser(&f.log.Names)
+		} else if f.other.Len() <= f.most.licenseBytes {
+			f.other.WriteString(raw + "\n")
+		}
+	}
+	take := f.debug.take
+	if f.report != nil {
+		take = f.report.take
+	}
+	if !take(raw) {
+		f.damage.add(f.name, "line", int64(f.lines), raw)
+	}
+	return f.checkSize()
+}
+
+func (f *inputFile) finish(written time.Time) error {
+	switch p := &f.debug; {
+	case f.report != nil:
+		f.reportPieces = append(f.reportPieces, split(f.report.entries)...)
+		f.report.entries = nil
+		daemon := printable(f.report.daemon)
+		if last := cmp.Or(f.log.reported[daemon], new(reportParser)); last.now.Before(f.report.now) {
+			f.log.reported[daemon] = f.report
+		}
+	case p.recognised == 0 && f.first != "":
+		if !f.log.readLicenseFile(f.name, f.other.String()) {
+			return notALog(f.name, f.first)
+		}
+		f.read.licenseBytes += f.other.Len()
+		return f.checkSize()
+	default:
+		if !p.dated && len(p.entries) > 0 {
+			f.log.Guessed = append(f.log.Guessed, f.name)
+		}
+		p.finish(written)
+		f.stamped, f.rlm = f.stamped || p.stamped, f.rlm || p.rlm
+		f.pieces = append(f.pieces, split(p.entries)...)
+	}
+	f.log.Lines += f.lines
+	f.log.Unreadable = f.damage
+	return nil
+}
+
+// preferReportLogs leaves out the debug log of a daemon that has a report log, because both have the same requests.
+func (r *Reader) preferReportLogs() {
+	reported := func(e Entry) bool { return r.log.CountsSeats(r.log.Features[e.Feature].Daemon) }
+	for _, piece := range r.pieces {
+		kept := slices.DeleteFunc(piece, reported)
+		r.log.Replaced += len(piece) - len(kept)
+		if len(kept) > 0 {
+			r.reportPieces = append(r.reportPieces, kept)
+		}
+	}
+	r.pieces, r.reportPieces = r.reportPieces, nil
+}
+
+// Log merges the files. Call it once, after the last Read.
+func (r *Reader) Log() (*Log, error) {
+	r.preferReportLogs()
+	if len(r.pieces) == 0 && len(r.log.licenseLines) > 0 {
+		return nil, errors.New("a license file shows no usage; add the server's log")
+	}
+	if len(r.pieces) == 0 {
+		return nil, errors.New("the log is empty")
+	}
+	for _, piece := range r.pieces {
+		settle(piece, r.Zone)
+	}
+	r.log.Periods = r.periods()
+	r.log.Entries, r.log.Repeated = merge(r.pieces, r.log.Features)
+	r.pieces = nil
+	markSubstitutes(r.log.Entries)
+	from, until := r.log.Span()
+	if until.Year()-from.Year() > maxYears || from.Unix() <= 0 {
+		return nil, fmt.Errorf("the log's dates reach from the year %d to %d, so some of them must be wrong",
+			from.Year(), until.Year())
+	}
+	return &r.log, nil
+}
+
+// Span returns the times of the first and the last line.
+func (l *Log) Span() (from, until time.Time) {
+	for _, periods := range l.Periods {
+		first, last := time.Unix(periods[0].From, 0).UTC(), time.Unix(periods[len(periods)-1].Until, 0).UTC()
+		if from.IsZero() || first.Before(from) {
+			from = first
+		}
+		if until.IsZero() || last.After(until) {
+			until = last
+		}
+	}
+	return from, until
+}

@@ -1,0 +1,74 @@
+package serverstatus
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/monitoring"
+	"github.com/licet/licet/internal/input/names"
+)
+
+// Basic returns a request with only what release 0.4.0 knows. Ignored features are then missing, and so stale.
+func Basic(x apiv1.Observation) apiv1.Observation {
+	basic := apiv1.Observation{Server: x.Server, ValidFor: x.ValidFor, From: x.From, Before: x.Before}
+	for _, f := range x.Features {
+		if !f.Ignored {
+			basic.Features = append(basic.Features, apiv1.ObservedFeature{
+				Name: f.Name, Issued: f.Issued, InUse: f.InUse, Reserved: f.Reserved, Holders: f.Holders,
+			})
+		}
+	}
+	return basic
+}
+
+// Command returns the command for a request whose features are sorted.
+func Command(x apiv1.Observation) *fsmpb.Body {
+	cmd := &fsmpb.Observe{
+		Server: x.Server, ValidFor: cmp.Or(x.ValidFor, monitoring.DefaultValidFor), From: x.From, Before: x.Before,
+		Partial: x.Partial,
+	}
+	for _, f := range x.Features {
+		cmd.Features = append(cmd.Features, featureOf(f))
+	}
+	if x.Log != nil {
+		cmd.Log = &fsmpb.ObservedLog{From: x.Log.From, To: x.Log.To}
+		for _, e := range x.Log.Events {
+			cmd.Log.Events = append(cmd.Log.Events, eventOf(e))
+		}
+	}
+	return &fsmpb.Body{Kind: &fsmpb.Body_Observe{Observe: cmd}}
+}
+
+func featureOf(f apiv1.ObservedFeature) *fsmpb.ObservedFeature {
+	x := &fsmpb.ObservedFeature{
+		Name: f.Name, Issued: f.Issued, InUse: f.InUse, Reserved: f.Reserved,
+		Queued: f.Queued, Dated: f.Dated || len(f.Expiries) > 0, Logged: f.Logged, Ignored: f.Ignored,
+	}
+	for _, h := range f.Holders {
+		x.Lines = append(x.Lines, lineOf(h))
+	}
+	for _, expiry := range f.Expiries {
+		x.Expiries = append(x.Expiries, &fsmpb.Expiry{EndsMs: expiry.Ends.UnixMilli(), Seats: expiry.Seats})
+	}
+	return x
+}
+
+func eventOf(e apiv1.LogEvent) *fsmpb.LogEvent {
+	return &fsmpb.LogEvent{
+		Feature: e.Feature, Kind: e.Kind, AtMs: e.At.UnixMilli(), User: names.Person(e.User), Client: e.Client,
+		Seats: e.Seats,
+	}
+}
+
+// lineOf spells a holder's names as those of a checkout, so that the state machine can compare them (rule N1).
+func lineOf(h apiv1.ObservedHolder) *fsmpb.ObservedLine {
+	x := &fsmpb.ObservedLine{Key: keyOf(h.User, h.Client, h.Rest, h.Mark), Seats: h.Seats, User: names.Person(h.User), Client: h.Client}
+	// No name or machine has a slash, and most displays do.
+	rest, _, _ := strings.Cut(h.Rest, "/")
+	if words := short(names.Person(h.Client + " " + rest)); words != h.Client {
+		x.Words = words
+	}
+	return x
+}

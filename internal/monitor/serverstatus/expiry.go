@@ -1,0 +1,84 @@
+package serverstatus
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/internal/monitor/serverlog"
+)
+
+func (f *Feature) expire(day time.Time, seats int64) {
+	if f.Expiries == nil {
+		f.Expiries = map[time.Time]int64{}
+	}
+	f.Expiries[day] = min(f.Expiries[day]+seats, maxSeats)
+}
+
+// expireAfter notes the date that follows a label in a line, if there is one.
+func (f *Feature) expireAfter(label, line string, seats int64) {
+	_, rest, _ := strings.Cut(line, label)
+	if day, ok := serverlog.LicenseDate(rest); ok {
+		f.expire(day, seats)
+	}
+}
+
+// expiryTable is what `lmstat -i` prints: a row for each license in the license file, used or not.
+type expiryTable struct {
+	// columns are the headings, whose order varies. They are nil outside the table.
+	columns []string
+	// licenses has the rows by the feature's name in lower case.
+	licenses map[string][]license
+}
+
+type license struct {
+	daemon  string
+	lastDay time.Time
+	seats   int64
+}
+
+// tableLine reports whether it has consumed the line.
+func (p *parser) tableLine(line string, torn bool) bool {
+	if strings.HasPrefix(line, "NOTE: lmstat -i") {
+		p.breakOff()
+		return true
+	}
+	if strings.HasPrefix(line, "Feature Version ") {
+		p.breakOff()
+		p.columns = strings.Fields(strings.Replace(line, "# licenses", "#licenses", 1))
+		return true
+	}
+	if p.columns == nil || line == "" || strings.HasPrefix(line, "___") {
+		return false
+	}
+	cells := strings.Fields(strings.Replace(line, "(no expiration date)", "", 1))
+	cell := func(heading string) string {
+		if i := slices.Index(p.columns, heading); i >= 0 && len(cells) == len(p.columns) {
+			return cells[i]
+		}
+		return ""
+	}
+	day, ok := serverlog.LicenseDate(cell("Expires"))
+	if !ok || torn && day.IsZero() {
+		return false
+	}
+	if p.licenses == nil {
+		p.licenses = map[string][]license{}
+	}
+	name := strings.ToLower(cells[0])
+	p.licenses[name] = append(p.licenses[name], license{cell("Vendor"), day, number(cell("#licenses"))})
+	return true
+}
+
+// dateFromTable prefers the table's dates to those of the blocks, which cover only the licenses in use.
+func (t *expiryTable) dateFromTable(e *entry) {
+	var dated Feature
+	for _, x := range t.licenses[strings.ToLower(e.Name)] {
+		if !e.Qualified || x.daemon == e.Daemons[0] {
+			dated.expire(x.lastDay, x.seats)
+		}
+	}
+	if dated.Expiries != nil {
+		e.Expiries = dated.Expiries
+	}
+}

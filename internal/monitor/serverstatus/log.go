@@ -1,0 +1,71 @@
+package serverstatus
+
+import (
+	"encoding/json"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/monitoring"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/monitor/serverlog"
+)
+
+// Logs converts the new lines of a server's log. Each result goes with one observation, in this order. There is at
+// least one, and more if the observer has to catch up.
+func (s Status) Logs(server string, news *serverlog.News) []*apiv1.ObservedLog {
+	// eventBytes is the least room that an event counts for, which keeps a request within monitoring.MaxLogEvents.
+	const eventBytes = logBytes/monitoring.MaxLogEvents + 1
+	const emptyRoom = logBytes - 2*monitoring.MaxLogCursor
+	products := s.productsOf(server, news.Features)
+	log, room := &apiv1.ObservedLog{From: news.From}, emptyRoom
+	logs := []*apiv1.ObservedLog{log}
+	for i, e := range news.Entries {
+		kind := e.Kind.Name()
+		if kind == "" || products[e.Feature] == "" {
+			continue
+		}
+		holder := news.Holders[e.Holder]
+		x := apiv1.LogEvent{
+			Feature: products[e.Feature], Kind: kind, At: time.Unix(max(e.At, 1), 0).UTC(), Seats: uint64(e.Seats),
+			User: userName(holder.User), Client: machineName(holder.Host),
+		}
+		text, _ := json.Marshal(x) // the time is in range, and the rest can always be encoded
+		size := max(eventOf(x).SizeVT()+frameBytes, len(text)/2+1, eventBytes)
+		if size > room {
+			log.To = news.CursorBefore(i)
+			log, room = &apiv1.ObservedLog{From: log.To}, emptyRoom
+			logs = append(logs, log)
+		}
+		log.Events, room = append(log.Events, x), room-size
+	}
+	log.To = news.CursorBefore(len(news.Entries))
+	return logs
+}
+
+// Find returns the feature that a log's lines are about, or nil. FlexNet ignores the case of a feature's name.
+func (s Status) Find(daemon, name string) *Feature {
+	for i, f := range s.Features {
+		if strings.EqualFold(f.Name, name) && (len(f.Daemons) != 1 || strings.EqualFold(f.Daemons[0], daemon)) {
+			return &s.Features[i]
+		}
+	}
+	return nil
+}
+
+// productsOf returns the product's name for each feature of a log, or "" if it can't have a pool. A feature that is
+// missing from this status may still have one.
+func (s Status) productsOf(server string, features []serverlog.Feature) []string {
+	products := make([]string, len(features))
+	for i, logged := range features {
+		name := logged.Name
+		if f := s.Find(logged.Daemon, logged.Name); f != nil {
+			name = f.FullName()
+		}
+		name = productName(server, name)
+		if signed.CheckName("name", name) == nil {
+			products[i] = name
+		}
+	}
+	return products
+}

@@ -1,0 +1,115 @@
+package serverstatus
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/internal/system/lazy"
+)
+
+// A license path can name several servers, and each can run several vendor daemons. One daemon's feature adds up over
+// servers. Two daemons' features of the same name are different products.
+
+var (
+	daemonsHeading = lazy.Regexp(`^Vendor daemon status \(on (\S+)\)`)
+	daemonState    = lazy.Regexp(`^(\S+): (UP\b|The desired vendor)`)
+)
+
+// daemonList is the host and the vendor daemons under which FlexNet lists the next features.
+type daemonList struct {
+	host    string
+	daemons []string
+	// complete is true once features have followed.
+	complete bool
+}
+
+func (d *daemonList) daemonLine(line string) {
+	if m := daemonsHeading().FindStringSubmatch(line); m != nil {
+		*d = daemonList{host: strings.ToLower(m[1])}
+	} else if strings.HasPrefix(line, "License server status") {
+		*d = daemonList{}
+	} else if m := daemonState().FindStringSubmatch(line); m != nil {
+		if d.complete {
+			*d = daemonList{host: d.host}
+		}
+		if m[2] == "UP" {
+			d.daemons = append(d.daemons, m[1])
+		}
+	}
+}
+
+func (e *entry) unreadable() bool { return e.why != "" && e.why != uncounted && e.why != repeated }
+
+// ofOtherDaemon reports whether two entries are known to come from different vendor daemons.
+func (e *entry) ofOtherDaemon(other *entry) bool {
+	return len(e.Daemons) == 1 && len(other.Daemons) == 1 && e.Daemons[0] != other.Daemons[0]
+}
+
+// add counts another server's seats of the same feature. If they are unknown, so is the sum.
+func (e *entry) add(other *entry) {
+	if other.unreadable() {
+		e.why = other.why
+	}
+	e.Issued += other.Issued
+	e.InUse += other.InUse
+	e.Reserved += other.Reserved
+	e.Queued += other.Queued
+	e.Lines = append(e.Lines, other.Lines...)
+	for day, seats := range other.Expiries {
+		e.expire(day, seats)
+	}
+}
+
+// merged returns the entries without those that add to an earlier one. The first of a name counts even if it is
+// unreadable, because another server's figures must not stand in for it.
+func (p *parser) merged() (list []*entry) {
+	// maxDaemons bounds the work for a text that repeats one name.
+	const maxDaemons = 16
+	type source struct {
+		first *entry
+		host  string
+	}
+	firsts, counted := map[string][]*entry{}, map[source]bool{}
+	for _, e := range p.entries {
+		namesakes := firsts[e.Name]
+		i := slices.IndexFunc(namesakes, func(first *entry) bool { return !e.ofOtherDaemon(first) })
+		switch {
+		case e.why == uncounted:
+		case i < 0 && len(namesakes) < maxDaemons:
+			firsts[e.Name], counted[source{e, e.host}] = append(namesakes, e), true
+			if len(namesakes) > 0 {
+				e.Qualified, namesakes[0].Qualified = true, true
+			}
+		case i < 0 || e.host == "" || namesakes[i].host == "" || counted[source{namesakes[i], e.host}]:
+			e.why = repeated
+		default:
+			counted[source{namesakes[i], e.host}] = true
+			namesakes[i].add(e)
+			continue
+		}
+		list = append(list, e)
+	}
+	return list
+}
+
+func (p *parser) status() Status {
+	status := Status{Partial: p.partial || p.isDown()}
+	for _, e := range p.merged() {
+		if e.why != "" {
+			status.Skipped = append(status.Skipped, Skipped{e.FullName(), e.why, e.unreadable()})
+			continue
+		}
+		e.Issued, e.InUse, e.Reserved = min(e.Issued, maxSeats), min(e.InUse, maxSeats), min(e.Reserved, maxSeats)
+		p.dateFromTable(e)
+		status.Features = append(status.Features, e.Feature)
+	}
+	return status
+}
+
+// FullName is the feature's name, after that of its daemon if another daemon has the same feature.
+func (f Feature) FullName() string {
+	if f.Qualified {
+		return f.Daemons[0] + "." + f.Name
+	}
+	return f.Name
+}

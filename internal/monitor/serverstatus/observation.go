@@ -1,0 +1,225 @@
+package serverstatus
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/monitoring"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/input/names"
+	"github.com/licet/licet/internal/system/lazy"
+)
+
+const (
+	// partBytes is the room in one command. As JSON, a part may be twice as long, which a node takes by default.
+	partBytes = fsm.MaxBody - 4096
+	// featureBytes and holderBytes are the least room that one counts for. They keep a part within the other limits.
+	featureBytes = partBytes/monitoring.MaxObservedFeatures + 1
+	holderBytes  = partBytes/monitoring.MaxObservedLines + 1
+	// frameBytes is what surrounds a message in a command.
+	frameBytes = 4
+	// logBytes is the part of that room which the log may take.
+	logBytes = partBytes / 4
+	// maxWords is how many bytes are kept of a line's user, of its machine, and of what follows them.
+	maxWords = 100
+)
+
+var notOfAName = lazy.Regexp(`[^A-Za-z0-9._-]`)
+
+// Options say how a status is sent.
+type Options struct {
+	Server   string
+	ValidFor uint32
+	// Features has the patterns of the features to monitor, as for Matches.
+	Features []string
+	// Log goes with the first request. Logged has the vendor daemons whose checkouts are in the log.
+	Log    *apiv1.ObservedLog
+	Logged []string
+}
+
+// Matches reports whether a feature's name matches one of some patterns, such as "ansys*". Case doesn't matter, and no
+// patterns match all names.
+func Matches(patterns []string, name string) bool {
+	return len(patterns) == 0 || slices.ContainsFunc(patterns, func(pattern string) bool {
+		matches, _ := path.Match(strings.ToLower(pattern), strings.ToLower(name)) // a bad pattern matches nothing
+		return matches
+	})
+}
+
+// Parts returns the requests that report a status to a cluster, and everything that they leave out. There
+// is at least one request. The request for an empty status makes the server's pools stale.
+func (s Status) Parts(o Options) (parts []apiv1.Observation, skipped []Skipped) {
+	features, skipped := s.named(o)
+	empty := apiv1.Observation{Server: o.Server, ValidFor: o.ValidFor, Partial: s.Partial && len(features) > 0}
+	part, room := empty, partBytes
+	if o.Log != nil {
+		part.Log, room = o.Log, room-logBytes
+	}
+	for _, f := range features {
+		x, size, unlisted := f.observed(o)
+		if unlisted > 0 {
+			skipped = append(skipped, Skipped{
+				Name: fmt.Sprintf("the names of %d users of %s", unlisted, f.Name),
+				Why:  "there are too many to list; their seats are counted under " + seats.UnnamedUser,
+			})
+		}
+		if size > room {
+			part.Before = x.Name
+			parts = append(parts, part)
+			part, room = empty, partBytes
+			part.From = x.Name
+		}
+		part.Features, room = append(part.Features, x), room-size
+	}
+	return append(parts, part), skipped
+}
+
+// productName turns a feature's name into one that a product can have. If that is too long for the pool's name, a
+// hash replaces its end.
+func productName(server, feature string) string {
+	const hashLength = 6
+	name := notOfAName().ReplaceAllString(feature, "_")
+	room := monitoring.MaxWatchedName - len(seats.MonitoredPoolName(server, ""))
+	if len(name) > room && room > 2*hashLength {
+		return fmt.Sprintf("%s-%0*x", name[:room-hashLength-1], hashLength, keyOf(feature)>>(64-4*hashLength))
+	}
+	return name
+}
+
+// namedFeature is a feature with the name that it has in licet.
+type namedFeature struct {
+	Feature
+	product string
+	ignored bool
+}
+
+// named returns the features that can have a pool, sorted by the names of their products.
+func (s Status) named(o Options) (list []namedFeature, skipped []Skipped) {
+	times := map[string]int{}
+	for _, f := range s.Features {
+		times[productName(o.Server, f.FullName())]++
+	}
+	for _, x := range s.Skipped {
+		if x.Unreadable {
+			times[productName(o.Server, x.Name)]++
+		}
+		if Matches(o.Features, x.Name) {
+			skipped = append(skipped, x)
+		}
+	}
+	for _, f := range s.Features {
+		x := namedFeature{Feature: f, product: productName(o.Server, f.FullName())}
+		x.ignored = !Matches(o.Features, f.Name) && !Matches(o.Features, x.product)
+		switch why := x.whySkipped(o.Server, times[x.product]); {
+		case why == "":
+			list = append(list, x)
+		case !x.ignored:
+			skipped = append(skipped, Skipped{Name: f.FullName(), Why: why})
+		}
+	}
+	slices.SortFunc(list, func(a, b namedFeature) int { return cmp.Compare(a.product, b.product) })
+	return list, skipped
+}
+
+// whySkipped says why a feature can't have a pool, or returns "". namesakes includes the feature itself.
+func (f namedFeature) whySkipped(server string, namesakes int) string {
+	switch {
+	case len(seats.MonitoredPoolName(server, f.product)) > monitoring.MaxWatchedName:
+		return fmt.Sprintf("its pool name would be longer than %d characters; use a shorter NAME", monitoring.MaxWatchedName)
+	case signed.CheckName("name", f.product) != nil:
+		return "its name doesn't start with a letter or a digit"
+	case namesakes > 1 && (f.product != f.Name || f.Qualified):
+		return "another feature would also be called " + f.product
+	case f.Issued == 0:
+		return "no seats are issued"
+	}
+	return ""
+}
+
+// IsLogged reports whether a log with the checkouts of some vendor daemons has those of the feature.
+func (f Feature) IsLogged(daemons []string) bool {
+	missing := func(own string) bool {
+		return !slices.ContainsFunc(daemons, func(logged string) bool { return strings.EqualFold(own, logged) })
+	}
+	return len(daemons) > 0 && !slices.ContainsFunc(f.Daemons, missing)
+}
+
+// expiries returns the earliest dates on which licenses expire. A license is valid until the end of its last day.
+func (f Feature) expiries() (list []apiv1.Expiry) {
+	for _, day := range slices.SortedFunc(maps.Keys(f.Expiries), time.Time.Compare) {
+		if !day.IsZero() && len(list) < monitoring.MaxExpiries {
+			list = append(list, apiv1.Expiry{Ends: day.AddDate(0, 0, 1), Seats: quantity(f.Expiries[day])})
+		}
+	}
+	return list
+}
+
+// holdersFirst puts each user's first line on a machine before all further ones. If sessions share a seat, the lines
+// outnumber the seats, and the first lines get them (rule O2).
+func (f Feature) holdersFirst() []Line {
+	var first, further []Line
+	seen := map[[2]string]bool{}
+	for _, l := range f.Lines {
+		if holder := [2]string{l.User, l.Machine}; seen[holder] {
+			further = append(further, l)
+		} else {
+			first, seen[holder] = append(first, l), true
+		}
+	}
+	return append(first, further...)
+}
+
+// observed converts a feature with as many holders as fit into one part. The total counts the others (rule O2).
+func (f namedFeature) observed(o Options) (x apiv1.ObservedFeature, size, unlisted int) {
+	if f.ignored {
+		return apiv1.ObservedFeature{Name: f.product, Issued: quantity(f.Issued), Ignored: true}, featureBytes, 0
+	}
+	x = apiv1.ObservedFeature{
+		Name: f.product, Issued: quantity(f.Issued), InUse: quantity(f.InUse), Reserved: quantity(f.Reserved),
+		Queued: quantity(f.Queued), Dated: f.Expiries != nil, Expiries: f.expiries(), Logged: f.IsLogged(o.Logged),
+	}
+	size = featureBytes + len(x.Expiries)*holderBytes
+	for i, l := range f.holdersFirst() {
+		h := apiv1.ObservedHolder{
+			User: userName(l.User), Client: machineName(l.Machine),
+			Rest: short(strings.TrimPrefix(l.Who, l.User+" "+l.Machine)), Seats: quantity(l.Seats),
+			Mark: strconv.FormatUint(keyOf(l.Who, l.Mark), 36),
+		}
+		text, _ := json.Marshal(h) // texts and a number can always be encoded
+		more := max(lineOf(h).SizeVT()+frameBytes, len(text)/2+1, holderBytes)
+		if size+more > partBytes-logBytes {
+			return x, size, len(f.Lines) - i
+		}
+		if h.Seats > 0 {
+			x.Holders, size = append(x.Holders, h), size+more
+		}
+	}
+	return x, size, 0
+}
+
+func quantity(n int64) uint64 { return uint64(max(n, 0)) }
+
+func userName(text string) string { return cmp.Or(short(names.Person(short(text))), seats.UnnamedUser) }
+
+func machineName(text string) string { return cmp.Or(short(text), seats.UnnamedUser) }
+
+func short(text string) string {
+	return strings.TrimSpace(strings.ToValidUTF8(text[:min(len(text), maxWords)], ""))
+}
+
+func keyOf(texts ...string) uint64 {
+	sum := sha256.Sum256([]byte(strings.Join(texts, "\n")))
+	return binary.BigEndian.Uint64(sum[:])
+}

@@ -1,0 +1,202 @@
+// Package serverstatus reads what FlexNet's "lmutil lmstat -a" and RLM's "rlmstat -a" print. Neither marks
+// the end of its output, so a feature that may be truncated is skipped: it is better to report nothing than
+// too many free seats.
+package serverstatus
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding/charmap"
+
+	"github.com/licet/licet/internal/input/text"
+	"github.com/licet/licet/internal/system/lazy"
+)
+
+// MaxBytes is the size of the largest text that Read takes.
+const MaxBytes = 16 << 20
+
+const (
+	maxSeats = 1_000_000_000
+	maxLine  = 4096 // bytes of a line that are looked at; servers print a few hundred
+
+	uncounted = "it is uncounted"
+	repeated  = "it is listed more than once, and only the first entry is used"
+	cutOff    = "its part of the output is truncated"
+
+	commands = `"lmutil lmstat -a" or "rlmutil rlmstat -a"`
+)
+
+// Status is what a server said. All its strings are valid UTF-8 without control characters.
+type Status struct {
+	Features []Feature // the counted features that were read completely, in the order of the text
+	Skipped  []Skipped // all the others, and repeats of a feature
+	Partial  bool      // the text covers several servers, and one of them is down
+}
+
+// Skipped is a feature that has no figures. Why is a clause such as "it is uncounted".
+type Skipped struct {
+	Name, Why  string
+	Unreadable bool // it has an error or is cut off; no Feature then has its name
+}
+
+// Feature is a feature of FlexNet or a product of RLM. Its figures are seats, from 0 to 1e9. InUse is without
+// reservations and may exceed Issued. Issued-InUse-Reserved are free.
+type Feature struct {
+	Name                    string
+	Issued, InUse, Reserved int64
+	Lines                   []Line // holders, in the order of the text; they need not add up to InUse
+	Queued                  int64  // requests in the server's own queue
+	// Daemons has the vendor daemon that serves it, or all that the text lists if it doesn't say which one does.
+	Daemons []string
+	// Qualified is true if another daemon has a feature of the same name.
+	Qualified bool
+	// Expiries has the seats that expire, by their last day. The zero time stands for never, and 0 seats for an
+	// unknown number. It is nil if the text has no date.
+	Expiries map[time.Time]int64
+}
+
+// Line is a holder's line. Equal lines each count.
+type Line struct {
+	User, Machine string // in FlexNet's lines, a guess if the user's name has spaces
+	Who           string // begins with the whole name of the user, which may have spaces
+	Mark          string // version, handle and start, which stay the same while the line lasts
+	Seats         int64  // from 0 to 1e9
+}
+
+var (
+	banner  = lazy.Regexp(`^(Flexible License Manager|License server status|Vendor daemon status|rlm status on)`)
+	running = lazy.Regexp(`^\S+(: (license server )?UP\b| \d+ Yes \d+$)`)
+	failure = lazy.Regexp(`^(Error (getting|connecting|reading)|Communications? error|lmgrd is not running|` +
+		`\S+ \S+ No \d+$|(\S+: )?(Cannot (connect|read|find)|The desired vendor|(license server )?DOWN\b))`)
+	errorCode = lazy.Regexp(`\(-\d+(,-?\d+.*)?\)$`)
+)
+
+// entry is a feature while it is read.
+type entry struct {
+	Feature
+	why         string // it is skipped
+	unexplained int64  // seats in use for which no line has come yet
+	host        string // of its server, if the text says
+}
+
+// parser knows both formats, since banners may be missing.
+type parser struct {
+	flexNet
+	rlm
+	daemonList
+	expiryTable
+	entries  []*entry
+	first    string // line of the text
+	isStatus bool
+	up       bool   // something runs under the latest banner: one server of three may be down
+	down     string // the first error under the latest banner
+	fault    string // the first error of a feature
+	partial  bool   // a server under an earlier banner is down
+}
+
+// Read reads a status in UTF-8, UTF-16 or Windows-1252, and refuses more than MaxBytes without reading
+// further. Its error tells an administrator what is wrong and what to do. If all features are uncounted or
+// truncated, there is neither a Feature nor an error. Read is safe for concurrent use.
+func Read(r io.Reader) (Status, error) {
+	saved, err := io.ReadAll(io.LimitReader(r, MaxBytes+1))
+	if len(saved) > MaxBytes {
+		return Status{}, fmt.Errorf("the input is larger than %d MiB; pass the output of a single run of %s",
+			MaxBytes>>20, commands)
+	}
+	if err == nil {
+		saved, err = io.ReadAll(text.NewReader(bytes.NewReader(saved))) // text.Decode gives up at a stray NUL
+	}
+	if err != nil {
+		return Status{}, fmt.Errorf("the input can't be read: %w", err)
+	}
+	p := parser{rlm: rlm{vendors: map[string]*vendor{}}}
+	for raw := range strings.Lines(string(saved)) {
+		p.line(clean(raw), !strings.HasSuffix(raw, "\n"))
+	}
+	p.breakOff()
+	for _, v := range p.vendors {
+		v.finish()
+	}
+	status := p.status()
+	if len(status.Features) == 0 {
+		if err := p.refusal(); err != nil {
+			return Status{}, err
+		}
+	}
+	return status, nil
+}
+
+// line takes the next line. One that is torn has no line end, and may have lost more than that.
+func (p *parser) line(line string, torn bool) {
+	p.first = cmp.Or(p.first, line)
+	p.daemonLine(line)
+	switch {
+	case p.tableLine(line, torn), p.flexNetLine(line, torn), p.rlmLine(line, torn):
+	case banner().MatchString(line):
+		p.breakOff()
+		p.partial = p.partial || p.isDown()
+		p.isStatus, p.up, p.down = true, false, ""
+	case running().MatchString(line):
+		p.up = true
+	case failure().MatchString(line), errorCode().MatchString(line):
+		p.breakOff()
+		p.down = cmp.Or(p.down, line)
+	}
+}
+
+// breakOff ends a server's text.
+func (p *parser) breakOff() {
+	p.endFeature(p.seemsCut())
+	p.vendor = nil
+}
+
+func (p *parser) isDown() bool { return p.down != "" && !p.up }
+
+// refusal says what is wrong with a text that gave no figures, unless its skipped features do.
+func (p *parser) refusal() error {
+	switch {
+	case p.first == "":
+		return errors.New("the input is empty; check that " + commands + " runs and prints a status")
+	case p.isDown(), p.fault != "":
+		return fmt.Errorf("the license server is down or failing: %s; check that it is running and reachable",
+			quote(cmp.Or(p.fault, p.down)))
+	case len(p.entries) > 0:
+		return nil
+	case p.isStatus:
+		return errors.New("the status lists no features; use -a, as in " + commands)
+	}
+	return fmt.Errorf("the input is not a license server status: it begins with %s; pass the output of %s",
+		quote(p.first), commands)
+}
+
+// clean gives a line's words with single spaces. Each word is decoded alone, since clients send names in their own
+// encodings, and a scrambled display must not change how anything else is read.
+func clean(raw string) string {
+	words := strings.FieldsFunc(raw[:min(len(raw), maxLine)], func(r rune) bool {
+		return unicode.IsSpace(r) || unicode.IsControl(r)
+	})
+	for i, word := range words {
+		if !utf8.ValidString(word) {
+			word, _ = charmap.Windows1252.NewDecoder().String(word) // every byte has a character
+			words[i] = word
+		}
+	}
+	return strings.Join(words, " ")
+}
+
+// number reads digits; none are 0. Vendors write huge counts for "no limit".
+func number(digits string) int64 {
+	n, _ := strconv.ParseInt(digits, 10, 64) // too many give the largest number
+	return min(n, maxSeats)
+}
+
+func quote(line string) string { return fmt.Sprintf(`"%.160s"`, line) }
