@@ -160,7 +160,7 @@ linters:
       exclude-godoc-examples: false
       forbid:
         # A file that the user names may be a link, a device or a pipe.
-        - pattern: ^(os\.(Create|WriteFile)|renameio\..+)$
+        - pattern: ^os\.(Create|WriteFile)$
           msg: "it replaces devices, or writes half a file: use Save or SaveTo of cmd/licet/command/save.go"
         - pattern: ^rand\.(N|(Int|Uint|Float|Perm|Shuffle|Norm|Exp)\w*)$
           pkg: ^math/rand/v2$

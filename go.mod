@@ -20,7 +20,6 @@ require (
 	github.com/goccy/go-yaml v1.19.2 // YAML files, read strictly, with line numbers in errors
 	github.com/gofrs/flock v0.13.1 // the lock of a data directory
 	github.com/google/go-cmp v0.7.0 // tests: differences that a reader sees
-	github.com/google/renameio/v2 v2.0.2 // files that are replaced completely or not at all
 	github.com/hanwen/go-fuse/v2 v2.12.1 // tests: disks that fail on demand
 	github.com/hashicorp/go-hclog v1.6.3 // logs, in the form that raft and memberlist write; pinned with raft
 	github.com/hashicorp/go-metrics v0.6.1 // what raft and memberlist measure; pinned with raft

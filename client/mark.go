@@ -7,11 +7,9 @@ import (
 	"hash/crc32"
 	"io"
 	"io/fs"
-	"os"
-	"path/filepath"
 	"time"
 
-	"github.com/licet/licet/internal/sharedfile"
+	"github.com/licet/licet/internal/atomicfile"
 )
 
 // ClockMark stores the latest time that an application has seen, so that a Verifier can detect a
@@ -40,7 +38,7 @@ const maxMark = 128
 
 // Load implements ClockMark.
 func (f fileMark) Load() ([]byte, error) {
-	file, err := sharedfile.Open(string(f))
+	file, err := atomicfile.Open(string(f))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -56,22 +54,8 @@ func (f fileMark) Load() ([]byte, error) {
 }
 
 // Store implements ClockMark. It syncs a new file to disk and then renames it over the old one.
-func (f fileMark) Store(mark []byte) (err error) {
-	// Package renameio would do this, but it does not build on Windows, where applications also
-	// run.
-	file, err := os.CreateTemp(filepath.Dir(string(f)), "."+filepath.Base(string(f))+".*")
-	if err != nil {
-		return err
-	}
-	_, err = file.Write(mark)
-	err = errors.Join(err, file.Sync(), file.Close())
-	if err == nil {
-		err = sharedfile.Rename(file.Name(), string(f))
-	}
-	if err != nil {
-		err = errors.Join(err, os.Remove(file.Name()))
-	}
-	return err
+func (f fileMark) Store(mark []byte) error {
+	return atomicfile.Write(string(f), mark)
 }
 
 const markVersion = "licet-mark-v1"

@@ -9,6 +9,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"github.com/licet/licet/internal/atomicfile"
 )
 
 // Pair is a certificate and its private key, each in PEM.
@@ -67,18 +69,10 @@ func writeNew(file string, content []byte, mode fs.FileMode) (err error) {
 	if err := os.Link(temporary.Name(), file); err != nil {
 		return fmt.Errorf("write %s: %w", file, err)
 	}
-	return syncDirectory(directory)
+	return atomicfile.SyncDir(directory)
 }
 
 func fill(file *os.File, content []byte, mode fs.FileMode) error {
 	_, err := file.Write(content)
 	return errors.Join(err, file.Chmod(mode), file.Sync(), file.Close())
-}
-
-func syncDirectory(directory string) error {
-	opened, err := os.Open(directory)
-	if err != nil {
-		return err
-	}
-	return errors.Join(opened.Sync(), opened.Close())
 }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/atomicfile"
 )
 
 const (
@@ -69,7 +70,7 @@ func AppendCheckpoint(dir, document string) error {
 	if err == nil {
 		_, err = f.WriteAt([]byte(document+"\n"), int64(len(completeLines(text))))
 	}
-	return errors.Join(err, f.Sync(), f.Close(), syncDir(dir))
+	return errors.Join(err, f.Sync(), f.Close(), atomicfile.SyncDir(dir))
 }
 
 // completeLines returns a text without its unfinished last line.

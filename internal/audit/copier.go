@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/atomicfile"
 )
 
 const (
@@ -308,8 +309,8 @@ func (c *Copier) savePosition() error {
 	if err != nil {
 		return err
 	}
-	if err := writeAtomically(c.path(), append(text, '\n')); err != nil {
+	if err := atomicfile.Write(c.path(), append(text, '\n')); err != nil {
 		return err
 	}
-	return syncDir(c.Dir)
+	return atomicfile.SyncDir(c.Dir)
 }

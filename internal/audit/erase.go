@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/atomicfile"
 )
 
 // cutFile has the signed checkpoint of the last row that was deleted because its time was over.
@@ -68,7 +69,7 @@ func Erase(dir string, e Erasure) (cut uint64, err error) {
 			err = errors.Join(err, remove(f.path))
 		}
 	}
-	return cut, errors.Join(err, dropOldSaves(dir), e.inRows(dir), e.inSaves(dir), syncDir(dir))
+	return cut, errors.Join(err, dropOldSaves(dir), e.inRows(dir), e.inSaves(dir), atomicfile.SyncDir(dir))
 }
 
 // cut deletes the rows up to the last one. The checkpoint comes first, so that no row is ever missing without it.

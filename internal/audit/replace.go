@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+
+	"github.com/licet/licet/internal/atomicfile"
 )
 
 const (
@@ -26,7 +28,7 @@ func replace(path string, write func(io.Writer) error) error {
 	if err := writeWhole(next, write); err != nil {
 		return err
 	}
-	return errors.Join(os.Rename(next, path), syncDir(filepath.Dir(path)))
+	return atomicfile.RenameDurably(next, path)
 }
 
 // supersede puts a new file in the place of an open one, under the same path or another. If the
@@ -42,7 +44,7 @@ func supersede(old *os.File, path, temporary string, write func(io.Writer) error
 	if err := inPlace(old); err != nil {
 		return errors.Join(err, remove(next))
 	}
-	if err := errors.Join(os.Rename(next, path), syncDir(dir)); err != nil || old.Name() == path {
+	if err := atomicfile.RenameDurably(next, path); err != nil || old.Name() == path {
 		return err
 	}
 	return remove(old.Name())

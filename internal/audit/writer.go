@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/atomicfile"
 )
 
 // batch is how many rows are taken from the state at once.
@@ -306,7 +307,7 @@ func (w *Writer) rotate() error {
 	w.version = w.wanted
 	w.day = 0
 	// The new file's header names the oldest row, so it must be on disk before older files are deleted.
-	if err := errors.Join(w.Sync(), syncDir(w.Dir)); err != nil {
+	if err := errors.Join(w.Sync(), atomicfile.SyncDir(w.Dir)); err != nil {
 		return err
 	}
 	if excess > len(damaged) && w.Removed != nil {
@@ -379,14 +380,6 @@ func (w *Writer) Close() error {
 	err := errors.Join(w.Sync(), w.file.Close())
 	w.file = nil
 	return err
-}
-
-func syncDir(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
 }
 
 func copyFile(to, from string) error {

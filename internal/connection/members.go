@@ -3,7 +3,6 @@ package connection
 import (
 	"crypto/sha256"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/url"
 	"os"
@@ -11,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/licet/licet/internal/atomicfile"
 	"github.com/licet/licet/internal/input/text"
-	"github.com/licet/licet/internal/sharedfile"
 )
 
 // The words with which a client and a node talk about the cluster's members (rule E5).
@@ -162,16 +161,9 @@ func (m Members) Save(path string) error {
 	if err != nil {
 		return err
 	}
-	file, err := os.CreateTemp(filepath.Dir(path), ".new-*")
+	content, err := json.Marshal(m)
 	if err != nil {
 		return err
 	}
-	err = errors.Join(json.NewEncoder(file).Encode(m), file.Sync(), file.Close())
-	if err == nil {
-		err = sharedfile.Rename(file.Name(), path)
-	}
-	if err != nil {
-		_ = os.Remove(file.Name()) // nobody reads a file that is left behind
-	}
-	return err
+	return atomicfile.Write(path, append(content, '\n'))
 }

@@ -12,7 +12,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
-	"github.com/licet/licet/internal/sharedfile"
+	"github.com/licet/licet/internal/atomicfile"
 )
 
 // The error codes that this package adds to those of the client.
@@ -97,7 +97,7 @@ func (e Entry) succeed(ctx context.Context, c *client.Client, old Entry, earlier
 	if e.Predecessor == nil {
 		old.Remove()
 	} else {
-		_ = sharedfile.Remove(old.path) // its program removes the rest
+		_ = atomicfile.Remove(old.path) // its program removes the rest
 	}
 	for _, x := range earlier {
 		switch {

@@ -11,8 +11,8 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/internal/atomicfile"
 	"github.com/licet/licet/internal/display/noun"
-	"github.com/licet/licet/internal/sharedfile"
 )
 
 // A computer without a network stops using its borrow and writes the token into a return file, which a connected
@@ -63,7 +63,7 @@ func (s Store) WriteReturn(ctx context.Context, r Request, write func([]byte) er
 		return nil, err
 	}
 	for _, e := range running {
-		if err := sharedfile.Rename(e.path, e.beside(returnedEnding)); err != nil {
+		if err := atomicfile.Rename(e.path, e.beside(returnedEnding)); err != nil {
 			return nil, &client.Error{
 				Code:   CodeStorage,
 				Detail: fmt.Sprintf("The borrowed seat can't be removed from this computer: %v.", err),

@@ -19,9 +19,9 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/atomicfile"
 	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/internal/input/text"
-	"github.com/licet/licet/internal/sharedfile"
 )
 
 // Store is a directory with a file for each seat. Several processes may use it at once.
@@ -84,9 +84,9 @@ func (e Entry) Exists() bool {
 func (e Entry) Remove() {
 	if e.path != "" {
 		// What stays behind is removed once it is stale.
-		_ = sharedfile.Remove(e.path)
+		_ = atomicfile.Remove(e.path)
 		e.unlock()
-		_, _ = sharedfile.Remove(e.markPath()), os.Remove(e.beside(".lock"))
+		_, _ = atomicfile.Remove(e.markPath()), os.Remove(e.beside(".lock"))
 	}
 }
 
@@ -211,7 +211,7 @@ func finish(file *os.File, content []byte, path string, lasting bool) error {
 		err = file.Sync()
 	}
 	if err = errors.Join(err, file.Close()); err == nil {
-		err = sharedfile.Rename(file.Name(), path)
+		err = atomicfile.Rename(file.Name(), path)
 	}
 	if err != nil {
 		discard(file)

@@ -13,6 +13,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/licet/licet/internal/atomicfile"
 )
 
 // The figures of a day are a zip file. Its member "day.json" is a dayHeader, and each level has a
@@ -164,7 +166,7 @@ func (d *dayWriter) write(trail string) error {
 	if err := errors.Join(err, archive.Close(), os.MkdirAll(dir, 0o700)); err != nil {
 		return err
 	}
-	return replaceFile(dayPath(trail, d.From), packed.Bytes())
+	return atomicfile.Write(dayPath(trail, d.From), packed.Bytes())
 }
 
 // storedDay is a day's file with some of its levels unpacked.

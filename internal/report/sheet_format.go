@@ -15,6 +15,7 @@ import (
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/internal/atomicfile"
 	"github.com/licet/licet/internal/input/names"
 )
 
@@ -108,7 +109,7 @@ func (x *sheet) write(path string) error {
 		index = appendText(index, g)
 	}
 	head := binary.BigEndian.AppendUint64(nil, uint64(len(index))<<32|uint64(crc32.ChecksumIEEE(index)))
-	return replaceFile(path, slices.Concat(head, index, pages))
+	return atomicfile.Write(path, slices.Concat(head, index, pages))
 }
 
 // openSheet reads the index of a file into a buffer, and keeps the pages of some groups that pass a filter. The

@@ -21,11 +21,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/google/renameio/v2"
-
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/internal/atomicfile"
 )
 
 // File holds the node's promises. A node that never anchored a lease has none.
@@ -110,7 +109,7 @@ type Anchor struct {
 
 // Open reads the promises in a data directory.
 func Open(dir string, node Node) (*Anchor, error) {
-	a := &Anchor{node: node, path: filepath.Join(dir, File), write: writeFile, running: map[uint64]extension{}}
+	a := &Anchor{node: node, path: filepath.Join(dir, File), write: atomicfile.WriteDurably, running: map[uint64]extension{}}
 	text, err := os.ReadFile(a.path)
 	if err == nil {
 		err = json.Unmarshal(text, &a.promised)
@@ -302,16 +301,4 @@ func (a *Anchor) flush(version uint64) error {
 		a.written.Store(version)
 	}
 	return err
-}
-
-// writeFile replaces a file so that it survives a loss of power.
-func writeFile(path string, text []byte) error {
-	if err := renameio.WriteFile(path, text, 0o600); err != nil {
-		return err
-	}
-	d, err := os.Open(filepath.Dir(path))
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/internal/atomicfile"
 )
 
 const name = "lyon/lyon#0"
@@ -230,7 +231,7 @@ func TestExtendsWhileItSaves(t *testing.T) {
 		}
 		w.mu.Unlock()
 		w.extends(true)
-		return writeFile(path, text)
+		return atomicfile.WriteDurably(path, text)
 	}
 	w.pass(time.Second)
 	if writes != 1 {

@@ -8,10 +8,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/google/renameio/v2"
-
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/internal/atomicfile"
 )
 
 const formerFile = "former.json"
@@ -83,7 +82,7 @@ func save(path string, v any) error {
 	if err != nil {
 		return err
 	}
-	err = renameio.WriteFile(path, append(text, '\n'), 0o600)
+	err = atomicfile.Write(path, append(text, '\n'))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil // The directory is being removed.
 	}

@@ -15,10 +15,10 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/google/renameio/v2"
 	"github.com/hashicorp/memberlist"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/internal/atomicfile"
 )
 
 // keyringFile stores the gossip keys after the first rotation.
@@ -113,7 +113,7 @@ func (k *Keyring) Replace(r *clusterpb.Keyring, leaders bool) (done bool, err er
 		if err != nil {
 			return false, err
 		}
-		if err := renameio.WriteFile(k.path, append(text, '\n'), 0o600); err != nil {
+		if err := atomicfile.Write(k.path, append(text, '\n')); err != nil {
 			return false, fmt.Errorf("can't write the gossip keys: %w", err)
 		}
 	}

@@ -7,10 +7,9 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/google/renameio/v2"
-
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/atomicfile"
 	"github.com/licet/licet/internal/audit"
 	"github.com/licet/licet/internal/report"
 )
@@ -67,7 +66,7 @@ func (k *Keeper) erase(ctx context.Context, node Node, v *fsm.View, yield func()
 	}
 	text, err := json.Marshal(erased{index, max(before.Row, names.Last())})
 	if err == nil {
-		err = renameio.WriteFile(filepath.Join(k.dir, erasedFile), text, 0o600)
+		err = atomicfile.Write(filepath.Join(k.dir, erasedFile), text)
 	}
 	if err != nil {
 		return err

@@ -14,10 +14,10 @@ import (
 	"sync"
 
 	"github.com/gofrs/flock"
-	"github.com/google/renameio/v2"
 
 	"github.com/licet/licet/cluster/internal/raftstore"
 	"github.com/licet/licet/cluster/internal/signingkey"
+	"github.com/licet/licet/internal/atomicfile"
 )
 
 // The files in a data directory.
@@ -176,7 +176,7 @@ func (i *Identity) save() error {
 	if err != nil {
 		return err
 	}
-	return renameio.WriteFile(filepath.Join(i.dir, File), append(text, '\n'), 0o600)
+	return atomicfile.Write(filepath.Join(i.dir, File), append(text, '\n'))
 }
 
 // Node returns the id of the node that owns the directory.

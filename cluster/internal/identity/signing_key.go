@@ -8,10 +8,9 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/google/renameio/v2"
-
 	"github.com/licet/licet/cluster/internal/signingkey"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/internal/atomicfile"
 )
 
 func (i *Identity) loadSigningKeys() error {
@@ -35,7 +34,7 @@ func (i *Identity) writeSigningKeys(k signingkey.Set) error {
 	if err != nil {
 		return err
 	}
-	if err := renameio.WriteFile(filepath.Join(i.dir, signingFile), text, 0o600); err != nil {
+	if err := atomicfile.Write(filepath.Join(i.dir, signingFile), text); err != nil {
 		return err
 	}
 	i.signing = k

@@ -2,8 +2,6 @@ package raftstore
 
 import (
 	"errors"
-	"os"
-	"path/filepath"
 	"runtime/debug"
 	"sync"
 	"time"
@@ -11,6 +9,8 @@ import (
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"go.etcd.io/bbolt"
+
+	"github.com/licet/licet/internal/atomicfile"
 )
 
 // boltFile is a Database whose file can be rewritten while the node runs. Erasing needs that,
@@ -62,13 +62,9 @@ func (f *boltFile) rewrite() error {
 	if err := copyBolt(next, f.path); err != nil {
 		return err
 	}
-	dir, err := os.Open(filepath.Dir(f.path))
-	if err != nil {
-		return err
-	}
 	// Sync the directory before any write to the new file. Otherwise a power cut could bring the
 	// old file back.
-	if err := errors.Join(os.Rename(next, f.path), dir.Sync(), dir.Close()); err != nil {
+	if err := atomicfile.RenameDurably(next, f.path); err != nil {
 		return err
 	}
 	return f.open()

@@ -6,9 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/google/renameio/v2"
-
 	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/internal/atomicfile"
 )
 
 // A node that stops without a quorum can't release its unused seats, so it leaves their hashes to its next process.
@@ -31,7 +30,7 @@ func (k *Keeper) saveUnreleased() {
 	if len(k.releasing) == 0 {
 		return
 	}
-	if err := renameio.WriteFile(k.unreleasedFile(), bytes.Join(k.releasing, nil), 0o600); err != nil {
+	if err := atomicfile.Write(k.unreleasedFile(), bytes.Join(k.releasing, nil)); err != nil {
 		k.core.Log.Warn("unused standby seats will stay taken for a few minutes after the next start", "reason", err)
 	}
 }

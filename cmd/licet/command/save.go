@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strconv"
 	"syscall"
+
+	"github.com/licet/licet/internal/atomicfile"
 )
 
 // Modes of the files that are saved.
@@ -26,7 +28,7 @@ const maxLinks = 40
 // output gets what is written at once, and stays what it is.
 type Saving struct {
 	io.Writer
-	pending *pendingFile
+	pending *atomicfile.Pending
 	special *os.File
 }
 
@@ -39,8 +41,15 @@ func SaveTo(ctx context.Context, name string, mode fs.FileMode) (*Saving, error)
 	case special != nil:
 		return &Saving{Writer: ForTerminal(special), special: special}, nil
 	}
-	pending, err := newPendingFile(at, mode)
+	pending, err := atomicfile.Create(at)
 	if err != nil {
+		return nil, err
+	}
+	if old, err := os.Stat(at); err == nil && mode != SecretMode {
+		mode = old.Mode()
+	}
+	if err := pending.SetMode(mode); err != nil {
+		pending.Discard()
 		return nil, err
 	}
 	return &Saving{Writer: pending, pending: pending}, nil
@@ -50,7 +59,7 @@ func SaveTo(ctx context.Context, name string, mode fs.FileMode) (*Saving, error)
 func (f *Saving) Commit() error {
 	switch {
 	case f.pending != nil:
-		return errors.Join(f.pending.CloseAtomicallyReplace(), f.pending.Cleanup())
+		return f.pending.Commit()
 	case f.special != nil:
 		return f.special.Close()
 	}
@@ -60,7 +69,7 @@ func (f *Saving) Commit() error {
 // Discard ends the writing and leaves a regular file as it was. After commit it does nothing.
 func (f *Saving) Discard() {
 	if f.pending != nil {
-		_ = f.pending.Cleanup() // what could not be removed is a hidden file that nobody reads
+		f.pending.Discard()
 	} else if f.special != nil {
 		_ = f.special.Close() // it has had what was written
 	}

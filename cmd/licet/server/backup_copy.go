@@ -19,6 +19,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/licet/licet/config"
+	"github.com/licet/licet/internal/atomicfile"
 	"github.com/licet/licet/internal/backup"
 )
 
@@ -84,7 +85,7 @@ func (c *backupCopier) copyIfDue(ctx context.Context, s backup.Stored, now func(
 		last = lastCopy{At: now().UTC(), Job: job}
 		c.log.Info("backup copied", "file", s.Path)
 		text, _ := json.Marshal(last) // a time and a text can be encoded
-		if err := replaceFile(c.mark, text); err != nil {
+		if err := atomicfile.WriteDurably(c.mark, text); err != nil {
 			c.log.Warn("the time of the copy was not saved", "reason", err)
 		}
 	}
@@ -104,7 +105,7 @@ func copyInto(dir string, s backup.Stored) error {
 		err = copyChecked(fresh, s.Path)
 	}
 	if err == nil {
-		err = os.Rename(fresh, filepath.Join(dir, filepath.Base(s.Path)))
+		err = atomicfile.Rename(fresh, filepath.Join(dir, filepath.Base(s.Path)))
 	}
 	if err == nil {
 		err = backup.Prune(dir, s.SameWriter)

@@ -20,6 +20,7 @@ import (
 	"github.com/licet/licet/cmd/licet/recovery"
 	"github.com/licet/licet/config"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/internal/atomicfile"
 	"github.com/licet/licet/internal/backup"
 	"github.com/licet/licet/internal/system/pace"
 )
@@ -152,7 +153,7 @@ func (b *backups) write(node *cluster.Node, v *fsm.View, expected int64) (s back
 		return s, err
 	}
 	s.Path = filepath.Join(dir, backup.Name(s.BackupHeader))
-	if err := os.Rename(fresh, s.Path); err != nil {
+	if err := atomicfile.Rename(fresh, s.Path); err != nil {
 		return s, err
 	}
 	if err := backup.Prune(dir, s.SameWriter); err != nil {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/config"
+	"github.com/licet/licet/internal/atomicfile"
 	"github.com/licet/licet/transport"
 )
 
@@ -49,7 +50,7 @@ func (dir Invitations) Withdraw(age time.Duration) (n int, _ error) {
 			n, err = n+1, errors.Join(err, os.Remove(filepath.Join(string(dir), e.Name())))
 		}
 	}
-	return n, errors.Join(err, syncDir(string(dir)))
+	return n, errors.Join(err, atomicfile.SyncDir(string(dir)))
 }
 
 // admit calls welcome if an invitation has room for a machine, and then counts that machine. One that tries

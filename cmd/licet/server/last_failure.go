@@ -8,6 +8,7 @@ import (
 
 	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/config"
+	"github.com/licet/licet/internal/atomicfile"
 )
 
 // LastFailure says why a node last stopped. It stays in the data directory until the node runs again, so that
@@ -43,5 +44,5 @@ func recordEnd(c config.Config, reason error) {
 		return
 	}
 	text, _ := json.Marshal(LastFailure{time.Now().UTC(), reason.Error()}) // a time and a text can be encoded
-	_ = replaceFile(lastFailureFile(c), text)                              // the disk may be why the node has stopped
+	_ = atomicfile.WriteDurably(lastFailureFile(c), text)                  // the disk may be why the node has stopped
 }

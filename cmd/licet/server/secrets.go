@@ -14,12 +14,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/google/renameio/v2"
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/licet/licet/api"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/config"
+	"github.com/licet/licet/internal/atomicfile"
 	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/internal/input/text"
 	"github.com/licet/licet/transport"
@@ -71,7 +71,7 @@ func (s *secrets) Replace(files map[string][]byte) error {
 		}
 		before, err := os.ReadFile(path)
 		if err == nil {
-			err = replaceFile(path, files[key])
+			err = atomicfile.WriteDurably(path, files[key])
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", key, err)
@@ -81,26 +81,10 @@ func (s *secrets) Replace(files map[string][]byte) error {
 			err = s.readTokens()
 		}
 		if err != nil {
-			return errors.Join(err, replaceFile(path, before))
+			return errors.Join(err, atomicfile.WriteDurably(path, before))
 		}
 	}
 	return nil
-}
-
-// replaceFile keeps a file's mode, and returns when the change would survive a loss of power.
-func replaceFile(path string, content []byte) error {
-	if err := renameio.WriteFile(path, content, command.SecretMode); err != nil { //nolint:forbidigo // these are the node's own files
-		return err
-	}
-	return syncDir(filepath.Dir(path))
-}
-
-func syncDir(path string) error {
-	dir, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
 }
 
 // Describe returns tls.ca, and what stands in the way of replacing the files.
@@ -169,7 +153,7 @@ func refreshConnection(c config.Config) error {
 	if bytes.Equal(was.Text(), now.Text()) {
 		return nil
 	}
-	return replaceFile(path, now.Text())
+	return atomicfile.WriteDurably(path, now.Text())
 }
 
 // OwnConnection says how root on a node's machine reaches that node.

@@ -5,7 +5,7 @@ import (
 	"os"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/internal/sharedfile"
+	"github.com/licet/licet/internal/atomicfile"
 )
 
 // endingPrefix begins the name of a file that suspends a mark. Each request has its own, because two may overlap.
@@ -60,7 +60,7 @@ func (e Ending) Finish(mayHaveEnded bool) {
 		if mayHaveEnded {
 			m.Forget()
 		} else {
-			_ = sharedfile.Remove(file)
+			_ = atomicfile.Remove(file)
 		}
 	}
 }

@@ -6,7 +6,7 @@ import (
 
 	"golang.org/x/sys/windows"
 
-	"github.com/licet/licet/internal/sharedfile"
+	"github.com/licet/licet/internal/atomicfile"
 )
 
 // bootID returns the time of the boot in units of 100 ns, without the later corrections of the clock.
@@ -21,7 +21,7 @@ func bootID() string {
 
 // fileID tells a file from its copies.
 func fileID(path string) string {
-	file, err := sharedfile.Open(path)
+	file, err := atomicfile.Open(path)
 	if err != nil {
 		return ""
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/gofrs/flock"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/atomicfile"
 	"github.com/licet/licet/internal/input/text"
-	"github.com/licet/licet/internal/sharedfile"
 )
 
 // ErrInUse means that another program owns a lease's handle.
@@ -113,7 +113,7 @@ func (m *Mark) Forget() {
 		return
 	}
 	// The record goes first, because the lock and the other files keep programs from using it.
-	err := sharedfile.Remove(m.recordPath())
+	err := atomicfile.Remove(m.recordPath())
 	m.Unlock()
 	if err == nil || errors.Is(err, os.ErrNotExist) {
 		_ = os.RemoveAll(m.dir)

@@ -6,7 +6,7 @@ import (
 	"io"
 	"io/fs"
 
-	"github.com/licet/licet/internal/sharedfile"
+	"github.com/licet/licet/internal/atomicfile"
 )
 
 // MaxFile bounds a file of keys, certificates or a secret. A system's whole list of authorities has
@@ -16,7 +16,7 @@ const MaxFile = 4 << 20
 // ReadFile reads a file that a configuration names. A wrong name may lead to a log or a device, so
 // it refuses more than MaxFile bytes.
 func ReadFile(name string) ([]byte, error) {
-	f, err := sharedfile.Open(name)
+	f, err := atomicfile.Open(name)
 	if err != nil {
 		return nil, err
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/offline/datadir"
 	"github.com/licet/licet/fsm/notices"
+	"github.com/licet/licet/internal/atomicfile"
 	"github.com/licet/licet/internal/backup"
 )
 
@@ -111,7 +112,7 @@ func backUp(s *command.Session) error {
 // addGeneration gives a new backup its name in a directory, and deletes the cluster's old ones.
 func addGeneration(dir, fresh string, b *backup.Backup) (string, error) {
 	name := filepath.Join(dir, backup.Name(b.BackupHeader))
-	if err := os.Rename(fresh, name); err != nil {
+	if err := atomicfile.Rename(fresh, name); err != nil {
 		return fresh, err
 	}
 	return name, backup.Prune(dir, func(x backup.Stored) bool { return x.Cluster == b.Cluster })

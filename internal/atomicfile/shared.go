@@ -1,6 +1,4 @@
-// Package sharedfile opens, replaces and removes files that other processes use too. Windows refuses
-// these calls while another program, or a virus scanner, has the file open, so they wait for it there.
-package sharedfile
+package atomicfile
 
 import (
 	"errors"
@@ -10,25 +8,28 @@ import (
 	"time"
 )
 
-// busyTimeout is how long a call waits for a file.
+// busyTimeout is how long Open, Rename and Remove wait for a file. Windows rejects these calls while another program,
+// such as a virus scanner, has the file open.
 const busyTimeout = 2 * time.Second
 
-// Open is like os.Open.
+// Open is like os.Open, but waits for a busy file.
 func Open(path string) (f *os.File, err error) {
-	err = await(func() error {
+	err = retryWhileBusy(func() error {
 		f, err = os.Open(path) //nolint:gosec // G304: the caller chooses the file.
 		return err
 	})
 	return f, err
 }
 
-// Rename is like os.Rename.
-func Rename(from, to string) error { return await(func() error { return os.Rename(from, to) }) }
+// Rename is like os.Rename, but waits for a busy file.
+func Rename(from, to string) error {
+	return retryWhileBusy(func() error { return os.Rename(from, to) })
+}
 
-// Remove is like os.Remove.
-func Remove(path string) error { return await(func() error { return os.Remove(path) }) }
+// Remove is like os.Remove, but waits for a busy file.
+func Remove(path string) error { return retryWhileBusy(func() error { return os.Remove(path) }) }
 
-func await(call func() error) error {
+func retryWhileBusy(call func() error) error {
 	// The pauses grow, and only they count, so that a laptop's sleep doesn't use up the time.
 	for pause, waited := time.Millisecond, time.Duration(0); ; pause += time.Millisecond {
 		if err := call(); !isBusy(err) || waited >= busyTimeout {
