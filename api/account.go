@@ -197,7 +197,8 @@ func (s *service) accountOf(a *accounts.Account) apiv1.Account {
 	}
 	if a.Dormant() {
 		// Released programs may rely on the fixed list of reasons, so don't add one.
-		out.Reason, out.Dormant = "admin", true
+		out.Reason = "admin"
+		out.Dormant = true
 	}
 	return out
 }

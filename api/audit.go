@@ -196,7 +196,8 @@ func (s *auditScan) shouldContinue() bool {
 // terms returns the terms to look up in the index. The index doesn't hold the outcome group
 // "refused".
 func (s *auditScan) terms() []string {
-	f, t := s.filter, s.topic
+	f := s.filter
+	t := s.topic
 	terms := []string{f.requestID, f.kind, f.actor, strings.TrimPrefix(f.outcome, "refused"), t.pool, t.user}
 	if t.lease != 0 {
 		terms = append(terms, audit.LeaseTerm(t.lease))
@@ -474,7 +475,9 @@ func auditRowOf(w *trail.Write, v *fsm.View) (apiv1.AuditRow, error) {
 	}
 	if o.Refusal != nil {
 		p := refusal(o.Refusal)
-		row.Detail, row.Next, row.Facts = p.detail, p.next, p.facts
+		row.Detail = p.detail
+		row.Next = p.next
+		row.Facts = p.facts
 	}
 	if row.Subject, err = subject.Of(w); errors.Is(err, store.ErrUnknown) {
 		err = nil

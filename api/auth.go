@@ -74,7 +74,8 @@ func (s *service) authenticate(c *call) (roles.Principal, error) {
 	// A block revokes API tokens, but can't revoke a sign-in (rule R7).
 	if p.Person != "" && s.Node.View().BlockedAt(p.Scope.Customer, names.Person(p.Person)) {
 		denied := refusal(refusals.New(refusals.PersonBlocked, "user", p.Person))
-		denied.code, denied.challenge = apiv1.CodeForbidden, challengeScope
+		denied.code = apiv1.CodeForbidden
+		denied.challenge = challengeScope
 		return roles.Principal{}, denied
 	}
 	return p, err
@@ -139,7 +140,9 @@ func (s *service) byLicenseKey(text string) (roles.Principal, error) {
 func (s *service) byIssuer(c *call, token string) (roles.Principal, error) {
 	p, err := s.Issued(c.ctx, token)
 	if given := s.givenRole(c, p); given != nil {
-		p.Role, p.Scope, p.ExpiryMs = given.Role, given.Scope, given.ExpiryMs
+		p.Role = given.Role
+		p.Scope = given.Scope
+		p.ExpiryMs = given.ExpiryMs
 		c.roleToken = given.ID
 		s.uses.note(s, given)
 		return p, nil

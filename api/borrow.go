@@ -23,10 +23,14 @@ func (s *service) confirmBorrow(c *call) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	v, ask := s.Node.View(), command.Ask
+	v := s.Node.View()
+	ask := command.Ask
 	// The state machine refuses an invalid token.
 	if b, err := signed.VerifyBorrow(command.Token, v.SigningKeys()); err == nil {
-		ask.Pool, ask.Product, ask.User, ask.Client = b.Pool, b.Product, b.User, b.Client
+		ask.Pool = b.Pool
+		ask.Product = b.Product
+		ask.User = b.User
+		ask.Client = b.Client
 		spellAsk(v, ask)
 	}
 	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_ConfirmBorrow{ConfirmBorrow: command}})

@@ -315,7 +315,10 @@ func conditionOf(x seats.Condition) apiv1.Condition {
 	case x.Refusal != nil:
 		p := refusal(x.Refusal)
 		out.Outcome = apiv1.ConditionOutcomeFails
-		out.Code, out.Detail, out.Next, out.Facts = p.code, p.detail, p.next, p.facts
+		out.Code = p.code
+		out.Detail = p.detail
+		out.Next = p.next
+		out.Facts = p.facts
 	}
 	return out
 }

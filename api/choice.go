@@ -92,7 +92,9 @@ func (s *service) explainChoice(c *call, v *fsm.View, ask *fsmpb.Checkout) (*ans
 		x := explanationOf(pool.Conditions)
 		all.Pools = append(all.Pools, apiv1.PoolAnswer{Pool: pool.Pool, Granted: x.Granted, Conditions: x.Conditions})
 		if pool.Chosen {
-			all.Pool, all.Granted, all.Conditions = pool.Pool, x.Granted, x.Conditions
+			all.Pool = pool.Pool
+			all.Granted = x.Granted
+			all.Conditions = x.Conditions
 		}
 	}
 	return ok(all), nil

@@ -68,7 +68,8 @@ func converted[T, U any](list []T, convert func(T) U) []U {
 func (s *service) addUsage(r *trailStream, v *fsm.View, out *apiv1.CustomerExport) error {
 	source := s.reportSource(v)
 	source.Covers = ownPools(v, roles.Principal{Scope: roles.Scope{Customer: v.Customer()}})
-	source.Path, source.Last = r.dir, r.last
+	source.Path = r.dir
+	source.Last = r.last
 	source.Yield = func(int) error { return r.yield(func() { r.text(" ") }) }
 	usage, err := source.Answer(report.Question{Kind: "usage", By: "day", Per: string(report.ByPool)})
 	if err != nil {

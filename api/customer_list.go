@@ -73,7 +73,9 @@ func (s *service) customerOf(v *fsm.View, x *contracts.Customer) apiv1.Customer 
 		out.VendorContact = v.VendorContact(x)
 	}
 	if r := v.RenewalOf(x.Customer); r.Contract != nil {
-		out.Due, out.Ended, out.Pool = r.Due, r.Ended, r.Pool
+		out.Due = r.Due
+		out.Ended = r.Ended
+		out.Pool = r.Pool
 		out.Lapsed = r.Lapsed
 		out.Contract = r.Contract.Key()
 		out.Trial = r.Contract.Doc.TrialDays > 0
@@ -106,7 +108,8 @@ func countSeats(v *fsm.View, out *apiv1.Customer) {
 		}
 		areas, _ := v.ContractTotals(x.Key())
 		for _, a := range areas {
-			out.Accounts, out.Active = out.Accounts+x.Doc.Users[a.Area], out.Active+a.Active
+			out.Accounts = out.Accounts + x.Doc.Users[a.Area]
+			out.Active = out.Active + a.Active
 		}
 	}
 }

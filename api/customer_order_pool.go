@@ -39,9 +39,13 @@ func (o *order) checkRequested() error {
 func hideUsers(p seats.PoolStatus) seats.PoolStatus {
 	pool := *p.Pool
 	pool.Pool = proto.CloneOf(pool.Pool)
-	pool.Restriction, pool.Limits, pool.Note = nil, nil, ""
+	pool.Restriction = nil
+	pool.Limits = nil
+	pool.Note = ""
 	for _, x := range pool.Products {
-		x.Restriction, x.BorrowRestriction, x.Reservations = nil, nil, nil
+		x.Restriction = nil
+		x.BorrowRestriction = nil
+		x.Reservations = nil
 	}
 	p.Pool = &pool
 	return p

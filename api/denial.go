@@ -39,7 +39,8 @@ func (s *service) listDenials(c *call) (*answer, error) {
 			out.Denials = append(out.Denials, x.denialOf(d))
 		}
 	}
-	out.PeopleUnserved, out.PeopleLockedOut = uint64(len(people.unserved)), uint64(len(people.lockedOut))
+	out.PeopleUnserved = uint64(len(people.unserved))
+	out.PeopleLockedOut = uint64(len(people.lockedOut))
 	if out.Total > 0 {
 		s.noteRows(c, false)
 	}
@@ -91,7 +92,8 @@ func (x *visibility) denialOf(d *seats.Denial) apiv1.Denial {
 	// A monitored server's log gives only the code.
 	if len(d.Refusal.GetFacts()) > 0 {
 		p := refusal(d.Refusal)
-		out.Detail, out.Facts = p.detail, p.facts
+		out.Detail = p.detail
+		out.Facts = p.facts
 	}
 	return out
 }

@@ -84,7 +84,8 @@ func (e *events) read() (after uint64, resumes bool, err error) {
 		user:        names.Key(q.name("user", typed(plain.CheckLine))),
 		ticket:      q.number("ticket", 1, maxSerial, 0),
 	}
-	after, resumes = q.number("after", 0, maxSerial, 0), q.values.Has("after")
+	after = q.number("after", 0, maxSerial, 0)
+	resumes = q.values.Has("after")
 	// A browser reconnects with the same URL, and sends its position in this header.
 	if last := e.c.Header.Values("Last-Event-ID"); len(last) > 0 {
 		if after, err = parseWhole(strings.Join(last, ","), 0, maxSerial); err != nil {

@@ -65,7 +65,8 @@ func (f *form) fillOne(x *noun.Field, m protoreflect.Message) {
 	case noun.KindList, noun.KindMap:
 		f.fillList(x, m.Mutable(d).List())
 	default:
-		text, read := "", f.checked
+		text := ""
+		read := f.checked
 		if x.Kind == noun.KindNote {
 			read = f.pastedNote
 		}

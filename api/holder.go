@@ -116,7 +116,10 @@ func (s *service) byHandle(handle string, seat fsm.Reach) (p roles.Principal, ok
 	if parts == nil {
 		return p, false
 	}
-	content, roleToken, pseudonym, mac := parts[1], parts[2], parts[3], parts[5]
+	content := parts[1]
+	roleToken := parts[2]
+	pseudonym := parts[3]
+	mac := parts[5]
 	v := s.Node.View()
 	stored := v.HandleHash(seat.Lease, seat.Ticket)
 	matches := subtle.ConstantTimeCompare(holder(handle), stored) == 1

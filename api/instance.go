@@ -226,7 +226,8 @@ func instanceOf(x accounts.InstanceStatus) apiv1.Instance {
 	}
 	if x.ActivatedMs != 0 {
 		at := time.UnixMilli(x.ActivatedMs).UTC()
-		out.Activated, out.ActivatedRevision = &at, &x.ActivatedRevision
+		out.Activated = &at
+		out.ActivatedRevision = &x.ActivatedRevision
 	}
 	switch {
 	case x.Ended:

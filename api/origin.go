@@ -88,7 +88,8 @@ func (s *service) addOrigin(c *call, command *fsmpb.Command, body *fsmpb.Body) {
 		command.Ip = addressOf(c.Request, s.TrustedProxies)
 		command.Groups = c.vouchedGroups(v, asks...)
 		if v.Follows(rules.ProofsGetBoundSeats) {
-			command.Proof, command.TrustedKeys = c.prove, c.trustedKeys
+			command.Proof = c.prove
+			command.TrustedKeys = c.trustedKeys
 		}
 	}
 }

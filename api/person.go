@@ -266,7 +266,8 @@ func (f *personFile) history() []apiv1.AuditRange {
 		if w.FirstSeq() > last+1 {
 			missing = append(missing, apiv1.AuditRange{From: last + 1, To: w.FirstSeq() - 1})
 		}
-		last, w = w.Seq, f.narrow(w)
+		last = w.Seq
+		w = f.narrow(w)
 		if w != nil && f.concerns(w) {
 			f.row(w)
 		}
@@ -309,7 +310,10 @@ func (f *personFile) row(w *trail.Write) {
 		x.Data = f.show(body)
 	}
 	if o, err := w.DecodeOutcome(); err == nil {
-		o.Index, o.Term, o.Rules, o.Watched = 0, 0, 0, nil
+		o.Index = 0
+		o.Term = 0
+		o.Rules = 0
+		o.Watched = nil
 		o.Followed = nil
 		for _, each := range append([]*fsmpb.Outcome{o}, o.GetBulk().GetOutcomes()...) {
 			ofOthers := func(c *fsmpb.SeatChange) bool { return !f.is(c.User) }

@@ -129,7 +129,8 @@ func (s *eventCollector) explain(e *apiv1.PersonEvent, w *trail.Write, d subject
 	switch cause := e.Seat.Cause; {
 	case e.Seat.Event == "refused":
 		p := refusal(d.Outcome.Refusal)
-		e.Detail, e.Facts = p.detail, p.facts
+		e.Detail = p.detail
+		e.Facts = p.facts
 	case !slices.Contains([]string{"revoked", "pool_ended", "impossible"}, cause):
 	case !slices.Contains([]string{"expire", "checkout", "check_in", "renew", "bulk"}, w.KindName()):
 		// The kinds in this list only happen to end a lease that was due, so their actor isn't

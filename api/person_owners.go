@@ -33,7 +33,8 @@ func (s *service) readOwnerHistory(c *call, v *fsm.View, d *ownerHistory, yield 
 		}
 	}()
 	for last, _, _ := v.Chain(); d.searched < last; {
-		to, lacks := last, true
+		to := last
+		lacks := true
 		for _, x := range searches {
 			part := x.Part(d.searched + 1)
 			to = min(to, part.To)

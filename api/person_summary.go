@@ -178,11 +178,18 @@ func (x *summary) chanceOf(last lastAsk) apiv1.PersonChance {
 			out.OtherPool = pool
 			return out
 		case failure.Code == "":
-			out.Pool, out.Granted, out.Code, out.Detail, out.Facts = pool, true, "", "", nil
+			out.Pool = pool
+			out.Granted = true
+			out.Code = ""
+			out.Detail = ""
+			out.Facts = nil
 			return out
 		case out.Pool == "" || !named && out.Code == apiv1.CodeUserBarred:
 			// A full pool is a more useful reason than a pool from which the user is excluded.
-			out.Pool, out.Code, out.Detail, out.Facts = pool, failure.Code, failure.Detail, failure.Facts
+			out.Pool = pool
+			out.Code = failure.Code
+			out.Detail = failure.Detail
+			out.Facts = failure.Facts
 		}
 	}
 	return out

@@ -123,7 +123,8 @@ func (p *plan) interrupted(err error) error {
 	// Another request has changed the pool since the plan was made, and a repeat makes a new plan.
 	if out.status() >= http.StatusInternalServerError || out.code == apiv1.CodePoolChanged {
 		out = problemf(apiv1.CodeOutcomeUnknown, "The request was interrupted (%s).", out.code)
-		out.next, out.cause = "Send the request again to any node.", err
+		out.next = "Send the request again to any node."
+		out.cause = err
 	}
 	out.detail += " " + p.unfinished
 	return out

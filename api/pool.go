@@ -97,7 +97,9 @@ func hidePeople(d *apiv1.PoolDefinition) {
 		d.Seats[i].Values = nil
 	}
 	for i := range d.Limits {
-		d.Limits[i].Users, d.Limits[i].Machines, d.Limits[i].Networks = nil, nil, nil
+		d.Limits[i].Users = nil
+		d.Limits[i].Machines = nil
+		d.Limits[i].Networks = nil
 	}
 	for name, product := range d.Products {
 		product.Restriction, product.BorrowRestriction = nil, nil

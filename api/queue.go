@@ -53,7 +53,10 @@ func (s *service) getTicket(c *call) (*answer, error) {
 	ticket := ticketOf(x)
 	if !c.maySeeOwner(v.HandleHash(0, id)) {
 		// Older clients poll without the handle, so hide the owner but still return the position.
-		ticket.User, ticket.Client, ticket.Project, ticket.Job = "withheld", "withheld", "", ""
+		ticket.User = "withheld"
+		ticket.Client = "withheld"
+		ticket.Project = ""
+		ticket.Job = ""
 	}
 	return ok(ticket), nil
 }
@@ -182,7 +185,9 @@ func ticketOf(x *fsmpb.TicketStatus) apiv1.Ticket {
 		out.EstimatedWait = (ms + 999) / 1000
 	}
 	if t.GetOffered() {
-		out.State, out.Ahead, out.Position = apiv1.TicketStateOffered, 0, 0
+		out.State = apiv1.TicketStateOffered
+		out.Ahead = 0
+		out.Position = 0
 	}
 	return out
 }

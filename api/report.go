@@ -47,7 +47,8 @@ func (s *service) getReport(c *call) (*answer, error) {
 		return nil, err
 	}
 	return s.streamFromTrail(c, v, "application/x-ndjson", func(r *trailStream) {
-		source.Path, source.Last = r.dir, r.last
+		source.Path = r.dir
+		source.Last = r.last
 		source.Yield = func(percent int) error { return r.yield(func() { r.line(report.Line{Percent: percent}) }) }
 		a, err := source.Answer(q)
 		if fault, ok := errors.AsType[*report.Fault](err); ok {
@@ -66,7 +67,10 @@ func (s *service) getReport(c *call) (*answer, error) {
 		for part := range slices.Chunk(a.Charges, reportPart) {
 			r.line(report.Line{Percent: 100, Charges: part})
 		}
-		a.Points, a.Holders, a.Verdicts, a.Charges = nil, nil, nil, nil
+		a.Points = nil
+		a.Holders = nil
+		a.Verdicts = nil
+		a.Charges = nil
 		r.line(report.Line{Percent: 100, Answer: a})
 	})
 }

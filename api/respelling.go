@@ -55,7 +55,9 @@ func (s *service) respelled(c *call, serial uint64, sent *fsmpb.StagedList) (*fs
 	for i, a := range list {
 		if name, area := storedName(v, serial, a.Name), find(a.Area); name != a.Name || area != a.Area {
 			list[i] = proto.CloneOf(a)
-			list[i].Name, list[i].Area, changed = name, area, true
+			list[i].Name = name
+			list[i].Area = area
+			changed = true
 		}
 	}
 	if !changed {
@@ -108,7 +110,9 @@ func (s *service) recordedBody(c *call, index uint64, body *fsmpb.Body) []byte {
 // sameList makes now equal to before if before refers to the restaged copy of the same list.
 func sameList(before, now *fsmpb.StagedList) {
 	if before != nil && now != nil && before.Staging == respelledAs(now) {
-		now.Staging, now.Parts, now.Sha256 = before.Staging, before.Parts, before.Sha256
+		now.Staging = before.Staging
+		now.Parts = before.Parts
+		now.Sha256 = before.Sha256
 	}
 }
 

@@ -52,7 +52,8 @@ func (s *service) checkoutAlone(c *call, ask *fsmpb.Checkout, cause error) (_ *f
 		return nil, "", cause
 	}
 	start := s.localStart(c, ask)
-	start.Lease, start.Holder = c.resumes.lease, holder(c.resumes.handle)
+	start.Lease = c.resumes.lease
+	start.Holder = holder(c.resumes.handle)
 	o, err := c.localOutcome(s.Node.View().StartLocally(start), cause)
 	return o, c.resumes.handle, err
 }

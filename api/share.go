@@ -47,7 +47,9 @@ func (s *service) decideShare(c *call, command *fsmpb.PutShare) (*answer, error)
 	}
 	out := shareOf(s.viewAfter(c, o), contracts.ShareFromProto(o.GetShare()))
 	if command.Remove {
-		out.Contract, out.Site, out.Revision = command.Share.Contract, command.Share.Site, store.AbsentRevision
+		out.Contract = command.Share.Contract
+		out.Site = command.Share.Site
+		out.Revision = store.AbsentRevision
 	}
 	return ok(out), nil
 }

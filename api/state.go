@@ -135,7 +135,8 @@ func (s *service) decide(c *call, body *fsmpb.Body) (*fsmpb.Outcome, error) {
 // decideExtra proposes an additional command for a request, under a separate request id.
 func (s *service) decideExtra(c *call, requestKey string, body *fsmpb.Body) (*fsmpb.Outcome, error) {
 	extra := *c
-	extra.requestKey, extra.expected = requestKey, 0
+	extra.requestKey = requestKey
+	extra.expected = 0
 	o, err := s.decide(&extra, body)
 	c.header.Set("Idempotency-Key", c.requestKey)
 	return o, err

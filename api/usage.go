@@ -95,7 +95,8 @@ func usageOf(v *fsm.View, pool seats.PoolStatus, product string, from, to int64)
 		rows := v.Usage(pool.Name, name, from, 1<<40, maxUsage+1)
 		now := usedNow(pool, name)
 		for i := range hours {
-			x, used := &hours[i], now
+			x := &hours[i]
+			used := now
 			if len(rows) > 0 {
 				used = rows[0].Open
 			}

@@ -113,7 +113,8 @@ func vendorKeyOf(k base.VendorKey) (*apiv1.VendorKey, error) {
 	}
 	if k.Revoked() {
 		at := time.UnixMilli(k.RevokedMs).UTC()
-		out.Revoked, out.State = &at, apiv1.VendorKeyStateRevoked
+		out.Revoked = &at
+		out.State = apiv1.VendorKeyStateRevoked
 	}
 	return out, err
 }

@@ -76,7 +76,8 @@ func (w *waiters) take(s *service, c *call) (release func(), p *problem) {
 		return nil, p
 	}
 	if w.principals == nil {
-		w.principals, w.addresses = make(map[string]int), make(map[netip.Prefix]int)
+		w.principals = make(map[string]int)
+		w.addresses = make(map[netip.Prefix]int)
 	}
 	w.total++
 	w.principals[who]++

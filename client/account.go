@@ -49,7 +49,8 @@ func (c *Client) ExportAccounts(ctx context.Context, serial uint64, options ...R
 // (rule A2). If the import is rejected, Error.Rows lists the invalid lines.
 func (c *Client) ImportAccounts(ctx context.Context, serial uint64, csv []byte) (*Answer[apiv1.Imported], error) {
 	r := routeImportAccounts.write(ctx, serial)
-	r.body, r.kind = csv, csvType
+	r.body = csv
+	r.kind = csvType
 	return call[apiv1.Imported](ctx, c, r)
 }
 

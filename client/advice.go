@@ -14,7 +14,8 @@ const adviceOnAuthority = "Set --ca, LICET_CA or Options.CA to the certificate o
 // adviseNoQueue corrects the advice in a denied request to borrow, which can't wait in the queue.
 func adviseNoQueue(err error) {
 	if e := (*Error)(nil); errors.As(err, &e) && strings.Contains(e.Next, "--queue") {
-		e.Next, e.Raw = "A request to borrow can't wait in the queue. Try again when a seat is free.", nil
+		e.Next = "A request to borrow can't wait in the queue. Try again when a seat is free."
+		e.Raw = nil
 	}
 }
 

@@ -70,7 +70,8 @@ func (c *Client) Audit(ctx context.Context, page AuditPage, options ...ReadOptio
 // part of the trail.
 func (c *Client) SearchAudit(ctx context.Context, page AuditPage, options ...ReadOption) (*Answer[apiv1.AuditList], error) {
 	a, err := c.Audit(ctx, page, options...)
-	want, forward := cmp.Or(page.Limit, 100), page.After != nil || !page.From.IsZero()
+	want := cmp.Or(page.Limit, 100)
+	forward := page.After != nil || !page.From.IsZero()
 	for err == nil && len(a.Value.Rows) < want && page.turn(&a.Value, forward) {
 		page.Limit = want - len(a.Value.Rows)
 		var more *Answer[apiv1.AuditList]
@@ -81,8 +82,10 @@ func (c *Client) SearchAudit(ctx context.Context, page AuditPage, options ...Rea
 		if forward {
 			older, newer = newer, older
 		}
-		newer.Rows, newer.Missing = append(older.Rows, newer.Rows...), append(older.Missing, newer.Missing...)
-		newer.Previous, newer.Searched = older.Previous, older.Searched+newer.Searched
+		newer.Rows = append(older.Rows, newer.Rows...)
+		newer.Missing = append(older.Missing, newer.Missing...)
+		newer.Previous = older.Previous
+		newer.Searched = older.Searched + newer.Searched
 		a.Value = newer
 		a.Raw, err = json.Marshal(newer)
 	}
@@ -93,9 +96,11 @@ func (c *Client) SearchAudit(ctx context.Context, page AuditPage, options ...Rea
 // page exists.
 func (p *AuditPage) turn(list *apiv1.AuditList, forward bool) (more bool) {
 	if forward {
-		more, p.After = list.Next > *cmp.Or(p.After, new(uint64)), new(list.Next)
+		more = list.Next > *cmp.Or(p.After, new(uint64))
+		p.After = new(list.Next)
 	} else {
-		more, p.Before = list.Previous != 0 && (p.Before == 0 || list.Previous < p.Before), list.Previous
+		more = list.Previous != 0 && (p.Before == 0 || list.Previous < p.Before)
+		p.Before = list.Previous
 	}
 	return more
 }

@@ -24,7 +24,8 @@ const (
 // not verify what it writes.
 func (c *Client) Backup(ctx context.Context, w io.Writer, options ...ReadOption) (*Answer[struct{}], error) {
 	r := routeGetBackup.read(options)
-	r.accept, r.sink = backupType, w
+	r.accept = backupType
+	r.sink = w
 	return call[struct{}](ctx, c, r)
 }
 
@@ -52,7 +53,9 @@ func (c *Client) Restore(ctx context.Context, o RestoreOf) (*Answer[apiv1.Restor
 	r.once, r.here = true, true
 	r.query.Set("into", o.Into)
 	r.set("from", o.From)
-	r.kind, r.source, r.length = backupType, o.Backup, o.Bytes
+	r.kind = backupType
+	r.source = o.Backup
+	r.length = o.Bytes
 	return call[apiv1.Restored](ctx, c.only(c.endpoints), r)
 }
 
@@ -85,7 +88,8 @@ func (c *Client) tryStream(parent context.Context, endpoint string, r *request) 
 		return nil, &fault{Error: refused(err)}
 	}
 	if r.source != nil {
-		hr.Body, hr.ContentLength = io.NopCloser(&moving{s, r.source, maxRestore}), r.length
+		hr.Body = io.NopCloser(&moving{s, r.source, maxRestore})
+		hr.ContentLength = r.length
 	}
 	answer, nothingSent, err := c.send(hr)
 	began()

@@ -71,7 +71,8 @@ func (v *Verifier) leaseFor(ask apiv1.Checkout, token string) (*apiv1.Lease, err
 		Borrow:  true,
 		Token:   token,
 	}
-	lease.Validity, lease.Locked = validityOf(b), b.Lock != nil
+	lease.Validity = validityOf(b)
+	lease.Locked = b.Lock != nil
 	switch g := b.Grant; {
 	case g == nil && ask.Released != nil && proven:
 		return nil, fmt.Errorf("%w: the borrowed seat does not say which versions it covers; "+

@@ -97,7 +97,8 @@ func (h *history) add(endpoint string, f *fault) {
 		h.why = f.cause
 	}
 	if h.silent == nil {
-		h.silent, h.strangers = make(map[string]string), make(map[string]bool)
+		h.silent = make(map[string]string)
+		h.strangers = make(map[string]bool)
 	}
 	if unknownAuthority(f.cause) {
 		h.strangers[endpoint] = true
@@ -239,7 +240,8 @@ func (h *history) verdict(ctx context.Context, r *request, c *Client) *Error {
 	}
 	e.Next = adviceOn(h.why)
 	if h.untrusted(c) {
-		e.Code, e.Next = CodeUntrusted, adviceOnAuthority
+		e.Code = CodeUntrusted
+		e.Next = adviceOnAuthority
 		e.Detail = "The license server's certificate is from an unknown certificate authority (CA). " + e.Detail
 	}
 	return e
@@ -288,7 +290,8 @@ func (h *history) outcomeUnknown(r *request) *Error {
 	if r.key == "" {
 		e.Next = "Check the cluster's members, and send the request again if it is still needed."
 	}
-	e.Meta.RequestID, e.Meta.Attempts = r.key, h.attempts
+	e.Meta.RequestID = r.key
+	e.Meta.Attempts = h.attempts
 	return e
 }
 

@@ -98,7 +98,9 @@ func sendAsk[T any](ctx context.Context, c *Client, ask apiv1.Checkout, r *reque
 
 func (c *Client) take(ctx context.Context, ask apiv1.Checkout) (*Answer[apiv1.CheckoutDone], error) {
 	r := routeCheckout.write(ctx)
-	r.checks, r.borrows, r.hurried = seatsOf(ask).checks, ask.BorrowDays > 0, true
+	r.checks = seatsOf(ask).checks
+	r.borrows = ask.BorrowDays > 0
+	r.hurried = true
 	a, err := c.resumeOrCheckOut(ctx, ask, r)
 	c.giveBack(ctx, err)
 	if ask.BorrowDays > 0 {

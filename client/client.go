@@ -196,7 +196,9 @@ func (c *Client) At(endpoint string) (*Client, error) {
 // only returns a client that uses exactly these endpoints.
 func (c *Client) only(endpoints []string) *Client {
 	one := *c
-	one.endpoints, one.preferred, one.discovery = endpoints, new(atomic.Pointer[string]), nil
+	one.endpoints = endpoints
+	one.preferred = new(atomic.Pointer[string])
+	one.discovery = nil
 	return &one
 }
 

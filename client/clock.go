@@ -29,13 +29,16 @@ func newClock() clock {
 func guarded(steady func() time.Duration, wall func() time.Time) clock {
 	var mu sync.Mutex
 	var total time.Duration
-	lastSteady, lastWall := steady(), wall()
+	lastSteady := steady()
+	lastWall := wall()
 	return func() time.Duration {
 		mu.Lock()
 		defer mu.Unlock()
-		nowSteady, nowWall := steady(), wall()
+		nowSteady := steady()
+		nowWall := wall()
 		total += max(nowSteady-lastSteady, nowWall.Sub(lastWall))
-		lastSteady, lastWall = nowSteady, nowWall
+		lastSteady = nowSteady
+		lastWall = nowWall
 		return total
 	}
 }

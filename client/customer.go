@@ -43,7 +43,8 @@ func (c *Client) ExportCustomer(
 	ctx context.Context, name string, w io.Writer, options ...ReadOption,
 ) (*Answer[struct{}], error) {
 	r := routeExportCustomer.read(options, name)
-	r.accept, r.sink = jsonType, w
+	r.accept = jsonType
+	r.sink = w
 	return call[struct{}](ctx, c, r)
 }
 

@@ -109,7 +109,8 @@ func (c *Client) startOver(t *rotation, h *history) (*Client, *rotation) {
 		return c, t
 	}
 	again := *c
-	again.startedOver, again.endpoints = true, slices.Concat(c.known.Former, c.endpoints)
+	again.startedOver = true
+	again.endpoints = slices.Concat(c.known.Former, c.endpoints)
 	return &again, newRotation(again.endpoints, 0)
 }
 

@@ -39,7 +39,8 @@ func ForVendor(name string) (Options, error) {
 	}
 	e.errs = append(e.errs, err)
 	if o.Endpoints == nil {
-		o.Endpoints, o.Discover = file.Endpoints, true
+		o.Endpoints = file.Endpoints
+		o.Discover = true
 	}
 	o.Token = text.Word([]byte(variable("LICET_TOKEN")))
 	if o.Token == "" {

@@ -73,7 +73,9 @@ type eventReader struct {
 // caller stops.
 func (e *eventReader) follow(ctx context.Context) error {
 	c := e.c.current()
-	t, h, began := newRotation(c.endpoints, c.first()), new(history), time.Now()
+	t := newRotation(c.endpoints, c.first())
+	h := new(history)
+	began := time.Now()
 	// Once a node has answered, wait out any outage. The exception is missing rows: don't wait for
 	// ever for a node that might have them.
 	patient := false
@@ -99,9 +101,12 @@ func (e *eventReader) follow(ctx context.Context) error {
 			c = e.c.current()
 			c.preferred.Store(&s.endpoint)
 			at := c.first()
-			t, h, began = newRotation(c.endpoints, at+1), new(history), time.Now()
+			t = newRotation(c.endpoints, at+1)
+			h = new(history)
+			began = time.Now()
 			t.stops[at].failure(began, 0)
-			patient, missing = true, nil
+			patient = true
+			missing = nil
 			continue
 		}
 		h.add(s.endpoint, f)
@@ -109,7 +114,8 @@ func (e *eventReader) follow(ctx context.Context) error {
 		s.out = f.elsewhere
 		if f.Code == apiv1.CodeAuditRowNotFound {
 			// Each node keeps old rows in its own files, so another node may have them.
-			s.out, missing = true, f
+			s.out = true
+			missing = f
 		} else if !f.again {
 			return f.Error
 		}

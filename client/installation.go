@@ -116,7 +116,8 @@ func (x *Installation) configure(o InstallationOptions) (err error) {
 	if o.Dir == "" {
 		return errors.New("dir: the value is missing; set a directory for the offline permit")
 	}
-	x.file, x.renewing = filepath.Join(o.Dir, "permit.json"), make(chan struct{}, 1)
+	x.file = filepath.Join(o.Dir, "permit.json")
+	x.renewing = make(chan struct{}, 1)
 	x.outdated = make(chan struct{}, 1)
 	x.renewal.Store(new(permitRenewal))
 	return os.MkdirAll(o.Dir, 0o700)

@@ -72,7 +72,8 @@ func (x *Installation) renew(ctx context.Context, report bool) error {
 	err := x.exchange(forReal(ctx), report)
 	if before != nil && CodeOf(err) == apiv1.CodeInstanceRemoved {
 		gone := *before.Permit
-		gone.Denial, gone.Areas = signed.DeniedRemoved, nil
+		gone.Denial = signed.DeniedRemoved
+		gone.Areas = nil
 		x.permit.Store(&permit{Permit: &gone, saved: savedPermit{Key: before.saved.Key}})
 	}
 	// Don't store the permit after a failed first start, so that the next start fails in the same

@@ -40,7 +40,8 @@ func (c *Client) RenewWith(ctx context.Context, id uint64, renewal apiv1.Renewal
 
 func (c *Client) renew(ctx context.Context, id uint64, renewal apiv1.Renewal, patient bool) (*Answer[apiv1.Renewed], error) {
 	r := routeRenewLease.write(ctx, id).with(renewal)
-	r.checks, r.patient = renews(id), patient
+	r.checks = renews(id)
+	r.patient = patient
 	return call[apiv1.Renewed](ctx, c, r)
 }
 

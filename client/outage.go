@@ -99,7 +99,8 @@ func (c *Client) refresh(ctx context.Context, lease *apiv1.Lease, sent time.Dura
 		sent = c.clock()
 		a, err := plain.Renew(withoutRequestID(ctx), lease.ID, lease.Handle, 0)
 		if err == nil && lease.Riding {
-			lease.TTL, lease.Ends = a.Value.TTL, a.Value.Ends
+			lease.TTL = a.Value.TTL
+			lease.Ends = a.Value.Ends
 		}
 		return err
 	})

@@ -95,7 +95,8 @@ func withSuccessors(keys []ed25519.PublicKey, successors string) (all []ed25519.
 		for document := range strings.FieldsSeq(successors) {
 			next, _, err := signed.VerifySuccessor(document, all[i:i+1])
 			if err == nil && !slices.ContainsFunc(all, func(k ed25519.PublicKey) bool { return k.Equal(next.PublicKey()) }) {
-				all, kept = append(all, next.PublicKey()), append(kept, document)
+				all = append(all, next.PublicKey())
+				kept = append(kept, document)
 			}
 		}
 	}

@@ -11,7 +11,8 @@ import (
 // has to search its audit trail, so this can take a long time.
 func (c *Client) Person(ctx context.Context, name string, w io.Writer, options ...ReadOption) (*Answer[struct{}], error) {
 	r := routeShowPerson.read(options).with(apiv1.PersonName{Name: name}).ofCustomer(ctx)
-	r.accept, r.sink = jsonType, w
+	r.accept = jsonType
+	r.sink = w
 	return call[struct{}](ctx, c, r)
 }
 

@@ -41,7 +41,8 @@ func (c *Client) ClaimOffer(ctx context.Context, id uint64, handle string) (*Ans
 // claim claims an offer. If wanted is set, a client with vendor keys also rejects any other seats.
 func (c *Client) claim(ctx context.Context, id uint64, handle string, wanted *seats) (*Answer[apiv1.CheckoutDone], error) {
 	r := routeClaimOffer.write(ctx, id).with(apiv1.Held{Handle: handle})
-	r.checks, r.claims = anyAnswer, id
+	r.checks = anyAnswer
+	r.claims = id
 	if wanted != nil {
 		r.checks = wanted.checks
 	}

@@ -34,7 +34,8 @@ type ReportQuestion struct {
 // report when ctx is done.
 func (c *Client) Report(ctx context.Context, q ReportQuestion, w io.Writer, options ...ReadOption) (*Answer[struct{}], error) {
 	r := routeGetReport.read(options, q.Kind)
-	r.accept, r.sink = "application/x-ndjson", w
+	r.accept = "application/x-ndjson"
+	r.sink = w
 	r.moment("from", q.From)
 	r.moment("to", q.To)
 	seats := strings.ReplaceAll(strings.Trim(fmt.Sprint(q.Seats), "[]"), " ", ",")

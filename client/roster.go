@@ -203,7 +203,8 @@ func (r *Roster) setReported(key string, reported bool) (before bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.reported == nil || !today.Equal(r.day) {
-		r.reported, r.day = map[string]bool{}, today
+		r.reported = map[string]bool{}
+		r.day = today
 	}
 	before, r.reported[key] = r.reported[key], reported
 	return before

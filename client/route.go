@@ -96,7 +96,8 @@ func (rt route) write(ctx context.Context, ids ...any) *request {
 	r := rt.request(ids)
 	r.identify(ctx)
 	revision, _ := ctx.Value(revisionKey{}).(uint64)
-	r.match, r.changes = entityTag(revision), !isDryRun(ctx)
+	r.match = entityTag(revision)
+	r.changes = !isDryRun(ctx)
 	if !r.changes {
 		r.query.Set("dry_run", "true")
 	}

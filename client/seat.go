@@ -245,7 +245,9 @@ func seatFor(ctx context.Context, ask apiv1.Checkout, lease *apiv1.Lease) *Seat 
 
 // adopt takes a new lease. sent is when its request was sent.
 func (s *Seat) adopt(sent time.Duration, lease *apiv1.Lease) {
-	s.id, s.failed, s.last = "", 0, nil
+	s.id = ""
+	s.failed = 0
+	s.last = nil
 	s.lease.Store(lease)
 	s.idle.limit.Store(lease.IdleAfter)
 	s.extend(sent, seconds(lease.TTL))

@@ -46,13 +46,16 @@ func (s *Seat) mayReplace(err error) bool {
 
 // replace finds a lease in place of one that could not be renewed for the reason why.
 func (s *Seat) replace(ctx context.Context, why error) renewal {
-	old, x := s.Lease(), &s.again
+	old := s.Lease()
+	x := &s.again
 	for _, earlier := range x.before {
 		sent := s.c.clock()
 		a, err := s.c.Renew(withoutRequestID(ctx), earlier.ID, earlier.Handle, 0)
 		if err == nil && a.Value.CutOff == "" {
 			x.remember(old)
-			earlier.TTL, earlier.Ends, earlier.Riding = a.Value.TTL, a.Value.Ends, false
+			earlier.TTL = a.Value.TTL
+			earlier.Ends = a.Value.Ends
+			earlier.Riding = false
 			return renewal{lease: &earlier, sent: sent}
 		}
 	}
@@ -141,7 +144,8 @@ func (s *Seat) retake(ctx context.Context, onTicket ...func(apiv1.Ticket)) error
 func (s *Seat) checkOutAgain(
 	ctx context.Context, forgotten bool, onTicket []func(apiv1.Ticket),
 ) (*apiv1.Lease, time.Duration, error) {
-	ask, old := s.ask, s.Lease()
+	ask := s.ask
+	old := s.Lease()
 	ask.Queue = len(onTicket) > 0
 	named := rig.Again(ask, old)
 	plain := named

@@ -113,7 +113,8 @@ func (s *Seat) warnIfDue(now time.Duration) {
 
 // notify tells the user until when they can work. end is on the client's clock.
 func (s *Seat) notify(kind SeatEventKind, end time.Duration, words string) {
-	now, left := time.Now(), max(end-s.c.clock(), 0)
+	now := time.Now()
+	left := max(end-s.c.clock(), 0)
 	s.cut.announced = kind
 	s.announce(SeatEvent{Kind: kind, Left: left, Message: words + timeOfDay(now, left) + "."})
 }
@@ -145,7 +146,9 @@ func timeOfDay(now time.Time, left time.Duration) string {
 func (s *Seat) preferCluster(ctx context.Context, extended renewal, ask apiv1.Renewal) renewal {
 	others := *s.c.current()
 	others.endpoints = slices.DeleteFunc(others.Nodes(), func(e string) bool { return e == extended.answer.Endpoint })
-	others.preferred, others.waiting, others.oneRound = new(atomic.Pointer[string]), nil, true
+	others.preferred = new(atomic.Pointer[string])
+	others.waiting = nil
+	others.oneRound = true
 	if len(others.endpoints) == 0 {
 		return extended
 	}

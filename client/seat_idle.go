@@ -167,8 +167,11 @@ func (s *Seat) cameBack() bool {
 
 // renewed takes the answer to a renewal that was sent at the given time.
 func (s *Seat) renewed(sent time.Duration, x apiv1.Renewed) {
-	s.id, s.failed, s.last = "", 0, nil
-	ends, was := s.ends, s.idle.warned
+	s.id = ""
+	s.failed = 0
+	s.last = nil
+	ends := s.ends
+	was := s.idle.warned
 	lease := s.Lease()
 	if x.Values != nil {
 		lease.Values = x.Values

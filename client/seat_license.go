@@ -34,7 +34,8 @@ func (s *Seat) warnOfLicense(now time.Time) {
 	if due == 0 || ends.Equal(s.license.ends) && due <= s.license.given {
 		return
 	}
-	s.license.ends, s.license.given = ends, due
+	s.license.ends = ends
+	s.license.given = due
 	message := "The license for this seat expires "
 	if s.Trial() {
 		message = "Your trial expires "

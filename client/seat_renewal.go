@@ -76,7 +76,8 @@ func (s *Seat) keepLease() {
 		if !asking && s.renewalDue(now) {
 			asking = true
 			s.begin(now)
-			ctx, patient := WithRequestID(s.leased, s.id), s.canWait(now)
+			ctx := WithRequestID(s.leased, s.id)
+			patient := s.canWait(now)
 			go func() { heard <- s.renew(ctx, patient) }()
 		}
 		timer.Reset(s.nextLook(now, asking))

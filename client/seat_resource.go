@@ -46,7 +46,8 @@ func (s *Seat) renewIdle() bool {
 	if !s.awaitUse() {
 		return true
 	}
-	lease, sent := s.Lease(), s.c.clock()
+	lease := s.Lease()
+	sent := s.c.clock()
 	a, err := s.c.Renew(s.leased, lease.ID, lease.Handle, 0)
 	switch {
 	case err == nil:

@@ -88,7 +88,8 @@ func (c *Client) offerEach(
 		case err != nil || offered == nil || !isLocal(a):
 			return a, err
 		case search.Start(offered, resume.DelayOf(ctx)):
-			c.resumed.mark, c.resumed.handle = offered, offered.Handle
+			c.resumed.mark = offered
+			c.resumed.handle = offered.Handle
 			return a, nil
 		default:
 			// An earlier attempt may have replaced the lease on the other side of the partition.
@@ -110,7 +111,8 @@ func (c *Client) offerEach(
 
 // waitOrResume is like wait. No offer reaches an isolated site, so it leaves the queue for a lease that it can resume.
 func (w *waiting) waitOrResume(ctx context.Context, ask apiv1.Checkout) (*Answer[apiv1.CheckoutDone], error) {
-	ask.Queue, ask.Replaces = false, nil
+	ask.Queue = false
+	ask.Replaces = nil
 	handle := outageHandler(ctx)
 	var resumed *Answer[apiv1.CheckoutDone]
 	var sent time.Duration
@@ -158,19 +160,22 @@ func (s *Seat) adoptLocal(sent time.Duration, lease *apiv1.Lease) {
 
 // markLease replaces the mark of the Seat's previous lease. Only a lease with a home node gets one.
 func (s *Seat) markLease(hasHome bool) {
-	lease, x := s.Lease(), s.resuming
+	lease := s.Lease()
+	x := s.resuming
 	if lease.Handle == x.handle {
 		return
 	}
 	x.forget()
 	if hasHome {
-		x.mark, x.handle = s.c.marks.Keep(lease, s.c.Nodes(), resume.DelayOf(s.ctx)), lease.Handle
+		x.mark = s.c.marks.Keep(lease, s.c.Nodes(), resume.DelayOf(s.ctx))
+		x.handle = lease.Handle
 	}
 }
 
 func (x *resuming) forget() {
 	x.mark.Forget()
-	x.mark, x.handle = nil, ""
+	x.mark = nil
+	x.handle = ""
 }
 
 // checkIn releases the lease of a program that has stopped. If that certainly fails, the next program can resume it.

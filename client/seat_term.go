@@ -17,13 +17,17 @@ func (s *Seat) endBy(ends, since time.Time, ttl time.Duration) {
 	if ends.IsZero() {
 		return
 	}
-	now, t := s.c.clock(), &s.term
+	now := s.c.clock()
+	t := &s.term
 	if !ends.Equal(t.ends) {
-		t.ends, t.before, t.zero = ends, t.zero, later(since, ends.Add(-ttl)).Add(-now)
+		t.ends = ends
+		t.before = t.zero
+		t.zero = later(since, ends.Add(-ttl)).Add(-now)
 	}
 	// An end that has passed means that the cluster's clock was set back.
 	if final := ends.Sub(later(t.zero, t.before)); final > now {
-		s.due, s.ends = min(s.due, final), min(s.ends, final+lastWord)
+		s.due = min(s.due, final)
+		s.ends = min(s.ends, final+lastWord)
 		s.until.Store(int64(s.ends))
 	}
 }

@@ -61,7 +61,8 @@ func (c *Client) deserted(ctx context.Context, endpoint string) (first string) {
 				return ""
 			}
 			if late == nil {
-				first, late = e, time.After(silence+time.Since(begun))
+				first = e
+				late = time.After(silence + time.Since(begun))
 			}
 		case <-late:
 			return first

@@ -152,7 +152,8 @@ func (w *waiting) take(ctx context.Context) error {
 	case CodeOf(err) == apiv1.CodeNotOffered:
 		// The pool was deactivated or changed. The offer is withdrawn, but the ticket keeps its
 		// place.
-		w.claim, w.ticket.State = "", apiv1.TicketStateWaiting
+		w.claim = ""
+		w.ticket.State = apiv1.TicketStateWaiting
 		err = nil
 	}
 	return err

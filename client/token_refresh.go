@@ -20,7 +20,9 @@ func (c *Client) tryRefreshing(ctx context.Context, endpoint string, r *request)
 		if given, ok := errors.AsType[*Error](err); ok {
 			e = *given
 		}
-		e.RequestID, e.Meta, e.cause = r.key, f.Meta, err
+		e.RequestID = r.key
+		e.Meta = f.Meta
+		e.cause = err
 		return nil, &fault{Error: &e}
 	}
 	if r.source != nil {

@@ -46,7 +46,9 @@ func (t *rotation) next(now time.Time) (s *stop, wait time.Duration) {
 		candidate := &t.stops[n]
 		left := max(0, candidate.open.Sub(now))
 		if !candidate.out && (s == nil || left < wait) {
-			s, wait, at = candidate, left, n
+			s = candidate
+			wait = left
+			at = n
 		}
 	}
 	t.turn = (at + 1) % len(t.stops)

@@ -266,7 +266,9 @@ func (v *Verifier) Trust(now time.Time) error {
 	}
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.latest, v.stored, v.loaded = now, time.Time{}, true
+	v.latest = now
+	v.stored = time.Time{}
+	v.loaded = true
 	return v.store()
 }
 
@@ -335,7 +337,8 @@ func (v *Verifier) load() error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrMarkUnreadable, err)
 	}
-	v.stored, v.loaded = v.latest, true
+	v.stored = v.latest
+	v.loaded = true
 	return nil
 }
 

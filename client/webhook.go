@@ -44,7 +44,8 @@ func VerifyWebhook(r *http.Request, keys []ed25519.PublicKey) (*Notification, er
 	if err != nil {
 		return nil, fmt.Errorf("read the request: %w", err)
 	}
-	id, at := r.Header.Get("Webhook-Id"), r.Header.Get("Webhook-Timestamp")
+	id := r.Header.Get("Webhook-Id")
+	at := r.Header.Get("Webhook-Timestamp")
 	seconds, err := strconv.ParseInt(at, 10, 64)
 	switch age := time.Since(time.Unix(seconds, 0)).Abs(); {
 	case len(body) > maxWebhookBody:

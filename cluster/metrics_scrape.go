@@ -8,7 +8,8 @@ import (
 
 // Sample returns the node's current values for a metrics scrape. It is safe for concurrent use.
 func (n *Node) Sample() metrics.Sample {
-	s, v := n.Status(), n.Vitals()
+	s := n.Status()
+	v := n.Vitals()
 	sample := metrics.Sample{
 		Version: s.Version, Ready: s.Fault == nil, Leads: v.Leads, LeaderKnown: s.Leader != "", Voter: s.Voter,
 		ContactAge: s.Age, Voters: v.Voters, Nonvoters: v.Nonvoters, ClockBelieved: v.ClockFault == nil, ClockLimit: v.ClockLimit,
@@ -25,7 +26,8 @@ func (n *Node) Sample() metrics.Sample {
 		GraceLeft:    map[string]time.Duration{},
 	}
 	if v.Reach != nil {
-		sample.TrailReach, sample.TrailWanted = v.Reach.Expected, v.Reach.Wanted
+		sample.TrailReach = v.Reach.Expected
+		sample.TrailWanted = v.Reach.Wanted
 	}
 	sites, _ := n.rideout.Riding()
 	for _, x := range sites {

@@ -140,8 +140,11 @@ func (n *Node) open() error {
 		return err
 	}
 	r := n.core.Replica
-	r.Trail, r.SnapshotDir, r.Metrics = n.archive.Keeper, filepath.Join(o.DataDir, raftstore.SnapshotDir), n.core.Metrics
-	r.Readable, r.Members = n.upgrade.SnapshotReadable, n.guard.NoteMembers
+	r.Trail = n.archive.Keeper
+	r.SnapshotDir = filepath.Join(o.DataDir, raftstore.SnapshotDir)
+	r.Metrics = n.core.Metrics
+	r.Readable = n.upgrade.SnapshotReadable
+	r.Members = n.guard.NoteMembers
 	r.Counts = &recount.Checker{Log: n.core.Log, Pacer: n.core.Pacer(), Found: n.core.Metrics.Miscounts.Inc}
 	n.core.Peers = peers.New(o.Certificates, n.core.Refusals, n.core.Locate, n.core.Clock.Steady)
 	n.core.Peers.Heard, n.core.Peers.Dial, n.core.Peers.Identity = n.watch.Hear, o.Dial, n.core.Identity
@@ -193,10 +196,13 @@ func (n *Node) openRaft() error {
 	storage.Logs = n.core.Transport.Logs()
 	c := raft.DefaultConfig()
 	c.LocalID = raft.ServerID(o.ID)
-	c.HeartbeatTimeout, c.ElectionTimeout = o.HeartbeatTimeout, o.ElectionTimeout
+	c.HeartbeatTimeout = o.HeartbeatTimeout
+	c.ElectionTimeout = o.ElectionTimeout
 	c.LeaderLeaseTimeout = o.HeartbeatTimeout / 2
 	c.CommitTimeout = max(raftnet.CommitTimeout, o.HeartbeatTimeout/50)
-	c.SnapshotThreshold, c.SnapshotInterval, c.TrailingLogs = o.SnapshotThreshold, o.SnapshotInterval, o.TrailingLogs
+	c.SnapshotThreshold = o.SnapshotThreshold
+	c.SnapshotInterval = o.SnapshotInterval
+	c.TrailingLogs = o.TrailingLogs
 	c.Logger = log
 	c.NoLegacyTelemetry = true
 	if n.core.Raft, err = storage.NewRaft(c, n.core.Replica, n.core.Transport); err != nil {

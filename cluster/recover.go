@@ -89,9 +89,11 @@ func recoverAlone(o Options, admission uint64, broken []InspectedEntry, fail fun
 	defer func() { err = errors.Join(err, rows.Close()) }()
 	now := clock.New(o.Clock, o.MaxClockSkew)
 	r := replica.New(now.Steady, fail)
-	r.Trail, r.SnapshotDir = rows, filepath.Join(o.DataDir, raftstore.SnapshotDir)
+	r.Trail = rows
+	r.SnapshotDir = filepath.Join(o.DataDir, raftstore.SnapshotDir)
 	c := raft.DefaultConfig()
-	c.LocalID, c.Logger = raft.ServerID(o.ID), log
+	c.LocalID = raft.ServerID(o.ID)
+	c.Logger = log
 	id, address := core.RaftServer(o.ID, o.Advertise, admission)
 	_, trans := raft.NewInmemTransport(address)
 	defer func() { err = errors.Join(err, trans.Close()) }()

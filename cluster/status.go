@@ -63,7 +63,8 @@ type Status struct {
 
 // Status returns the node's status without contacting other nodes. It is safe for concurrent use.
 func (n *Node) Status() Status {
-	o, view := n.core.Options, n.core.View()
+	o := n.core.Options
+	view := n.core.View()
 	s := Status{
 		ID:            o.ID,
 		Site:          o.Site,

@@ -137,7 +137,8 @@ func (l *loader) pairOfFiles() {
 // inTheClear refuses what other machines could listen in on, unless that is asked for.
 func (l *loader) inTheClear() {
 	c := &l.config
-	h, g := []string{"http.listen", "http.cert", "http.insecure"}, []string{"gossip.listen", "gossip.key_file", "gossip.insecure"}
+	h := []string{"http.listen", "http.cert", "http.insecure"}
+	g := []string{"gossip.listen", "gossip.key_file", "gossip.insecure"}
 	l.contradiction(!c.HTTP.Listen.loopback() && !c.apiEncrypted() && !c.HTTP.Insecure, h,
 		"tokens must not be sent unencrypted on an address that other machines can reach; "+
 			"set http.cert and http.key, or set http.insecure to true")

@@ -40,7 +40,8 @@ func (l *loader) at(line int) origin {
 // eachPair calls f for each key of a mapping, and reports what cannot be a key and what stands there twice.
 func (l *loader) eachPair(m *yamlfile.Node, section string, f func(name string, from origin, value *yamlfile.Node)) {
 	for _, pair := range m.Pairs {
-		from, name := l.at(pair.Key.Line), pair.Key.Text
+		from := l.at(pair.Key.Line)
+		name := pair.Key.Text
 		if pair.Key.Kind != yamlfile.Text {
 			l.problem(from.source, "", "found %s as a key; allowed: a plain word", describe(pair.Key))
 			continue

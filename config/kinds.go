@@ -161,7 +161,8 @@ func parseSize(text string) (ByteSize, bool) {
 	unit := ByteSize(1)
 	for _, u := range byteUnits {
 		if digits, ok := strings.CutSuffix(text, u.name); ok {
-			text, unit = strings.TrimSuffix(digits, " "), u.bytes
+			text = strings.TrimSuffix(digits, " ")
+			unit = u.bytes
 			break
 		}
 	}
@@ -268,7 +269,8 @@ func webURL(text string) (*url.URL, bool) {
 	if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.User != nil || strings.ContainsAny(text, "?#") {
 		return nil, false
 	}
-	hostPort, port := u.Host, u.Port() != ""
+	hostPort := u.Host
+	port := u.Port() != ""
 	if !port {
 		hostPort += ":443" // only to be checked along with the host
 	}

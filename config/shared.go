@@ -51,7 +51,8 @@ func (s Settings) YAML() string {
 func (c Config) Own() Settings { return c.changed(true) }
 
 func (c Config) changed(own bool) Settings {
-	s, defaults := Settings{}, Defaults()
+	s := Settings{}
+	defaults := Defaults()
 	for i := range keys {
 		if k := &keys[i]; k.own == own && !slices.Equal(k.get(&c), k.get(&defaults)) {
 			s[k.name] = k.get(&c)
@@ -95,7 +96,8 @@ var usualNames = map[string]string{
 // Unpack returns the settings for a new node, and the files that they name, by name. It refuses a
 // key that this build does not know.
 func (s Shared) Unpack() (Settings, map[string][]byte, error) {
-	settings, files := Settings{}, map[string][]byte{}
+	settings := Settings{}
+	files := map[string][]byte{}
 	maps.Copy(settings, s.Settings)
 	for name, contents := range s.Files {
 		file := usualNames[name]

@@ -203,7 +203,8 @@ func (a *Authority) limit(template *x509.Certificate, validity Validity) error {
 	if until.After(end) {
 		until = end
 	}
-	template.NotBefore, template.NotAfter = from.Add(-backdating), until
+	template.NotBefore = from.Add(-backdating)
+	template.NotAfter = until
 	template.KeyUsage = x509.KeyUsageDigitalSignature
 	template.BasicConstraintsValid = true
 	return nil

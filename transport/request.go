@@ -79,7 +79,8 @@ func (a *Authority) Sign(request []byte, identity Identity, validity Validity) (
 	if err != nil {
 		return nil, err
 	}
-	template.DNSNames, template.IPAddresses = asked.DNSNames, asked.IPAddresses
+	template.DNSNames = asked.DNSNames
+	template.IPAddresses = asked.IPAddresses
 	if err := a.limit(template, validity); err != nil {
 		return nil, fmt.Errorf("sign certificate of %s: %w", identity, err)
 	}

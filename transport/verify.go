@@ -128,7 +128,8 @@ func (m *material) verify(presented []*x509.Certificate, usage x509.ExtKeyUsage)
 	if len(presented) == 0 {
 		return nil, ErrNoCertificate
 	}
-	leaf, now := presented[0], m.now()
+	leaf := presented[0]
+	now := m.now()
 	intermediates := x509.NewCertPool()
 	for _, certificate := range presented[1:] {
 		if !isBridge(certificate) {

@@ -41,7 +41,8 @@ func (f Fact) MarshalJSON() ([]byte, error) {
 // UnmarshalJSON reads a JSON integer or string.
 func (f *Fact) UnmarshalJSON(data []byte) error {
 	if len(data) > 0 && data[0] == '"' {
-		f.number, f.isText = 0, true
+		f.number = 0
+		f.isText = true
 		return json.Unmarshal(data, &f.text)
 	}
 	n, err := strconv.ParseInt(string(data), 10, 64)

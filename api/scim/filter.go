@@ -278,7 +278,8 @@ func (p *filterParser) parseComparison() (filter, error) {
 
 // compare returns the filter that compares a stored attribute with a value.
 func (p *filterParser) compare(name, operator string, value any) (filter, error) {
-	attribute, holds := userAttributes[name], comparisons[operator]
+	attribute := userAttributes[name]
+	holds := comparisons[operator]
 	want, fits, err := p.normalise(attribute.kind, operator, value)
 	if err != nil || !fits {
 		// A value of another type is never equal.

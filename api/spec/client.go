@@ -54,10 +54,14 @@ func (s *source) method(r route) (string, error) {
 	}
 	// paths has reported the faults of kinds.
 	k, _ := s.resolve(r.Own)
-	parameters, verb, first := append([]string{"ctx context.Context"}, own...), "change", "ctx"
+	parameters := append([]string{"ctx context.Context"}, own...)
+	verb := "change"
+	first := "ctx"
 	switch {
 	case slices.Contains(k.Serve, "kind: read"):
-		parameters, verb, first = append(parameters, "options ...ReadOption"), "read", "options"
+		parameters = append(parameters, "options ...ReadOption")
+		verb = "read"
+		first = "options"
 	case slices.Contains(k.Serve, "kind: write"):
 		verb = "write"
 	case strings.HasPrefix(r.Route, "GET "):

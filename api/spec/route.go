@@ -220,7 +220,8 @@ func (s *source) operation(r route) (object, error) {
 
 // problems returns a route's problem codes and error responses, both keyed by status.
 func (s *source) problems(k kind) (codes, responses object, err error) {
-	statuses, byStatus := s.statuses(), make(map[int][]any)
+	statuses := s.statuses()
+	byStatus := make(map[int][]any)
 	for _, code := range slices.Compact(slices.Sorted(slices.Values(k.Problems))) {
 		status, ok := statuses[code]
 		if !ok {

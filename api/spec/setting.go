@@ -69,7 +69,8 @@ func (s *source) poolSettings() ([]setting, error) {
 	schema := as[object](get(s.Schemas, "PoolDefinition"))
 	for _, e := range as[object](get(schema, "properties")) {
 		property := as[object](e.Value)
-		kind, keys := get(property, "type"), get(property, "setting")
+		kind := get(property, "type")
+		keys := get(property, "setting")
 		if keys == "custom" || keys == nil && kind != "integer" && kind != "boolean" {
 			continue
 		}
@@ -90,7 +91,8 @@ func readSetting(name string, property object) (setting, error) {
 		goType: as[string](get(property, "format")),
 	}
 	if get(property, "type") == "boolean" {
-		x.goType, x.most = "bool", 1
+		x.goType = "bool"
+		x.most = 1
 	}
 	if err := cmp.Or(requireKeys(property, "words", "setting"), x.findField()); err != nil {
 		return x, err

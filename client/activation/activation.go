@@ -152,8 +152,10 @@ func (r Request) open() (desktop.Store, desktop.Request, error) {
 	ask := r.Checkout
 	ask.User = cmp.Or(ask.User, desktop.Login())
 	ask.Client = cmp.Or(ask.Client, desktop.Host())
-	ask.BorrowDays, ask.Queue = 0, false
-	ask.Move, ask.MoveFrom = false, ""
+	ask.BorrowDays = 0
+	ask.Queue = false
+	ask.Move = false
+	ask.MoveFrom = ""
 	keys := r.Options.VendorKeys
 	err := signed.CheckName("product", ask.Product)
 	if err == nil && keys != nil {

@@ -36,7 +36,8 @@ func (c *company) submit(p *Pool, seats uint64) {
 		machine: fmt.Sprint("node-", c.random.IntN(100)), runs: c.between(20*time.Minute, 3*time.Hour),
 	}}
 	ask := c.checkout(&x.program)
-	ask.Queue, x.asked = true, c.now
+	ask.Queue = true
+	x.asked = c.now
 	c.count(&x.program, func(s *Service) { s.Jobs++ })
 	o := c.must(c.request(&fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: ask}}))
 	if o.GetLease() != nil {
@@ -68,7 +69,8 @@ func (c *company) runJob(x *job, grant *fsmpb.Outcome, seat *Seat) {
 		p.used -= x.Count
 		for len(p.queue) > 0 && p.used+p.queue[0].Count <= p.Size {
 			next := p.queue[0]
-			claim, offered := &fsmpb.ClaimOffer{Ticket: next.ticket, Holder: next.holder}, c.take(next.Request)
+			claim := &fsmpb.ClaimOffer{Ticket: next.ticket, Holder: next.holder}
+			offered := c.take(next.Request)
 			p.queue = p.queue[1:]
 			p.used += next.Count
 			next.ticket = 0

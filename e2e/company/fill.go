@@ -81,7 +81,8 @@ func openNode(dir string) (*node, error) {
 		return nil, fmt.Errorf("%s: only a newly founded cluster without contracts can be filled", dir)
 	}
 	n := &node{dir: dir, found: found, views: make(chan *fsm.View, 16), ended: make(chan struct{})}
-	limits, trail := config.Defaults().Audit, audit.Directory(dir)
+	limits := config.Defaults().Audit
+	trail := audit.Directory(dir)
 	n.packer.Options = audit.Options{
 		Dir:        trail,
 		Node:       found.Node,

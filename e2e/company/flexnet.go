@@ -46,7 +46,8 @@ type flexNet struct {
 
 func (c *company) startFlexNet() {
 	s := &flexNet{company: c, demand: rand.New(rand.NewPCG(3, 4)), waiting: map[uint64]func(){}}
-	stress, flow := &Feature{Name: "stress", Issued: 16, Reserved: 1}, &Feature{Name: "flow", Issued: 20}
+	stress := &Feature{Name: "stress", Issued: 16, Reserved: 1}
+	flow := &Feature{Name: "flow", Issued: 20}
 	c.history.Features = []*Feature{stress, flow}
 	if c.Log != "" {
 		compile := &Feature{Name: "compile", Issued: 32}
@@ -90,7 +91,8 @@ func (s *flexNet) grant(f *Feature, user, machine string, count uint64, lasts ti
 	f.Peak = max(f.Peak, f.used)
 	s.after(lasts, func() {
 		s.logf(`IN: %q %s@%s  (%d licenses)`, f.Name, user, machine, count)
-		seat.Until, f.used = s.now, f.used-count
+		seat.Until = s.now
+		f.used = f.used - count
 		f.lines = slices.DeleteFunc(f.lines, func(x string) bool { return x == line })
 		then()
 	})
@@ -99,7 +101,8 @@ func (s *flexNet) grant(f *Feature, user, machine string, count uint64, lasts ti
 
 // open has somebody start a program, if it is a time for work.
 func (s *flexNet) open(f *Feature) {
-	who, lasts := s.demand.IntN(40), s.lasting(3*time.Hour)
+	who := s.demand.IntN(40)
+	lasts := s.lasting(3 * time.Hour)
 	works := s.now.Weekday()%time.Saturday != 0 && s.now.Hour() >= 7 && s.now.Hour() < 17 || s.Busy && s.Until.Sub(s.now) < 4*time.Hour
 	if works && !s.grant(f, fmt.Sprint("engineer", who), fmt.Sprint("cae-", who), 1, lasts, func() {}) {
 		f.RefusedPeople++
@@ -110,7 +113,8 @@ func (s *flexNet) open(f *Feature) {
 func (s *flexNet) build(f *Feature) {
 	who := s.demand.IntN(40)
 	for range 1 + s.demand.IntN(12) {
-		starts, lasts := s.lasting(10*time.Second), time.Second+s.lasting(20*time.Second)
+		starts := s.lasting(10 * time.Second)
+		lasts := time.Second + s.lasting(20*time.Second)
 		s.after(starts, func() { s.grant(f, fmt.Sprint("engineer", who), fmt.Sprint("cae-", who), 1, lasts, func() {}) })
 	}
 }
@@ -121,7 +125,8 @@ func (s *flexNet) submit(f *Feature) {
 		Pool: seats.MonitoredPoolName(Server, f.Name), Product: f.Name, User: "farm", Client: fmt.Sprint("node-", s.demand.IntN(8)),
 		Count: 1 + s.demand.Uint64N(4), Ttl: seats.DefaultTTLMax, Queue: true, Holder: s.secret(seats.HolderSize),
 	}
-	starts, lasts := s.lasting(10*time.Second), s.lasting(2*time.Hour)
+	starts := s.lasting(10 * time.Second)
+	lasts := s.lasting(2 * time.Hour)
 	run := func(done func()) {
 		s.after(starts, func() {
 			f.Jobs++

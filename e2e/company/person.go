@@ -62,7 +62,8 @@ func (c *company) hire() {
 // name gives a job to somebody new.
 func (c *company) name(p *person) {
 	c.hired++
-	p.user, p.machine = fmt.Sprintf("user-%d@acme.example", c.hired), fmt.Sprint("ws-", c.hired)
+	p.user = fmt.Sprintf("user-%d@acme.example", c.hired)
+	p.machine = fmt.Sprint("ws-", c.hired)
 }
 
 // synchronise sends each site's people to its instance, after a few have left and others come.
@@ -136,7 +137,8 @@ func (c *company) plan(p *person, starts time.Duration) {
 	}
 	x.crashes = c.chance(0.02)
 	if p.retries {
-		x.retry, x.givesUp = time.Minute, c.now.Add(starts+patience)
+		x.retry = time.Minute
+		x.givesUp = c.now.Add(starts + patience)
 	}
 	c.after(starts, func() { c.start(x) })
 }
@@ -145,7 +147,8 @@ func (c *company) plan(p *person, starts time.Duration) {
 func (c *company) script() {
 	pool := c.history.Pools[len(c.farm)]
 	x := &program{Request: Request{Pool: pool, User: "export-script", Count: 1}, machine: "build-1", runs: 20 * time.Minute}
-	x.retry, x.givesUp = 5*time.Minute, c.now.Add(5*time.Hour)
+	x.retry = 5 * time.Minute
+	x.givesUp = c.now.Add(5 * time.Hour)
 	if c.beating() {
 		x.retry = time.Second
 	}
@@ -203,7 +206,8 @@ func (c *company) start(x *program) {
 
 // run holds a lease until its program ends, and then calls ended.
 func (c *company) run(x *program, lease *fsmpb.LeaseStatus, seat *Seat, ended func()) {
-	id, stops := lease.GetLease().GetId(), c.now.Add(x.runs)
+	id := lease.GetLease().GetId()
+	stops := c.now.Add(x.runs)
 	renews := lease.GetLease().GetTtl() == seats.DefaultTTL
 	end := func(o *fsmpb.Outcome) {
 		c.must(o)

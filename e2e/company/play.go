@@ -89,7 +89,8 @@ func play(o Options, like *fsm.View, publish func(*fsm.View) error) (*History, e
 		}
 		c.fail(publish(c.state.View()))
 	}
-	c.history.like, c.history.options = like, o
+	c.history.like = like
+	c.history.options = o
 	return new(c.history), c.err
 }
 

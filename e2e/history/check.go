@@ -77,7 +77,8 @@ func excerpt(first *state, list, order []porcupine.Operation) string {
 	line := func(x porcupine.Operation) {
 		fmt.Fprintf(&text, "  client %d, %s: %s: %s", x.ClientId, x.Metadata, x.Input.(Input), x.Output.(Output))
 	}
-	s, placed := first, map[int64]bool{}
+	s := first
+	placed := map[int64]bool{}
 	fmt.Fprintf(&text, "%d operations have an order, which ends with\n", len(order))
 	for i, x := range order {
 		placed[x.Call] = true

@@ -18,7 +18,8 @@ func Document(ts *testscript.TestScript, args []string, keys map[string]ed25519.
 		ID: args[0], Revision: 1, Customer: "ProMyze customer", Email: "it@example.com",
 		Start: Epoch, Expiry: Epoch.AddDate(1, 0, 0), Users: map[string]uint64{},
 	}
-	signer, altered := "vendor", false
+	signer := "vendor"
+	altered := false
 	for name, value := range Pairs(ts, args[1:]) {
 		switch name {
 		case "signed-by":
@@ -51,11 +52,13 @@ func KeyOf(name string, keys map[string]ed25519.PrivateKey) ed25519.PrivateKey {
 // Statement signs what a script says of vendor keys: vendor-key [adds=NAME] [revokes=NAME] [signed-by=NAME] [expiry=TIME] [altered=yes].
 func Statement(ts *testscript.TestScript, args []string, keys map[string]ed25519.PrivateKey) string {
 	s := &signed.Statement{Issued: Epoch, Expiry: Epoch.AddDate(0, 6, 0)}
-	signer, altered := "vendor", false
+	signer := "vendor"
+	altered := false
 	for name, value := range Pairs(ts, args) {
 		switch name {
 		case "adds":
-			s.Adds, s.Name = hex.EncodeToString(publicOf(KeyOf(value, keys))), value
+			s.Adds = hex.EncodeToString(publicOf(KeyOf(value, keys)))
+			s.Name = value
 		case "revokes":
 			s.Revokes = signed.KeyID(publicOf(KeyOf(value, keys)))
 		case "signed-by":
@@ -117,7 +120,8 @@ func describeSeat(ts *testscript.TestScript, c *signed.Contract, name, value str
 	case term != "seat":
 		return false
 	case limited:
-		terms.Seat, terms.Sessions = signed.SeatKind(kind), uint32(Number(ts, sessions))
+		terms.Seat = signed.SeatKind(kind)
+		terms.Sessions = uint32(Number(ts, sessions))
 	default:
 		terms.Seat = signed.SeatKind(kind)
 	}
@@ -148,7 +152,8 @@ func addCost(ts *testscript.TestScript, c *signed.Contract, product, value strin
 	}
 	terms := c.Terms[product]
 	cost, units, _ := strings.Cut(value, ":")
-	terms.Cost, terms.Uses = Number(ts, cost), units
+	terms.Cost = Number(ts, cost)
+	terms.Uses = units
 	c.Terms[product] = terms
 }
 

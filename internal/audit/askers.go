@@ -145,7 +145,8 @@ func (x *sighting) take(w *trail.Write) {
 	if x.last == w.Seq {
 		return
 	}
-	i, known := len(x.earlier), false
+	i := len(x.earlier)
+	known := false
 	if w.Seq < x.last {
 		i, known = slices.BinarySearch(x.earlier, row)
 	}

@@ -18,16 +18,20 @@ type checker struct {
 // follows reports whether a row with the expected number fits the chain, and advances past it.
 func (c *checker) follows(w *trail.Write) bool {
 	if w.FirstSeq() < w.Seq {
-		c.chain, c.known = w.Fold.Before, true
+		c.chain = w.Fold.Before
+		c.known = true
 	}
 	fits := !c.known || trail.NextChain(c.chain, w.Proto()) == w.Chain
-	c.next, c.chain, c.known = w.Seq+1, w.Chain, true
+	c.next = w.Seq + 1
+	c.chain = w.Chain
+	c.known = true
 	return fits
 }
 
 // skip advances past a gap.
 func (c *checker) skip(g *Gap) {
-	c.next, c.known = g.To+1, g.after != nil
+	c.next = g.To + 1
+	c.known = g.after != nil
 	if c.known {
 		c.chain = *g.after
 	}
@@ -47,7 +51,8 @@ func (c *checker) strict(l *lines, x line, err error) error {
 		if x.header.First != c.next {
 			return fmt.Errorf("the header belongs to a file that starts with entry %d", x.header.First)
 		}
-		c.chain, c.known = Hash(x.header.Before), true
+		c.chain = Hash(x.header.Before)
+		c.known = true
 	case x.gap != nil:
 		if x.gap.From != c.next {
 			return fmt.Errorf("found a gap starting at entry %d where entry %d was expected", x.gap.From, c.next)

@@ -65,7 +65,8 @@ func appendCopy(
 		l.Before = (*hexHash)(&w.Fold.Before)
 	}
 	if l.Subject, err = about(w); errors.Is(err, store.ErrUnknown) {
-		l.Subject, err = fallback, nil
+		l.Subject = fallback
+		err = nil
 	}
 	if err == nil && l.Subject != nil && !json.Valid(l.Subject) {
 		err = fmt.Errorf("entry %d: its request is not valid JSON", w.Seq)

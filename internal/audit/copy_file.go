@@ -40,7 +40,8 @@ func (f *CopyFile) Open(context.Context) (uint64, error) {
 	if err != nil {
 		return 0, errors.Join(fmt.Errorf("%s: %w", f.Path, err), file.Close())
 	}
-	f.file, f.lines = file, Copy{Node: f.Node}
+	f.file = file
+	f.lines = Copy{Node: f.Node}
 	if last != 0 {
 		f.last, f.lines.Next = last, last+1
 	}

@@ -143,7 +143,8 @@ func (s *Syslog) message(w *trail.Write) ([]byte, error) {
 // Durable implements Target.
 func (s *Syslog) Durable() (uint64, error) {
 	for len(s.marks) > 0 && time.Since(s.marks[0].at) >= inFlightFor {
-		s.durable, s.marks = s.marks[0].row, s.marks[1:]
+		s.durable = s.marks[0].row
+		s.marks = s.marks[1:]
 	}
 	return s.durable, nil
 }
@@ -154,7 +155,8 @@ func (s *Syslog) Close(within time.Duration) {
 	if ok && within > 0 && len(s.marks) > 0 && half.CloseWrite() == nil {
 		select {
 		case <-s.gone:
-			s.durable, s.marks = s.marks[len(s.marks)-1].row, nil
+			s.durable = s.marks[len(s.marks)-1].row
+			s.marks = nil
 		case <-time.After(within):
 		}
 	}

@@ -141,12 +141,14 @@ func (e Erasure) rewrite(f file, cut *trail.Write, change func(*trail.Write) *tr
 			return err
 		}
 		r := &rewriting{cut: cut, change: change, yield: e.Yield, changed: cut != nil}
-		to, pass := file{path: source.Name()}, r.plain
+		to := file{path: source.Name()}
+		pass := r.plain
 		if cut != nil {
 			to.path = filepath.Join(filepath.Dir(f.path), fileName(cut.Seq+1))
 		}
 		if packed {
-			to.path, pass = to.packedPath(), r.pack
+			to.path = to.packedPath()
+			pass = r.pack
 		}
 		err = supersede(source, to.path, unfinished, func(out io.Writer) error {
 			if err := pass(source, out); err != nil || r.changed {

@@ -168,7 +168,8 @@ func newLines(source io.Reader) *lines { return &lines{source: bufio.NewReaderSi
 
 // scan goes on to the next line; io.EOF says that there is none.
 func (l *lines) scan() error {
-	l.offset, l.text = l.next, l.text[:0]
+	l.offset = l.next
+	l.text = l.text[:0]
 	l.n++
 	for {
 		part, err := l.source.ReadSlice('\n')
@@ -176,7 +177,8 @@ func (l *lines) scan() error {
 		l.next += int64(len(part))
 		switch {
 		case err == nil:
-			l.text, l.whole = l.text[:len(l.text)-1], true
+			l.text = l.text[:len(l.text)-1]
+			l.whole = true
 			return nil
 		case errors.Is(err, io.EOF) && len(l.text) > 0:
 			l.whole = false
@@ -361,7 +363,8 @@ func (w *walk) pack(source *os.File) error {
 // take visits a row, without those folded rows that the caller did not ask for.
 func (w *walk) take(row *trail.Write, before *Hash) {
 	if row.FirstSeq() <= w.after {
-		row.Fold.Rows, before = row.Seq-w.after-1, nil
+		row.Fold.Rows = row.Seq - w.after - 1
+		before = nil
 		if row.Fold.Rows == 0 {
 			before = &row.Fold.Before
 		}
@@ -399,7 +402,8 @@ func (w *walk) plain(source *os.File, f file) error {
 
 // before is the chain before a row, as the line before it tells it.
 func (w *walk) before(row *trail.Write) *Hash {
-	x, err := line{row: w.row}, error(nil)
+	x := line{row: w.row}
+	err := error(nil)
 	if w.row == nil {
 		x, err = decode(w.text)
 	}

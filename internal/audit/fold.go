@@ -189,7 +189,8 @@ func (s *series) add(p *pending, keep bool) {
 		return
 	}
 	if s.last != nil {
-		p.repeats, s.last.row = s.last.repeats+1, nil
+		p.repeats = s.last.repeats + 1
+		s.last.row = nil
 	}
 	s.last = p
 	if keep {
@@ -219,6 +220,7 @@ func (f *folder) flush() error {
 			return err
 		}
 	}
-	f.pending, f.repeats = nil, repeats{}
+	f.pending = nil
+	f.repeats = repeats{}
 	return nil
 }

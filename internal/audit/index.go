@@ -24,7 +24,8 @@ func LastBefore(
 		case err != nil:
 			return nil, err
 		case len(rows) > 0 && rows[0].Seq <= high && Dated(rows[0], setbacks).WallMs < ms:
-			last, low = rows[0], rows[0].Seq
+			last = rows[0]
+			low = rows[0].Seq
 		default:
 			high = middle
 		}
@@ -105,7 +106,8 @@ func (x *Index) take(w *trail.Write) {
 		x.rows = 0
 	}
 	eachTerm(w, x.terms.put)
-	x.last, x.rows = w.Seq, x.rows+1
+	x.last = w.Seq
+	x.rows = x.rows + 1
 	if x.rows == Block {
 		f := x.terms.filter()
 		x.mu.Lock()
@@ -135,7 +137,8 @@ func (x *Index) trim(dir string) (plain []file, err error) {
 	defer x.mu.Unlock()
 	x.dir = dir
 	if x.blocks == nil {
-		x.blocks, x.packedBytes = map[uint64]filter{}, map[uint64]int64{}
+		x.blocks = map[uint64]filter{}
+		x.packedBytes = map[uint64]int64{}
 		x.layouts, _ = lru.New[packMark, layout](maxLayouts) // it fails only for a size below 1
 	}
 	if len(plain) > 0 {

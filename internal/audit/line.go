@@ -134,7 +134,9 @@ func appendHeader(b []byte, h header) []byte { return appendJSON(b, h) }
 
 func appendGap(b []byte, g Gap) []byte {
 	var l gapLine
-	l.Gap.From, l.Gap.To, l.Gap.After = g.From, g.To, (*hexHash)(g.after)
+	l.Gap.From = g.From
+	l.Gap.To = g.To
+	l.Gap.After = (*hexHash)(g.after)
 	return appendJSON(b, l)
 }
 
@@ -158,7 +160,8 @@ type rowLines struct {
 // append is written out by hand: each write passes here on each node.
 func (l *rowLines) append(b []byte, w *trail.Write) []byte {
 	if w.WallMs != l.wallMs || l.time == nil {
-		l.wallMs, l.time = w.WallMs, time.UnixMilli(w.WallMs).UTC().AppendFormat(l.time[:0], timeLayout)
+		l.wallMs = w.WallMs
+		l.time = time.UnixMilli(w.WallMs).UTC().AppendFormat(l.time[:0], timeLayout)
 	}
 	b = strconv.AppendUint(append(b, `{"seq":`...), w.Seq, 10)
 	b = append(append(b, `,"time":"`...), l.time...)

@@ -176,7 +176,8 @@ func (j *packing) read(source io.Reader) error {
 				return err
 			}
 		default:
-			j.held, j.before = x.row, before
+			j.held = x.row
+			j.before = before
 			j.index = x.row.Index
 			j.out.FromMs = cmp.Or(j.out.FromMs, x.row.WallMs)
 		}

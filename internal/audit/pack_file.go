@@ -131,9 +131,11 @@ func (p *packWriter) endBlock() error {
 	if p.count == 0 {
 		return nil
 	}
-	frame, f := p.encoder.EncodeAll(p.entries, nil), p.terms.filter()
+	frame := p.encoder.EncodeAll(p.entries, nil)
+	f := p.terms.filter()
 	if p.hasGap {
-		f, p.hasGap = nil, false // a search must read the block, to say what is missing
+		f = nil
+		p.hasGap = false // a search must read the block, to say what is missing
 	}
 	p.Blocks = append(p.Blocks, block{p.end, uint32(len(frame)), uint32(len(f))}) //nolint:gosec // G115: a block has some megabytes at most
 	p.filters = append(p.filters, f...)
@@ -279,7 +281,8 @@ func (p *pack) filters() (list []filter, err error) {
 		return nil, errDamaged
 	}
 	for _, x := range p.Blocks {
-		list, b = append(list, b[:x.FilterBytes]), b[x.FilterBytes:]
+		list = append(list, b[:x.FilterBytes])
+		b = b[x.FilterBytes:]
 	}
 	return list, nil
 }
@@ -392,7 +395,8 @@ func (r *entryReader) next() (e packedEntry) {
 func (r *entryReader) number() uint64 {
 	n, size := protowire.ConsumeVarint(r.rest)
 	if size < 0 {
-		r.rest, r.short = nil, true
+		r.rest = nil
+		r.short = true
 		return 0
 	}
 	r.rest = r.rest[size:]
@@ -401,7 +405,8 @@ func (r *entryReader) number() uint64 {
 
 func (r *entryReader) bytes(n uint64) (b []byte) {
 	if n > uint64(len(r.rest)) {
-		r.rest, r.short = nil, true
+		r.rest = nil
+		r.short = true
 		return nil
 	}
 	b, r.rest = r.rest[:n], r.rest[n:]

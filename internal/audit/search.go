@@ -119,7 +119,9 @@ func (s *Search) Close() {
 	if s.open != nil {
 		_ = s.open.source.Close() // it was only read
 	}
-	s.open, s.filters, s.at = nil, nil, -1
+	s.open = nil
+	s.filters = nil
+	s.at = -1
 }
 
 // rows returns some rows of a block; none if it cannot be decoded.

@@ -200,7 +200,8 @@ func (v *verifier) entry(x line, f file) {
 func (v *verifier) unreadable(row uint64, err error) {
 	if row == v.next {
 		v.fault(row, "entry %d is altered: %v", row, err)
-		v.next, v.known = v.next+1, false
+		v.next = v.next + 1
+		v.known = false
 		return
 	}
 	v.fault(row, "the line can't be read: %v", err)
@@ -211,7 +212,8 @@ func (v *verifier) header(h *header, f file) {
 		v.fault(h.First, "the header belongs to a file that starts with entry %d", h.First)
 		return
 	}
-	v.Node, v.oldest = h.Node, h.Oldest
+	v.Node = h.Node
+	v.oldest = h.Oldest
 	if v.cut.Cut && v.cut.Row+1 == h.First && v.cut.Chain != hex.EncodeToString(h.Before[:]) {
 		v.fault(h.First, "the file does not continue from the signed record of the deletion of entries up to %d",
 			v.cut.Row)
@@ -222,7 +224,8 @@ func (v *verifier) header(h *header, f file) {
 			h.First-1)
 	}
 	if !v.known {
-		v.chain, v.known = Hash(h.Before), true
+		v.chain = Hash(h.Before)
+		v.known = true
 	}
 }
 
@@ -230,7 +233,8 @@ func (v *verifier) header(h *header, f file) {
 func (v *verifier) expect(n uint64) {
 	if n > v.next {
 		v.missing = append(v.missing, Gap{From: v.next, To: n - 1})
-		v.next, v.known = n, false
+		v.next = n
+		v.known = false
 	}
 }
 
@@ -265,7 +269,8 @@ func (v *verifier) row(w *trail.Write) {
 	if v.First == 0 {
 		v.First = first
 	}
-	v.Last, v.Chain = w.Seq, fmt.Sprintf("%x", w.Chain)
+	v.Last = w.Seq
+	v.Chain = fmt.Sprintf("%x", w.Chain)
 	sound := v.known || first < w.Seq
 	if !v.follows(w) {
 		v.fault(w.Seq, "entry %d is altered: it does not follow from entry %d", w.Seq, w.Seq-1)
@@ -305,7 +310,8 @@ func without(from, out Gap) []Gap {
 }
 
 func (v *verifier) finish() {
-	v.at, v.line = "", 0
+	v.at = ""
+	v.line = 0
 	if v.cut.Cut {
 		v.Cut = v.cut.Row
 		v.oldest = max(v.oldest, v.cut.Row+1)

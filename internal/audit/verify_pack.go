@@ -47,7 +47,8 @@ func (v *verifier) pack(source *os.File, f file) error {
 
 // blocks returns the hash of kept rows after them; whole is false if some could not be read.
 func (v *verifier) blocks(p *pack) (kept hexHash, whole bool, err error) {
-	kept, whole = p.KeptBefore, true
+	kept = p.KeptBefore
+	whole = true
 	for i := range p.Blocks {
 		list, err := p.block(i)
 		if errors.Is(err, errDamaged) {

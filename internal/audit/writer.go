@@ -94,7 +94,8 @@ func Open(o Options) (*Writer, []Recovery, error) {
 			if err != nil {
 				return nil, repairs, fmt.Errorf("%s: %w; move it elsewhere", newest.path, err)
 			}
-			w.last, w.chain = c.Last, c.Chain
+			w.last = c.Last
+			w.chain = c.Chain
 			w.wanted = foldingVersion
 			break
 		}
@@ -130,7 +131,8 @@ func (w *Writer) resume(f file) (found Recovery, err error) {
 	}
 	size := f.size()
 	if end == size && end > 0 {
-		w.file, w.size = source, end
+		w.file = source
+		w.size = end
 		return found, nil
 	}
 	found = Recovery{Cut: size - end, File: f.path, Reason: reason}
@@ -143,7 +145,8 @@ func (w *Writer) resume(f file) (found Recovery, err error) {
 	if end == 0 {
 		return found, os.Remove(f.path)
 	}
-	w.file, w.size = source, end
+	w.file = source
+	w.size = end
 	return found, source.Truncate(end)
 }
 
@@ -172,7 +175,8 @@ func (w *Writer) replay(source io.Reader, first uint64) (end int64, more bool, r
 		}
 		if reason == nil {
 			end = l.next
-			w.last, w.chain = c.next-1, c.chain
+			w.last = c.next - 1
+			w.chain = c.chain
 			w.note(x)
 		}
 	}
@@ -255,7 +259,8 @@ func (w *Writer) add(text []byte, last uint64, chain Hash) error {
 	}
 	w.buffer = append(w.buffer, text...)
 	w.size += int64(len(text))
-	w.last, w.chain = last, chain
+	w.last = last
+	w.chain = chain
 	if len(w.buffer) >= stride {
 		return w.flush()
 	}
@@ -338,7 +343,8 @@ func (w *Writer) measure() (list, damaged []file, excess int, err error) {
 	swapping.Lock()
 	defer swapping.Unlock()
 	list, damaged, err = files(w.Dir)
-	all, total := slices.Concat(damaged, list), w.FileBytes
+	all := slices.Concat(damaged, list)
+	total := w.FileBytes
 	for _, f := range all {
 		total += f.size()
 	}

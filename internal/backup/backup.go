@@ -177,13 +177,15 @@ func Read(r io.Reader) (*Backup, error) {
 			return nil, err
 		}
 	}
-	b.State, b.SHA256 = state, hex.EncodeToString(in.sum.Sum(nil))
+	b.State = state
+	b.SHA256 = hex.EncodeToString(in.sum.Sum(nil))
 	sealed := in.bytes
 	document, err := in.frame()
 	if err != nil {
 		return nil, err
 	}
-	b.seal, b.Bytes = string(document), in.bytes
+	b.seal = string(document)
+	b.Bytes = in.bytes
 	if n, err := io.ReadFull(r, make([]byte, 1)); n != 0 || !errors.Is(err, io.EOF) {
 		return nil, fmt.Errorf("%w: it has extra data after its signature", ErrDamaged)
 	}

@@ -55,7 +55,8 @@ func (m Members) Update(given []string, from, cluster string, listed []string) M
 		case endpoint == from:
 			// It still leads to the cluster, whichever address its node advertises now.
 		case slices.Contains(m.Endpoints, endpoint), slices.Contains(m.Former, endpoint):
-			direct, next.Former = true, append(next.Former, endpoint)
+			direct = true
+			next.Former = append(next.Former, endpoint)
 		}
 	}
 	switch {

@@ -16,7 +16,8 @@ import (
 
 func (v *visit) accountTable(p *page, serial uint64) {
 	empty := either(v.query.Get("find") == "", "This instance has no users yet.", "No user matches your search.")
-	s, here := p.table("Named users", empty, noun.Accounts.Titles("")...), address("instances", serial)
+	s := p.table("Named users", empty, noun.Accounts.Titles("")...)
+	here := address("instances", serial)
 	reports := false
 	list(v, s, "after", pageRows, func(after string, limit int) (string, error) {
 		a, err := v.api.Accounts(v.ctx, serial, client.AccountPage{After: after, Limit: limit}, v.search(), local)
@@ -25,7 +26,8 @@ func (v *visit) accountTable(p *page, serial uint64) {
 			return "", err
 		}
 		for _, x := range a.Value.Accounts {
-			who, verb := asking("account", x.Name), either(x.State == apiv1.AccountStateActive, "Block", "Unblock")
+			who := asking("account", x.Name)
+			verb := either(x.State == apiv1.AccountStateActive, "Block", "Unblock")
 			actions := v.offer(roles.MayKeepAccounts,
 				link{Text: verb, To: here + "/" + strings.ToLower(verb) + who, Of: x.Name},
 				link{Text: "Delete", To: here + "/delete" + who, Of: x.Name})

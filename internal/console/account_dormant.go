@@ -35,7 +35,8 @@ func dormantPage(v *visit) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	here, days := address("instances", x.Serial), cmp.Or(x.DormantDays, suggestedDays)
+	here := address("instances", x.Serial)
+	days := cmp.Or(x.DormantDays, suggestedDays)
 	p := &page{
 		Title:  "Dormant users of " + x.Name,
 		Lead:   "No rule is set, so dormant users aren't blocked automatically.",
@@ -74,7 +75,8 @@ func blockDormant(v *visit) (*form, error) {
 		return nil, err
 	}
 	chosen, _ := strconv.ParseUint(v.query.Get("days"), 10, 16) // what is no number is 0
-	days, standing := cmp.Or(uint32(chosen), x.DormantDays, suggestedDays), false
+	days := cmp.Or(uint32(chosen), x.DormantDays, suggestedDays)
+	standing := false
 	f := &form{
 		Title:    "Block dormant users of " + x.Name,
 		Lead:     "You can review the result before anything changes.",

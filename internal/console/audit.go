@@ -40,7 +40,8 @@ type auditSearch struct {
 }
 
 func (v *visit) auditSearch() (q *auditSearch, f *form, right bool) {
-	q, f = &auditSearch{show: usual}, &form{Verb: "Find"}
+	q = &auditSearch{show: usual}
+	f = &form{Verb: "Find"}
 	f.line("user", "User", &q.page.User)
 	f.line("pool", "Pool", &q.page.Pool)
 	f.lastDay("from", "First day", v.zone, &q.firstEnd)
@@ -54,7 +55,8 @@ func (v *visit) auditSearch() (q *auditSearch, f *form, right bool) {
 	}
 	right = f.choose(v.query)
 	if right && q.firstEnd != nil && q.end != nil && q.end.Before(*q.firstEnd) {
-		last.Error, right = "The last day is before the first.", false
+		last.Error = "The last day is before the first."
+		right = false
 	}
 	q.all = q.show == everything
 	q.page.Before, q.page.Results, q.page.WithoutRenewals = v.after("before"), true, !q.all
@@ -104,11 +106,13 @@ func (q *auditSearch) read(v *visit, requests int, take func(apiv1.AuditRow) (en
 		if a, err = v.api.Audit(v.ctx, page, local); err != nil {
 			break
 		}
-		page.Whole, before = false, a.Value.Previous
+		page.Whole = false
+		before = a.Value.Previous
 		done.lacks = done.lacks || slices.ContainsFunc(a.Value.Missing, func(r apiv1.AuditRange) bool { return r.To >= first })
 		for _, x := range slices.Backward(a.Value.Rows) {
 			if x.Seq >= first && (q.all || !routine(x)) && take(x) {
-				before, requests = x.Seq, 0
+				before = x.Seq
+				requests = 0
 				break
 			}
 		}
@@ -131,7 +135,8 @@ func auditPage(v *visit) (*page, error) {
 		return p, nil
 	}
 	v.allow(reportTime)
-	n, s := v.narrator(), &section{
+	n := v.narrator()
+	s := &section{
 		Title: "Newest first", Empty: "No entries found.", Head: entryHead, Ordered: true,
 	}
 	q.page.Limit = pageRows + pageRows/5
@@ -170,7 +175,8 @@ func downloadAudit(v *visit) (*page, error) {
 	defer leave()
 	v.allow(reportTime)
 	// Asking for whole rows once marks the download in the trail (rule R2).
-	q.page.Limit, q.page.Whole = mostListed, true
+	q.page.Limit = mostListed
+	q.page.Whole = true
 	n := v.narrator()
 	lines := [][]string{{
 		"Time (" + v.zone.String() + ")",

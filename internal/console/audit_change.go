@@ -238,7 +238,8 @@ func measureOf(field string) (m noun.Scale, has bool) {
 func (d *decision) date(field, value string) string {
 	t, err := time.Parse(time.RFC3339, value)
 	if ms, notNumber := strconv.ParseInt(value, 10, 64); notNumber == nil {
-		t, err = time.UnixMilli(ms), nil
+		t = time.UnixMilli(ms)
+		err = nil
 	}
 	switch contract := d.row.Kind == "put_contract"; {
 	case err != nil:

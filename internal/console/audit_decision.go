@@ -166,7 +166,8 @@ func (d *decision) fill(gap string) phrase {
 func (d *decision) seat(x apiv1.AuditSeat) phrase {
 	e := apiv1.PersonEvent{Seat: x, Times: d.row.Repeats + 1, Note: d.text("reason")}
 	if d.row.Outcome != "ok" {
-		e.Detail, e.Facts = d.row.Detail, d.row.Facts
+		e.Detail = d.row.Detail
+		e.Facts = d.row.Facts
 	}
 	var by phrase
 	if d.row.Actor != "" && !slices.Contains(strings.Split(seatTraffic, ","), d.row.Kind) {

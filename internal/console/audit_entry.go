@@ -33,8 +33,11 @@ var plainEvents = map[string]badge{
 
 // entry is the row as a line of the list.
 func (d *decision) entry() []any {
-	x, event, details := d.onlySeat(), d.event(), d.brief()
-	user, pool := d.actor(), d.text("pool.name|result.pool.pool.name|pool")
+	x := d.onlySeat()
+	event := d.event()
+	details := d.brief()
+	user := d.actor()
+	pool := d.text("pool.name|result.pool.pool.name|pool")
 	var product phrase
 	if x != nil {
 		user, pool, product = phrase{d.personLink(x.User)}, x.Pool, d.held(*x, false)

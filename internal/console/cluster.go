@@ -77,7 +77,8 @@ func checksPage(v *visit) (*page, error) {
 	}
 	p.Level = "ok"
 	s := p.table("Checks", "", stateHead, "Finding", "What to do")
-	checks, urgency := v.Examine(ctx, v.api), map[string]int{"fail": 2, "warn": 1}
+	checks := v.Examine(ctx, v.api)
+	urgency := map[string]int{"fail": 2, "warn": 1}
 	slices.SortStableFunc(checks, func(a, b Check) int { return urgency[b.Result] - urgency[a.Result] })
 	for _, x := range checks {
 		state := badged(map[string]string{"ok": "OK", "warn": "Warning", "fail": "Failed"}[x.Result], x.Result)
@@ -85,7 +86,8 @@ func checksPage(v *visit) (*page, error) {
 		cure := either(x.Next == "", nil, withCommands(sentence(x.Next)))
 		s.add(state, cell{Parts: withCommands(finding)}, cell{Parts: cure})
 		if x.Result != "ok" {
-			p.Title, p.Level = "The cluster needs attention", checks[0].Result
+			p.Title = "The cluster needs attention"
+			p.Level = checks[0].Result
 		}
 	}
 	return p, nil
@@ -104,7 +106,8 @@ func changeSettings(v *visit) (*form, error) {
 	if err != nil {
 		return nil, err
 	}
-	was, x := a.Value, &a.Value
+	was := a.Value
+	x := &a.Value
 	f := &form{Title: "Edit the settings", Verb: "Save", Back: "/cluster", revision: a.Revision}
 	for _, of := range noun.SettingsChangeFields {
 		if of.Name == "usage_limit" {

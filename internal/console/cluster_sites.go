@@ -12,7 +12,8 @@ func (v *visit) showSites(p *page) {
 	if err != nil {
 		return // the table of nodes reports the error
 	}
-	cluster, sites := topology.Cluster(a.Value.Members), noun.Sites(a.Value.Members)
+	cluster := topology.Cluster(a.Value.Members)
+	sites := noun.Sites(a.Value.Members)
 	noteLinks(p, cluster)
 	s := p.table("Sites", "", "Site", "Nodes", "Links", "If this site is lost")
 	s.Figure = chart.Network(sites, cluster.Link)

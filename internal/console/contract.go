@@ -83,7 +83,8 @@ func (v *visit) noteExpiry(p *page, same []apiv1.Contract) {
 	for _, x := range same {
 		ids = append(ids, x.ID)
 	}
-	x, one := same[0], len(same) == 1
+	x := same[0]
+	one := len(same) == 1
 	to := renewalLink.To + either(one, asking("contract", x.ID), "")
 	order := v.offer(roles.MayReport, link{Text: "What to order", To: to, Of: noun.Some(ids)})
 	p.note("warn", append(order, v.loadLink()...),
@@ -123,7 +124,8 @@ func contractPage(v *visit) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	x, of := a.Value, asking("contract", a.Value.ID)
+	x := a.Value
+	of := asking("contract", a.Value.ID)
 	p := &page{Title: "Contract " + x.ID, Badges: v.contractState(x).Badges, Lead: term(x), Live: true}
 	p.Lead = noun.Joined(" ", append([]string{p.Lead}, noun.SharedUsers(x)...)...)
 	v.noteContracts(p, x)

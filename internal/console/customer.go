@@ -29,9 +29,11 @@ func customersPage(v *visit) (*page, error) {
 		Filter:  v.finder("Find a customer"),
 	}
 	// A search also finds the customers that were removed.
-	options, empty := []client.ReadOption{local}, "You don't host any customers yet."
+	options := []client.ReadOption{local}
+	empty := "You don't host any customers yet."
 	if v.query.Get("find") != "" {
-		options, empty = append(options, v.search(), client.WithRemoved()), "No customer matches your search."
+		options = append(options, v.search(), client.WithRemoved())
+		empty = "No customer matches your search."
 	}
 	s := p.table("All customers", empty, noun.Customers().Titles()...)
 	list(v, s, "after", pageRows, func(after string, limit int) (string, error) {

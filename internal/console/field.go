@@ -117,7 +117,9 @@ func (v *visit) input(f *form, of *noun.Field, into any) (x *field) {
 	default:
 		return nil
 	}
-	x.Required, x.Hint, x.codes = of.Required, of.Hint, of.About
+	x.Required = of.Required
+	x.Hint = of.Hint
+	x.codes = of.About
 	return x
 }
 
@@ -161,7 +163,8 @@ func (f *form) line(name, label string, into *string) *field {
 
 func (f *form) choice(name, label string, into *string, options ...string) *field {
 	x := f.line(name, label, into)
-	x.Kind, x.Options = "select", options
+	x.Kind = "select"
+	x.Options = options
 	return x
 }
 
@@ -231,7 +234,8 @@ func (f *form) lastDay(name, label string, zone *time.Location, into **time.Time
 
 func (f *form) upload(label string, into *[]byte) *field {
 	x := f.add("file", "file", label, "", nil)
-	f.Upload, x.file = true, into
+	f.Upload = true
+	x.file = into
 	return x
 }
 
@@ -249,7 +253,8 @@ func (x *field) receive(r *http.Request, most int64) {
 	case int64(len(content)) > most:
 		x.Error = fmt.Sprintf("This file is larger than the limit of %d MB.", most>>20)
 	case len(content) <= maxFile:
-		x.Chosen, x.Value = fmt.Sprintf("%.255s", name), base64.RawURLEncoding.EncodeToString(content)
+		x.Chosen = fmt.Sprintf("%.255s", name)
+		x.Value = base64.RawURLEncoding.EncodeToString(content)
 	}
 	*x.file = content
 }
@@ -261,12 +266,15 @@ func (f *form) document(kinds []string, codes ...apiv1.Code) func() (string, err
 		file   []byte
 		pasted string
 	)
-	chosen, typed := f.upload("File", &file), f.line("document", "Or paste its text", &pasted)
+	chosen := f.upload("File", &file)
+	typed := f.line("document", "Or paste its text", &pasted)
 	typed.Kind = "lines"
 	return func() (string, error) {
 		used := chosen
 		if pasted != "" {
-			used, file, chosen.Value = typed, []byte(pasted), ""
+			used = typed
+			file = []byte(pasted)
+			chosen.Value = ""
 		}
 		used.about(append(codes, apiv1.CodeDocumentInvalid)...)
 		given := string(text.Decode(file))

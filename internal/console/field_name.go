@@ -40,7 +40,8 @@ func (f *form) name(name, label string, into *string) *field {
 func (x *field) proposing() *field {
 	set := x.set
 	x.set = func(typed string) string {
-		entries, complaint := []string{typed}, ""
+		entries := []string{typed}
+		complaint := ""
 		if x.Kind == "lines" {
 			entries = strings.FieldsFunc(typed, func(r rune) bool { return strings.ContainsRune("\r\n,;", r) })
 		}

@@ -24,7 +24,8 @@ func (v *visit) people(f *form, name, label string, into *[]string) *field {
 		for i, line := range lines {
 			line = strings.TrimSpace(line)
 			if before[line] {
-				people, lines[i] = append(people, line), ""
+				people = append(people, line)
+				lines[i] = ""
 			}
 		}
 		pasted, notes, err := accountlist.Pasted(strings.Join(lines, "\n"), v.peopleOptions())
@@ -74,7 +75,8 @@ func (f *form) peopleFiles(fields []*field) {
 	}
 	f.fold("Add people from a file, such as a directory export or a spreadsheet")
 	for _, x := range lists {
-		f.Fields, f.Upload = append(f.Fields, x.source), true
+		f.Fields = append(f.Fields, x.source)
+		f.Upload = true
 	}
 	f.option(accountlist.OptionName, new("")).
 		hint("Only needed if licet asks for it. Enter the column's heading, or its number (the first column is 1).")

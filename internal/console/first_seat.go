@@ -53,11 +53,13 @@ func (v *visit) firstSteps(p *page) (listed bool) {
 	pool := cell{Text: "For test rigs, or anything else that jobs share."}
 	file := cell{Text: "The file gives a machine the cluster's address and an access token."}
 	job := cell{Text: "One command checks out a seat, runs a program and releases the seat."}
-	create, connect := v.offer(roles.MayManagePools,
-		link{Text: "Create a resource pool", To: "/new/own-pool?guide=1", Main: true}), []link(nil)
+	create := v.offer(roles.MayManagePools,
+		link{Text: "Create a resource pool", To: "/new/own-pool?guide=1", Main: true})
+	connect := []link(nil)
 	if i := slices.IndexFunc(a.Value.Pools, lendsOwnSeats); i >= 0 {
 		d := a.Value.Pools[i].Definition
-		pool, create = cell{Text: "Done: ", Parts: []link{{Text: "pool " + d.Name, To: address("pools", d.Name)}}}, nil
+		pool = cell{Text: "Done: ", Parts: []link{{Text: "pool " + d.Name, To: address("pools", d.Name)}}}
+		create = nil
 		get := link{Text: "Get the connection file", To: "/new/token" + asking("guide", "1", "pool", d.Name), Main: true}
 		if v.hasClient(d.Name) {
 			file.Text, get.Text, get.Main = "Done. On a Linux or macOS machine with licet installed, "+
@@ -80,7 +82,8 @@ func (v *visit) firstSteps(p *page) (listed bool) {
 	guide.table("Or with a vendor's licenses",
 		"No contract is loaded yet. Start with the file that your vendor sent.").Actions = v.loadLink()
 	p.Level = ""
-	p.Title, p.Lead = "Check out your first seat", "It takes four steps, and you don't need a vendor or a contract."
+	p.Title = "Check out your first seat"
+	p.Lead = "It takes four steps, and you don't need a vendor or a contract."
 	p.Sections = slices.Concat(guide.Sections, p.Sections)
 	return true
 }

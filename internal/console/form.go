@@ -92,7 +92,8 @@ func (f *form) Sets() []*fieldSet {
 			continue
 		}
 		last := sets[len(sets)-1]
-		last.Fields, last.Open = append(last.Fields, x), last.Open || x.Error != "" || x.changed
+		last.Fields = append(last.Fields, x)
+		last.Open = last.Open || x.Error != "" || x.changed
 	}
 	return sets
 }
@@ -225,7 +226,8 @@ func (f *form) read(sent url.Values) bool {
 		case x.Required && x.Value == "":
 			x.Error = "This field is required."
 		case len(x.Value) > maxTyped:
-			x.Value, x.Error = "", fmt.Sprintf("This text is longer than the limit of %d KB.", maxTyped>>10)
+			x.Value = ""
+			x.Error = fmt.Sprintf("This text is longer than the limit of %d KB.", maxTyped>>10)
 		default:
 			x.Error = x.set(x.Value)
 		}
@@ -266,7 +268,8 @@ func (f *form) dryRun(ctx context.Context) (err error) {
 			outcome = append(outcome, x.Label+": "+note+".")
 		}
 	}
-	f.Outcome, f.Confirms = outcome, hex.EncodeToString(sum.Sum(nil))
+	f.Outcome = outcome
+	f.Confirms = hex.EncodeToString(sum.Sum(nil))
 	return nil
 }
 
@@ -278,20 +281,23 @@ func (f *form) blame(err error) {
 		}
 		return
 	}
-	e, words := problemOf(err), say(err)
+	e := problemOf(err)
+	words := say(err)
 	var blamed *field
 	path := 0
 	for _, x := range f.Fields {
 		switch end := x.named(words); {
 		case x.Label == "" || x.Name == "":
 		case end > path:
-			blamed, path = x, end
+			blamed = x
+			path = end
 		case blamed == nil && x.concerns(e):
 			blamed = x
 		}
 	}
 	if blamed != nil {
-		blamed.Error, words = cmp.Or(blamed.Error, sentence(words[path:])), errFields.Detail
+		blamed.Error = cmp.Or(blamed.Error, sentence(words[path:]))
+		words = errFields.Detail
 	}
 	if !strings.Contains(f.Error, words) {
 		f.Error = noun.Joined(" ", f.Error, words)

@@ -17,9 +17,11 @@ func (f *form) edits() (all []edit) {
 		}
 		before, after := x.shows(x.was), x.shows(x.Value)
 		if x.Kind == "lines" {
-			gone, added := linesBeyond(x.was, x.Value), linesBeyond(x.Value, x.was)
+			gone := linesBeyond(x.was, x.Value)
+			added := linesBeyond(x.Value, x.was)
 			kept := len(linesBeyond(x.was, "")) - len(gone)
-			before, after = x.showsLines(gone, kept), x.showsLines(added, kept)
+			before = x.showsLines(gone, kept)
+			after = x.showsLines(added, kept)
 		}
 		if before != after {
 			all = append(all, edit{x.Label, before, after})

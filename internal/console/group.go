@@ -34,7 +34,8 @@ func groupPage(v *visit) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	x, here := a.Value, address("groups", a.Value.Name)
+	x := a.Value
+	here := address("groups", a.Value.Name)
 	p := &page{
 		Title: "Group " + x.Name,
 		Lead: either(len(x.Pools) == 0, "No pool uses this group yet. "+
@@ -49,7 +50,8 @@ func groupPage(v *visit) (*page, error) {
 		}
 		v.cut(s)
 	}
-	s, members := p.table(noun.Count(x.Size, "member"), "The group is empty.", "Member", "Kind"), cmp.Or(x.Members, new(apiv1.GroupMembers))
+	s := p.table(noun.Count(x.Size, "member"), "The group is empty.", "Member", "Kind")
+	members := cmp.Or(x.Members, new(apiv1.GroupMembers))
 	for _, name := range members.Users {
 		s.add(v.person(name), "user")
 	}
@@ -64,7 +66,8 @@ func groupPage(v *visit) (*page, error) {
 }
 
 func createGroup(v *visit) (*form, error) {
-	name, f := "", &form{Title: "Create a group", Verb: "Create the group", Back: "/groups", revision: client.AbsentRevision}
+	name := ""
+	f := &form{Title: "Create a group", Verb: "Create the group", Back: "/groups", revision: client.AbsentRevision}
 	f.line("group", "Name", &name).required()
 	return v.groupForm(f, &name, new(apiv1.GroupMembers)), nil
 }

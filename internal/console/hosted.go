@@ -49,7 +49,9 @@ func (p *page) hideCluster() {
 // lease is a lease as the visitor may know it. For a hosted customer, one that a partition prolongs just ends later.
 func (v *visit) lease(x apiv1.Lease) apiv1.Lease {
 	if v.hosted() && x.RideUntil != nil {
-		x.Ends, x.RideUntil, x.Riding = either(x.Revoked && !x.Borrow, *x.RideUntil, x.Ends), nil, false
+		x.Ends = either(x.Revoked && !x.Borrow, *x.RideUntil, x.Ends)
+		x.RideUntil = nil
+		x.Riding = false
 	}
 	return x
 }

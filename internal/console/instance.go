@@ -64,7 +64,8 @@ func instancePage(v *visit) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	p, here := &page{Title: x.Name, Live: true}, address("instances", x.Serial)
+	p := &page{Title: x.Name, Live: true}
+	here := address("instances", x.Serial)
 	p.Lead = noun.Joined(" ", fmt.Sprintf("Instance %d of %s is %s. It is licensed until %s.",
 		x.Serial, v.licensedBy(x), noun.InstanceState(x).Words, noun.WithGrace(x.Expiry, x.Ends)), x.Note)
 	p.Badges = cell{Text: noun.InstanceState(x).Words}.asState().Badges
@@ -196,7 +197,8 @@ func (f *form) allocation(c *apiv1.Contract, has map[string]apiv1.InstanceArea) 
 		}
 	}
 	// Who may not read the contract types the area's name.
-	other, many := "", uint64(0)
+	other := ""
+	many := uint64(0)
 	if c.Revision == 0 {
 		f.line("area", either(len(has) > 0, "Another area", "Area"), &other).about(apiv1.CodeAreaNotFound).
 			hint("The area's name in the contract, such as primary.")
@@ -259,7 +261,8 @@ func changeInstance(v *visit) (*form, error) {
 	}
 	f := &form{Title: "Edit " + x.Name, Verb: "Save", Back: address("instances", x.Serial), revision: x.Revision}
 	was := x
-	allocation, shown := f.allocation(v.withSharedUsers(c), x.Areas), v.inputs(f, noun.InstanceChangeFields, &x)
+	allocation := f.allocation(v.withSharedUsers(c), x.Areas)
+	shown := v.inputs(f, noun.InstanceChangeFields, &x)
 	typed := func() (change apiv1.InstanceChange) {
 		for _, of := range shown {
 			// A customer's administrator may not even name the site. A change must name something.

@@ -37,8 +37,10 @@ func (v *visit) noteArea(p *page, x apiv1.Instance, area noun.InstanceArea, cont
 		contracts[x.Contract] = cmp.Or(c, new(apiv1.Contract))
 	}
 	contracts[x.Contract] = v.withSharedUsers(contracts[x.Contract])
-	c, of := contracts[x.Contract], x.Name+", "+area.Name
-	free, form := c.Areas[area.Name].Free, link{To: address("instances", x.Serial, "admit") + asking("area", area.Name), Of: of, Main: true}
+	c := contracts[x.Contract]
+	of := x.Name + ", " + area.Name
+	free := c.Areas[area.Name].Free
+	form := link{To: address("instances", x.Serial, "admit") + asking("area", area.Name), Of: of, Main: true}
 	space := either(room(area) == 0, "is full", "has room for "+noun.Number(room(area)))
 	words := fmt.Sprintf("Area %s of %s %s. ", area.Name, x.Name, space)
 	switch {
@@ -110,7 +112,9 @@ func admit(v *visit) (*form, error) {
 		revision: x.Revision,
 	}
 	// Who can't read the contract may have been proposed more than it has.
-	f.try, f.do, f.atOnce = a.try, a.do, c.Revision != 0 && x.Site == ""
+	f.try = a.try
+	f.do = a.do
+	f.atOnce = c.Revision != 0 && x.Site == ""
 	number(f, "users", "Users in "+name, &a.users).required().about(apiv1.CodeContractExhausted, apiv1.CodeShareExceeded).hint(hint)
 	return f, nil
 }
@@ -138,7 +142,8 @@ func (a *admission) first() (list []apiv1.ListedAccount, names []string, err err
 		return nil, nil, err
 	}
 	for _, x := range waiting.Value.Accounts {
-		list, names = append(list, apiv1.ListedAccount{Name: x.Name, Area: x.Area}), append(names, x.Name)
+		list = append(list, apiv1.ListedAccount{Name: x.Name, Area: x.Area})
+		names = append(names, x.Name)
 	}
 	return list, names, nil
 }

@@ -56,7 +56,9 @@ func logWarnings(p *page, a *report.LogReport) {
 func logFigures(p *page, features []*report.FeatureUsage) {
 	var checkouts, denials, missed, short, spare uint64
 	for _, x := range features {
-		checkouts, denials, missed = checkouts+x.Checkouts, denials+x.Denials, missed+x.True
+		checkouts = checkouts + x.Checkouts
+		denials = denials + x.Denials
+		missed = missed + x.True
 		if x.Needed != nil && x.Seats > 0 {
 			short += either[uint64](*x.Needed > x.Seats, 1, 0)
 			spare += either[uint64](*x.Needed < x.Seats, 1, 0)
@@ -101,9 +103,11 @@ func logCharts(p *page, x *report.FeatureUsage, target report.Target) {
 		s.Figure.Legend = slices.DeleteFunc(s.Figure.Legend, func(k chart.Key) bool { return k.Class == "limit" })
 	}
 	week := p.table("Weekly pattern of "+x.Feature, "")
-	week.Half, week.Figure = true, chart.Week(x.Week, "seat")
+	week.Half = true
+	week.Figure = chart.Week(x.Week, "seat")
 	if x.Pool.Trial != nil {
 		curve := p.table("How many seats "+x.Feature+" needs", "")
-		curve.Half, curve.Figure = true, chart.Curve(x.Pool, target, "seat")
+		curve.Half = true
+		curve.Figure = chart.Curve(x.Pool, target, "seat")
 	}
 }

@@ -56,7 +56,8 @@ func overview(v *visit) (*page, error) {
 	if s.hosting {
 		p.part("Your own seats", &s.blocked)
 	} else {
-		p.Notes, p.Sections = append(p.Notes, s.blocked.Notes...), s.blocked.Sections
+		p.Notes = append(p.Notes, s.blocked.Notes...)
+		p.Sections = s.blocked.Sections
 	}
 	if v.firstSeat(p) {
 		p.part("Before you go into production", &s.due)

@@ -102,7 +102,10 @@ func (x *advice) renew(v *visit, name string, basis uint64) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	close(x.done)
-	x.verdicts, x.basis, x.err, x.done = cmp.Or(a, new(report.Answer)).Verdicts, basis, err, nil
+	x.verdicts = cmp.Or(a, new(report.Answer)).Verdicts
+	x.basis = basis
+	x.err = err
+	x.done = nil
 	x.took = time.Since(began)
 	x.until = time.Now().Add(min(either(err == nil && (name == "" || x.took > quickVerdict), adviceRest*x.took, 0), day))
 }

@@ -35,7 +35,8 @@ func (v *visit) shortfallLinks(c apiv1.Contract, x apiv1.Shortfall) []link {
 		query := url.Values{"contract": {c.ID}, "product": {x.Product}}
 		remedy = link{Text: "Create a pool", To: "/new/pool?" + query.Encode(), Of: x.Product}
 	case "inactive":
-		remedy.Text, remedy.To = "Activate the pool", address("pools", x.Pool, "start")
+		remedy.Text = "Activate the pool"
+		remedy.To = address("pools", x.Pool, "start")
 	case "supply":
 		return []link{{Text: "View the contract", To: address("contracts", c.ID), Of: c.ID}}
 	}

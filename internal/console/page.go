@@ -194,7 +194,9 @@ func (p *page) fails() bool {
 func (p *page) part(title string, of *page) {
 	if of.Verdict != nil || len(of.Notes)+len(of.Figures) > 0 {
 		s := p.table(title, "")
-		s.Verdict, s.Notes, s.Figures = of.Verdict, of.Notes, of.Figures
+		s.Verdict = of.Verdict
+		s.Notes = of.Notes
+		s.Figures = of.Figures
 		rank := func(x note) int { return either(x.Level == "fail", 0, 1) }
 		slices.SortStableFunc(s.Notes, func(a, b note) int { return rank(a) - rank(b) })
 	}
@@ -335,7 +337,8 @@ func (v *visit) draw(p *page) {
 	frame.Index = v.seen.Index
 	frame.Node, frame.Guide = either(v.hosted(), "", v.seen.Node), either(frame.Who == "", "", v.guide())
 	frame.Menu, frame.Tabs = v.menu()
-	frame.Search, frame.Sought = v.opens("/search"), either(v.r.URL.Path == "/search", v.query.Get("q"), "")
+	frame.Search = v.opens("/search")
+	frame.Sought = either(v.r.URL.Path == "/search", v.query.Get("q"), "")
 	v.layOut(p)
 	// A page that refreshes itself must not take the sentence that another one waits for.
 	if done := ""; v.r.Header.Get("Licet-Refresh") == "" && v.kept(doneCookie, &done) {

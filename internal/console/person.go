@@ -31,7 +31,8 @@ func (v *visit) portray(name string) (*page, error) {
 	f.choose(v.query)
 	a, err := v.api.PersonSummary(v.ctx, q, local)
 	if err != nil && q.Product != "" {
-		product.Error, q.Product = "This isn't a valid product name.", ""
+		product.Error = "This isn't a valid product name."
+		q.Product = ""
 		a, err = v.api.PersonSummary(v.ctx, q, local)
 	}
 	if err != nil {
@@ -42,7 +43,8 @@ func (v *visit) portray(name string) (*page, error) {
 		x.page.Title = x.DisplayName + " (" + x.Name + ")"
 	}
 	if q.Before == 0 {
-		product.Options, x.page.Filter = x.Products, f
+		product.Options = x.Products
+		x.page.Filter = f
 		x.page.Verdict = x.verdict(q.Product != "")
 		x.seatTables()
 		x.chanceTable()
@@ -124,7 +126,8 @@ func (x *portrait) seatActions(l apiv1.Lease) []link {
 	}
 	ends := x.endLink(l)
 	for i := range ends {
-		ends[i].To, ends[i].Of = ends[i].To+asking("back", "person"), of
+		ends[i].To = ends[i].To + asking("back", "person")
+		ends[i].Of = of
 	}
 	return ends
 }

@@ -109,7 +109,8 @@ func (v *visit) forgottenPage(x apiv1.PersonForgotten) *page {
 		s.add(v.moment(b.Time), b.Actor, b.Node)
 	}
 	if len(x.Backups) > 0 {
-		s.Lead, s.Actions = "Take a new backup, and delete these.", []link{{Text: "Download a backup", To: "/cluster/backup"}}
+		s.Lead = "Take a new backup, and delete these."
+		s.Actions = []link{{Text: "Download a backup", To: "/cluster/backup"}}
 	}
 	return p
 }

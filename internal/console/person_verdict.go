@@ -17,7 +17,8 @@ import (
 // visitor asked about a product, it returns the answer.
 func (x *portrait) verdict(asked bool) *verdict {
 	if asked && len(x.Chances) > 0 {
-		c, who := x.Chances[0], either(x.own, "you", x.Name)
+		c := x.Chances[0]
+		who := either(x.own, "you", x.Name)
 		if c.Granted {
 			return &verdict{Level: "ok", Title: "Yes, " + who + " would get a seat of " + c.Product + ".", Text: x.answer(c)}
 		}
@@ -121,7 +122,8 @@ func (x *portrait) setback(e apiv1.PersonEvent) *verdict {
 	}
 	switch c, known := x.chanceOf(e.Seat.Product); {
 	case known && c.Granted:
-		out.Level, out.Text = "ok", out.Text+" A checkout would succeed now."
+		out.Level = "ok"
+		out.Text = out.Text + " A checkout would succeed now."
 	case known:
 		out.Text, out.Actions = out.Text+" A checkout would still be denied now.", x.remedies(c.Pool, c.Code)
 	}

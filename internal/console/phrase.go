@@ -41,7 +41,8 @@ func compose(template string, fill func(gap string) phrase) (out phrase) {
 			if piece[0] == '{' {
 				filled = fill(strings.Trim(piece, "{}"))
 			}
-			parts, whole = append(parts, filled...), whole && len(filled) > 0
+			parts = append(parts, filled...)
+			whole = whole && len(filled) > 0
 		}
 		if whole || clause[0] != '[' {
 			out = append(out, parts...)

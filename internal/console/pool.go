@@ -175,10 +175,12 @@ func startPool(v *visit) (*form, error) {
 	if err != nil {
 		return nil, err
 	}
-	effect, done := "Everybody who has access to the pool will be able to check out seats.", "is active"
+	effect := "Everybody who has access to the pool will be able to check out seats."
+	done := "is active"
 	if noun.Has(*x) == 0 {
 		why := noun.WhyNone(x.Use.LimitedBy)
-		effect, done = "The pool has no seats to grant yet: "+why+".", "is active, but has no seats to grant: "+why
+		effect = "The pool has no seats to grant yet: " + why + "."
+		done = "is active, but has no seats to grant: " + why
 	}
 	return v.switchPool("Activate", effect, done, v.api.ActivatePool), nil
 }

@@ -14,7 +14,8 @@ const accessRule = "An exclusion overrides an allow rule, but a rule for an addr
 	"As soon as you allow anybody, everybody else is excluded. *.acme.example matches the subdomains of acme.example."
 
 func (v *visit) poolAccess(p *page, x *apiv1.Pool) error {
-	d, here := x.Definition, address("pools", x.Definition.Name)
+	d := x.Definition
+	here := address("pools", x.Definition.Name)
 	if noun.TrustsCaller(d) && len(noun.GroupsOf(d)) > 0 {
 		p.note("warn", nil, "This pool trusts the groups sent by clients, so anybody can claim to be in a group.")
 	}
@@ -50,7 +51,9 @@ func (v *visit) poolAccess(p *page, x *apiv1.Pool) error {
 
 // tryCheckout asks whether somebody would get a seat, and takes none.
 func (v *visit) tryCheckout(p *page, d apiv1.PoolDefinition) {
-	ask, group, ip := apiv1.Checkout{Pool: d.Name}, "", ""
+	ask := apiv1.Checkout{Pool: d.Name}
+	group := ""
+	ip := ""
 	f := &form{Title: "Test a checkout", Verb: "Would they get a seat?"}
 	f.line("user", "User", &ask.User)
 	f.choice("product", "Product", &ask.Product, sorted(d.Products)...)
@@ -65,7 +68,8 @@ func (v *visit) tryCheckout(p *page, d apiv1.PoolDefinition) {
 	if !f.choose(v.query) || ask.User == "" {
 		return
 	}
-	ask.Groups, ask.Client = groupsIn(group), cmp.Or(ask.Client, "any-machine")
+	ask.Groups = groupsIn(group)
+	ask.Client = cmp.Or(ask.Client, "any-machine")
 	options := []client.ReadOption{local}
 	if ip != "" {
 		options = append(options, client.FromAddress(ip))
@@ -91,9 +95,11 @@ func changeAccess(v *visit) (*form, error) {
 	if err != nil {
 		return nil, err
 	}
-	d, name := &x.Definition, cmp.Or(v.query.Get("borrow"), v.query.Get("product"))
+	d := &x.Definition
+	name := cmp.Or(v.query.Get("borrow"), v.query.Get("product"))
 	product, has := d.Products[name]
-	lists, borrow := &d.Restriction, v.query.Get("borrow") != ""
+	lists := &d.Restriction
+	borrow := v.query.Get("borrow") != ""
 	if has {
 		lists = either(borrow, &product.BorrowRestriction, &product.Restriction)
 	} else if name != "" {
@@ -120,7 +126,9 @@ func reserve(v *visit) (*form, error) {
 	if err != nil {
 		return nil, err
 	}
-	d, name, r := &x.Definition, v.query.Get("product"), apiv1.Reservation{}
+	d := &x.Definition
+	name := v.query.Get("product")
+	r := apiv1.Reservation{}
 	f := &form{
 		Title: "Reserve seats in pool " + d.Name,
 		Lead:  "Nobody else gets these seats, even while they are free.",

@@ -15,7 +15,8 @@ func choicePage(v *visit) (*page, error) {
 		Lead: "A program that doesn't specify a pool gets its seat from the first pool with a free one. " +
 			"To change the order, edit the pools.",
 	}
-	ask, groups := apiv1.Checkout{Client: "any-machine"}, ""
+	ask := apiv1.Checkout{Client: "any-machine"}
+	groups := ""
 	f := &form{Verb: "Show the pools"}
 	f.line("product", "Product", &ask.Product)
 	f.line("user", "User", &ask.User)
@@ -26,7 +27,8 @@ func choicePage(v *visit) (*page, error) {
 	if !f.choose(v.query) || ask.Product == "" {
 		return p, nil
 	}
-	ask.User, ask.Groups = either(ask.User == "", "anybody", ask.User), groupsIn(groups)
+	ask.User = either(ask.User == "", "anybody", ask.User)
+	ask.Groups = groupsIn(groups)
 	a, err := v.api.Explain(v.ctx, ask, local)
 	if err != nil {
 		f.blame(err)

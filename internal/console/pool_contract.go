@@ -16,7 +16,9 @@ func addContract(v *visit) (*form, error) {
 	if err != nil {
 		return nil, err
 	}
-	name, id, size := x.Definition.Name, "", uint64(0)
+	name := x.Definition.Name
+	id := ""
+	size := uint64(0)
 	f := &form{
 		Title: "Add a contract to pool " + name,
 		Lead: "The pool will also use the seats of this contract, such as an additional purchase. " +
@@ -34,7 +36,8 @@ func addContract(v *visit) (*form, error) {
 			return err
 		}
 		if size != 0 {
-			x.Definition.Size, c.Products = size, nil
+			x.Definition.Size = size
+			c.Products = nil
 		}
 		x.Definition = noun.WithContract(*x, *c)
 		x.Definition.Size = cmp.Or(size, x.Definition.Size)
@@ -47,7 +50,9 @@ func removeContract(v *visit) (*form, error) {
 	if err != nil {
 		return nil, err
 	}
-	name, id, size := x.Definition.Name, "", uint64(0)
+	name := x.Definition.Name
+	id := ""
+	size := uint64(0)
 	f := &form{
 		Title: "Remove a contract from pool " + name,
 		Lead:  "Seats in use move to the pool's other contracts.",
@@ -143,7 +148,8 @@ func (v *visit) contractsOf(pool *apiv1.Pool) (*apiv1.Contract, error) {
 			}
 			sum := c.Products[name]
 			sum.Terms = cmp.Or(sum.Terms, x.Terms)
-			sum.Quantity, sum.Promised = sum.Quantity+x.Quantity, sum.Promised+x.Promised
+			sum.Quantity = sum.Quantity + x.Quantity
+			sum.Promised = sum.Promised + x.Promised
 			c.Products[name] = sum
 		}
 	}

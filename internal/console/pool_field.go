@@ -180,9 +180,11 @@ func (in *poolInputs) productFields(x *productInputs) {
 		if input == nil {
 			continue
 		}
-		input.Name, input.Label = "products."+x.name+"."+of.Name, strings.ReplaceAll(of.Label, "PRODUCT", x.name)
+		input.Name = "products." + x.name + "." + of.Name
+		input.Label = strings.ReplaceAll(of.Label, "PRODUCT", x.name)
 		if in.costs(x.name) && of.Name == "cap" {
-			input.Label, input.Hint = "Maximum units for "+x.name, "Leave empty to allow all of the pool's units."
+			input.Label = "Maximum units for " + x.name
+			input.Hint = "Leave empty to allow all of the pool's units."
 		} else if in.costs(x.name) && of.Name == "low_water" {
 			input.Label = strings.Replace(input.Label, "Seats", "Units", 1)
 		}
@@ -247,7 +249,8 @@ func timeContradictions(d *apiv1.PoolDefinition) (all []error) {
 		all = append(all, wrong("offer_ttl", "Allow at least %d minutes if people are notified by e-mail.",
 			seats.MinMailedOffer/60))
 	}
-	least, most := cmp.Or(d.TTLMin, seats.DefaultTTLMin), cmp.Or(d.TTLMax, seats.DefaultTTLMax)
+	least := cmp.Or(d.TTLMin, seats.DefaultTTLMin)
+	most := cmp.Or(d.TTLMax, seats.DefaultTTLMax)
 	if d.TTLDefault != 0 && (d.TTLDefault < least || d.TTLDefault > most) {
 		all = append(all,
 			wrong("ttl_default", "This pool allows lease times from %s to %s.", inTime(least), inTime(most)))

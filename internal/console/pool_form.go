@@ -109,7 +109,8 @@ func (in *poolInputs) without(fields []*field) apiv1.PoolDefinition {
 	in.collect()
 	d := *in.d
 	if len(d.Products) == 0 {
-		d.Shared, d.Products = true, map[string]apiv1.PoolProduct{"any": {}}
+		d.Shared = true
+		d.Products = map[string]apiv1.PoolProduct{"any": {}}
 	}
 	if slices.ContainsFunc(fields, func(x *field) bool { return x.Name == "size" }) {
 		// It promises nothing, so no contract is too small for it.

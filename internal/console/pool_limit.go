@@ -26,12 +26,14 @@ func changeLimit(v *visit) (*form, error) {
 	}
 	// No product's name has a space.
 	const allProducts, together = "all products", "all together"
-	d, limit := &x.Definition, apiv1.SeatLimit{Each: seats.EachPerson}
+	d := &x.Definition
+	limit := apiv1.SeatLimit{Each: seats.EachPerson}
 	i := slices.IndexFunc(d.Limits, func(l apiv1.SeatLimit) bool { return l.Name == v.query.Get("name") })
 	if i >= 0 {
 		limit = d.Limits[i]
 	}
-	product, each := either(limit.Product == "", allProducts, limit.Product), either(limit.Each == "", together, limit.Each)
+	product := either(limit.Product == "", allProducts, limit.Product)
+	each := either(limit.Each == "", together, limit.Each)
 	f := &form{
 		Title: "Limit seats in pool " + d.Name,
 		Lead:  "If you don't list anybody, the limit applies to everybody.",
@@ -44,7 +46,8 @@ func changeLimit(v *visit) (*form, error) {
 	f.choice("each", "Counted per", &each, seats.EachPerson, seats.EachMachine, seats.EachGroup, together)
 	v.inputs(f, noun.SeatLimitFields, &limit)
 	return v.replacing(f, x, func() error {
-		limit.Product, limit.Each = either(product == allProducts, "", product), either(each == together, "", each)
+		limit.Product = either(product == allProducts, "", product)
+		limit.Each = either(each == together, "", each)
 		switch {
 		case i < 0:
 			// The first limit that matches applies, so one for some people goes before those for all.
@@ -68,7 +71,8 @@ func changeTrust(v *visit) (*form, error) {
 	if err != nil {
 		return nil, err
 	}
-	d, trusts := &x.Definition, noun.TrustsCaller(x.Definition)
+	d := &x.Definition
+	trusts := noun.TrustsCaller(x.Definition)
 	f := &form{Title: "Logins and groups in pool " + d.Name, Back: address("pools", d.Name, "access")}
 	f.line("login_domain", "Login domain", &d.LoginDomain).
 		hint("With acme.example, the login ann counts as ann@acme.example. " +

@@ -20,7 +20,8 @@ func (v *visit) ownSeats(d apiv1.PoolDefinition) ([]noun.OwnSeat, error) {
 		if err != nil {
 			return nil, err
 		}
-		leases, page.After = append(leases, a.Value.Leases...), a.Value.Next
+		leases = append(leases, a.Value.Leases...)
+		page.After = a.Value.Next
 		if page.After == 0 {
 			return noun.OwnSeatsOf(d, leases), nil
 		}
@@ -43,7 +44,8 @@ func (v *visit) ownSeatTable(p *page, pool apiv1.Pool) {
 		for _, x := range all {
 			change := link{Text: "Take out of service", To: address("pools", d.Name, "disable-seat"), Of: "seat " + x.Title()}
 			if x.Reason() != "" {
-				change.Text, change.To = "Return to service", address("pools", d.Name, "enable-seat")
+				change.Text = "Return to service"
+				change.To = address("pools", d.Name, "enable-seat")
 			}
 			change.To += asking("seat", fmt.Sprint(x.Number))
 			links := v.offer(roles.MayManagePools, change)

@@ -35,7 +35,8 @@ func busy(p noun.PoolProduct) bool {
 func allReserved(x apiv1.Pool, p noun.PoolProduct) bool {
 	var all, own uint64
 	for _, r := range noun.ReservationsOf(x) {
-		all, own = all+r.Seats, own+either(r.Product == p.Name, r.Seats, 0)
+		all = all + r.Seats
+		own = own + either(r.Product == p.Name, r.Seats, 0)
 	}
 	return all >= x.Definition.Size || p.Cap != 0 && own >= p.Cap
 }

@@ -30,7 +30,8 @@ func poolView(fill func(*visit, *page, *apiv1.Pool) error) func(*visit) (*page, 
 			{Text: "Settings", To: "/settings"},
 		} {
 			if route := "/pools/{pool}" + tab.To; v.opens(route) {
-				tab.To, tab.Current = address("pools", x.Definition.Name)+tab.To, v.route == route
+				tab.To = address("pools", x.Definition.Name) + tab.To
+				tab.Current = v.route == route
 				p.Views = append(p.Views, tab)
 			}
 		}
@@ -89,7 +90,8 @@ func (v *visit) useTables(p *page, x apiv1.Pool) {
 }
 
 func (v *visit) poolUsage(p *page, x *apiv1.Pool) error {
-	name, of := x.Definition.Name, asking("pool", x.Definition.Name)
+	name := x.Definition.Name
+	of := asking("pool", x.Definition.Name)
 	r := &reading{visit: v, Span: report.Span{Pool: name, From: v.chartBegins()}}
 	s := p.table(fmt.Sprintf("Usage in the last %d days", chartDays), "No usage was recorded in this period.")
 	s.Actions = append([]link{
@@ -125,7 +127,8 @@ func (v *visit) poolSettings(p *page, x *apiv1.Pool) error {
 		_, has := x.Definition.Products[name]
 		return !has
 	})
-	f, here := new(form), address("pools", x.Definition.Name)
+	f := new(form)
+	here := address("pools", x.Definition.Name)
 	v.poolFields(f, c, &x.Definition)
 	p.Actions = v.offer(roles.MayManagePools, link{Text: "Edit the settings", To: here + "/change", Main: true})
 	for _, set := range f.Sets() {
@@ -154,7 +157,8 @@ func (v *visit) closingTable(p *page, x *apiv1.Pool) {
 	if !v.may(roles.MayManagePools) {
 		return
 	}
-	here, s := address("pools", x.Definition.Name), p.table("Close the pool", "")
+	here := address("pools", x.Definition.Name)
+	s := p.table("Close the pool", "")
 	offer := func(right roles.Right, verb, path, effect string) {
 		if v.may(right) {
 			s.add(effect, []link{{Text: verb, To: here + path}})

@@ -52,7 +52,8 @@ func (x *product) maker() string {
 func (x *product) bought(v *visit) (all, unpooled uint64) {
 	for _, c := range x.contracts {
 		if line := c.Products[x.line()]; !c.Start.After(v.now) {
-			all, unpooled = all+line.Quantity, unpooled+line.Quantity-min(line.Quantity, line.Promised)
+			all = all + line.Quantity
+			unpooled = unpooled + line.Quantity - min(line.Quantity, line.Promised)
 		}
 	}
 	return all, unpooled
@@ -62,7 +63,9 @@ func (x *product) bought(v *visit) (all, unpooled uint64) {
 func (x *product) use(v *visit) (use noun.Use, waiting uint64) {
 	for _, pool := range x.pools {
 		now := useIn(pool, x.name)
-		use.Used, use.Size, waiting = use.Used+now.Used, use.Size+now.Size, waiting+now.waiting
+		use.Used = use.Used + now.Used
+		use.Size = use.Size + now.Size
+		waiting = waiting + now.waiting
 	}
 	bought, _ := x.bought(v)
 	use.Size = min(use.Size, cmp.Or(bought, use.Size))
@@ -141,13 +144,16 @@ func (c *catalogue) addPool(pool apiv1.Pool) {
 	if pool.Watch != nil && pool.Watch.Ignored {
 		return
 	}
-	contract, names := pool.Definition.Contract, sorted(pool.Definition.Products)
+	contract := pool.Definition.Contract
+	names := sorted(pool.Definition.Products)
 	if pool.Units != "" && !slices.Contains(names, pool.Units) {
 		names = append(names, pool.Units)
 	}
 	for _, name := range names {
 		x := c.of(name, cmp.Or(c.vendors[contract], contracts.VendorOf(contract), contracts.FirstVendor))
-		x.pools, x.units, x.cost = append(x.pools, pool), cmp.Or(x.units, pool.Units), cmp.Or(x.cost, pool.Use.Products[name].Cost)
+		x.pools = append(x.pools, pool)
+		x.units = cmp.Or(x.units, pool.Units)
+		x.cost = cmp.Or(x.cost, pool.Use.Products[name].Cost)
 	}
 }
 
@@ -156,7 +162,8 @@ func (c *catalogue) addPool(pool apiv1.Pool) {
 func (c *catalogue) addVerdict(verdict *report.Verdict, listed bool) {
 	if !listed {
 		x := c.of(cmp.Or(c.only, verdict.Product), cmp.Or(verdict.Vendor, contracts.FirstVendor))
-		x.verdict, x.units = verdict, either(verdict.Units, verdict.Product, "")
+		x.verdict = verdict
+		x.units = either(verdict.Units, verdict.Product, "")
 		return
 	}
 	judged := func(pool apiv1.Pool) bool {
@@ -213,7 +220,8 @@ func (v *visit) allContracts() (all []apiv1.Contract, err error) {
 		if err != nil {
 			return nil, err
 		}
-		all, page.After = append(all, a.Value.Contracts...), a.Value.Next
+		all = append(all, a.Value.Contracts...)
+		page.After = a.Value.Next
 	}
 	return all, nil
 }
@@ -225,7 +233,8 @@ func (v *visit) allPools() (all []apiv1.Pool, err error) {
 		if err != nil {
 			return nil, err
 		}
-		all, page.After = append(all, a.Value.Pools...), a.Value.Next
+		all = append(all, a.Value.Pools...)
+		page.After = a.Value.Next
 	}
 	return all, nil
 }
@@ -249,7 +258,8 @@ func productsPage(v *visit) (*page, error) {
 func (v *visit) productTable(p *page, all []*product) *section {
 	s := p.table("All products", "No contract or pool has a product yet.",
 		"Product", "Recommendation", "Per year", "Peak")
-	vendors, pools := slices.ContainsFunc(all, func(x *product) bool { return x.vendor != contracts.FirstVendor }), v.may(roles.MayList)
+	vendors := slices.ContainsFunc(all, func(x *product) bool { return x.vendor != contracts.FirstVendor })
+	pools := v.may(roles.MayList)
 	if pools {
 		s.Head = append(s.Head, "In use now", "Requests waiting", "Pools")
 	}
@@ -281,7 +291,8 @@ func (v *visit) productTable(p *page, all []*product) *section {
 }
 
 func productPage(v *visit) (*page, error) {
-	name, vendor := v.r.PathValue("product"), v.query.Get("vendor")
+	name := v.r.PathValue("product")
+	vendor := v.query.Get("vendor")
 	p := &page{Title: name}
 	if !v.seesProducts() {
 		p.Lead = "Your role doesn't allow you to see this product's usage."
@@ -339,7 +350,8 @@ func noteUnits(p *page, x *product) {
 		p.Notes = append(p.Notes, note{Level: "ok", Text: text, Parts: []link{to(x.units), {Text: "."}}})
 		return
 	}
-	costs, parts := map[string]uint64{}, []link{}
+	costs := map[string]uint64{}
+	parts := []link{}
 	for _, pool := range x.pools {
 		for name, use := range pool.Use.Products {
 			if use.Cost > 0 {
@@ -401,6 +413,7 @@ func (v *visit) productPools(p *page, x *product, full map[string]int) {
 		s.Lead = fmt.Sprintf("%s %s not allocated to any pool.",
 			noun.Count(unpooled, x.measure()), either(unpooled == 1, "is", "are"))
 	}
-	s.Half, s.Actions = true, x.actions
+	s.Half = true
+	s.Actions = x.actions
 	v.cutTo(s, fewRows)
 }

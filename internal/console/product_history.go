@@ -86,12 +86,14 @@ func (v *visit) productHistory(p *page, x *product) (*page, error) {
 
 // choose reads what the visitor wants to see, and reports whether that makes sense.
 func (h *history) choose() bool {
-	f, periods := &form{Verb: "Show"}, h.periods()
+	f := &form{Verb: "Show"}
+	periods := h.periods()
 	key := periods[0].key
 	times := f.choice("time", "Period", &key)
 	times.Words = map[string]string{}
 	for _, x := range periods {
-		times.Options, times.Words[x.key] = append(times.Options, x.key), x.option
+		times.Options = append(times.Options, x.key)
+		times.Words[x.key] = x.option
 	}
 	var pools []string
 	for _, x := range h.pools {
@@ -113,8 +115,11 @@ func (h *history) choose() bool {
 		return false
 	}
 	i := slices.IndexFunc(periods, func(x period) bool { return x.key == key })
-	h.period, h.payer = periods[max(i, 0)], either(payers[h.payer] == "", "cost-centre", h.payer)
-	h.Product, h.From, h.To = h.product.name, h.period.from.UTC(), h.period.to.UTC()
+	h.period = periods[max(i, 0)]
+	h.payer = either(payers[h.payer] == "", "cost-centre", h.payer)
+	h.Product = h.product.name
+	h.From = h.period.from.UTC()
+	h.To = h.period.to.UTC()
 	h.ofVendor = either(h.shared, h.vendor, "")
 	return true
 }
@@ -163,7 +168,8 @@ func (h *history) timeline() *section {
 
 // fullDays counts each pool's in the chosen time.
 func (h *history) fullDays() map[string]int {
-	full, r := map[string]int{}, h.reading
+	full := map[string]int{}
+	r := h.reading
 	verdicts := []report.Verdict{*cmp.Or(h.verdict, new(report.Verdict))}
 	r.Pool = ""
 	if h.period.key != "year" {
@@ -187,7 +193,9 @@ func (h *history) curve() {
 		}
 		s := h.page.table("Simulated sizes of "+pool.Pool+", in "+h.measure()+"s",
 			"", "Size", "Unserved requests", "Hours that users wait", "Average job wait in minutes", "Note")
-		s.Lead, s.Half, s.Ordered = reportnoun.Aim(h.verdict.Target), true, true
+		s.Lead = reportnoun.Aim(h.verdict.Target)
+		s.Half = true
+		s.Ordered = true
 		for _, x := range pool.Trial.Curve {
 			if h.Pool != "" || x.More == 0 || max(x.More-pool.Change(), pool.Change()-x.More) <= 2 {
 				s.add(x.Size, x.Unmet, x.PeopleWait/3600, either[any](x.Jobs > 0, x.JobWait/60, ""), reportnoun.Mark(pool, x))
@@ -233,7 +241,8 @@ func (h *history) refusals() (*section, error) {
 	for _, x := range a.Denials {
 		missed += either(x.Scarce, x.True, 0)
 		if n := len(people); n > 0 && people[n-1].Of == x.Of {
-			people[n-1].True, people[n-1].Requests = people[n-1].True+x.True, people[n-1].Requests+x.Requests
+			people[n-1].True = people[n-1].True + x.True
+			people[n-1].Requests = people[n-1].Requests + x.Requests
 		} else {
 			people = append(people, *x)
 		}
@@ -268,7 +277,10 @@ func (h *history) seatHours() (*section, error) {
 		return s, err
 	}
 	// Units have a charge for each product that takes them.
-	sums, amounts, all, most := map[string]float64{}, map[string]float64{}, 0.0, 0.0
+	sums := map[string]float64{}
+	amounts := map[string]float64{}
+	all := 0.0
+	most := 0.0
 	for _, x := range a.Charges {
 		sums[x.Of] += x.SeatHours
 		if x.Amount > 0 {

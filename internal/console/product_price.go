@@ -10,7 +10,9 @@ import (
 )
 
 func setPrice(v *visit) (*form, error) {
-	name, change, typed := v.r.PathValue("product"), apiv1.PriceChange{Vendor: v.query.Get("vendor")}, ""
+	name := v.r.PathValue("product")
+	change := apiv1.PriceChange{Vendor: v.query.Get("vendor")}
+	typed := ""
 	settings, err := v.api.Settings(v.ctx, local)
 	if err != nil {
 		return nil, err

@@ -112,9 +112,11 @@ func (x *product) reasons() string {
 
 // moving says what the verdict moves, and where. People call a pool by its site, if that has no other.
 func (x *product) moving() string {
-	seats, to := uint64(0), map[string]bool{}
+	seats := uint64(0)
+	to := map[string]bool{}
 	for _, m := range x.verdict.Moves {
-		seats, to[m.To] = seats+m.Seats, true
+		seats = seats + m.Seats
+		to[m.To] = true
 	}
 	var names []string
 	for _, pool := range x.verdict.Pools {
@@ -243,7 +245,8 @@ func (x *product) moveAddress() string {
 }
 
 func moveSeats(v *visit) (*form, error) {
-	x, moves := &product{name: v.r.PathValue("product"), vendor: v.query.Get("vendor"), shared: v.query.Has("vendor")}, []apiv1.SeatMove{}
+	x := &product{name: v.r.PathValue("product"), vendor: v.query.Get("vendor"), shared: v.query.Has("vendor")}
+	moves := []apiv1.SeatMove{}
 	for _, text := range v.query["move"] {
 		var m apiv1.SeatMove
 		if _, err := fmt.Sscanf(text, moveFormat, &m.Seats, &m.From, &m.FromRevision, &m.To, &m.ToRevision); err != nil {

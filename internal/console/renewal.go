@@ -34,7 +34,8 @@ func Renewal(ctx context.Context, c *client.Client, of RenewalOf) ([]byte, error
 	if err != nil {
 		return nil, err
 	}
-	v, p := &visit{ctx: ctx, api: c, who: who.Value, zone: time.UTC, now: time.Now().UTC()}, new(page)
+	v := &visit{ctx: ctx, api: c, who: who.Value, zone: time.UTC, now: time.Now().UTC()}
+	p := new(page)
 	if err := v.renewal(p, of); err != nil {
 		return nil, err
 	}
@@ -48,7 +49,9 @@ func renewalPage(v *visit) (*page, error) {
 	if err := cmp.Or(err, usersErr); err != nil {
 		return nil, err
 	}
-	vendors, seenContracts, servers := map[string]bool{"": true}, map[string]bool{"": true}, map[string]bool{"": true}
+	vendors := map[string]bool{"": true}
+	seenContracts := map[string]bool{"": true}
+	servers := map[string]bool{"": true}
 	for _, x := range all {
 		vendors[x.vendor] = true
 		for _, c := range x.contracts {
@@ -62,7 +65,8 @@ func renewalPage(v *visit) (*page, error) {
 		vendors[cmp.Or(c.Vendor, contracts.FirstVendor)] = true
 		seenContracts[c.ID] = true
 	}
-	vendor, contract := v.query.Get("vendor"), v.query.Get("contract")
+	vendor := v.query.Get("vendor")
+	contract := v.query.Get("contract")
 	p.Filter.choice("vendor", "Vendor", &vendor, sorted(vendors)...).Words = map[string]string{
 		"":                    "All vendors",
 		contracts.FirstVendor: "Your first vendor",
@@ -75,7 +79,8 @@ func renewalPage(v *visit) (*page, error) {
 		choice.Words = map[string]string{"": "All products"}
 	}
 	if err = v.renewal(p, RenewalOf{vendor, contract, server}); errors.Is(err, ErrNoProducts) {
-		p.Lead, err = sentence(err.Error()), nil
+		p.Lead = sentence(err.Error())
+		err = nil
 	}
 	return p, err
 }
@@ -185,7 +190,8 @@ func (v *visit) renewalTable(p *page, all []*product, currency string) *section 
 		for _, pool := range x.pools {
 			ends = append(ends, noun.LicenseTerms(cmp.Or(pool.Watch, new(apiv1.Watch)))...)
 		}
-		name, j := noun.Joined(" from ", x.name, either(x.shared, x.maker(), "")), x.verdict
+		name := noun.Joined(" from ", x.name, either(x.shared, x.maker(), ""))
+		j := x.verdict
 		if j == nil {
 			bought, _ := x.bought(v)
 			price := v.priceOf(x.name, x.vendor)

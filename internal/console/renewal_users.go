@@ -44,7 +44,8 @@ func (v *visit) renewedAreas(of RenewalOf) (rows [][]any, err error) {
 		}
 		expiry := noun.LastDay(c.Expiry)
 		for _, area := range sorted(c.Areas) {
-			has, active := c.Areas[area].Max, totals.Value.Areas[area].Active
+			has := c.Areas[area].Max
+			active := totals.Value.Areas[area].Active
 			waiting := waitingIn[[2]string{c.ID, area}]
 			peak := either[any](len(peaks) > 0, peaks[area], "")
 			if !c.Ended && !c.Waits || of.Contract != "" || active > 0 {

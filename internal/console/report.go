@@ -81,7 +81,9 @@ func reportPage(v *visit) (*page, error) {
 	if i < 0 {
 		return nil, errNoPage
 	}
-	kind, r, s := reportKinds[i], &reading{visit: v}, &section{
+	kind := reportKinds[i]
+	r := &reading{visit: v}
+	s := &section{
 		Title: "Result", Empty: "There is no data for this selection.",
 	}
 	p := &page{Title: kind.title, Lead: kind.question, Filter: &form{Verb: "Show"}}
@@ -147,7 +149,8 @@ func (r *reading) poolNames() (names []string, err error) {
 	pools, err := r.allPools()
 	r.inUnits = map[string]bool{}
 	for _, x := range pools {
-		names, r.inUnits[x.Definition.Name] = append(names, x.Definition.Name), x.Units != ""
+		names = append(names, x.Definition.Name)
+		r.inUnits[x.Definition.Name] = x.Units != ""
 	}
 	return names, err
 }
@@ -209,7 +212,8 @@ func (s *section) texts() [][]string {
 func (r *reading) choose(f *form, kind reportKind) bool {
 	year, month, today := r.now.In(r.zone).Date()
 	tonight := time.Date(year, month, today+1, 0, 0, 0, 0, r.zone)
-	end, days := &tonight, kind.days
+	end := &tonight
+	days := kind.days
 	if kind.days > 0 {
 		days = either(days == lastYear, 0, days)
 		x := number(f, "days", either(days == 0, "Days (default: one year)", "Days"), &days)
@@ -233,7 +237,8 @@ func (r *reading) choose(f *form, kind reportKind) bool {
 		f.blame(wrong("days", "Choose 1 to 3660 days."))
 		return false
 	default:
-		r.From, r.To = end.In(r.zone).AddDate(0, 0, -int(days)).UTC(), end.UTC()
+		r.From = end.In(r.zone).AddDate(0, 0, -int(days)).UTC()
+		r.To = end.UTC()
 	}
 	return kind.path != "what-if" || r.Pool != ""
 }
@@ -243,7 +248,10 @@ func (r *reading) ask(q report.Question) (*report.Answer, error) {
 	r.allow(2 * reportTime)
 	ctx, cancel := context.WithTimeout(r.ctx, either(r.w == nil, day, reportTime)) // the command line has time
 	defer cancel()
-	q.Span, q.Names, q.Vendor, q.Server = r.Span, r.names, r.ofVendor, r.ofServer
+	q.Span = r.Span
+	q.Names = r.names
+	q.Vendor = r.ofVendor
+	q.Server = r.ofServer
 	a, err := remote.Ask(ctx, r.api, q, func(int) {}, local)
 	switch fault, known := errors.AsType[*report.Fault](err); {
 	case err == nil:

@@ -54,7 +54,8 @@ func idleReport(r *reading, s *section) error {
 	if err != nil {
 		return err
 	}
-	columns, idle := reportnoun.Holders(r.now), slices.DeleteFunc(a.Holders, func(x report.Holder) bool { return x.Idle == "" })
+	columns := reportnoun.Holders(r.now)
+	idle := slices.DeleteFunc(a.Holders, func(x report.Holder) bool { return x.Idle == "" })
 	s.Head, s.Empty, s.Figure = columns.Titles(""), "No seat seems idle.", chart.Held(idle, r.now).Figure()
 	for _, x := range idle {
 		row := columns.Values(x, r.endLink(apiv1.Lease{ID: x.Lease, User: x.User, Client: x.Client, Lingering: x.Idle == report.Lingers}))
@@ -76,12 +77,14 @@ func forecastReport(r *reading, s *section) error {
 }
 
 func (v *visit) forecasts(s *section, days []report.Point) {
-	columns, list := reportnoun.Forecasts(report.ByPool), report.Forecasts(days)
+	columns := reportnoun.Forecasts(report.ByPool)
+	list := report.Forecasts(days)
 	if v.query.Has("download") {
 		// Spreadsheets keep their released columns.
 		columns = columns[:len(columns)-1]
 	}
-	s.Head, s.Empty = columns.Titles(), "No full day of usage has been recorded for this selection."
+	s.Head = columns.Titles()
+	s.Empty = "No full day of usage has been recorded for this selection."
 	s.Figure = chart.Future(days, list)
 	for _, x := range list {
 		values := columns.Values(x)

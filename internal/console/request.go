@@ -91,9 +91,11 @@ func openRequest(v *visit) (*form, error) {
 	for _, name := range sorted(c.Products) {
 		options = append(options, seats+name)
 	}
-	x, what := apiv1.LicenseRequestOpening{Contract: c.ID}, users+v.query.Get("area")
+	x := apiv1.LicenseRequestOpening{Contract: c.ID}
+	what := users + v.query.Get("area")
 	if v.query.Has("product") {
-		what, x.Seats = seats+v.query.Get("product"), v.after("seats")
+		what = seats + v.query.Get("product")
+		x.Seats = v.after("seats")
 	}
 	delivery := either(v.hosted(), "It goes to your vendor, whose answer will appear under Requests.",
 		"licet doesn't send it anywhere, so order from your vendor as usual, and give them the request's number.")

@@ -106,7 +106,8 @@ func (f *form) merge(sent url.Values) (merged url.Values, saved bool) {
 		if x.set == nil || x.Kind == "hidden" {
 			continue
 		}
-		was, typed := shown.Get(x.Name), strings.ReplaceAll(strings.TrimSpace(sent.Get(x.Name)), "\r", "")
+		was := shown.Get(x.Name)
+		typed := strings.ReplaceAll(strings.TrimSpace(sent.Get(x.Name)), "\r", "")
 		value := typed
 		switch {
 		case was == x.Value:
@@ -120,7 +121,8 @@ func (f *form) merge(sent url.Values) (merged url.Values, saved bool) {
 			f.Meanwhile = append(f.Meanwhile, x.changedFrom(was)+" You chose "+x.reads(typed)+", which would replace that.")
 		}
 		merged.Set(x.Name, value)
-		touched, differs = touched || typed != was, differs || value != x.Value
+		touched = touched || typed != was
+		differs = differs || value != x.Value
 	}
 	return merged, touched && !differs
 }

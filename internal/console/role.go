@@ -90,7 +90,8 @@ func giveRole(v *visit) (*form, error) {
 	choice := f.choice("role", "Role", &x.Name).required()
 	choice.Words = map[string]string{}
 	for _, r := range colleagueRoles {
-		choice.Options, choice.Words[r.key] = append(choice.Options, r.key), r.name
+		choice.Options = append(choice.Options, r.key)
+		choice.Words[r.key] = r.name
 	}
 	f.line("site", "Only at this site", &x.Site).proposing().
 		hint("Required for a site operator. Optional for the help desk and for a report reader.")
@@ -124,7 +125,8 @@ func chooseRole(x *apiv1.TokenCreation) error {
 		return wrong("role", "Choose one of the roles.")
 	}
 	r := colleagueRoles[i]
-	x.Role, x.Only = apiv1.AccessRole(r.role), r.only
+	x.Role = apiv1.AccessRole(r.role)
+	x.Only = r.only
 	switch {
 	case x.Site == "" && r.role == roles.SiteOperator && r.only == "":
 		return wrong("site", "Enter the site that they manage.")

@@ -145,7 +145,8 @@ func endSeat(v *visit) (*form, error) {
 	if err != nil {
 		return nil, err
 	}
-	x, reason := a.Value, ""
+	x := a.Value
+	reason := ""
 	f := &form{
 		Title:  "Revoke the seat of " + x.User + "?",
 		Verb:   "Revoke the seat",
@@ -205,7 +206,8 @@ func convertProject(v *visit) (*form, error) {
 	if err != nil {
 		return nil, err
 	}
-	d, to := x.Definition, apiv1.Conversion{Project: v.query.Get("project")}
+	d := x.Definition
+	to := apiv1.Conversion{Project: v.query.Get("project")}
 	delete(d.Products, v.query.Get("from"))
 	f := &form{
 		Title: "Convert project " + to.Project,

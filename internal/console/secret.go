@@ -25,7 +25,9 @@ type secret struct {
 // showOnce makes a form redirect to a page with its secret. The form's own response would show the secret
 // at each reload, because the API repeats its answer to a repeated request.
 func (v *visit) showOnce(f *form, x secret) error {
-	x.Form, x.Back, f.next = cmp.Or(v.r.PostForm.Get("_id"), f.ID), f.Back, "/secret"
+	x.Form = cmp.Or(v.r.PostForm.Get("_id"), f.ID)
+	x.Back = f.Back
+	f.next = "/secret"
 	return v.keep(secretCookie, x, 5*time.Minute)
 }
 
@@ -50,7 +52,8 @@ func secretPage(v *visit) (*page, error) {
 		Copy:    &field{Label: x.Label, Value: x.Value},
 	}
 	if x.Back == "/" {
-		p.Lead, p.Actions = "Download the connection file now. You won't be able to download it again.", nil
+		p.Lead = "Download the connection file now. You won't be able to download it again."
+		p.Actions = nil
 		p.table("Then run a job",
 			"The overview page shows the command.").Actions = []link{{Text: "Continue to the next step", To: x.Back}}
 	}

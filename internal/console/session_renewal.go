@@ -32,7 +32,9 @@ func (v *visit) renewable(s session) bool {
 
 // signedIn puts what the issuer has answered into a session.
 func (v *visit) signedIn(s session, in oidc.SignIn) session {
-	s.Token, s.Identity, s.Refresh = in.Token, in.Identity, in.Refresh
+	s.Token = in.Token
+	s.Identity = in.Identity
+	s.Refresh = in.Refresh
 	s.Due = min(in.Identity.Ends, v.Issuer.Now().Add(oidc.CheckEvery).Unix())
 	return s
 }
@@ -87,7 +89,8 @@ func (v *visit) renew(s session) session {
 		return s
 	}
 	v.Log.Info("the identity provider did not renew a console session", "reason", err)
-	s.Refresh, s.Identity = "", &oidc.Identity{Subject: s.Identity.Subject}
+	s.Refresh = ""
+	s.Identity = &oidc.Identity{Subject: s.Identity.Subject}
 	return s
 }
 

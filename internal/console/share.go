@@ -100,7 +100,8 @@ func changeShare(v *visit) (*form, error) {
 	if x.Site == "" {
 		f.Title = "Add a quota"
 		site := f.line("site", "Site", &x.Site).proposing().required()
-		site.Options, site.Hint = v.sitesOf(c.ID), "The site name that its instances and pools use."
+		site.Options = v.sitesOf(c.ID)
+		site.Hint = "The site name that its instances and pools use."
 	}
 	areas, products := f.shareFields(c, x)
 	f.try = func(dry context.Context) ([]string, error) {

@@ -53,7 +53,9 @@ func list[K string | uint64](v *visit, s *section, name string, rows int, read f
 				return
 			}
 		}
-		s.Rows, s.Ordered, after = nil, true, none
+		s.Rows = nil
+		s.Ordered = true
+		after = none
 		s.Lead = noun.Joined(" ", s.Lead, "This list is too long to sort: it has more than 10,000 rows.")
 	}
 	switch place := any(&after).(type) {
@@ -64,7 +66,8 @@ func list[K string | uint64](v *visit, s *section, name string, rows int, read f
 	}
 	next, err := read(after, rows)
 	if !s.failed(err) {
-		s.Actions, s.whole = append(paging(v, name, next), s.Actions...), true
+		s.Actions = append(paging(v, name, next), s.Actions...)
+		s.whole = true
 	}
 }
 
@@ -78,7 +81,8 @@ func (v *visit) cutTo(s *section, rows int) {
 	from = min(max(from, 0), len(s.Rows))
 	to := min(from+rows, len(s.Rows))
 	s.Actions = append(paging(v, name, either(to == len(s.Rows), 0, to)), s.Actions...)
-	s.Rows, s.whole = s.Rows[from:to], true
+	s.Rows = s.Rows[from:to]
+	s.whole = true
 }
 
 // arrange sorts a table, and gives it its columns.

@@ -54,12 +54,15 @@ func createToken(v *visit) (*form, error) {
 	var x apiv1.TokenCreation
 	f := &form{Title: "Create a token", Verb: "Create the token", Back: "/cluster/tokens"}
 	if v.guided() {
-		x.Name, x.Pools, f.Back = "jobs", v.query["pool"], "/"
+		x.Name = "jobs"
+		x.Pools = v.query["pool"]
+		f.Back = "/"
 		f.Lead = "The form is already filled in for jobs that check out seats from your pool. " +
 			"You can download the connection file on the next page."
 	}
 	f.name("name", "Name", &x.Name)
-	kinds, words := []string{"client", "instance", roles.OnlyHelpDesk, "site-operator", roles.OnlyReports}, maps.Clone(tokenKinds)
+	kinds := []string{"client", "instance", roles.OnlyHelpDesk, "site-operator", roles.OnlyReports}
+	words := maps.Clone(tokenKinds)
 	if v.who.Customer == "" {
 		kinds = append(kinds, "auditor", "operator", "vendor", roles.OnlyObserve, roles.OnlyShop)
 	} else {

@@ -45,7 +45,8 @@ func (t inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
 		t.api.ServeHTTP(w, in)
 	}()
 	answer := <-w.begun
-	answer.Body, answer.Request = body, r
+	answer.Body = body
+	answer.Request = r
 	return answer, nil
 }
 

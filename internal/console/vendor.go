@@ -76,8 +76,9 @@ func vendorPage(v *visit) (*page, error) {
 		if id := strings.TrimSpace(v.query.Get("contract")); id != "" {
 			return v.redirect(address("contracts", either(strings.Contains(id, ":"), id, x.Name+":"+id), "usage"))
 		}
-		p.Lead, p.Filter = "This vendor was removed on "+v.moment(*x.Removed)+
-			". You can still get usage reports for its contracts, for the final invoice.", &form{Verb: "Show the usage"}
+		p.Lead = "This vendor was removed on " + v.moment(*x.Removed) +
+			". You can still get usage reports for its contracts, for the final invoice."
+		p.Filter = &form{Verb: "Show the usage"}
 		p.Filter.line("contract", "Contract", new(string))
 		return p, nil
 	}
@@ -201,7 +202,9 @@ func createOwnPool(v *visit) (*form, error) {
 			return "", err
 		}
 		d := client.OwnPool(name, seats)
-		d.Site, d.QueueLimit, d.RideOut = v.who.Site, defaults.QueueLimit, defaults.RideOut
+		d.Site = v.who.Site
+		d.QueueLimit = defaults.QueueLimit
+		d.RideOut = defaults.RideOut
 		a, err := v.api.CreatePool(ctx, d)
 		if v.guided() {
 			return "Pool " + name + " was created.", err

@@ -20,7 +20,8 @@ const usageMonth = "2006-01"
 
 // usagePage shows what a contract's vendor bills, and downloads it as the cluster has signed it.
 func usagePage(v *visit) (*page, error) {
-	contract, now := v.r.PathValue("contract"), v.now.UTC()
+	contract := v.r.PathValue("contract")
+	now := v.now.UTC()
 	this := time.Date(now.Year(), now.Month(), 1, 0, 0, 0, 0, time.UTC)
 	month, err := time.Parse(usageMonth, v.query.Get("month"))
 	if err != nil {
@@ -63,7 +64,8 @@ func monthFilter(this, chosen time.Time) *form {
 	x.Words = map[string]string{}
 	for i := range usageMonths {
 		month := this.AddDate(0, -i, 0)
-		x.Options, x.Words[month.Format(usageMonth)] = append(x.Options, month.Format(usageMonth)), month.Format("January 2006")
+		x.Options = append(x.Options, month.Format(usageMonth))
+		x.Words[month.Format(usageMonth)] = month.Format("January 2006")
 	}
 	return f
 }

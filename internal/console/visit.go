@@ -104,7 +104,8 @@ func (v *visit) askWho(options ...client.ReadOption) error {
 	defer cancel()
 	a, err := v.api.Principal(ctx, options...)
 	if err == nil {
-		v.who, v.seen = a.Value, a.Meta
+		v.who = a.Value
+		v.seen = a.Meta
 	}
 	if client.CodeOf(err) != apiv1.CodeForbidden {
 		return err
@@ -115,7 +116,8 @@ func (v *visit) askWho(options ...client.ReadOption) error {
 	case client.CodeOf(denied) == apiv1.CodeForbidden:
 		return err
 	case denied == nil:
-		v.who, v.seen = apiv1.Principal{Person: mine.Value.User}, mine.Meta
+		v.who = apiv1.Principal{Person: mine.Value.User}
+		v.seen = mine.Meta
 	}
 	return denied
 }
@@ -195,7 +197,8 @@ func (v *visit) redirect(to string) (*page, error) {
 
 // allow gives the request more time than the server gives others.
 func (v *visit) allow(d time.Duration) {
-	c, until := http.NewResponseController(v.w), time.Now().Add(d)
+	c := http.NewResponseController(v.w)
+	until := time.Now().Add(d)
 	_ = errors.Join(c.SetReadDeadline(until), c.SetWriteDeadline(until)) // a connection that is gone fails again when it is used
 }
 

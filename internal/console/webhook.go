@@ -35,7 +35,8 @@ func webhooksPage(v *visit) (*page, error) {
 	p.Actions = v.offer(roles.MayAdminister, link{Text: "Add a webhook", To: "/new/webhook", Main: true})
 	s := p.table("All webhooks", "There are no webhooks yet.", "Webhook", "Sends to", "When", "State", "")
 	for _, x := range a.Value.Webhooks {
-		here, state := address("cluster", "webhooks", x.Name), cell{Text: "active"}
+		here := address("cluster", "webhooks", x.Name)
+		state := cell{Text: "active"}
 		if x.Ended != nil {
 			state = cell{Text: "stopped: since " + v.moment(*x.Ended)}
 			p.note("warn", nil, "Webhook %s isn't receiving notifications. "+
@@ -90,7 +91,8 @@ func changeWebhook(v *visit) (*form, error) {
 
 func (v *visit) webhookForm(f *form, x *apiv1.Webhook, addressHint string) *form {
 	var wanted apiv1.WebhookDefinition
-	f.Back, f.revision = webhooksPath, x.Revision
+	f.Back = webhooksPath
+	f.revision = x.Revision
 	f.line("url", "URL", &wanted.URL).required().hint(addressHint)
 	if len(x.Kinds) == 0 {
 		f.fold("Send only some notifications")

@@ -41,7 +41,8 @@ func grouped[T any, K comparable](items []T, key func(T) K) (groups [][]T) {
 	for _, x := range items {
 		i, known := places[key(x)]
 		if !known {
-			i, groups = len(groups), append(groups, nil)
+			i = len(groups)
+			groups = append(groups, nil)
 			places[key(x)] = i
 		}
 		groups[i] = append(groups[i], x)

@@ -243,7 +243,8 @@ func (r Request) bestPool(ctx context.Context, c *client.Client, ask apiv1.Check
 		lease, err := checkout(client.WithDryRun(ctx), c, ask)
 		// Each dry run counts its days from a later moment.
 		if err == nil && lease.Ends.After(ends.Add(time.Hour)) {
-			best, ends = ask.Pool, lease.Ends
+			best = ask.Pool
+			ends = lease.Ends
 		}
 		if err == nil && r.Ask.BorrowDays != client.Longest {
 			break
@@ -265,9 +266,11 @@ func (r Request) mayPassOver(code apiv1.Code) bool {
 
 // inPlaceOf returns the request for a borrow that covers all that an entry does.
 func (r Request) inPlaceOf(old Entry) apiv1.Checkout {
-	ask, l := namedAs(r.Ask, old), old.Lease
+	ask := namedAs(r.Ask, old)
+	l := old.Lease
 	ask.Pool, ask.Vendor = l.Pool, ""
-	ask.Count, ask.Released = max(ask.Count, l.Count), cmp.Or(ask.Released, old.Released)
+	ask.Count = max(ask.Count, l.Count)
+	ask.Released = cmp.Or(ask.Released, old.Released)
 	if l.Borrow {
 		ask.BorrowDays = max(ask.BorrowDays, uint32(max(time.Until(l.Ends)+day-1, 0)/day)) //nolint:gosec // G115: a Duration has fewer days
 	}
@@ -322,7 +325,8 @@ func checkout(ctx context.Context, c *client.Client, ask apiv1.Checkout) (*apiv1
 	case asksToMove(ask):
 		return nil, explainTooOld(err)
 	}
-	ask.Fingerprint, ask.Portable = "", false
+	ask.Fingerprint = ""
+	ask.Portable = false
 	return checkoutAsIs(ctx, c, ask)
 }
 

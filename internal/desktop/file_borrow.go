@@ -46,7 +46,8 @@ func (s Store) WriteRequest(ctx context.Context, r Request) ([]byte, error) {
 	x := request{Checkout: r.Ask, Own: r.Child || r.UserUnsaid}
 	if own := slices.DeleteFunc(s.running(&r), Entry.isLockedElsewhere); len(own) > 0 {
 		x.Checkout = r.inPlaceOf(own[0])
-		x.Checkout.Pool, x.Checkout.Vendor = r.Ask.Pool, r.Ask.Vendor
+		x.Checkout.Pool = r.Ask.Pool
+		x.Checkout.Vendor = r.Ask.Vendor
 		x.Has = new(own[0].confirmation())
 	}
 	return pack(requestFormat, x)
@@ -104,7 +105,8 @@ func (s Store) Load(ctx context.Context, file []byte, endpoints []string) (apiv1
 	done := s.awaitTurn(ctx)
 	defer done()
 	e := x.Entry
-	e.path, e.Endpoints = s.pathOf(e.Lease), slices.Concat(e.Endpoints, endpoints)
+	e.path = s.pathOf(e.Lease)
+	e.Endpoints = slices.Concat(e.Endpoints, endpoints)
 	r := Request{Ask: apiv1.Checkout{Product: e.Lease.Product, User: e.Lease.User, Client: e.Lease.Client}}
 	if err := r.checkResponse(e); err != nil {
 		return apiv1.Lease{}, err

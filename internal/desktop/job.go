@@ -50,7 +50,9 @@ func (s *Seat) Lease() apiv1.Lease {
 		for _, x := range s.rigs {
 			numbers = append(numbers, x.Number)
 		}
-		l.Count, l.SeatNumbers, l.OwnSeats = uint64(len(numbers)), &numbers, &s.rigs
+		l.Count = uint64(len(numbers))
+		l.SeatNumbers = &numbers
+		l.OwnSeats = &s.rigs
 	}
 	return l
 }
@@ -87,7 +89,8 @@ func (e Entry) lockRigs(among []apiv1.LentSeat, count uint64) (rigs []apiv1.Lent
 	for _, x := range among {
 		lock := flock.New(filepath.Join(filepath.Dir(e.path), fmt.Sprintf("seat-%d-of-%s.lock", x.Number, e.Lease.Pool)))
 		if locked, err := lock.TryLock(); locked || err != nil {
-			rigs, locks = append(rigs, x), append(locks, lock)
+			rigs = append(rigs, x)
+			locks = append(locks, lock)
 			if uint64(len(rigs)) == count {
 				return rigs, locks
 			}
@@ -148,7 +151,8 @@ func (r Request) occupy(ctx context.Context, c *client.Client, e Entry, seat *Se
 	for _, lock := range locks {
 		_ = os.WriteFile(inUse(lock), nil, 0o600) // it matters only after a kill
 	}
-	seat.rigs, seat.locks = rigs, locks
+	seat.rigs = rigs
+	seat.locks = locks
 	return nil
 }
 

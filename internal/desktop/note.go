@@ -165,7 +165,8 @@ func (n *Note) use(e Entry) bool {
 	if err != nil {
 		return false
 	}
-	used, spare := n.seat.UseBorrow(n.r.verifier(e), e.text()) == nil, next
+	used := n.seat.UseBorrow(n.r.verifier(e), e.text()) == nil
+	spare := next
 	if used {
 		spare = n.seat.place.Swap(next)
 	}

@@ -56,9 +56,11 @@ func (fullError) Is(target error) bool { return target == errBusy }
 // placeKey returns what the places on a verified borrow are named after.
 func (e Entry) placeKey() string {
 	b := e.signed
-	prefix, owner := "", fmt.Appendln(nil, b.Cluster, b.Pool, b.Product, names.Key(b.User), b.Client)
+	prefix := ""
+	owner := fmt.Appendln(nil, b.Cluster, b.Pool, b.Product, names.Key(b.User), b.Client)
 	if e.Lease.AllLogins && e.isLocked() {
-		prefix, owner = "licet.", fmt.Appendln(nil, b.Cluster, b.Pool, b.Lock.Fingerprint)
+		prefix = "licet."
+		owner = fmt.Appendln(nil, b.Cluster, b.Pool, b.Lock.Fingerprint)
 	}
 	sum := sha256.Sum256(owner)
 	return fmt.Sprintf("%s%x", prefix, sum[:8])
@@ -102,8 +104,10 @@ func (e Entry) admit(ctx context.Context, count uint64, from Entry, has *place) 
 	if !e.isLocked() || e.signed.Lock.Sessions == 0 {
 		return nil, nil
 	}
-	b, count := e.signed, max(count, 1)
-	p, dir := &place{of: e.placeKey()}, filepath.Join(e.store().dir, "programs")
+	b := e.signed
+	count = max(count, 1)
+	p := &place{of: e.placeKey()}
+	dir := filepath.Join(e.store().dir, "programs")
 	if has != nil && slices.Contains(e.placeKeys(), has.of) {
 		return has, nil
 	}

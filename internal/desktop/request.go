@@ -127,7 +127,8 @@ func (r Request) oneVendor(ctx context.Context, c *client.Client, entries []Entr
 // userOf returns whom a person means who names no user. That is the login of the request, unless only
 // a program has the product here, and knows the person by another name.
 func (s Store) userOf(r Request) string {
-	login, others := r.Ask.User, map[string]bool{}
+	login := r.Ask.User
+	others := map[string]bool{}
 	for _, e := range s.ofProduct(r) {
 		if e.Lease.Borrow && time.Now().After(e.Lease.Ends) || !e.Lease.Borrow && (!e.Follows || e.isAbandoned()) {
 			continue

@@ -14,7 +14,8 @@ var placeholderUUIDs = []string{strings.Repeat("00", 16), strings.Repeat("ff", 1
 func systemUUID(table []byte) string {
 	const header, systemInformation, from, to = 4, 1, 8, 24
 	for len(table) >= header {
-		kind, length := table[0], int(table[1])
+		kind := table[0]
+		length := int(table[1])
 		if length < header || length > len(table) {
 			break
 		}

@@ -41,7 +41,8 @@ func (s Store) take(ctx context.Context, c *client.Client, r Request, onTicket .
 			return borrowed, nil
 		}
 		// In the cluster's queue, the job might wait for the end of its own borrow.
-		waits, now := r.Waits != nil && r.Ask.Queue && errors.Is(unusable, errBusy), r
+		waits := r.Waits != nil && r.Ask.Queue && errors.Is(unusable, errBusy)
+		now := r
 		now.Ask.Queue = r.Ask.Queue && !waits
 		if !waits || time.Since(asked) > askEvery {
 			switch seat, err := s.checkoutInTurn(ctx, c, now, known, onTicket...); {
@@ -280,7 +281,8 @@ func (s Store) replaceAbandoned(ctx context.Context, c *client.Client, r Request
 			continue // another program was quicker
 		}
 		ask := r.Ask
-		ask.Queue, ask.Replaces = false, &apiv1.Replaced{Lease: e.Lease.ID, Handle: e.Lease.Handle}
+		ask.Queue = false
+		ask.Replaces = &apiv1.Replaced{Lease: e.Lease.ID, Handle: e.Lease.Handle}
 		seat, err := c.Hold(ctx, ask)
 		if errors.Is(err, resume.ErrInUse) {
 			e.unlock()

@@ -258,7 +258,8 @@ func (c *nodeCollector) Describe(out chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector.
 func (c *nodeCollector) Collect(out chan<- prometheus.Metric) {
-	s, e := c.read(), emitter{c.descs, out}
+	s := c.read()
+	e := emitter{c.descs, out}
 	e.gauge("licet_build_info", 1, s.Version, runtime.Version())
 	e.standing(&s)
 	e.consensus(&s)

@@ -150,7 +150,9 @@ func (e emitter) seats(v *fsm.View) {
 	readPage := func(after string) []seats.PoolStatus { return v.Pools("", after, readAtOnce) }
 	pools := all(readPage, func(p seats.PoolStatus) string { return p.Name })
 	e.contracts(v)
-	rest, omitted, named := productSeats{pool: other, product: other}, 0, 0
+	rest := productSeats{pool: other, product: other}
+	omitted := 0
+	named := 0
 	namedOf := map[string]int{}
 	for _, p := range pools {
 		customer := v.CallerQuotaCustomer(roles.Scope{Pools: []string{p.Name}})
@@ -220,7 +222,8 @@ func (e emitter) contracts(v *fsm.View) {
 
 // seatsOf are the seats of a pool's product.
 func seatsOf(p seats.PoolStatus, i int) productSeats {
-	use, free := p.Use.Products[i], p.Free[i]
+	use := p.Use.Products[i]
+	free := p.Free[i]
 	if free.Dropped {
 		free.Why = ""
 	}

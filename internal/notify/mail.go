@@ -122,7 +122,8 @@ func (c *Courier) mail(ctx context.Context, l *notices.Letter) notices.Attempt {
 		return failed("The mail server %s %v", m.Host, err)
 	}
 	defer s.close()
-	client, connection := s.client, s.connection
+	client := s.client
+	connection := s.connection
 	// Request SMTPUTF8 only if the address needs it, because servers further on may not support it (RFC
 	// 6531, 3.4).
 	foreign := strings.ContainsFunc(mailbox(l.Address), func(r rune) bool { return r > unicode.MaxASCII })
@@ -159,7 +160,8 @@ func (m *Mail) write(l *notices.Letter, agent string) (*mail.Msg, error) {
 	if err := errors.Join(letter.From(m.From), letter.To(mailbox(l.Address))); err != nil {
 		return nil, err
 	}
-	id, text := deliveryID(l), Word(l.Notice)
+	id := deliveryID(l)
+	text := Word(l.Notice)
 	_, domain, _ := strings.Cut(m.From, "@")
 	letter.SetMessageIDWithValue(id + "@" + strings.TrimSuffix(domain, ">"))
 	// Who has an old one sent again gets it as of then: filters distrust mail of last week.

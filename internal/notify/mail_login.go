@@ -84,7 +84,8 @@ func (c *Courier) open(ctx context.Context, m *Mail) (session, error) {
 // credentials returns the password or token, and the methods for it.
 func (c *Courier) credentials(ctx context.Context, m *Mail) (secret string, methods []string, err error) {
 	c.logins.mu.Lock()
-	method, token := c.logins.method, c.logins.token
+	method := c.logins.method
+	token := c.logins.token
 	c.logins.mu.Unlock()
 	if m.OAuth == nil {
 		methods = slices.Clone(passwordMethods)

@@ -80,7 +80,8 @@ func (c *Courier) call(ctx context.Context, l *notices.Letter, key ed25519.Priva
 	if err != nil {
 		return refused("%v", err)
 	}
-	id, at := deliveryID(l), strconv.FormatInt(time.Now().Unix(), 10)
+	id := deliveryID(l)
+	at := strconv.FormatInt(time.Now().Unix(), 10)
 	request.Header.Set("Content-Type", "application/json")
 	request.Header.Set("User-Agent", c.options.Agent)
 	request.Header.Set("Webhook-Id", id)

@@ -50,7 +50,9 @@ type Attempt struct {
 
 // Randomise gives the attempt new values that nobody can guess.
 func (a *Attempt) Randomise() {
-	a.State, a.Nonce, a.Verifier = rand.Text(), rand.Text(), oauth2.GenerateVerifier()
+	a.State = rand.Text()
+	a.Nonce = rand.Text()
+	a.Verifier = oauth2.GenerateVerifier()
 }
 
 // optionalScopes begins with the scopes that providers refuse most often. Dex and Okta need groups to send groups.

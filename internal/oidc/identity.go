@@ -48,7 +48,8 @@ func (i *Issuer) identify(ctx context.Context, token string) (*Identity, *Error)
 	who := &Identity{Subject: id.Subject, Ends: id.Expiry.Unix()}
 	signature, err := jose.ParseSignedCompact(token, algorithms)
 	if err == nil {
-		who.Key, err = signature.Signatures[0].Header.KeyID, id.Claims(&who.Claims)
+		who.Key = signature.Signatures[0].Header.KeyID
+		err = id.Claims(&who.Claims)
 	}
 	if err != nil {
 		return nil, i.refusal(err)
@@ -101,7 +102,8 @@ func (i *Issuer) reduced(who *Identity) *Identity {
 	}
 	names := []string{i.options.UserClaim, verifiedClaim}
 	for _, r := range i.rolesOf(who.Claims) {
-		groups, names = append(groups, r.Group), append(names, r.UserClaim)
+		groups = append(groups, r.Group)
+		names = append(names, r.UserClaim)
 	}
 	small := *who
 	small.Groups = i.groupsOf(who)

@@ -52,7 +52,8 @@ func (i *Issuer) ask(ctx context.Context) (*trust, *Error) {
 		}
 	}
 	i.mu.Lock()
-	failure, again := i.failure, i.next.Sub(i.options.Now())
+	failure := i.failure
+	again := i.next.Sub(i.options.Now())
 	i.mu.Unlock()
 	if failure != nil {
 		fault := i.unavailable(max(again, firstPause))

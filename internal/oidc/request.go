@@ -56,7 +56,8 @@ func (c *Client) send(ctx context.Context, to Endpoint, form url.Values) (Reply,
 			return reply, nil
 		}
 		if refusal == nil || refusal.isAboutClient() {
-			kept, refusal = reply, fault
+			kept = reply
+			refusal = fault
 		}
 		if fault.retry > 0 {
 			break

@@ -79,7 +79,8 @@ func (i *Issuer) fetch(ctx context.Context) (*trust, error) {
 	if len(t.algorithms) == 0 {
 		return nil, fmt.Errorf("the identity provider supports none of the signing algorithms %v", algorithms)
 	}
-	t.provider, t.discovery = provider, discoveryOf(provider)
+	t.provider = provider
+	t.discovery = discoveryOf(provider)
 	t.signOut, _ = document.SignOut.(string)
 	t.keys, err = i.fetchKeys(ctx, document.Keys)
 	return t, err

@@ -55,7 +55,8 @@ func (s Source) Answer(q Question) (*Answer, error) {
 		}
 		return hide(what, name, at)
 	}
-	q.Within, q.Idle = cmp.Or(q.Within, UsualWithin), cmp.Or(q.Idle, UsualIdle)
+	q.Within = cmp.Or(q.Within, UsualWithin)
+	q.Idle = cmp.Or(q.Idle, UsualIdle)
 	if end := cmp.Or(q.To, s.Now); q.From.IsZero() && !end.IsZero() && slices.Contains([]string{"verdict", "what-if", "forecast"}, q.Kind) {
 		q.From = YearBefore(end)
 	}
@@ -89,7 +90,8 @@ func (s Source) Answer(q Question) (*Answer, error) {
 
 func (r *reading) usage() (err error) {
 	u := &Usage{Step: r.q.Step(), Whole: r.q.By == "all", Until: r.end(r.source.Now)}
-	from, yield := r.q.From, r.source.Yield
+	from := r.q.From
+	yield := r.source.Yield
 	if r.q.Kind == "forecast" {
 		from = from.Truncate(day)
 	}
@@ -118,7 +120,8 @@ func (r *reading) usage() (err error) {
 		// A trend compares days by their distance, so it takes those after the last gap.
 		r.Points = slices.DeleteFunc(r.Points, func(p Point) bool { return p.From.Before(gap[1]) })
 	}
-	r.From, r.Forecasts = later(r.From, r.q.From), Forecasts(r.Points)
+	r.From = later(r.From, r.q.From)
+	r.Forecasts = Forecasts(r.Points)
 	return err
 }
 

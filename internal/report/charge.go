@@ -98,13 +98,16 @@ func (b *bill) readSheets(sheets *book) error {
 }
 
 func (b *bill) add(x *fsmpb.Checkout, key chargeOf, ms int64) {
-	payers, hidden := map[string][]string{"user": {x.User}, "group": x.Groups, "cost-centre": {x.CostCentre}}[b.q.By], key.hidden
+	payers := map[string][]string{"user": {x.User}, "group": x.Groups, "cost-centre": {x.CostCentre}}[b.q.By]
+	hidden := key.hidden
 	login, _, _ := strings.Cut(x.User, "@")
 	for _, of := range payers {
 		// Unix, for one, names a group after each user.
 		isPerson := of != "" && (strings.EqualFold(of, x.User) || strings.EqualFold(of, login))
-		b.named, b.hidden = b.named || isPerson && !hidden, b.hidden || isPerson && hidden
-		key.of, key.hidden = of, isPerson && hidden
+		b.named = b.named || isPerson && !hidden
+		b.hidden = b.hidden || isPerson && hidden
+		key.of = of
+		key.hidden = isPerson && hidden
 		if key.hidden {
 			key.of = x.User
 		} else if b.q.By == "cost-centre" {
@@ -131,13 +134,15 @@ func (b *bill) charges(rates map[place]float64) []Charge {
 			Amount:    merged[of].Amount + ms*rates[key.line],
 		}
 	}
-	list, totals := slices.AppendSeq([]Charge{}, maps.Values(merged)), map[string]float64{}
+	list := slices.AppendSeq([]Charge{}, maps.Values(merged))
+	totals := map[string]float64{}
 	slices.SortFunc(list, func(a, b Charge) int { return cmp.Or(cmp.Compare(a.Of, b.Of), cmp.Compare(a.Product, b.Product)) })
 	for _, x := range list {
 		totals[x.Product] += x.SeatHours
 	}
 	for i, x := range list {
-		list[i].Percent, list[i].Amount = 100*x.SeatHours/totals[x.Product], math.Round(x.Amount)/100
+		list[i].Percent = 100 * x.SeatHours / totals[x.Product]
+		list[i].Amount = math.Round(x.Amount) / 100
 	}
 	return list
 }

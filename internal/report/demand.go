@@ -103,7 +103,8 @@ func (d *Demand) Take(e *Event) {
 		d.queue(e.asQueued())
 	case Dequeued:
 		if n := d.tickets[e.Ticket]; n != nil {
-			n.left, n.moved = e.At.UnixMilli(), e.Code == movedOn
+			n.left = e.At.UnixMilli()
+			n.moved = e.Code == movedOn
 		}
 	case Denied:
 		d.deny(e)
@@ -208,12 +209,14 @@ func (d *Demand) ask(e *Event) *need {
 	}
 	if n := r.open; n != nil && n.queued == 0 {
 		a.step = max(0, a.at-n.last().at) / (1 + a.repeats)
-		n.again, d.requests = append(n.again, a), d.requests+1
+		n.again = append(n.again, a)
+		d.requests = d.requests + 1
 		r.lastAt = a.at
 		return n
 	}
 	failed, pause := r.notePause(e)
-	r.latest, r.lastAt = nil, a.at
+	r.latest = nil
+	r.lastAt = a.at
 	if d.onlyDenied && a.code == "" && r.open == nil {
 		return nil
 	}
@@ -226,7 +229,8 @@ func (d *Demand) ask(e *Event) *need {
 
 func (d *Demand) add(n *need) *need {
 	if n.code != "" || !d.onlyDenied {
-		d.needs, d.requests = append(d.needs, n), d.requests+1
+		d.needs = append(d.needs, n)
+		d.requests = d.requests + 1
 	}
 	return n
 }
@@ -273,7 +277,8 @@ func (d *Demand) noteQueuer(e *Event) {
 	if !e.ask.Queue || e.ask.Job != "" || d.queuers[e.ask.User].isFarm() {
 		return
 	}
-	q, today := d.queuers[e.ask.User], e.At.UnixMilli()/day.Milliseconds()
+	q := d.queuers[e.ask.User]
+	today := e.At.UnixMilli() / day.Milliseconds()
 	if q == nil || q.day != today {
 		q = &queuer{day: today}
 		d.queuers[e.ask.User] = q

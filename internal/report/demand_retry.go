@@ -99,7 +99,8 @@ func (r *requester) evidence(class int) evidence {
 
 // showsRetries reports whether most of the attempts were retries. It returns assumed if that may be chance.
 func (x evidence) showsRetries(assumed bool) bool {
-	seen, threshold := float64(x.seen)/1000, 2*float64(x.explained)/1000
+	seen := float64(x.seen) / 1000
+	threshold := 2 * float64(x.explained) / 1000
 	if math.Abs(seen-threshold) <= 2*math.Sqrt(max(seen, threshold)) {
 		return assumed
 	}
@@ -116,7 +117,9 @@ func (d *Demand) linkRetries() {
 		}
 	}
 	for _, n := range d.needs {
-		n.retryOf, n.retried, n.firstAt = nil, false, n.at
+		n.retryOf = nil
+		n.retried = false
+		n.firstAt = n.at
 		class := classOf(n.pause)
 		if n.after == nil || class == len(all) || !n.mayRepeat(n.after) {
 			continue
@@ -129,7 +132,8 @@ func (d *Demand) linkRetries() {
 }
 
 func (n *need) repeat(earlier *need) {
-	n.retryOf, n.firstAt = earlier, earlier.firstAt
+	n.retryOf = earlier
+	n.firstAt = earlier.firstAt
 	earlier.retried = true
 }
 

@@ -84,7 +84,8 @@ func (d *Demand) assumeCounts() {
 	var sizes recentSizes
 	var held agenda
 	var used uint64
-	capacity, own := d.peakSince(0), map[string]recentSizes{}
+	capacity := d.peakSince(0)
+	own := map[string]recentSizes{}
 	for _, n := range d.needs {
 		for len(held) > 0 && held.first() <= n.at {
 			used -= held.take().need.last().weight

@@ -72,7 +72,8 @@ func (x *Denials) Add(d *Demand, until time.Time) error {
 }
 
 func (x *Denials) count(d *Demand, n *need, a *attempt) *DenialCount {
-	of, user := denialOf{reason: a.code, setting: settings[a.code], scarce: scarce(a.code)}, lower(a.ask.User)
+	of := denialOf{reason: a.code, setting: settings[a.code], scarce: scarce(a.code)}
+	user := lower(a.ask.User)
 	if a.ticket {
 		of.reason = Queueing
 	}
@@ -88,7 +89,8 @@ func (x *Denials) count(d *Demand, n *need, a *attempt) *DenialCount {
 		x.counts[of] = c
 	}
 	c.users[user] = struct{}{}
-	c.Requests, c.Users = c.Requests+1+uint64(max(a.repeats, 0)), len(c.users)
+	c.Requests = c.Requests + 1 + uint64(max(a.repeats, 0))
+	c.Users = len(c.users)
 	return c
 }
 

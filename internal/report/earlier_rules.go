@@ -96,7 +96,9 @@ func (l *Ledger) inferRefusal(kind uint32, body *fsmpb.Body, o *fsmpb.Outcome) {
 }
 
 func (l *Ledger) inferGrant(body *fsmpb.Body, o *fsmpb.Outcome) {
-	r, ask, claimed := o.GetLease().Lease, l.askOf(body, o), body.GetClaimOffer().GetTicket()
+	r := o.GetLease().Lease
+	ask := l.askOf(body, o)
+	claimed := body.GetClaimOffer().GetTicket()
 	p := l.pool(r.Pool)
 	l.drop(claimed)
 	if r.Project == "" && p.Pool.Linger > 0 {

@@ -77,7 +77,8 @@ const movedOn refusals.Code = "moved"
 func (e *Event) asQueued() *Event {
 	if e.Kind == Moved {
 		e = new(*e)
-		e.Kind, e.At = Queued, e.since
+		e.Kind = Queued
+		e.At = e.since
 	}
 	return e
 }

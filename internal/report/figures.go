@@ -103,13 +103,16 @@ func newestSetback(list base.ClockSetbacks) uint64 {
 
 // start continues where the files end. It leaves f.rows nil if it has to wait for rows or a save.
 func (f *Figures) start(source Source) error {
-	f.rows, f.unsaved, f.setback = nil, false, newestSetback(source.Setbacks)
+	f.rows = nil
+	f.unsaved = false
+	f.setback = newestSetback(source.Setbacks)
 	f.row.Store(0)
 	if err := f.load(source.Setbacks); err != nil {
 		return err
 	}
 	// Begin a little earlier, so that a report of the last hour finds its changes in memory.
-	resume, r := f.today.To, &reading{source: source}
+	resume := f.today.To
+	r := &reading{source: source}
 	if err := r.begin(resume.Add(-2 * time.Hour)); lacksRows(err) {
 		return nil
 	} else if err != nil {
@@ -139,7 +142,8 @@ func (f *Figures) start(source Source) error {
 			f.recent.add(&c)
 		}
 	})
-	f.rows, r.ledger.outcomes = r, f.Outcomes
+	f.rows = r
+	r.ledger.outcomes = f.Outcomes
 	f.row.Store(r.after)
 	return r.catchUp(r.after)
 }
@@ -174,7 +178,8 @@ func (f *Figures) load(setbacks base.ClockSetbacks) error {
 
 // follow processes the new rows. It stops before a row that needs a save which doesn't exist yet.
 func (f *Figures) follow(source Source, v *fsm.View) error {
-	r, listed := f.rows, false
+	r := f.rows
+	listed := false
 	r.source = source
 	var fault error
 	err := audit.Follow(f.trail, v, f.row.Load(), func(w *trail.Write) bool {

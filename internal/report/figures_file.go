@@ -103,7 +103,8 @@ func (d *dayWriter) add(h *Hour) {
 		series = Label{Level: h.Level, Pool: h.Pool, Product: h.Product}
 	}
 	start := h.From.Truncate(time.Hour)
-	r, hour := d.current[series], int64(start.Hour())
+	r := d.current[series]
+	hour := int64(start.Hour())
 	if r == nil || r.Label != h.Label || hour < r.next {
 		if d.current == nil {
 			d.current = map[Label]*openRun{}
@@ -125,10 +126,13 @@ func (d *dayWriter) add(h *Hour) {
 	var changed []byte
 	for i, n := range now {
 		if n != r.last[i] {
-			mask, changed = mask|1<<i, binary.AppendUvarint(changed, n)
+			mask = mask | 1<<i
+			changed = binary.AppendUvarint(changed, n)
 		}
 	}
-	r.data, r.last, r.next = append(binary.AppendUvarint(r.data, mask), changed...), now, hour+1
+	r.data = append(binary.AppendUvarint(r.data, mask), changed...)
+	r.last = now
+	r.next = hour + 1
 }
 
 func (d *dayWriter) level(l Level) (b []byte) {
@@ -281,7 +285,9 @@ func member(archive *zip.ReadCloser, name string) ([]byte, error) {
 
 // visit passes on the hours that begin at or after from and before to.
 func (d *storedDay) visit(from, to time.Time, visit func(*Hour)) {
-	midnight, first, end := d.From.Truncate(day).UnixMilli(), from.UnixMilli(), to.UnixMilli()
+	midnight := d.From.Truncate(day).UnixMilli()
+	first := from.UnixMilli()
+	end := to.UnixMilli()
 	var h Hour
 	for _, r := range d.runs {
 		var f fields
@@ -293,10 +299,21 @@ func (d *storedDay) visit(from, to time.Time, visit func(*Hour)) {
 			}
 			start += int64(f[8]&31) * hourMs
 			if begins := start + int64(f[9]&smallMask); first <= begins && begins < end {
-				h.Label, h.From, h.To = r.Label, timeOf(begins), timeOf(start+hourMs-int64(f[10]&smallMask))
-				h.Peak, h.SeatMs, h.Denials, h.Scarce = f[0], f[1], f[2], f[3]
-				h.Queued, h.WaitMs, h.Size, h.Gone = f[4], f[5], f[6], f[7] != 0
-				h.unknownMs, h.fullMs, h.sight, h.loggedMs = f[11], f[12], sight(f[13]), f[14]
+				h.Label = r.Label
+				h.From = timeOf(begins)
+				h.To = timeOf(start + hourMs - int64(f[10]&smallMask))
+				h.Peak = f[0]
+				h.SeatMs = f[1]
+				h.Denials = f[2]
+				h.Scarce = f[3]
+				h.Queued = f[4]
+				h.WaitMs = f[5]
+				h.Size = f[6]
+				h.Gone = f[7] != 0
+				h.unknownMs = f[11]
+				h.fullMs = f[12]
+				h.sight = sight(f[13])
+				h.loggedMs = f[14]
 				visit(&h)
 			}
 		}
@@ -315,7 +332,8 @@ type varints struct {
 func (v *varints) next() uint64 {
 	n, size := binary.Uvarint(v.data)
 	if size <= 0 {
-		v.data, v.damaged = nil, true
+		v.data = nil
+		v.damaged = true
 		return 0
 	}
 	v.data = v.data[size:]
@@ -327,7 +345,8 @@ func (v *varints) small() int64 { return int64(v.next() & smallMask) }
 func (v *varints) bytes() (b []byte) {
 	n := v.next()
 	if n > uint64(len(v.data)) {
-		v.data, v.damaged = nil, true
+		v.data = nil
+		v.damaged = true
 		return nil
 	}
 	b, v.data = v.data[:n], v.data[n:]

@@ -47,7 +47,9 @@ func (r *recentChanges) trim(before time.Time) {
 	if !before.After(r.from) {
 		return
 	}
-	r.from, r.whole, r.kept = before, false, 0
+	r.from = before
+	r.whole = false
+	r.kept = 0
 	for pool, list := range r.pools {
 		n := slices.IndexFunc(list, func(c numbered) bool { return c.ms >= before.UnixMilli() })
 		if n < 0 {

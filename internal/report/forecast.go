@@ -82,7 +82,8 @@ func forecast(days []Point) Forecast {
 	last := days[len(days)-1]
 	f := Forecast{Pool: last.Pool, Product: last.Product, Size: cmp.Or(last.SizeNow, last.Size), Outlook: Unknown, Days: len(days)}
 	for _, p := range days[max(0, len(days)-recent):] {
-		f.Peak, f.FullDays = max(f.Peak, p.Peak), f.FullDays+p.FullDays
+		f.Peak = max(f.Peak, p.Peak)
+		f.FullDays = f.FullDays + p.FullDays
 		// A pool that has grown since is not full any more.
 		if seats.Full(p.Peak, f.Size) || p.FullDays > 0 && p.Size >= f.Size {
 			f.Outlook = Full
@@ -93,7 +94,9 @@ func forecast(days []Point) Forecast {
 	}
 	t := trendOf(days)
 	f.Outlook, f.Change = Enough, t.percent()
-	f.PerWeek, f.Slowest, f.Fastest = t.perWeek, t.perWeek-t.noise, t.perWeek+t.noise
+	f.PerWeek = t.perWeek
+	f.Slowest = t.perWeek - t.noise
+	f.Fastest = t.perWeek + t.noise
 	if t.isClear() {
 		f.Exhausted = f.reach(days, t, f.PerWeek)
 		f.Earliest, f.Latest = f.reach(days, t, f.Fastest), f.reach(days, t, f.Slowest)

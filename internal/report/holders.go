@@ -61,7 +61,9 @@ func (h *Holders) Take(e *Event) {
 
 // List returns the holders at a moment, in the order of their checkouts.
 func (h *Holders) List(l *Ledger, at time.Time) []Holder {
-	list, leases, newest := []Holder{}, l.Leases(), map[userKey]*Lease{}
+	list := []Holder{}
+	leases := l.Leases()
+	newest := map[userKey]*Lease{}
 	for _, x := range leases {
 		newest[x.userKey()] = x
 	}
@@ -158,7 +160,8 @@ func (h *Holders) judge(o *Holder, x, newest *Lease, at time.Time) {
 	case x.unused:
 		o.Idle = Unused
 	case last.Client != x.Client && last.At.After(x.Since) && (!shared || newest.shares != x.shares):
-		o.Idle, o.Elsewhere = Elsewhere, last.Client
+		o.Idle = Elsewhere
+		o.Elsewhere = last.Client
 	case !x.Borrowed && at.Sub(x.Since) >= h.Idle:
 		o.Idle = Unbroken
 	}

@@ -115,10 +115,12 @@ func (h *hourReader) day(date time.Time) error {
 // usable is the part of a day that the report takes from its file. An hour that the report cuts is
 // counted again, if that is still possible.
 func (h *hourReader) usable(d *storedDay) (from, to time.Time) {
-	widened, canCut := "the audit entries of %s were deleted, so the report counts that whole hour", h.canCount
+	widened := "the audit entries of %s were deleted, so the report counts that whole hour"
+	canCut := h.canCount
 	if h.source.own != nil && h.source.State.HostsSeveralCustomers() {
 		// The rows are those of all customers.
-		widened, canCut = "the report counts the whole hour of %s", h.recent.has
+		widened = "the report counts the whole hour of %s"
+		canCut = h.recent.has
 	}
 	from, to = d.From, d.To
 	if h.at.After(from) && h.at.Before(to) {
@@ -188,7 +190,8 @@ func (h *hourReader) count(to time.Time) (err error) {
 		h.remember(h.recent.remarks, h.at, to)
 		t.visit = h.pass
 		h.recent.replay(t)
-		h.Until, h.found = part.end(later(h.source.Now, h.recent.end)), h.found || len(h.recent.pools[h.q.Pool]) > 0
+		h.Until = part.end(later(h.source.Now, h.recent.end))
+		h.found = h.found || len(h.recent.pools[h.q.Pool]) > 0
 	} else if err = h.countRows(part, t); lacksRows(err) && (!h.From.IsZero() || !to.Equal(h.q.To)) {
 		h.Until = h.at
 		return nil
@@ -223,7 +226,9 @@ func (h *hourReader) countRows(part *reading, t *tally) error {
 	}
 	err := part.read(t.event)
 	h.remember(part.remarks, h.at.Truncate(h.q.Step()), time.Time{})
-	h.Rows, h.Until, h.found = h.Rows+part.Rows, part.Until, h.found || part.found
+	h.Rows = h.Rows + part.Rows
+	h.Until = part.Until
+	h.found = h.found || part.found
 	return err
 }
 
@@ -249,9 +254,12 @@ var errMixed = errors.New("the sum includes other pools")
 // readDay reads the runs that belong in the report. A reader with a scope gets a sum only if it may
 // see all pools in it.
 func (h *hourReader) readDay(date time.Time) (*storedDay, error) {
-	levels, covers, own := h.stored, h.source.Covers, h.source.own
+	levels := h.stored
+	covers := h.source.Covers
+	own := h.source.own
 	if covers != nil && levels&sums != 0 {
-		levels, own = levels|PerPool|PerPoolProduct, nil
+		levels = levels | PerPool | PerPoolProduct
+		own = nil
 	}
 	scope := sumScope{covers, map[Label]bool{}, map[Label]bool{}}
 	d, err := h.source.Figures.readDay(h.source.Path, date, levels, own, func(l *Label) bool {

@@ -174,9 +174,12 @@ func (l *Ledger) goTo(w *trail.Write) {
 	}
 	l.End = timeOf(w.WallMs)
 	if l.First == 0 {
-		l.First, l.Begin, l.swept = w.Seq, l.End, l.End
+		l.First = w.Seq
+		l.Begin = l.End
+		l.swept = l.End
 	} else if w.FirstSeq() > l.Last+1 || l.incomplete {
-		l.Missing, l.broken = l.Missing+max(w.FirstSeq(), l.Last+1)-l.Last-1, l.End
+		l.Missing = l.Missing + max(w.FirstSeq(), l.Last+1) - l.Last - 1
+		l.broken = l.End
 	}
 	l.Last, l.incomplete, l.repeats = w.Seq, false, w.Occurrences()-1
 	if !l.broken.IsZero() && l.End.Sub(l.swept) >= silence {
@@ -198,7 +201,8 @@ func (l *Ledger) decided(kind uint32, body *fsmpb.Body, o *fsmpb.Outcome) {
 	changes := o.SeatChanges
 	var ask *fsmpb.Checkout
 	if !l.summed || isRefusal(o) {
-		changes, ask = seats.SeatChanges(o), l.askOf(body, o)
+		changes = seats.SeatChanges(o)
+		ask = l.askOf(body, o)
 	}
 	l.watch(o, true)
 	l.follow(o)
@@ -317,7 +321,11 @@ func (l *Ledger) refuse(ask *fsmpb.Checkout, body *fsmpb.Body, r *fsmpb.Refusal)
 
 // say emits an event about a request.
 func (l *Ledger) say(kind Kind, ask *fsmpb.Checkout, e *Event) {
-	e.Kind, e.Pool, e.Product, e.Client, e.ask = kind, ask.Pool, ask.Product, ask.Client, ask
+	e.Kind = kind
+	e.Pool = ask.Pool
+	e.Product = ask.Product
+	e.Client = ask.Client
+	e.ask = ask
 	if e.At.IsZero() {
 		e.At = l.End
 	}
@@ -388,7 +396,8 @@ func (l *Ledger) holdings(pool string) iter.Seq[*holding] {
 
 // begin adds a lease that takes so many seats. Those of a connection belong to its project.
 func (l *Ledger) begin(x *fsmpb.LeaseStatus, count int64, ask *fsmpb.Checkout, ticket uint64) *Lease {
-	r, since := x.Lease, l.past(x.Lease.SinceMs)
+	r := x.Lease
+	since := l.past(x.Lease.SinceMs)
 	lease := &Lease{
 		ID: r.Id, Pool: r.Pool, Product: r.Product, User: r.User, Client: r.Client, Project: r.Project, Seats: r.Count,
 		Since: since, Renewed: since, Ends: timeOf(x.EndsMs), Borrowed: r.Borrow, outside: r.Outside, shares: sharesOf(r),
@@ -429,7 +438,8 @@ func (l *Ledger) lingersUntil(x *Lease) time.Time {
 }
 
 func (l *Ledger) linger(x *Lease, until time.Time) {
-	x.Lingering, x.Ends = true, until
+	x.Lingering = true
+	x.Ends = until
 	l.noteLingering(x)
 	l.tellReturn(x, l.End)
 }
@@ -488,7 +498,8 @@ func (l *Ledger) convert(key projectKey, product string, seats int64) {
 // define takes a pool's new definition. Its seats move with it to another site, or out of sight.
 func (l *Ledger) define(x *fsmpb.PoolRecord, deleted bool) {
 	l.flush()
-	p, moved := l.pool(x.Pool.Name), map[*holding]int64{}
+	p := l.pool(x.Pool.Name)
+	moved := map[*holding]int64{}
 	if p.Pool.Site != x.Pool.Site || p.Watch.GetStale() != x.Watch.GetStale() {
 		for h := range l.holdings(x.Pool.Name) {
 			moved[h] = h.seats
@@ -541,7 +552,8 @@ func (l *Ledger) forget() {
 	for id := range l.tickets {
 		l.drop(id)
 	}
-	l.Missing, l.changesListed = l.Missing+1, false
+	l.Missing = l.Missing + 1
+	l.changesListed = false
 }
 
 // Leases returns the active leases, the oldest first.

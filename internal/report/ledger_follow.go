@@ -19,7 +19,8 @@ func (l *Ledger) follow(o *fsmpb.Outcome) {
 			next.Stock = x.Stock
 			next.Pool.Size = x.Pool.Size
 			next.Pool.ValidUntilMs = x.Pool.ValidUntilMs
-			next.Pool.Contract, next.Pool.MoreContracts = x.Pool.Contract, x.Pool.MoreContracts
+			next.Pool.Contract = x.Pool.Contract
+			next.Pool.MoreContracts = x.Pool.MoreContracts
 			for _, product := range x.Pool.Products {
 				if (&seats.Pool{Pool: next.Pool}).Product(product.Name) == nil {
 					next.Pool.Products = append(next.Pool.Products, product)

@@ -14,9 +14,14 @@ import (
 // only the save has.
 func (l *Ledger) Open(save audit.Save, yield func() error) error {
 	l.flush()
-	l.End, l.Last, l.broken, l.incomplete = timeOf(save.WallMs), save.Row, time.Time{}, false
+	l.End = timeOf(save.WallMs)
+	l.Last = save.Row
+	l.broken = time.Time{}
+	l.incomplete = false
 	if l.First == 0 {
-		l.First, l.Begin, l.swept = save.Row+1, l.End, l.End
+		l.First = save.Row + 1
+		l.Begin = l.End
+		l.swept = l.End
 	}
 	l.dropSums()
 	if err := l.keepOnly(save, yield); err != nil {
@@ -72,7 +77,8 @@ func (l *Ledger) ticketIs(x *fsmpb.TicketStatus) {
 	if l.tickets[x.Ticket.Id] == nil {
 		l.enqueue(x, "")
 	}
-	t, seats := l.ticketNumbered(x.Ticket.Id), int64(0)
+	t := l.ticketNumbered(x.Ticket.Id)
+	seats := int64(0)
 	if pool := x.Ticket.GetAsk().GetPool(); pool != "" && pool != t.ask.Pool {
 		l.move(t, pool, l.past(x.Ticket.SinceMs))
 	}
@@ -89,7 +95,9 @@ func (l *Ledger) keepOnly(save audit.Save, yield func() error) error {
 	if len(l.pools) == 0 {
 		return nil
 	}
-	leases, tickets, pools := maps.Clone(l.leases), maps.Clone(l.tickets), maps.Clone(l.pools)
+	leases := maps.Clone(l.leases)
+	tickets := maps.Clone(l.tickets)
+	pools := maps.Clone(l.pools)
 	err := save.Read(func(o *fsmpb.Outcome) error {
 		if !o.GetLease().GetLease().GetLingering() {
 			delete(leases, o.GetLease().GetLease().GetId())

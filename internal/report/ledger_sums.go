@@ -24,7 +24,9 @@ func (l *Ledger) sumUp(v *fsm.View) {
 	for _, x := range l.projects {
 		carry(&x.held)
 	}
-	l.leases, l.projects, l.lingering = map[uint64]*Lease{}, map[projectKey]*project{}, map[userKey][]*Lease{}
+	l.leases = map[uint64]*Lease{}
+	l.projects = map[projectKey]*project{}
+	l.lingering = map[userKey][]*Lease{}
 	// Saves and the rows of earlier rules can be a little off, and a sum would carry that along for ever.
 	right := map[*holding]int64{}
 	//nolint:gosec // G115: a quantity is far below 2^63
@@ -75,7 +77,8 @@ func (l *Ledger) addUp(c *fsmpb.SeatChange, o *fsmpb.Outcome) bool {
 		c.Event != fsmpb.SeatEvent_SEAT_EVENT_PROJECT_CONVERTED {
 		return false
 	}
-	names, x := seats.NamesOf(c, o), &l.gathered
+	names := seats.NamesOf(c, o)
+	x := &l.gathered
 	if x.sum == nil || x.sum.pool != names.GetPool() || x.sum.product != names.GetProduct() || (x.seats < 0) != (c.Seats < 0) {
 		l.flush()
 		x.sum = l.sumOf(names.GetPool(), names.GetProduct())

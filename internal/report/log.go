@@ -191,7 +191,8 @@ type loggedDaemon struct {
 
 // featuresOf sorts a log's entries by feature.
 func featuresOf(log *serverlog.Log, until time.Time) (list []*loggedFeature, daemons []*loggedDaemon) {
-	byName, all := map[string]*loggedDaemon{}, make([]*loggedFeature, len(log.Features))
+	byName := map[string]*loggedDaemon{}
+	all := make([]*loggedFeature, len(log.Features))
 	for i, x := range log.Features {
 		if byName[x.Daemon] == nil {
 			byName[x.Daemon] = &loggedDaemon{log: log, name: x.Daemon, periods: log.Periods[x.Daemon]}
@@ -200,7 +201,8 @@ func featuresOf(log *serverlog.Log, until time.Time) (list []*loggedFeature, dae
 		all[i] = &loggedFeature{log: log, name: x.Name, daemon: byName[x.Daemon]}
 	}
 	for i, e := range log.Entries {
-		f, index := all[e.Feature], uint32(i)
+		f := all[e.Feature]
+		index := uint32(i)
 		switch {
 		case e.Kind == serverlog.Started:
 			f.daemon.starts = append(f.daemon.starts, index)
@@ -250,8 +252,11 @@ func withOwned(list []*loggedFeature, daemons []*loggedDaemon, owned []Owned) (_
 			list = append(list, byName[name][i])
 		}
 		f := byName[name][i]
-		f.Seats, f.reserved, f.inUse = x.Seats, max(f.reserved, x.Reserved), f.inUse || x.InUse
-		f.hasStatus, f.seatsGiven = f.hasStatus || x.FromStatus, !x.fromLicense
+		f.Seats = x.Seats
+		f.reserved = max(f.reserved, x.Reserved)
+		f.inUse = f.inUse || x.InUse
+		f.hasStatus = f.hasStatus || x.FromStatus
+		f.seatsGiven = !x.fromLicense
 	}
 	for _, f := range list {
 		f.Feature, f.Daemon = f.name, f.daemon.name

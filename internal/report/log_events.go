@@ -54,7 +54,8 @@ var noLeaseDetails = new(fsmpb.LeaseRecord)
 
 // play visits the events up to a time. The feature is stale during the gaps in its daemon's log.
 func (p *logPlayer) play(until time.Time) {
-	p.held, p.asks = map[uint32]loggedHolding{}, map[askKey]*fsmpb.Checkout{}
+	p.held = map[uint32]loggedHolding{}
+	p.asks = map[askKey]*fsmpb.Checkout{}
 	p.groups = map[serverlog.Holder]sessionGroup{}
 	indexes := p.entries
 	if len(indexes) > 0 && len(p.daemon.starts) > 0 {

@@ -56,7 +56,8 @@ func (f *loggedFeature) analyse(ctx context.Context, a *LogReport, zone *time.Lo
 	}
 	// The last line is part of the report.
 	until = until.Add(time.Second)
-	f.year, f.use = Span{Pool: f.Feature, From: later(from, YearBefore(until))}, newPoolUse(f.Feature)
+	f.year = Span{Pool: f.Feature, From: later(from, YearBefore(until))}
+	f.use = newPoolUse(f.Feature)
 	if rule := f.chooseSharing(until); rule != nil && f.Package == "" {
 		if err := f.considerSharing(ctx, *rule, a.Target, until); err != nil {
 			return err
@@ -95,7 +96,8 @@ func (f *loggedFeature) measure(from, until time.Time, zone *time.Location) erro
 			f.use.take(h)
 		}
 	}}
-	denials, users := &denialCounter{Span: Span{Pool: f.Feature, From: from}, until: until}, map[uint32]bool{}
+	denials := &denialCounter{Span: Span{Pool: f.Feature, From: from}, until: until}
+	users := map[uint32]bool{}
 	player := &logPlayer{loggedFeature: f, size: f.Seats}
 	player.visit = func(e *Event) {
 		t.event(e)
@@ -108,7 +110,8 @@ func (f *loggedFeature) measure(from, until time.Time, zone *time.Location) erro
 		}
 	}
 	player.play(until.Add(-time.Second))
-	f.unmatched, f.stuck = player.unmatched, player.stuck
+	f.unmatched = player.unmatched
+	f.stuck = player.stuck
 	err := cmp.Or(t.finish(until), denials.flush())
 	for _, x := range denials.Counts() {
 		f.True += x.True

@@ -98,7 +98,8 @@ func (f *loggedFeature) inheritSeats(p *loggedFeature) {
 		return
 	}
 	each := p.license.Components[strings.ToLower(f.name)]
-	f.Seats, f.seatsGiven = min(less(f.Seats+p.Seats*each, p.license.Seats*each), signed.MaxQuantity), p.seatsGiven
+	f.Seats = min(less(f.Seats+p.Seats*each, p.license.Seats*each), signed.MaxQuantity)
+	f.seatsGiven = p.seatsGiven
 	if f.Seats == p.Seats*each {
 		f.license.PerFile = map[string]uint64{}
 		for name, licenses := range p.license.PerFile {
@@ -159,7 +160,10 @@ func (f *loggedFeature) followBusiestComponent() {
 
 func (f *loggedFeature) withoutRecommendation(sentence string) {
 	f.Needed, f.Caveats, f.Pool = nil, Caveats{}, PoolVerdict{}
-	f.Advice, f.Sentence, f.Sure, f.Why = "", sentence, "", ""
+	f.Advice = ""
+	f.Sentence = sentence
+	f.Sure = ""
+	f.Why = ""
 }
 
 // describeLicense adds the package and the next expiry to the feature's recommendation.

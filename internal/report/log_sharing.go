@@ -151,7 +151,8 @@ func (f *loggedFeature) chooseSharing(until time.Time) (other *serverlog.Sharing
 	likely, certain := f.weighSharing(apart, shared, until)
 	other = &usualSharing
 	if likely {
-		f.sharing, other = usualSharing, &each
+		f.sharing = usualSharing
+		other = &each
 		f.exceeded = shared.impossible(until)
 	}
 	if certain {
@@ -181,7 +182,8 @@ const several = 3
 func (f *loggedFeature) findParallelUsers() {
 	open := map[uint32]uint64{}
 	for _, i := range f.entries {
-		e, d := f.log.Entries[i], f.daemon
+		e := f.log.Entries[i]
+		d := f.daemon
 		open[e.Holder] = less(open[e.Holder]+one(e.Kind == serverlog.Out), one(e.Kind == serverlog.In))
 		if len(d.parallel) >= several {
 			return
@@ -195,7 +197,8 @@ func (f *loggedFeature) findParallelUsers() {
 // considerSharing adds the recommendation under another rule to the range.
 func (f *loggedFeature) considerSharing(ctx context.Context, rule serverlog.Sharing, t Target, until time.Time) error {
 	other := *f
-	other.sharing, other.use = rule, newPoolUse(f.Feature)
+	other.sharing = rule
+	other.use = newPoolUse(f.Feature)
 	if err := other.measure(f.year.From, until, time.UTC); err != nil {
 		return err
 	}

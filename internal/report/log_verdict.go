@@ -15,13 +15,19 @@ import (
 
 // recommend replays the feature's demand. If its seats are unknown, it starts from the peak.
 func (f *loggedFeature) recommend(ctx context.Context, target Target, until time.Time) {
-	x, reserved := f.use, f.assumeReservations(until)
-	x.Size, x.isFeature, x.assumedSize = cmp.Or(f.Seats, x.Peak+f.reserved, 1), true, f.Seats == 0
+	x := f.use
+	reserved := f.assumeReservations(until)
+	x.Size = cmp.Or(f.Seats, x.Peak+f.reserved, 1)
+	x.isFeature = true
+	x.assumedSize = f.Seats == 0
 	if x.covered >= leastDays*day {
 		d := f.demand(x.Size, until)
 		d.Yield = ctx.Err
 		if err := x.try(d, target, until); err != nil {
-			x.untried, x.Trial, x.More, x.Spare = err.Error(), nil, 0, 0
+			x.untried = err.Error()
+			x.Trial = nil
+			x.More = 0
+			x.Spare = 0
 		}
 	}
 	f.doubtLines()
@@ -32,25 +38,30 @@ func (f *loggedFeature) recommend(ctx context.Context, target Target, until time
 		unpooled: map[string]uint64{},
 	}
 	v := product.judge(Verdict{Target: target}, until)
-	f.Advice, f.Sentence = v.Advice, v.Sentence
+	f.Advice = v.Advice
+	f.Sentence = v.Sentence
 	if v.Advice == TooEarly || x.Trial == nil {
 		return
 	}
 	f.Pool, f.Needed = v.Pools[0], new(v.Needed())
 	f.Caveats = v.Caveats
-	f.Sentence, f.Sure, f.Why = f.sentence(v), v.Sure, strings.TrimSpace(f.Pool.Why+" "+v.Why)
+	f.Sentence = f.sentence(v)
+	f.Sure = v.Sure
+	f.Why = strings.TrimSpace(f.Pool.Why + " " + v.Why)
 	if v.Range != nil {
 		// The open question comes first, because the reader has to settle it.
 		f.Why = v.Range.Why + " " + strings.Replace(f.Why, " "+v.Range.Why, "", 1)
 	}
 	if f.Seats == 0 {
-		f.Advice, f.Pool.Size = "", 0
+		f.Advice = ""
+		f.Pool.Size = 0
 	}
 }
 
 // sentence gives the recommendation in the words of a renewal.
 func (f *loggedFeature) sentence(v Verdict) string {
-	needed, peak := counted(*f.Needed, "seat"), fmt.Sprintf("Usage peaked at %d.", v.Peak)
+	needed := counted(*f.Needed, "seat")
+	peak := fmt.Sprintf("Usage peaked at %d.", v.Peak)
 	switch {
 	case v.Peak == 0:
 		return fmt.Sprintf("Nobody has used this feature in %d days, so you needn't renew it.", v.Days)
@@ -111,7 +122,8 @@ func (f *loggedFeature) assumeReservations(until time.Time) (seats uint64) {
 		if e := f.log.Entries[i]; e.At < until.Unix() {
 			last = max(last, e.At)
 			if e.Kind == serverlog.Reserved && last-e.At <= listSeconds && !seen[e.Holder] {
-				seats, seen[e.Holder] = seats+uint64(e.Seats), true
+				seats = seats + uint64(e.Seats)
+				seen[e.Holder] = true
 			}
 		}
 	}
@@ -140,12 +152,14 @@ func findPrerequisites(log *serverlog.Log, features []*loggedFeature, until time
 		return sort.Search(len(log.Entries), func(i int) bool { return log.Entries[i].At > at.Unix() })
 	}
 	recent := log.Entries[index(until.Add(-recentWeeks*week*day)):index(until)]
-	outs, denials := make([]uint64, len(features)), make([]uint64, len(features))
+	outs := make([]uint64, len(features))
+	denials := make([]uint64, len(features))
 	for _, e := range recent {
 		outs[e.Feature] += one(e.Kind == serverlog.Out)
 		denials[e.Feature] += one(e.Kind == serverlog.NoSeat)
 	}
-	held, together := make([]*loggedFeature, len(log.Holders)+1), map[[2]*loggedFeature]uint64{}
+	held := make([]*loggedFeature, len(log.Holders)+1)
+	together := map[[2]*loggedFeature]uint64{}
 	for _, e := range recent {
 		switch f, first := features[e.Feature], held[e.Holder]; {
 		case e.Kind == serverlog.In && first == f:
@@ -164,7 +178,8 @@ func findPrerequisites(log *serverlog.Log, features []*loggedFeature, until time
 }
 
 func (f *loggedFeature) doubtPrerequisite() {
-	p, x := f.prerequisite, f.use
+	p := f.prerequisite
+	x := f.use
 	if p == nil || slices.Contains(f.components, p) || slices.Contains(f.packages, p) {
 		return
 	}

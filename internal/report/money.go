@@ -36,10 +36,12 @@ func (r *reading) rates() (map[place]float64, error) {
 	if len(r.prices()) == 0 {
 		return nil, nil
 	}
-	span, levels := Span{Pool: r.q.Pool, Product: r.q.Product, From: r.From, To: r.q.To}, PerPoolProduct
+	span := Span{Pool: r.q.Pool, Product: r.q.Product, From: r.From, To: r.q.To}
+	levels := PerPoolProduct
 	if len(r.unitPools) > 0 {
 		// All products of such a pool share its units.
-		span.Product, levels = "", PerPool|PerPoolProduct
+		span.Product = ""
+		levels = PerPool | PerPoolProduct
 	}
 	type cost struct {
 		hours, had, used float64
@@ -52,12 +54,16 @@ func (r *reading) rates() (map[place]float64, error) {
 			return
 		}
 		line := r.lineOf(h.Pool, h.Product)
-		x, hours := costs[line], h.known().Hours()
+		x := costs[line]
+		hours := h.known().Hours()
 		if x == nil {
 			x = &cost{cents: r.source.Prices.Get(base.ProductKey(contracts.VendorOf(h.Contract), line.Product))}
 			costs[line] = x
 		}
-		x.hours, x.had, x.used, x.peak = x.hours+hours, x.had+float64(h.Size)*hours, x.used+float64(h.SeatMs), max(x.peak, h.Peak)
+		x.hours = x.hours + hours
+		x.had = x.had + float64(h.Size)*hours
+		x.used = x.used + float64(h.SeatMs)
+		x.peak = max(x.peak, h.Peak)
 	})
 	rates := map[place]float64{}
 	for line, x := range costs {

@@ -31,7 +31,8 @@ func (r *reading) narrow() {
 			r.note("no server is monitored under the name %s", r.q.Server)
 		}
 	}
-	units, pools := r.q.Product, map[string]bool{}
+	units := r.q.Product
+	pools := map[string]bool{}
 	for name, stock := range r.unitPools {
 		if stock.Units == units && r.ofVendor(name) {
 			pools[name] = true
@@ -89,7 +90,8 @@ func (r *reading) vendorName(id string) string {
 
 // hourSums adds up the chosen pools or products for each hour of UTC, in order of time.
 func (r *reading) hourSums() ([]*Hour, error) {
-	level, sums := PerProduct, map[int64]*Hour{}
+	level := PerProduct
+	sums := map[int64]*Hour{}
 	// The stored figures of a product include pools that a reader with a scope may not see.
 	if r.q.Pool != "" || r.source.Covers != nil || r.q.Product == "" && r.q.Kind == "usage" {
 		level = PerPool
@@ -107,8 +109,11 @@ func (r *reading) hourSums() ([]*Hour, error) {
 		if !h.Gone {
 			x.Size += h.Size
 		}
-		x.To, x.unknownMs = later(x.To, h.To), min(x.unknownMs, h.unknownMs)
-		x.SeatMs, x.Peak, x.Denials = x.SeatMs+h.SeatMs, x.Peak+h.Peak, x.Denials+h.Denials
+		x.To = later(x.To, h.To)
+		x.unknownMs = min(x.unknownMs, h.unknownMs)
+		x.SeatMs = x.SeatMs + h.SeatMs
+		x.Peak = x.Peak + h.Peak
+		x.Denials = x.Denials + h.Denials
 	})
 	return slices.SortedFunc(maps.Values(sums), func(a, b *Hour) int { return a.From.Compare(b.From) }), err
 }

@@ -3,7 +3,8 @@ package report
 // part runs a reading of its own for one span of a report, and takes over its notes. Its progress
 // counts from the report's present percentage up to done.
 func (r *reading) part(span Span, done int, read func(*reading) error) error {
-	part, before := &reading{source: r.source, q: r.q, covered: map[string]bool{}, unitPools: r.unitPools, sights: r.sights}, r.percent
+	part := &reading{source: r.source, q: r.q, covered: map[string]bool{}, unitPools: r.unitPools, sights: r.sights}
+	before := r.percent
 	part.q.Span = span
 	part.source.Yield = func(percent int) error {
 		r.percent = max(r.percent, before+(done-before)*percent/100)
@@ -15,6 +16,8 @@ func (r *reading) part(span Span, done int, read func(*reading) error) error {
 			r.remark(x)
 		}
 	}
-	r.Notes, r.Rows, r.percent = append(r.Notes, part.Notes...), r.Rows+part.Rows, max(r.percent, done)
+	r.Notes = append(r.Notes, part.Notes...)
+	r.Rows = r.Rows + part.Rows
+	r.percent = max(r.percent, done)
 	return err
 }

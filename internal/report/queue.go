@@ -35,7 +35,8 @@ func (l *Ledger) enqueue(x *fsmpb.TicketStatus, lacks refusals.Code) {
 	if r.GetAsk() == nil || l.tickets[r.Id] != nil {
 		return
 	}
-	p, ask := l.pool(r.Ask.Pool), r.Ask
+	p := l.pool(r.Ask.Pool)
+	ask := r.Ask
 	t := &ticket{
 		id: r.Id, ask: ask, ends: timeOf(x.EndsMs),
 		held: holding{pool: ask.Pool, product: ask.Product, user: ask.User, costCentre: ask.CostCentre, groups: ask.Groups},
@@ -92,7 +93,8 @@ func (l *Ledger) setOffer(t *ticket, seats int64) {
 func (l *Ledger) drop(id uint64) { l.dequeue(id, "") }
 
 func (l *Ledger) dequeue(id uint64, why refusals.Code) {
-	t, p := l.ticketNumbered(id), l.tickets[id]
+	t := l.ticketNumbered(id)
+	p := l.tickets[id]
 	if t == nil {
 		return
 	}

@@ -199,7 +199,8 @@ func (r *reading) read(take func(*Event)) error {
 		r.ledger = NewLedger(take)
 	}
 	r.after = max(r.after, r.ledger.Last)
-	now, fault := r.source.Now, r.catchUp(r.after)
+	now := r.source.Now
+	fault := r.catchUp(r.after)
 	err := audit.Walk(r.source.Path, r.after, func(w *trail.Write, _ *audit.Hash) bool {
 		if fault != nil || r.source.Last != 0 && w.Seq > r.source.Last {
 			return false
@@ -216,7 +217,8 @@ func (r *reading) read(take func(*Event)) error {
 		return fault == nil
 	})
 	r.notePools(r.ledger)
-	r.Until, r.found = r.end(later(now, r.ledger.End)), r.found || r.ledger.pools[r.q.Pool] != nil
+	r.Until = r.end(later(now, r.ledger.End))
+	r.found = r.found || r.ledger.pools[r.q.Pool] != nil
 	return cmp.Or(fault, err)
 }
 

@@ -210,7 +210,8 @@ func (n *need) due() (a *attempt, recorded bool) {
 // try makes one attempt to get a request's seats.
 func (r *replay) try(n *need) {
 	a, _ := n.due()
-	code, queued := a.code, false
+	code := a.code
+	queued := false
 	n.takes = a.weight
 	if a.ticket || replayable(code) {
 		code, queued = r.desk.ask(n, a.ask)
@@ -269,7 +270,8 @@ func (r *replay) sum() {
 			earlier.relieved, earlier.stopped = n.relieved, n.stopped
 		}
 		if n.since != 0 && n.got != 0 && (n.counted || n.retryOf != nil) {
-			r.Waited, r.Wait = r.Waited+1, r.Wait+float64(n.got-n.since)/1000
+			r.Waited = r.Waited + 1
+			r.Wait = r.Wait + float64(n.got-n.since)/1000
 		}
 		if !n.counted {
 			continue
@@ -282,18 +284,21 @@ func (r *replay) sum() {
 			r.recent = r.service()
 		}
 	}
-	r.Wait, r.JobWait = r.Wait/float64(max(r.Waited, 1)), r.JobWait/float64(max(r.Jobs, 1))
+	r.Wait = r.Wait / float64(max(r.Waited, 1))
+	r.JobWait = r.JobWait / float64(max(r.Jobs, 1))
 	r.recent.jobWait /= float64(max(r.recent.jobs, 1))
 }
 
 func (r *replay) sumLack(n *need) {
 	if date := n.at / day.Milliseconds(); date != r.shortDay && (n.since != 0 || scarce(n.lacked)) {
-		r.shortDay, r.shortDays = date, r.shortDays+1
+		r.shortDay = date
+		r.shortDays = r.shortDays + 1
 	}
 	waited := func(met int64) float64 { return float64(cmp.Or(met, n.stopped, r.until)-n.at) / 1000 }
 	switch lacks, lost := scarce(n.lacked), one(r.fateOf(n, n.relieved, r.until) == missed); {
 	case n.job && (lacks || n.lacked == refusals.SeatsReserved):
-		r.JobWait, r.JobsLost = r.JobWait+waited(n.got), r.JobsLost+one(n.got == 0 && n.stopped != 0)
+		r.JobWait = r.JobWait + waited(n.got)
+		r.JobsLost = r.JobsLost + one(n.got == 0 && n.stopped != 0)
 	case n.job:
 	case lacks:
 		r.Unmet, r.PeopleWait = r.Unmet+lost, r.PeopleWait+waited(n.relieved)

@@ -19,7 +19,8 @@ func (a *agenda) first() int64 {
 
 func (a *agenda) add(at int64, n *need) {
 	*a = append(*a, entry{})
-	list, i := *a, len(*a)-1
+	list := *a
+	i := len(*a) - 1
 	for ; i > 0 && list[(i-1)/2].at > at; i = (i - 1) / 2 {
 		list[i] = list[(i-1)/2]
 	}
@@ -27,7 +28,9 @@ func (a *agenda) add(at int64, n *need) {
 }
 
 func (a *agenda) take() entry {
-	list, n, i := *a, len(*a)-1, 0
+	list := *a
+	n := len(*a) - 1
+	i := 0
 	first := list[0]
 	for child := 1; child < n; child = 2*i + 1 {
 		if child+1 < n && list[child+1].at < list[child].at {

@@ -59,7 +59,8 @@ func (d *Demand) learnFromNext() {
 // experience returns the needs that have returned their seats, by the hour in which they asked and then for
 // all hours, and after how many milliseconds each user asked again when they were last denied, or 0.
 func (d *Demand) experience() (held map[string]*[25][]*need, habits map[string]int64) {
-	held, habits = map[string]*[25][]*need{}, map[string]int64{}
+	held = map[string]*[25][]*need{}
+	habits = map[string]int64{}
 	for product := range d.lines {
 		held[product] = new([25][]*need)
 	}

@@ -60,7 +60,8 @@ func (x *plainDesk) leave(n *need) {
 
 func (x *plainDesk) serve() (n *need) {
 	if len(x.queue) > 0 && x.used+x.queue[0].takes <= x.size {
-		n, x.queue = x.queue[0], x.queue[1:]
+		n = x.queue[0]
+		x.queue = x.queue[1:]
 		x.used += n.takes
 	}
 	return n

@@ -55,7 +55,8 @@ func (x *singleSeats) define(p *fsmpb.Pool, had uint64) {
 	x.numbers = map[string]string{}
 	var named, others []*fsmpb.OwnSeat
 	for _, was := range list {
-		number, seat := fmt.Sprint(was.Number), &fsmpb.OwnSeat{Number: was.Number, OutOfService: new(was.GetOutOfService())}
+		number := fmt.Sprint(was.Number)
+		seat := &fsmpb.OwnSeat{Number: was.Number, OutOfService: new(was.GetOutOfService())}
 		x.numbers[was.Name] = number
 		if x.asked[was.Name] || x.asked[number] {
 			named = append(named, seat)

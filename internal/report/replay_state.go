@@ -49,7 +49,8 @@ func newStateDesk(r *replay, p *fsmpb.Pool) *stateDesk {
 		renewed: r.now,
 	}
 	// Nothing expires in a replay, and restrictions and tokens have already allowed its requests.
-	p.Contract, p.MoreContracts = replayed, nil
+	p.Contract = replayed
+	p.MoreContracts = nil
 	p.ValidUntilMs = 0
 	p.Follow = nil
 	p.Restriction = nil
@@ -58,7 +59,8 @@ func newStateDesk(r *replay, p *fsmpb.Pool) *stateDesk {
 	p.TrustCallerGroups = new((&seats.Pool{Pool: p}).TrustsCaller())
 	for _, line := range p.Products {
 		// The replay's contract has the terms that held, with all that the pool made stricter.
-		line.Seat, line.Sessions = "", 0
+		line.Seat = ""
+		line.Sessions = 0
 		line.Restriction, line.BorrowRestriction = nil, nil
 		line.MaxCheckoutDays = seats.MaxCheckoutDays
 	}
@@ -97,7 +99,8 @@ func (d *Demand) contract(begin, end time.Time) *signed.Contract {
 	}
 	for _, x := range d.pool.Pool.Products {
 		used := cmp.Or(d.lines[x.Name], &line{model: signed.Floating})
-		product, terms := signed.Product{Model: used.model, Quantity: signed.MaxQuantity}, used.terms
+		product := signed.Product{Model: used.model, Quantity: signed.MaxQuantity}
+		terms := used.terms
 		terms.Cost = d.cost(x.Name)
 		if terms.Cost != 0 {
 			terms.Uses = replayedUnits

@@ -182,10 +182,13 @@ func (sb *sheetBuilder) advance(now time.Time) {
 
 // open begins a day with the pools, leases and tickets that there are, so that each sheet can be read alone.
 func (sb *sheetBuilder) open(at time.Time) {
-	sb.day, sb.after = at.Truncate(day), sb.row
+	sb.day = at.Truncate(day)
+	sb.after = sb.row
 	for name, p := range sb.pools {
 		p.clearAccounts()
-		p.written, p.products, p.denied = [pageKinds][]byte{}, map[string]bool{}, false
+		p.written = [pageKinds][]byte{}
+		p.products = map[string]bool{}
+		p.denied = false
 		if p.defined != nil && !p.defined.deleted {
 			p.write(sb.day, &Event{Kind: Defined, At: at, definition: p.defined.definition})
 		} else if len(p.leases)+len(p.tickets)+len(p.accounts) == 0 {

@@ -56,7 +56,9 @@ func (b *book) wants(pool, products []byte, kind int) bool {
 }
 
 func (b *book) collect() error {
-	next, end, groups := b.start, b.end(b.source.Now), groupsOf(b.source.own)
+	next := b.start
+	end := b.end(b.source.Now)
+	groups := groupsOf(b.source.own)
 	for _, date := range b.source.sheetDays() {
 		if date.Before(next) || date.Add(day).After(end) {
 			continue
@@ -70,7 +72,9 @@ func (b *book) collect() error {
 			continue
 		}
 		before, err := b.replay(next, date)
-		b.sheets, next, b.Until = append(append(b.sheets, before...), x), date.Add(day), date.Add(day)
+		b.sheets = append(append(b.sheets, before...), x)
+		next = date.Add(day)
+		b.Until = date.Add(day)
 		if cmp.Or(err, b.yield()) != nil {
 			return cmp.Or(err, b.stopped)
 		}
@@ -83,7 +87,8 @@ func (b *book) collectRest(next time.Time) error {
 	// The trail, or a day in the reader's time zone, may begin before today's sheet does.
 	if midnight := next.Add(day - 1).Truncate(day); !b.over(midnight) && b.shares(next, midnight) {
 		before, err := b.replay(next, midnight)
-		b.sheets, next = append(b.sheets, before...), midnight
+		b.sheets = append(b.sheets, before...)
+		next = midnight
 		if err != nil {
 			return err
 		}
@@ -154,7 +159,10 @@ func (b *book) eachPool(onlyDenied bool, visit func(pool string) error) error {
 // events visits those of a pool that the reader may see.
 func (b *book) events(pool string, visit func(*Event)) (err error) {
 	sees := func(p *fsmpb.Pool, at time.Time) bool { return b.source.Covers == nil || b.source.Covers(p, at) }
-	reader, of, site, seen := eventReader{pool: pool}, pageOf{pool, b.kind}, "", sees(&fsmpb.Pool{Name: pool}, b.start)
+	reader := eventReader{pool: pool}
+	of := pageOf{pool, b.kind}
+	site := ""
+	seen := sees(&fsmpb.Pool{Name: pool}, b.start)
 	for i := 0; i < len(b.sheets) && err == nil; i++ {
 		if err := b.unpack(i, of); err != nil {
 			return err
@@ -164,7 +172,8 @@ func (b *book) events(pool string, visit func(*Event)) (err error) {
 				site, seen = e.definition.Pool.Site, sees(e.definition.Pool, e.At)
 			}
 			// What ends after the pool has moved away must not stay for ever.
-			e.Site, b.found = site, b.found || seen
+			e.Site = site
+			b.found = b.found || seen
 			if seen || e.Kind == Returned || e.Kind == Dequeued {
 				visit(e)
 			}

@@ -53,7 +53,8 @@ func sheetFiles(trail string) (paths []string) {
 // whose rows are gone. The files must have all rows up to s.Last, and s.Now is that row's time. It
 // must not run beside EraseSheets or audit.Erase.
 func KeepSheets(s Source) error {
-	today, first := s.Now.UTC().Truncate(day), &reading{source: s}
+	today := s.Now.UTC().Truncate(day)
+	first := &reading{source: s}
 	if err := first.begin(time.Time{}); lacksRows(err) {
 		return nil
 	} else if err != nil {
@@ -129,7 +130,8 @@ func eraseSheet(path string, names *trail.Eraser, beforeMs int64, yield func() e
 		})) != nil || named && !sure {
 			return os.Remove(path)
 		}
-		p.packed, changed = pack(erased), changed || named
+		p.packed = pack(erased)
+		changed = changed || named
 		x.pages[of] = p
 		if yield() != nil {
 			return yield()

@@ -96,7 +96,8 @@ func appendNumbers(b []byte, numbers ...uint64) []byte {
 
 // write stores a sheet whose pages are in memory.
 func (x *sheet) write(path string) error {
-	index, pages := appendNumbers(nil, uint64(max(x.day.Unix(), 0)), x.after, one(x.unusual)), []byte{}
+	index := appendNumbers(nil, uint64(max(x.day.Unix(), 0)), x.after, one(x.unusual))
+	pages := []byte{}
 	var groups [indexGroups][]byte
 	for of, p := range x.pages {
 		g := &groups[groupOf(of.pool)]
@@ -119,7 +120,8 @@ func openSheet(path string, buffer *[]byte, groups uint64, wanted func(pool, pro
 	if err != nil {
 		return nil, err
 	}
-	x, head := &sheet{file: file, pages: map[pageOf]page{}}, make([]byte, 8)
+	x := &sheet{file: file, pages: map[pageOf]page{}}
+	head := make([]byte, 8)
 	_, err = file.ReadAt(head, 0)
 	size := int(min(binary.BigEndian.Uint32(head), maxMember/8))
 	*buffer = slices.Grow((*buffer)[:0], size)[:size]
@@ -134,7 +136,12 @@ func openSheet(path string, buffer *[]byte, groups uint64, wanted func(pool, pro
 	x.day, x.after, x.unusual = time.Unix(in.small(), 0).UTC(), in.next(), in.next() != 0
 	for i := range indexGroups {
 		for g := (varints{data: in.bytes()}); groups&(1<<i) != 0 && len(g.data) > 0; {
-			pool, products, kind, denied, offset, size := g.bytes(), g.bytes(), int(g.small()), g.next() != 0, g.small(), g.small()
+			pool := g.bytes()
+			products := g.bytes()
+			kind := int(g.small())
+			denied := g.next() != 0
+			offset := g.small()
+			size := g.small()
 			if wanted(pool, products, kind) {
 				x.pages[pageOf{string(pool), kind}] = page{
 					products: string(products),
@@ -237,7 +244,11 @@ func (r *eventReader) read(page []byte, date time.Time, visit func(*Event)) erro
 		r.known = map[string]*Event{}
 	}
 	for in, midnight := (varints{data: page}), date.UnixMilli(); len(in.data) > 0; {
-		ms, lease, ticket, n, text := in.next(), in.next(), in.next(), in.next(), in.bytes()
+		ms := in.next()
+		lease := in.next()
+		ticket := in.next()
+		n := in.next()
+		text := in.bytes()
 		e := r.known[string(text)]
 		if e == nil {
 			e = &Event{Pool: r.pool}
@@ -266,8 +277,11 @@ func (e *Event) decode(text []byte) error {
 		e.definition = &fsmpb.PoolRecord{Pool: new(fsmpb.Pool)}
 		return e.definition.UnmarshalVT(in.bytes())
 	}
-	e.ask, e.lease = new(fsmpb.Checkout), new(fsmpb.LeaseRecord)
+	e.ask = new(fsmpb.Checkout)
+	e.lease = new(fsmpb.LeaseRecord)
 	err := cmp.Or(e.ask.UnmarshalVT(in.bytes()), e.lease.UnmarshalVT(in.bytes()))
-	e.Product, e.User, e.Client = e.ask.Product, e.ask.User, e.ask.Client
+	e.Product = e.ask.Product
+	e.User = e.ask.User
+	e.Client = e.ask.Client
 	return err
 }

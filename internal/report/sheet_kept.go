@@ -46,7 +46,8 @@ func (b *book) shares(from, to time.Time) bool {
 
 // replayOnce returns the sheets of a part's time, with the pages of all pools.
 func (f *Figures) replayOnce(part *reading) ([]*sheet, error) {
-	kept, key := f.parts.Load(), partOfDay{part.q.From.UnixMilli(), part.q.To.UnixMilli(), len(part.source.Setbacks)}
+	kept := f.parts.Load()
+	key := partOfDay{part.q.From.UnixMilli(), part.q.To.UnixMilli(), len(part.source.Setbacks)}
 	x, known := kept.Get(key)
 	if !known {
 		all := &reading{source: part.source.forAll(part.yield), q: Question{Span: Span{From: part.q.From, To: part.q.To}}}
@@ -57,7 +58,8 @@ func (f *Figures) replayOnce(part *reading) ([]*sheet, error) {
 		x = &keptPart{list, all.remarks, all.Until}
 		kept.Add(key, x)
 	}
-	part.remarks, part.Until = x.remarks, x.until
+	part.remarks = x.remarks
+	part.Until = x.until
 	return x.sheets, nil
 }
 
@@ -135,9 +137,11 @@ func (f *Figures) Prepare(s Source, v *fsm.View) {
 // addLatest adds the sheets since a recent midnight to a book, or for a customer the sheets since a recent
 // creation of the cluster. It reports whether it could. f may be nil.
 func (f *Figures) addLatest(b *book, from time.Time) bool {
-	usual, waits := from.Equal(from.Truncate(day)), 0
+	usual := from.Equal(from.Truncate(day))
+	waits := 0
 	if f != nil && b.source.own != nil {
-		usual, waits = usual || from.Equal(b.founded), sheetWaits
+		usual = usual || from.Equal(b.founded)
+		waits = sheetWaits
 	}
 	if f == nil || !usual || from.After(b.source.Now) || b.source.Now.Sub(from) > 2*day {
 		return false
@@ -151,8 +155,11 @@ func (f *Figures) addLatest(b *book, from time.Time) bool {
 		return false
 	}
 	k := x.builder
-	b.sheets, b.Until, b.Rows = append(append(b.sheets, x.closed...), k.sheet(k.Until, b)), k.Until, b.Rows+k.Rows
-	k.Rows, k.source = 0, Source{}
+	b.sheets = append(append(b.sheets, x.closed...), k.sheet(k.Until, b))
+	b.Until = k.Until
+	b.Rows = b.Rows + k.Rows
+	k.Rows = 0
+	k.source = Source{}
 	return true
 }
 
@@ -182,7 +189,8 @@ func (x *latestSheets) follow(s Source) bool {
 	x.builder.source = s
 	x.failed = err != nil || x.builder.follow() != nil || len(x.builder.remarks) > 0
 	if x.failed {
-		x.builder, x.closed = nil, nil
+		x.builder = nil
+		x.closed = nil
 	}
 	return !x.failed
 }

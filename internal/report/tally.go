@@ -25,11 +25,14 @@ func changeOf(e *Event) (c change, counts bool) {
 	c = change{pool: e.Pool, product: e.Product, ms: e.At.UnixMilli()}
 	switch e.Kind {
 	case Defined:
-		c.definition, c.deleted = e.definition, e.deleted
+		c.definition = e.definition
+		c.deleted = e.deleted
 	case Taken:
-		c.seats, c.earlierMs = e.Seats, e.earlierMs
+		c.seats = e.Seats
+		c.earlierMs = e.earlierMs
 	case Queued:
-		c.tickets, c.queued = 1, scarce(e.Code)
+		c.tickets = 1
+		c.queued = scarce(e.Code)
 	case queuedThere:
 		c.queued = true
 	case Moved:
@@ -37,7 +40,8 @@ func changeOf(e *Event) (c change, counts bool) {
 	case Dequeued:
 		c.tickets = -1
 	case Denied:
-		c.denials, c.scarce = 1+e.Repeats, scarce(e.Code)
+		c.denials = 1 + e.Repeats
+		c.scarce = scarce(e.Code)
 	default:
 		return c, false
 	}
@@ -149,7 +153,9 @@ func (t *tally) add(s *share, c *change, queued bool) {
 
 func (m *hourCounter) move(now, seats, tickets int64) {
 	m.count(now)
-	m.seats, m.tickets, m.moved = m.seats+seats, m.tickets+tickets, true
+	m.seats = m.seats + seats
+	m.tickets = m.tickets + tickets
+	m.moved = true
 	m.Peak = max(m.Peak, uint64(max(m.seats, 0)))
 }
 
@@ -183,7 +189,8 @@ func (m *hourCounter) countWatched(ms uint64) {
 // define moves a pool's seats to the counters of its new definition.
 func (t *tally) define(name string, d *fsmpb.PoolRecord, deleted bool, ms int64) {
 	if t.pools == nil {
-		t.pools, t.counters = map[string]*talliedPool{}, map[Label]*hourCounter{}
+		t.pools = map[string]*talliedPool{}
+		t.counters = map[Label]*hourCounter{}
 	}
 	p := t.pools[name]
 	if p == nil {
@@ -205,7 +212,8 @@ func (t *tally) define(name string, d *fsmpb.PoolRecord, deleted bool, ms int64)
 }
 
 func (t *tally) attach(p *talliedPool, product string) {
-	d, s := p.definition.Pool, p.shares[product]
+	d := p.definition.Pool
+	s := p.shares[product]
 	isProduct := func(x *fsmpb.PoolProduct) bool { return x.Name == product }
 	has := product == "" || d.Contract == "" || slices.ContainsFunc(d.Products, isProduct)
 	s.size = seats.UsableSeats(d, product)
@@ -314,7 +322,8 @@ func (t *tally) close(at int64) {
 	t.now = at
 	for _, m := range t.order {
 		m.count(at)
-		m.To, m.Gone = timeOf(at), m.listed == 0
+		m.To = timeOf(at)
+		m.Gone = m.listed == 0
 		if m.moved || m.To.After(m.From) {
 			t.visit(&m.Hour)
 		}
@@ -328,7 +337,8 @@ func (t *tally) open(at int64) {
 	t.now, t.end = at, at-at%hourMs+hourMs
 	for _, m := range t.order {
 		m.Hour = Hour{Label: m.Label, From: timeOf(at), Peak: uint64(max(m.seats, 0)), Size: m.Size}
-		m.at, m.moved = at, false
+		m.at = at
+		m.moved = false
 	}
 }
 

@@ -19,7 +19,8 @@ func trendOf(days []Point) trend {
 	peaks := workingPeaks(days)
 	t := trend{weeks: min(recentWeeks, len(peaks)/2)}
 	apart := len(peaks) - t.weeks
-	t.first, t.last = typical(peaks[apart:]), typical(peaks[:t.weeks])
+	t.first = typical(peaks[apart:])
+	t.last = typical(peaks[:t.weeks])
 	t.perWeek = (t.last - t.first) / float64(apart)
 	var jumps []float64
 	for i := 1; i < len(peaks); i++ {

@@ -110,7 +110,10 @@ func (u *Usage) Take(h *Hour) {
 		u.average(s, s.next)
 		from := h.From.Truncate(u.Step)
 		s.points = append(s.points, Point{Pool: s.pool, Product: s.product, Site: s.site, From: from})
-		s.began, s.next, s.seatMs, s.unknown = h.From, from.Add(u.Step), 0, 0
+		s.began = h.From
+		s.next = from.Add(u.Step)
+		s.seatMs = 0
+		s.unknown = 0
 	}
 	p := &s.points[len(s.points)-1]
 	p.Peak, p.Denials = max(p.Peak, h.Peak), p.Denials+h.Denials
@@ -118,7 +121,8 @@ func (u *Usage) Take(h *Hour) {
 		p.Size = h.Size
 	}
 	if h.full() && (p.FullDays == 0 || h.From.Sub(s.full) >= day) {
-		p.FullDays, s.full = p.FullDays+1, h.From.Truncate(day)
+		p.FullDays = p.FullDays + 1
+		s.full = h.From.Truncate(day)
 	}
 	if u.Whole {
 		s.length += time.Duration(h.To.UnixMilli()-max(h.From.UnixMilli(), s.to.UnixMilli())) * time.Millisecond
@@ -159,7 +163,8 @@ func (u *Usage) average(s *series, end time.Time) {
 	case len(s.points) == 0:
 	case s.unknown > 0 && length.Milliseconds() <= 0:
 		// It would look like a time in which nobody worked. A trend can't reach across it either.
-		s.points, s.first = s.points[:len(s.points)-1], s.next
+		s.points = s.points[:len(s.points)-1]
+		s.first = s.next
 	case length.Milliseconds() > 0:
 		s.points[len(s.points)-1].Average = float64(s.seatMs) / float64(length.Milliseconds())
 	}

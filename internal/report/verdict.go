@@ -279,7 +279,8 @@ func (r *reading) productUses() ([]*productUse, error) {
 		p := productOf(x)
 		p.include(x.dailyUse)
 		if !x.gone && x.Size > 0 {
-			p.pools, p.gaps = append(p.pools, x), gaps
+			p.pools = append(p.pools, x)
+			p.gaps = gaps
 		} else {
 			p.gonePeak += x.Peak
 		}
@@ -305,7 +306,8 @@ func (r *reading) productUses() ([]*productUse, error) {
 // poolUses reads the hourly figures of each product in each pool of seats, and in all pools
 // together. gaps is true if rows are missing.
 func (r *reading) poolUses() (pools map[place]*poolUse, totals map[string]*dailyUse, gaps bool, err error) {
-	pools, totals = map[place]*poolUse{}, map[string]*dailyUse{}
+	pools = map[place]*poolUse{}
+	totals = map[string]*dailyUse{}
 	levels := PerPoolProduct | PerProduct
 	if r.scoped {
 		// The stored figures of a product include pools that this reader may not see.
@@ -359,22 +361,31 @@ func (p *dailyUse) take(h *Hour) {
 
 // include adds the peaks and sizes of a pool.
 func (p *dailyUse) include(pool dailyUse) {
-	p.covered, p.unknown = max(p.covered, pool.covered), max(p.unknown, pool.unknown)
+	p.covered = max(p.covered, pool.covered)
+	p.unknown = max(p.unknown, pool.unknown)
 	for _, x := range pool.days {
 		i, found := slices.BinarySearchFunc(p.days, x.From, comparePoint)
 		if !found {
 			p.days = slices.Insert(p.days, i, Point{From: x.From})
 		}
-		p.days[i].Peak, p.days[i].Size = p.days[i].Peak+x.Peak, p.days[i].Size+x.Size
+		p.days[i].Peak = p.days[i].Peak + x.Peak
+		p.days[i].Size = p.days[i].Size + x.Size
 	}
 }
 
 func (x *poolUse) take(h *Hour) {
 	x.dailyUse.take(h)
 	x.since = cmp.Or(x.since, h.From)
-	x.Pool, x.Site, x.contract, x.Size, x.gone = h.Pool, h.Site, h.Contract, h.Size, h.Gone
-	x.Peak, x.Refusals, x.denials = max(x.Peak, h.Peak), x.Refusals+h.Scarce+h.Queued, x.denials+h.Denials
-	x.Watched, x.FullHours = h.sight != granted, x.FullHours+float64(h.fullMs)/float64(hourMs)
+	x.Pool = h.Pool
+	x.Site = h.Site
+	x.contract = h.Contract
+	x.Size = h.Size
+	x.gone = h.Gone
+	x.Peak = max(x.Peak, h.Peak)
+	x.Refusals = x.Refusals + h.Scarce + h.Queued
+	x.denials = x.denials + h.Denials
+	x.Watched = h.sight != granted
+	x.FullHours = x.FullHours + float64(h.fullMs)/float64(hourMs)
 	if x.Watched {
 		x.log.take(h)
 	}
@@ -395,7 +406,8 @@ func (x *poolUse) countFull(h *Hour) {
 		return
 	}
 	if i, known := slices.BinarySearchFunc(x.fullDays, h.From.Truncate(day), time.Time.Compare); !known {
-		x.fullDays, x.FullDays = slices.Insert(x.fullDays, i, h.From.Truncate(day)), x.FullDays+1
+		x.fullDays = slices.Insert(x.fullDays, i, h.From.Truncate(day))
+		x.FullDays = x.FullDays + 1
 	}
 }
 

@@ -39,7 +39,10 @@ type judgement struct {
 // judge gives the verdict on a product whose pools have their curves.
 func (p *productUse) judge(v Verdict, until time.Time) Verdict {
 	j := &judgement{Verdict: v, productUse: p, until: until}
-	j.Product, j.Days, j.Moves, j.Price = p.name, int(p.covered/day), []Transfer{}, p.cents/100
+	j.Product = p.name
+	j.Days = int(p.covered / day)
+	j.Moves = []Transfer{}
+	j.Price = p.cents / 100
 	for _, x := range p.days {
 		j.Peak = max(j.Peak, x.Peak)
 	}
@@ -52,7 +55,8 @@ func (p *productUse) judge(v Verdict, until time.Time) Verdict {
 			x.Spare = 0
 		}
 		full = append(full, x.fullDays...)
-		j.Seats, j.Pools = j.Seats+x.Size, append(j.Pools, x.PoolVerdict)
+		j.Seats = j.Seats + x.Size
+		j.Pools = append(j.Pools, x.PoolVerdict)
 	}
 	j.Owned = cmp.Or(j.bought, j.Seats)
 	if j.Days >= leastDays && !p.pools[0].assumedSize {
@@ -70,12 +74,14 @@ func (p *productUse) judge(v Verdict, until time.Time) Verdict {
 		j.explain()
 	}
 	j.weighWatched()
-	j.Sure, j.Why = [...]string{"high", "medium", "low"}[j.doubt], strings.Join(j.reasons, " ")
+	j.Sure = [...]string{"high", "medium", "low"}[j.doubt]
+	j.Why = strings.Join(j.reasons, " ")
 	return j.Verdict
 }
 
 func (j *judgement) advise() {
-	needy, hindered := j.where(func(x *poolUse) bool { return x.More > 0 }), j.where(func(x *poolUse) bool { return x.hindered })
+	needy := j.where(func(x *poolUse) bool { return x.More > 0 })
+	hindered := j.where(func(x *poolUse) bool { return x.hindered })
 	switch full, unsolved := j.where(func(x *poolUse) bool { return x.often(j.until) }), j.where((*poolUse).unsolved); {
 	case j.Buy > 0 && len(needy) == 0:
 		j.say(Buy, "The contracts grant only %s, and the pools need more. %s", counted(j.Owned, j.measure), j.deeds())
@@ -148,11 +154,13 @@ func (j *judgement) priced(format string, amount float64) string {
 }
 
 func (j *judgement) say(advice Advice, format string, args ...any) {
-	j.Advice, j.Sentence = advice, fmt.Sprintf(format, args...)
+	j.Advice = advice
+	j.Sentence = fmt.Sprintf(format, args...)
 }
 
 func (j *judgement) because(doubt int, format string, args ...any) {
-	j.doubt, j.reasons = max(j.doubt, doubt), append(j.reasons, fmt.Sprintf(format, args...))
+	j.doubt = max(j.doubt, doubt)
+	j.reasons = append(j.reasons, fmt.Sprintf(format, args...))
 }
 
 func (j *judgement) where(is func(*poolUse) bool) []*poolUse {

@@ -63,7 +63,9 @@ func (r *reading) drawCurves(products []*productUse) error {
 func (b *book) tryPools(products []*productUse) error {
 	var replays errgroup.Group
 	var turn sync.Mutex
-	yield, target, until := b.source.Yield, b.target(), b.Until
+	yield := b.source.Yield
+	target := b.target()
+	until := b.Until
 	shared := func(percent int) error {
 		turn.Lock()
 		defer turn.Unlock()
@@ -92,7 +94,10 @@ func (b *book) tryPools(products []*productUse) error {
 					}
 				}()
 				if err := x.try(d, target, until); err != nil {
-					x.untried, x.Trial, x.More, x.Spare = err.Error(), nil, 0, 0
+					x.untried = err.Error()
+					x.Trial = nil
+					x.More = 0
+					x.Spare = 0
 				}
 				return nil
 			})
@@ -217,7 +222,8 @@ func (x *poolUse) try(d *Demand, target Target, until time.Time) error {
 	if x.Refusals > 0 {
 		x.hidden = d.hiddenDemand()
 	}
-	plain, work := d.isPlain(), plainWork
+	plain := d.isPlain()
+	work := plainWork
 	if !plain {
 		d.shorten(stateNeeds)
 	}
@@ -227,8 +233,11 @@ func (x *poolUse) try(d *Demand, target Target, until time.Time) error {
 	plainBest := best
 	if !plain {
 		// Those were good guesses.
-		c.plain, c.points, work = false, map[int64]Scenario{}, stateWork
-		best, enough = c.advised(target, best), c.fewest(Target{}.metBy, enough)
+		c.plain = false
+		c.points = map[int64]Scenario{}
+		work = stateWork
+		best = c.advised(target, best)
+		enough = c.fewest(Target{}.metBy, enough)
 	}
 	x.choose(c.at(0), best, target, until.Sub(d.From))
 	x.tryRoom(*d, target, until)
@@ -265,7 +274,9 @@ func (x *poolUse) tryRoom(d Demand, target Target, until time.Time) {
 		d.pool.Pool.Size += line.Cap
 	}
 	if with, err := d.WhatIf(0, until); err == nil && target.metBy(with) {
-		x.More, x.hindered, x.room = 0, true, d.pool.Pool.Size
+		x.More = 0
+		x.hindered = true
+		x.room = d.pool.Pool.Size
 	}
 }
 

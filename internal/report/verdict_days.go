@@ -51,17 +51,20 @@ func (x *poolUse) exceptionalDays(d *Demand, floor, wanted uint64) (dates []time
 	most := min(max(leastShortDays, len(days)/10), mostBusyDays, len(days))
 	days = append(days, Point{})
 	without := func(n int) uint64 { return max(days[n].Peak+d.setAside()+d.pool.Watch.GetReserved(), floor) }
-	few, ceiling := 0, without(0)
+	few := 0
+	ceiling := without(0)
 	if farAbove(min(ceiling, wanted), without(most)) {
 		// The busiest days decide the number, so only the steps below that number matter.
-		few, ceiling = most, wanted
+		few = most
+		ceiling = wanted
 	}
 	// If some of the days stand apart, the others are ordinary ones.
 	var steepest float64
 	for n := most; n > 0; n-- {
 		with := min(without(n-1), ceiling)
 		if step := float64(with) / float64(without(n)); step > steepest && farAbove(with, without(n)) {
-			few, steepest = n, step
+			few = n
+			steepest = step
 		}
 	}
 	for _, p := range days[:few] {
@@ -75,7 +78,8 @@ func (x *poolUse) exceptionalDays(d *Demand, floor, wanted uint64) (dates []time
 
 // findBusyDays names the exceptional days, which either decide the recommended number or don't fit into it.
 func (x *poolUse) findBusyDays(d *Demand, seatsFor func(*Demand) uint64) {
-	wanted, floor := max(x.needed(), x.Trial.At(x.best).Size), d.floor()
+	wanted := max(x.needed(), x.Trial.At(x.best).Size)
+	floor := d.floor()
 	if !x.mayShrink() {
 		floor = x.Size
 	}

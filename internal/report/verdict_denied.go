@@ -46,14 +46,17 @@ func (x *poolUse) heedDenials(d *Demand, until time.Time) {
 // currentDenials returns the recent true denials for lack of seats, without those from before seats were added.
 func (x *poolUse) currentDenials(d *Demand, until time.Time) (denied []*need) {
 	from := until.Add(-recentWeeks * week * day)
-	today, ceiling, surpassed := -1, uint64(0), false
+	today := -1
+	ceiling := uint64(0)
+	surpassed := false
 	for _, n := range d.needs {
 		unserved := n.counted && !n.job && scarce(n.code) && d.fateOf(n, n.met, until.UnixMilli()) == missed
 		if !unserved || n.at < from.UnixMilli() || len(x.days) == 0 {
 			continue
 		}
 		if i := x.dayOf(timeOf(n.at)); i != today {
-			today, ceiling = i, nthPeak(x.days[x.dayOf(from):i+1], 1)
+			today = i
+			ceiling = nthPeak(x.days[x.dayOf(from):i+1], 1)
 			surpassed = nthPeak(x.days[i:], leastShortDays) > ceiling
 		}
 		added := x.days[today].Size < x.Size

@@ -56,7 +56,8 @@ func (p *productUse) countBought(v *fsm.View) {
 	}
 	for _, c := range v.Contracts("", math.MaxInt) {
 		if c.Vendor == p.vendor && customers[c.Customer()] && !c.Ended && !c.Doc.Start.After(v.Clock().Wall()) {
-			p.bought, p.overdraft = p.bought+c.Doc.Products[p.name].Quantity, p.overdraft+c.Doc.Products[p.name].Overdraft
+			p.bought = p.bought + c.Doc.Products[p.name].Quantity
+			p.overdraft = p.overdraft + c.Doc.Products[p.name].Overdraft
 		}
 	}
 }
@@ -101,7 +102,9 @@ func (j *judgement) distribute() {
 		j.Drop += d.seats
 	}
 	j.balance()
-	j.Cost, j.Saving, j.UnusedCost = j.cents*float64(j.Buy)/100, j.cents*float64(j.Drop)/100, j.cents*float64(j.Unused)/100
+	j.Cost = j.cents * float64(j.Buy) / 100
+	j.Saving = j.cents * float64(j.Drop) / 100
+	j.UnusedCost = j.cents * float64(j.Unused) / 100
 }
 
 // balance holds what the pools need against all that was bought, which may be more or less than they have.
@@ -110,7 +113,8 @@ func (j *judgement) balance() {
 	for _, x := range j.pools {
 		needs := x.Size + x.More - x.Spare
 		if x.shared() {
-			needs, sharedMore = min(x.Size, x.Peak)+x.More, sharedMore+x.More
+			needs = min(x.Size, x.Peak) + x.More
+			sharedMore = sharedMore + x.More
 			shared += needs
 		} else {
 			promised += needs

@@ -12,7 +12,8 @@ func TradeOff(verdicts ...Verdict) string { return tradeOff(UsualWithin, verdict
 
 func tradeOff(within time.Duration, verdicts ...Verdict) string {
 	var today, advised service
-	simulated, lead := false, "In return, "
+	simulated := false
+	lead := "In return, "
 	for _, v := range verdicts {
 		for _, x := range v.Pools {
 			switch {

@@ -25,7 +25,8 @@ func (j *judgement) trend() (sum trend, days int) {
 		}
 		unknown := func(p Point) bool { return p.From.Before(from) || p.From.Add(day).After(until) }
 		known := slices.DeleteFunc(x.dailyDemand(), unknown)
-		pools, days = append(pools, known), min(days, len(known))
+		pools = append(pools, known)
+		days = min(days, len(known))
 	}
 	if days >= leastDays {
 		for _, known := range pools {

@@ -69,7 +69,8 @@ func (j *judgement) weighOwned() {
 }
 
 func (j *judgement) weighCurve(x *poolUse) {
-	t, pool := x.Trial, x.definition.Pool
+	t := x.Trial
+	pool := x.definition.Pool
 	if t.Until.Sub(t.From) < x.covered-2*day {
 		j.because(medium, "The simulation of %s only starts on %s, so it keeps enough seats for its peak.",
 			x.title(), t.From.Format(time.DateOnly))
@@ -96,7 +97,9 @@ func (j *judgement) weighCurve(x *poolUse) {
 
 // curveWords compares today's seats with the recommended number, and says what one seat fewer would mean.
 func (j *judgement) curveWords(x *poolUse) string {
-	today, advised, fewer := x.Trial.At(0), x.Trial.At(x.Change()), x.Trial.At(x.Change()-1)
+	today := x.Trial.At(0)
+	advised := x.Trial.At(x.Change())
+	fewer := x.Trial.At(x.Change() - 1)
 	if today.Needs == 0 {
 		return "Nobody requested a seat."
 	}

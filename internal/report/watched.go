@@ -58,7 +58,8 @@ func (l *Ledger) beginOutside(c *fsmpb.SeatChange) {
 		SinceMs: c.SinceMs, Outside: c.Event == fsmpb.SeatEvent_SEAT_EVENT_LEASE_SEEN, CostCentre: c.CostCentre,
 	}}
 	if !x.Lease.Outside {
-		x.EndsMs, x.Lease.Count = l.End.UnixMilli(), 1
+		x.EndsMs = l.End.UnixMilli()
+		x.Lease.Count = 1
 	}
 	l.begin(x, c.Seats, &fsmpb.Checkout{Pool: c.Pool, Product: c.Product, User: c.User, Client: c.Client, Count: x.Lease.Count}, 0)
 }

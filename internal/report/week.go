@@ -69,7 +69,9 @@ func (w *weekSums) list() []WeekHour {
 	list := make([]WeekHour, len(w))
 	for i := range w {
 		x := w[i].WeekHour
-		x.Weekday, x.Hour, x.Hours = time.Weekday((i/24 + 1) % week).String()[:3], i%24, w[i].covered.Hours()
+		x.Weekday = time.Weekday((i/24 + 1) % week).String()[:3]
+		x.Hour = i % 24
+		x.Hours = w[i].covered.Hours()
 		if ms := w[i].covered.Milliseconds(); ms > 0 {
 			x.Average = float64(w[i].seatMs) / float64(ms)
 		}

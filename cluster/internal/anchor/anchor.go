@@ -120,7 +120,8 @@ func Open(dir string, node Node) (*Anchor, error) {
 	}
 	_, steady := node.Now()
 	a.forgotten = steady.Add(withDrift(a.promised.Owed))
-	a.inherited, a.extended = a.promised.Answered, map[uint64]bool{}
+	a.inherited = a.promised.Answered
+	a.extended = map[uint64]bool{}
 	a.clock.resume(node, a.promised)
 	return a, nil
 }
@@ -159,7 +160,8 @@ func (a *Anchor) extend(renewal *fsmpb.Renew, name string) (*fsmpb.Outcome, uint
 		a.extended[renewal.Lease] = true
 	}
 	ttl := time.Duration(x.Lease.Ttl) * time.Second
-	x.EndsMs, x.Anchor.UntilMs = wall.Add(ttl).UnixMilli(), wall.Unix()*1000+int64(x.Anchor.RideFor)*1000
+	x.EndsMs = wall.Add(ttl).UnixMilli()
+	x.Anchor.UntilMs = wall.Unix()*1000 + int64(x.Anchor.RideFor)*1000
 	a.clock.extended(steady.Add(ttl))
 	given := extension{endsMs, view.Index(), steady.Add(withDrift(ttl)), leaseMs + withDrift(ttl).Milliseconds()}
 	if given.untilMs <= endsMs {
@@ -170,7 +172,8 @@ func (a *Anchor) extend(renewal *fsmpb.Renew, name string) (*fsmpb.Outcome, uint
 		a.owedIn = a.promise(next)
 	}
 	if earlier := a.running[renewal.Lease]; earlier.until.After(given.until) {
-		given.until, given.untilMs = earlier.until, max(earlier.untilMs, given.untilMs)
+		given.until = earlier.until
+		given.untilMs = max(earlier.untilMs, given.untilMs)
 	}
 	a.running[renewal.Lease] = given
 	return o, a.owedIn
@@ -222,7 +225,8 @@ func (a *Anchor) allowed(view *fsm.View, c *fsmpb.Confirmation) *fsmpb.Confirmat
 	}
 	a.dropRunOut(view)
 	for _, x := range a.running {
-		c.EndedMs, c.Index = min(c.EndedMs, x.endsMs-1), min(c.Index, x.index)
+		c.EndedMs = min(c.EndedMs, x.endsMs-1)
+		c.Index = min(c.Index, x.index)
 	}
 	return c
 }
@@ -291,7 +295,8 @@ func (a *Anchor) flush(version uint64) error {
 		return nil
 	}
 	a.mu.Lock()
-	newest, version := a.promised, a.version
+	newest := a.promised
+	version = a.version
 	a.mu.Unlock()
 	text, err := json.Marshal(newest)
 	if err == nil {

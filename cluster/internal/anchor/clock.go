@@ -35,7 +35,10 @@ type leaseClock struct {
 }
 
 func (c *leaseClock) resume(node Node, p promises) {
-	c.node, c.applied, c.answered, c.lapsedMs = node, p.Applied, p.Answered, p.LapsedMs
+	c.node = node
+	c.applied = p.Applied
+	c.answered = p.Answered
+	c.lapsedMs = p.LapsedMs
 	if p.LeaseMs == 0 {
 		return
 	}
@@ -43,7 +46,8 @@ func (c *leaseClock) resume(node Node, p promises) {
 	down := c.wall.Sub(time.UnixMilli(p.WallMs)) + node.Skew()
 	c.lost = down < 0
 	if c.lost {
-		c.leaseMs, c.wall = p.LeaseMs, time.UnixMilli(p.WallMs)
+		c.leaseMs = p.LeaseMs
+		c.wall = time.UnixMilli(p.WallMs)
 		return
 	}
 	c.leaseMs = p.LeaseMs + withDrift(down).Milliseconds()
@@ -55,7 +59,8 @@ func (c *leaseClock) resume(node Node, p promises) {
 // Answered notes the outcome of a request that may have anchored a lease here. wall and steady are
 // the node's clocks before it sent the request.
 func (a *Anchor) Answered(o *fsmpb.Outcome, wall, steady time.Time) {
-	x, c := cmp.Or(o.GetLease().GetAnchor(), o.GetStandbyKept()), &a.clock
+	x := cmp.Or(o.GetLease().GetAnchor(), o.GetStandbyKept())
+	c := &a.clock
 	if x == nil {
 		return
 	}
@@ -64,9 +69,14 @@ func (a *Anchor) Answered(o *fsmpb.Outcome, wall, steady time.Time) {
 	if o.Index < c.answered.Index {
 		return
 	}
-	c.answered, c.extending = Entry{o.Term, o.Index}, time.Time{}
+	c.answered = Entry{o.Term, o.Index}
+	c.extending = time.Time{}
 	if !o.Repeated {
-		c.leaseMs, c.wall, c.steady, c.lost, c.lapsedMs = x.ClockMs, wall, steady, false, 0
+		c.leaseMs = x.ClockMs
+		c.wall = wall
+		c.steady = steady
+		c.lost = false
+		c.lapsedMs = 0
 	}
 }
 
@@ -127,7 +137,8 @@ func (c *leaseClock) at(wall, steady time.Time) int64 {
 func (c *leaseClock) describe(p *promises) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	p.Answered, p.LapsedMs = c.answered, c.lapsedMs
+	p.Answered = c.answered
+	p.LapsedMs = c.lapsedMs
 	if wall, steady := c.node.Now(); c.leaseMs != 0 && !c.lost {
 		p.LeaseMs, p.WallMs = c.at(wall, steady), wall.UnixMilli()
 	}

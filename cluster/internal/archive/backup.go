@@ -115,7 +115,8 @@ func refuseRetiredKey(b *backup.Backup, present *fsm.View) *failure.Error {
 
 // replace stages a backup and then makes it the state.
 func (a *Archive) replace(ctx context.Context, b *backup.Backup, r Restore) (*Restored, error) {
-	term, present := a.core.LeadsTerm.Load(), a.core.View()
+	term := a.core.LeadsTerm.Load()
+	present := a.core.View()
 	done, fault := a.restoredBefore(present, b, r)
 	if done != nil || fault != nil {
 		return done, failure.AsError(fault)
@@ -148,7 +149,8 @@ func (a *Archive) replace(ctx context.Context, b *backup.Backup, r Restore) (*Re
 		return nil, failure.Errorf(failure.BackupInvalid, "Nothing was changed: %v.", err)
 	}
 	b.State = nil // Avoid holding three states in memory at once.
-	complete.BackupSha256, complete.SigningKey = b.SHA256, takes
+	complete.BackupSha256 = b.SHA256
+	complete.SigningKey = takes
 	now, fault := a.complete(term, complete, r)
 	if fault != nil {
 		return nil, fault

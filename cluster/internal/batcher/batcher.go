@@ -65,7 +65,9 @@ func NewLingering[T any](waiting int, linger time.Duration, most, bytes int, siz
 }
 
 func start[T any](b *Batcher[T], waiting, slots int) *Batcher[T] {
-	b.queue, b.slots, b.underway = make(chan T, waiting), make(chan struct{}, slots), make(chan struct{}, batchesUnderway)
+	b.queue = make(chan T, waiting)
+	b.slots = make(chan struct{}, slots)
+	b.underway = make(chan struct{}, batchesUnderway)
 	b.full, b.stop = make(chan struct{}, 1), make(chan struct{})
 	b.running.Add(1)
 	go b.run()
@@ -146,7 +148,8 @@ func (b *Batcher[T]) awaitOthers() bool {
 }
 
 func (b *Batcher[T]) deliver(batch []T) {
-	began, release := time.Now(), sync.OnceFunc(func() { <-b.slots })
+	began := time.Now()
+	release := sync.OnceFunc(func() { <-b.slots })
 	slow := b.slow.Load()
 	if slow == farAfter {
 		defer time.AfterFunc(b.slowAfter, release).Stop()

@@ -36,7 +36,8 @@ type Status struct {
 func (s Status) Worst() (node string, ahead time.Duration) {
 	for id, d := range s.Others {
 		if node == "" || d.Abs() > ahead.Abs() || d.Abs() == ahead.Abs() && id < node {
-			node, ahead = id, d
+			node = id
+			ahead = d
 		}
 	}
 	return node, ahead
@@ -237,7 +238,8 @@ func (c *Clock) Compare(differences map[string]time.Duration) (disagree int, fau
 		if d.Abs() > c.most {
 			disagree++
 			if d.Abs() > worst.Abs() {
-				worst, which = d, node
+				worst = d
+				which = node
 			}
 		}
 	}

@@ -29,6 +29,7 @@ func (c *Clock) skipHang(steady time.Time) {
 	gap := time.Since(c.ran)
 	c.ran = c.ran.Add(gap)
 	if gap >= leastHang {
-		c.evenAt, c.woke = c.evenAt.Add(min(gap, steady.Sub(c.evenAt))), steady
+		c.evenAt = c.evenAt.Add(min(gap, steady.Sub(c.evenAt)))
+		c.woke = steady
 	}
 }

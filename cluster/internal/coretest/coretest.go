@@ -36,8 +36,11 @@ func New(t *testing.T, others ...raft.Server) *core.Core {
 
 	const timeout = 20 * time.Millisecond
 	config := raft.DefaultConfig()
-	config.LocalID, config.Logger = ID, c.Log
-	config.HeartbeatTimeout, config.ElectionTimeout, config.LeaderLeaseTimeout = timeout, timeout, timeout
+	config.LocalID = ID
+	config.Logger = c.Log
+	config.HeartbeatTimeout = timeout
+	config.ElectionTimeout = timeout
+	config.LeaderLeaseTimeout = timeout
 	_, transport := raft.NewInmemTransport(ID)
 	store := raft.NewInmemStore()
 	r, err := raft.NewRaft(config, c.Replica, store, store, raft.NewInmemSnapshotStore(), transport)
@@ -55,7 +58,8 @@ func New(t *testing.T, others ...raft.Server) *core.Core {
 	if len(others) == 0 {
 		<-r.LeaderCh()
 	}
-	c.Raft, c.Logs = r, store
+	c.Raft = r
+	c.Logs = store
 	c.RunningRaft.Store(r)
 	return c
 }

@@ -32,7 +32,8 @@ func ConfirmWhenDue(ctx context.Context, leader Leader, anchors Anchors) {
 	defer running.Wait()
 	for pace.Beat(ctx, anchorTick) {
 		// Read the time first: a restored backup may set it back, but then has no anchors.
-		now, view := anchors.LeaseMs(), leader.View()
+		now := anchors.LeaseMs()
+		view := leader.View()
 		for _, node := range view.DueAnchors(now) {
 			if _, busy := asking.LoadOrStore(node, true); busy {
 				continue

@@ -115,7 +115,8 @@ func (p *dispatcher) look(view *fsm.View) *fsmpb.PostNotices {
 		if found == nil {
 			found = new(fsmpb.PostNotices)
 		}
-		found.Nodes, found.Certificates = nodes, ending
+		found.Nodes = nodes
+		found.Certificates = ending
 	}
 	return found
 }
@@ -163,7 +164,8 @@ func (p *dispatcher) attempt(ctx context.Context, view *fsm.View, l *notices.Let
 	if errors.Is(fault, errors.ErrUnsupported) {
 		// An older voter doesn't know these fields. Record the attempt without them, so that it
 		// isn't repeated at once.
-		done.PauseMs, done.Gone = 0, ""
+		done.PauseMs = 0
+		done.Gone = ""
 		fault = p.leader.Propose(done.Command(l.ID))
 	}
 	if fault != nil {

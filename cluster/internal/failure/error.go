@@ -136,7 +136,8 @@ func CutOff(site string, alone time.Duration) *Error {
 	e := Errorf(NoLeader,
 		"Site %s has had no leader for %s: either a network partition has isolated it, or the cluster has lost its "+
 			"quorum.", site, alone.Truncate(time.Second))
-	e.site, e.alone = site, alone
+	e.site = site
+	e.alone = alone
 	e.Advice = "Try again when the network is back, or connect to another site's network. " +
 		"`licet status` shows which nodes can reach each other."
 	return e

@@ -48,7 +48,8 @@ func (m *Members) CloseWayBack(by string, wallMs int64) error {
 	m.changing.Lock()
 	defer m.changing.Unlock()
 	f := *m.former.Load()
-	f.ClosedBy, f.ClosedMs = by, wallMs
+	f.ClosedBy = by
+	f.ClosedMs = wallMs
 	return m.saveFormer(&f)
 }
 

@@ -58,7 +58,8 @@ func (c *gossipConflicts) ownAddressDisputed() bool {
 func (c *gossipConflicts) lasts(node string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	is, now := c.seen[node], c.now()
+	is := c.seen[node]
+	now := c.now()
 	if now.Sub(is.last) > conflictGracePeriod {
 		is = conflict{began: now}
 	}

@@ -159,7 +159,9 @@ func NextStep(r *clusterpb.Keyring) *clusterpb.Keyring {
 	case clusterpb.KeyringStep_KEYRING_STEP_USED:
 		next.Primary = r.Primary
 	default:
-		next.Step, next.Primary, next.Other = clusterpb.KeyringStep_KEYRING_STEP_INSTALLED, r.Primary, make([]byte, gossipKeyBytes)
+		next.Step = clusterpb.KeyringStep_KEYRING_STEP_INSTALLED
+		next.Primary = r.Primary
+		next.Other = make([]byte, gossipKeyBytes)
 		rand.Read(next.Other)
 	}
 	return next

@@ -33,7 +33,8 @@ var (
 // Write implements io.Writer. Each call is one log line.
 func (l gossipLog) Write(line []byte) (int, error) {
 	parts := gossipLine().FindStringSubmatch(strings.TrimSpace(string(line)))
-	text, level := parts[3], hclog.Info
+	text := parts[3]
+	level := hclog.Info
 	switch kind := parts[1] + parts[2]; {
 	case kind == "DEBUG", strings.HasPrefix(text, "Conflicting address for "): // see gossipConflicts
 		level = hclog.Debug

@@ -51,7 +51,8 @@ func (g *Gossip) Meet(id, address string) {
 	if r.checking || !unsure && time.Since(r.checked) < checkEvery {
 		return
 	}
-	r.checked, r.checking = time.Now(), true
+	r.checked = time.Now()
+	r.checking = true
 	go g.check(id, r)
 }
 

@@ -38,9 +38,11 @@ type comparison struct {
 
 // compareWith compares a member's state with this node's, if both remember the same index.
 func (g *Guard) compareWith(r *clusterpb.ProbeReply) {
-	index, theirs := r.AppliedIndex, r.Digest
+	index := r.AppliedIndex
+	theirs := r.Digest
 	if r.EarlierDigest != "" {
-		index, theirs = r.EarlierIndex, r.EarlierDigest
+		index = r.EarlierIndex
+		theirs = r.EarlierDigest
 	}
 	own := g.core.Replica.Digests.At(index)
 	if own == "" || r.Node == g.core.Options.ID {
@@ -49,7 +51,8 @@ func (g *Guard) compareWith(r *clusterpb.ProbeReply) {
 	c := &g.comparisons
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	servers, next := g.core.Latest(), map[string]comparison{}
+	servers := g.core.Latest()
+	next := map[string]comparison{}
 	for _, m := range servers {
 		id := string(m.ID)
 		_, admission := core.SplitAdmission(m.Address)
@@ -73,7 +76,10 @@ func (g *Guard) compareWith(r *clusterpb.ProbeReply) {
 // oddness returns an error if this node's state differs from most voters. It also does so if the
 // state differs from the leader's, unless most voters agree with this node.
 func (g *Guard) oddness(servers []raft.Server, with map[string]comparison) *failure.Error {
-	voters, agree, differ, other := 0, 0, 0, ""
+	voters := 0
+	agree := 0
+	differ := 0
+	other := ""
 	for _, m := range servers {
 		if m.Suffrage != raft.Voter {
 			continue
@@ -81,7 +87,8 @@ func (g *Guard) oddness(servers []raft.Server, with map[string]comparison) *fail
 		voters++
 		switch c, known := with[string(m.ID)]; {
 		case c.differs:
-			differ, other = differ+1, string(m.ID)
+			differ = differ + 1
+			other = string(m.ID)
 		case known || string(m.ID) == g.core.Options.ID:
 			agree++
 		}

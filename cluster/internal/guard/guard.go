@@ -78,7 +78,8 @@ func (g *Guard) ForgetLost() { g.lost.Store(nil) }
 
 // hear records what a member reports in its answer to a probe.
 func (g *Guard) hear(r *clusterpb.ProbeReply) {
-	list, members := g.core.Members(), map[string]bool{}
+	list := g.core.Members()
+	members := map[string]bool{}
 	for _, m := range list {
 		members[string(m.ID)] = true
 	}

@@ -10,7 +10,8 @@ import (
 // wasLeftBehind returns an error if a probe reply shows that this node's cluster was recovered
 // without it.
 func (g *Guard) wasLeftBehind(r *clusterpb.ProbeReply) error {
-	own, theirs := g.core.Identity.Recovery(), identity.RecoveryOf(r.Recovery)
+	own := g.core.Identity.Recovery()
+	theirs := identity.RecoveryOf(r.Recovery)
 	switch {
 	case theirs.AtMs < own.AtMs && r.Removed && r.Leads:
 		return g.core.Identity.Yield(fmt.Errorf("node %s was recovered after it had been removed from the cluster, "+

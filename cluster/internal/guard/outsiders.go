@@ -175,7 +175,8 @@ func (g *Guard) foundedAgain(own string, r *clusterpb.ProbeReply) error {
 // DescribeMembership notes the caller of a probe, and adds to the reply what this node knows of the
 // members and of the caller. The reply must already name this node's cluster.
 func (g *Guard) DescribeMembership(ctx context.Context, request *clusterpb.ProbeRequest, reply *clusterpb.ProbeReply, view *fsm.View) {
-	members, decided := g.core.Latest(), false
+	members := g.core.Latest()
+	decided := false
 	if len(members) > 0 {
 		decided = g.isDecided(members)
 	}
@@ -200,7 +201,8 @@ func (g *Guard) DescribeMembership(ctx context.Context, request *clusterpb.Probe
 		// removal is committed before a new admission starts.
 		reply.CallerAdmission = g.core.AdmissionOf(caller)
 	}
-	reply.Recovery, reply.Differs = g.core.Identity.Recovery().Proto(), g.comparisons.fault.Load() != nil
+	reply.Recovery = g.core.Identity.Recovery().Proto()
+	reply.Differs = g.comparisons.fault.Load() != nil
 	if request.AppliedIndex < view.Index() {
 		reply.EarlierIndex, reply.EarlierDigest = request.AppliedIndex, g.core.Replica.Digests.At(request.AppliedIndex)
 	}

@@ -54,7 +54,8 @@ func (p *Progress) note(node string, now Reached, members []raft.Server) {
 		return
 	}
 	if now.admission == before.admission {
-		now.term, now.Index = max(now.term, before.term), max(now.Index, before.Index)
+		now.term = max(now.term, before.term)
+		now.Index = max(now.Index, before.Index)
 	}
 	if p.nodes == nil {
 		p.nodes = map[string]Reached{}

@@ -87,7 +87,8 @@ func (g *Guard) ServeCompareLogs(ctx context.Context, request *clusterpb.Compare
 	reply := DescribeLog(ctx, g.core.Identity, g.core.Latest(), end, request)
 	reply.Led = g.core.Leader.Address() != ""
 	if r := g.resumed.Load(); r != nil {
-		reply.Resumed, reply.First = r.Copies, r.First
+		reply.Resumed = r.Copies
+		reply.First = r.First
 	}
 	return reply, nil
 }

@@ -35,7 +35,8 @@ func (k *Keeper) readErased() (done erased) {
 // erase removes the data that the state has erased from the audit files, the snapshots and Raft's
 // log (rules R3, R4).
 func (k *Keeper) erase(ctx context.Context, node Node, v *fsm.View, yield func() error) error {
-	index, key := v.Erased(), k.key(v)
+	index := v.Erased()
+	key := k.key(v)
 	if index == 0 || index == k.Erased() || key == nil {
 		return nil
 	}

@@ -219,7 +219,8 @@ func (k *Keeper) behind() bool {
 
 func (k *Keeper) sync() {
 	k.mu.Lock()
-	written, broken := k.written, k.err != nil
+	written := k.written
+	broken := k.err != nil
 	k.mu.Unlock()
 	if broken || k.failed(k.files.Sync()) {
 		return
@@ -246,7 +247,8 @@ func (k *Keeper) checkpoint(after time.Duration) {
 	if k.failed(err) || document == "" {
 		return
 	}
-	k.signed, k.since = end.Row, time.Now()
+	k.signed = end.Row
+	k.since = time.Now()
 }
 
 // failed stops the node if err is not nil, and reports whether it did. A node that can't store its

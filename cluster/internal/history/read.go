@@ -27,7 +27,8 @@ func (k *Keeper) Rows(ctx context.Context, v *fsm.View, after uint64, limit int)
 	first := oldest
 	for i, row := range rows {
 		if row.Seq >= oldest {
-			rows, first = rows[:i], row.FirstSeq()
+			rows = rows[:i]
+			first = row.FirstSeq()
 			break
 		}
 	}

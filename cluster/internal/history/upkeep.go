@@ -77,7 +77,9 @@ func (k *Keeper) Maintain(ctx context.Context, node Node) {
 	_ = k.measure(node.View()) // the next round reports what fails
 	var tended, busy time.Time
 	for pause := historyTick; pace.Beat(ctx, pause); {
-		h, v, yield := k.history, node.View(), node.Pacer.Job(ctx)
+		h := k.history
+		v := node.View()
+		yield := node.Pacer.Job(ctx)
 		last, _, _ := v.Chain()
 		if k.await(ctx, last) != nil {
 			return // the node stops

@@ -208,7 +208,9 @@ func (i *Identity) Bind(cluster, founder string, admission uint64, signing signi
 	if err := i.writeSigningKeys(signing); err != nil {
 		return err
 	}
-	i.is.Cluster, i.is.Founder, i.is.Admission = cluster, founder, admission
+	i.is.Cluster = cluster
+	i.is.Founder = founder
+	i.is.Admission = admission
 	return i.save()
 }
 
@@ -242,7 +244,8 @@ func (i *Identity) HasLeft() (left, yielded bool) {
 func (i *Identity) ForgetLeaving() {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	i.is.Left, i.is.Yielded = false, ""
+	i.is.Left = false
+	i.is.Yielded = ""
 }
 
 // Close unlocks the directory.

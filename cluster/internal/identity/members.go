@@ -32,7 +32,8 @@ func (i *Identity) Follow(index uint64, members []string) (gone []string, err er
 	i.is.Removed = removed[max(0, len(removed)-maxRemoved):]
 	i.is.Dropped = slices.DeleteFunc(i.is.Dropped, func(node string) bool { return slices.Contains(members, node) })
 	maps.DeleteFunc(i.is.DroppedAt, func(node, _ string) bool { return !slices.Contains(i.is.Dropped, node) })
-	i.is.Members, i.is.MembersIndex = members, index
+	i.is.Members = members
+	i.is.MembersIndex = index
 	return gone, i.save()
 }
 
@@ -52,7 +53,8 @@ func (i *Identity) Readmit(index uint64, members []string) error {
 	if index <= i.is.MembersIndex || !slices.ContainsFunc(slices.Concat(i.is.Removed, i.is.Dropped), member) {
 		return nil
 	}
-	i.is.Removed, i.is.Dropped = slices.DeleteFunc(i.is.Removed, member), slices.DeleteFunc(i.is.Dropped, member)
+	i.is.Removed = slices.DeleteFunc(i.is.Removed, member)
+	i.is.Dropped = slices.DeleteFunc(i.is.Dropped, member)
 	return i.save()
 }
 

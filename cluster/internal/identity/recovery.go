@@ -72,7 +72,8 @@ func (i *Identity) Adopt(r Recovery) error {
 func (i *Identity) Yield(why error) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	i.is.Left, i.is.Yielded = true, why.Error()
+	i.is.Left = true
+	i.is.Yielded = why.Error()
 	return errors.Join(why, i.save())
 }
 

@@ -57,7 +57,8 @@ type Inspection struct {
 }
 
 func (i *Inspection) setMembers(c raft.Configuration) {
-	i.Servers, i.Members = c.Servers, nil
+	i.Servers = c.Servers
+	i.Members = nil
 	for _, m := range core.WithoutAdmissions(c.Servers) {
 		i.Members = append(i.Members, identity.Member{ID: string(m.ID), Address: string(m.Address), Voter: m.Suffrage == raft.Voter})
 	}
@@ -82,7 +83,8 @@ func Read(o core.Options, entries int) (i *Inspection, err error) {
 	dir := o.DataDir
 	defer func() {
 		if p := recover(); p != nil {
-			i, err = nil, fmt.Errorf("%s is damaged: %v", dir, p)
+			i = nil
+			err = fmt.Errorf("%s is damaged: %v", dir, p)
 		}
 	}()
 	lock := filepath.Join(dir, identity.LockFile)
@@ -122,7 +124,9 @@ func (i *Inspection) readIdentity(dir string) error {
 	if err := json.Unmarshal(text, &is); err != nil {
 		return fmt.Errorf("%s is damaged: %w", identity.File, err)
 	}
-	i.Node, i.Cluster, i.Left = is.Node, is.Cluster, is.Left
+	i.Node = is.Node
+	i.Cluster = is.Cluster
+	i.Left = is.Left
 	return nil
 }
 

@@ -59,8 +59,8 @@ func (j *Joiner) Form(ctx context.Context) {
 		case state != "" || founders == nil:
 			complete = time.Time{}
 		case complete.IsZero() && j.core.Options.FoundAfter > 0:
-			complete, state = j.core.Clock.Steady(),
-				"all expected nodes are reachable and have no data; checking for an existing cluster"
+			complete = j.core.Clock.Steady()
+			state = "all expected nodes are reachable and have no data; checking for an existing cluster"
 		case j.core.Clock.Since(complete) >= j.core.Options.FoundAfter:
 			state = j.foundIfLowest(ctx, founders)
 		}

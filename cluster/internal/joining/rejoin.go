@@ -170,7 +170,8 @@ func (j *Joiner) findLeader(others *peers.Pool, own *identity.Identity, addresse
 		case r.Recovery.GetAtMs() < latest && own.Dropped(r.Node):
 			// Ignore a node that a recovery left behind.
 		case r.Leads:
-			leader, latest = r, max(latest, r.Recovery.GetAtMs())
+			leader = r
+			latest = max(latest, r.Recovery.GetAtMs())
 		case r.LeaderAddress != "" && !slices.Contains(*addresses, r.LeaderAddress):
 			*addresses = append(*addresses, r.LeaderAddress)
 		}
@@ -182,7 +183,8 @@ func (j *Joiner) findLeader(others *peers.Pool, own *identity.Identity, addresse
 // cluster. An elected leader has every acknowledged write, but a recovered one may not.
 func (j *Joiner) mayGiveUp(own *identity.Identity, end identity.Position, leader *clusterpb.ProbeReply) error {
 	const choose = "To keep this node's log, stop the cluster and run `licet cluster recover` here. To discard it"
-	ours, theirs := own.Recovery(), identity.RecoveryOf(leader.Recovery)
+	ours := own.Recovery()
+	theirs := identity.RecoveryOf(leader.Recovery)
 	forked := theirs.AtMs > ours.AtMs && !(leader.Member && leader.CallerAdmission == own.Admission())
 	switch {
 	case forked && (theirs.AfterMs != ours.AtMs || theirs.End.Index == 0 || end == unreadable) && end.Index != 0:

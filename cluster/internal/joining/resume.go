@@ -70,7 +70,8 @@ func (c *waitingCopy) ask(ctx context.Context, others *peers.Pool, addresses []s
 	}
 	asking.Wait()
 	self := guard.DescribeLog(ctx, c.own, nil, c.log.End, request)
-	self.Copy, self.Member = c.number, true
+	self.Copy = c.number
+	self.Member = true
 	answers := map[string]*clusterpb.CompareLogsReply{}
 	for _, r := range append([]*clusterpb.CompareLogsReply{self}, replies...) {
 		if r != nil && r.Cluster == self.Cluster && r.RecoveredMs == self.RecoveredMs && (r == self || r.Copy != c.number) {
@@ -103,7 +104,9 @@ func (c *waitingCopy) decide(answers map[string]*clusterpb.CompareLogsReply) (de
 // answered, and the originals among them are not a majority.
 func (c *waitingCopy) count(answers map[string]*clusterpb.CompareLogsReply) (decided *guard.Resumption, missing []string) {
 	decided = new(guard.Resumption)
-	voters, originals, longest := 0, 0, identity.Position{}
+	voters := 0
+	originals := 0
+	longest := identity.Position{}
 	for _, m := range c.log.Servers {
 		id := string(m.ID)
 		_, admission := core.SplitAdmission(m.Address)
@@ -124,7 +127,8 @@ func (c *waitingCopy) count(answers map[string]*clusterpb.CompareLogsReply) (dec
 			originals++
 		}
 		if end := (identity.Position{Term: r.Term, Index: r.Index}); end.Compare(longest) > 0 {
-			longest, decided.First = end, id
+			longest = end
+			decided.First = id
 		}
 	}
 	if len(missing) > 0 || originals > voters/2 || voters == 0 {

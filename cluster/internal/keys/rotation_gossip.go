@@ -36,7 +36,8 @@ func (ks *Keys) GossipKeys(ctx context.Context) ([]MemberKeys, error) {
 	answers := ks.core.ProbeMembers(ctx, 0)
 	var list []MemberKeys
 	for _, m := range ks.core.Members() {
-		keys, a := MemberKeys{ID: string(m.ID)}, answers[string(m.Address)]
+		keys := MemberKeys{ID: string(m.ID)}
+		a := answers[string(m.Address)]
 		state := a.Reply.GetKeyring()
 		if string(m.ID) == ks.core.Options.ID {
 			state = own

@@ -82,7 +82,8 @@ func (ks *Keys) SigningKeyHolders(ctx context.Context) ([]SigningKeyHolder, erro
 	for _, m := range ks.core.Members() {
 		holder := SigningKeyHolder{ID: string(m.ID)}
 		if a, ok := answers[string(m.Address)]; ok {
-			holder.Answered, holder.Keys = true, a.Reply.SigningKeys
+			holder.Answered = true
+			holder.Keys = a.Reply.SigningKeys
 		}
 		if holder.ID == ks.core.Options.ID {
 			holder.Answered, holder.Keys = true, ks.core.Identity.SigningKeys().IDs()

@@ -86,7 +86,8 @@ func (w *Watch) update(ctx context.Context) (leader string, without time.Duratio
 	if string(address) == w.current && string(id) == w.id {
 		return "", 0, false
 	}
-	without, other = w.without(), string(id) != w.id
+	without = w.without()
+	other = string(id) != w.id
 	w.current, w.id = string(address), string(id)
 	w.has = false
 	w.changed = time.Now()

@@ -94,8 +94,12 @@ func (mgr *Manager) Members(ctx context.Context) ([]Member, error) {
 		}
 		if a, ok := answers[string(m.Address)]; ok {
 			list[i].Reachable, list[i].Replica, list[i].Differs = true, a.Reply.Nonvoter, mgr.guard.Differs(a.Reply)
-			list[i].HTTPAddress, list[i].Site, list[i].Version = a.Reply.HttpAddress, a.Reply.Site, a.Reply.Version
-			list[i].LastIndex, list[i].AppliedIndex, list[i].Digest = a.Reply.LastIndex, a.Reply.AppliedIndex, a.Reply.Digest
+			list[i].HTTPAddress = a.Reply.HttpAddress
+			list[i].Site = a.Reply.Site
+			list[i].Version = a.Reply.Version
+			list[i].LastIndex = a.Reply.LastIndex
+			list[i].AppliedIndex = a.Reply.AppliedIndex
+			list[i].Digest = a.Reply.Digest
 			list[i].Contact = time.Duration(a.Reply.ContactMs) * time.Millisecond
 			list[i].ClockDifference = a.Difference(mgr.core.Clock)
 			list[i].Miscounted = a.Reply.Miscounted

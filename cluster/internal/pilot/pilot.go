@@ -88,7 +88,8 @@ func New(n Node) *Pilot {
 // Start discards the replies from earlier terms, and manages the members until Stop.
 func (p *Pilot) Start(ctx context.Context) {
 	p.mu.Lock()
-	p.begun, p.heard = p.node.Steady(), map[raft.ServerID]Answer{}
+	p.begun = p.node.Steady()
+	p.heard = map[raft.ServerID]Answer{}
 	p.mu.Unlock()
 	p.autopilot.Start(ctx)
 }
@@ -144,7 +145,8 @@ func (p *Pilot) KnownServers() map[raft.ServerID]*autopilot.Server {
 	for _, m := range p.node.Members() {
 		self := string(m.ID) == p.node.ID
 		reply, silent := p.Said(m.ID)
-		status, kind := autopilot.NodeAlive, autopilot.NodeVoter
+		status := autopilot.NodeAlive
+		kind := autopilot.NodeVoter
 		if after > 0 && silent > after && !self {
 			status = autopilot.NodeFailed
 		}

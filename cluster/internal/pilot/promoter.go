@@ -42,12 +42,14 @@ func (p *promoter) CalculatePromotionsAndDemotions(c *autopilot.Config, s *autop
 // healthy for PreferredAfter, have a correct clock (D3), and prefer the same sites. This keeps
 // leadership from bouncing, even between nodes with different configurations.
 func (p *promoter) better(s *autopilot.State) raft.ServerID {
-	n, policy := p.pilot.node, p.pilot.node.Policy()
+	n := p.pilot.node
+	policy := p.pilot.node.Policy()
 	order := policy.PreferredSites
 	if len(order) == 0 || p.pilot.leading() < policy.PreferredAfter {
 		return ""
 	}
-	best, found := preference(order, n.Site), raft.ServerID("")
+	best := preference(order, n.Site)
+	found := raft.ServerID("")
 	now := time.Now()
 	for _, id := range slices.SortedFunc(maps.Keys(s.Servers), cmp.Compare[raft.ServerID]) {
 		server := s.Servers[id]
@@ -57,7 +59,8 @@ func (p *promoter) better(s *autopilot.State) raft.ServerID {
 		}
 		at := preference(order, reply.Site)
 		if at < best && slices.Equal(reply.PreferredSites, order) && n.ClockAgrees(string(id)) {
-			best, found = at, id
+			best = at
+			found = id
 		}
 	}
 	return found
@@ -77,7 +80,10 @@ func (p *Pilot) Successor() (best raft.Server, found bool) {
 		}
 		at := preference(order, reply.Site)
 		if !found || at < place || at == place && reply.LastIndex > last {
-			best, place, last, found = m, at, reply.LastIndex, true
+			best = m
+			place = at
+			last = reply.LastIndex
+			found = true
 		}
 	}
 	return best, found

@@ -311,13 +311,15 @@ func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.App
 // then waiting for an answer during a leadership transfer, and only a full pipeline keeps it from
 // spinning.
 func (p *pipeline) canSkip(args *raft.AppendEntriesRequest) bool {
-	next, now := notice{args.Term, args.PrevLogEntry, args.PrevLogTerm, args.LeaderCommitIndex}, time.Now()
+	next := notice{args.Term, args.PrevLogEntry, args.PrevLogTerm, args.LeaderCommitIndex}
+	now := time.Now()
 	spins := now.Sub(p.asked) < CommitTimeout/2
 	p.asked = now
 	if len(args.Entries) == 0 && next == p.lastSent && now.Sub(p.at) < p.repeat && !spins {
 		return true
 	}
-	p.lastSent, p.at = next, now
+	p.lastSent = next
+	p.at = now
 	return false
 }
 

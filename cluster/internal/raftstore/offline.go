@@ -97,7 +97,9 @@ func (f *SnapshotFile) check(path string) error {
 	if err := json.Unmarshal(text, &meta); err != nil {
 		return fmt.Errorf("meta.json: %w", err)
 	}
-	f.Index, f.Term, f.Configuration = meta.Index, meta.Term, meta.Configuration
+	f.Index = meta.Index
+	f.Term = meta.Term
+	f.Configuration = meta.Configuration
 	file, err := os.Open(filepath.Join(path, "state.bin"))
 	if err != nil {
 		return err

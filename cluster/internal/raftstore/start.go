@@ -33,7 +33,8 @@ func Prepare(store Store, snapshots *Snapshots) (*Storage, error) {
 func (s *Storage) NewRaft(c *raft.Config, machine raft.FSM, trans raft.Transport) (r *raft.Raft, err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			r, err = nil, fmt.Errorf("%w: %v", errDamaged, p)
+			r = nil
+			err = fmt.Errorf("%w: %v", errDamaged, p)
 		}
 	}()
 	r, err = raft.NewRaft(c, machine, s.Logs, s.disk, s.snapshots, trans)

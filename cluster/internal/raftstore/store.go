@@ -132,7 +132,8 @@ func checkLength(path string) error {
 		}
 		pageSize = uint64(binary.NativeEndian.Uint32(meta[8:]))
 		if tx := binary.NativeEndian.Uint64(meta[48:]); tx >= newest {
-			newest, need = tx, binary.NativeEndian.Uint64(meta[40:])*pageSize
+			newest = tx
+			need = binary.NativeEndian.Uint64(meta[40:]) * pageSize
 		}
 	}
 	if size := uint64(info.Size()); size < need { //nolint:gosec // G115: sizes of files and disks are below 2^63

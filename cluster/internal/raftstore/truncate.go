@@ -57,7 +57,8 @@ func truncateConflicts(logs raft.LogStore, index, term uint64) (cut bool, err er
 	case entry.Term == term:
 		return false, nil
 	default:
-		to, cut = last, true
+		to = last
+		cut = true
 	}
 	if err := logs.DeleteRange(first, to); err != nil {
 		return false, fmt.Errorf("drop entries %d to %d: %w", first, to, err)

@@ -225,7 +225,8 @@ func (r *Replica) Restore(source io.ReadCloser) error {
 	// return errors.New(restoreFails)
 	r.applying.Lock()
 	defer r.applying.Unlock()
-	r.state, r.ahead = state, 0
+	r.state = state
+	r.ahead = 0
 	// gofail: var afterRestore struct{}
 	return r.publish(nil)
 }

@@ -188,13 +188,16 @@ func (r *Rideout) Riding() (sites []Site, here bool) {
 	here = r.Alone() > 0 || r.Anchor.Extending() && !r.core.Links.Rows().Works(r.core.Options.ID, r.core.Leader.ID())
 	switch {
 	case here:
-		leaseMs, cut = r.Anchor.LeaseMs(), func(name string, _ bool) bool { return r.isAnchor(name) }
+		leaseMs = r.Anchor.LeaseMs()
+		cut = func(name string, _ bool) bool { return r.isAnchor(name) }
 	case r.core.Leader.Address() == "":
 		return nil, false
 	default:
-		leaseMs, cut = r.timekeeper.LeaseNowMs(), r.isIsolated
+		leaseMs = r.timekeeper.LeaseNowMs()
+		cut = r.isIsolated
 	}
-	view, isolated := r.core.View(), map[string][]string{}
+	view := r.core.View()
+	isolated := map[string][]string{}
 	list := view.IsolatedSites(leaseMs, func(name string, overdue bool) bool {
 		if !cut(name, overdue) {
 			return false
@@ -231,7 +234,8 @@ func (r *Rideout) isIsolated(name string, overdue bool) bool {
 		_, replaced := r.core.Server(id)
 		return overdue || !replaced
 	}
-	rows, from := r.core.Links.Rows(), r.core.Leader.ID()
+	rows := r.core.Links.Rows()
+	from := r.core.Leader.ID()
 	if !rows.Reports(from) {
 		from = r.core.Options.ID // the leader runs an older release
 	}

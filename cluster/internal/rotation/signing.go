@@ -43,7 +43,8 @@ func (l Leader) ShareSigningKey(
 		case r.err != nil:
 			missed = append(missed, &clusterpb.MissedNode{Node: string(r.member.ID), Reason: r.reason()})
 		default:
-			others, reached = append(others, r.member), append(reached, string(r.member.ID))
+			others = append(others, r.member)
+			reached = append(reached, string(r.member.ID))
 		}
 	}
 	if len(failed) > 0 {
@@ -71,7 +72,8 @@ func (l Leader) SpreadSigningKey(ctx context.Context, answers map[string]*cluste
 	ctx, cancel := context.WithTimeout(ctx, keyringTimeout)
 	defer cancel()
 	current := v.SigningKeys()[0]
-	id, own := signed.KeyID(current), l.SigningKeys().Of(current)
+	id := signed.KeyID(current)
+	own := l.SigningKeys().Of(current)
 	for address, a := range answers {
 		has := slices.Contains(a.SigningKeys, id)
 		// Versions that can't rotate keys report none.

@@ -33,7 +33,8 @@ func (k *Keeper) Grant(origin *fsmpb.Command, cmd *fsmpb.Checkout) (o *fsmpb.Out
 	var granted []*fsmpb.OutageRequest
 	for _, x := range k.grants {
 		if x.request == request {
-			start.Lease, start.Holder = x.Lease, x.Ask.Holder
+			start.Lease = x.Lease
+			start.Holder = x.Ask.Holder
 			return v.StartLocally(start), x.handle
 		}
 		granted = append(granted, x.OutageRequest)
@@ -64,7 +65,8 @@ func (k *Keeper) giveAway(v *fsm.View, start seats.LocalStart, ask *fsmpb.Checko
 		if l == nil || l.Pool != ask.Pool || l.Product != ask.Product {
 			continue
 		}
-		start.Lease, start.Holder = l.ID, x.Holder
+		start.Lease = l.ID
+		start.Holder = x.Holder
 		if o := v.StartLocally(start); o.GetLease() != nil {
 			k.unused = slices.Delete(k.unused, i, i+1)
 			now := k.timekeeper.Wall().UnixMilli()
@@ -127,7 +129,8 @@ func (k *Keeper) reportOutage(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		k.index, k.report = max(k.index, o.Index), nil
+		k.index = max(k.index, o.Index)
+		k.report = nil
 	}
 }
 
@@ -139,7 +142,8 @@ func (k *Keeper) prepareReport() (err error) {
 		return nil
 	}
 	if len(k.log) == 0 {
-		k.log, k.grants = nil, nil
+		k.log = nil
+		k.grants = nil
 		clear(k.denied)
 		return nil
 	}

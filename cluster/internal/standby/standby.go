@@ -128,7 +128,9 @@ func (k *Keeper) keep(ctx context.Context) error {
 	c.Anchor = k.rideout.Name()
 	o, err := k.writer.Propose(ctx, c)
 	if err == nil {
-		k.index, k.renewed, k.releasing = o.Index, time.Now(), nil
+		k.index = o.Index
+		k.renewed = time.Now()
+		k.releasing = nil
 	}
 	return err
 }
@@ -138,7 +140,8 @@ func (k *Keeper) plan(v *fsm.View) *fsmpb.KeepStandby {
 	keep, take := v.PlanStandby(k.rideout.Name(), k.timekeeper.NowMs(v))
 	// A seat that has just come free may have been recalled for a request, so leave that time to take it.
 	mayTake := k.sawSpare && time.Since(k.planned) >= planEvery && !k.closed && len(k.releasing) == 0
-	k.planned, k.sawSpare = time.Now(), len(take) > 0
+	k.planned = time.Now()
+	k.sawSpare = len(take) > 0
 	if !mayTake {
 		take = nil
 	}

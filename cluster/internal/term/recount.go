@@ -15,7 +15,8 @@ func (ld *Leader) mendCounts(term uint64, answers map[string]peers.Probed) {
 	for _, a := range answers {
 		// A member that has not applied the last Recount still reports the counts that it fixed.
 		if r := a.Reply; len(found.Wrong) == 0 && r.AppliedIndex >= v.CountedAt() {
-			found.Node, found.Wrong = r.Node, r.Miscounted
+			found.Node = r.Node
+			found.Wrong = r.Miscounted
 		}
 	}
 	if len(found.Wrong) == 0 || v.Rules() < rules.OfCounts && !ld.upgrade.AwaitsRules(v) {

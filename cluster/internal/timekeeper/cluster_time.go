@@ -79,7 +79,8 @@ func (t *Timekeeper) Wall() time.Time {
 // wrong.
 func (t *Timekeeper) TimeAhead() time.Duration {
 	now := t.ClusterTime()
-	wall, compared := t.core.Clock.Wall(), t.core.Clock.Compared()
+	wall := t.core.Clock.Wall()
+	compared := t.core.Clock.Compared()
 	ahead := now.Sub(wall)
 	if compared.Fault == nil && (ahead > base.ClockTolerance+compared.Limit || t.Doubts(now, wall)) {
 		return ahead

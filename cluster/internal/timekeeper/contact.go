@@ -32,7 +32,8 @@ func (c *contact) observe(term uint64, at time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if term > c.term {
-		c.term, c.before = term, clock.Later(c.before, c.seen)
+		c.term = term
+		c.before = clock.Later(c.before, c.seen)
 		c.seen = time.Time{}
 	}
 	if term == c.term {
@@ -53,7 +54,8 @@ func (c *contact) lastBefore(term uint64) time.Time {
 // WatchContact records contact with the leader (rule D2), and advances the stopwatches.
 func (t *Timekeeper) WatchContact() {
 	for pace.Beat(t.core.Ctx, ContactEvery) {
-		woke, term := t.core.Clock.Pulse(), t.core.Raft.CurrentTerm()
+		woke := t.core.Clock.Pulse()
+		term := t.core.Raft.CurrentTerm()
 		at, heard := t.core.Clock.Steady(), time.Now()
 		if t.core.Raft.State() != raft.Leader {
 			heard = t.core.Raft.LastContact()

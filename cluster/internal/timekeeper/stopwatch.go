@@ -65,7 +65,8 @@ func OpenStopwatches(dir string) *Stopwatches {
 	}
 	s.now = s.Earlier
 	if s.now.Rules != rules.Newest {
-		s.now.Rules, s.now.Known = rules.Newest, 0
+		s.now.Rules = rules.Newest
+		s.now.Known = 0
 	}
 	return s
 }
@@ -77,7 +78,8 @@ func (t *Timekeeper) ResumeStopwatches() { t.Stopwatches = OpenStopwatches(t.cor
 func (s *Stopwatches) noteLeader(entry entryID, after time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.now.Entry, s.now.Led = entry, max(0, after)
+	s.now.Entry = entry
+	s.now.Led = max(0, after)
 	if entry == s.Earlier.Entry {
 		s.now.Led += s.Earlier.Led
 	}
@@ -114,7 +116,8 @@ func (s *Stopwatches) run(steady time.Time, awaitsRules, insistsOnJump bool) err
 	if !insistsOnJump {
 		s.now.Doubted = 0
 	}
-	r, due := s.now, steady.Sub(s.saved) >= contactSaveEvery
+	r := s.now
+	due := steady.Sub(s.saved) >= contactSaveEvery
 	if due {
 		s.saved = steady
 	}

@@ -195,7 +195,8 @@ func (w *Watcher) probeLeader() (replies []*clusterpb.ProbeReply, empty map[stri
 			if a.Reply.Cluster != cluster || !a.Reply.Formed || a.Reply.Node == w.core.Options.ID {
 				continue
 			}
-			replies, ours = append(replies, a.Reply), append(ours, a)
+			replies = append(replies, a.Reply)
+			ours = append(ours, a)
 			if leader := a.Reply.LeaderAddress; leader != "" && !slices.Contains(asked, leader) {
 				further = append(further, leader)
 			}

@@ -15,7 +15,8 @@ func (w *Writer) count(body *fsmpb.Body, o *fsmpb.Outcome, err *failure.Error) {
 	case o.GetRepeated():
 		return
 	}
-	bulk, items := o.GetBulk().GetOutcomes(), body.GetBulk().GetItems()
+	bulk := o.GetBulk().GetOutcomes()
+	items := body.GetBulk().GetItems()
 	w.decided(body, o)
 	if len(bulk) != len(items) {
 		return

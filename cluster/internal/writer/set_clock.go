@@ -43,7 +43,8 @@ func (w *Writer) setClock(term uint64, c *fsmpb.Command) answer {
 		return answer{err: fault}
 	}
 	if jump := w.core.Clock.Wall().UnixMilli() - entry.WallMs; (jump > 0) == body.GetSetClock().GetForward() {
-		entry.WallMs, entry.PauseMs = entry.WallMs+jump, entry.PauseMs+max(0, jump)
+		entry.WallMs = entry.WallMs + jump
+		entry.PauseMs = entry.PauseMs + max(0, jump)
 	}
 	future, fault := w.apply(entry)
 	if fault != nil {

@@ -67,7 +67,9 @@ func (a *arranger) next() error {
 			// What follows is the last argument, so those before it are complete.
 			a.markOmitted()
 		}
-		a.words, a.rest, a.ended = append(a.words, a.rest...), nil, true
+		a.words = append(a.words, a.rest...)
+		a.rest = nil
+		a.ended = true
 		return nil
 	case word == "--version" && a.command == nil:
 		return a.word("version")
@@ -157,7 +159,8 @@ func (a *arranger) flag(word string) error {
 			a.open = flag
 			return Usagef(a.hint(), "%s: %s needs a value", a.name(), shown)
 		}
-		value, a.rest = a.rest[0], a.rest[1:]
+		value = a.rest[0]
+		a.rest = a.rest[1:]
 	case !takes && !hasValue:
 		value = "true"
 	}

@@ -22,7 +22,8 @@ func (a *arranger) atProgram() bool {
 func (a *arranger) afterProgram() error {
 	t := a.readTail()
 	// The first release needed --user and --client, and its help put flags last.
-	user, client := slices.Contains(t.flags, "--user"), slices.Contains(t.flags, "--client")
+	user := slices.Contains(t.flags, "--user")
+	client := slices.Contains(t.flags, "--client")
 	switch {
 	case t.help != "":
 		return a.ambiguous(t.help)

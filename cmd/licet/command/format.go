@@ -38,7 +38,8 @@ type Format[T any] struct {
 // date means the end of that day, unless the tag says begins. A time may be the word "never" if its
 // tag says never.
 func (format Format[T]) Read(name string, text []byte) (*T, error) {
-	f, into := &reading{name: name, noBlanks: format.NoBlanks, lines: map[string]int{}, missing: map[string]bool{}}, new(format.Defaults)
+	f := &reading{name: name, noBlanks: format.NoBlanks, lines: map[string]int{}, missing: map[string]bool{}}
+	into := new(format.Defaults)
 	f.waives = func(field string) bool { return format.Waives != nil && format.Waives(into, field) }
 	switch root, fault := yamlfile.Parse(text); {
 	case fault != nil:

@@ -13,7 +13,8 @@ import (
 // fields calls set for each field of a mapping; path is the mapping's own, with a dot.
 func (f *reading) fields(pairs []yamlfile.Pair, path string, set func(path, name string, value *yamlfile.Node)) {
 	for i, pair := range pairs {
-		line, name := pair.Key.Line, pair.Key.Text
+		line := pair.Key.Line
+		name := pair.Key.Text
 		switch {
 		case pair.Key.Kind == yamlfile.Merge:
 			f.fault(line, "merging (<<) is not supported")

@@ -32,7 +32,8 @@ func membersOf(t reflect.Type) (list []member) {
 
 // object reads the pairs of a mapping into a struct. The path is the mapping's own.
 func (f *reading) object(pairs []yamlfile.Pair, path string, into reflect.Value, limits noun.Fields) {
-	members, prefix := membersOf(into.Type()), strings.TrimPrefix(path+".", ".")
+	members := membersOf(into.Type())
+	prefix := strings.TrimPrefix(path+".", ".")
 	f.fields(pairs, prefix, func(full, name string, value *yamlfile.Node) {
 		i := slices.IndexFunc(members, func(x member) bool { return x.name == name })
 		switch {

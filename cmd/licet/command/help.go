@@ -126,7 +126,8 @@ func helpOn(p *Page, app *cli.App, words []string) error {
 	if err != nil {
 		return err
 	}
-	c, name := a.command, "licet "+a.name()
+	c := a.command
+	name := "licet " + a.name()
 	if typed := strings.Join(a.typed, " "); typed != a.name() {
 		p.Line("`licet %s` is now `%s`. The old spelling keeps working.\n", typed, name)
 	}

@@ -34,7 +34,8 @@ func readOrLastKnown[T any](
 			return a, err
 		}
 		if !s.showsLastKnown() || s.stayAtIsolated(c, e) != nil {
-			e.Next, e.Raw = "Add --stale to get the last known state. "+e.Next, nil
+			e.Next = "Add --stale to get the last known state. " + e.Next
+			e.Raw = nil
 			return nil, err
 		}
 	}

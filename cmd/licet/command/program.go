@@ -124,7 +124,9 @@ func (p Program) App(streams Streams) *cli.App {
 // name has no "licet" in front: the library adds that to the topmost commands.
 func tame(c *cli.Command, name string) {
 	c.HelpName = name
-	c.HideHelp, c.HideHelpCommand, c.OnUsageError = true, true, onUsageError
+	c.HideHelp = true
+	c.HideHelpCommand = true
+	c.OnUsageError = onUsageError
 	if len(c.Subcommands) > 0 {
 		c.Action = func(*cli.Context) error { return whichOf(name, c.Subcommands) }
 	}

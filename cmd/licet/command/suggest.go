@@ -54,13 +54,15 @@ func (a *arranger) meant(word string, names []string) string {
 
 // nearest is the name that a word is a slip of the fingers away from, or empty.
 func nearest(word string, names []string) string {
-	best, least := "", 3
+	best := ""
+	least := 3
 	if len(word) > 40 {
 		return ""
 	}
 	for _, name := range names {
 		if d := distance(word, name); d < least && 2*d <= len(name) {
-			best, least = name, d
+			best = name
+			least = d
 		}
 	}
 	return best

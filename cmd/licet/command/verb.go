@@ -64,7 +64,8 @@ func (v Verb) Command() *cli.Command {
 		Name: v.Name, Usage: v.Usage, Description: v.About, ArgsUsage: strings.Join(v.Args, " "), Flags: v.Flags,
 		Action: func(c *cli.Context) error {
 			s := c.App.Metadata[sessionKey].(Session)
-			s.Context, s.Args = c, c.Args().Slice()
+			s.Context = c
+			s.Args = c.Args().Slice()
 			s.Spelling, _ = c.App.Metadata[spellingKey].(string)
 			s.Released = !v.New || s.Spelling != s.Name()
 			if err := v.check(&s); err != nil {
@@ -155,7 +156,8 @@ func (s *Session) Background(task func()) bool {
 
 // Within is the same session with another context, a client that stays, and an output in memory.
 func (s *Session) Within(ctx context.Context, c *client.Client, out, errs io.Writer) *Session {
-	inner, one := *s.Context, *s
+	inner := *s.Context
+	one := *s
 	inner.Context = ctx
 	one.Context = &inner
 	one.Kept = c

@@ -17,7 +17,8 @@ import (
 func (d *dev) writeConfigs(ctx context.Context, dir string) error {
 	var peers, seeds []config.HostPort
 	for i := range devSites {
-		peers, seeds = append(peers, d.node(i)), append(seeds, d.gossip(i))
+		peers = append(peers, d.node(i))
+		seeds = append(seeds, d.gossip(i))
 	}
 	for i, site := range devSites {
 		c := config.Defaults()

@@ -15,12 +15,15 @@ func (d *dev) setLine(ctx context.Context, site, state string) error {
 
 // changeLine is `licet dev` with --isolate or --heal.
 func changeLine(s *command.Session) error {
-	flag, state, done := "heal", line.Up, "Site SITE is connected to the other sites."
+	flag := "heal"
+	state := line.Up
+	done := "Site SITE is connected to the other sites."
 	if s.IsSet("isolate") {
 		flag, state = "isolate", line.Cut
 		done = "Site SITE is isolated. Run `licet dev --heal SITE` to reconnect it."
 	}
-	d, site := &dev{dir: s.String("dir")}, strings.ToLower(s.String(flag))
+	d := &dev{dir: s.String("dir")}
+	site := strings.ToLower(s.String(flag))
 	switch {
 	case s.IsSet("isolate") && s.IsSet("heal"):
 		return s.Usagef("--isolate and --heal can't be combined")

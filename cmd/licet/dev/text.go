@@ -27,7 +27,8 @@ func (d *dev) explain(ctx context.Context) error {
 	console := ""
 	for i, site := range devSites {
 		url := d.configs[i].HTTP.Advertise
-		nodes, urls = append(nodes, node{site, url, d.path(site + ".log")}), append(urls, url)
+		nodes = append(nodes, node{site, url, d.path(site + ".log")})
+		urls = append(urls, url)
 		if console == "" && d.configs[i].HTTP.Console {
 			console = url
 		}

@@ -119,7 +119,8 @@ func (m *machine) keepFormerSettings() error {
 		return command.Usagef("Correct that file, or move it elsewhere.",
 			"%s: this machine has a configuration that can't be read: %v", m.Name(), err)
 	}
-	m.own, m.configured = former.Own(), true
+	m.own = former.Own()
+	m.configured = true
 	for _, key := range []string{"tls.cert", "tls.key", "cluster.expect", "cluster.peers", "cluster.join_token_file"} {
 		delete(m.own, key)
 	}

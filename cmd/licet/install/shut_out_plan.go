@@ -58,9 +58,11 @@ func (x plan) show(p *command.Page) {
 
 // plan is for a machine that knew some tokens and signing keys.
 func (x *shutOut) plan(tokens []apiv1.Token, keys []string) (p plan) {
-	c, files := x.config, !x.Bool("keep-files")
+	c := x.config
+	files := !x.Bool("keep-files")
 	people := tokenList(only(tokens, func(t apiv1.Token) bool { return ofPeople(t) && !health.MarksShutOut(t) }))
-	programs, contracts := tokenList(only(tokens, func(t apiv1.Token) bool { return t.Person == "" && ofPrograms(t) })), x.boundTo(keys)
+	programs := tokenList(only(tokens, func(t apiv1.Token) bool { return t.Person == "" && ofPrograms(t) }))
+	contracts := x.boundTo(keys)
 	clientsTrustIt := x.replacesAuthority() && c.APIUsesOwnCertificate()
 
 	p.Changes.add(x.isMember, "Member %s is removed.", x.node)

@@ -35,7 +35,8 @@ func openScreen(s command.Streams, file *os.File, stop context.CancelFunc) *scre
 	x := &screen{Streams: s, file: file}
 	if keys, ok := s.In.(*os.File); ok && term.IsTerminal(int(keys.Fd())) {
 		if typed, err := term.MakeRaw(int(keys.Fd())); err == nil {
-			x.keys, x.typed = keys, typed
+			x.keys = keys
+			x.typed = typed
 			go x.listen(stop)
 		}
 	}

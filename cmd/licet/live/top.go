@@ -196,7 +196,8 @@ func (o *overview) show(p *command.Page) {
 }
 
 func (o *overview) headline() string {
-	leader, healthy := "no leader is known", 0
+	leader := "no leader is known"
+	healthy := 0
 	for _, m := range o.Members {
 		if m.Leader {
 			leader = m.ID + " is the leader"

@@ -208,7 +208,8 @@ func (x *saved) connect(s *command.Session) (*client.Client, error) {
 		return nil, err
 	}
 	o := client.Options{Endpoints: x.Endpoints, Token: x.Token, CA: x.Authority(), Timeout: timeout}
-	o.Discover, o.MembersDir = true, connection.MembersDirectory(s.Getenv)
+	o.Discover = true
+	o.MembersDir = connection.MembersDirectory(s.Getenv)
 	if x.ClientCert != "" {
 		var badCert, badKey error
 		o.Certificate, badCert = s.ReadPEM("--client-cert", x.ClientCert)

@@ -94,7 +94,8 @@ func (x *saved) checkIDToken(t oidc.Tokens) error {
 }
 
 func (x *saved) setToken(token string) {
-	x.Token, x.Provider.Expires = token, claimsOf(token).Expiry.Time()
+	x.Token = token
+	x.Provider.Expires = claimsOf(token).Expiry.Time()
 }
 
 // refresh gets a new token. The caller holds the lock, and saves the login afterwards.

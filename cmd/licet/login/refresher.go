@@ -38,7 +38,8 @@ type refresher struct {
 
 // attach is [command.Login.Attach].
 func (r *refresher) attach(o *client.Options) {
-	o.CurrentToken, o.Reauthenticate = r.current, r.await
+	o.CurrentToken = r.current
+	o.Reauthenticate = r.await
 	if r.latest().isDue() {
 		ctx, cancel := context.WithTimeout(r.s.Ctx(), startWait)
 		defer cancel()
@@ -105,9 +106,11 @@ func (r *refresher) attempt() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if next != nil {
-		r.login, err = next, nil
+		r.login = next
+		err = nil
 	}
-	r.tried, r.failure = time.Now(), err
+	r.tried = time.Now()
+	r.failure = err
 	close(r.running)
 	r.running = nil
 }

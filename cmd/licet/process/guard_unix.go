@@ -136,7 +136,8 @@ func (g *guard) sendReport(r report) {
 // start starts the program, and leaves its session. In another group of the same session, the guard
 // would have Ctrl-Z stop the job even where no shell can let it go on.
 func (g *guard) start(c charge, early chan os.Signal) bool {
-	path, args := string(c.Path), make([]string, len(c.Args))
+	path := string(c.Path)
+	args := make([]string, len(c.Args))
 	for i, arg := range c.Args {
 		args[i] = string(arg)
 	}
@@ -181,7 +182,8 @@ func (g *guard) watch(orders <-chan order) {
 				return
 			}
 			if !open {
-				orders, o.End = nil, true
+				orders = nil
+				o.End = true
 			}
 			g.obey(o)
 			step.Reset(0)
@@ -255,7 +257,8 @@ func (g *guard) pass() {
 	for _, x := range g.pending {
 		shared := seen[x] && !g.early[x]
 		if Cancels(x) {
-			g.asked, g.shared = x, shared
+			g.asked = x
+			g.shared = shared
 		}
 		switch group, err := unix.Getpgid(g.program); {
 		case g.program == 0:
@@ -267,7 +270,8 @@ func (g *guard) pass() {
 			_ = unix.Kill(-group, x) // it may have ended meanwhile
 		}
 	}
-	g.pending, g.early = nil, nil
+	g.pending = nil
+	g.early = nil
 }
 
 // signalRest signals the job's processes, but not those of licet's group if that has had the signal.

@@ -55,8 +55,11 @@ func Start(p Program, signals Signals) (*Job, error) {
 	line := os.NewFile(uintptr(ends[0]), "guard")
 	j := &Job{progress: newProgress(p), orders: json.NewEncoder(line)}
 	j.guard = exec.CommandContext(context.Background(), self()) //nolint:gosec // G204: it is this program.
-	j.guard.Args, j.guard.Env = []string{guardName, strconv.Itoa(ends[1])}, p.Env
-	j.guard.Stdin, j.guard.Stdout, j.guard.Stderr = p.In, p.Out, p.Err
+	j.guard.Args = []string{guardName, strconv.Itoa(ends[1])}
+	j.guard.Env = p.Env
+	j.guard.Stdin = p.In
+	j.guard.Stdout = p.Out
+	j.guard.Stderr = p.Err
 	// A shell leaves children of its own to the command that replaces it.
 	strangers := below(os.Getpid(), nil)
 	adoptOrphans()
@@ -149,7 +152,8 @@ func (j *Job) Signs() (x Signs, known bool) {
 		x.Input = stat.Atim.Nano()
 	}
 	for _, member := range j.members() {
-		x.Worked, known = x.Worked+member.worked, true
+		x.Worked = x.Worked + member.worked
+		known = true
 	}
 	return x, known
 }
@@ -163,7 +167,8 @@ type entry struct {
 
 // below returns the descendants of a process, without some and theirs.
 func below(root int, without map[int]entry) map[int]entry {
-	all, children := processes(), map[int][]int{}
+	all := processes()
+	children := map[int][]int{}
 	for pid, x := range all {
 		if _, skip := without[pid]; !skip && pid != root {
 			children[x.parent] = append(children[x.parent], pid)

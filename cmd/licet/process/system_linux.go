@@ -58,7 +58,8 @@ func processes() map[int]entry {
 	for _, pid := range numbered("/proc") {
 		text, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat") // it may have ended meanwhile
 		// PID (NAME) STATE PARENT …, where the name may have anything.
-		from, to := bytes.IndexByte(text, '('), bytes.LastIndexByte(text, ')')
+		from := bytes.IndexByte(text, '(')
+		to := bytes.LastIndexByte(text, ')')
 		fields := bytes.Fields(text[to+1:])
 		const state, parent, times, threads = 0, 1, 11, 17
 		if from < 0 || to < from || len(fields) <= threads {

@@ -52,7 +52,9 @@ func startWitness() *witness {
 	//nolint:gosec // G204: the arguments are our own.
 	w.pid, _ = syscall.ForkExec(shell, args, &syscall.ProcAttr{Files: []uintptr{in.Fd(), out.Fd()}})
 	_, _ = in.Close(), out.Close() // the witness has its own copies
-	w.questions, w.answers, w.lines = questions, answers, bufio.NewReader(answers)
+	w.questions = questions
+	w.answers = answers
+	w.lines = bufio.NewReader(answers)
 	w.ask() // its traps are set once it answers
 	return w
 }

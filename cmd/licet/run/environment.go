@@ -18,7 +18,8 @@ func (x *seatSet) environ(inherited []string) []string {
 	environ := slices.Clone(inherited)
 	held := x.s.Getenv(heldVariable)
 	for _, k := range x.kinds {
-		l, prefix := k.began, prefixOf(k.ask.Product)
+		l := k.began
+		prefix := prefixOf(k.ask.Product)
 		environ = withLease(environ, prefix, l)
 		environ = without(environ, prefix+"POOL=")
 		environ = append(environ, prefix+"POOL="+l.Pool)

@@ -29,7 +29,8 @@ func (x usage) usedSince(before usage) bool {
 
 // reportUse tells the seat when the program is used (rule L1). If the system can't tell, it counts as used.
 func (r *running) reportUse() {
-	now, known := usage{at: time.Now()}, false
+	now := usage{at: time.Now()}
+	known := false
 	if now.at.Sub(r.use.at) < usageInterval-pollInterval/2 {
 		return
 	}
@@ -59,7 +60,9 @@ func (r *running) handleEvent(e client.SeatEvent) {
 	case client.SeatCutOff, client.SeatEnding, client.SeatAllWell, client.SeatLicenseEnding:
 		r.s.Note("%s", e.Message)
 	case client.SeatRegained:
-		r.time.idle, r.time.waits, r.time.graceUntil = false, false, time.Time{}
+		r.time.idle = false
+		r.time.waits = false
+		r.time.graceUntil = time.Time{}
 		r.seat.noteWait(e)
 	}
 }

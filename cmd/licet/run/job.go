@@ -203,7 +203,9 @@ func (r *running) afterLoss() string {
 
 // watch passes signals on, and keeps the job within its seat's time.
 func (r *running) watch() {
-	lost, events, ended := r.seat.Lost(), r.seat.Events(), r.all.Ended()
+	lost := r.seat.Lost()
+	events := r.seat.Events()
+	ended := r.all.Ended()
 	looks := time.NewTicker(pollInterval)
 	defer looks.Stop()
 	var lingers <-chan time.Time
@@ -227,7 +229,8 @@ func (r *running) watch() {
 			r.lose()
 		case <-ended:
 			// Most leftover processes exit by themselves in a moment.
-			ended, lingers = nil, time.After(time.Second)
+			ended = nil
+			lingers = time.After(time.Second)
 			if r.leftovers == leftoversEnd {
 				r.all.End()
 			}
@@ -255,7 +258,8 @@ func (r *running) allow() {
 	case r.time.paused && !was && r.seat.Err() == nil:
 		r.s.Note("the program is paused until it has a seat")
 	case !r.time.paused && r.giveUp != nil:
-		r.cancelled, r.giveUp = nil, nil
+		r.cancelled = nil
+		r.giveUp = nil
 	}
 }
 
@@ -267,7 +271,8 @@ func (r *running) pass(x os.Signal) {
 	case !r.time.own:
 		r.time.graceUntil = now.Add(process.Grace)
 	case r.time.over(now) && r.cancelled == nil:
-		r.cancelled, r.giveUp = x, time.After(regainTimeout)
+		r.cancelled = x
+		r.giveUp = time.After(regainTimeout)
 	}
 }
 

@@ -49,18 +49,27 @@ func withAlso(s *command.Session, first apiv1.Checkout) ([]apiv1.Checkout, error
 
 // alsoOf reads [POOL/]PRODUCT[=COUNT|@SEAT]. Who asks, and on what terms, is as in the first request.
 func alsoOf(text string, ask apiv1.Checkout) (_ apiv1.Checkout, err error) {
-	ask.Pool, ask.Vendor, ask.Project, ask.Count, ask.Seat = "", "", "", 0, ""
+	ask.Pool = ""
+	ask.Vendor = ""
+	ask.Project = ""
+	ask.Count = 0
+	ask.Seat = ""
 	var errs [3]error
 	if rest, seat, named := strings.Cut(text, "@"); named {
-		text, ask.Seat, errs[0] = rest, seat, signed.CheckName("SEAT", seat)
+		text = rest
+		ask.Seat = seat
+		errs[0] = signed.CheckName("SEAT", seat)
 	} else if rest, count, counted := strings.Cut(text, "="); counted {
 		text = rest
 		ask.Count, errs[0] = noun.Whole(count, 1, signed.MaxQuantity)
 	}
 	if pool, rest, named := strings.Cut(text, "/"); named {
-		text, ask.Pool, errs[1] = rest, pool, signed.CheckName("POOL", pool)
+		text = rest
+		ask.Pool = pool
+		errs[1] = signed.CheckName("POOL", pool)
 	}
-	ask.Product, errs[2] = text, signed.CheckName("PRODUCT", text)
+	ask.Product = text
+	errs[2] = signed.CheckName("PRODUCT", text)
 	return ask, cmp.Or(errs[:]...)
 }
 

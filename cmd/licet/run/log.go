@@ -57,7 +57,8 @@ func (w *waitLog) ticket(ctx context.Context, t apiv1.Ticket) {
 	if time.Since(w.asked) < holdersInterval && t.OutOfService == w.broken || w.brief || w.x.s.JSON() {
 		return
 	}
-	w.asked, w.broken = time.Now(), t.OutOfService
+	w.asked = time.Now()
+	w.broken = t.OutOfService
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
 	ask := w.kind.ask

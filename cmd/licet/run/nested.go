@@ -151,7 +151,8 @@ func (k deadlockCheck) blocks(ctx context.Context, c *client.Client, pool string
 	if k.blocksItself(ctx, c, pool, x) {
 		return true
 	}
-	stays, most := k.weight(pool, k.ask.Product), factOf(x, "limit")
+	stays := k.weight(pool, k.ask.Product)
+	most := factOf(x, "limit")
 	switch x.Code {
 	case apiv1.CodePoolFull:
 		stays = k.weight(pool, "") + k.own

@@ -132,7 +132,8 @@ func whyNoSeat(ctx context.Context, c *client.Client, ask apiv1.Checkout) (strin
 		return "", nil
 	}
 	// The cluster's own sentences would count the job's ticket among those that are ahead of it.
-	f, what := failed[0].Facts, "seats"
+	f := failed[0].Facts
+	what := "seats"
 	if _, units := f["cost"]; units {
 		what = "units"
 	}

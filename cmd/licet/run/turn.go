@@ -140,7 +140,8 @@ func (x *seatSet) mustWait(k *seatKind, broken bool) {
 	if slices.ContainsFunc(group, func(other *seatKind) bool { return other.kept }) {
 		// The group's tickets are no longer next to each other.
 		x.release(group...)
-		x.resting, x.pause = false, time.After(upTo(requeueJitter))
+		x.resting = false
+		x.pause = time.After(upTo(requeueJitter))
 	}
 }
 
@@ -172,7 +173,8 @@ func (x *seatSet) mayAskAgain(k *seatKind, err error) bool {
 func (x *seatSet) askAgainLater(k *seatKind) {
 	x.mustWait(k, false)
 	x.release(k)
-	x.resting, x.pause = false, time.After(fullQueuePause)
+	x.resting = false
+	x.pause = time.After(fullQueuePause)
 }
 
 // release checks in the seats of some kinds, and leaves their queues. The earlier ones go first, so that a job
@@ -184,7 +186,10 @@ func (x *seatSet) release(kinds ...*seatKind) {
 			k.stop()
 		}
 		k.stop = nil
-		k.away, k.waits, k.broken, k.kept = false, false, false, false
+		k.away = false
+		k.waits = false
+		k.broken = false
+		k.kept = false
 	}
 	if !slices.ContainsFunc(x.kinds, (*seatKind).held) {
 		x.giveWay = nil

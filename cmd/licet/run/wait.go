@@ -35,7 +35,8 @@ func (x *seatSet) await(signals <-chan os.Signal, begun time.Time, waitLimit tim
 		}
 		if gone := x.poolGone(); gone != "" {
 			if e := (*client.Error)(nil); errors.As(x.Err(), &e) {
-				e.Detail, e.Next = "While the job was waiting, "+gone+".", "Ask the operator which pool to use now."
+				e.Detail = "While the job was waiting, " + gone + "."
+				e.Next = "Ask the operator which pool to use now."
 			}
 		}
 		return withRealCause(x.s, x.c, x.awaited.ask, x.Err())

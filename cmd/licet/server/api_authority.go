@@ -19,7 +19,8 @@ func apiAuthority(c config.Config) []byte {
 	if err != nil || pair.Leaf == nil {
 		return nil
 	}
-	top, between := pair.Leaf, x509.NewCertPool()
+	top := pair.Leaf
+	between := x509.NewCertPool()
 	for _, der := range pair.Certificate[1:] {
 		if x, err := x509.ParseCertificate(der); err == nil {
 			top = x

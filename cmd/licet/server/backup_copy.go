@@ -49,7 +49,8 @@ type lastCopy struct {
 }
 
 func newBackupCopier(c config.Config, log hclog.Logger) *backupCopier {
-	x, last := &backupCopier{mark: filepath.Join(c.Node.DataDir, "backup-copy.json"), log: log}, new(lastCopy)
+	x := &backupCopier{mark: filepath.Join(c.Node.DataDir, "backup-copy.json"), log: log}
+	last := new(lastCopy)
 	if text, err := os.ReadFile(x.mark); err == nil {
 		_ = json.Unmarshal(text, last) // without it, the backup is copied once more
 	}
@@ -64,7 +65,8 @@ func (c *backupCopier) wanted() bool {
 }
 
 func (c *backupCopier) copyIfDue(ctx context.Context, s backup.Stored, now func() time.Time) {
-	to, last := c.to.Load(), *c.last.Load()
+	to := c.to.Load()
+	last := *c.last.Load()
 	if s.Path == "" || to.CopyDir+to.CopyCommand == "" {
 		return
 	}
@@ -148,7 +150,9 @@ func copyWith(ctx context.Context, command string, s backup.Stored) error {
 	defer cancel()
 	var output tail
 	run := exec.CommandContext(ctx, "/bin/sh", "-c", command, "sh", s.Path) //nolint:gosec // G204: the operator has configured it
-	run.Stdout, run.Stderr, run.WaitDelay = &output, &output, time.Second
+	run.Stdout = &output
+	run.Stderr = &output
+	run.WaitDelay = time.Second
 	run.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	run.Cancel = func() error { return syscall.Kill(-run.Process.Pid, syscall.SIGKILL) }
 	if err := run.Run(); err != nil && !errors.Is(err, exec.ErrWaitDelay) {

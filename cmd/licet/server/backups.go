@@ -100,7 +100,9 @@ func (b *backups) run(ctx context.Context, node *cluster.Node, tick time.Duratio
 		if node.Ready() != nil {
 			continue
 		}
-		v, now, last := node.View(), node.Wall(), *b.last.Load()
+		v := node.View()
+		now := node.Wall()
+		last := *b.last.Load()
 		present := era{v.CountedAt(), string(slices.Concat(v.SigningKeys()...))}
 		saved.keys = cmp.Or(saved.keys, present.keys)
 		if present.countedAt <= last.Index {
@@ -119,7 +121,8 @@ func (b *backups) run(ctx context.Context, node *cluster.Node, tick time.Duratio
 		stored, err := b.write(node, v, last.Bytes)
 		if err != nil {
 			b.log.Error("no backup was written", "dir", b.config.BackupDir(), "reason", err)
-			last.fault, last.failed = err, now
+			last.fault = err
+			last.failed = now
 		} else {
 			b.log.Info("backup written and checked", "file", stored.Path, "bytes", stored.Bytes)
 			last = lastBackup{Stored: stored}
@@ -186,7 +189,9 @@ func (b *backups) safeguards() cluster.Safeguards {
 		s.BackupFault = last.fault.Error()
 	}
 	if copied := b.copier.last.Load(); b.copier.wanted() {
-		s.Copies, s.Copy, s.CopyFault = true, copied.At, copied.fault
+		s.Copies = true
+		s.Copy = copied.At
+		s.CopyFault = copied.fault
 	}
 	s.RecoveryFile, s.RecoveryFileOutdated = recovery.Last(b.config)
 	return s

@@ -28,7 +28,11 @@ func (p Process) Found(ctx context.Context, c config.Config, listen time.Duratio
 		return "", err
 	}
 	defer func() { err = errors.Join(err, listener.Close()) }()
-	running, err := p.startNode(ctx, c, certificates, log, func(o *cluster.Options) { o.Expect, o.Peers, o.FoundAfter = 1, nil, listen })
+	running, err := p.startNode(ctx, c, certificates, log, func(o *cluster.Options) {
+		o.Expect = 1
+		o.Peers = nil
+		o.FoundAfter = listen
+	})
 	if err != nil {
 		return "", err
 	}

@@ -47,7 +47,8 @@ func (dir Invitations) Withdraw(age time.Duration) (n int, _ error) {
 	}
 	for _, e := range all {
 		if info, gone := e.Info(); gone == nil && time.Since(info.ModTime()).Abs() >= age {
-			n, err = n+1, errors.Join(err, os.Remove(filepath.Join(string(dir), e.Name())))
+			n = n + 1
+			err = errors.Join(err, os.Remove(filepath.Join(string(dir), e.Name())))
 		}
 	}
 	return n, errors.Join(err, atomicfile.SyncDir(string(dir)))

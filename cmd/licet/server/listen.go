@@ -133,14 +133,16 @@ func (s *served) read() (c *tls.Config, until time.Time, err error) {
 		if err != nil {
 			return nil, time.Time{}, fmt.Errorf("http.cert, http.key: %w", err)
 		}
-		c.Certificates, until = []tls.Certificate{pair}, pair.Leaf.NotAfter
+		c.Certificates = []tls.Certificate{pair}
+		until = pair.Leaf.NotAfter
 	}
 	if c.ClientCAs, err = readAuthorities("http.client_ca", s.files.ClientCA); err != nil {
 		return nil, time.Time{}, err
 	}
 	if c.ClientCAs != nil {
 		// A resumed session would outlive the certificate that it was begun with.
-		c.ClientAuth, c.SessionTicketsDisabled = tls.RequireAndVerifyClientCert, true
+		c.ClientAuth = tls.RequireAndVerifyClientCert
+		c.SessionTicketsDisabled = true
 	}
 	return c, until, nil
 }

@@ -89,7 +89,8 @@ func (n Node) RotateGossipKey(ctx context.Context, who roles.Principal) (apiv1.G
 
 // SigningKeys implements api.Node.
 func (n Node) SigningKeys(ctx context.Context) (apiv1.SigningKeyList, error) {
-	v, list := n.View(), apiv1.SigningKeyList{Keys: []apiv1.SigningKey{}, Members: []apiv1.SigningKeyHolder{}}
+	v := n.View()
+	list := apiv1.SigningKeyList{Keys: []apiv1.SigningKey{}, Members: []apiv1.SigningKeyHolder{}}
 	for i, key := range v.SigningKeys() {
 		state := apiv1.SigningKeyStateFormer
 		if i == 0 {
@@ -170,7 +171,8 @@ func (n Node) Status(context.Context) apiv1.NodeStatus {
 			Requests:     uint64(s.View.RequestCount()), //nolint:gosec // G115: a count or a length is not negative
 		},
 	}
-	status.Clock, status.TimeAheadMs = clockOf(s.Clock), s.TimeAhead.Milliseconds()
+	status.Clock = clockOf(s.Clock)
+	status.TimeAheadMs = s.TimeAhead.Milliseconds()
 	status.LostData = s.Lost
 	status.QuorumLost = s.QuorumLost
 	status.Erased = n.Erased()

@@ -25,7 +25,8 @@ func newIssuer(c config.OIDC, loginKey func() ([]byte, error), log hclog.Logger)
 	if err != nil {
 		return nil, err
 	}
-	o.Log, o.LoginKey = log, loginKey
+	o.Log = log
+	o.LoginKey = loginKey
 	return oidc.New(o)
 }
 

@@ -92,7 +92,8 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 		return err
 	}
 	all := []reload{{"certificate of the node", certificates}, {"certificate of the API", served}}
-	backups, shared := newBackups(c, log.Named("backup")), &secrets{config: c, certificates: certificates, log: log}
+	backups := newBackups(c, log.Named("backup"))
+	shared := &secrets{config: c, certificates: certificates, log: log}
 	running, err = p.startNode(ctx, c, certificates, log, func(o *cluster.Options) {
 		o.Metrics = measured
 		o.Tracer = traces.tracer()
@@ -216,14 +217,18 @@ func (p Process) startNode(
 		log.Warn(event, "file", line.File(c.Node.DataDir))
 	}
 	if l := line.Watch(ctx, c.Node.DataDir, changed); l != nil {
-		listener, options.Dial = l.Listener(listener), l.Dial
+		listener = l.Listener(listener)
+		options.Dial = l.Dial
 	}
 	var started atomic.Pointer[cluster.Node]
 	port := transport.NewPort(listener, transport.Options{
 		Certificates: certificates, Rejected: cluster.NewRefusals(log.Named("port")).Add, Welcome: welcome(c, &started),
 	})
-	options.Port, options.Certificates, options.Clock = port, certificates, p.Clock
-	options.Version, options.Deliver = p.Version, courier.Deliver
+	options.Port = port
+	options.Certificates = certificates
+	options.Clock = p.Clock
+	options.Version = p.Version
+	options.Deliver = courier.Deliver
 	own(&options)
 	running, err := cluster.Start(options)
 	started.Store(running)

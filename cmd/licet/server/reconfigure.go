@@ -55,13 +55,19 @@ func (r *reconfiguration) NotAfter() time.Time { return time.Time{} }
 // taken is the configuration that is in force after a reload.
 func taken(current, next config.Config) config.Config {
 	current.Log.Level, current.Autopilot = next.Log.Level, next.Autopilot
-	current.Backup.CopyDir, current.Backup.CopyCommand = next.Backup.CopyDir, next.Backup.CopyCommand
-	current.Limits.MaxClockSkew, current.Limits.BodyBytes = next.Limits.MaxClockSkew, next.Limits.BodyBytes
-	current.Limits.RatePrincipal, current.Limits.RatePrincipalBurst = next.Limits.RatePrincipal, next.Limits.RatePrincipalBurst
-	current.Limits.RateAddress, current.Limits.RateAddressBurst = next.Limits.RateAddress, next.Limits.RateAddressBurst
-	current.Limits.RateUnknown, current.Limits.RateUnknownBurst = next.Limits.RateUnknown, next.Limits.RateUnknownBurst
+	current.Backup.CopyDir = next.Backup.CopyDir
+	current.Backup.CopyCommand = next.Backup.CopyCommand
+	current.Limits.MaxClockSkew = next.Limits.MaxClockSkew
+	current.Limits.BodyBytes = next.Limits.BodyBytes
+	current.Limits.RatePrincipal = next.Limits.RatePrincipal
+	current.Limits.RatePrincipalBurst = next.Limits.RatePrincipalBurst
+	current.Limits.RateAddress = next.Limits.RateAddress
+	current.Limits.RateAddressBurst = next.Limits.RateAddressBurst
+	current.Limits.RateUnknown = next.Limits.RateUnknown
+	current.Limits.RateUnknownBurst = next.Limits.RateUnknownBurst
 	current.Limits.WritesPerSeat = next.Limits.WritesPerSeat
-	current.Cluster.RequireJoinToken, current.Cluster.PreferredSites = next.Cluster.RequireJoinToken, next.Cluster.PreferredSites
+	current.Cluster.RequireJoinToken = next.Cluster.RequireJoinToken
+	current.Cluster.PreferredSites = next.Cluster.PreferredSites
 	return current
 }
 

@@ -110,7 +110,8 @@ func dev(ready func(stop func())) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	c := exec.CommandContext(ctx, *program, "dev", "--dir", *dir, "--base-port", fmt.Sprint(*port))
-	c.Stderr, c.Cancel = os.Stderr, func() error { return c.Process.Signal(os.Interrupt) }
+	c.Stderr = os.Stderr
+	c.Cancel = func() error { return c.Process.Signal(os.Interrupt) }
 	out, err := c.StdoutPipe()
 	if err == nil {
 		err = c.Start()
@@ -118,7 +119,8 @@ func dev(ready func(stop func())) error {
 	if err != nil {
 		return err
 	}
-	lines, served := bufio.NewScanner(out), false
+	lines := bufio.NewScanner(out)
+	served := false
 	for !served && lines.Scan() {
 		served = strings.Contains(lines.Text(), "Ctrl-C")
 	}

@@ -211,7 +211,8 @@ func (n *Network) Dial(ctx context.Context, from, to string) (net.Conn, error) {
 			return nil, ctx.Err()
 		}
 		n.mu.Lock()
-		l, cut := n.listeners[to], n.cut[there] || n.cut[back]
+		l := n.listeners[to]
+		cut := n.cut[there] || n.cut[back]
 		if !cut {
 			conn, err := n.connect(there, l)
 			n.mu.Unlock()
@@ -229,7 +230,8 @@ func (n *Network) connect(l Link, at *listener) (net.Conn, error) {
 	if at == nil || at.closed {
 		return nil, &net.OpError{Op: "dial", Net: "sim", Addr: address(l.To), Err: syscall.ECONNREFUSED}
 	}
-	mine, theirs := newConn(n, Link{l.To, l.From}), newConn(n, l)
+	mine := newConn(n, Link{l.To, l.From})
+	theirs := newConn(n, l)
 	mine.other, theirs.other = theirs, mine
 	select {
 	case at.waiting <- theirs:

@@ -77,7 +77,8 @@ func Read(name, base string) (Page, error) {
 		return Page{}, err
 	}
 	tree := markdown().Parser().Parse(text.NewReader(source))
-	dir, ids := path.Dir("docs/"+name), map[string]bool{}
+	dir := path.Dir("docs/" + name)
+	ids := map[string]bool{}
 	for _, node := range descendants(tree) {
 		switch x := node.(type) {
 		case *ast.HTMLBlock, *ast.RawHTML:

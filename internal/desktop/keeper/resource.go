@@ -78,7 +78,8 @@ func (k *keeper) checkout(ctx context.Context, c *client.Client, r desktop.Reque
 	ctx = client.WithOutageHandler(ctx, report.outage)
 	seat, err := k.store.Take(ctx, c, r, report.ticket)
 	if (r.Ask.Seat != k.Ask.Seat || r.Ask.Replaces != nil) && rig.CannotName(client.CodeOf(err)) {
-		r.Ask.Seat, r.Ask.Replaces = k.Ask.Seat, nil
+		r.Ask.Seat = k.Ask.Seat
+		r.Ask.Replaces = nil
 		seat, err = k.store.Take(ctx, c, r, report.ticket)
 	}
 	return k.onlySame(seat, err)

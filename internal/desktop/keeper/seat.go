@@ -253,7 +253,8 @@ func (k *keeper) watch(ctx context.Context, h *holding) error {
 		// After a sleep no time is left, and nothing is reported until the seat is back or lost.
 		left, until := h.deadline()
 		if lease := h.Lease().ID; left > 0 && (lease != reportedLease || until.Sub(reportedEnd).Abs() > drift) {
-			reportedEnd, reportedLease = until, lease
+			reportedEnd = until
+			reportedLease = lease
 			k.sayHeld(h)
 		}
 		select {
@@ -323,7 +324,8 @@ func (k *keeper) regain(ctx context.Context, old *holding, why error) (*holding,
 		}
 		why = err
 		if k.resourcesGone(why) {
-			retry, lastCode = false, ""
+			retry = false
+			lastCode = ""
 		}
 		if k.waited() {
 			lastCode = ""

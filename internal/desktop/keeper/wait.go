@@ -18,7 +18,8 @@ type waitReport struct {
 }
 
 func (w *waitReport) ticket(t apiv1.Ticket) {
-	w.last, w.inOutage = t, false
+	w.last = t
+	w.inOutage = false
 	w.k.sayTicket(t)
 }
 

@@ -80,7 +80,9 @@ func (x *Search) Start(m *Mark, delay time.Duration) bool {
 	if !m.isValid() {
 		return false
 	}
-	m.Stopped, m.Abandoned, m.Delay = false, nil, delay
+	m.Stopped = false
+	m.Abandoned = nil
+	m.Delay = delay
 	if !m.write(0) {
 		return false
 	}

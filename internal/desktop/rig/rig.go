@@ -36,7 +36,8 @@ func Again(ask apiv1.Checkout, old apiv1.Lease) apiv1.Checkout {
 	}
 	if old.Watched && old.Handle != "" {
 		// The program still has its seats at the other server, and must not wait for those (rule O4).
-		ask.Pool, ask.Replaces = old.Pool, &apiv1.Replaced{Lease: old.ID, Handle: old.Handle}
+		ask.Pool = old.Pool
+		ask.Replaces = &apiv1.Replaced{Lease: old.ID, Handle: old.Handle}
 	}
 	return ask
 }

@@ -189,7 +189,8 @@ func (c *counts) get(context.Context) (apiv1.Quantities, error) {
 func (c *counts) set(active apiv1.Quantities) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.active, c.at = active, time.Now()
+	c.active = active
+	c.at = time.Now()
 }
 
 // raise is like set, but lowers no recent count: a worker may have counted just before another took the last license.
@@ -202,5 +203,6 @@ func (c *counts) raise(active apiv1.Quantities) {
 			active[area], at = n, c.at
 		}
 	}
-	c.active, c.at = active, at
+	c.active = active
+	c.at = at
 }

@@ -13,7 +13,8 @@ import (
 func timeAxis(points []report.Point, step time.Duration) chartdraw.XAxis {
 	begin, end := points[0].From, points[0].From.Add(step)
 	for _, p := range points {
-		begin, end = minTime(begin, p.From), maxTime(end, p.From.Add(step))
+		begin = minTime(begin, p.From)
+		end = maxTime(end, p.From.Add(step))
 	}
 	apart := 365 * day
 	intervals := []time.Duration{

@@ -45,7 +45,8 @@ func (c *Bars) Figure() *Figure {
 		return nil
 	}
 	const row = 40.0
-	bottom, most := row*float64(len(c.Bars)), uint64(0)
+	bottom := row * float64(len(c.Bars))
+	most := uint64(0)
 	f := &Figure{Kind: "bars", Label: c.Label, Height: bottom + 24}
 	for _, b := range c.Bars {
 		most = max(most, b.Value, b.Limit)
@@ -62,7 +63,10 @@ func (c *Bars) Figure() *Figure {
 		f.Texts = append(f.Texts, Text{Class: align, Text: short(n), X: x(n), Y: bottom + 18})
 	}
 	for i, b := range c.Bars {
-		y, name, value, class := row*float64(i), fmt.Sprintf("%.32s", b.Name), fmt.Sprint(b.Value), "mean"
+		y := row * float64(i)
+		name := fmt.Sprintf("%.32s", b.Name)
+		value := fmt.Sprint(b.Value)
+		class := "mean"
 		if b.Limit > 0 {
 			value += fmt.Sprint(" of ", b.Limit)
 			f.Lines = append(f.Lines, Line{"limit solid", x(b.Limit), x(b.Limit), y + 18, y + 36})
@@ -102,6 +106,7 @@ func (c *Bars) Picture() Picture {
 	if len(bars) > 8 {
 		picture.XAxis.TickStyle.TextRotationDegrees = 45
 	}
-	picture.Series, picture.YAxis = []chartdraw.Series{x}, countAxis(c.Unit, most)
+	picture.Series = []chartdraw.Series{x}
+	picture.YAxis = countAxis(c.Unit, most)
 	return Picture{picture}
 }

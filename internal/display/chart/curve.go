@@ -21,15 +21,18 @@ func Curve(pool report.PoolVerdict, target report.Target, measure string) *Figur
 	classes := map[int64]string{0: "today"}
 	if pool.Size == 0 {
 		// The current number of seats is unknown.
-		f.Legend, classes[0] = f.Legend[1:], ""
+		f.Legend = f.Legend[1:]
+		classes[0] = ""
 	}
 	classes[pool.Change()] = "mean"
 	unit := " unserved"
 	height := func(x report.Scenario) float64 { return float64(x.Unmet) }
 	allowed := float64(target.MissedPerThousand*(points[0].Needs-points[0].Jobs-points[0].Held)) / 1000
 	if points[0].Unmet == 0 && points[0].Jobs > 0 {
-		f.Label, unit, allowed = "Average job wait in minutes, by number of "+
-			measure+"s", " minutes", float64(target.JobWaitMinutes)
+		f.Label = "Average job wait in minutes, by number of " +
+			measure + "s"
+		unit = " minutes"
+		allowed = float64(target.JobWaitMinutes)
 		height = func(x report.Scenario) float64 { return x.JobWait / 60 }
 	}
 	most := allowed
@@ -44,7 +47,8 @@ func Curve(pool report.PoolVerdict, target report.Target, measure string) *Figur
 	}
 	f.Lines = []Line{{"limit", 0, 100, y(allowed), y(allowed)}}
 	// Large numbers of units still get columns that can be seen.
-	first, span := points[0].Size, points[len(points)-1].Size-points[0].Size
+	first := points[0].Size
+	span := points[len(points)-1].Size - points[0].Size
 	width := 100 / Percent(min(max(span+1, 6), 100))
 	left := func(seats uint64) Percent { return (100 - width) * Percent(seats-first) / Percent(max(span, 5)) }
 	apart, _ = scale(span+1, 9)
@@ -54,7 +58,8 @@ func Curve(pool report.PoolVerdict, target report.Target, measure string) *Figur
 	for _, x := range points {
 		column := Box{Class: "peak", X: left(x.Size) + width/10, Width: width * 0.8, Y: y(height(x))}
 		if class := classes[x.More]; class != "" {
-			column.Class, column.Y = class, min(column.Y, bottom-3)
+			column.Class = class
+			column.Y = min(column.Y, bottom-3)
 		}
 		column.Height = rounded(bottom-column.Y, 1)
 		f.Boxes = append(f.Boxes, column)

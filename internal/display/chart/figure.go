@@ -85,9 +85,11 @@ func (f *Figure) spot(area Box, y float64, words ...string) {
 	}
 	switch {
 	case area.Width > 50:
-		tip.X, tip.Shift = 50, -tip.Width/2
+		tip.X = 50
+		tip.Shift = -tip.Width / 2
 	case area.X+area.Width/2 > 50:
-		tip.X, tip.Shift = area.X, -tip.Width-4
+		tip.X = area.X
+		tip.Shift = -tip.Width - 4
 	}
 	tip.Y = max(0, min(y, f.Height-tip.Height))
 	f.Spots = append(f.Spots, Spot{area, words, tip})

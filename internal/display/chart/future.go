@@ -88,7 +88,8 @@ func (f *future) row(x report.Forecast) {
 	bar("maybe", maybe, full)
 	bar("refused", full, end)
 
-	name, outlook := fmt.Sprintf("%.32s", x.Pool), "likely enough until "+maybe.Format(dateFormat)
+	name := fmt.Sprintf("%.32s", x.Pool)
+	outlook := "likely enough until " + maybe.Format(dateFormat)
 	switch x.Outlook {
 	case report.Full:
 		outlook = "already full at times"
@@ -109,9 +110,11 @@ func (f *future) row(x report.Forecast) {
 
 // timeAxis labels up to seven months, or weeks if the forecast is short. Narrow screens leave out every other one.
 func (f *future) timeAxis() {
-	step, format := Monthly, "Jan 2006"
+	step := Monthly
+	format := "Jan 2006"
 	if f.length < 100*day {
-		step, format = Weekly, "2 Jan"
+		step = Weekly
+		format = "2 Jan"
 	}
 	var starts []time.Time
 	for at := step.next(step.start(f.from)); f.x(at) < 92; at = step.next(at) {
@@ -119,11 +122,13 @@ func (f *future) timeAxis() {
 			starts = append(starts, at)
 		}
 	}
-	bottom, every := f.Height, (len(starts)+6)/7
+	bottom := f.Height
+	every := (len(starts) + 6) / 7
 	f.Height += 24
 	f.Boxes = append(f.Boxes, Box{Class: "grid", Width: 100, Y: bottom, Height: 1})
 	for i := 0; i < len(starts); i += every {
-		class, x := []string{"middle", "middle minor"}[i/every%2], f.x(starts[i])
+		class := []string{"middle", "middle minor"}[i/every%2]
+		x := f.x(starts[i])
 		f.Boxes = append(f.Boxes, Box{Class: "tick", X: x, Y: bottom, Height: 5})
 		f.Texts = append(f.Texts, Text{Class: class, Text: starts[i].Format(format), X: x, Y: bottom + 18})
 	}

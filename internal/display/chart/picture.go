@@ -37,7 +37,8 @@ func (p Picture) Empty() bool { return len(p.chart.Series) == 0 }
 func (p Picture) Draw(w io.Writer, format Format, notes []string) error {
 	c := p.chart
 	c.Width, c.Height = 1200, 480+noteHeight*len(notes)
-	c.TitleStyle.FontSize, c.TitleStyle.FontColor = 14, drawing.ColorBlack
+	c.TitleStyle.FontSize = 14
+	c.TitleStyle.FontColor = drawing.ColorBlack
 	c.Background.Padding = chartdraw.Box{Top: 70, Left: 25, Right: 30, Bottom: 15 + noteHeight*len(notes), IsSet: true}
 	if c.XAxis.TickStyle.TextRotationDegrees != 0 {
 		c.Background.Padding.Right = 100

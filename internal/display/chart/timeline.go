@@ -74,11 +74,14 @@ func (s Step) Sum(hours []report.Point, zone *time.Location) (sums []report.Poin
 	count := 0.0
 	for _, x := range hours {
 		if from := s.start(x.From.In(zone)); len(sums) == 0 || !from.Equal(sums[len(sums)-1].From) {
-			sums, count = append(sums, report.Point{From: from}), 0
+			sums = append(sums, report.Point{From: from})
+			count = 0
 		}
 		last := &sums[len(sums)-1]
 		count++
-		last.Peak, last.Size, last.Denials = max(last.Peak, x.Peak), x.Size, last.Denials+x.Denials
+		last.Peak = max(last.Peak, x.Peak)
+		last.Size = x.Size
+		last.Denials = last.Denials + x.Denials
 		last.Average += (x.Average - last.Average) / count
 	}
 	return sums
@@ -107,19 +110,23 @@ func Timeline(hours []report.Point, zone *time.Location, measure string) *Figure
 		return nil
 	}
 	// Whole days, so that a first hour is one column among 24.
-	from, to := Daily.start(hours[0].From.In(zone)), Daily.next(Daily.start(hours[len(hours)-1].From.In(zone)))
+	from := Daily.start(hours[0].From.In(zone))
+	to := Daily.next(Daily.start(hours[len(hours)-1].From.In(zone)))
 	t := &timeline{step: stepFor(to.Sub(from)), bottom: plotBottom}
 	for at := t.step.start(from); at.Before(to); at = t.step.next(at) {
 		t.starts = append(t.starts, at)
 	}
 	sums := t.step.Sum(hours, zone)
 	for _, x := range sums {
-		t.top, t.refusals = max(t.top, x.Peak, x.Size), max(t.refusals, x.Denials)
+		t.top = max(t.top, x.Peak, x.Size)
+		t.refusals = max(t.refusals, x.Denials)
 	}
-	t.Kind, t.Label = "timeline", fmt.Sprintf("Usage in %ss, per %s", measure, t.step)
+	t.Kind = "timeline"
+	t.Label = fmt.Sprintf("Usage in %ss, per %s", measure, t.step)
 	t.Legend = []Key{{"peak", "peak"}, {"mean", "average"}, {"limit", "capacity"}}
 	if t.refusals > 0 {
-		t.Legend, t.bottom = append(t.Legend, Key{"refused", "denials"}), stripBottom
+		t.Legend = append(t.Legend, Key{"refused", "denials"})
+		t.bottom = stripBottom
 	}
 	t.Height = t.bottom + 24
 	t.countAxis()
@@ -171,7 +178,8 @@ func (t *timeline) timeAxis() {
 			x.Class = "middle minor"
 		}
 		if i%every == 0 {
-			t.Texts, t.Boxes = append(t.Texts, x), append(t.Boxes, Box{Class: "tick", X: x.X, Y: t.bottom, Height: 5})
+			t.Texts = append(t.Texts, x)
+			t.Boxes = append(t.Boxes, Box{Class: "tick", X: x.X, Y: t.bottom, Height: 5})
 		}
 	}
 }
@@ -211,7 +219,8 @@ func (t *timeline) column(i int, x report.Point) {
 	left, right := t.x(float64(i)), t.x(float64(i+1))
 	bar := func(class string, top, bottom float64) {
 		if top < bottom {
-			left, height := t.x(float64(i)+0.12), rounded(bottom-top, 1)
+			left := t.x(float64(i) + 0.12)
+			height := rounded(bottom-top, 1)
 			t.Boxes = append(t.Boxes, Box{Class: class, X: left, Width: t.x(0.76), Y: top, Height: height})
 		}
 	}

@@ -24,7 +24,8 @@ func Usage(points []report.Point, step time.Duration, split report.Split) Pictur
 	var most uint64
 	for i, line := range lines[:min(len(lines), mostLines)] {
 		name := reportnoun.Whose(split, line[0])
-		style, peak := chartdraw.Style{StrokeColor: lineColours[i], StrokeWidth: 2}, func(p report.Point) uint64 { return p.Peak }
+		style := chartdraw.Style{StrokeColor: lineColours[i], StrokeWidth: 2}
+		peak := func(p report.Point) uint64 { return p.Peak }
 		for _, p := range line {
 			most = max(most, p.Peak, p.Size)
 		}
@@ -56,7 +57,8 @@ func stairs(
 	x := chartdraw.ContinuousSeries{Name: name, Style: style}
 	for i, p := range line {
 		if i > 0 && p.From.Sub(line[i-1].From) > step {
-			parts, x = append(parts, x), chartdraw.ContinuousSeries{Style: style}
+			parts = append(parts, x)
+			x = chartdraw.ContinuousSeries{Style: style}
 		}
 		x.XValues = append(x.XValues, float64(p.From.Unix()), float64(p.From.Add(step).Unix()))
 		x.YValues = append(x.YValues, float64(value(p)), float64(value(p)))
@@ -72,7 +74,8 @@ func denialDots(line []report.Point, step time.Duration) []chartdraw.Series {
 	}
 	for _, p := range line {
 		if p.Denials > 0 {
-			dots.XValues, dots.YValues = append(dots.XValues, float64(p.From.Add(step/2).Unix())), append(dots.YValues, float64(p.Peak))
+			dots.XValues = append(dots.XValues, float64(p.From.Add(step/2).Unix()))
+			dots.YValues = append(dots.YValues, float64(p.Peak))
 		}
 	}
 	if len(dots.XValues) == 0 {

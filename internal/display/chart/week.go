@@ -16,9 +16,11 @@ func Week(week []report.WeekHour, measure string) *Figure {
 		return nil
 	}
 	const row, width = 24.0, Percent(100.0 / 24)
-	busiest, refusals := 0.0, uint64(0)
+	busiest := 0.0
+	refusals := uint64(0)
 	for _, x := range week {
-		busiest, refusals = max(busiest, x.Average), max(refusals, x.Denials)
+		busiest = max(busiest, x.Average)
+		refusals = max(refusals, x.Denials)
 	}
 	digits := 1
 	if busiest < 0.1 {
@@ -47,7 +49,8 @@ func Week(week []report.WeekHour, measure string) *Figure {
 			f.Boxes = append(f.Boxes, cell)
 			continue
 		}
-		cell.Class, cell.Shade = "cell mean", rounded(0.1+0.9*x.Average/max(busiest, 1e-9), 2)
+		cell.Class = "cell mean"
+		cell.Shade = rounded(0.1+0.9*x.Average/max(busiest, 1e-9), 2)
 		f.Boxes = append(f.Boxes, cell)
 		words := []string{
 			fmt.Sprintf("%s %02d:00", x.Weekday, x.Hour),

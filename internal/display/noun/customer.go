@@ -143,7 +143,8 @@ func laterGrants(doc *signed.Contract) string {
 
 // orderedPool describes a pool as it is today. early says that the order starts later, and may change the pool then.
 func orderedPool(p apiv1.Pool, state apiv1.CustomerState, early bool) []string {
-	d, until := p.Definition, ""
+	d := p.Definition
+	until := ""
 	if p.Ends != nil {
 		until = either(early && Has(p) > 0, " today, and is valid until ", " until ") + LastDay(*p.Ends)
 	}

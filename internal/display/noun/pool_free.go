@@ -102,7 +102,8 @@ func Refusals(x apiv1.Pool) (list []string) {
 	}
 	for _, key := range reasons {
 		why, full := strings.CutPrefix(key, "full:")
-		all, names := len(products[key]) == len(current), Some(products[key])
+		all := len(products[key]) == len(current)
+		names := Some(products[key])
 		what := "can't grant " + either(all, "seats", "seats of "+names)
 		if full {
 			what = either(all, "is full", "has no free seat of "+names)

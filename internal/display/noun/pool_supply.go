@@ -132,7 +132,8 @@ func supplyWarnings(x apiv1.Pool, now time.Time) (list []Warning) {
 // contract has not promised yet, unless it begins only when the pool's other contracts have ended.
 func WithContract(x apiv1.Pool, c apiv1.Contract) apiv1.PoolDefinition {
 	d := x.Definition
-	d.MoreContracts, d.Products = append(slices.Clone(d.MoreContracts), c.ID), maps.Clone(d.Products)
+	d.MoreContracts = append(slices.Clone(d.MoreContracts), c.ID)
+	d.Products = maps.Clone(d.Products)
 	if Follows(d) {
 		// A size would end following (rule P11).
 		d.Size = 0
@@ -178,7 +179,8 @@ func WithoutContract(x apiv1.Pool, contract string, now time.Time) (apiv1.PoolDe
 	case 0:
 		return d, fmt.Errorf("%s is the only contract of pool %s; add another first, or delete the pool", contract, d.Name)
 	}
-	d.Contract, d.MoreContracts = rest[0], rest[1:]
+	d.Contract = rest[0]
+	d.MoreContracts = rest[1:]
 	startsLater := func(c apiv1.PoolContract) bool { return now.Before(c.Start) }
 	if x.Supply != nil && x.Supply.Now > 0 && !slices.ContainsFunc(x.Supply.Contracts, startsLater) {
 		d.Size = x.Supply.Now

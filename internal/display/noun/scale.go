@@ -86,7 +86,8 @@ func (s Scale) WithUnit(typed string, most uint64) (n uint64, ok bool) {
 	}
 	whole, ok := amountOf(typed, s.units)
 	if d, err := time.ParseDuration(typed); err == nil && !ok && s.units[0] == timeUnits[0] {
-		whole, ok = uint64(max(d, 0)/time.Second), d >= 0 && d%time.Second == 0
+		whole = uint64(max(d, 0) / time.Second)
+		ok = d >= 0 && d%time.Second == 0
 	}
 	return whole / s.each, ok && whole%s.each == 0
 }

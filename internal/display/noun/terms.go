@@ -22,7 +22,9 @@ func TermsOf(t signed.Terms) *apiv1.Terms {
 		Values:      t.Values,
 	}
 	if b := t.Borrow; b != nil {
-		out.BorrowDays, out.EarlyReturn, out.Moves = new(b.Days), b.EarlyReturn, b.Moves
+		out.BorrowDays = new(b.Days)
+		out.EarlyReturn = b.EarlyReturn
+		out.Moves = b.Moves
 	}
 	return out
 }

@@ -61,7 +61,8 @@ func lastBackup(members []apiv1.Member, now time.Time) Upkeep {
 	known := false
 	for _, m := range members {
 		if s := m.Safeguards; s != nil {
-			known, every = true, max(every, time.Duration(min(s.BackupEverySeconds, 1<<32))*time.Second)
+			known = true
+			every = max(every, time.Duration(min(s.BackupEverySeconds, 1<<32))*time.Second)
 		}
 	}
 	m := newest(members, func(s *apiv1.Safeguards) *time.Time { return s.Backup })

@@ -107,7 +107,8 @@ var WeekHours = table([]column[weekHour]{
 // WeekGrid has the averages of a week, with a row for each hour and a column for each day. A star
 // marks an hour with denials.
 func WeekGrid(week []report.WeekHour) (header []string, rows [][]string) {
-	header, rows = []string{"HOUR"}, make([][]string, 24)
+	header = []string{"HOUR"}
+	rows = make([][]string, 24)
 	for hour := range rows {
 		rows[hour] = []string{fmt.Sprintf("%02d:00", hour)}
 	}

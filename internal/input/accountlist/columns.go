@@ -26,7 +26,8 @@ func (t *table) chooseColumns() error {
 		if err != nil {
 			return err
 		}
-		surveys, needsRows = append(surveys, s), needsRows || s.see != nil
+		surveys = append(surveys, s)
+		needsRows = needsRows || s.see != nil
 	}
 	if needsRows {
 		if err := t.eachRow(func(r row) error {
@@ -92,7 +93,8 @@ func (t *table) planID() (s survey, err error) {
 	if t.id.number > 0 || len(possible) == 0 {
 		return s, nil
 	}
-	fitting, other := make([]bool, len(possible)), make([]bool, len(possible))
+	fitting := make([]bool, len(possible))
+	other := make([]bool, len(possible))
 	s.see = func(r row) {
 		for i, c := range possible {
 			if value := r.cell(c); value != "" && !other[i] {
@@ -154,7 +156,10 @@ func (t *table) isThing(r row) bool {
 
 // used says which columns were read.
 func (t *table) used() string {
-	name, area, state, id := t.name.String(), "area from "+t.area.String(), "no states (all active)", "no permanent ids"
+	name := t.name.String()
+	area := "area from " + t.area.String()
+	state := "no states (all active)"
+	id := "no permanent ids"
 	if t.spareUsed {
 		name += fmt.Sprintf(" (or %v where that is empty)", t.spareName)
 	}

@@ -125,7 +125,8 @@ func (s *nameSurvey) maySurname() bool {
 // keepName decides between the column "name" and the best column of logins. A few odd values must
 // not switch a list from one column to the other: a sync would then replace all its accounts.
 func (s *nameSurvey) keepName(login *candidate) (bool, error) {
-	own, full := s.name.title == Columns[0], s.name.mostlyPersonal()
+	own := s.name.title == Columns[0]
+	full := s.name.mostlyPersonal()
 	directory := principalNames[login.key] || samNames[login.key]
 	switch {
 	case directory && !own && (!s.t.sure() || s.t.has(distinguishedNames)):

@@ -108,7 +108,8 @@ func (x *bareReading) add(r row) error {
 	}
 	people, err := Recipients(line)
 	if len(people) > 1 {
-		x.several, x.logins = x.several+1, x.logins || !allAddresses(people)
+		x.several = x.several + 1
+		x.logins = x.logins || !allAddresses(people)
 	}
 	switch wrong := !x.options.people && !allAddresses(people); {
 	case x.several > 1 && x.logins, wrong && len(x.accounts) == 0: // the cells of a table would pass for logins

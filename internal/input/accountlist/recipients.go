@@ -69,7 +69,8 @@ func Recipients(line string) (people []string, err error) {
 			return nil, noAddress(trim(part))
 		}
 	}
-	entries, mailed := entriesOf(line), strings.Contains(line, "<") && isAddress(line)
+	entries := entriesOf(line)
+	mailed := strings.Contains(line, "<") && isAddress(line)
 	for _, entry := range entries {
 		name := names.Person(address(trim(strings.TrimRight(entry, ",;"))))
 		if !isAddress(name) && (mailed || len(entries) > 1 && strings.Contains(name, " ")) {

@@ -62,7 +62,8 @@ func meaningOf(c column) (yes meaning, about bool) {
 		return yes, true
 	}
 	words := slices.DeleteFunc(wordsWithin(bare(c.title)), func(word string) bool { return fillers[word] })
-	positive, negative := anyOf(words, states) || anyOf(words, active), anyOf(words, inactive)
+	positive := anyOf(words, states) || anyOf(words, active)
+	negative := anyOf(words, inactive)
 	switch {
 	case anyOf(wordsWithin(c.title), others), lockOuts[c.key]:
 		return unclear, false
@@ -231,7 +232,8 @@ func (t *table) standing(r row) (state standing, err error) {
 	var silent column
 	stated, asked := false, false
 	for _, c := range t.states {
-		cell, flag := r.cell(c.column), c.yes < isEnd
+		cell := r.cell(c.column)
+		flag := c.yes < isEnd
 		asked = asked || flag
 		if cell == "" && c.active == nil {
 			if c.yes != isInactive && c.yes < isDeletion {
@@ -243,7 +245,8 @@ func (t *table) standing(r row) (state standing, err error) {
 		if err != nil {
 			return isOn, err
 		}
-		stated, state = stated || flag, max(state, one)
+		stated = stated || flag
+		state = max(state, one)
 	}
 	switch {
 	case state >= hasEnded:

@@ -231,7 +231,9 @@ func (x *reading) keep(r row, a Account, wrong error) error {
 			maxKept>>20)
 	}
 	// A cell shares its memory with the whole line.
-	a.Name, a.Area, a.ExternalID = strings.Clone(a.Name), strings.Clone(a.Area), strings.Clone(a.ExternalID)
+	a.Name = strings.Clone(a.Name)
+	a.Area = strings.Clone(a.Area)
+	a.ExternalID = strings.Clone(a.ExternalID)
 	x.accounts = append(x.accounts, a)
 	return nil
 }
@@ -265,10 +267,12 @@ func (x *reading) addNotes() {
 func (x *reading) account(r row) (Account, error) {
 	a := Account{Name: r.cell(x.name), Area: cmp.Or(x.allIn, r.cell(x.area)), ExternalID: r.cell(x.id), Line: r.line}
 	if spare := r.cell(x.spareName); a.Name == "" && spare != "" {
-		a.Name, x.spareUsed = spare, true
+		a.Name = spare
+		x.spareUsed = true
 	}
 	if x.csvde {
-		a.Name, a.ExternalID = hexText(a.Name), hexGUID(a.ExternalID)
+		a.Name = hexText(a.Name)
+		a.ExternalID = hexGUID(a.ExternalID)
 	}
 	a.Name = address(a.Name)
 	if isGuest(a.Name) && principalNames[x.name.key] && x.options.Name == "" {

@@ -28,7 +28,8 @@ func split(text string, o Options) (*table, error) {
 	}
 	t := &table{options: o, headless: noHeader(fmt.Sprintf("none of the first %d lines is", maxAbove), o)}
 	t.rows = func(visit func(row) error) error { return eachLine(text, '\n', visit) }
-	rest, afterName := text, false
+	rest := text
+	afterName := false
 	for line, tried := 1, 0; tried < maxAbove && rest != "" && !t.sure(); line++ {
 		above, from := text[:len(text)-len(rest)], rest
 		here, below, _ := strings.Cut(rest, "\n")
@@ -52,7 +53,9 @@ func (t *table) tryHeader(line int, above, from string, needsSeveral bool) {
 			continue
 		}
 		if h := headerOf(row{line, cells}, t.options); h.beats(t.header) && (len(h.columns) > 1 || !needsSeveral) {
-			t.header, t.width, t.rows = h, len(cells), textRows(above, from, separator)
+			t.header = h
+			t.width = len(cells)
+			t.rows = textRows(above, from, separator)
 		}
 	}
 }
@@ -116,7 +119,9 @@ type records struct {
 func newRecords(text string, separator rune, most int) *records {
 	in := &records{text: strings.NewReader(text), separator: []byte(string(separator)), most: most}
 	in.csv = csv.NewReader(in)
-	in.csv.Comma, in.csv.FieldsPerRecord, in.csv.ReuseRecord = separator, -1, true
+	in.csv.Comma = separator
+	in.csv.FieldsPerRecord = -1
+	in.csv.ReuseRecord = true
 	in.csv.TrimLeadingSpace = separator != '\t' // it would take empty columns for space
 	return in
 }

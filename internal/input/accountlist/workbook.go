@@ -102,7 +102,9 @@ func (b *book) listSheet(sheets []sheet, o Options) (sheet, error) {
 			rank += 2
 		}
 		if rank > best {
-			found, best, s.header = nil, rank, h
+			found = nil
+			best = rank
+			s.header = h
 		}
 		if rank == best {
 			found = append(found, s)
@@ -161,7 +163,8 @@ func (b *book) sheets() ([]sheet, error) {
 		byFile[path.Base(s.part)] = &sheets[i]
 	}
 	err := b.walk("xl/_rels/workbook.xml.rels", walker{start: func(e xml.StartElement) error {
-		id, target := attribute(e, "Id"), partName(attribute(e, "Target"))
+		id := attribute(e, "Id")
+		target := partName(attribute(e, "Target"))
 		s := byFile[path.Base(target)]
 		if s != nil && strings.Contains(target, "worksheets/") && len(id) <= maxName && len(byID) < maxSheets {
 			byID[id] = s
@@ -173,7 +176,8 @@ func (b *book) sheets() ([]sheet, error) {
 			b.epoch = macEpoch
 		}
 		if s, name := byID[attribute(e, "id")], attribute(e, "name"); s != nil && e.Name.Local == "sheet" && len(name) <= maxName {
-			s.name, s.hidden = unescape(name), cmp.Or(attribute(e, "state"), "visible") != "visible"
+			s.name = unescape(name)
+			s.hidden = cmp.Or(attribute(e, "state"), "visible") != "visible"
 		}
 		return nil
 	}}))

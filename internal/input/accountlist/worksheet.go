@@ -26,7 +26,8 @@ type cellText struct {
 }
 
 func (c *cellText) start(name string) {
-	c.inside, c.aloud = name == "t" || name == "v", c.aloud || name == "rPh"
+	c.inside = name == "t" || name == "v"
+	c.aloud = c.aloud || name == "rPh"
 }
 
 func (c *cellText) end(name string) { c.inside, c.aloud = false, c.aloud && name != "rPh" }
@@ -92,11 +93,16 @@ func (s *sheetReader) start(e xml.StartElement) error {
 		if err != nil || line <= s.row.line || line > lastRow {
 			return damaged(fmt.Errorf("the row after row %d is out of place", s.row.line))
 		}
-		s.row, s.at = row{line, s.row.cells[:0]}, -1
+		s.row = row{line, s.row.cells[:0]}
+		s.at = -1
 		s.rowHidden, _ = strconv.ParseBool(cmp.Or(attribute(e, "hidden"), "0")) // shown, unless it says otherwise
 	case "c":
-		s.place, s.kind, s.style = attribute(e, "r"), attribute(e, "t"), attribute(e, "s")
-		s.formula, s.valued, s.text.text = false, false, s.text.text[:0]
+		s.place = attribute(e, "r")
+		s.kind = attribute(e, "t")
+		s.style = attribute(e, "s")
+		s.formula = false
+		s.valued = false
+		s.text.text = s.text.text[:0]
 		s.at++
 		if s.place != "" {
 			s.at = columnOf(s.place)

@@ -58,7 +58,8 @@ func notActivated(pool string, err error) error {
 	if e, ok := errors.AsType[*client.Error](err); ok {
 		e.Detail = "Pool " + pool + " was created, but may not be active yet. " + e.Detail
 		e.Next = "Activate it in the console, or with `licet pool activate " + pool + "`."
-		e.RequestID, e.Raw = "", nil
+		e.RequestID = ""
+		e.Raw = nil
 	}
 	return err
 }

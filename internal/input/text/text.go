@@ -94,7 +94,8 @@ func (l *lineEnds) Transform(dst, src []byte, atEOF bool) (written, read int, er
 		if written == len(dst) {
 			return written, read, transform.ErrShortDst
 		}
-		c, width := rest[0], 1
+		c := rest[0]
+		width := 1
 		if c == '\r' {
 			if len(rest) == 1 && !atEOF {
 				return written, read, transform.ErrShortSrc

@@ -61,7 +61,8 @@ func nodeOf(from ast.Node) *Node {
 	case *ast.NullNode:
 		n.Kind = Nothing
 	case *ast.StringNode:
-		n.Kind, n.Text = Text, x.Value
+		n.Kind = Text
+		n.Text = x.Value
 		if x.Token.Type == token.StringType {
 			// The library drops a tab between two words.
 			if written := strings.TrimSpace(x.Token.Origin); strings.ReplaceAll(written, "\t", "") == x.Value {
@@ -70,7 +71,8 @@ func nodeOf(from ast.Node) *Node {
 			n.trim()
 		}
 	case *ast.LiteralNode:
-		n.Kind, n.Text = Text, x.Value.Value
+		n.Kind = Text
+		n.Text = x.Value.Value
 	case *ast.IntegerNode:
 		n.Kind = Integer
 	case *ast.FloatNode, *ast.InfinityNode, *ast.NanNode:
@@ -80,12 +82,15 @@ func nodeOf(from ast.Node) *Node {
 	case *ast.MergeKeyNode:
 		n.Kind = Merge
 	case *ast.SequenceNode:
-		n.Kind, n.Text = List, ""
+		n.Kind = List
+		n.Text = ""
 		for _, item := range x.Values {
 			n.Items = append(n.Items, nodeOf(item))
 		}
 	case ast.MapNode:
-		n.Kind, n.Text, n.Pairs = Mapping, "", pairsOf(x)
+		n.Kind = Mapping
+		n.Text = ""
+		n.Pairs = pairsOf(x)
 	}
 	return n
 }

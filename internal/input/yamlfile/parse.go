@@ -41,7 +41,8 @@ func Parse(saved []byte) (root *Node, fault *Fault) {
 	// A bug in the library must not stop a node.
 	defer func() {
 		if recover() != nil {
-			root, fault = nil, &Fault{0, "the file can't be parsed as YAML"}
+			root = nil
+			fault = &Fault{0, "the file can't be parsed as YAML"}
 		}
 	}()
 	tokens := lexer.Tokenize(string(data))

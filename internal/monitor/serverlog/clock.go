@@ -54,7 +54,8 @@ func (c *clock) advanceYearless(d date) {
 	if c.yearless && next < c.today-yearDays/2 {
 		next += yearDays
 	}
-	c.today, c.yearless = next, true
+	c.today = next
+	c.yearless = true
 }
 
 // confirm takes the real date of the current line. If the count of midnights was off, the server was stopped for days,
@@ -65,19 +66,24 @@ func (c *clock) confirm(today int64) {
 	} else if !c.dated {
 		shift(c.entries, off*day)
 	}
-	c.today, c.dated, c.unconfirmed = today, true, len(c.entries)
+	c.today = today
+	c.dated = true
+	c.unconfirmed = len(c.entries)
 }
 
 // longestPause returns the index of the entry after that pause. The current line has no entry yet.
 func (c *clock) longestPause() int {
-	found, longest, next := len(c.entries), int64(-1), c.now()
+	found := len(c.entries)
+	longest := int64(-1)
+	next := c.now()
 	for i := len(c.entries) - 1; i >= max(c.unconfirmed-1, 0); i-- {
 		pause := next - c.entries[i].At
 		if pause < -minute {
 			pause += day
 		}
 		if pause > longest {
-			found, longest = i+1, pause
+			found = i + 1
+			longest = pause
 		}
 		next = c.entries[i].At
 	}

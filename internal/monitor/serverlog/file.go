@@ -45,7 +45,8 @@ func unpacked(file io.Reader) (io.Reader, bool, error) {
 // eachLine visits the lines of a text, with the offset after each. A last line without a line end may still be
 // growing, so it is only visited if the text is complete. It stops at the first error of visit.
 func eachLine(r io.Reader, complete bool, visit func(raw string, end int64) error) error {
-	buffered, end := bufio.NewReaderSize(r, maxLine), int64(0)
+	buffered := bufio.NewReaderSize(r, maxLine)
+	end := int64(0)
 	for {
 		raw, err := buffered.ReadSlice('\n')
 		end += int64(len(raw))
@@ -92,7 +93,8 @@ func (p *parser) take(raw string) bool {
 	if !ok || p.recognised > 0 && (l.rlm != p.rlm || l.rlm && (l.date.year == 0) != p.yearless) {
 		return raw == "" || strings.HasPrefix(raw, "Shut down FlexNet ")
 	}
-	p.recognised, p.rlm = p.recognised+1, l.rlm
+	p.recognised = p.recognised + 1
+	p.rlm = l.rlm
 	if p.denial > 0 && strings.Contains(raw, "All licenses in use") {
 		p.entries[p.denial-1].Kind = NoSeat
 	}
@@ -119,7 +121,8 @@ func (p *parser) takeOther(l line) {
 	e := Entry{At: p.advance(l.date, l.second)}
 	var feature string
 	if m := reservation().FindStringSubmatch(l.text); m != nil && len(l.text) <= maxName {
-		e.Kind, feature = Reserved, m[2]
+		e.Kind = Reserved
+		feature = m[2]
 		e.Seats, e.Holder = max(seatCount(m[1]), 1), p.names.holder(m[3], "")
 	} else if p.startsDaemon(l) {
 		e.Kind = Started
@@ -218,7 +221,8 @@ const (
 // product and then a suite that contains it, and stops at the first that it gets.
 func markSubstitutes(entries []Entry) {
 	type asker struct{ holder, feature uint32 }
-	nextOut, nextDenial := map[uint32]Entry{}, map[asker]int64{}
+	nextOut := map[uint32]Entry{}
+	nextDenial := map[asker]int64{}
 	for i := len(entries) - 1; i >= 0; i-- {
 		e := &entries[i]
 		if e.Kind == Out {

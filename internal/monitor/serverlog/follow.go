@@ -69,7 +69,8 @@ func (f logFile) rotated() bool { return f.suffix != "" }
 func Follow(patterns []string, from string, now time.Time) (*News, error) {
 	n := &News{From: from, now: now}
 	if json.Unmarshal([]byte(from), &n.before) != nil || n.before.Written == 0 {
-		n.before, n.First = cursor{}, true
+		n.before = cursor{}
+		n.First = true
 	}
 	n.after = n.before
 	files, err := matchingFiles(patterns)
@@ -209,7 +210,9 @@ func (n *News) readFrom(f logFile, file *os.File, head fileHead, start int64) er
 }
 
 func (n *News) parse(f logFile, content io.Reader, head fileHead, start int64) error {
-	p, end, lines := &parser{names: &n.Names, listedAfter: map[uint32]int{}}, start, 0
+	p := &parser{names: &n.Names, listedAfter: map[uint32]int{}}
+	end := start
+	lines := 0
 	var starts []int64
 	err := eachLine(content, false, func(raw string, read int64) error {
 		if !p.take(raw) && !n.First {
@@ -218,7 +221,8 @@ func (n *News) parse(f logFile, content io.Reader, head fileHead, start int64) e
 		if len(p.entries) > len(starts) {
 			starts = append(starts, end)
 		}
-		end, lines = start+read, lines+1
+		end = start + read
+		lines = lines + 1
 		return nil
 	})
 	if err != nil {
@@ -237,7 +241,8 @@ func (n *News) parse(f logFile, content io.Reader, head fileHead, start int64) e
 	if !n.First && len(p.entries) > 0 {
 		p.finish(f.written)
 		n.date(p.entries, f.written)
-		n.Entries, n.starts = append(n.Entries, p.entries...), append(n.starts, starts...)
+		n.Entries = append(n.Entries, p.entries...)
+		n.starts = append(n.starts, starts...)
 	}
 	n.stretches = append(n.stretches, stretch{head, end, len(n.Entries)})
 	return nil

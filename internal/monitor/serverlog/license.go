@@ -96,7 +96,8 @@ func (l *Log) linesInForce(at time.Time) []licenseLine {
 	var kept []licenseLine
 	taken := map[Feature]bool{}
 	for _, x := range lines {
-		f, single := x.Folded(), x.keyword == "FEATURE" && !x.hasExpired(at)
+		f := x.Folded()
+		single := x.keyword == "FEATURE" && !x.hasExpired(at)
 		if x.keyword == "PACKAGE" || x.seats > 0 && max(x.issued.Unix(), 0) >= superseded[f] && (!single || !taken[f]) {
 			kept = append(kept, x)
 			taken[f] = taken[f] || single

@@ -86,7 +86,8 @@ func (l *line) readDate(text string) bool {
 	if iso, n := numbers(text, '-'); n == 3 {
 		l.date = date{iso[0], iso[1], iso[2]}
 	} else if american, n := numbers(text, '/'); n >= 2 {
-		l.date, l.rlm = date{american[2], american[0], american[1]}, true
+		l.date = date{american[2], american[0], american[1]}
+		l.rlm = true
 	}
 	return l.date.valid()
 }
@@ -161,7 +162,8 @@ func (l *line) readRequest(text string) (r request, ok bool) {
 		inner, text, _ = strings.Cut(inner, ") ")
 		r.seats = count(inner)
 	} else if first, rest, _ := strings.Cut(text, " "); !l.rlm && count(first) > 0 {
-		r.seats, text = count(first), rest
+		r.seats = count(first)
+		text = rest
 	}
 	r.feature, text = l.cutFeature(text)
 	at := strings.IndexByte(text, '@')
@@ -171,7 +173,8 @@ func (l *line) readRequest(text string) (r request, ok bool) {
 	// A user can have spaces and an @, and a host can't.
 	host, tail, _ := strings.Cut(text[at:], " ")
 	last := strings.LastIndexByte(host, '@')
-	r.user, r.host = strings.TrimSpace(text[:at+last]), host[last+1:]
+	r.user = strings.TrimSpace(text[:at+last])
+	r.host = host[last+1:]
 	if seats := seatsIn(tail); seats > 0 {
 		r.seats = seats
 	}
@@ -222,7 +225,9 @@ func seatCount(text string) uint32 { return uint32(count(text)) } //nolint:gosec
 
 // quotedFields splits a text at the spaces outside double quotes. The fields keep their quotes.
 func quotedFields(text string) []string {
-	fields, start, quoted := make([]string, 0, 24), 0, false
+	fields := make([]string, 0, 24)
+	start := 0
+	quoted := false
 	for i := range len(text) + 1 {
 		switch {
 		case i == len(text) || text[i] == ' ' && !quoted:

@@ -75,7 +75,8 @@ func (r *Reader) periods() map[string][]Period {
 	// end is that of all pieces so far, and resumed is the beginning of the piece after the latest missing file.
 	end, resumed := r.pieces[0][0].At, int64(math.MinInt64)
 	for _, piece := range r.pieces {
-		next, seen := Period{piece[0].At, piece[len(piece)-1].At}, map[uint32]bool{}
+		next := Period{piece[0].At, piece[len(piece)-1].At}
+		seen := map[uint32]bool{}
 		if r.stamped && !r.rlm && next.From-end > maxUnstamped {
 			resumed = next.From
 		}
@@ -103,7 +104,8 @@ func merge(pieces [][]Entry, features []Feature) (entries []Entry, repeated int)
 		total += len(piece)
 	}
 	entries = make([]Entry, 0, total)
-	overlaps, end := 0, int64(math.MinInt64)
+	overlaps := 0
+	end := int64(math.MinInt64)
 	for i, piece := range pieces {
 		// A file that merely continues another may have equal lines in the same second, and they both count.
 		source := uint16(0)
@@ -135,7 +137,8 @@ func withoutStandbyStarts(entries []Entry, features []Feature) []Entry {
 		daemon string
 		source uint16
 	}
-	lastRequest, standby := map[string]Entry{}, map[server]Entry{}
+	lastRequest := map[string]Entry{}
+	standby := map[server]Entry{}
 	list := entries[:0]
 	for _, e := range entries {
 		from := server{features[e.Feature].Daemon, e.source}

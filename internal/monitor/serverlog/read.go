@@ -212,7 +212,8 @@ func (r *Reader) Log() (*Log, error) {
 // Span returns the times of the first and the last line.
 func (l *Log) Span() (from, until time.Time) {
 	for _, periods := range l.Periods {
-		first, last := time.Unix(periods[0].From, 0).UTC(), time.Unix(periods[len(periods)-1].Until, 0).UTC()
+		first := time.Unix(periods[0].From, 0).UTC()
+		last := time.Unix(periods[len(periods)-1].Until, 0).UTC()
 		if from.IsZero() || first.Before(from) {
 			from = first
 		}

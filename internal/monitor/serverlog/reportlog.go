@@ -158,7 +158,8 @@ func (p *reportParser) takeRequest(l reportLayout, fields []string) bool {
 // takeSession completes an entry with what the earlier lines have said about its handle.
 func (p *reportParser) takeSession(e Entry, l reportLayout, fields []string) {
 	handle := fields[l.handle]
-	seat, ends := p.handles[handle], l.kind == In || l.kind == Dequeued
+	seat := p.handles[handle]
+	ends := l.kind == In || l.kind == Dequeued
 	switch {
 	case l.kind == Denied:
 		e.Kind = reportedDenial(fields[l.seats+1], fields[l.seats+2])

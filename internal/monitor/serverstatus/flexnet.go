@@ -62,7 +62,9 @@ func (p *parser) beginFeature(name, rest string, torn bool) {
 	case p.isDown():
 		e.why = "the license server reports " + quote(p.down)
 	case m != nil:
-		e.Issued, e.InUse, e.unexplained = number(m[1]), number(m[2]), number(m[2])
+		e.Issued = number(m[1])
+		e.InUse = number(m[2])
+		e.unexplained = number(m[2])
 		p.flexNet = flexNet{feature: e, apart: m[3] != "", terse: p.terse}
 	case strings.HasPrefix(strings.ToLower(rest), "(uncounted"):
 		e.why = uncounted
@@ -109,7 +111,8 @@ const maxNameWords = 5
 func userAndMachine(who string) (user, machine string) {
 	words := strings.SplitN(who, " ", maxNameWords+3)
 	for i := 1; i <= maxNameWords && i+1 < len(words); i++ {
-		machine, next := strings.ToLower(host(words[i])), strings.ToLower(words[i+1])
+		machine := strings.ToLower(host(words[i]))
+		next := strings.ToLower(words[i+1])
 		if host(next) == machine || next == machine+"0.0" || display().MatchString(next) {
 			return strings.Join(words[:i], " "), words[i]
 		}

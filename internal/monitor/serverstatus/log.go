@@ -18,7 +18,8 @@ func (s Status) Logs(server string, news *serverlog.News) []*apiv1.ObservedLog {
 	const eventBytes = logBytes/monitoring.MaxLogEvents + 1
 	const emptyRoom = logBytes - 2*monitoring.MaxLogCursor
 	products := s.productsOf(server, news.Features)
-	log, room := &apiv1.ObservedLog{From: news.From}, emptyRoom
+	log := &apiv1.ObservedLog{From: news.From}
+	room := emptyRoom
 	logs := []*apiv1.ObservedLog{log}
 	for i, e := range news.Entries {
 		kind := e.Kind.Name()
@@ -34,10 +35,12 @@ func (s Status) Logs(server string, news *serverlog.News) []*apiv1.ObservedLog {
 		size := max(eventOf(x).SizeVT()+frameBytes, len(text)/2+1, eventBytes)
 		if size > room {
 			log.To = news.CursorBefore(i)
-			log, room = &apiv1.ObservedLog{From: log.To}, emptyRoom
+			log = &apiv1.ObservedLog{From: log.To}
+			room = emptyRoom
 			logs = append(logs, log)
 		}
-		log.Events, room = append(log.Events, x), room-size
+		log.Events = append(log.Events, x)
+		room = room - size
 	}
 	log.To = news.CursorBefore(len(news.Entries))
 	return logs

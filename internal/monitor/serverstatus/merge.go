@@ -69,7 +69,8 @@ func (p *parser) merged() (list []*entry) {
 		first *entry
 		host  string
 	}
-	firsts, counted := map[string][]*entry{}, map[source]bool{}
+	firsts := map[string][]*entry{}
+	counted := map[source]bool{}
 	for _, e := range p.entries {
 		namesakes := firsts[e.Name]
 		i := slices.IndexFunc(namesakes, func(first *entry) bool { return !e.ofOtherDaemon(first) })
@@ -99,7 +100,9 @@ func (p *parser) status() Status {
 			status.Skipped = append(status.Skipped, Skipped{e.FullName(), e.why, e.unreadable()})
 			continue
 		}
-		e.Issued, e.InUse, e.Reserved = min(e.Issued, maxSeats), min(e.InUse, maxSeats), min(e.Reserved, maxSeats)
+		e.Issued = min(e.Issued, maxSeats)
+		e.InUse = min(e.InUse, maxSeats)
+		e.Reserved = min(e.Reserved, maxSeats)
 		p.dateFromTable(e)
 		status.Features = append(status.Features, e.Feature)
 	}

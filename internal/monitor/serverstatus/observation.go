@@ -63,9 +63,11 @@ func Matches(patterns []string, name string) bool {
 func (s Status) Parts(o Options) (parts []apiv1.Observation, skipped []Skipped) {
 	features, skipped := s.named(o)
 	empty := apiv1.Observation{Server: o.Server, ValidFor: o.ValidFor, Partial: s.Partial && len(features) > 0}
-	part, room := empty, partBytes
+	part := empty
+	room := partBytes
 	if o.Log != nil {
-		part.Log, room = o.Log, room-logBytes
+		part.Log = o.Log
+		room = room - logBytes
 	}
 	for _, f := range features {
 		x, size, unlisted := f.observed(o)
@@ -78,10 +80,12 @@ func (s Status) Parts(o Options) (parts []apiv1.Observation, skipped []Skipped) 
 		if size > room {
 			part.Before = x.Name
 			parts = append(parts, part)
-			part, room = empty, partBytes
+			part = empty
+			room = partBytes
 			part.From = x.Name
 		}
-		part.Features, room = append(part.Features, x), room-size
+		part.Features = append(part.Features, x)
+		room = room - size
 	}
 	return append(parts, part), skipped
 }
@@ -175,7 +179,8 @@ func (f Feature) holdersFirst() []Line {
 		if holder := [2]string{l.User, l.Machine}; seen[holder] {
 			further = append(further, l)
 		} else {
-			first, seen[holder] = append(first, l), true
+			first = append(first, l)
+			seen[holder] = true
 		}
 	}
 	return append(first, further...)
@@ -203,7 +208,8 @@ func (f namedFeature) observed(o Options) (x apiv1.ObservedFeature, size, unlist
 			return x, size, len(f.Lines) - i
 		}
 		if h.Seats > 0 {
-			x.Holders, size = append(x.Holders, h), size+more
+			x.Holders = append(x.Holders, h)
+			size = size + more
 		}
 	}
 	return x, size, 0

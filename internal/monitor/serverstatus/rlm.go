@@ -92,7 +92,8 @@ func (p *parser) beginSection(name, host string, usage bool) {
 	}
 	if earlier := p.vendors[key]; earlier != nil {
 		if usage && !earlier.usage {
-			p.vendor, earlier.usage = earlier, true
+			p.vendor = earlier
+			earlier.usage = true
 			return
 		}
 		earlier.finish() // a server that the license path names twice has no more seats for that
@@ -148,7 +149,9 @@ func (v *vendor) holder(line string, torn bool) bool {
 		return false
 	}
 	handle := m[5] + rlmHandle().FindString(m[9])
-	v.holders, v.closed, v.torn = true, false, torn && handle == ""
+	v.holders = true
+	v.closed = false
+	v.torn = torn && handle == ""
 	switch e := v.products[m[1]]; {
 	case e == nil:
 	case strings.Contains(strings.ToLower(m[9]), "queued"):

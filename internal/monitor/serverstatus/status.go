@@ -144,7 +144,9 @@ func (p *parser) line(line string, torn bool) {
 	case banner().MatchString(line):
 		p.breakOff()
 		p.partial = p.partial || p.isDown()
-		p.isStatus, p.up, p.down = true, false, ""
+		p.isStatus = true
+		p.up = false
+		p.down = ""
 	case running().MatchString(line):
 		p.up = true
 	case failure().MatchString(line), errorCode().MatchString(line):

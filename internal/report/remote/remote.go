@@ -15,7 +15,8 @@ import (
 func Ask(
 	ctx context.Context, c *client.Client, q report.Question, progress func(percent int), options ...client.ReadOption,
 ) (*report.Answer, error) {
-	in, zone := &lines{progress: progress}, ""
+	in := &lines{progress: progress}
+	zone := ""
 	if q.Zone != nil {
 		zone = q.Zone.String()
 	}
@@ -67,9 +68,12 @@ func (l *lines) Write(b []byte) (int, error) {
 		if err := json.Unmarshal(l.rest, &x); err != nil {
 			return 0, err
 		}
-		x.Points, x.Holders = append(l.all.Points, x.Points...), append(l.all.Holders, x.Holders...)
-		x.Verdicts, x.Charges = append(l.all.Verdicts, x.Verdicts...), append(l.all.Charges, x.Charges...)
-		l.all, l.rest = x, l.rest[:0]
+		x.Points = append(l.all.Points, x.Points...)
+		x.Holders = append(l.all.Holders, x.Holders...)
+		x.Verdicts = append(l.all.Verdicts, x.Verdicts...)
+		x.Charges = append(l.all.Charges, x.Charges...)
+		l.all = x
+		l.rest = l.rest[:0]
 		l.progress(x.Percent)
 	}
 	return len(b), nil

@@ -40,7 +40,8 @@ func CheckSections(t *testing.T, name string, sections map[string]string) {
 	t.Helper()
 	want := Read(t, name)
 	for mark, text := range sections {
-		begin, end := "<!-- "+mark+" -->\n", "<!-- end of "+mark+" -->"
+		begin := "<!-- " + mark + " -->\n"
+		end := "<!-- end of " + mark + " -->"
 		before, rest, _ := strings.Cut(want, begin)
 		_, after, found := strings.Cut(rest, end)
 		if !found {

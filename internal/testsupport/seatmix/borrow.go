@@ -25,9 +25,12 @@ func (w World) Borrow(p *fsmpb.Pool) *fsmpb.Checkout {
 // Amend draws the next revision of a purchase. It ends or restores the purchase, changes its seats now or tomorrow, or
 // adds some for a few hours.
 func (w World) Amend(old *signed.Contract) *signed.Contract {
-	doc, now := *old, w.Now.Truncate(time.Second)
+	doc := *old
+	now := w.Now.Truncate(time.Second)
 	doc.Revision++
-	doc.Start, doc.Expiry, doc.Products = now.AddDate(0, 0, -1), now.AddDate(50, 0, 0), maps.Clone(old.Products)
+	doc.Start = now.AddDate(0, 0, -1)
+	doc.Expiry = now.AddDate(50, 0, 0)
+	doc.Products = maps.Clone(old.Products)
 	sell := func(n uint64) {
 		doc.Products["cad"] = signed.Product{Model: signed.Floating, Quantity: n}
 		doc.Products["units"] = signed.Product{Model: signed.Floating, Quantity: 3*n + 1}

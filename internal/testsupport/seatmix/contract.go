@@ -66,8 +66,10 @@ func (w World) Contract(id string, seat signed.Terms) *signed.Contract {
 		seat.Borrow = &signed.BorrowTerms{Days: 3, Moves: new(Pick[uint32](w.Dice, "moves", 2, 1, 0))}
 	}
 	modeller, solver := seat, seat
-	modeller.Uses, modeller.Cost = "units", cost
-	solver.Uses, solver.Cost = "units", cost+1
+	modeller.Uses = "units"
+	modeller.Cost = cost
+	solver.Uses = "units"
+	solver.Cost = cost + 1
 	doc.Terms = map[string]signed.Terms{"modeller": modeller, "solver": solver}
 	if !seat.IsZero() {
 		doc.Terms["cad"] = seat
@@ -95,7 +97,8 @@ func (w World) Ask(p *fsmpb.Pool) *fsmpb.Checkout {
 		ask.HeadStart = min(Pick[uint32](w.Dice, "head start", 600, 15, 5), p.MaxHeadStart)
 	}
 	if ask.Product == "m" || ask.Product == "t" {
-		ask.Project, ask.Count = Pick(w.Dice, "project", "j1", "j2"), 1
+		ask.Project = Pick(w.Dice, "project", "j1", "j2")
+		ask.Count = 1
 	} else if w.OneIn(8, "borrow") {
 		ask.BorrowDays = Pick[uint32](w.Dice, "days", 1, 3)
 	}

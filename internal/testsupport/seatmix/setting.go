@@ -111,7 +111,8 @@ var orderedSettings = []Setting{
 			list = append(list, left[i])
 			left = slices.Delete(left, i, i+1)
 		}
-		p.Contract, p.MoreContracts = list[0], list[1:]
+		p.Contract = list[0]
+		p.MoreContracts = list[1:]
 	}, func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return len(p.MoreContracts) > 0 }},
 	{"limits", func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
 		p.Limits = nil
@@ -153,7 +154,8 @@ var orderedSettings = []Setting{
 		x.BorrowRestriction = Pick(w.Dice, "borrowers", Restrictions...)
 	}, func(_ *fsmpb.Pool, x *fsmpb.PoolProduct) bool { return x.MaxCheckoutDays > 0 }},
 	{"stricter seat", func(w World, _ *fsmpb.Pool, x *fsmpb.PoolProduct) {
-		x.Seat, x.Sessions = "", 0
+		x.Seat = ""
+		x.Sessions = 0
 		if w.OneIn(3, "stricter") {
 			x.Seat = Pick(w.Dice, "seat", "person_machine", "session", "", "machine", "person")
 			if x.Seat == "" {

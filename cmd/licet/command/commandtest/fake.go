@@ -78,10 +78,12 @@ func Queue(waits int) http.Handler {
 		mu.Lock()
 		defer mu.Unlock()
 		w.Header().Set("Content-Type", "application/json")
-		answer, status := TicketAnswer, 200
+		answer := TicketAnswer
+		status := 200
 		switch r.Method + " " + r.URL.Path {
 		case "POST /v1/checkouts":
-			answer, status = `{"ticket":`+ticket+`,"handle":"secret"}}`, 202
+			answer = `{"ticket":` + ticket + `,"handle":"secret"}}`
+			status = 202
 		case "GET /v1/pools/design":
 			answer = PoolAnswer
 		case "GET /v1/tickets/7":
@@ -90,7 +92,8 @@ func Queue(waits int) http.Handler {
 				answer = strings.Replace(TicketAnswer, "waiting", "offered", 1)
 			}
 		case "POST /v1/tickets/7/claim":
-			answer, status = `{"lease":`+strings.TrimSuffix(LeaseAnswer, "}")+`,"handle":"secret"}}`, 201
+			answer = `{"lease":` + strings.TrimSuffix(LeaseAnswer, "}") + `,"handle":"secret"}}`
+			status = 201
 		}
 		w.WriteHeader(status)
 		_, _ = io.WriteString(w, answer)

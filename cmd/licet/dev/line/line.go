@@ -40,7 +40,8 @@ func Watch(ctx context.Context, dataDir string, changed func(state string)) *Lin
 	if _, err := os.Stat(File(dataDir)); err != nil {
 		return nil
 	}
-	l, heal := new(Line), context.CancelFunc(nil)
+	l := new(Line)
+	heal := context.CancelFunc(nil)
 	look := func() {
 		text, _ := os.ReadFile(File(dataDir)) // a file that is gone cuts nothing
 		switch cut := strings.TrimSpace(string(text)) == Cut; {

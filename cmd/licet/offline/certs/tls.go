@@ -171,7 +171,8 @@ func tlsInit(s *command.Session) error {
 		wanted = append(wanted, is)
 	}
 	dir := s.String("dir")
-	ca, caKey := filepath.Join(dir, caFile), filepath.Join(dir, caKeyFile)
+	ca := filepath.Join(dir, caFile)
+	caKey := filepath.Join(dir, caKeyFile)
 	if err := s.Absent(ca, caKey); err != nil {
 		return err
 	}

@@ -193,7 +193,8 @@ func summarise(dir string, i *cluster.Inspection) dataSummary {
 	for _, f := range i.Snapshots {
 		d.Snapshots = append(d.Snapshots, snapshotSummary{ID: f.ID, Index: f.Index, Term: f.Term, Bytes: f.Bytes, Fault: f.Fault})
 	}
-	d.Entries, d.Broken = summariseEntries(i.Entries), summariseEntries(i.Broken)
+	d.Entries = summariseEntries(i.Entries)
+	d.Broken = summariseEntries(i.Broken)
 	return d
 }
 

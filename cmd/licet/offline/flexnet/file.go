@@ -213,7 +213,8 @@ func (x *flexnetFeature) listOf(keyword string) *flexnetWho {
 
 // takeAccess takes INCLUDE and EXCLUDE: for a feature, for all features, and for borrowing.
 func (f *flexnet) takeAccess(l flexnetLine) {
-	x, whole := &f.all, true
+	x := &f.all
+	whole := true
 	if len(l.words) == 4 {
 		x, whole = f.feature(l, l.words[1])
 	}
@@ -338,7 +339,8 @@ func (f *flexnet) takeNumber(l flexnetLine) {
 		f.fault(l.number, "%v", err)
 		return
 	}
-	x, whole := &f.all, true
+	x := &f.all
+	whole := true
 	if len(l.words) == 3 {
 		x, whole = f.feature(l, l.words[1])
 	}

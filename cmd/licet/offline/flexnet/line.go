@@ -47,14 +47,16 @@ func (f *flexnet) lines(text string) (lines []flexnetLine) {
 		}
 		if len(open.words) > 0 && beginsOption(words) {
 			f.fault(n, "the line ends with a backslash, so FlexNet reads line %d as part of it; licet reads it as a separate option", n+1)
-			lines, open = append(lines, open), flexnetLine{}
+			lines = append(lines, open)
+			open = flexnetLine{}
 		}
 		if len(open.words) == 0 {
 			open.number = n + 1
 		}
 		open.words = append(open.words, words...)
 		if !goesOn && len(open.words) > 0 {
-			lines, open = append(lines, open), flexnetLine{}
+			lines = append(lines, open)
+			open = flexnetLine{}
 		}
 	}
 	if len(open.words) > 0 {

@@ -136,7 +136,8 @@ func fileNames(args []string) (names []string) {
 }
 
 func readFiles(s *command.Session, zone *time.Location) (*serverlog.Log, error) {
-	names, total := fileNames(s.Args), int64(0)
+	names := fileNames(s.Args)
+	total := int64(0)
 	for _, name := range names {
 		info, err := os.Stat(name)
 		switch {
@@ -149,7 +150,8 @@ func readFiles(s *command.Session, zone *time.Location) (*serverlog.Log, error) 
 			total += info.Size()
 		}
 	}
-	reader, progress := &serverlog.Reader{Zone: zone}, s.ProgressOn("reading", total)
+	reader := &serverlog.Reader{Zone: zone}
+	progress := s.ProgressOn("reading", total)
 	var err error
 	for i := 0; i < len(names) && err == nil; i++ {
 		err = readFile(s, reader, names[i], progress)

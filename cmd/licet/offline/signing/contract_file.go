@@ -82,7 +82,8 @@ func (f *contractFile) fill() error {
 	}
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(f.Products)) {
-		x, line := f.Products[name], signed.Product{Model: signed.Floating, Overdraft: f.Products[name].Overdraft}
+		x := f.Products[name]
+		line := signed.Product{Model: signed.Floating, Overdraft: f.Products[name].Overdraft}
 		if x.Model != nil {
 			line.Model = *x.Model
 		} else if x.Uses == "" && !units[name] {

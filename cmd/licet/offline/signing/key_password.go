@@ -56,7 +56,8 @@ type lockedKey struct {
 
 // known reports whether the key is protected as lock does it, and complete.
 func (k *lockedKey) known() bool {
-	derivation, sealing := k.Scheme.Details.Derivation, k.Scheme.Details.Cipher
+	derivation := k.Scheme.Details.Derivation
+	sealing := k.Scheme.Details.Cipher
 	knownDerivation := derivation.ID.Equal(oidPBKDF2) && derivation.Details.Hash.Algorithm.Equal(oidSHA256)
 	scheme := k.Scheme.ID.Equal(oidPBES2) && knownDerivation && sealing.ID.Equal(oidAES256)
 	whole := len(sealing.Vector) == aes.BlockSize && len(k.Sealed) > 0 && len(k.Sealed)%aes.BlockSize == 0
@@ -77,9 +78,11 @@ func lock(key []byte, password string) ([]byte, error) {
 	block, _ := pem.Decode(key)
 	var k lockedKey
 	k.Scheme.ID = oidPBES2
-	derivation, sealing := &k.Scheme.Details.Derivation, &k.Scheme.Details.Cipher
+	derivation := &k.Scheme.Details.Derivation
+	sealing := &k.Scheme.Details.Cipher
 	derivation.ID, sealing.ID = oidPBKDF2, oidAES256
-	derivation.Details.Salt, sealing.Vector = make([]byte, saltBytes), make([]byte, aes.BlockSize)
+	derivation.Details.Salt = make([]byte, saltBytes)
+	sealing.Vector = make([]byte, aes.BlockSize)
 	_, _ = rand.Read(derivation.Details.Salt) // it never fails
 	_, _ = rand.Read(sealing.Vector)
 	derivation.Details.Rounds = rounds

@@ -73,7 +73,8 @@ func Vendor() *cli.Command {
 
 func vendorKeygen(s *command.Session) error {
 	dir := s.String("dir")
-	secret, public := filepath.Join(dir, "vendor.key"), filepath.Join(dir, "vendor.pub")
+	secret := filepath.Join(dir, "vendor.key")
+	public := filepath.Join(dir, "vendor.pub")
 	if err := s.Absent(secret, public); err != nil {
 		return err
 	}

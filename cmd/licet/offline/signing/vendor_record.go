@@ -166,7 +166,8 @@ func vendorList(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	list, revisions := []listed{}, map[string][]*signed.Contract{}
+	list := []listed{}
+	revisions := map[string][]*signed.Contract{}
 	for _, name := range names {
 		c, _, err := signedBefore(name)
 		if err != nil {

@@ -55,7 +55,8 @@ func vendorRenew(s *command.Session) error {
 			faults = append(faults, fmt.Sprintf("%s:%d: %v", s.Args[0], w.line, err))
 			continue
 		}
-		renewed, documents = append(renewed, next), append(documents, document)
+		renewed = append(renewed, next)
+		documents = append(documents, document)
 	}
 	if len(faults) > 0 {
 		return command.Usagef("Nothing was signed. Fix the list or the contracts, and run the command again.", "%s",

@@ -90,7 +90,10 @@ func (k outsideKey) Sign(_ io.Reader, message []byte, _ crypto.SignerOpts) ([]by
 	}
 	var out bytes.Buffer
 	c := exec.CommandContext(k.s.Ctx(), "sh", "-c", k.command) //nolint:gosec // G204: whoever runs licet names the command.
-	c.Stdin, c.Stdout, c.Stderr, c.Env = text, &out, k.s.Err, k.s.Environ
+	c.Stdin = text
+	c.Stdout = &out
+	c.Stderr = k.s.Err
+	c.Env = k.s.Environ
 	if err := c.Run(); err != nil {
 		return nil, fmt.Errorf("--sign-with: the command failed: %w", err)
 	}

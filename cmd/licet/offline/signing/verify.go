@@ -152,7 +152,8 @@ func verifyBorrow(s *command.Session, token string, v *client.Verifier, at time.
 	}
 	result := borrowVerdict{Valid: fault == nil, At: at, Borrow: b}
 	if g := b.Grant; g != nil {
-		result.UpdatesUntil, result.Values = g.UpdatesUntil, g.Values
+		result.UpdatesUntil = g.UpdatesUntil
+		result.Values = g.Values
 	}
 	err := s.PrintOwn(result, func(p *command.Page) {
 		p.Fields(
@@ -190,7 +191,8 @@ func verifyUsage(s *command.Session, text string, v *client.Verifier) error {
 	}
 	return s.PrintOwn(u, func(p *command.Page) {
 		page := apiv1.ContractUsage{Contract: u.Contract, From: u.From, Until: u.Until, SetBack: u.SetBack, DetailedFrom: u.DetailedFrom}
-		page.Products, page.Areas = map[string]apiv1.PeakUsage{}, map[string]apiv1.PeakUsage{}
+		page.Products = map[string]apiv1.PeakUsage{}
+		page.Areas = map[string]apiv1.PeakUsage{}
 		for name, x := range u.Products {
 			page.Products[name] = apiv1.PeakUsage{
 				Peak:            x.Peak,

@@ -78,7 +78,8 @@ func backUp(s *command.Session) error {
 			file.Left()+" Check whether the disk is full, or choose another location.",
 			"%.200s could not be written: %v", name, command.PathError(err))
 	}
-	sink, check := &command.Disk{Writer: file}, checkBackup()
+	sink := &command.Disk{Writer: file}
+	check := checkBackup()
 	shown := s.ProgressOn("backup", 0)
 	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[struct{}], error) {
 		if s.Bool("with-signing-key") {

@@ -32,10 +32,13 @@ func setClock(s *command.Session) error {
 		return c.SetClusterTime(ctx, apiv1.ClockChange{Forward: s.Bool("forward")})
 	}
 	return command.ChangeAndPrint(s, send, func(p *command.Page, x apiv1.ClockSet) {
-		way, unchanged, contracts := "back", "is not ahead of its nodes' clocks", "are active again"
+		way := "back"
+		unchanged := "is not ahead of its nodes' clocks"
+		contracts := "are active again"
 		if s.Bool("forward") {
-			way, unchanged, contracts = "forward", "is not behind its nodes' clocks",
-				"expire, or move to their next revision"
+			way = "forward"
+			unchanged = "is not behind its nodes' clocks"
+			contracts = "expire, or move to their next revision"
 		}
 		if x.From.Equal(x.To) {
 			p.Line("The cluster's time %s, so it was not changed. `licet status` shows whether it is correct.",

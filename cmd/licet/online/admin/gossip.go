@@ -69,7 +69,8 @@ func gossipKeyShow(s *command.Session) error {
 
 // gossipKeysSummary says what is wrong, and what to do.
 func gossipKeysSummary(members []apiv1.MemberGossipKey) string {
-	keys, under := map[string]bool{}, false
+	keys := map[string]bool{}
+	under := false
 	for _, m := range members {
 		if m.Answers {
 			keys[m.Key] = true

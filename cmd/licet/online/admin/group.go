@@ -42,7 +42,8 @@ func Group() *cli.Command {
 			&cli.StringSliceFlag{Name: "network", Usage: "`NETWORK`, such as 192.0.2.0/24; you can repeat the flag"},
 		}, directory.Flags()...)...)
 	}
-	name, withUsers := []string{"GROUP"}, []string{"GROUP", "[USER...]"}
+	name := []string{"GROUP"}
+	withUsers := []string{"GROUP", "[USER...]"}
 	return command.Group("group", "manage groups of users and machines, for the access rules of pools",
 		command.Verb{
 			Name: "create", Usage: "create a group", Args: withUsers, Run: groupCreate, New: true,
@@ -248,7 +249,9 @@ func groupCreate(s *command.Session) (err error) {
 // existsAlready explains the refusal of a write that was to create something.
 func existsAlready(err error, what, next string) error {
 	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == apiv1.CodeChangedMeanwhile {
-		e.Detail, e.Next, e.Raw = what+" already exists.", next, nil
+		e.Detail = what + " already exists."
+		e.Next = next
+		e.Raw = nil
 	}
 	return err
 }
@@ -307,7 +310,8 @@ func groupImport(s *command.Session) error {
 			s.Note("group %s and the groups after it in alphabetical order were not imported", name)
 			return err
 		}
-		all.Meta, all.Value = a.Meta, append(all.Value, a.Value)
+		all.Meta = a.Meta
+		all.Value = append(all.Value, a.Value)
 	}
 	return command.PrintAnswer(s, all, func(p *command.Page, list []apiv1.GroupChange) {
 		for _, x := range list {

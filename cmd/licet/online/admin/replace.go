@@ -172,7 +172,8 @@ func (r *replacement) caughtUp(ctx context.Context) (*apiv1.Member, error) {
 			return nil, err
 		}
 		if err == nil {
-			old, fresh := memberIn(list, r.before), memberIn(list, r.after)
+			old := memberIn(list, r.before)
+			fresh := memberIn(list, r.after)
 			if old == nil && fresh == nil {
 				return nil, command.Failf(command.ExitNotFound, "`licet cluster members` shows the members.",
 					"neither %s nor %s is a member", r.before, r.after)
@@ -243,7 +244,8 @@ func (r *replacement) say(state string) {
 func (r *replacement) comeBack(wait time.Duration) error {
 	ctx, cancel := context.WithTimeout(r.Ctx(), wait)
 	defer cancel()
-	id, done := r.after, r.after+" is a member and has the cluster's data, so there is nothing to replace."
+	id := r.after
+	done := r.after + " is a member and has the cluster's data, so there is nothing to replace."
 	state := ""
 	for looks := 1; ; looks++ {
 		list, err := r.members(ctx)

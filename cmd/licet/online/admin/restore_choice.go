@@ -67,7 +67,8 @@ func (w wanted) find(s *command.Session, name string) (*backup.Backup, []byte, e
 
 // choose returns the index of the best backup or -1, and why it has passed over each newer one.
 func (w wanted) choose(s *command.Session, list []backup.Stored) (best int, reasons []string) {
-	best, reasons = -1, make([]string, len(list))
+	best = -1
+	reasons = make([]string, len(list))
 	for i, x := range list {
 		if !w.mayBe(x) {
 			reasons[i] = "it is from cluster " + x.Cluster

@@ -92,7 +92,8 @@ func settingsSet(s *command.Session) error {
 func showSettings(p *command.Page, x apiv1.Settings) {
 	if x.RetentionDays == 0 {
 		// An older node knows neither.
-		x.RetentionDays, x.PseudonymDays = base.ForEver, base.ForEver
+		x.RetentionDays = base.ForEver
+		x.PseudonymDays = base.ForEver
 	}
 	if usual := base.DefaultSettings; x.Currency == "" {
 		x.MissedPerThousand = usual.MissedPerThousand

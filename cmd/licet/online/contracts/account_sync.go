@@ -156,7 +156,8 @@ func listedPeople(
 // presentInFile returns the people that a file lists as active. The others have left, and count as
 // missing from the file (rule A3).
 func presentInFile(s *command.Session, all []accountlist.Account) (list []apiv1.StagedAccount, emptied []string, err error) {
-	lines, here := map[string]int{}, map[string]bool{}
+	lines := map[string]int{}
+	here := map[string]bool{}
 	var active []accountlist.Account
 	for _, a := range all {
 		key := strings.ToLower(a.Name)
@@ -219,9 +220,11 @@ func listBytes(list []apiv1.StagedAccount) (n int) {
 
 // showSync counts the results, and lists the users who got no seat. In a dry run, it lists those who would change.
 func showSync(p *command.Page, list []apiv1.StagedAccount, x apiv1.Synced, dryRun bool) {
-	head, named := "WITHOUT A SEAT", []string{"created_blocked", "still_blocked", "not_moved"}
+	head := "WITHOUT A SEAT"
+	named := []string{"created_blocked", "still_blocked", "not_moved"}
 	if dryRun {
-		head, named = "WOULD CHANGE", []string{"created_active", "created_blocked", "activated", "moved", "renamed"}
+		head = "WOULD CHANGE"
+		named = []string{"created_active", "created_blocked", "activated", "moved", "renamed"}
 	}
 	counts := map[string]int{}
 	var rows [][]string

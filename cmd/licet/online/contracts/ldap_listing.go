@@ -76,7 +76,8 @@ func (l *listing) know(accounts []apiv1.Account) {
 // settle lists one entry for each name. named finds all entries with a name.
 func (l *listing) settle(named func(string) ([]directory.Person, error)) error {
 	for _, key := range l.order {
-		twins, account := l.entries[key], l.byName[key]
+		twins := l.entries[key]
+		account := l.byName[key]
 		chosen := slices.MaxFunc(twins, func(a, b areaEntry) int { return l.rank(a, account) - l.rank(b, account) })
 		for _, twin := range twins {
 			if twin.DN != chosen.DN {

@@ -87,7 +87,9 @@ func vendorKeyList(s *command.Session) error {
 				state = active + ", with limits"
 			}
 			if k.Added != nil {
-				since, by, with = noun.When(*k.Added), k.AddedBy, k.AddedWith
+				since = noun.When(*k.Added)
+				by = k.AddedBy
+				with = k.AddedWith
 			}
 			if k.Revoked != nil {
 				state, since, by, with = "revoked", noun.When(*k.Revoked), k.RevokedBy, k.RevokedWith

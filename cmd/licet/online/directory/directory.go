@@ -66,7 +66,8 @@ func (d *Directory) Read(read func() error) error {
 			return d.explain(ctx, "log in as "+d.bindDN, err)
 		}
 	}
-	d.ctx, d.conn = ctx, conn
+	d.ctx = ctx
+	d.conn = conn
 	d.shown = d.s.ProgressOf("entries read", 0, func(n int64) string { return fmt.Sprint(n) })
 	err = read()
 	d.shown.Done()
@@ -149,7 +150,8 @@ func (d *Directory) search(filter string, most int, count func(int64)) (entries 
 			return nil, err
 		}
 		count(int64(len(answer.Entries)))
-		entries, d.referrals = append(entries, answer.Entries...), append(d.referrals, answer.Referrals...)
+		entries = append(entries, answer.Entries...)
+		d.referrals = append(d.referrals, answer.Referrals...)
 		if len(entries) > most {
 			return nil, errTooMany
 		}
@@ -163,8 +165,8 @@ func (d *Directory) search(filter string, most int, count func(int64)) (entries 
 
 // explain says what the directory's error means, and what to do about it.
 func (d *Directory) explain(ctx context.Context, what string, err error) error {
-	code, next := command.ExitUnreachable,
-		"Nothing was changed. Check that the directory server is running, and that the address and port are correct."
+	code := command.ExitUnreachable
+	next := "Nothing was changed. Check that the directory server is running, and that the address and port are correct."
 	var untrusted *tls.CertificateVerificationError
 	switch {
 	case ctx.Err() != nil:
@@ -173,9 +175,9 @@ func (d *Directory) explain(ctx context.Context, what string, err error) error {
 		return command.Failf(command.ExitRefused, "Narrow --base or the filters.",
 			"the directory %s returned more than %d entries, the maximum for one sync", d.host, accounts.MaxListed)
 	case errors.As(err, &untrusted), strings.Contains(err.Error(), "x509: "):
-		code, next = command.ExitUsage,
-			"Pass the directory's CA certificate with --ldap-ca, "+
-				"and make sure that --ldap uses a host name from the server's certificate."
+		code = command.ExitUsage
+		next = "Pass the directory's CA certificate with --ldap-ca, " +
+			"and make sure that --ldap uses a host name from the server's certificate."
 	case ldap.IsErrorAnyOf(err, ldap.LDAPResultTimeLimitExceeded),
 		ldap.IsErrorWithCode(err, ldap.ErrorNetwork) && strings.Contains(err.Error(), "timed out"):
 		return command.Failf(command.ExitRefused,
@@ -185,17 +187,20 @@ func (d *Directory) explain(ctx context.Context, what string, err error) error {
 			"directory %s: licet could not %s in time; licet waits up to %s, "+
 				"and the directory's own limit may be shorter", d.host, what, pageTimeout)
 	case ldap.IsErrorAnyOf(err, ldap.LDAPResultSizeLimitExceeded, ldap.LDAPResultAdminLimitExceeded):
-		code, next = command.ExitRefused,
-			"Nothing was changed. Raise the directory's size limit for the bind DN; in OpenLDAP: "+
-				"limits dn.exact=\"DN\" size.soft=unlimited size.hard=unlimited size.prtotal=unlimited"
+		code = command.ExitRefused
+		next = "Nothing was changed. Raise the directory's size limit for the bind DN; in OpenLDAP: " +
+			"limits dn.exact=\"DN\" size.soft=unlimited size.hard=unlimited size.prtotal=unlimited"
 	case ldap.IsErrorAnyOf(err, ldap.LDAPResultInvalidCredentials):
-		code, next = command.ExitUsage, "Check --bind-dn and the password in --bind-password-file."
+		code = command.ExitUsage
+		next = "Check --bind-dn and the password in --bind-password-file."
 	case ldap.IsErrorAnyOf(err, ldap.LDAPResultNoSuchObject, ldap.LDAPResultReferral, ldap.LDAPResultInvalidDNSyntax):
-		code, next = command.ExitUsage, "Check --base, and that the bind DN is allowed to read it."
+		code = command.ExitUsage
+		next = "Check --base, and that the bind DN is allowed to read it."
 	case ldap.IsErrorAnyOf(err, ldap.LDAPResultStrongAuthRequired, ldap.LDAPResultConfidentialityRequired,
 		ldap.LDAPResultInsufficientAccessRights,
 		ldap.LDAPResultOperationsError, ldap.LDAPResultInappropriateAuthentication):
-		code, next = command.ExitUsage, "The directory requires a login (--bind-dn, --bind-password-file), "+
+		code = command.ExitUsage
+		next = "The directory requires a login (--bind-dn, --bind-password-file), " +
 			"more rights for that login, or an encrypted connection."
 	}
 	return command.Failf(code, next, "directory %s: licet could not %s: %s", d.host, what, plainly(err))

@@ -53,7 +53,8 @@ func (d *doctor) examineNode(o *client.Options) {
 		known = []string{c.HTTP.Advertise}
 	}
 	if given, _ := d.Setting("endpoints", "LICET_ENDPOINTS"); given == "" {
-		o.Endpoints, o.Discover = known, false
+		o.Endpoints = known
+		o.Discover = false
 	}
 	if o.CA == nil && c.HTTP.Cert == c.TLS.Cert {
 		o.CA, _ = os.ReadFile(c.TLS.CA) // it was read with the certificates

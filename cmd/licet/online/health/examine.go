@@ -47,7 +47,9 @@ func (f *diagnosis) add(next, format string, args ...any) {
 // expected is how many nodes should respond. That can include members whose address nobody knows.
 func examine(nodes []Asked, members []apiv1.Member, expected int) diagnosis {
 	f := diagnosis{code: command.ExitOK}
-	answered, leader, newest := 0, "", uint64(0)
+	answered := 0
+	leader := ""
+	newest := uint64(0)
 	for _, x := range nodes {
 		if x.Value == nil {
 			e, _ := command.AsFailure(x.err)
@@ -56,7 +58,8 @@ func examine(nodes []Asked, members []apiv1.Member, expected int) diagnosis {
 		}
 		answered++
 		if x.Value.Role == apiv1.RoleLeader && x.Value.Consensus.Term >= newest {
-			leader, newest = x.Value.ID, x.Value.Consensus.Term
+			leader = x.Value.ID
+			newest = x.Value.Consensus.Term
 		}
 		if leader == "" {
 			leader = x.Value.Leader
@@ -77,7 +80,8 @@ func examine(nodes []Asked, members []apiv1.Member, expected int) diagnosis {
 	f.clusterTime(nodes)
 	f.conclude(nodes, answered, expected, leader, contradictions)
 	if words := brief(nodes); words != "" {
-		f.summary, f.next = words, "Try again in a minute. If the problem persists, contact the vendor."
+		f.summary = words
+		f.next = "Try again in a minute. If the problem persists, contact the vendor."
 	}
 	return f
 }
@@ -87,31 +91,38 @@ func (f *diagnosis) conclude(nodes []Asked, answered, expected int, leader strin
 	refusal := turnedAway(nodes)
 	switch {
 	case refusal != nil:
-		f.code, f.word = refusal.Exit, refusal.Code
+		f.code = refusal.Exit
+		f.word = refusal.Code
 		f.summary = "All nodes rejected the request."
 		f.next = refusal.Next
 	case answered == 0:
-		f.code, f.word = command.ExitUnreachable, "unreachable"
+		f.code = command.ExitUnreachable
+		f.word = "unreachable"
 		f.summary = "No node responded."
 		f.next = "Start the nodes, or specify their addresses with --endpoints. " + whyStopped
 	case contradictions:
-		f.code, f.word = command.ExitInternal, "internal"
+		f.code = command.ExitInternal
+		f.word = "internal"
 		f.summary = "The nodes are inconsistent with each other."
 		f.next = "Stop making changes, preserve the data directories, and find out which node is wrong."
 	case leader == "" && QuorumLost(nodes) != nil:
-		f.code, f.word = command.ExitUnreachable, "no_leader"
+		f.code = command.ExitUnreachable
+		f.word = "no_leader"
 		f.next = cluster.RecoverAdvice
 		f.summary = fmt.Sprintf("%d of %d nodes responded; the cluster has lost its quorum for good.",
 			answered, expected)
 	case leader == "" && noneHasJoined(nodes):
 		// Such nodes know nothing about the quorum, and have no data to recover from.
-		f.code, f.word, f.next = command.ExitUnreachable, "no_leader", whyNotJoined
+		f.code = command.ExitUnreachable
+		f.word = "no_leader"
+		f.next = whyNotJoined
 		f.summary = fmt.Sprintf("%d of %d nodes responded; none of them has joined a cluster yet.", answered, expected)
 	case leader == "":
-		f.code, f.word, f.summary, f.next = command.ExitUnreachable, "no_leader",
-			fmt.Sprintf("%d of %d nodes responded; no leader is known.", answered, expected),
-			"Start more nodes, or repair the network between them: "+
-				"the cluster needs a quorum (more than half of the voters). "+IfGoneForGood
+		f.code = command.ExitUnreachable
+		f.word = "no_leader"
+		f.summary = fmt.Sprintf("%d of %d nodes responded; no leader is known.", answered, expected)
+		f.next = "Start more nodes, or repair the network between them: " +
+			"the cluster needs a quorum (more than half of the voters). " + IfGoneForGood
 	default:
 		f.summary = fmt.Sprintf("%d of %d nodes responded; %s is the leader.", answered, expected, leader)
 	}

@@ -79,7 +79,9 @@ func (d *doctor) examineExposure(x *apiv1.Exposure, members []apiv1.Member) {
 	}
 	var f diagnosis
 	f.exposure(x)
-	sites, guessed, unlisted := noun.Sites(members), "", ""
+	sites := noun.Sites(members)
+	guessed := ""
+	unlisted := ""
 	for _, site := range lacking(x.Sites, sites) {
 		f.add("Correct the group's name, or install a node at that site.",
 			"group %s%s lists networks, but no node responds at site %[2]s; the sites are %s", seats.SiteGroup, site,

@@ -63,7 +63,8 @@ func showStatus(s *command.Session) error {
 		expected = max(len(nodes), len(members))
 	}
 	found := examine(nodes, members, expected)
-	shown, rollback := map[string]any{"nodes": nodes}, noun.Rollback(members, time.Now())
+	shown := map[string]any{"nodes": nodes}
+	rollback := noun.Rollback(members, time.Now())
 	var outlook string
 	for _, line := range topology.Cluster(members).Findings() {
 		if line.Next != "" {
@@ -121,7 +122,8 @@ func askOne(ctx context.Context, c *client.Client, endpoint string) Asked {
 	if err == nil {
 		var a *client.Answer[apiv1.NodeStatus]
 		if a, err = one.Status(ctx); err == nil {
-			x.Status, x.Value = a.Raw, &a.Value
+			x.Status = a.Raw
+			x.Value = &a.Value
 			return x
 		}
 	}

@@ -93,7 +93,8 @@ func (f *diagnosis) clusterTime(nodes []Asked) {
 
 // quorum reports how many voters may still fail.
 func (f *diagnosis) quorum(members topology.Cluster) {
-	voters, healthy := len(members.Voters()), len(members.Voters().Healthy())
+	voters := len(members.Voters())
+	healthy := len(members.Voters().Healthy())
 	needed := voters/2 + 1
 	switch weak := members.WeakPoint(); {
 	case voters < 3:

@@ -63,7 +63,8 @@ func (e *export) row(w *trail.Write, before *audit.Hash) (more bool) {
 		return true
 	}
 	if next := max(e.lines.Next, 1); w.FirstSeq() > next {
-		e.missing, e.completeFrom = e.missing+w.FirstSeq()-next, at
+		e.missing = e.missing + w.FirstSeq() - next
+		e.completeFrom = at
 	}
 	if !e.to.IsZero() && !at.Before(e.to) {
 		return false
@@ -179,21 +180,24 @@ func (e *export) fileRows(dir string, after uint64) (err error) {
 func clusterRows(s *command.Session, after uint64, e *export) error {
 	_, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.AuditList], error) {
 		after = e.skip(s.Ctx(), c, after, o)
-		before, last := chainBefore(s, c, after, o), uint64(0)
+		before := chainBefore(s, c, after, o)
+		last := uint64(0)
 		for {
 			a, err := c.Audit(s.Ctx(), client.AuditPage{After: &after, Limit: exportRows, Whole: true}, o...)
 			if err != nil {
 				return nil, err
 			}
 			if last == 0 {
-				last, e.setbacks = a.Value.Last, setbacksOf(a.Value.ClockSetbacks)
+				last = a.Value.Last
+				e.setbacks = setbacksOf(a.Value.ClockSetbacks)
 			}
 			var more bool
 			if before, after, more, err = visitPage(a, before, after, last, e.row); err != nil || !more {
 				return a, err
 			}
 			if a.Value.Next > after {
-				before, after = nil, a.Value.Next
+				before = nil
+				after = a.Value.Next
 			}
 			if a.Value.Next == 0 || after >= last {
 				return a, nil
@@ -238,7 +242,8 @@ func visitPage(
 		if w.Seq > last || !visit(w, chainAfter(before, after, w)) {
 			return nil, 0, false, nil
 		}
-		before, after = &w.Chain, w.Seq
+		before = &w.Chain
+		after = w.Seq
 	}
 	return before, after, true, nil
 }

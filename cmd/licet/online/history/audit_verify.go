@@ -120,7 +120,8 @@ func auditVerify(s *command.Session) error {
 
 // readAnchors are nil without --public-key.
 func readAnchors(s *command.Session) (*audit.Anchors, error) {
-	file, kept := s.String("public-key"), s.String("checkpoints")
+	file := s.String("public-key")
+	kept := s.String("checkpoints")
 	switch {
 	case file == "" && kept != "":
 		return nil, s.Usagef("--checkpoints requires --public-key")
@@ -185,7 +186,8 @@ func nodeChains(s *command.Session) ([]nodeChain, error) {
 		}
 		n := nodeChain{Endpoint: endpoint, client: c}
 		if a, err := c.Audit(s.Ctx(), client.AuditPage{Limit: 1}, client.Stale()); err != nil {
-			n.Problem, last = err.Error(), err
+			n.Problem = err.Error()
+			last = err
 		} else {
 			n.Node = a.Node
 			n.Last = a.Value.Last

@@ -75,7 +75,8 @@ func personForget(s *command.Session) error {
 	return command.ChangeAndPrint(s, send, func(p *command.Page, x apiv1.PersonForgotten) {
 		erased, also := "forgotten|erased", "also erased"
 		if p.DryRun {
-			erased, also = "forgotten|would erase", "also erased|would also erase"
+			erased = "forgotten|would erase"
+			also = "also erased|would also erase"
 		}
 		p.Fields(erased, s.Args[0], "customer", x.Customer, also, strings.Join(x.AlsoErased, ", "),
 			"records", noun.Number(x.Records)+", besides the audit trail",

@@ -45,7 +45,8 @@ func questionOf(s *command.Session) (q reports.Question, err error) {
 		if s.String("user") == "" || s.IsSet("by") && q.By != "user" {
 			return q, s.Usagef("--user needs a name, and can only be combined with --by user")
 		}
-		q.By, q.Names = "user", true
+		q.By = "user"
+		q.Names = true
 	}
 	if err := cmp.Or(errs[:]...); err != nil || q.Kind != "what-if" {
 		return q, err
@@ -138,7 +139,8 @@ func answerTo(s *command.Session, q reports.Question) (a *reports.Answer, err er
 		}
 		return reports.Source{Path: path, Yield: func(int) error { return s.Ctx().Err() }}.Answer(q)
 	}
-	shown, done := s.ProgressOf("reading history", 0, func(n int64) string { return fmt.Sprint(n, " %") }), 0
+	shown := s.ProgressOf("reading history", 0, func(n int64) string { return fmt.Sprint(n, " %") })
+	done := 0
 	_, err = command.Read(s, func(c *client.Client, o []client.ReadOption) (_ *client.Answer[struct{}], err error) {
 		a, err = remote.Ask(s.Ctx(), c, q, func(percent int) {
 			// A report that is there at once needs no progress.

@@ -104,7 +104,8 @@ func (x *sender) sendPart(
 }
 
 func (sum *summary) add(part apiv1.Observation, done apiv1.Observed) {
-	sum.Stale, sum.Foreign = sum.Stale+done.Stale, append(sum.Foreign, done.Foreign...)
+	sum.Stale = sum.Stale + done.Stale
+	sum.Foreign = append(sum.Foreign, done.Foreign...)
 	for _, f := range part.Features {
 		switch pool := seats.MonitoredPoolName(part.Server, f.Name); {
 		case f.Ignored:

@@ -169,7 +169,8 @@ func showDone(p *command.Page, x apiv1.CheckoutDone) {
 func showSecret(s *command.Session, p *command.Page, x apiv1.CheckoutDone) {
 	secret, what := secretOf(s, x)
 	// A user who claims an offer already has the handle, possibly in a file.
-	file, held := command.Clean(s.String("out")), command.Clean(s.String("handle-file"))
+	file := command.Clean(s.String("out"))
+	held := command.Clean(s.String("handle-file"))
 	advises := p.Brief && x.Lease != nil && !x.Lease.Borrow
 	switch {
 	case advises && file+held != "":

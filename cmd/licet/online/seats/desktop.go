@@ -136,7 +136,8 @@ func borrowOf(s *command.Session) (desktop.Request, error) {
 	if r.Ask.BorrowDays, err = seatrequest.ParseBorrowDays(s.String("days")); err != nil {
 		return r, s.Usagef("--days: %v", err)
 	}
-	r.Ask.Move, r.Ask.MoveFrom = s.Bool("move"), s.String("move-from")
+	r.Ask.Move = s.Bool("move")
+	r.Ask.MoveFrom = s.String("move-from")
 	if s.IsSet("move-from") && r.Ask.MoveFrom == "" {
 		return r, s.Usagef("--move-from: the host name is empty")
 	}
@@ -242,7 +243,10 @@ func printBorrow(s *command.Session, lease apiv1.Lease, next string) error {
 }
 
 func withoutSecrets(l apiv1.Lease) apiv1.Lease {
-	l.Handle, l.Token, l.Proof, l.SignedValidity = "", "", "", ""
+	l.Handle = ""
+	l.Token = ""
+	l.Proof = ""
+	l.SignedValidity = ""
 	return l
 }
 

@@ -43,7 +43,8 @@ func desktopFree(s *command.Session) error {
 	var rows [][]string
 	for _, pool := range pools {
 		for _, name := range slices.Sorted(maps.Keys(pool.Definition.Products)) {
-			use, free := pool.Use.Products[name], ""
+			use := pool.Use.Products[name]
+			free := ""
 			if use.Free != nil {
 				free = noun.Number(*use.Free)
 			}

@@ -144,7 +144,8 @@ func revokeOfUser(s *command.Session) error {
 	for _, x := range held.Value.Leases {
 		a, err := revoke(s, x.ID)
 		if client.CodeOf(err) == apiv1.CodeLeaseEnded {
-			a, err = &client.Answer[apiv1.LeaseEnded]{Value: apiv1.LeaseEnded{Lease: x.ID, Already: true}}, nil
+			a = &client.Answer[apiv1.LeaseEnded]{Value: apiv1.LeaseEnded{Lease: x.ID, Already: true}}
+			err = nil
 		}
 		failed = err
 		if failed != nil {

@@ -124,7 +124,8 @@ func newPool(s *command.Session, c *client.Client, d apiv1.PoolDefinition) (apiv
 	if err != nil {
 		return d, err
 	}
-	d.QueueLimit, d.RideOut = defaults.QueueLimit, defaults.RideOut
+	d.QueueLimit = defaults.QueueLimit
+	d.RideOut = defaults.RideOut
 	if err := poolfile.FromFlags(s, &d); err != nil {
 		return d, err
 	}

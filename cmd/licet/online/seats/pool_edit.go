@@ -79,7 +79,10 @@ func runEditor(s *command.Session, file string) error {
 	// The variable may have arguments, as in "code --wait". Ctrl-C belongs to the editor.
 	//nolint:gosec // G204: the user has chosen this editor.
 	c := exec.CommandContext(context.WithoutCancel(s.Ctx()), "/bin/sh", "-c", editor+` "$1"`, "sh", file)
-	c.Stdin, c.Stdout, c.Stderr, c.Env = s.In, s.Out, s.Err, s.Environ
+	c.Stdin = s.In
+	c.Stdout = s.Out
+	c.Stderr = s.Err
+	c.Env = s.Environ
 	if err := c.Run(); err != nil {
 		return command.Usagef("Set EDITOR to your editor, such as nano.",
 			"%s: the editor %.80q failed (%v), so nothing was changed", s.Name(), editor, err)

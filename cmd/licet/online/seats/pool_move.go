@@ -32,7 +32,8 @@ func moveSeats(s *command.Session) error {
 	if err != nil {
 		return s.Usagef("N: %v", err)
 	}
-	product, move := s.Args[1], apiv1.SeatMove{From: s.String("from"), To: s.Args[2], Seats: n}
+	product := s.Args[1]
+	move := apiv1.SeatMove{From: s.String("from"), To: s.Args[2], Seats: n}
 	if err = cmp.Or(signed.CheckName("PRODUCT", product), signed.CheckName("POOL", move.To)); err == nil && s.IsSet("from") {
 		err = signed.CheckName("--from", move.From)
 	}

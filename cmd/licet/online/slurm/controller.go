@@ -119,7 +119,8 @@ func (c controller) reserve(license string, count uint64, existing map[string]re
 		return err
 	}
 	current, exists := existing[name]
-	has, want := current["Licenses"], fmt.Sprintf("%s:%d", license, count)
+	has := current["Licenses"]
+	want := fmt.Sprintf("%s:%d", license, count)
 	switch {
 	case count == 0 && exists:
 		return change("delete")

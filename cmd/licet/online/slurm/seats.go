@@ -54,14 +54,17 @@ func (l *license) count(pools *cluster, slurm controller) error {
 	if err != nil {
 		return err
 	}
-	l.Product, l.Free, l.Held = u.product, u.free, heldBy(jobs, u.leases)
+	l.Product = u.product
+	l.Free = u.free
+	l.Held = heldBy(jobs, u.leases)
 	l.Reserved = l.Total - min(l.Total, l.Free+l.Held)
 	if l.Free+l.Held > l.Total {
 		l.Note = fmt.Sprintf("raise the count in Slurm to use all %d seats", l.Free+l.Held)
 	}
 	// Otherwise Slurm would start the next job as soon as one ends, although that seat won't be free.
 	if why := u.whyNoHandover(); why != "" {
-		l.Reserved, l.Note = l.Total, why
+		l.Reserved = l.Total
+		l.Note = why
 	}
 	return nil
 }
@@ -120,7 +123,8 @@ func (c *cluster) read(pool, product string) (usage, error) {
 		}
 	}
 	u, err := c.readPool(pool, before.product)
-	u.free, u.leases = min(u.free, before.free), leases
+	u.free = min(u.free, before.free)
+	u.leases = leases
 	return u, err
 }
 

@@ -123,7 +123,8 @@ func repeat(s *command.Session, licenses []license, interval time.Duration) erro
 		if failure != nil && failure.Error() != reported {
 			command.Report(failure, s.JSON(), false, s.Err)
 		}
-		shown, reported = synced, fmt.Sprint(failure)
+		shown = synced
+		reported = fmt.Sprint(failure)
 		if !pace.Sleep(s.Ctx(), interval) {
 			return nil
 		}
@@ -154,7 +155,8 @@ func syncAll(s *command.Session, licenses []license) (synced []license, err erro
 		}
 		l.Total = total
 		if err := l.count(pools, slurm); err != nil {
-			l.Reserved, l.Note = l.Total, "free seats unknown"
+			l.Reserved = l.Total
+			l.Note = "free seats unknown"
 			failures = append(failures, about(l, "can't tell what is free", err))
 		}
 		if err := slurm.reserve(l.Name, l.Reserved, reservations); err != nil {
