@@ -30,6 +30,7 @@ var letters = []holder{
 	{letter: "p", role: roles.Operator, title: "shop", own: roles.Scope{Only: roles.OnlyShop}},
 	{letter: "a", role: roles.Auditor},
 	{"r", roles.Auditor, "reader of reports", roles.Scope{Only: roles.OnlyReports}, roles.Scope{Only: roles.OnlyReports, Site: "nantes"}},
+	{letter: "l", role: roles.Auditor, title: "Slurm sync", own: roles.Scope{Only: roles.OnlySlurm}},
 	{"i", roles.Instance, "", roles.Scope{Instance: 1}, roles.Scope{Instance: strangeInstance}},
 	{"c", roles.Client, "", roles.Scope{Pools: []string{"design", "tokens"}}, roles.Scope{Pools: []string{"strange"}}},
 	{"v", roles.Vendor, "", roles.Scope{Vendor: contracts.FirstVendor}, roles.Scope{Vendor: "north"}},
@@ -51,7 +52,7 @@ const strangeInstance = 3
 // generated from it. TestEveryRouteWithEveryRole fails if a route has no row here or serves another
 // role. Root, the token in a node's configuration, may use all operations.
 var access = map[string]string{
-	"getMetrics": "oam", "getStatus": "osuhwparicv", "getKeys": "osuhwparicv", "getPrincipal": "osuhwparicv",
+	"getMetrics": "oam", "getStatus": "osuhwparlicv", "getKeys": "osuhwparlicv", "getPrincipal": "osuhwparlicv",
 	"listCustomers": "oa", "addCustomer": "op", "suspendCustomer": "op", "resumeCustomer": "op",
 	"getCustomer": "oua", "updateCustomer": "o", "exportCustomer": "oa", "removeCustomer": "o",
 	"listVendors": "oav", "admitVendor": "o", "renameVendor": "o", "removeVendor": "o",
@@ -82,12 +83,13 @@ var access = map[string]string{
 	"getScimConfig": "osuai", "listScimTypes": "osuai", "listScimSchemas": "osuai", "getScimType": "osuai",
 	"getScimSchema": "osuai", "listScimGroups": "osuai", "listScimUsers": "osuai", "getScimUser": "osuai",
 	"createScimUser": "osui", "replaceScimUser": "osui", "changeScimUser": "osui", "deleteScimUser": "osui",
-	"listPools": "osua", "getPool": "osuac", "getUsage": "osua", "listProjects": "osua", "listTickets": "osua", "listLeases": "osuha",
+	"listPools": "osua", "getPool": "osualc", "getUsage": "osua", "listProjects": "osua", "listTickets": "osua",
+	"listLeases": "osuhal",
 	"createPool": "osu", "moveSeats": "osu", "replacePool": "osu", "deletePool": "osu", "activatePool": "osu",
 	"deactivatePool": "osu", "applyPools": "osu", "revokeLease": "osuh",
 	"checkout": "osuc", "explainCheckout": "osuhac", "renewLease": "osuc", "returnLease": "osuc",
 	"returnBorrow": "osuc", "confirmBorrow": "osuc", "bulk": "osuc", "convertProject": "osuc",
-	"find": "osuhwparicv", "getPerson": "osuha", "listDenials": "osuha",
+	"find": "osuhwparlicv", "getPerson": "osuhal", "listDenials": "osuhal",
 	// No role grants these operations. The caller must be a person.
 	"getMySeats": "", "listMyPools": "", "returnMyLease": "", "leaveMyTicket": "",
 	"getLease": "osuhac", "getTicket": "osuhac", "keepTicket": "osuc", "claimOffer": "osuc", "leaveQueue": "osuc",

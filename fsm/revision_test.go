@@ -56,6 +56,13 @@ func TestTwoChangesOfOneRevision(t *testing.T) {
 	equal(t, "the setting", r.s.View().Settings().WarnPercent, 60)
 }
 
+// Earlier releases reject the task slurm, so a cluster must not create such a token while one of them is a member.
+func TestSlurmTokenNeedsNewRules(t *testing.T) {
+	create := tokenBody("slurm", roles.Auditor, &fsmpb.TokenScope{Only: roles.OnlySlurm})
+	equal(t, "the rules that it needs", RulesFor(create), rules.OfEntitlements)
+	equal(t, "refusal", newTokenRun(t).do(create).GetRefusal().GetCode(), "")
+}
+
 // R1, R4: a person's role survives a restart, and ends when they are forgotten.
 func TestRoleOfAPerson(t *testing.T) {
 	r := newTokenRun(t)

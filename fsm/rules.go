@@ -71,6 +71,9 @@ func rulesForLimits(cmd *fsmpb.LimitToken) uint32 {
 
 func rulesForToken(cmd *fsmpb.CreateToken) uint32 {
 	scope := cmd.GetScope()
+	if scope.GetOnly() == roles.OnlySlurm {
+		return rules.OfEntitlements
+	}
 	if revision := seats.RulesForGroupNames(scope.GetGroups()...); revision != 0 {
 		return revision
 	}

@@ -4266,7 +4266,7 @@ type Principal struct {
 	// Names If true, the token may see real names in reports instead of pseudonyms.
 	Names bool `json:"names,omitempty"`
 
-	// Only Limits the role to one task: `reports` for an auditor, `help-desk` for a site operator, or `observe` or `shop` for an operator.
+	// Only Limits the role to one task: `reports` or `slurm` for an auditor, `help-desk` for a site operator, or `observe` or `shop` for an operator.
 	Only string `json:"only,omitempty"`
 
 	// Person The user name under which you hold seats. Omitted if your credentials don't identify a person.
@@ -5417,7 +5417,7 @@ type Token struct {
 	// Names If true, the token may see real names in reports instead of pseudonyms.
 	Names bool `json:"names,omitempty"`
 
-	// Only Limits the role to one task: `reports` for an auditor, `help-desk` for a site operator, or `observe` or `shop` for an operator.
+	// Only Limits the role to one task: `reports` or `slurm` for an auditor, `help-desk` for a site operator, or `observe` or `shop` for an operator.
 	Only string `json:"only,omitempty"`
 
 	// Person The company account that the role is assigned to. Such a token has no secret.
@@ -5498,7 +5498,7 @@ type TokenCreation struct {
 	// Names If true, the token may see real names in reports instead of pseudonyms.
 	Names bool `json:"names,omitempty"`
 
-	// Only Limits the role to one task: `reports` for an auditor, `help-desk` for a site operator, or `observe` or `shop` for an operator.
+	// Only Limits the role to one task: `reports` or `slurm` for an auditor, `help-desk` for a site operator, or `observe` or `shop` for an operator.
 	Only string `json:"only,omitempty"`
 
 	// Person Assigns the role to the company account with this name (see `oidc.user_claim`) instead of creating a secret. This works for the `operator`, `site-operator` and `auditor` roles.

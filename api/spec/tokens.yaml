@@ -213,10 +213,10 @@ schemas:
         type: string
         minLength: 1
         maxLength: 9
-        pattern: "^(reports|help-desk|observe|shop)$"
+        pattern: "^(reports|help-desk|observe|shop|slurm)$"
         description: >-
-          Limits the role to one task: `reports` for an auditor, `help-desk` for a site operator, or `observe` or `shop`
-          for an operator.
+          Limits the role to one task: `reports` or `slurm` for an auditor, `help-desk` for a site operator, or
+          `observe` or `shop` for an operator.
       names: {type: boolean, description: "If true, the token may see real names in reports instead of pseudonyms."}
       vendor: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$",
         description: "For the `vendor` role, the name of the vendor. It is needed only if the cluster has several vendors."}
@@ -294,10 +294,10 @@ schemas:
         type: string
         minLength: 1
         maxLength: 9
-        pattern: "^(reports|help-desk|observe|shop)$"
+        pattern: "^(reports|help-desk|observe|shop|slurm)$"
         description: >-
-          Limits the role to one task: `reports` for an auditor, `help-desk` for a site operator, or `observe` or `shop`
-          for an operator.
+          Limits the role to one task: `reports` or `slurm` for an auditor, `help-desk` for a site operator, or
+          `observe` or `shop` for an operator.
       names: {type: boolean, description: "If true, the token may see real names in reports instead of pseudonyms."}
       vendor: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$",
         description: "For the `vendor` role, the name of the vendor. It is needed only if the cluster has several vendors."}
@@ -365,10 +365,10 @@ schemas:
         type: string
         minLength: 1
         maxLength: 9
-        pattern: "^(reports|help-desk|observe|shop)$"
+        pattern: "^(reports|help-desk|observe|shop|slurm)$"
         description: >-
-          Limits the role to one task: `reports` for an auditor, `help-desk` for a site operator, or `observe` or `shop`
-          for an operator.
+          Limits the role to one task: `reports` or `slurm` for an auditor, `help-desk` for a site operator, or
+          `observe` or `shop` for an operator.
       names: {type: boolean, description: "If true, the token may see real names in reports instead of pseudonyms."}
       vendor: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$",
         description: "For the `vendor` role, the name of the vendor. It is needed only if the cluster has several vendors."}

@@ -160,6 +160,7 @@ const (
 	OnlyHelpDesk = "help-desk"
 	OnlyObserve  = "observe"
 	OnlyShop     = "shop"
+	OnlySlurm    = "slurm"
 )
 
 // tasks gives, for each task, the role that can be limited to it and the rights that remain.
@@ -168,6 +169,7 @@ var tasks = map[string]struct {
 	rights []Right
 }{
 	OnlyReports:  {Auditor, []Right{MaySelf, MayReport}},
+	OnlySlurm:    {Auditor, []Right{MaySelf, MayReadPool, MayListSeats}},
 	OnlyObserve:  {Operator, []Right{MaySelf, MayObserve}},
 	OnlyShop:     {Operator, []Right{MaySelf, MaySell}},
 	OnlyHelpDesk: {SiteOperator, []Right{MaySelf, MayListSeats, MayReadSeats, MayEndSeats}},

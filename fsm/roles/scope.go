@@ -115,7 +115,7 @@ func CheckRole(r Role, x Scope) error {
 	return errors.Join(
 		errors.Join(errs...),
 		plain.ErrorIf(x.ReadOnly && r != Instance, "read_only: only the role instance supports it"),
-		plain.ErrorIf(x.Only != "" && tasks[x.Only].role != r, "only: it must be reports for the role auditor, "+
+		plain.ErrorIf(x.Only != "" && tasks[x.Only].role != r, "only: it must be reports or slurm for the role auditor, "+
 			"help-desk for the role site-operator, or observe or shop for the role operator"),
 		x.CheckTexts(),
 	)

@@ -46,6 +46,7 @@ var tokenKinds = map[string]string{
 	"auditor":          "Auditor: reads everything",
 	"operator":         "Operator: manages everything",
 	roles.OnlyObserve:  "Observer: runs licet observe",
+	roles.OnlySlurm:    "Slurm sync: reads pools and leases",
 	roles.OnlyShop:     "Shop: sells to hosted customers",
 	"vendor":           "Vendor: loads contracts",
 }
@@ -64,7 +65,7 @@ func createToken(v *visit) (*form, error) {
 	kinds := []string{"client", "instance", roles.OnlyHelpDesk, "site-operator", roles.OnlyReports}
 	words := maps.Clone(tokenKinds)
 	if v.who.Customer == "" {
-		kinds = append(kinds, "auditor", "operator", "vendor", roles.OnlyObserve, roles.OnlyShop)
+		kinds = append(kinds, "auditor", "operator", "vendor", roles.OnlyObserve, roles.OnlySlurm, roles.OnlyShop)
 	} else {
 		words["site-operator"] = "Administrator, like you"
 		f.Lead = "A client token has access to all your pools unless you list specific ones. " +

@@ -24,7 +24,7 @@ func Flags(more ...cli.Flag) []cli.Flag {
 		&cli.StringFlag{Name: "customer", Usage: "limit access to `CUSTOMER`, as named in the customer's contracts"},
 		&cli.StringFlag{
 			Name: "only",
-			Usage: "restrict the role to one `TASK`: reports (auditor), " +
+			Usage: "restrict the role to one `TASK`: reports or slurm (auditor), " +
 				"help-desk (site-operator), observe or shop (operator)",
 		},
 		&cli.BoolFlag{Name: "names", Usage: "allow a site-operator, or --only reports, to see user names in reports"},
@@ -144,6 +144,7 @@ const Help = `The roles are:
                  (with --only help-desk: can only find users, explain denials and revoke seats)
   auditor        can read everything except credentials, and can change nothing
                  (with --only reports: can only read reports, without user names)
+                 (with --only slurm: can only read pools and who uses them, for licet slurm sync)
   instance       activates one --instance and manages its named users
   client         checks out seats from --pools, for one --user or for any user
   vendor         loads the contracts of one --vendor and answers its license requests

@@ -101,7 +101,7 @@ func (c *cluster) usage(pool, product string) (usage, error) {
 		c.unusable = err
 	}
 	if client.CodeOf(err) == apiv1.CodeForbidden {
-		f.Next = "Use a token that can list leases: `licet token create slurm --role auditor --out slurm.token`."
+		f.Next = "Use a token that can list leases: `licet token create slurm --only slurm --out slurm.token`."
 	}
 	return u, f
 }

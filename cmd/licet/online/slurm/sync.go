@@ -32,7 +32,7 @@ func Command() *cli.Command {
 			"LICENSE=POOL if the names differ, and LICENSE=POOL/PRODUCT if the pool has several products.\n\n" +
 			"The command keeps the seats that Slurm's jobs can't get in a Slurm reservation named\n" +
 			"licet-LICENSE. If it can't tell what is free, it reserves the whole license and fails.\n" +
-			"Run it as root or as Slurm's user, with a token of the role auditor. See docs/slurm.md.",
+			"Run it as root or as Slurm's user, with a token that has --only slurm. See docs/slurm.md.",
 	}.Command())
 }
 

@@ -197,7 +197,7 @@ func TestSync(t *testing.T) {
 			args: list{"cad", "--token-file", "missing"}, exit: 2, changes: resize(10), says: "missing",
 		},
 		"the token has the wrong role": {
-			handler: problem(403, "forbidden"), exit: 3, changes: resize(10), says: "auditor",
+			handler: problem(403, "forbidden"), exit: 3, changes: resize(10), says: "--only slurm",
 		},
 		"the cluster is too old": {
 			pool: list{`{"use":{"products":{"cad":{}}}}`}, exit: 3, changes: resize(10), says: "Upgrade",
