@@ -16,6 +16,9 @@ import (
 // jobLabel begins the label that `licet run` gives to the lease of a Slurm job. The job's id follows.
 const jobLabel = "Slurm job "
 
+// createToken is the command that creates a token with just the rights that a sync needs.
+const createToken = "licet token create slurm --only slurm --out slurm.token"
+
 // cluster reads pools from licet during one sync.
 type cluster struct {
 	ctx    context.Context
@@ -24,9 +27,22 @@ type cluster struct {
 	unusable error
 }
 
+// connect reads the credentials and makes a client. It sends no request, so the result is unusable only if
+// this machine is set up wrongly.
 func connect(s *command.Session) *cluster {
-	c, err := s.Client()
-	return &cluster{ctx: s.Ctx(), client: c, unusable: err}
+	options, err := s.ClientOptions()
+	if err != nil {
+		return &cluster{unusable: err}
+	}
+	if options.Token == "" && options.CurrentToken == nil && options.Certificate == nil {
+		next := "Run `" + createToken + "`, and pass the file with --token-file."
+		return &cluster{unusable: command.Usagef(next, "the sync has no token")}
+	}
+	c, err := client.New(options)
+	if err != nil {
+		return &cluster{unusable: s.Usagef("%v", err)}
+	}
+	return &cluster{ctx: s.Ctx(), client: c}
 }
 
 func (c *cluster) close() {
@@ -101,7 +117,7 @@ func (c *cluster) usage(pool, product string) (usage, error) {
 		c.unusable = err
 	}
 	if client.CodeOf(err) == apiv1.CodeForbidden {
-		f.Next = "Use a token that can list leases: `licet token create slurm --only slurm --out slurm.token`."
+		f.Next = "Use a token that can list leases: `" + createToken + "`."
 	}
 	return u, f
 }

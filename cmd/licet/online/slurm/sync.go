@@ -32,7 +32,8 @@ func Command() *cli.Command {
 			"LICENSE=POOL if the names differ, and LICENSE=POOL/PRODUCT if the pool has several products.\n\n" +
 			"The command keeps the seats that Slurm's jobs can't get in a Slurm reservation named\n" +
 			"licet-LICENSE. If it can't tell what is free, it reserves the whole license and fails.\n" +
-			"Run it as root or as Slurm's user, with a token that has --only slurm. See docs/slurm.md.",
+			"Run it as root or as Slurm's user, with a token that has --only slurm. Without a token, it\n" +
+			"exits at once and changes nothing. See docs/slurm.md.",
 	}.Command())
 }
 
@@ -61,13 +62,18 @@ func run(s *command.Session) error {
 	if err != nil {
 		return err
 	}
+	// Without credentials no sync can ever succeed, and each one would reserve all licenses.
+	pools := connect(s)
+	if pools.unusable != nil {
+		return pools.unusable
+	}
 	if s.Bool("dry-run") {
 		defer s.Note("this was a dry run; nothing was changed")
 	}
 	if interval > 0 {
-		return repeat(s, licenses, interval)
+		return repeat(s, pools, licenses, interval)
 	}
-	synced, failure := syncAll(s, licenses)
+	synced, failure := syncAll(s, pools, licenses)
 	if err := show(s, synced); err != nil {
 		return err
 	}
@@ -107,11 +113,11 @@ func parseLicenses(args []string) (licenses []license, err error) {
 }
 
 // repeat syncs until the program is stopped. It prints only what differs from the previous sync.
-func repeat(s *command.Session, licenses []license, interval time.Duration) error {
+func repeat(s *command.Session, pools *cluster, licenses []license, interval time.Duration) error {
 	var shown []license
 	var reported string
 	for {
-		synced, failure := syncAll(s, licenses)
+		synced, failure := syncAll(s, pools, licenses)
 		if s.Ctx().Err() != nil {
 			return nil //nolint:nilerr // a signal is the normal way to end the loop
 		}
@@ -128,12 +134,15 @@ func repeat(s *command.Session, licenses []license, interval time.Duration) erro
 		if !pace.Sleep(s.Ctx(), interval) {
 			return nil
 		}
+		// The token or the connection file may have been replaced.
+		pools = connect(s)
 	}
 }
 
 // syncAll updates the reservation of each license, and returns the licenses for which that worked.
-// A failure of one license doesn't affect the others.
-func syncAll(s *command.Session, licenses []license) (synced []license, err error) {
+// A failure of one license doesn't affect the others. It closes pools.
+func syncAll(s *command.Session, pools *cluster, licenses []license) (synced []license, err error) {
+	defer pools.close()
 	slurm := controller{ctx: s.Ctx(), environ: s.Environ, dryRun: s.Bool("dry-run")}
 	totals, err := slurm.totals()
 	if err != nil {
@@ -143,8 +152,6 @@ func syncAll(s *command.Session, licenses []license) (synced []license, err erro
 	if err != nil {
 		return nil, err
 	}
-	pools := connect(s)
-	defer pools.close()
 	var failures []error
 	for _, l := range licenses {
 		total, known := totals[l.Name]

@@ -193,8 +193,8 @@ func TestSync(t *testing.T) {
 			handler: problem(503, "no_leader"), args: list{"cad", "--timeout", "100ms"}, exit: 6,
 			changes: resize(10), says: "can't tell what is free",
 		},
-		"the token is missing": {
-			args: list{"cad", "--token-file", "missing"}, exit: 2, changes: resize(10), says: "missing",
+		"the token is rejected": {
+			handler: problem(401, "unauthorized"), exit: 2, changes: resize(10), says: "can't tell what is free",
 		},
 		"the token has the wrong role": {
 			handler: problem(403, "forbidden"), exit: 3, changes: resize(10), says: "--only slurm",
@@ -256,12 +256,30 @@ func TestBadArgumentsChangeNothing(t *testing.T) {
 	}
 }
 
+func TestSyncWithoutATokenDoesNotStart(t *testing.T) {
+	environ, changes := fakes(t, problem(http.StatusUnauthorized, "unauthorized"))
+	environ = slices.DeleteFunc(environ, func(v string) bool { return strings.HasPrefix(v, "LICET_TOKEN=") })
+	for flags, want := range map[string]string{
+		"":                           "has no token",
+		"--token-file missing":       "missing",
+		"--token-file " + os.DevNull: "is empty",
+	} {
+		for _, mode := range []string{"", "--interval 1s"} {
+			args := strings.Fields("slurm sync cad " + flags + " " + mode)
+			got := licet(t, environ, args...)
+			if got.Code != command.ExitUsage || !strings.Contains(got.Err, want) || changes() != "" {
+				t.Fatalf("%v: got %+v and the changes %q, want status 2, %q and no changes", args, got, changes(), want)
+			}
+		}
+	}
+}
+
 func TestSlurmIsNotInstalled(t *testing.T) {
 	environ, _ := fakes(t, node(nil, nil))
 	t.Setenv("PATH", t.TempDir())
 	got := licet(t, environ, "slurm", "sync", "cad")
 	if got.Code != command.ExitInternal || !strings.Contains(got.Err, "scontrol was not found") {
-		t.Errorf("%+v", got)
+		t.Errorf("without Slurm: got %+v, want status 1 and a message that scontrol was not found", got)
 	}
 }
 
