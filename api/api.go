@@ -61,6 +61,8 @@ type Options struct {
 	// Authority returns the CA certificate that clients need, as PEM. It may be nil, or return nil, if
 	// the system's CAs are enough.
 	Authority func() []byte
+	// PublicURL is the cluster's public address, or "". It replaces the members' addresses in connection files.
+	PublicURL string
 	// LoginProvider tells `licet login` where to get such a token.
 	LoginProvider apiv1.LoginProvider
 	// SignIns serves `licet login`. It is nil if no issuer is configured.

@@ -44,6 +44,9 @@ func (s *service) listMembers(c *call) (*answer, error) {
 }
 
 func (s *service) listEndpoints(c *call) (*answer, error) {
+	if s.PublicURL != "" {
+		return ok(apiv1.EndpointList{Endpoints: []string{s.PublicURL}}), nil
+	}
 	list, err := s.Node.Members(c.ctx)
 	if err != nil {
 		return nil, err
@@ -135,6 +138,7 @@ func done(err error) (*answer, error) {
 
 func (s *service) getStatus(c *call) (*answer, error) {
 	x := s.Node.Status(c.ctx)
+	x.PublicURL = s.PublicURL
 	if scope := c.principal.Scope; (scope.Customer == "" || scope.Site != "") && s.Node.View().CallerQuotaCustomer(scope) == "" {
 		return ok(x), nil
 	}
@@ -147,6 +151,7 @@ func (s *service) getStatus(c *call) (*answer, error) {
 		Role:       x.Role,
 		Ready:      x.Ready,
 		HTTP:       x.HTTP,
+		PublicURL:  x.PublicURL,
 		Leader:     x.Leader,
 		LeaderHTTP: x.LeaderHTTP,
 		State: apiv1.StateSummary{

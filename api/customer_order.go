@@ -382,7 +382,8 @@ func (o *order) answer() (a *answer, err error) {
 	return ok(out), err
 }
 
-// connectionFor returns the connection with which other machines reach the cluster as the caller does.
+// connectionFor returns the connection with which other machines reach the cluster: at its public address,
+// or otherwise as the caller does.
 func (s *service) connectionFor(c *call, token string) connection.File {
 	here := url.URL{Scheme: "http", Host: c.Host}
 	if c.TLS != nil || c.Header.Get("X-Forwarded-Proto") == "https" {
@@ -391,6 +392,9 @@ func (s *service) connectionFor(c *call, token string) connection.File {
 	var ca []byte
 	if s.Authority != nil {
 		ca = s.Authority()
+	}
+	if s.PublicURL != "" {
+		return connection.New([]string{s.PublicURL}, nil, ca, token)
 	}
 	members, _ := s.Node.Endpoints()
 	return connection.New(append([]string{here.String()}, members...), nil, ca, token)

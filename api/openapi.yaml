@@ -1753,7 +1753,7 @@ paths:
       operationId: listEndpoints
       tags: [cluster]
       summary: Lists the API addresses of the members, for use in a connection file.
-      description: This route is for a customer's administrator, who may not list the members. A member that doesn't respond may be missing from the list.
+      description: This route is for a customer's administrator, who may not list the members. A member that doesn't respond may be missing from the list. If the cluster has a public address (`http.public_url`), the list has only that address.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -10707,6 +10707,7 @@ components:
         started: {type: string, format: date-time, description: When the process started.}
         address: {type: string, description: The address at which other nodes reach this node., example: "127.0.0.1:7101"}
         http: {type: string, description: The URL at which this node serves the API., example: "http://127.0.0.1:7001"}
+        public_url: {type: string, description: "The cluster's public address (`http.public_url`), such as a load balancer's. Omitted if there is none. Connection files contain this address instead of the members' own.", x-go-type-skip-optional-pointer: true}
         consensus: {$ref: "#/components/schemas/Consensus"}
         state: {$ref: "#/components/schemas/StateSummary"}
         queue: {$ref: "#/components/schemas/Queue"}

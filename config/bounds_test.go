@@ -187,7 +187,7 @@ func TestGrammar(t *testing.T) {
 			bad: []string{"h", "h:1,", ",", "0.0.0.0:1", ":1", "h:1,h:1", "10.0.0.1:1,[::ffff:10.0.0.1]:1"},
 		},
 		{
-			keys: "http.advertise", good: []string{
+			keys: "http.advertise http.public_url", good: []string{
 				"", "http://h", "http://h/", "https://h:1", "https://[::1]:1", "https://[::1]", "HTTP://h",
 			},
 			bad: []string{

@@ -55,6 +55,8 @@ type HTTP struct {
 	Listen HostPort
 	// Advertise is the base URL that nodes tell clients, without a slash at its end.
 	Advertise string
+	// PublicURL is the base URL of a load balancer in front of all nodes, or empty.
+	PublicURL string
 	// Cert and Key are PEM files, both given or both empty; empty means plain HTTP.
 	Cert string
 	Key  string

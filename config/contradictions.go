@@ -132,6 +132,8 @@ func (l *loader) pairOfFiles() {
 		"client certificates need the API to use TLS")
 	l.contradiction(l.config.apiEncrypted() && strings.HasPrefix(h.Advertise, "http://"), []string{"http.advertise", "http.cert"},
 		"with a certificate the API uses HTTPS, so the advertised URL must start with https://")
+	l.contradiction(l.config.apiEncrypted() && strings.HasPrefix(h.PublicURL, "http://"), []string{"http.public_url"},
+		"the API uses HTTPS, so the public address must start with https://")
 }
 
 // inTheClear refuses what other machines could listen in on, unless that is asked for.

@@ -17,6 +17,13 @@ func TestContradictions(t *testing.T) {
 			want: []string{"licet.yaml:10: http.advertise: http.advertise (http://lyon:7001, licet.yaml:10) and http.cert (given, licet.yaml:10): with a certificate the API uses HTTPS, so the advertised URL must start with https://"},
 		},
 		{
+			name: "a public address without TLS", add: "http: {cert: c, key: k, public_url: 'http://lb'}\n",
+			want: []string{
+				"licet.yaml:10: http.public_url: http.public_url (http://lb, licet.yaml:10): " +
+					"the API uses HTTPS, so the public address must start with https://",
+			},
+		},
+		{
 			name: "an issuer without an audience and roles", add: "oidc:\n  issuer: https://id.example\n",
 			want: []string{
 				"licet.yaml:11: oidc.issuer: oidc.issuer (https://id.example, licet.yaml:11) and oidc.audience (empty, the default): an identity provider needs an audience, to check that its tokens are meant for licet",

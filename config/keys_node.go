@@ -55,6 +55,12 @@ var nodeKeys = []key{
 		kind: baseURL(func(c *Config) *string { return &c.HTTP.Advertise }),
 	},
 	{
+		name: "http.public_url",
+		doc: "The cluster's public address: the URL of a load balancer or a Kubernetes service in front of the " +
+			"nodes. If it is set, new connection files contain only this address. Use the same value on all nodes.",
+		kind: baseURL(func(c *Config) *string { return &c.HTTP.PublicURL }),
+	},
+	{
 		name: "http.cert", own: true,
 		doc: "PEM file with the API's certificate chain. The certificate must include the host names or addresses " +
 			"that clients use; you can reuse tls.cert if it includes them. If neither http.cert nor tls.ca_key is " +
@@ -154,9 +160,9 @@ var nodeKeys = []key{
 	},
 	{
 		name: "tls.hosts",
-		doc: "Additional host names and addresses, such as a load balancer's, for the certificate that the node " +
-			"issues with tls.ca_key. The certificate always includes localhost and the hosts of node.advertise and " +
-			"http.advertise.",
+		doc: "Additional host names and addresses for the certificate that the node " +
+			"issues with tls.ca_key. The certificate always includes localhost and the hosts of node.advertise, " +
+			"http.advertise and http.public_url.",
 		kind: many(func(c *Config) *[]string { return &c.TLS.Hosts },
 			parseHost, itself, "a host name, which may begin with *., or an IP address", 16),
 	},

@@ -58,7 +58,7 @@ func TestTableIsTheStruct(t *testing.T) {
 				"http.advertise": "http://x:1", "audit.copy_syslog": "tcp://x:1", "oidc.issuer": "https://x:1",
 				"mail.oauth_token_url": "https://x:1", "oidc.roles": "operator x",
 				"tracing.endpoint": "http://x:1/v1/traces", "gossip.advertise": "10.0.0.1:1",
-				"http.trusted_proxies": "10.0.0.0/8",
+				"http.trusted_proxies": "10.0.0.0/8", "http.public_url": "https://x:1",
 			}[k.name]
 		}
 		if text == "" {

@@ -101,8 +101,9 @@ func (p *pods) container(file, path, pod string) (flags, args []string) {
 		"run", "--label", p.name, "--network", p.name, "--read-only", "--cap-drop", "ALL", "--no-healthcheck", "--dns",
 		"127.0.0.1",
 	}
+	variables := strings.NewReplacer("$(POD)", pod, "$(NAMESPACE)", "default")
 	for _, v := range c.Env {
-		flags = append(flags, "--env", v.Name+"="+strings.ReplaceAll(v.Value, "$(POD)", pod))
+		flags = append(flags, "--env", v.Name+"="+variables.Replace(v.Value))
 	}
 	sources := map[string]string{
 		"config": "type=bind,ro,src=" + p.dir + "/config", "secrets": "type=bind,ro,src=" + p.dir + "/mounted",
@@ -125,6 +126,7 @@ func (p *pods) start(n, host int, more ...string) {
 	p.docker(slices.Concat(flags, []string{
 		"--detach", "--name", p.pod(n), "--restart", "always", "--ip", fmt.Sprint(p.subnet, ".", host),
 		"--network-alias", pod + ".licet-nodes", "--network-alias", "licet", "--network-alias", pod + ".renewed.example",
+		"--network-alias", "licet.default.svc", "--network-alias", "licet.default.svc.cluster.local",
 	}, more, []string{"licet:dev"}, args)...)
 }
 
@@ -178,7 +180,9 @@ func TestDockerPods(t *testing.T) {
 	t.Log("pods that advertise IP addresses are made anew, one with a new address and two with those of others")
 	for round, hosts := range [][]int{{10, 11, 12}, {11, 12, 13}} {
 		for n, host := range hosts {
-			p.start(n, host, "--env", fmt.Sprintf("LICET_NODE_ADVERTISE=%s.%d:7101", p.subnet, host))
+			// As in the files of release 0.5.0, each pod is a site.
+			p.start(n, host, "--env", fmt.Sprintf("LICET_NODE_ADVERTISE=%s.%d:7101", p.subnet, host),
+				"--env", fmt.Sprint("LICET_NODE_SITE=licet-", n))
 		}
 		p.well(3, fmt.Sprintf(`\.(%d|%d|%d)`, hosts[0], hosts[1], hosts[2]))
 		if round == 0 {
@@ -186,11 +190,17 @@ func TestDockerPods(t *testing.T) {
 		}
 		p.delete(0, 1, 2)
 	}
-	t.Log("they change to names")
+	t.Log("they change to names, and to one site")
 	for n := range 3 {
 		p.start(n, 11+n)
 	}
 	p.well(3, "nodes")
+	p.says(3, `"site": ?"kubernetes"`, "cluster", "members", "-o", "json")
+
+	t.Log("the service is the public address, and the certificates have its full name")
+	for _, service := range []string{"licet.default.svc", "licet.default.svc.cluster.local"} {
+		p.says(1, `ok +address .*https://licet.default.svc:7001`, "doctor", "--endpoints", "https://"+service+":7001")
+	}
 
 	t.Log("a volume is moved, and its pod gets another address")
 	p.delete(1)

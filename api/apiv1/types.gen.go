@@ -3349,6 +3349,9 @@ type NodeStatus struct {
 	// NotReady Why the node is not ready.
 	NotReady string `json:"not_ready,omitempty"`
 
+	// PublicURL The cluster's public address (`http.public_url`), such as a load balancer's. Omitted if there is none. Connection files contain this address instead of the members' own.
+	PublicURL string `json:"public_url,omitempty"`
+
 	// Queue The writes that are waiting to go into the leader's next log entry.
 	Queue Queue `json:"queue"`
 

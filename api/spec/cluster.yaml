@@ -15,7 +15,7 @@ routes:
     summary: Lists the API addresses of the members, for use in a connection file.
     description: >-
       This route is for a customer's administrator, who may not list the members. A member that doesn't respond may be
-      missing from the list.
+      missing from the list. If the cluster has a public address (`http.public_url`), the list has only that address.
     responses:
       200: {description: The addresses at which the members serve the API., schema: EndpointList}
     problems: [unsupported]

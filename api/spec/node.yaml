@@ -229,6 +229,11 @@ schemas:
       started: {type: string, format: date-time, description: When the process started.}
       address: {type: string, description: The address at which other nodes reach this node., example: "127.0.0.1:7101"}
       http: {type: string, description: The URL at which this node serves the API., example: "http://127.0.0.1:7001"}
+      public_url:
+        type: string
+        description: >-
+          The cluster's public address (`http.public_url`), such as a load balancer's. Omitted if there is none.
+          Connection files contain this address instead of the members' own.
       consensus: Consensus
       state: StateSummary
       queue: Queue

@@ -1,6 +1,7 @@
 # Settings for all pods; nodes.yaml sets those that differ per pod.
 # `licet cluster config example` explains every key.
 node:
+  site: kubernetes                  # all pods are one site, so new pools get no partition grace period
   data_dir: /var/lib/licet/data
   listen: 0.0.0.0:7101
 http:

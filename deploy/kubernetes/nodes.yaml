@@ -29,6 +29,9 @@ spec:
           args: [server, --config, /etc/licet/licet.yaml]
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+            # The address in connection files. For desktops outside Kubernetes, see docs/containers.md.
+            - {name: LICET_HTTP_PUBLIC_URL, value: "https://licet.$(NAMESPACE).svc:7001"}
             - {name: LICET_NODE_ID, value: "$(POD)"}
             - {name: LICET_NODE_ADVERTISE, value: "$(POD).licet-nodes:7101"}
             - {name: LICET_HTTP_ADVERTISE, value: "https://$(POD).licet-nodes:7001"}

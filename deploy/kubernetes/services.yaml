@@ -9,7 +9,7 @@ spec:
     - {name: api, port: 7001}
     - {name: node, port: 7101}
 ---
-# For applications: https://licet:7001
+# The cluster's public address: https://licet.NAMESPACE.svc:7001. It leads only to pods that are ready.
 apiVersion: v1
 kind: Service
 metadata: {name: licet, labels: {app: licet}}

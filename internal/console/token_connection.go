@@ -23,22 +23,11 @@ func (v *visit) connectionFile(ctx context.Context, token string) *download {
 	if token == "" {
 		return nil
 	}
-	var members []string
-	if a, err := v.api.MemberEndpoints(ctx); err == nil {
-		members = a.Value.Endpoints
-	}
 	var ca []byte
 	if v.Authority != nil {
 		ca = v.Authority()
 	}
-	here := url.URL{Scheme: either(v.secure(), "https", "http"), Host: v.r.Host}
-	known := here.String()
-	if v.OnlyBrowsers != nil && v.OnlyBrowsers(here.Hostname()) {
-		if a, err := v.api.Status(ctx); err == nil {
-			known = a.Value.HTTP
-		}
-	}
-	file := connection.New(append([]string{known}, members...), nil, ca, token)
+	file := connection.New(v.desktopEndpoints(ctx), nil, ca, token)
 	return &download{
 		Label: "Download the connection file", Name: connection.DefaultName, Line: file.Line(),
 		Hint: "The file contains the token and the addresses to connect to: " +
@@ -47,4 +36,26 @@ func (v *visit) connectionFile(ctx context.Context, token string) *download {
 		//nolint:gosec // G203: it is base64.
 		Content: template.URL("data:application/octet-stream;base64," + base64.StdEncoding.EncodeToString(file.Text())),
 	}
+}
+
+// desktopEndpoints returns the cluster's public address. Without one, it returns the address at which the browser
+// has reached this node, followed by the members' addresses.
+func (v *visit) desktopEndpoints(ctx context.Context) []string {
+	here := url.URL{Scheme: "http", Host: v.r.Host}
+	if v.secure() {
+		here.Scheme = "https"
+	}
+	endpoints := []string{here.String()}
+	if status, err := v.api.Status(ctx); err == nil {
+		if status.Value.PublicURL != "" {
+			return []string{status.Value.PublicURL}
+		}
+		if v.OnlyBrowsers != nil && v.OnlyBrowsers(here.Hostname()) {
+			endpoints = []string{status.Value.HTTP}
+		}
+	}
+	if members, err := v.api.MemberEndpoints(ctx); err == nil {
+		endpoints = append(endpoints, members.Value.Endpoints...)
+	}
+	return endpoints
 }

@@ -26,3 +26,12 @@ func TestNewTokenComesWithItsConnectionFile(t *testing.T) {
 		t.Errorf("%s, %v", got, err)
 	}
 }
+
+func TestConnectionFileHasOnlyThePublicAddress(t *testing.T) {
+	send := scripted(t, map[string]http.HandlerFunc{
+		"/v1/tokens": answers(200, `{"token":"licet_new"}`),
+		"/v1/status": answers(200, `{"public_url":"https://licet.example"}`),
+	})
+	send("POST", "/new/token", "_id=a&name=desks&role=client&pools=design")
+	wantPage(t, send("GET", "/secret", ""), 200, "the addresses to connect to: https://licet.example. Copy")
+}

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"crypto/x509"
 	"fmt"
 	"net/url"
@@ -28,11 +29,15 @@ func APICertificateEnd(c config.HTTP) (ends time.Time) {
 	return ends
 }
 
-// CheckAPIHost returns an error if clients would reject the API's certificate at the advertised address. The
-// configuration can still be valid, because a proxy may be in front of the node. The result is nil if the certificate
-// can't be read.
+// CheckAPIHost returns an error if clients would reject the API's certificate at the advertised or the public
+// address. The configuration can still be valid, because a proxy may be in front of the node. The result is nil if
+// the certificate can't be read.
 func CheckAPIHost(c config.HTTP) error {
-	advertised, err := url.Parse(c.Advertise)
+	return cmp.Or(checkHost(c, "http.advertise", c.Advertise), checkHost(c, "http.public_url", c.PublicURL))
+}
+
+func checkHost(c config.HTTP, setting, address string) error {
+	advertised, err := url.Parse(address)
 	if err != nil || c.Cert == "" || advertised.Scheme != "https" {
 		return nil //nolint:nilerr // the configuration was checked before
 	}
@@ -44,8 +49,8 @@ func CheckAPIHost(c config.HTTP) error {
 	if len(hosts) == 0 {
 		hosts = []string{"no host"}
 	}
-	return fmt.Errorf("%s is valid for %s, but not for %s, the host in http.advertise", c.Cert,
-		strings.Join(hosts, ", "), advertised.Hostname())
+	return fmt.Errorf("%s is valid for %s, but not for %s, the host in %s", c.Cert,
+		strings.Join(hosts, ", "), advertised.Hostname(), setting)
 }
 
 // APIHosts returns the names and addresses in http.cert, if that can be read.
@@ -62,5 +67,5 @@ func APIHosts(c config.HTTP) (hosts []string) {
 // HostRemedy is what to do about it.
 func HostRemedy(node string) string {
 	return "Move the certificate's files elsewhere and create a new one " +
-		"with `licet cluster tls node " + node + " --hosts LIST`, or correct http.advertise."
+		"with `licet cluster tls node " + node + " --hosts LIST`, or correct that setting."
 }

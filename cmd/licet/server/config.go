@@ -140,8 +140,10 @@ func CertificateFiles(c config.Config) transport.Files {
 // OwnHosts returns the names and addresses for a certificate that the node issues itself.
 func OwnHosts(c config.Config) []string {
 	hosts := append([]string{"localhost", "127.0.0.1", "::1", c.Node.Advertise.Host()}, c.TLS.Hosts...)
-	if api, err := url.Parse(c.HTTP.Advertise); err == nil {
-		hosts = append(hosts, api.Hostname())
+	for _, address := range []string{c.HTTP.Advertise, c.HTTP.PublicURL} {
+		if api, err := url.Parse(address); err == nil && address != "" {
+			hosts = append(hosts, api.Hostname())
+		}
 	}
 	slices.Sort(hosts)
 	return slices.Compact(hosts)

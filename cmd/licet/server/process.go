@@ -289,6 +289,7 @@ func apiOptions(
 		Certified:      certified,
 		Meter:          measured,
 		Tracer:         tracer,
+		PublicURL:      c.HTTP.PublicURL,
 		Authority:      func() []byte { return apiAuthority(c) },
 		LoginProvider:  apiv1.LoginProvider{Issuer: c.OIDC.Issuer, ClientID: cmp.Or(c.OIDC.LoginClientID, c.OIDC.Audience)},
 		Log:            log.Named("api"),

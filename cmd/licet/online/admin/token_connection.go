@@ -64,6 +64,28 @@ func beginConnection(s *command.Session, name string) (*connectionFile, error) {
 	if err != nil {
 		return nil, command.NotSaved(name, err)
 	}
+	endpoints, err := desktopEndpoints(s, c)
+	if err != nil {
+		saving.Discard()
+		return nil, err
+	}
+	if o.Certificate != nil {
+		s.Note("a connection file contains no client certificate. " +
+			"If the nodes require one, set LICET_CLIENT_CERT and LICET_CLIENT_KEY on each desktop")
+	}
+	return &connectionFile{connection.New(endpoints, nil, o.CA, ""), saving}, nil
+}
+
+// desktopEndpoints returns the cluster's public address. Without one, it returns the addresses that this command
+// uses, followed by the members' addresses.
+func desktopEndpoints(s *command.Session, c *client.Client) ([]string, error) {
+	status, err := c.Status(s.Ctx())
+	if err != nil && client.CodeOf(err) != apiv1.CodeForbidden {
+		return nil, err
+	}
+	if err == nil && status.Value.PublicURL != "" {
+		return []string{status.Value.PublicURL}, nil
+	}
 	a, err := c.Members(s.Ctx())
 	var members []apiv1.Member
 	known := s.EachNode(c)
@@ -76,21 +98,17 @@ func beginConnection(s *command.Session, name string) (*connectionFile, error) {
 			known = append(known, more.Value.Endpoints...)
 		}
 	default:
-		saving.Discard()
 		return nil, err
 	}
 	for _, m := range members {
+		known = append(known, m.HTTP)
 		if m.HTTP == "" {
 			s.Note("member %s is unreachable, so its address may be missing from the file. "+
 				"Add the address, or the desktops at its site can't keep working through a network partition",
 				command.Clean(m.ID))
 		}
 	}
-	if o.Certificate != nil {
-		s.Note("a connection file contains no client certificate. " +
-			"If the nodes require one, set LICET_CLIENT_CERT and LICET_CLIENT_KEY on each desktop")
-	}
-	return &connectionFile{connection.New(known, members, o.CA, ""), saving}, nil
+	return known, nil
 }
 
 // print writes the file, and shows the token without its secret.
