@@ -12,6 +12,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/health"
 )
 
 func clusterPage(v *visit) (*page, error) {
@@ -77,17 +78,20 @@ func checksPage(v *visit) (*page, error) {
 	}
 	p.Level = "ok"
 	s := p.table("Checks", "", stateHead, "Finding", "What to do")
-	checks := v.Examine(ctx, v.api)
-	urgency := map[string]int{"fail": 2, "warn": 1}
-	slices.SortStableFunc(checks, func(a, b Check) int { return urgency[b.Result] - urgency[a.Result] })
+	var report health.Report
+	report.CheckCluster(ctx, v.api, health.TakeSnapshot(ctx, v.api, v.api.Endpoints()))
+	checks := report.Findings
+	labels := map[health.Result]string{health.Passed: "OK", health.Warning: "Warning", health.Failed: "Failed"}
+	urgency := map[health.Result]int{health.Failed: 2, health.Warning: 1}
+	slices.SortStableFunc(checks, func(a, b health.Finding) int { return urgency[b.Result] - urgency[a.Result] })
 	for _, x := range checks {
-		state := badged(map[string]string{"ok": "OK", "warn": "Warning", "fail": "Failed"}[x.Result], x.Result)
-		finding := sentence(v.retold(refusal{detail: x.Detail}))
+		state := badged(labels[x.Result], string(x.Result))
+		finding := sentence(v.retold(refusal{detail: x.Title() + ": " + x.Detail}))
 		cure := either(x.Next == "", nil, withCommands(sentence(x.Next)))
 		s.add(state, cell{Parts: withCommands(finding)}, cell{Parts: cure})
-		if x.Result != "ok" {
+		if x.Result != health.Passed {
 			p.Title = "The cluster needs attention"
-			p.Level = checks[0].Result
+			p.Level = string(checks[0].Result)
 		}
 	}
 	return p, nil

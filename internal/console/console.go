@@ -6,7 +6,6 @@
 package console
 
 import (
-	"context"
 	"embed"
 	"net/http"
 	"strings"
@@ -17,7 +16,6 @@ import (
 	lru "github.com/hashicorp/golang-lru/v2"
 	"golang.org/x/sync/singleflight"
 
-	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/oidc"
@@ -38,8 +36,6 @@ type Options struct {
 	Issuer *oidc.Issuer
 	// IsNamed reports whether the rules of any pool name a group. It is required with an Issuer.
 	IsNamed func(group string) bool
-	// Examine runs the checks of `licet doctor` through a client.
-	Examine func(context.Context, *client.Client) []Check
 	// Basis changes with settings, prices, and the pools and contracts of a customer or of all. It is never 0.
 	Basis func(customer string) uint64
 	// Stopping is closed when the node is about to stop.
@@ -47,9 +43,6 @@ type Options struct {
 	// Log receives the console's own errors.
 	Log hclog.Logger
 }
-
-// Check is the result of one check of the cluster. Result is ok, warn or fail.
-type Check struct{ Result, Detail, Next string }
 
 type console struct {
 	Options

@@ -3,12 +3,12 @@ package console
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/health"
 	"github.com/licet/licet/internal/health/topology"
 )
 
@@ -147,7 +147,7 @@ func (s *survey) checkInstances() error {
 	return nil
 }
 
-// checkCluster reports a network partition, a wrong time, and a history that is too short.
+// checkCluster reports a network partition, the essential health checks, and failed notifications.
 func (s *survey) checkCluster() error {
 	if s.hosted() {
 		return nil
@@ -157,65 +157,61 @@ func (s *survey) checkCluster() error {
 		return err
 	}
 	s.noteRides(&s.alarms, a.Value)
-	if a.Value.TimeAheadMs != 0 {
-		what, next := noun.WrongTime(a.Value.TimeAheadMs)
-		s.alarms.advise("fail", "The time is wrong: "+what, next)
-	}
+	snapshot := &health.Snapshot{Nodes: []health.Node{{Value: &a.Value}}}
 	if !s.may(roles.MayRead) {
+		a.Value.History = nil // the audit trail doesn't concern this visitor
+		s.noteHealth(snapshot)
 		return nil
 	}
-	if a.Value.History != nil {
-		if what, next := noun.Reach(a.Value.ID, a.Value.History); next != "" {
-			s.due.advise("warn", "Old audit entries will be deleted too soon: "+what, next)
-		}
+	if snapshot.Members, err = s.members(); err != nil {
+		s.alarms.note("fail", nil, "%s", say(err))
+	} else {
+		s.nodes = []keyFigure{countHealthyNodes(snapshot.Members)}
 	}
-	s.checkNodes()
+	s.noteHealth(snapshot)
 	return s.checkDeliveries()
 }
 
-func (s *survey) checkNodes() {
-	members, err := s.members()
-	if err != nil {
-		s.alarms.note("fail", nil, "%s", say(err))
-		return
+func countHealthyNodes(members topology.Cluster) keyFigure {
+	healthy := len(members.Healthy())
+	count := keyFigure{Value: noun.Text(healthy) + " of " + noun.Text(len(members)), Of: "nodes healthy", To: "/cluster"}
+	if healthy < len(members) {
+		count.Level = "fail"
 	}
-	checks := []link{{Text: "View health checks", To: "/cluster/checks"}}
-	down := topology.Cluster(members).Where(func(m apiv1.Member) bool { return !m.Healthy }).IDs()
-	var expiring []string
-	for _, m := range members {
-		if ends := m.CertificateEnds; ends != nil && time.Until(*ends) < noun.CertificateSoon {
-			expiring = append(expiring, "node "+m.ID+" on "+ends.In(s.zone).Format("2 Jan 2006"))
-		}
-	}
-	s.nodes = []keyFigure{{
-		Value: noun.Text(len(members)-len(down)) + " of " + noun.Text(len(members)), Of: "nodes healthy",
-		Level: either(down == nil, "", "fail"), To: "/cluster",
-	}}
-	if down != nil {
-		s.alarms.note("fail", checks, either(len(down) == 1, "Node %s is", "Nodes %s are")+
-			" unreachable. The other sites keep working.", noun.Some(down))
-	}
-	noteLinks(&s.alarms, members)
-	if expiring != nil {
-		s.due.note("warn", checks, "Certificates expire soon: %s.", noun.Some(expiring))
-	}
-	s.checkSafeguards(members)
+	return count
 }
 
-// checkSafeguards has one note for each thing to do, however many nodes need it.
-func (s *survey) checkSafeguards(members []apiv1.Member) {
-	lines := noun.Safeguards(members, time.Now())
-	if s.may(roles.MayAdminister) {
-		lines = append(lines, noun.NotCopied(members)...)
-	}
-	lines = slices.DeleteFunc(lines, func(x noun.Upkeep) bool { return x.Next == "" })
-	for _, same := range grouped(lines, func(x noun.Upkeep) string { return x.Next }) {
-		var what []string
-		for _, x := range same {
-			what = append(what, x.What)
+// healthHeadings introduce the findings of each health check on the overview.
+var healthHeadings = map[string]string{
+	"time":     "The time is wrong: ",
+	"links":    "A link is broken: ",
+	"history":  "Old audit entries will be deleted too soon: ",
+	"backups":  "Check the backups: ",
+	"recovery": "Check the recovery file: ",
+}
+
+// noteHealth adds one note for each thing to do, however many nodes need it.
+func (s *survey) noteHealth(snapshot *health.Snapshot) {
+	var report health.Report
+	report.CheckEssentials(snapshot, s.may(roles.MayAdminister))
+	problems := slices.DeleteFunc(report.Findings, func(f health.Finding) bool { return f.Result == health.Passed })
+	for _, group := range grouped(problems, func(f health.Finding) string { return f.Next }) {
+		var details []string
+		for _, finding := range group {
+			details = append(details, finding.Detail)
 		}
-		check := either(same[0].Check == "backups", "backups", "recovery file")
-		s.due.advise("warn", "Check the "+check+": "+noun.Joined("; ", what...), same[0].Next)
+		first := group[0]
+		level := string(first.Result)
+		text := healthHeadings[first.Check] + noun.Joined("; ", details...)
+		switch first.Check {
+		case "members":
+			s.alarms.note(level, []link{{Text: "View health checks", To: "/cluster/checks"}},
+				"%s The other sites keep working.", sentence(text))
+		case "time", "links":
+			s.alarms.advise(level, text, first.Next)
+		default:
+			s.due.advise(level, text, first.Next)
+		}
 	}
 }
 

@@ -144,3 +144,14 @@ func TestOverviewDoesNotCallAnExpiryFine(t *testing.T) {
 		wantOrder(t, send("GET", "/", ""), `<h1 class="warn">Some users may be blocked`, "has expired")
 	}
 }
+
+func TestOverviewAndHealthPageShareTheirChecks(t *testing.T) {
+	send := scripted(t, map[string]http.HandlerFunc{
+		"/v1/status": answers(200, `{"id":"lyon","leader":"lyon","ready":true,"time_ahead_ms":7200000}`),
+		"/v1/cluster/members": answers(200, `{"members":[{"id":"lyon","healthy":true},
+			{"id":"paris","healthy":true,"certificate_ends":"2020-01-01T00:00:00Z"}]}`),
+	})
+	for _, path := range []string{"/", "/cluster/checks"} {
+		wantOrder(t, send("GET", path, ""), "2 hours ahead", "certificate of node paris expired")
+	}
+}

@@ -4,47 +4,49 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/health/topology"
 )
 
-// unreachableSites merges the nodes' reports, and says which of the sites are known to be running. The quorum's
-// numbers take precedence, because an isolated node doesn't learn of revocations.
-func unreachableSites(nodes []Asked) (sites map[string]apiv1.RidingSite, alive map[string]bool) {
-	sites = map[string]apiv1.RidingSite{}
-	alive = map[string]bool{}
-	for _, x := range nodes {
-		if x.Value == nil || x.Value.Riding == nil {
-			continue
-		}
-		for _, r := range *x.Value.Riding {
-			if known, ok := sites[r.Site]; !ok || known.Here {
-				sites[r.Site] = r
-			}
-			alive[r.Site] = alive[r.Site] || r.Here || r.Running
-		}
+// checkPartitions reports the network partitions that are going on, and what another one would do to the seats in
+// use. exposure is nil if the cluster has one site, or didn't respond.
+func (r *Report) checkPartitions(s *Snapshot, exposure *apiv1.Exposure) {
+	var problems Problems
+	problems.checkOngoingPartitions(s)
+	missing := topology.Cluster(s.Members).Where(func(m apiv1.Member) bool { return !m.Healthy && m.Index == nil })
+	if exposure != nil && len(missing) > 0 && len(problems) == 0 {
+		problems.add("Start the missing nodes, or restore the network connection to them.",
+			"these nodes are down, or isolated by a network partition: %s", strings.Join(missing.IDs(), ", "))
 	}
-	return sites, alive
+	if len(problems) > 0 || exposure == nil {
+		// The sites of missing members are unknown, so the sites' networks can't be checked.
+		problems.CheckExposure(exposure)
+		r.addProblems(Warning, partitionCheck, problems)
+		return
+	}
+	r.checkSiteNetworks(exposure, noun.Sites(s.Members))
 }
 
-// partitions reports the seats that are kept through a network partition, once for each site (rule S2).
-func (f *diagnosis) partitions(nodes []Asked) {
-	sites, alive := unreachableSites(nodes)
+// checkOngoingPartitions reports the seats that are kept through a network partition, once for each site (rule S2).
+func (p *Problems) checkOngoingPartitions(s *Snapshot) {
+	sites, alive := unreachableSites(s)
 	for _, site := range slices.Sorted(maps.Keys(sites)) {
-		r := sites[site]
+		kept := sites[site]
 		markDown := "`licet cluster mark-down " + site + "` frees the seats."
 		var next string
 		switch {
-		case r.Gone:
-			f.add("If the programs that used the old node have stopped, "+markDown,
+		case kept.Gone:
+			p.add("If the programs that used the old node have stopped, "+markDown,
 				"a node at site %s was removed or replaced: its leases block %s until %s",
-				site, noun.Count(r.Seats, "seat"), noun.When(r.Until))
+				site, noun.Count(kept.Seats, "seat"), noun.When(kept.Until))
 			continue
-		case QuorumLost(nodes) != nil:
-			f.add("Recover the cluster before then. Tell users to keep their programs open.",
+		case QuorumLost(s.Nodes) != nil:
+			p.add("Recover the cluster before then. Tell users to keep their programs open.",
 				"programs at site %s keep %s without a quorum, until %s",
-				site, noun.Count(r.Seats, "seat"), noun.When(r.Until))
+				site, noun.Count(kept.Seats, "seat"), noun.When(kept.Until))
 			continue
 		case alive[site]:
 			next = "Restore the network connection, or start the other nodes. " +
@@ -53,14 +55,35 @@ func (f *diagnosis) partitions(nodes []Asked) {
 			next = "Restore the network connection. If the site has lost power and no program is running there, " +
 				markDown
 		}
-		stay, revoked := "stay", ""
-		if r.Seats == 1 {
+		stay := "stay"
+		if kept.Seats == 1 {
 			stay = "stays"
 		}
-		if r.Revoked > 0 {
-			revoked = fmt.Sprintf("; %s will end when the site reconnects", noun.Count(r.Revoked, "revoked lease"))
+		revoked := ""
+		if kept.Revoked > 0 {
+			revoked = fmt.Sprintf("; %s will end when the site reconnects", noun.Count(kept.Revoked, "revoked lease"))
 		}
-		f.add(next, "site %s is unreachable: %s %s in use for the partition grace period, until %s at the latest%s", site,
-			noun.Count(r.Seats, "seat"), stay, noun.When(r.Until), revoked)
+		p.add(next,
+			"site %s is unreachable: %s %s in use for the partition grace period, until %s at the latest%s", site,
+			noun.Count(kept.Seats, "seat"), stay, noun.When(kept.Until), revoked)
 	}
+}
+
+// unreachableSites merges the nodes' reports, and says which of the sites are known to be running. The quorum's
+// numbers take precedence over a site's own (Here), because an isolated node doesn't learn of revocations.
+func unreachableSites(s *Snapshot) (sites map[string]apiv1.RidingSite, alive map[string]bool) {
+	sites = map[string]apiv1.RidingSite{}
+	alive = map[string]bool{}
+	for _, status := range s.Statuses() {
+		if status.Riding == nil {
+			continue
+		}
+		for _, report := range *status.Riding {
+			if known, ok := sites[report.Site]; !ok || known.Here {
+				sites[report.Site] = report
+			}
+			alive[report.Site] = alive[report.Site] || report.Here || report.Running
+		}
+	}
+	return sites, alive
 }

@@ -47,7 +47,6 @@ func commands() []func() *cli.Command {
 		admin.Backup, admin.Restore, install.RecoveryFile, install.Invite, install.ShutOut, install.Convert,
 		health.Alive, health.Ready, server.Config, certs.TLS, admin.Keys, admin.Gossip, datadir.Debug)
 	settings := command.With(admin.Settings, history.Price, admin.Webhook, admin.Notice)
-	node := func() *cli.Command { return server.Command(health.ForConsole) }
 	return slices.Concat(
 		command.Section("Get started", dev.Command, login.Login, health.Status, live.Top),
 		command.Section("Use seats",
@@ -59,7 +58,7 @@ func commands() []func() *cli.Command {
 			command.With(history.Audit, history.Events), observe.Command),
 		command.Section("Sell licenses", signing.Vendor, admin.Customer, signing.Verify),
 		command.Section("Operate the cluster",
-			install.Init, install.Join, node, health.Doctor, cluster, admin.Token, settings),
+			install.Init, install.Join, server.Command, health.Doctor, cluster, admin.Token, settings),
 		command.Section("Other", login.Logout, command.Completion, command.Version),
 	)
 }

@@ -16,10 +16,10 @@ import (
 	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/cmd/licet/online/health"
 	"github.com/licet/licet/cmd/licet/server"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/health"
 	"github.com/licet/licet/internal/system/pace"
 )
 
@@ -92,21 +92,21 @@ func runShutOut(s *command.Session) error {
 
 func (x *shutOut) begin() error {
 	// After an interruption, the secrets have to be replaced anyway.
-	resumes := x.last.Name == health.ShutOutBegun && !x.isMember
+	resumes := x.last.Name == health.RevocationBegun && !x.isMember
 	if earlier := x.revokedAt(); !earlier.IsZero() && !resumes && !x.Bool("force") {
 		return x.sayAlreadyRevoked(earlier)
 	}
 	// Until the authority is replaced, the thief can pose as a member and fetch keys. Until the tokens are, he can
 	// export the signing key. So that key comes last.
-	begun := func() error { return x.mark(health.ShutOutBegun, ofPeople) }
-	done := func() error { return x.mark(health.ShutOutDone(x.node), ofPeople) }
+	begun := func() error { return x.mark(health.RevocationBegun, ofPeople) }
+	done := func() error { return x.mark(health.RevocationDone(x.node), ofPeople) }
 	return x.carryOut(x.plan(x.tokens, x.keys), begun, x.removeNode, x.replaceAuthority, x.replaceTokenFiles, begun, x.rotateKeys, done)
 }
 
 // revokedAt returns when a node of this name was last revoked, or zero.
 func (x *shutOut) revokedAt() time.Time {
 	for _, mark := range slices.Backward(x.marks) {
-		if x.node != "" && mark.Name == health.ShutOutDone(x.node) {
+		if x.node != "" && mark.Name == health.RevocationDone(x.node) {
 			return mark.Created
 		}
 	}
@@ -124,7 +124,7 @@ func (x *shutOut) sayAlreadyRevoked(at time.Time) error {
 			x.node, noun.When(at))
 	}
 	var p plan
-	if x.last.Name != health.ShutOutFinished {
+	if x.last.Name != health.RevocationFinished {
 		p = x.plan(only(x.tokens, x.wasKnown), x.keys[1:])
 	}
 	message := fmt.Sprintf("Node %s was already revoked at %s, so nothing was changed. %s",
@@ -296,19 +296,19 @@ func (x *shutOut) put(m apiv1.Member, secrets *clusterpb.PutSecretsRequest) (*cl
 
 // wasKnown reports whether a token is from before the last run.
 func (x *shutOut) wasKnown(t apiv1.Token) bool {
-	return t.ID < x.last.ID && t.Person == "" && !health.MarksShutOut(t)
+	return t.ID < x.last.ID && t.Person == "" && !health.IsRevocationMarker(t)
 }
 
 // finish ends what the first run has kept for programs.
 func (x *shutOut) finish() error {
 	switch last := x.last; last.Name {
-	case health.ShutOutBegun:
+	case health.RevocationBegun:
 		return command.Failf(command.ExitRefused, "Run it again, without --finish.",
 			"`licet cluster revoke-node` was interrupted at %s. Nothing was changed.", noun.When(last.Created))
 	case "":
 		return command.Failf(command.ExitRefused, "Begin with `licet cluster revoke-node NODE --dry-run`.",
 			"no node was revoked, so there is nothing to finish")
-	case health.ShutOutFinished:
+	case health.RevocationFinished:
 		return x.PrintOwn(plan{}, func(p *command.Page) {
 			p.Line("The revocation was already finished at %s. Nothing is left to do.", noun.When(last.Created))
 		})
@@ -323,7 +323,7 @@ func (x *shutOut) finish() error {
 	return x.carryOut(p, func() error {
 		return x.revoke(x.wasKnown)
 	}, x.retireKeys, x.dropFormerAuthorities, func() error {
-		return x.mark(health.ShutOutFinished, health.MarksShutOut)
+		return x.mark(health.RevocationFinished, health.IsRevocationMarker)
 	})
 }
 

@@ -8,8 +8,8 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/cmd/licet/online/health"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/health"
 )
 
 // lately is for how long a token must have been unused to count as replaced. Desktops are off at night and over a
@@ -60,7 +60,7 @@ func (x plan) show(p *command.Page) {
 func (x *shutOut) plan(tokens []apiv1.Token, keys []string) (p plan) {
 	c := x.config
 	files := !x.Bool("keep-files")
-	people := tokenList(only(tokens, func(t apiv1.Token) bool { return ofPeople(t) && !health.MarksShutOut(t) }))
+	people := tokenList(only(tokens, func(t apiv1.Token) bool { return ofPeople(t) && !health.IsRevocationMarker(t) }))
 	programs := tokenList(only(tokens, func(t apiv1.Token) bool { return t.Person == "" && ofPrograms(t) }))
 	contracts := x.boundTo(keys)
 	clientsTrustIt := x.replacesAuthority() && c.APIUsesOwnCertificate()

@@ -9,9 +9,9 @@ import (
 	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/cmd/licet/online/health"
 	"github.com/licet/licet/cmd/licet/server"
 	"github.com/licet/licet/config"
+	"github.com/licet/licet/internal/health"
 )
 
 // shutOut is one run of `licet cluster revoke-node`, with what it has found before it changes anything.
@@ -120,10 +120,10 @@ func (x *shutOut) readCluster() (err error) {
 	if x.tokens, err = health.AllTokens(ctx, x.api.Tokens); err != nil {
 		return err
 	}
-	if x.marks, err = health.ShutOutMarks(ctx, x.api); err != nil {
+	if x.marks, err = health.RevocationMarkers(ctx, x.api); err != nil {
 		return err
 	}
-	x.last = health.LastMark(x.marks)
+	x.last = health.LastMarker(x.marks)
 	contracts, err := command.Pages(func(after string) (*client.Answer[apiv1.ContractList], error) {
 		return x.api.Contracts(ctx, client.ContractPage{After: after})
 	}, func(l *apiv1.ContractList) string { return l.Next })

@@ -6,7 +6,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/licet/licet/client"
 	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/config"
 	"github.com/licet/licet/internal/console"
@@ -14,20 +13,17 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// Examiner checks the health of a cluster through one node.
-type Examiner = func(context.Context, *client.Client) []console.Check
-
 // withConsole puts the web pages in front of the API, unless they are turned off. They stop waiting for changes when ctx ends.
 func withConsole(
 	ctx context.Context, c config.Config, handler http.Handler, running *cluster.Node,
-	certificates *transport.Certificates, signsIn *oidc.Issuer, examine Examiner, log hclog.Logger,
+	certificates *transport.Certificates, signsIn *oidc.Issuer, log hclog.Logger,
 ) http.Handler {
 	if !c.HTTP.Console {
 		return handler
 	}
 	return console.New(console.Options{
 		Basis: func(customer string) uint64 { return running.View().Of(customer).RecommendationInputs() },
-		API:   handler, Key: running.SessionKey, Issuer: signsIn, Examine: examine, Stopping: ctx.Done(), Log: log,
+		API:   handler, Key: running.SessionKey, Issuer: signsIn, Stopping: ctx.Done(), Log: log,
 		IsNamed:   func(group string) bool { return running.View().GroupIsNamed(group) },
 		Authority: func() []byte { return apiAuthority(c) },
 		OnlyBrowsers: func(host string) bool {

@@ -31,7 +31,6 @@ type Process struct {
 	Read    func() (config.Config, error)
 	Logs    io.Writer
 	Version string
-	Examine Examiner
 	// Clock and BackupTick are for tests that move the clock. If they are zero, the node has the
 	// system's clock and writes no scheduled backup in its first minute.
 	Clock      cluster.Clock
@@ -134,7 +133,7 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 	go watchExpiry(ctx, log, all...)
 	defer stopReloads()
 	log.Info("started", "version", p.Version, "http", c.HTTP.Advertise, "address", c.Node.Advertise)
-	front := withConsole(ctx, c, handler, running, certificates, signsIn, p.Examine, log.Named("console"))
+	front := withConsole(ctx, c, handler, running, certificates, signsIn, log.Named("console"))
 	return serve(ctx, running, listener, handler, api.Server(front, api.DefaultTimeouts(c.Limits.RequestTimeout), log.Named("http")), log)
 }
 

@@ -23,8 +23,8 @@ const (
 	drainTimeout = 5 * time.Second
 )
 
-// Command is `licet server`. The console shows what examine finds.
-func Command(examine Examiner) *cli.Command {
+// Command is `licet server`.
+func Command() *cli.Command {
 	return command.Verb{
 		Name: "server", Usage: "run a node",
 		About: "The node runs until it receives SIGINT or SIGTERM. On SIGHUP it reloads its certificates and\n" +
@@ -53,7 +53,7 @@ func Command(examine Examiner) *cli.Command {
 			read := func() (config.Config, error) { return LoadConfig(s, s.String("config")) }
 			c, err := read()
 			if err == nil {
-				err = notMember(PortTaken(Process{Read: read, Logs: s.Err, Version: s.Program.Version, Examine: examine}.Run(s.Ctx(), c)))
+				err = notMember(PortTaken(Process{Read: read, Logs: s.Err, Version: s.Program.Version}.Run(s.Ctx(), c)))
 			}
 			if s.Bool("stay-down") && s.Ctx().Err() == nil {
 				return stayDown(s, err)

@@ -73,11 +73,12 @@ func (c Cluster) leaders(lost []string) (possible Cluster) {
 // might then have no node with a link to the leader in both directions, which a node needs to grant seats.
 func (c Cluster) afterLoss(site string) (quorum bool, stranded []string) {
 	lost := c.At(site).IDs()
-	leaders, left := c.leaders(lost), c.survivors(lost)
+	leaders := c.leaders(lost)
+	survivors := c.survivors(lost)
 	for _, other := range noun.Sites(c) {
 		strands := func(leader apiv1.Member) bool {
 			linked := func(m apiv1.Member) bool { return !Broken(leader, m) && !Broken(m, leader) }
-			return !slices.ContainsFunc(left.At(other), linked)
+			return !slices.ContainsFunc(survivors.At(other), linked)
 		}
 		if other != site && slices.ContainsFunc(leaders, strands) {
 			stranded = append(stranded, other)
@@ -101,7 +102,8 @@ func (c Cluster) WeakPoint() []string {
 	return nil
 }
 
-// fatalLoss adds so many of the candidates to lost that no leader is possible. It returns nil if no choice does that.
+// fatalLoss tries each way to add `more` of the candidates to the lost members. It returns the first set that leaves
+// no possible leader, or nil.
 func (c Cluster) fatalLoss(lost, candidates []string, more int) []string {
 	if more == 0 && len(c.leaders(lost)) == 0 {
 		return lost

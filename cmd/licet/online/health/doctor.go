@@ -1,22 +1,16 @@
 package health
 
 import (
-	"context"
 	"fmt"
 	"slices"
-	"strings"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/cmd/licet/server"
-	"github.com/licet/licet/config"
-	"github.com/licet/licet/internal/console"
 	"github.com/licet/licet/internal/display/noun"
-	"github.com/licet/licet/internal/health/topology"
+	"github.com/licet/licet/internal/health"
 )
 
 // Doctor is `licet doctor`.
@@ -43,6 +37,7 @@ func Doctor() *cli.Command {
 			"  keys        warns if `licet cluster revoke-node` was interrupted, or is not finished\n" +
 			"  partitions  warns about isolated sites, and about pools and seats that would not keep working through\n" +
 			"              a network partition; in JSON and in a pipe, the name of this check is cuts\n" +
+			"  address     warns if nodes disagree about http.public_url, or it stands for several sites\n" +
 			"  gossip      warns if a node can't reach another node's gossip port over TCP or UDP\n" +
 			"  contracts   warns if a contract's vendor key was revoked, or the vendor's programs reject its seats\n" +
 			"  seats       warns about purchased seats that no pool can grant\n" +
@@ -78,65 +73,15 @@ func Doctor() *cli.Command {
 	}.Command()
 }
 
-// grade is what a check came to.
-type grade string
-
-const (
-	fine   grade = "ok"
-	warned grade = "warn"
-	failed grade = "fail"
-)
-
-// checked is one line of a report.
-type checked struct {
-	Result grade  `json:"result"`
-	Check  string `json:"check"`
-	Detail string `json:"detail"`
-	Next   string `json:"next,omitempty"`
-}
-
-// title is the name of the check for people. JSON and pipes keep the released name, which scripts parse.
-func (c checked) title() string {
-	if c.Check == "cuts" {
-		return "partitions"
-	}
-	return c.Check
-}
-
-// doctor collects the results of checks.
+// doctor is one run of `licet doctor`. It checks this machine's node itself, and leaves the checks of the cluster to
+// internal/health.
 type doctor struct {
 	*command.Session
-	Checks []checked `json:"checks"`
-	// unborn is true if neither this machine's node nor any that it names belongs to a cluster yet.
-	unborn bool
-	// silentPeers has the index in Checks for each address in cluster.peers that didn't respond.
+	health.Report
+	// noClusterYet is true if neither this machine's node nor any of its peers belongs to a cluster.
+	noClusterYet bool
+	// silentPeers has the index in Findings for each address in cluster.peers that didn't respond.
 	silentPeers map[string]int
-}
-
-func (d *doctor) ok(check, format string, args ...any) {
-	d.Checks = append(d.Checks, checked{fine, check, fmt.Sprintf(format, args...), ""})
-}
-
-func (d *doctor) warn(check, next, format string, args ...any) {
-	d.Checks = append(d.Checks, checked{warned, check, fmt.Sprintf(format, args...), next})
-}
-
-func (d *doctor) fail(check, next, format string, args ...any) {
-	d.Checks = append(d.Checks, checked{failed, check, fmt.Sprintf(format, args...), next})
-}
-
-// took reports what a group of checks found: each of it is a warning, and nothing is fine.
-func (d *doctor) took(check string, f diagnosis, format string, args ...any) {
-	d.warnOf(check, f)
-	if len(f.wrong) == 0 {
-		d.ok(check, format, args...)
-	}
-}
-
-func (d *doctor) warnOf(check string, f diagnosis) {
-	for _, wrong := range f.wrong {
-		d.warn(check, wrong.next, "%s", wrong.what)
-	}
 }
 
 func runDoctor(s *command.Session) error {
@@ -147,215 +92,79 @@ func runDoctor(s *command.Session) error {
 		s.IgnoreLogin()
 	}
 	d := &doctor{Session: s, silentPeers: map[string]int{}}
-	o, err := s.ClientOptions()
+	options, err := s.ClientOptions()
 	if err != nil {
 		return err
 	}
 	if s.String("config") != "" {
-		d.examineNode(&o)
+		if err := d.checkLocalNode(&options); err != nil {
+			return err
+		}
 	}
-	if d.unborn {
-		d.warn("cluster", "Start all nodes. They form the cluster when they find each other.",
+	if d.noClusterYet {
+		d.Warn("cluster", "Start all nodes. They form the cluster when they find each other.",
 			"the nodes have not formed a cluster yet")
 	} else {
-		d.examineCluster(o)
+		d.checkEndpoints(options)
 	}
-	bad := d.count(failed)
-	if err := s.PrintOwn(map[string]any{"checks": d.Checks}, d.show); err != nil || bad == 0 {
+	failures := d.Count(health.Failed)
+	if err := s.PrintOwn(map[string]any{"checks": d.Findings}, d.show); err != nil || failures == 0 {
 		return err
 	}
 	return &command.Failure{
-		Exit: command.ExitInternal, Code: "unhealthy", Detail: fmt.Sprintf("%d of %d checks failed.", bad, len(d.Checks)),
-		Next: "Follow the next step under each failed check, starting at the top. Then run the command again.",
+		Exit: command.ExitInternal, Code: "unhealthy",
+		Detail: fmt.Sprintf("%d of %d checks failed.", failures, len(d.Findings)),
+		Next:   "Follow the next step under each failed check, starting at the top. Then run the command again.",
 	}
-}
-
-func (d *doctor) count(v grade) (n int) {
-	for _, c := range d.Checks {
-		if c.Result == v {
-			n++
-		}
-	}
-	return n
 }
 
 func (d *doctor) show(p *command.Page) {
-	for _, c := range d.Checks {
-		name := c.Check
+	for _, finding := range d.Findings {
+		name := finding.Check
 		if p.Short {
-			name = c.title()
+			name = finding.Title()
 		}
-		p.Line("%-4s  %-13s %s", c.Result, name, command.Clean(c.Detail))
-		if c.Next != "" {
-			p.Line("      next: %s", command.Clean(c.Next))
+		p.Line("%-4s  %-13s %s", finding.Result, name, command.Clean(finding.Detail))
+		if finding.Next != "" {
+			p.Line("      next: %s", command.Clean(finding.Next))
 		}
 	}
-	p.Line("\n%s: %d ok, %s, %d failed",
-		noun.Count(len(d.Checks), "check"), d.count(fine), noun.Count(d.count(warned), "warning"), d.count(failed))
+	p.Line("\n%s: %d ok, %s, %d failed", noun.Count(len(d.Findings), "check"),
+		d.Count(health.Passed), noun.Count(d.Count(health.Warning), "warning"), d.Count(health.Failed))
 }
 
-// examineCluster asks the nodes at the endpoints, and what they say of the others.
-func (d *doctor) examineCluster(o client.Options) {
-	c, err := client.New(o)
+// checkEndpoints checks the cluster at the endpoints, including the members that are not among them.
+func (d *doctor) checkEndpoints(options client.Options) {
+	c, err := client.New(options)
 	if err != nil {
-		d.fail("cluster", "Specify the nodes' addresses with --endpoints.", "%v", err)
+		d.Fail("cluster", "Specify the nodes' addresses with --endpoints.", "%v", err)
 		return
 	}
 	defer c.Close()
-	nodes := AskAll(d.Ctx(), c, d.EachNode(c))
-	members := membersOf(d.Ctx(), c, nodes)
-	var indirect diagnosis
-	for _, x := range AskAll(d.Ctx(), c, unasked(nodes, members)) {
-		healthy := func(m apiv1.Member) bool { return m.Healthy && m.HTTP == x.Endpoint }
-		if x.Value == nil && slices.ContainsFunc(members, healthy) {
-			indirect.add("This is normal behind a load balancer. Otherwise check the firewall and http.advertise.",
-				"the node at %s is healthy, but this command can't query it to check its disk", x.Endpoint)
-			continue
-		}
-		nodes = append(nodes, x)
-	}
-	d.excuseFormerPeers(members)
-	whole := examine(nodes, members, max(len(nodes), len(members)))
-	if whole.code != command.ExitOK {
-		d.fail("cluster", whole.next, "%s", whole.summary)
+	snapshot := takeSnapshot(d.Session, c, true)
+	snapshot.ExcuseIndirect()
+	d.excuseFormerPeers(snapshot.Members)
+	if diagnosis := snapshot.Diagnose(); diagnosis.State == health.Working {
+		d.OK("cluster", "%s", diagnosis.Summary)
 	} else {
-		d.ok("cluster", "%s", whole.summary)
+		d.Fail("cluster", diagnosis.Next, "%s", diagnosis.Summary)
 	}
-	d.warnOf("node", indirect)
-	if brief(nodes) == "" {
-		d.examineParts(c, nodes, members)
+	if !snapshot.IsBrief() {
+		d.CheckCluster(d.Ctx(), c, snapshot)
 	}
 }
 
-// examineParts looks at each node that was asked, at the members, and at what the cluster holds.
-func (d *doctor) examineParts(c *client.Client, nodes []Asked, members []apiv1.Member) {
-	d.examineAnswers(nodes)
-	var clock diagnosis
-	clock.clusterTime(nodes)
-	for _, wrong := range clock.wrong {
-		d.fail("time", wrong.next, "%s", wrong.what)
-	}
-	var partitions diagnosis
-	partitions.partitions(nodes)
-	if members == nil {
-		d.warnOf("cuts", partitions)
-		d.warn("members", "Fix the problem above first.",
-			"licet reached no leader, so it could not check the members, their versions and their clocks")
-		return
-	}
-	var absent, quorum, clocks diagnosis
-	absent.absent(nodes, members)
-	if slices.ContainsFunc(members, LostData) && len(absent.wrong) == 0 {
-		absent.add("Fix the problem above.",
-			"all %d members are present, but not all of them have their data", len(members))
-	}
-	present := fmt.Sprintf("all %d members are present", len(members))
-	if len(members) == 1 {
-		present = "the only member is present"
-	}
-	d.took("members", absent, "%s", present)
-	quorum.quorum(members)
-	d.took("quorum", quorum, "%s", quorumText(len(topology.Cluster(members).Voters())))
-	d.report(topology.Cluster(members).Findings())
-	clocks.clocks(allowedSkew(nodes), members)
-	d.took("clocks", clocks, "%s within %s of each other", noun.Count(len(members), "member"), worstClock(members))
-	versions := versionsOf(members)
-	if len(versions) > 1 {
-		d.warn("versions", "Finish upgrading all nodes.",
-			"the members run different versions: %s", strings.Join(versions, ", "))
-	} else {
-		d.ok("versions", "all members run %s", strings.Join(versions, ""))
-	}
-	d.examineCounts(members)
-	d.report(append(noun.Safeguards(members, time.Now()), noun.NotSetUp(members)...))
-	d.examineContracts(c)
-	d.examineTokens(c)
-	d.examineSetback(nodes)
-	d.examineShutOut(c)
-	d.examinePartitions(partitions, exposureOf(d.Ctx(), c, nodes, members), members)
-	d.examineGossip(members)
-	d.examineNames(c, members)
-}
-
-func (d *doctor) report(lines []noun.Upkeep) {
-	for _, line := range lines {
-		if line.Next == "" {
-			d.ok(line.Check, "%s", line.What)
-		} else {
-			d.warn(line.Check, line.Next, "%s", line.What)
+// excuseFormerPeers turns the failure of a silent peer into a warning if the peer is no longer a member.
+func (d *doctor) excuseFormerPeers(members []apiv1.Member) {
+	for address, i := range d.silentPeers {
+		hasAddress := func(m apiv1.Member) bool { return m.Address == address }
+		if len(members) > 0 && !slices.ContainsFunc(members, hasAddress) {
+			d.Findings[i] = health.Finding{
+				Result: health.Warning,
+				Check:  "peers",
+				Detail: address + " doesn't respond, and is not the address of any member",
+				Next:   "Replace it in cluster.peers with a current address, which `licet cluster members` shows.",
+			}
 		}
 	}
-}
-
-// examineAnswers reports each node by what it says of itself.
-func (d *doctor) examineAnswers(nodes []Asked) {
-	var all diagnosis
-	contradiction := all.compare(nodes)
-	for _, wrong := range all.wrong {
-		if contradiction {
-			d.fail("replicas", wrong.next, "%s", wrong.what)
-		} else {
-			d.warn("replicas", wrong.next, "%s", wrong.what)
-		}
-	}
-	for _, x := range nodes {
-		if x.Value == nil {
-			e, _ := command.AsFailure(x.err)
-			d.fail("node", e.Next, "%s", describeSilence(x.Endpoint, e.Detail))
-			continue
-		}
-		var f diagnosis
-		f.readiness(x.Value)
-		f.vitals(x.Value, time.Now())
-		d.took("node", f, "%s is ready, %s", x.Value.ID, strings.Join(strengths(x), ", "))
-	}
-	d.examineHistory(nodes)
-}
-
-// examineHistory says how far back history will reach on the node where that is least.
-func (d *doctor) examineHistory(nodes []Asked) {
-	var least *apiv1.NodeStatus
-	for _, x := range nodes {
-		if v := x.Value; v != nil && v.History != nil && (least == nil || v.History.ReachDays < least.History.ReachDays) {
-			least = v
-		}
-	}
-	if least == nil {
-		return
-	}
-	if what, next := noun.Reach(least.ID, least.History); next != "" {
-		d.warn("history", next, "%s", what)
-	} else {
-		d.ok("history", "%s", what)
-	}
-}
-
-// within bounds a part of the examination.
-func (d *doctor) within(limit time.Duration) (context.Context, context.CancelFunc) {
-	return context.WithTimeout(d.Ctx(), limit)
-}
-
-// loadForDoctor is loadConfig whose error becomes a line.
-func (d *doctor) loadForDoctor(file string) (config.Config, bool) {
-	c, err := server.LoadConfig(d.Session, file)
-	if err == nil {
-		d.ok("config", "%s and the files that it refers to are valid (node %s)", file, c.Node.ID)
-		return c, true
-	}
-	f, _ := command.AsFailure(err)
-	d.fail("config", f.Next, "%s", strings.ReplaceAll(f.Detail, "\n", "; "))
-	return c, false
-}
-
-// ForConsole is the doctor for a client that reaches one node only.
-func ForConsole(ctx context.Context, c *client.Client) (checks []console.Check) {
-	d := &doctor{Session: &command.Session{Context: &cli.Context{Context: ctx}}}
-	nodes := AskAll(ctx, c, c.Endpoints())
-	d.examineParts(c, nodes, membersOf(ctx, c, nodes))
-	for _, x := range d.Checks {
-		checks = append(checks, console.Check{
-			Result: string(x.Result), Detail: x.title() + ": " + x.Detail, Next: x.Next,
-		})
-	}
-	return checks
 }

@@ -1,3 +1,5 @@
+//go:build !windows
+
 package health
 
 import (
@@ -10,50 +12,54 @@ import (
 	"time"
 
 	"github.com/licet/licet/cluster"
+	"github.com/licet/licet/internal/health"
 )
 
 const (
-	// diskWrites of diskWrite bytes are forced to disk one by one, within diskTime.
-	diskWrites = 64
-	diskWrite  = 4096
-	diskTime   = 3 * time.Second
-	// Each write to the cluster waits for such a write on a majority.
-	diskSlow = 20 * time.Millisecond
-	diskBad  = 200 * time.Millisecond
+	// To measure a disk, the doctor writes and syncs up to probeWrites blocks, for at most probeTime.
+	probeWrites     = 64
+	probeBlockBytes = 4096
+	probeTime       = 3 * time.Second
+	// The thresholds for one such write. Each change to the cluster waits for one on a quorum of nodes.
+	warnLatency = 20 * time.Millisecond
+	failLatency = 200 * time.Millisecond
+	// minFreeBytes is the free space below which a node should not be started.
+	minFreeBytes = 100 << 20
 )
 
-// examineDisk measures the disk of the data directory, or of where it will be made.
-func (d *doctor) examineDisk(dir string) {
+// checkDisk checks the free space and the speed of the data directory's disk. The directory need not exist yet.
+func (d *doctor) checkDisk(dir string) {
 	if disk, err := cluster.DiskOf(dir); err != nil {
-		d.warn("space", "Check the free space with `df`.", "%s: %v", dir, err)
+		d.Warn("space", "Check the free space with `df`.", "%s: %v", dir, err)
 	} else {
-		d.examineSpace(dir, disk)
+		d.checkSpace(dir, disk)
 	}
-	where, err := existing(dir)
+	probeDir, err := nearestExistingDir(dir)
 	if err == nil {
-		err = d.measureDisk(where)
+		err = d.measureDisk(probeDir)
 	}
 	if err != nil {
-		d.fail("disk", "The node must be able to write there. Check the owner, mode and file system of the "+
+		d.Fail("disk", "The node must be able to write there. Check the owner, mode and file system of the "+
 			"directory, and run the command as root or as the node's user.", "%v", err)
 	}
 }
 
-func (d *doctor) examineSpace(dir string, disk cluster.Disk) {
+func (d *doctor) checkSpace(dir string, disk cluster.Disk) {
 	const next = "Free some space, or enlarge the disk: a node with a full disk stops."
-	text := fmt.Sprintf("%s of %s left for %s", amountOf(disk.Free), amountOf(disk.Size), dir)
+	text := fmt.Sprintf("%s of %s left for %s",
+		health.FormatBytes(disk.Free), health.FormatBytes(disk.Size), dir)
 	switch {
-	case disk.Free < spaceLeast:
-		d.fail("space", next, "%s", text)
-	case spaceLow(disk.Free, disk.Size):
-		d.warn("space", next, "%s", text)
+	case disk.Free < minFreeBytes:
+		d.Fail("space", next, "%s", text)
+	case health.IsSpaceLow(disk.Free, disk.Size):
+		d.Warn("space", next, "%s", text)
 	default:
-		d.ok("space", "%s", text)
+		d.OK("space", "%s", text)
 	}
 }
 
-// existing is the directory, or the nearest one above it that there is.
-func existing(dir string) (string, error) {
+// nearestExistingDir returns dir if it exists, and otherwise its closest ancestor that does.
+func nearestExistingDir(dir string) (string, error) {
 	for {
 		info, err := os.Stat(dir)
 		switch {
@@ -66,38 +72,42 @@ func existing(dir string) (string, error) {
 	}
 }
 
+// measureDisk times synced writes to a temporary file in dir.
 func (d *doctor) measureDisk(dir string) (err error) {
 	f, err := os.CreateTemp(dir, ".doctor-*")
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, f.Close(), os.Remove(f.Name())) }()
-	var took []time.Duration
-	block := make([]byte, diskWrite)
-	for began := time.Now(); len(took) < diskWrites && time.Since(began) < diskTime; {
-		at := time.Now()
-		if _, err := f.WriteAt(block, int64(len(took))*diskWrite); err != nil {
+	var latencies []time.Duration
+	block := make([]byte, probeBlockBytes)
+	for start := time.Now(); len(latencies) < probeWrites && time.Since(start) < probeTime; {
+		writeStart := time.Now()
+		if _, err := f.WriteAt(block, int64(len(latencies))*probeBlockBytes); err != nil {
 			return err
 		}
 		if err := syncData(f); err != nil {
 			return err
 		}
-		took = append(took, time.Since(at))
+		latencies = append(latencies, time.Since(writeStart))
 	}
-	slices.Sort(took)
-	median, worst := took[len(took)/2], took[len(took)-1]
+	slices.Sort(latencies)
+	median := latencies[len(latencies)/2]
+	worst := latencies[len(latencies)-1]
 	text := fmt.Sprintf("writing 4 KiB to disk in %s takes %s (median), and %s at worst, over %d writes", dir,
-		precise(median), precise(worst), len(took))
+		formatLatency(median), formatLatency(worst), len(latencies))
 	const next = "Put node.data_dir on a dedicated disk. Every write waits for the disks of a quorum of nodes."
 	switch {
-	case median > diskBad:
-		d.fail("disk", next, "%s", text)
-	case median > diskSlow || worst > diskBad:
-		d.warn("disk", next, "%s", text)
+	case median > failLatency:
+		d.Fail("disk", next, "%s", text)
+	case median > warnLatency || worst > failLatency:
+		d.Warn("disk", next, "%s", text)
 	default:
-		d.ok("disk", "%s", text)
+		d.OK("disk", "%s", text)
 	}
 	return nil
 }
 
-func precise(d time.Duration) string { return fmt.Sprintf("%.1f ms", float64(d.Microseconds())/1000) }
+func formatLatency(d time.Duration) string {
+	return fmt.Sprintf("%.1f ms", float64(d.Microseconds())/1000)
+}

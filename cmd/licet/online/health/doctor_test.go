@@ -2,17 +2,13 @@ package health
 
 import (
 	"encoding/json"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/command/commandtest"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/health"
 )
 
 // Each thing that can be wrong with a cluster has a line of its own with what to do, and decides the exit code.
@@ -133,7 +129,7 @@ func TestDoctorOfARevokedVendorKey(t *testing.T) {
 // Scripts keep the released name of a check, and people get a clearer one.
 func TestDoctorNamesThePartitionCheck(t *testing.T) {
 	d := new(doctor)
-	d.ok("cuts", "fine")
+	d.OK("cuts", "fine")
 	for short, want := range map[bool]string{false: "ok    cuts          fine\n", true: "ok    partitions    fine\n"} {
 		p := command.Page{Short: short}
 		d.show(&p)
@@ -141,79 +137,23 @@ func TestDoctorNamesThePartitionCheck(t *testing.T) {
 			t.Errorf("got %q, want %q", p.String(), want)
 		}
 	}
-	if got := encoded(t, d.Checks); !strings.Contains(got, `"check":"cuts"`) {
+	if got := encoded(t, d.Findings); !strings.Contains(got, `"check":"cuts"`) {
 		t.Errorf("as JSON: %s", got)
 	}
 }
 
 func TestDoctorWithoutACluster(t *testing.T) {
 	got := run(t, []string{"LICET_ENDPOINTS=http://127.0.0.1:1"}, "doctor", "-o", "json")
-	var out struct{ Checks []checked }
+	var out struct{ Checks []health.Finding }
 	if err := json.Unmarshal([]byte(got.Out), &out); err != nil || got.Code != command.ExitInternal || len(out.Checks) < 2 {
-		t.Fatalf("%v, %+v", err, got)
+		t.Fatalf("got %+v (%v), want exit code 1 and at least two checks as JSON", got, err)
 	}
-	if c := out.Checks[0]; c.Result != failed || c.Check != "cluster" || c.Detail != "No node responded." || c.Next == "" {
-		t.Errorf("%+v", c)
+	c := out.Checks[0]
+	if c.Result != health.Failed || c.Check != "cluster" || c.Detail != "No node responded." || c.Next == "" {
+		t.Errorf("the first check is %+v, want a failure because no node responded, with a next step", c)
 	}
 	if !strings.Contains(got.Err, `"code":"unhealthy"`) {
-		t.Errorf("%s", got.Err)
-	}
-}
-
-func TestDoctorOfABadConfiguration(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "licet.yaml")
-	if err := os.WriteFile(file, []byte("node:\n  id: LYON\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	got := run(t, []string{"LICET_ENDPOINTS=http://127.0.0.1:1"}, "doctor", "--config", file)
-	if got.Code != command.ExitInternal || !strings.HasPrefix(got.Out, "fail  config        ") || !strings.Contains(got.Out, "node.id") {
-		t.Errorf("%+v", got)
-	}
-}
-
-// The disk is measured where the directory will be, and nothing is left there.
-func TestDoctorMeasuresTheDisk(t *testing.T) {
-	dir := t.TempDir()
-	d := new(doctor)
-	d.examineDisk(filepath.Join(dir, "not", "there", "yet"))
-	if len(d.Checks) != 2 || d.Checks[0].Check != "space" || d.Checks[1].Check != "disk" ||
-		d.Checks[1].Result == failed && !strings.Contains(d.Checks[1].Detail, "takes") {
-		t.Errorf("%+v", d.Checks)
-	}
-	if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
-		t.Errorf("%v, %v", left, err)
-	}
-	file := filepath.Join(dir, "file")
-	if err := os.WriteFile(file, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	d = new(doctor)
-	d.examineDisk(file)
-	if d.count(failed) != 1 || !strings.Contains(d.Checks[len(d.Checks)-1].Detail, "is not a directory") {
-		t.Errorf("%+v", d.Checks)
-	}
-	d = new(doctor)
-	d.examineSpace(dir, cluster.Disk{Free: 1 << 20, Size: 1 << 40})
-	d.examineSpace(dir, cluster.Disk{Free: 2 << 30, Size: 1 << 40})
-	d.examineSpace(dir, cluster.Disk{Free: 1 << 39, Size: 1 << 40})
-	if d.Checks[0].Result != failed || d.Checks[1].Result != warned || d.Checks[2].Result != fine {
-		t.Errorf("%+v", d.Checks)
-	}
-}
-
-func TestSpans(t *testing.T) {
-	for d, want := range map[time.Duration]string{
-		0: "0 ms", 999 * time.Millisecond: "999 ms", time.Second: "1.0 s", 119 * time.Second: "119.0 s",
-		2 * time.Minute: "2 minutes", 3 * time.Hour: "3 hours", 47 * time.Hour: "47 hours", 72 * time.Hour: "3 days",
-	} {
-		if got := noun.Span(d); got != want {
-			t.Errorf("%v: %q, want %q", d, got, want)
-		}
-	}
-	for n, want := range map[uint64]string{0: "0 B", 1023: "1023 B", 1 << 10: "1.0 KiB", 3 << 29: "1.5 GiB", 1 << 40: "1.0 TiB"} {
-		if got := amountOf(n); got != want {
-			t.Errorf("%d: %q, want %q", n, got, want)
-		}
+		t.Errorf("the error is %s, want the code unhealthy", got.Err)
 	}
 }
 
@@ -236,21 +176,5 @@ func TestDoctorDuringAPartition(t *testing.T) {
 		if !strings.Contains(got, "warn  cuts          "+want) || strings.Contains(got, "ok    cuts") {
 			t.Errorf("want %q in\n%s", want, got)
 		}
-	}
-}
-
-// A node that gets no UDP packets can't hear the others' replies either. Only its own port is to blame.
-func TestDoctorOfABlockedGossipPort(t *testing.T) {
-	member := func(id, address string, noUDP ...string) apiv1.Member {
-		return apiv1.Member{ID: id, Address: id + ":7101", Gossip: &apiv1.MemberGossip{Address: address, NoUDP: noUDP}}
-	}
-	d := new(doctor)
-	d.examineGossip([]apiv1.Member{
-		member("bordeaux", "10.0.0.1:7201", "lyon"), member("lyon", "10.0.0.2:7201", "bordeaux", "paris"),
-		member("paris", "10.0.0.3:7201", "lyon"), member("nice", "127.0.0.1:7201"),
-	})
-	const want = "the gossip port of lyon, 10.0.0.2:7201, is unreachable from bordeaux (UDP), paris (UDP)"
-	if len(d.Checks) != 2 || d.Checks[0].Result != fine || d.Checks[1].Result != warned || d.Checks[1].Detail != want {
-		t.Errorf("%+v", d.Checks)
 	}
 }

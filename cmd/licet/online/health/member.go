@@ -7,6 +7,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/health"
 )
 
 // Members is `licet cluster members`.
@@ -15,20 +16,20 @@ func Members() *cli.Command {
 		Name:  "members",
 		Usage: "list the members of the cluster, with their role, health and clock",
 		Flags: command.WatchFlags(),
-		Run:   clusterMembers,
+		Run:   listMembers,
 	}.Command()
 }
 
-func clusterMembers(s *command.Session) error {
+func listMembers(s *command.Session) error {
 	read := func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.MemberList], error) {
 		return c.Members(s.Ctx())
 	}
 	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.MemberList) {
 		p.Table(noun.Members.List(list.Members))
-		found := examineMembers(list.Members)
-		if len(found.wrong) > 0 {
+		problems := health.MemberProblems(list.Members)
+		if len(problems) > 0 {
 			p.Line("")
 		}
-		found.show(p)
+		showProblems(p, problems)
 	})
 }

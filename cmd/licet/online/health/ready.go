@@ -14,7 +14,7 @@ import (
 func Ready() *cli.Command {
 	return command.Verb{
 		Name: "ready", Usage: "check that nodes are ready to serve requests; needs no token",
-		Run: askEach((*client.Client).Ready, "serves", "is ready"),
+		Run: probeEach((*client.Client).Ready, "serves", "is ready"),
 		About: "Exit code 6: at least one of the nodes in --endpoints is not ready or does not respond.\n" +
 			"With -o json the output is {\"ready\": [...]}, a list of the endpoints.",
 	}.Command()
@@ -24,17 +24,17 @@ func Ready() *cli.Command {
 func Alive() *cli.Command {
 	return command.Verb{
 		Name: "alive", Usage: "check that nodes are running, for health checks; needs no token",
-		Run: askEach((*client.Client).Health, "runs", "is running"),
+		Run: probeEach((*client.Client).Health, "runs", "is running"),
 		About: "A node without a quorum is alive but not ready; restarting it would not help.\n" +
 			"Exit code 6: at least one of the nodes in --endpoints does not respond.\n" +
 			"With -o json the output is {\"alive\": [...]}, a list of the endpoints.",
 	}.Command()
 }
 
-// askEach asks node by node, and stops at the first one that fails. For each endpoint it prints state, which
-// scripts parse. A terminal gets words instead.
-func askEach(
-	ask func(*client.Client, context.Context) (*client.Answer[apiv1.Health], error), state, words string,
+// probeEach returns a command that probes the endpoints in turn, and stops at the first one that fails. After each
+// endpoint, it prints pipeText for scripts, or terminalText on a terminal.
+func probeEach(
+	probe func(*client.Client, context.Context) (*client.Answer[apiv1.Health], error), pipeText, terminalText string,
 ) func(*command.Session) error {
 	return func(s *command.Session) error {
 		c, err := s.Client()
@@ -44,21 +44,21 @@ func askEach(
 		defer c.Close()
 		endpoints := s.EachNode(c)
 		for _, endpoint := range endpoints {
-			one, err := c.At(endpoint)
+			nodeClient, err := c.At(endpoint)
 			if err != nil {
 				return err
 			}
-			if _, err := ask(one, s.Ctx()); err != nil {
+			if _, err := probe(nodeClient, s.Ctx()); err != nil {
 				return err
 			}
 		}
 		return s.PrintOwn(map[string][]string{s.Command.Name: endpoints}, func(p *command.Page) {
-			shown := state
+			text := pipeText
 			if p.Short {
-				shown = words
+				text = terminalText
 			}
 			for _, endpoint := range endpoints {
-				p.Line("%s %s", command.Clean(endpoint), shown)
+				p.Line("%s %s", command.Clean(endpoint), text)
 			}
 		})
 	}

@@ -134,10 +134,10 @@ func TestStatusWithoutALeader(t *testing.T) {
 	}
 	err := json.Unmarshal([]byte(got.Out), &out)
 	if err != nil || got.Code != command.ExitUnreachable || len(out.Nodes) != 2 || out.Nodes[1].Status.ID != "nice" {
-		t.Errorf("%v, %+v", err, got)
+		t.Errorf("got %+v (%v), want exit code 6 and both nodes as JSON", got, err)
 	}
 	if !strings.HasPrefix(got.Err, `{"code":"no_leader",`) {
-		t.Errorf("%s", got.Err)
+		t.Errorf("the error is %s, want the code no_leader", got.Err)
 	}
 }
 
@@ -156,7 +156,7 @@ func TestStatusOfAll(t *testing.T) {
 		got := run(t, commandtest.At(leader.Server), args...)
 		if strings.Contains(got.Out, third.URL) != all || strings.Contains(got.Out, "elsewhere") ||
 			got.Code != command.ExitOK || !strings.Contains(got.Out, "licet cluster remove gone") {
-			t.Errorf("%v: %+v", args, got)
+			t.Errorf("%v: got %+v, want success, advice on the missing member, and nice only with --all", args, got)
 		}
 	}
 }
@@ -181,7 +181,7 @@ func TestStatusOfMembers(t *testing.T) {
 	}
 	got := run(t, commandtest.At(leader.Server), "cluster", "members")
 	if !strings.Contains(got.Out, "the members run 2 different versions") {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want a warning about two versions", got)
 	}
 }
 
@@ -238,6 +238,6 @@ func TestStatusWithAnotherToken(t *testing.T) {
 	if said := got.Out + got.Err; got.Code != command.ExitUsage || !strings.Contains(said, "All nodes rejected the request.") ||
 		!strings.Contains(said, "--token-file") || strings.Contains(said, "No node responded") ||
 		strings.Contains(said, "Start the nodes") {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want a usage error with advice on the token only", got)
 	}
 }

@@ -5,5 +5,5 @@ import (
 	"syscall"
 )
 
-// syncData forces a file's contents to disk, and of what is about it no more than to read them again.
+// syncData forces a file's contents to disk, with only the metadata that is needed to read them back.
 func syncData(f *os.File) error { return syscall.Fdatasync(int(f.Fd())) }

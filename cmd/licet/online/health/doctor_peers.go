@@ -1,0 +1,139 @@
+//go:build !windows
+
+package health
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/grpc/status"
+
+	"github.com/licet/licet/cluster"
+	"github.com/licet/licet/cmd/licet/server"
+	"github.com/licet/licet/config"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/health"
+	"github.com/licet/licet/transport"
+)
+
+// surveyTimeout limits the wait for responses on the node port.
+const surveyTimeout = 3 * time.Second
+
+// surveyNodes checks this node and those in cluster.peers through the node port. It returns the API addresses of the
+// nodes that respond.
+func (d *doctor) surveyNodes(c config.Config, certificates *transport.Certificates) (endpoints []string) {
+	ctx, cancel := context.WithTimeout(d.Ctx(), surveyTimeout)
+	defer cancel()
+	own := c.Node.Advertise.String()
+	peers := slices.DeleteFunc(server.Addresses(c.Cluster.Peers), func(peer string) bool { return peer == own })
+	nodes, err := cluster.Survey(ctx, certificates, append([]string{own}, peers...))
+	if err != nil {
+		d.Warn("peers", "", "closing connections: %v", err)
+	}
+	d.noClusterYet = noneHasCluster(c.Node.DataDir, nodes)
+	for i, node := range nodes {
+		if node.Err == nil && node.HTTP != "" {
+			endpoints = append(endpoints, apiAddress(node, c.HTTP.Listen))
+		}
+		if i == 0 {
+			d.checkPorts(c, certificates, node)
+			continue
+		}
+		d.checkPeer(c, node)
+	}
+	d.checkIdentities(c, nodes)
+	return endpoints
+}
+
+// apiAddress returns where this machine reaches a node's API. A container may advertise a port that its host publishes
+// on the loopback address. Other containers reach it under its name instead, at the port that they all listen on.
+func apiAddress(node cluster.Surveyed, listen config.HostPort) string {
+	advertised, err := url.Parse(node.HTTP)
+	host := config.HostPort(node.Address).Host()
+	if err != nil || !health.IsLoopback(advertised.Hostname()) ||
+		health.IsLoopback(host) || health.IsLoopback(listen.Host()) {
+		return node.HTTP
+	}
+	return advertised.Scheme + "://" + net.JoinHostPort(host, fmt.Sprint(listen.Port()))
+}
+
+// noneHasCluster reports whether neither the data directory nor any of the nodes belongs to a cluster.
+func noneHasCluster(dir string, nodes []cluster.Surveyed) bool {
+	owner, err := cluster.DirectoryOf(dir)
+	return err == nil && owner.Cluster == "" &&
+		!slices.ContainsFunc(nodes, func(s cluster.Surveyed) bool { return s.Formed })
+}
+
+// checkPeer checks that another node responds, and compares its clock with this machine's.
+func (d *doctor) checkPeer(c config.Config, peer cluster.Surveyed) {
+	limit := c.Limits.MaxClockSkew
+	switch skew := peer.ClockDifference.Abs(); {
+	case peer.Err != nil && d.noClusterYet:
+		d.Warn("peers", "Start that node, too.",
+			"%s is not responding yet: %s", peer.Address, status.Convert(peer.Err).Message())
+	case peer.Err != nil:
+		d.silentPeers[peer.Address] = len(d.Findings)
+		d.Fail("peers",
+			"Start the node. If it is running, open its node port in the firewall, and check that both nodes have "+
+				"certificates from the same CA. If it was removed, delete it from cluster.peers.",
+			"%s: %s", peer.Address, status.Convert(peer.Err).Message())
+	case skew > limit:
+		d.Fail("clocks", "Correct the wrong clock, and check its time service (`chronyc tracking`).",
+			"%s's clock differs by %s from this machine's; the limit is %s", peer.Node,
+			noun.Offset(peer.ClockDifference.Milliseconds()), limit)
+	case skew > limit/health.SkewWarningDivisor:
+		d.Warn("clocks", "Check the time service on both machines (`chronyc tracking`).",
+			"%s's clock differs by %s from this machine's; the limit is %s", peer.Node,
+			noun.Offset(peer.ClockDifference.Milliseconds()), limit)
+	default:
+		d.OK("peers", "%s responds at %s (version %s, clock offset %s)", peer.Node, peer.Address, peer.Version,
+			noun.Offset(peer.ClockDifference.Milliseconds()))
+	}
+}
+
+// checkIdentities checks that all nodes belong to the same cluster, or agree on the size of the one they will create.
+func (d *doctor) checkIdentities(c config.Config, nodes []cluster.Surveyed) {
+	owner, err := cluster.DirectoryOf(c.Node.DataDir)
+	if err != nil {
+		return
+	}
+	nodeByCluster := map[string]string{}
+	if owner.Cluster != "" {
+		nodeByCluster[owner.Cluster] = c.Node.ID
+	}
+	isMember := slices.ContainsFunc(nodes, func(node cluster.Surveyed) bool { return node.Formed && node.Member })
+	if owner.Cluster == "" && isMember {
+		d.Fail("data", lostDataAdvice(c.Node.ID, nodes),
+			"node %s is a member of the cluster, but has lost its data: %s contains none", c.Node.ID, c.Node.DataDir)
+	}
+	for _, node := range nodes {
+		if node.Err != nil {
+			continue
+		}
+		if node.Formed {
+			nodeByCluster[node.Cluster] = node.Node
+		} else if node.Expect != c.Cluster.Expect && node.Expect != 0 && c.Cluster.Expect != 0 {
+			d.Fail("peers", "Set the same cluster.expect on all nodes.",
+				"%s expects %d nodes, but this node expects %d", node.Node, node.Expect, c.Cluster.Expect)
+		}
+	}
+	if len(nodeByCluster) > 1 {
+		d.Fail("peers", "Check cluster.peers: these are nodes of different clusters.",
+			"the nodes belong to %d different clusters, including those of %s", len(nodeByCluster),
+			strings.Join(slices.Sorted(maps.Values(nodeByCluster)), ", "))
+	}
+}
+
+// lostDataAdvice says how to bring back a member that has lost its data.
+func lostDataAdvice(id string, nodes []cluster.Surveyed) string {
+	if slices.ContainsFunc(nodes, func(s cluster.Surveyed) bool { return s.QuorumLost }) {
+		return health.RecoverAdvice
+	}
+	return "Make sure that the node is running. Then run `licet cluster replace " + id + "`."
+}

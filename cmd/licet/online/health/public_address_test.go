@@ -1,0 +1,65 @@
+package health
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/command/commandtest"
+)
+
+// The public address leads to lyon. The caller can't reach paris, unless a case changes its address.
+func TestThroughThePublicAddress(t *testing.T) {
+	closed := commandtest.NewFake(t, 200, "")
+	closed.Close()
+	unconfigured := commandtest.NewFake(t, 200, encoded(t, statusOf("paris", "follower", "lyon", 5000, "a")))
+	for _, tt := range []struct {
+		command string
+		change  func(paris *apiv1.Member)
+		code    int
+		want    string
+	}{
+		{command: "doctor", want: "0 warnings, 0 failed"},
+		{command: "doctor", want: "ok    address       new connection files contain the public address https://lb"},
+		{command: "status --all", want: "Healthy members behind the public address https://lb: 2 of 2."},
+		{
+			command: "doctor", change: func(m *apiv1.Member) { m.Site = "paris" },
+			want: "warn  address       clients of the public address https://lb won't keep working through a network",
+		},
+		{
+			command: "doctor", change: func(m *apiv1.Member) { m.HTTP = unconfigured.URL },
+			want: "warn  address       the public address is https://lb, but node paris has none",
+		},
+		{
+			command: "doctor", change: func(m *apiv1.Member) { m.CertificateEnds = new(time.Now().Add(time.Hour)) },
+			want: "warn  certificates  a certificate of node paris expires in",
+		},
+		{
+			command: "doctor", change: func(m *apiv1.Member) { m.Healthy = false },
+			code: command.ExitInternal, want: "member paris is not responding to the leader",
+		},
+	} {
+		status := statusOf("lyon", "leader", "lyon", 5000, "a")
+		status.PublicURL = "https://lb"
+		members := []apiv1.Member{
+			{ID: "lyon", Site: "lyon", Voter: true, Healthy: true, Leader: true},
+			{ID: "paris", Site: "lyon", Voter: true, Healthy: true, HTTP: closed.URL},
+		}
+		if tt.change != nil {
+			tt.change(&members[1])
+		}
+		f := commandtest.NewFake(t, 200, "")
+		f.Config.Handler = commandtest.PagesOf(map[string]string{
+			"/v1/status": encoded(t, status), "/v1/cluster/members": encoded(t, apiv1.MemberList{Members: members}),
+		})
+		got := run(t, commandtest.At(f.Server), strings.Fields(tt.command)...)
+		if got.Code != tt.code || !strings.Contains(got.Out, tt.want) {
+			t.Errorf("%s: got %+v, want exit code %d and %q", tt.command, got, tt.code, tt.want)
+		}
+		if tt.change == nil && strings.Contains(got.Out, "next:") {
+			t.Errorf("%s reports a problem in a healthy cluster:\n%s", tt.command, got.Out)
+		}
+	}
+}

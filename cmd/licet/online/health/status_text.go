@@ -1,0 +1,103 @@
+package health
+
+import (
+	"strconv"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/health"
+	"github.com/licet/licet/internal/health/topology"
+)
+
+// showCluster prints the text form of `licet status`: two tables of nodes, a summary, and the problems.
+func showCluster(p *command.Page, snapshot *health.Snapshot, diagnosis health.Diagnosis) {
+	if snapshot.IsBrief() {
+		p.Line("%s", diagnosis.Summary)
+		return
+	}
+	showNodes(p, snapshot.Nodes)
+	showResources(p, snapshot.Statuses())
+	p.Line("\n%s", command.Clean(diagnosis.Summary))
+	members := topology.Cluster(snapshot.Members)
+	if address := snapshot.PublicURL(); address != "" && members != nil {
+		p.Line("Healthy members behind the public address %s: %d of %d.",
+			command.Clean(address), len(members.Healthy()), len(members))
+	}
+	showProblems(p, diagnosis.Problems)
+	for _, line := range members.Findings() {
+		// A terminal also shows which sites the cluster can lose without harm.
+		if p.Short && line.Check == "sites" && line.Next == "" {
+			p.Line("Sites: %s.", command.Clean(line.What))
+		}
+	}
+}
+
+func showProblems(p *command.Page, problems health.Problems) {
+	for _, problem := range problems {
+		p.Line("- %s", command.Clean(problem.Detail))
+		p.Line("  next: %s", command.Clean(problem.Next))
+	}
+}
+
+func showNodes(p *command.Page, nodes []health.Node) {
+	var rows [][]string
+	for _, node := range nodes {
+		if node.Value == nil {
+			rows = append(rows, []string{"", node.Endpoint, "", "", "", "", "", "", "no"})
+			continue
+		}
+		status := node.Value
+		rows = append(rows, []string{
+			status.ID,
+			node.Endpoint,
+			status.Site,
+			string(status.Role),
+			status.Leader,
+			noun.Number(status.Consensus.Term),
+			noun.Number(status.State.Index),
+			health.ShortDigest(status.State.Digest),
+			noun.YesNo(status.Ready),
+		})
+	}
+	p.Table([]string{"NODE", "ENDPOINT", "SITE", "ROLE", "LEADER", "TERM", "INDEX", "DIGEST", "READY"}, rows)
+}
+
+// showResources prints the load, clock, disk and certificate of each node that has responded.
+func showResources(p *command.Page, statuses []*apiv1.NodeStatus) {
+	if len(statuses) == 0 {
+		return
+	}
+	var rows [][]string
+	for _, status := range statuses {
+		var disk, certificate string
+		if status.Disk != nil {
+			disk = health.FormatBytes(status.Disk.FreeBytes) + " (" + health.FormatFreeShare(status.Disk) + ")"
+		}
+		if status.CertificateEnds != nil {
+			certificate = health.FormatExpiry(*status.CertificateEnds)
+		}
+		pipeClock, terminalClock := describeClock(status.Clock)
+		rows = append(rows, []string{
+			status.ID, status.Version, noun.Number(health.Unapplied(status.Consensus)),
+			noun.Contact(status.Consensus.LastContactMs), strconv.Itoa(status.Queue.Waiting),
+			pipeClock, terminalClock, disk, certificate,
+		})
+	}
+	p.Line("")
+	// The column "CLOCK|" appears only in a pipe, and "|CLOCK" only on a terminal.
+	p.Table([]string{
+		"NODE", "VERSION", "TO APPLY", "LAST CONTACT", "WAITING", "CLOCK|", "|CLOCK", "DISK FREE", "CERTIFICATE",
+	}, rows)
+}
+
+// describeClock returns the state of a clock in the released words, which scripts parse, and in clearer ones.
+func describeClock(clock *apiv1.ClockStatus) (forPipe, forTerminal string) {
+	switch {
+	case clock == nil:
+		return "", ""
+	case clock.Believed:
+		return "believed", "in sync"
+	}
+	return "not believed", "not in sync"
+}

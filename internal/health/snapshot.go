@@ -1,0 +1,172 @@
+package health
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+)
+
+// statusTimeout limits the wait for each node, so that one that is down doesn't hide the others. After the first
+// response, the remaining nodes have stragglerTimeout.
+const (
+	statusTimeout    = 3 * time.Second
+	stragglerTimeout = time.Second
+)
+
+// Node is the result of asking one endpoint for its status.
+type Node struct {
+	Endpoint string
+	// Value is the status, or nil if the request failed. Raw is the same status as the node sent it.
+	Value *apiv1.NodeStatus
+	Raw   json.RawMessage
+	// Err is why the request failed, and Failure explains that to the user.
+	Err     error
+	Failure Problem
+}
+
+// Snapshot is what the nodes of a cluster reported at one moment.
+type Snapshot struct {
+	Nodes []Node
+	// Members is nil if no node knows a leader, or the caller may not list the members.
+	Members []apiv1.Member
+	// Indirect has the addresses of members that are healthy, but that the caller can't query.
+	Indirect []string
+	// Expected is how many nodes should respond. That can include members whose address nobody knows.
+	Expected int
+}
+
+// TakeSnapshot queries the endpoints, and gets the list of members from one of them.
+func TakeSnapshot(ctx context.Context, c *client.Client, endpoints []string) *Snapshot {
+	s := &Snapshot{Nodes: QueryNodes(ctx, c, endpoints), Expected: len(endpoints)}
+	if list := queryAnyNode(ctx, c, s.Nodes, (*client.Client).Members); list != nil {
+		s.Members = list.Members
+	}
+	return s
+}
+
+// QueryOtherMembers adds the members that have not been queried yet to Nodes.
+func (s *Snapshot) QueryOtherMembers(ctx context.Context, c *client.Client) {
+	var endpoints []string
+	for _, member := range s.Members {
+		hasAddress := func(node Node) bool { return node.Endpoint == strings.TrimRight(member.HTTP, "/") }
+		if member.HTTP != "" && !s.hasResponded(member.ID) && !slices.ContainsFunc(s.Nodes, hasAddress) {
+			endpoints = append(endpoints, member.HTTP)
+		}
+	}
+	for _, node := range QueryNodes(ctx, c, endpoints) {
+		isHealthy := func(m apiv1.Member) bool { return m.Healthy && m.HTTP == node.Endpoint }
+		if node.Value == nil && slices.ContainsFunc(s.Members, isHealthy) {
+			s.Indirect = append(s.Indirect, node.Endpoint)
+		}
+		s.Nodes = append(s.Nodes, node)
+	}
+	s.Expected = max(len(s.Nodes), len(s.Members))
+}
+
+// ExcuseIndirect removes the members in Indirect from Nodes, so that their silence doesn't count as a failure.
+func (s *Snapshot) ExcuseIndirect() {
+	s.Nodes = slices.DeleteFunc(s.Nodes, func(node Node) bool { return slices.Contains(s.Indirect, node.Endpoint) })
+}
+
+// Statuses returns the status of each node that has responded.
+func (s *Snapshot) Statuses() (statuses []*apiv1.NodeStatus) {
+	for _, node := range s.Nodes {
+		if node.Value != nil {
+			statuses = append(statuses, node.Value)
+		}
+	}
+	return statuses
+}
+
+// IsBrief reports whether the nodes say only whether they are ready, as they do to a hosted customer (rule M7).
+func (s *Snapshot) IsBrief() bool {
+	return slices.ContainsFunc(s.Statuses(), func(status *apiv1.NodeStatus) bool { return status.Brief })
+}
+
+func (s *Snapshot) hasResponded(id string) bool {
+	return slices.ContainsFunc(s.Statuses(), func(status *apiv1.NodeStatus) bool { return status.ID == id })
+}
+
+func readyNodes(nodes []Node) []Node {
+	notReady := func(node Node) bool { return node.Value == nil || !node.Value.Ready }
+	return slices.DeleteFunc(slices.Clone(nodes), notReady)
+}
+
+// QueryNodes asks all endpoints for their status at once. The result is in the order of the endpoints.
+func QueryNodes(ctx context.Context, c *client.Client, endpoints []string) []Node {
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+	defer cancel()
+	ctx, abort := context.WithCancelCause(ctx)
+	defer abort(nil)
+	abortStragglers := func() { abort(context.DeadlineExceeded) }
+	nodes := make([]Node, len(endpoints))
+	var queries sync.WaitGroup
+	var firstResponse sync.Once
+	for i, endpoint := range endpoints {
+		queries.Go(func() {
+			nodes[i] = queryNode(ctx, c, endpoint)
+			if nodes[i].Value != nil {
+				firstResponse.Do(func() { time.AfterFunc(stragglerTimeout, abortStragglers) })
+			}
+		})
+	}
+	queries.Wait()
+	return nodes
+}
+
+func queryNode(ctx context.Context, c *client.Client, endpoint string) Node {
+	nodeClient, err := c.At(endpoint)
+	if err != nil {
+		return failedNode(endpoint, err)
+	}
+	response, err := nodeClient.Status(ctx)
+	if err != nil {
+		return failedNode(endpoint, err)
+	}
+	return Node{Endpoint: endpoint, Value: &response.Value, Raw: response.Raw}
+}
+
+func failedNode(endpoint string, err error) Node {
+	failure := Problem{Detail: err.Error()}
+	if e, ok := errors.AsType[*client.Error](err); ok {
+		failure = Problem{e.Detail, e.Next}
+	}
+	if !strings.Contains(failure.Detail, endpoint) {
+		failure.Detail = endpoint + ": " + failure.Detail
+	}
+	return Node{Endpoint: endpoint, Err: err, Failure: failure}
+}
+
+// queryAnyNode tries a request on the nodes that know a leader, and returns the first response, or nil.
+func queryAnyNode[T any](
+	ctx context.Context, c *client.Client, nodes []Node,
+	request func(*client.Client, context.Context) (*client.Answer[T], error),
+) *T {
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+	defer cancel()
+	// A node that is not ready may be unable to reach the others, and knows less.
+	ready := readyNodes(nodes)
+	if len(ready) > 0 {
+		nodes = ready
+	}
+	for _, node := range nodes {
+		if node.Value == nil || node.Value.Leader == "" {
+			continue
+		}
+		nodeClient, err := c.At(node.Endpoint)
+		if err != nil {
+			continue
+		}
+		if response, err := request(nodeClient, ctx); err == nil {
+			return &response.Value
+		}
+	}
+	return nil
+}
