@@ -236,7 +236,7 @@ func TestEnvironmentAndOverrideErrors(t *testing.T) {
 				"LICET_SERVICE_HOST=10.0.0.1", "LICET_HTTP_PORT=tcp://10.0.0.1:80",
 			},
 			want: []string{
-				"environment LICET_HTTP_PORT: unknown variable; variables are named LICET_<SECTION>_<KEY>: unknown key; allowed in http: listen, advertise, cert, key, console_cert, console_key, client_ca, insecure, console, profiling, trusted_proxies" + link,
+				"environment LICET_HTTP_PORT: unknown variable; variables are named LICET_<SECTION>_<KEY>: unknown key; allowed in http: listen, advertise, public_url, cert, key, console_cert, console_key, client_ca, insecure, console, profiling, trusted_proxies" + link,
 				"environment LICET_SERVICE_HOST: unknown variable; variables are named LICET_<SECTION>_<KEY>: unknown section; allowed: " + allNames + link,
 			},
 		},
