@@ -174,7 +174,8 @@ func (s *survey) checkCluster() error {
 
 func countHealthyNodes(members topology.Cluster) keyFigure {
 	healthy := len(members.Healthy())
-	count := keyFigure{Value: noun.Text(healthy) + " of " + noun.Text(len(members)), Of: "nodes healthy", To: "/cluster"}
+	value := noun.Text(healthy) + " of " + noun.Text(len(members))
+	count := keyFigure{Value: value, Of: "nodes healthy", To: "/cluster"}
 	if healthy < len(members) {
 		count.Level = "fail"
 	}

@@ -20,7 +20,7 @@ func TestPublicAddress(t *testing.T) {
 	lyon.join(first.found("--set", "http.public_url="+public))
 
 	path := filepath.Join(t.TempDir(), "desktop.licet")
-	lyon.want(0, public, "token", "create", "--name", "desktop", "--role", "operator", "--connection", path)
+	lyon.want(0, public, "token", "create", "desktop", "--role", "operator", "--connection", path)
 	file, err := connection.Read(path)
 	check(t, err)
 	c, err := client.New(client.Options{
