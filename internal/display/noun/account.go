@@ -13,7 +13,7 @@ var Accounts = Table[account]{
 	{"name", inList, "Name", func(x account) any { return Person(x.Name) }},
 	{"area", inList, "Area", func(x account) any { return x.Area }},
 	{"state", inList, "State", func(x account) any { return AccountState(x) }},
-	{"changed", inList | wide, "", func(x account) any { return x.Changed }},
+	{"changed", inList | wideOnly, "", func(x account) any { return x.Changed }},
 	{"last login", inList, "Last login", LastLogin},
 	{"exempt|never dormant", inList | ifUsed, "Never dormant", func(x account) any { return Exemption(x) }},
 }
@@ -28,16 +28,16 @@ func AccountState(x apiv1.Account) Code {
 // SyncResults are the results of a sync, with "dormant" for the accounts that are blocked as that.
 func SyncResults(x apiv1.Synced) []string {
 	results := slices.Clone(x.Results)
-	for _, place := range x.Dormant {
-		if int(place) < len(results) {
-			results[place] = "dormant"
+	for _, index := range x.Dormant {
+		if int(index) < len(results) {
+			results[index] = "dormant"
 		}
 	}
 	return results
 }
 
 // LastLogin is a Day, or nil if nobody has logged in.
-func LastLogin(x apiv1.Account) any { return or((*Day)(x.LastLogin), nil) }
+func LastLogin(x apiv1.Account) any { return valueOr((*Day)(x.LastLogin), nil) }
 
 // Exemption says until when an account is not blocked as dormant, or is empty.
 func Exemption(x apiv1.Account) string {
@@ -49,13 +49,13 @@ func Exemption(x apiv1.Account) string {
 
 // DormancyWarning explains the effect if an instance has never reported a login. Otherwise it is empty.
 func DormancyWarning(x apiv1.DormantAccounts) string {
-	const never = "This instance has never reported a login to licet, so every user will eventually look dormant. "
+	const noLogins = "This instance has never reported a login to licet, so every user will eventually look dormant. "
 	switch {
 	case x.Waits:
-		return never + "The dormancy rule therefore blocks nobody until the application reports its first login, " +
+		return noLogins + "The dormancy rule therefore blocks nobody until the application reports its first login, " +
 			"and counts the days from then."
 	case x.NoLogins:
-		return never + "A blocked user gets their license back only if the application checks their login with licet."
+		return noLogins + "A blocked user gets their license back only if the application checks their login with licet."
 	}
 	return ""
 }

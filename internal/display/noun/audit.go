@@ -9,14 +9,20 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// signedIn reports whether the actor of a row has a company account and a name.
-func signedIn(x apiv1.AuditRow) bool { return x.ActorName != "" && strings.HasPrefix(x.Actor, "oidc-") }
+// hasCompanyAccount reports whether the actor of a row has a company account and a name.
+func hasCompanyAccount(entry apiv1.AuditRow) bool {
+	return entry.ActorName != "" && strings.HasPrefix(entry.Actor, "oidc-")
+}
 
 // Actor returns who sent a row's command: by name, if they signed in with a company account.
-func Actor(x apiv1.AuditRow) string { return either(signedIn(x), x.ActorName, x.Actor) }
+func Actor(entry apiv1.AuditRow) string {
+	return either(hasCompanyAccount(entry), entry.ActorName, entry.Actor)
+}
 
 // ActorToken returns the name of the API token that sent a row's command, or "".
-func ActorToken(x apiv1.AuditRow) string { return either(signedIn(x), "", x.ActorName) }
+func ActorToken(entry apiv1.AuditRow) string {
+	return either(hasCompanyAccount(entry), "", entry.ActorName)
+}
 
 // seatEvents say in words what happened to a seat, by event or by event and cause.
 var seatEvents = map[string]string{
@@ -49,58 +55,58 @@ var seatEvents = map[string]string{
 }
 
 // SeatEvent says what happened to a seat, such as "expired, last seen 2026-06-01T12:00:00Z".
-func SeatEvent(x apiv1.AuditSeat, when func(time.Time) string) string {
-	text := cmp.Or(seatEvents[x.Event+" "+x.Cause], seatEvents[x.Event], Spoken(x.Event))
+func SeatEvent(entry apiv1.AuditSeat, formatTime func(time.Time) string) string {
+	text := cmp.Or(seatEvents[entry.Event+" "+entry.Cause], seatEvents[entry.Event], Spoken(entry.Event))
 	switch {
-	case x.Event == "refused":
-		return text + " (" + Spoken(x.Cause) + ")"
-	case x.Event == "standby_granted" && x.Since != nil:
-		return "checked out as a standby seat at " + when(*x.Since)
-	case x.Event == "project_converted":
-		return either(x.Seats < 0, "project token released", "project token taken")
-	case x.LastHeard != nil && x.Cause != "returned" && x.Cause != "replaced":
-		return text + ", last seen " + when(*x.LastHeard)
+	case entry.Event == "refused":
+		return text + " (" + Spoken(entry.Cause) + ")"
+	case entry.Event == "standby_granted" && entry.Since != nil:
+		return "checked out as a standby seat at " + formatTime(*entry.Since)
+	case entry.Event == "project_converted":
+		return either(entry.Seats < 0, "project token released", "project token taken")
+	case entry.LastHeard != nil && entry.Cause != "returned" && entry.Cause != "replaced":
+		return text + ", last seen " + formatTime(*entry.LastHeard)
 	}
 	return text
 }
 
 // SeatNumber names the lease or ticket of a seat; it is empty if there is neither.
-func SeatNumber(x apiv1.AuditSeat) string {
+func SeatNumber(entry apiv1.AuditSeat) string {
 	switch {
-	case x.Lease != 0:
-		return "lease " + Number(x.Lease)
-	case x.Ticket != 0:
-		return "ticket " + Number(x.Ticket)
+	case entry.Lease != 0:
+		return "lease " + Number(entry.Lease)
+	case entry.Ticket != 0:
+		return "ticket " + Number(entry.Ticket)
 	}
 	return ""
 }
 
-// Changed says how a field changed, such as "size: 5 → 8".
-func Changed(x apiv1.AuditChange) string {
-	return fmt.Sprintf("%s: %s → %s", x.Field, cmp.Or(x.Before, "none"), cmp.Or(x.After, "none"))
+// describeChange says how a field changed, such as "size: 5 → 8".
+func describeChange(entry apiv1.AuditChange) string {
+	return fmt.Sprintf("%s: %s → %s", entry.Field, cmp.Or(entry.Before, "none"), cmp.Or(entry.After, "none"))
 }
 
-// storyParts is how many changes and seats a story names.
-const storyParts = 3
+// maxSummaryParts is how many changes and seats a story names.
+const maxSummaryParts = 3
 
 // Story sums up on one line what a row changed and what it did to seats.
-func Story(x apiv1.AuditRow, when func(time.Time) string) string {
+func Story(entry apiv1.AuditRow, formatTime func(time.Time) string) string {
 	var parts []string
-	for _, c := range x.Changes[:min(len(x.Changes), storyParts)] {
-		parts = append(parts, Changed(c))
+	for _, c := range entry.Changes[:min(len(entry.Changes), maxSummaryParts)] {
+		parts = append(parts, describeChange(c))
 	}
-	for _, s := range x.Seats[:min(len(x.Seats), storyParts-len(parts))] {
+	for _, s := range entry.Seats[:min(len(entry.Seats), maxSummaryParts-len(parts))] {
 		product := Joined(" in ", s.Product, s.Pool)
-		event := Joined(" ", SeatNumber(s), SeatEvent(s, when))
+		event := Joined(" ", SeatNumber(s), SeatEvent(s, formatTime))
 		parts = append(parts, fmt.Sprintf("%s, %s: %s", s.User, product, event))
 	}
-	if more := uint64(len(x.Changes)+len(x.Seats)-len(parts)) + x.SeatsOmitted; more > 0 { //nolint:gosec // G115: the parts are among them
+	if more := uint64(len(entry.Changes)+len(entry.Seats)-len(parts)) + entry.SeatsOmitted; more > 0 { //nolint:gosec // G115: the parts are among them
 		parts = append(parts, "and "+Number(more)+" more")
 	}
-	return Joined("; ", strings.Join(parts, "; "), Repeated(x))
+	return Joined("; ", strings.Join(parts, "; "), Repeated(entry))
 }
 
 // Repeated says how many earlier denials were compacted into an audit entry; it is empty for none.
-func Repeated(x apiv1.AuditRow) string {
-	return either(x.Repeats > 0, "also denied "+Count(x.Repeats, "time")+" before", "")
+func Repeated(entry apiv1.AuditRow) string {
+	return either(entry.Repeats > 0, "also denied "+Count(entry.Repeats, "time")+" before", "")
 }

@@ -15,16 +15,16 @@ var Blocks = Table[apiv1.Block]{
 }
 
 // BlockEffects calls say with a verb and its object for each thing that a block does.
-func BlockEffects(x apiv1.BlockChange, say func(verb, what string)) {
-	sayIf := func(applies bool, verb, what string) {
+func BlockEffects(x apiv1.BlockChange, report func(verb, object string)) {
+	reportIf := func(applies bool, verb, object string) {
 		if applies {
-			say(verb, what)
+			report(verb, object)
 		}
 	}
-	say("block", Joined(" of customer ", x.Name+" in all pools and instances", x.Customer))
-	sayIf(x.Leases > 0, "revoke", Count(x.Leases, "lease")+"; a running program stops at its next renewal")
-	sayIf(x.Tickets > 0, "remove", Count(x.Tickets, "queued request"))
-	sayIf(len(x.Instances) > 0, "block", "their named-user license on "+strings.Join(x.Instances, ", "))
-	sayIf(len(x.Tokens) > 0, "revoke", Count(len(x.Tokens), "token")+": "+strings.Join(x.Tokens, ", "))
-	sayIf(len(x.Pools) > 0, "remove", "them from the reservations of pool "+strings.Join(x.Pools, ", "))
+	report("block", Joined(" of customer ", x.Name+" in all pools and instances", x.Customer))
+	reportIf(x.Leases > 0, "revoke", Count(x.Leases, "lease")+"; a running program stops at its next renewal")
+	reportIf(x.Tickets > 0, "remove", Count(x.Tickets, "queued request"))
+	reportIf(len(x.Instances) > 0, "block", "their named-user license on "+strings.Join(x.Instances, ", "))
+	reportIf(len(x.Tokens) > 0, "revoke", Count(len(x.Tokens), "token")+": "+strings.Join(x.Tokens, ", "))
+	reportIf(len(x.Pools) > 0, "remove", "them from the reservations of pool "+strings.Join(x.Pools, ", "))
 }

@@ -25,10 +25,10 @@ func (c Change) String() string {
 // Changes compares two values of package apiv1 by their JSON. Fields are named by their path, as in
 // products.cad.cap. The entries of a list are matched by name, if they have one.
 func Changes(before, after any) []Change {
-	return compare("", decoded(before), decoded(after))
+	return compare("", toJSONTree(before), toJSONTree(after))
 }
 
-func decoded(value any) (tree any) {
+func toJSONTree(value any) (tree any) {
 	text, _ := json.Marshal(value) // the API's types can always be encoded
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
@@ -45,12 +45,12 @@ func compare(path string, before, after any) []Change {
 	case wasObject && isObject:
 		return compareFields(path, oldFields, newFields)
 	case len(oldList)+len(newList) == 0:
-		return compareTexts(path, valueText(path, before), valueText(path, after))
+		return compareTexts(path, formatValue(path, before), formatValue(path, after))
 	}
 	if _, ofObjects := slices.Concat(oldList, newList)[0].(map[string]any); ofObjects {
 		return compareEntries(path, oldList, newList)
 	}
-	return compareTexts(path, listText(oldList, newList), listText(newList, oldList))
+	return compareTexts(path, formatList(oldList, newList), formatList(newList, oldList))
 }
 
 func compareTexts(path, before, after string) []Change {
@@ -60,27 +60,27 @@ func compareTexts(path, before, after string) []Change {
 	return []Change{{path, before, after}}
 }
 
-func compareFields(path string, before, after map[string]any) (all []Change) {
+func compareFields(path string, before, after map[string]any) (changes []Change) {
 	both := maps.Clone(before)
 	maps.Copy(both, after)
-	for _, name := range sorted(both) {
-		all = append(all, compare(Joined(".", path, name), before[name], after[name])...)
+	for _, name := range sortedKeys(both) {
+		changes = append(changes, compare(Joined(".", path, name), before[name], after[name])...)
 	}
-	return all
+	return changes
 }
 
 // compareEntries also reports a new order, because the first limit of a pool that matches applies.
 func compareEntries(path string, before, after []any) []Change {
-	oldNames, oldEntries := byName(before)
-	newNames, newEntries := byName(after)
+	oldNames, oldEntries := indexByName(before)
+	newNames, newEntries := indexByName(after)
 	oldNames = slices.DeleteFunc(oldNames, func(name string) bool { return newEntries[name] == nil })
 	newNames = slices.DeleteFunc(newNames, func(name string) bool { return oldEntries[name] == nil })
 	order := compareTexts("order of "+path, strings.Join(oldNames, ", "), strings.Join(newNames, ", "))
 	return append(compareFields(path, oldEntries, newEntries), order...)
 }
 
-// byName indexes the objects of a list by their name, or else by their number.
-func byName(list []any) (names []string, entries map[string]any) {
+// indexByName indexes the objects of a list by their name, or else by their number.
+func indexByName(list []any) (names []string, entries map[string]any) {
 	entries = map[string]any{}
 	for _, entry := range list {
 		fields, _ := entry.(map[string]any)
@@ -94,17 +94,17 @@ func byName(list []any) (names []string, entries map[string]any) {
 	return names, entries
 }
 
-// listText writes a list. Of a long one, it writes only the entries that the other version lacks.
-func listText(list, other []any) string {
-	const short = 8
+// formatList writes a list. Of a long one, it writes only the entries that the other version lacks.
+func formatList(list, other []any) string {
+	const maxShortList = 8
 	inOther := map[string]bool{}
 	for _, entry := range other {
 		inOther[Text(entry)] = true
 	}
 	var shown []string
 	for _, entry := range list {
-		if len(list) <= short || !inOther[Text(entry)] {
-			shown = append(shown, valueText("", entry))
+		if len(list) <= maxShortList || !inOther[Text(entry)] {
+			shown = append(shown, formatValue("", entry))
 		}
 	}
 	if kept := len(list) - len(shown); kept > 0 {
@@ -113,22 +113,22 @@ func listText(list, other []any) string {
 	return either(len(list) == 0, "", "["+strings.Join(shown, ", ")+"]")
 }
 
-// valueText writes a value on one line, as YAML would.
-func valueText(path string, value any) string {
+// formatValue writes a value on one line, as YAML would.
+func formatValue(path string, value any) string {
 	switch x := value.(type) {
 	case map[string]any:
 		var fields []string
-		for _, name := range sorted(x) {
-			fields = append(fields, name+": "+valueText(name, x[name]))
+		for _, name := range sortedKeys(x) {
+			fields = append(fields, name+": "+formatValue(name, x[name]))
 		}
 		return either(fields == nil, "(defaults)", "{"+strings.Join(fields, ", ")+"}")
 	case []any:
-		return listText(x, nil)
+		return formatList(x, nil)
 	case bool:
 		return strconv.FormatBool(x)
 	case json.Number:
 		n, err := strconv.ParseUint(x.String(), 10, 64)
-		if scale, has := Scales[path[strings.LastIndexByte(path, '.')+1:]]; has && err == nil {
+		if scale, hasUnit := Scales[path[strings.LastIndexByte(path, '.')+1:]]; hasUnit && err == nil {
 			return scale.Spell(n, neverDays)
 		}
 	}

@@ -15,9 +15,9 @@ var Contracts = Table[contract]{
 	{"id", inList, "Contract", func(x contract) any { return x.ID }},
 	{"contract", inDetails, "", func(x contract) any { return x.ID }},
 	{"vendor", inDetails, "", func(x contract) any { return x.Vendor }},
-	{"revision", inBoth | wide, "", func(x contract) any { return x.Revision }},
+	{"revision", inBoth | wideOnly, "", func(x contract) any { return x.Revision }},
 	{"customer", inBoth, "Customer", func(x contract) any { return x.Customer }},
-	{"", inConsole, "Areas and products", func(x contract) any { return slices.Concat(sorted(x.Areas), sorted(x.Products)) }},
+	{"", inConsole, "Areas and products", func(x contract) any { return slices.Concat(sortedKeys(x.Areas), sortedKeys(x.Products)) }},
 	{"e-mail", inDetails, "", func(x contract) any { return x.Email }},
 	{"start", inDetails, "", func(x contract) any { return x.Start }},
 	{"expiry", inBoth, "Valid until", func(x contract) any { return Code{When(x.Expiry), LastDay(x.Expiry)} }},
@@ -25,17 +25,17 @@ var Contracts = Table[contract]{
 	{"", inConsole, "Grace period", func(x contract) any {
 		return either(x.Ends.After(x.Expiry), "until "+LastDay(x.Ends), "none")
 	}},
-	{"ends", inBoth | wide, "", func(x contract) any { return x.Ends }},
+	{"ends", inBoth | wideOnly, "", func(x contract) any { return x.Ends }},
 	{"runs until|valid until", inDetails, "", func(x contract) any { return WithGrace(x.Expiry, x.Ends) }},
 	{"application", inDetails, "", func(x contract) any { return x.Application }},
 	{"values", inDetails, "", func(x contract) any { return Values(x.Values) }},
 	{"trial", inDetails, "", func(x contract) any { return Trial(x.TrialDays) }},
 	{"state|", inBoth, "", func(x contract) any { return contractState(x, "in force", "waits for") }},
 	{"|state", inBoth, "", func(x contract) any { return contractState(x, "active", "starts") }},
-	{"allocated", inList | wide, "", func(x contract) any { return allocatedOf(x) }},
-	{"grants", added, "", func(x contract) any { return Some(Grants(x)) }},
+	{"allocated", inList | wideOnly, "", func(x contract) any { return contractAllocations(x) }},
+	{"grants", notInPlainList, "", func(x contract) any { return Some(Grants(x)) }},
 	{"vendor key", inDetails, "", func(x contract) any { return x.VendorKey + either(x.VendorKeyRevoked, " (revoked)", "") }},
-	{"cluster|valid on cluster", inDetails, "", func(x contract) any { return clusterOf(x) }},
+	{"cluster|valid on cluster", inDetails, "", func(x contract) any { return boundCluster(x) }},
 }
 
 // ContractArea is an area of a contract with its name, and with its accounts if the reader has asked for them.
@@ -47,7 +47,7 @@ type ContractArea struct {
 
 // ContractAreasOf lists the areas of a contract. Totals may be nil.
 func ContractAreasOf(x apiv1.Contract, totals map[string]apiv1.AreaTotals) (list []ContractArea) {
-	for _, name := range sorted(x.Areas) {
+	for _, name := range sortedKeys(x.Areas) {
 		list = append(list, ContractArea{x.Areas[name], name, totals[name]})
 	}
 	return list
@@ -72,7 +72,7 @@ type ContractProduct struct {
 
 // ContractProductsOf lists the products of a contract.
 func ContractProductsOf(x apiv1.Contract) (list []ContractProduct) {
-	for _, name := range sorted(x.Products) {
+	for _, name := range sortedKeys(x.Products) {
 		list = append(list, ContractProduct{x.Products[name], name})
 	}
 	return list
@@ -108,8 +108,8 @@ func Updates(product string, until time.Time) string {
 	return fmt.Sprintf("the contract covers releases of %s up to %s", product, LastDay(until))
 }
 
-// clusterOf says for which cluster the vendor signed a contract.
-func clusterOf(c contract) string {
+// boundCluster says for which cluster the vendor signed a contract.
+func boundCluster(c contract) string {
 	switch {
 	case c.ClusterKey == "":
 		return "any"
@@ -157,8 +157,8 @@ func Grants(c contract) (list []string) {
 	return list
 }
 
-// allocatedOf has the areas as "primary 25/30".
-func allocatedOf(c contract) (areas []string) {
+// contractAllocations has the areas as "primary 25/30".
+func contractAllocations(c contract) (areas []string) {
 	for _, a := range ContractAreasOf(c, nil) {
 		areas = append(areas, a.Name+" "+Number(a.Allocated)+"/"+Number(a.Max))
 	}
@@ -194,7 +194,7 @@ func SharedUsers(c apiv1.Contract) (lines []string) {
 // UsersToRemove says how many active users a revision leaves without a license (rule C4).
 func UsersToRemove(c apiv1.Contract) (lines []string) {
 	when := either(c.Waits, " by "+FirstDay(c.Start), "")
-	for _, area := range sorted(c.MustRemove) {
+	for _, area := range sortedKeys(c.MustRemove) {
 		lines = append(lines, fmt.Sprintf("You will have to block or delete %s in %s%s.",
 			Count(c.MustRemove[area], "active user"), area, when))
 	}

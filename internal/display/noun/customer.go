@@ -18,25 +18,25 @@ func Customers() Table[customer] {
 	return Table[customer]{
 		{"customer", inBoth, "Customer", func(x customer) any { return x.Name }},
 		{"id", inDetails, "", func(x customer) any { return x.ID }},
-		{"state", inDetails | added, "State", func(x customer) any { return x.State }},
-		{"since", inDetails, "", func(x customer) any { return or(x.StateSince, nil) }},
+		{"state", inDetails | notInPlainList, "State", func(x customer) any { return x.State }},
+		{"since", inDetails, "", func(x customer) any { return valueOr(x.StateSince, nil) }},
 		{"users are told to contact", inDetails, "", func(x customer) any { return x.VendorContact }},
 		{"contact address", inDetails, "", func(x customer) any { return x.ContactAddress }},
 		{"due|renewal due", inBoth, "Valid until", func(x customer) any {
-			return only(!x.Due.IsZero(), Code{When(x.Due), LastDay(x.Due)})
+			return showIf(!x.Due.IsZero(), Code{When(x.Due), LastDay(x.Due)})
 		}},
-		{"to renew", inBoth, "To renew", func(x customer) any { return only(x.Contract != "", toRenew(x)) }},
+		{"to renew", inBoth, "To renew", func(x customer) any { return showIf(x.Contract != "", renewalSubject(x)) }},
 		{"seats", inBoth, "", func(x customer) any { return x.Seats }},
-		{"used|in use", inBoth, "Seats in use", func(x customer) any { return only(x.Seats+x.Used > 0, Use{x.Used, x.Seats}) }},
-		{"accounts|named users", inBoth | ifUsed, "", func(x customer) any { return only(x.Accounts > 0, x.Accounts) }},
-		{"active", inBoth | ifUsed, "Active users", func(x customer) any { return only(x.Accounts > 0, Use{x.Active, x.Accounts}) }},
+		{"used|in use", inBoth, "Seats in use", func(x customer) any { return showIf(x.Seats+x.Used > 0, Use{x.Used, x.Seats}) }},
+		{"accounts|named users", inBoth | ifUsed, "", func(x customer) any { return showIf(x.Accounts > 0, x.Accounts) }},
+		{"active", inBoth | ifUsed, "Active users", func(x customer) any { return showIf(x.Accounts > 0, Use{x.Active, x.Accounts}) }},
 		{"refusals|denials", inBoth, "Denials in 30 days", func(x customer) any { return x.Refusals }},
-		{"requests", inDetails | added, "Open requests", func(x customer) any { return only(x.OpenRequests > 0, x.OpenRequests) }},
+		{"requests", inDetails | notInPlainList, "Open requests", func(x customer) any { return showIf(x.OpenRequests > 0, x.OpenRequests) }},
 		{"recommend fewer seats", inDetails, "", func(x customer) any { return x.RecommendFewerSeats }},
 	}
 }
 
-func toRenew(x customer) string {
+func renewalSubject(x customer) string {
 	what := either(x.Trial, "trial ", "contract ") + x.Contract
 	return either(x.Pool != "", "pool "+x.Pool, what) + either(x.Ended || x.Lapsed, " (ended)", "")
 }
@@ -74,18 +74,18 @@ func Setup(x apiv1.CustomerSetup, order apiv1.CustomerOrder, now time.Time) []st
 		return []string{fmt.Sprintf("%s was removed after this order, so nothing changes. "+
 			"To bring the customer back, add a new revision or contract.", name)}
 	}
-	repeated := either(x.Repeated, " This order was already added, so nothing changes."+ignoredLimits(x, order), "")
+	repeated := either(x.Repeated, " This order was already added, so nothing changes."+ignoredLimitsHint(x, order), "")
 	lines := []string{fmt.Sprintf("%s has contract %s.%s", name, x.Contract, repeated)}
 	if x.State == apiv1.CustomerSuspended {
 		lines = append(lines, "The customer is suspended, and gets no seats until you run `licet customer resume`.")
 	}
 	doc := orderedContract(order)
-	early := doc != nil && doc.Start.After(now)
+	startsLater := doc != nil && doc.Start.After(now)
 	for _, p := range x.Pools {
-		lines = append(lines, orderedPool(p, x.State, early)...)
+		lines = append(lines, describeOrderedPool(p, x.State, startsLater)...)
 	}
-	if early {
-		lines = append(lines, laterGrants(doc))
+	if startsLater {
+		lines = append(lines, describeFutureOrder(doc))
 	}
 	lines = append(lines, x.Warnings...)
 	switch a := x.Administrator; {
@@ -94,10 +94,10 @@ func Setup(x apiv1.CustomerSetup, order apiv1.CustomerOrder, now time.Time) []st
 	case a == nil:
 		lines = append(lines, "The customer already has sign-in credentials, so no new ones are created.")
 	default:
-		lines = append(lines, "The customer's administrator signs in "+either(a.Person == "", "with a token", "as "+a.Person)+tokenEnd(a))
+		lines = append(lines, "The customer's administrator signs in "+either(a.Person == "", "with a token", "as "+a.Person)+tokenExpiryClause(a))
 	}
 	if x.Desktops != nil {
-		lines = append(lines, "The customer's desktops get a connection file for all its pools"+tokenEnd(x.Desktops))
+		lines = append(lines, "The customer's desktops get a connection file for all its pools"+tokenExpiryClause(x.Desktops))
 	}
 	return lines
 }
@@ -112,8 +112,8 @@ func orderedContract(order apiv1.CustomerOrder) *signed.Contract {
 	return nil
 }
 
-// ignoredLimits says how to get the size or expiry that a repeated order asks for, unless a pool has them.
-func ignoredLimits(x apiv1.CustomerSetup, order apiv1.CustomerOrder) string {
+// ignoredLimitsHint says how to get the size or expiry that a repeated order asks for, unless a pool has them.
+func ignoredLimitsHint(x apiv1.CustomerSetup, order apiv1.CustomerOrder) string {
 	asOrdered := func(p apiv1.Pool) bool {
 		d := p.Definition
 		sameEnd := order.ValidUntil == nil || d.ValidUntil != nil && d.ValidUntil.Equal(*order.ValidUntil)
@@ -126,8 +126,8 @@ func ignoredLimits(x apiv1.CustomerSetup, order apiv1.CustomerOrder) string {
 	return " To change the pool, run `licet pool update " + name + "` with --size, --valid-until or --fixed."
 }
 
-// laterGrants describes an order that hasn't started yet.
-func laterGrants(doc *signed.Contract) string {
+// describeFutureOrder describes an order that hasn't started yet.
+func describeFutureOrder(doc *signed.Contract) string {
 	c := contract{Products: map[string]apiv1.Product{}, Areas: map[string]apiv1.ContractArea{}}
 	for name, x := range doc.Products {
 		if x.Quantity > 0 || doc.Terms[name].Uses != "" {
@@ -141,16 +141,16 @@ func laterGrants(doc *signed.Contract) string {
 		FirstDay(doc.Start), either(Grants(c) == nil, "no seats", Some(Grants(c))))
 }
 
-// orderedPool describes a pool as it is today. early says that the order starts later, and may change the pool then.
-func orderedPool(p apiv1.Pool, state apiv1.CustomerState, early bool) []string {
+// describeOrderedPool describes a pool as it is today. early says that the order starts later, and may change the pool then.
+func describeOrderedPool(p apiv1.Pool, state apiv1.CustomerState, startsLater bool) []string {
 	d := p.Definition
 	until := ""
 	if p.Ends != nil {
-		until = either(early && Has(p) > 0, " today, and is valid until ", " until ") + LastDay(*p.Ends)
+		until = either(startsLater && Has(p) > 0, " today, and is valid until ", " until ") + LastDay(*p.Ends)
 	}
 	fixed := either(d.Fixed != nil && *d.Fixed, ", fixed", "")
 	seats := Count(d.Size, either(p.Units == "", "seat", "unit"))
-	current := slices.DeleteFunc(sorted(d.Products), func(name string) bool { return p.Use.Products[name].Dropped })
+	current := slices.DeleteFunc(sortedKeys(d.Products), func(name string) bool { return p.Use.Products[name].Dropped })
 	if len(current) == 0 {
 		return []string{fmt.Sprintf("Pool %s (%s%s) has no seats.", d.Name, p.State, fixed)}
 	}
@@ -166,7 +166,7 @@ func orderedPool(p apiv1.Pool, state apiv1.CustomerState, early bool) []string {
 	return lines
 }
 
-func tokenEnd(x *apiv1.Token) string {
+func tokenExpiryClause(x *apiv1.Token) string {
 	if x.Expires == nil {
 		return "."
 	}

@@ -8,8 +8,8 @@ import (
 
 // The days of a contract are those of UTC, so they are the same for every reader.
 const (
-	dayLayout    = "2 Jan 2006"
-	momentLayout = "2 Jan 2006, 15:04 MST"
+	dayLayout        = "2 Jan 2006"
+	dayAndTimeLayout = "2 Jan 2006, 15:04 MST"
 )
 
 // Midnight reports whether a day begins at t, in t's zone.
@@ -20,7 +20,7 @@ func Midnight(t time.Time) bool {
 
 // FirstDay is the day that a contract names for a start. If it names a time of day, that is in UTC.
 func FirstDay(start time.Time) string {
-	return start.UTC().Format(either(Midnight(start.UTC()), dayLayout, momentLayout))
+	return start.UTC().Format(either(Midnight(start.UTC()), dayLayout, dayAndTimeLayout))
 }
 
 // LastDay is the day that a contract names for an end. A contract that is written to run until 10
@@ -33,7 +33,7 @@ func LastDay(end time.Time) string {
 	case Midnight(end):
 		return end.AddDate(0, 0, -1).Format(dayLayout)
 	}
-	return end.Format(momentLayout)
+	return end.Format(dayAndTimeLayout)
 }
 
 // WithGrace is the last day of a contract, and that of its grace if it has any.

@@ -56,85 +56,85 @@ type Field struct {
 type Fields []Field
 
 // Named finds a field; it is nil if there is none.
-func (all Fields) Named(name string) *Field {
-	for i := range all {
-		if all[i].Name == name {
-			return &all[i]
+func (fields Fields) Named(name string) *Field {
+	for i := range fields {
+		if fields[i].Name == name {
+			return &fields[i]
 		}
 	}
 	return nil
 }
 
 // Check says why a text is not one of the field's kind. The error begins with what.
-func (f *Field) Check(what, text string) error {
+func (f *Field) Check(label, text string) error {
 	switch f.Kind {
 	case KindName:
-		return signed.CheckName(what, text)
+		return signed.CheckName(label, text)
 	case KindContract:
-		return signed.CheckContractName(what, text)
+		return signed.CheckContractName(label, text)
 	case KindGroup:
-		return plain.CheckGroup(what, names.Person(text))
+		return plain.CheckGroup(label, names.Person(text))
 	case KindLine:
-		return plain.CheckLine(what, names.Person(text))
+		return plain.CheckLine(label, names.Person(text))
 	case KindAddress:
-		return signed.CheckEmail(what, names.Person(text))
+		return signed.CheckEmail(label, names.Person(text))
 	}
 	if uint64(len(text)) > f.Max {
-		return fmt.Errorf("%s: %d bytes exceed the limit of %d", what, len(text), f.Max)
+		return fmt.Errorf("%s: %d bytes exceed the limit of %d", label, len(text), f.Max)
 	}
-	return plain.CheckNote(what, text)
+	return plain.CheckNote(label, text)
 }
 
 // Parse reads a text, a number or a time as somebody has typed it. An empty text removes an optional one. The error begins with what.
-func (f *Field) Parse(what, typed string) (value any, err error) {
+func (f *Field) Parse(label, input string) (value any, err error) {
 	scale, hasUnit := Scales[f.Name]
 	switch {
 	case f.Kind == KindNumber && hasUnit:
-		value, err = scale.Parse(typed, f.Min, f.Max)
+		value, err = scale.Parse(input, f.Min, f.Max)
 	case f.Kind == KindNumber:
-		value, err = Whole(typed, f.Min, f.Max)
+		value, err = Whole(input, f.Min, f.Max)
 	case f.Kind == KindTime:
-		value, err = Time(typed, true)
-	case f.Kind == KindNote && text.Spaces(typed) != typed:
-		return f.Parse(what, text.Spaces(typed))
-	case typed == "" && !f.Required:
-		return typed, nil
+		value, err = Time(input, true)
+	case f.Kind == KindNote && text.Spaces(input) != input:
+		return f.Parse(label, text.Spaces(input))
+	case input == "" && !f.Required:
+		return input, nil
 	default:
-		return typed, f.Check(what, typed)
+		return input, f.Check(label, input)
 	}
 	if err != nil {
-		return nil, errors.New(what + ": " + err.Error())
+		return nil, errors.New(label + ": " + err.Error())
 	}
 	return value, nil
 }
 
-// places has for each struct of the API where its fields are, by their names in JSON.
-var places sync.Map
+// fieldIndexes has for each struct of the API where its fields are, by their names in JSON.
+var fieldIndexes sync.Map
 
 // In is the field within a struct of package apiv1, to which of points. The struct must have it.
-func (f *Field) In(of any) reflect.Value {
-	v := reflect.ValueOf(of).Elem()
-	known, ok := places.Load(v.Type())
+func (f *Field) In(object any) reflect.Value {
+	v := reflect.ValueOf(object).Elem()
+	indexes, ok := fieldIndexes.Load(v.Type())
 	if !ok {
 		found := map[string]int{}
 		for i := range v.NumField() {
 			name, _, _ := strings.Cut(v.Type().Field(i).Tag.Get("json"), ",")
 			found[name] = i + 1
 		}
-		known, _ = places.LoadOrStore(v.Type(), found)
+		indexes, _ = fieldIndexes.LoadOrStore(v.Type(), found)
 	}
-	return v.Field(known.(map[string]int)[f.Name] - 1)
+	return v.Field(indexes.(map[string]int)[f.Name] - 1)
 }
 
 // Get is the field's value in a struct.
-func (f *Field) Get(of any) any { return f.In(of).Interface() }
+func (f *Field) Get(object any) any { return f.In(object).Interface() }
 
 // Set puts a value into a struct, behind a pointer if the struct has one there. The value must be within the field's bounds.
-func (f *Field) Set(of, value any) {
-	to := f.In(of)
-	if to.Kind() == reflect.Pointer {
-		to.Set(reflect.New(to.Type().Elem()))
-		to = to.Elem()
+func (f *Field) Set(object, value any) {
+	target := f.In(object)
+	if target.Kind() == reflect.Pointer {
+		target.Set(reflect.New(target.Type().Elem()))
+		target = target.Elem()
 	}
-	to.Set(reflect.ValueOf(value).Convert(to.Type()))
+	target.Set(reflect.ValueOf(value).Convert(target.Type()))
 }

@@ -18,7 +18,7 @@ var Groups = Table[apiv1.Group]{
 // MembersOf lists the people, machines and networks of a group, which may be nil.
 func MembersOf(m *apiv1.GroupMembers) []string {
 	m = cmp.Or(m, new(apiv1.GroupMembers))
-	return whom(m.Users, nil, m.Machines, m.Networks)
+	return labelMembers(m.Users, nil, m.Machines, m.Networks)
 }
 
 // GroupChanged says in sentences what the change of a group does.
@@ -42,8 +42,8 @@ func GroupChanged(x apiv1.GroupChange) (words []string) {
 	return words
 }
 
-// whom lists people and networks as they are, and says which names are groups or machines.
-func whom(people, groups, machines, networks []string) []string {
+// labelMembers lists people and networks as they are, and says which names are groups or machines.
+func labelMembers(people, groups, machines, networks []string) []string {
 	list := slices.Clone(people)
 	for _, name := range groups {
 		list = append(list, "group:"+name)
@@ -56,12 +56,12 @@ func whom(people, groups, machines, networks []string) []string {
 
 // Included lists whom a restriction lets in.
 func Included(r *apiv1.Restriction) []string {
-	return whom(slices.Concat(r.IncludeDomains, r.IncludeEmails, r.IncludeUsers), r.IncludeGroups, r.IncludeMachines, r.IncludeNetworks)
+	return labelMembers(slices.Concat(r.IncludeDomains, r.IncludeEmails, r.IncludeUsers), r.IncludeGroups, r.IncludeMachines, r.IncludeNetworks)
 }
 
 // Excluded lists whom a restriction keeps out.
 func Excluded(r *apiv1.Restriction) []string {
-	return whom(slices.Concat(r.ExcludeDomains, r.ExcludeEmails, r.ExcludeUsers), r.ExcludeGroups, r.ExcludeMachines, r.ExcludeNetworks)
+	return labelMembers(slices.Concat(r.ExcludeDomains, r.ExcludeEmails, r.ExcludeUsers), r.ExcludeGroups, r.ExcludeMachines, r.ExcludeNetworks)
 }
 
 // SeatLimit is a limit that knows what its pool counts.
@@ -82,10 +82,10 @@ func LimitsOf(x apiv1.Pool) (list []SeatLimit) {
 var SeatLimits = Table[SeatLimit]{
 	{"limit", inList, "Limit", func(x SeatLimit) any { return x.Name }},
 	{"product", inList, "Product", func(x SeatLimit) any { return cmp.Or(x.Product, "all together") }},
-	{"seats|max seats", inList, "Maximum seats", func(x SeatLimit) any { return measured(x.Seats, x.units) }},
+	{"seats|max seats", inList, "Maximum seats", func(x SeatLimit) any { return seatsOrUnits(x.Seats, x.units) }},
 	{"counted", inList, "Counted", func(x SeatLimit) any { return either(x.Each == "", "together", "for each "+x.Each) }},
 	{"for|applies to", inList, "Applies to", func(x SeatLimit) any {
-		if list := whom(slices.Concat(x.Users, x.Domains), x.Groups, x.Machines, x.Networks); len(list) > 0 {
+		if list := labelMembers(slices.Concat(x.Users, x.Domains), x.Groups, x.Machines, x.Networks); len(list) > 0 {
 			return list
 		}
 		return "everybody"

@@ -6,26 +6,26 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// farDays is the reach beyond which the number is of no interest.
-const farDays = 3653
+// tenYearsInDays is the reach beyond which the number is of no interest.
+const tenYearsInDays = 3653
 
 // Reach says how far back a node's history will go. If that is too little, next says what to do.
-func Reach(node string, h *apiv1.HistoryReach) (what, next string) {
-	days := Count(h.ReachDays, "day")
+func Reach(node string, coverage *apiv1.HistoryReach) (summary, next string) {
+	days := Count(coverage.ReachDays, "day")
 	switch {
-	case h.ReachDays == 0:
+	case coverage.ReachDays == 0:
 		days = "less than a day"
-	case h.ReachDays > max(farDays, h.WantedDays):
+	case coverage.ReachDays > max(tenYearsInDays, coverage.WantedDays):
 		days = "more than ten years"
 	}
-	what = fmt.Sprintf("at the current rate, the audit trail on %s will cover %s", node, days)
-	if h.ReachDays >= h.WantedDays {
-		return what, ""
+	summary = fmt.Sprintf("at the current rate, the audit trail on %s will cover %s", node, days)
+	if coverage.ReachDays >= coverage.WantedDays {
+		return summary, ""
 	}
 	next = "Raise audit.total_bytes and restart the node, or set retention_days to what you need."
-	if h.KeepsRenewals {
+	if coverage.KeepsRenewals {
 		next = "Lease renewals use extra space until the upgrade is finalised, a day after the last node's upgrade. " +
 			"Check again then."
 	}
-	return fmt.Sprintf("%s, which is less than the target of %s", what, Count(h.WantedDays, "day")), next
+	return fmt.Sprintf("%s, which is less than the target of %s", summary, Count(coverage.WantedDays, "day")), next
 }

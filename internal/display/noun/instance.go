@@ -18,17 +18,17 @@ var Instances = Table[instance]{
 	{"name", inBoth, "", func(x instance) any { return x.Name }},
 	{"site", inDetails, "Site", func(x instance) any { return x.Site }},
 	{"state", inBoth, "State", func(x instance) any { return InstanceState(x) }},
-	{"allocated (active)", inList, "", func(x instance) any { return allocated(x) }},
-	{"", inConsole, "Allocated users", func(x instance) any { return sum(x, func(a InstanceArea) uint64 { return a.Allocation }) }},
-	{"", inConsole, "Active users", func(x instance) any { return sum(x, InstanceArea.Accounts) }},
-	{"key|key revision", inList | wide, "", func(x instance) any { return x.KeyRevision }},
+	{"allocated (active)", inList, "", func(x instance) any { return instanceAllocations(x) }},
+	{"", inConsole, "Allocated users", func(x instance) any { return sumAreas(x, func(a InstanceArea) uint64 { return a.Allocation }) }},
+	{"", inConsole, "Active users", func(x instance) any { return sumAreas(x, InstanceArea.Accounts) }},
+	{"key|key revision", inList | wideOnly, "", func(x instance) any { return x.KeyRevision }},
 	{"key revision", inDetails, "", func(x instance) any { return x.KeyRevision }},
 	{"created", inDetails, "", func(x instance) any { return x.Created }},
-	{"activated", inDetails, "", func(x instance) any { return or(x.Activated, nil) }},
+	{"activated", inDetails, "", func(x instance) any { return valueOr(x.Activated, nil) }},
 	{"expiry", inDetails, "", func(x instance) any { return x.Expiry }},
 	{"grace|grace period", inDetails, "", func(x instance) any { return fmt.Sprintf("%d days", x.GraceDays) }},
-	{"ends", inBoth | wide, "", func(x instance) any { return x.Ends }},
-	{"note", inBoth | wide, "", func(x instance) any { return x.Note }},
+	{"ends", inBoth | wideOnly, "", func(x instance) any { return x.Ends }},
+	{"note", inBoth | wideOnly, "", func(x instance) any { return x.Note }},
 }
 
 // InstanceState says how an instance is.
@@ -50,7 +50,7 @@ func (a InstanceArea) Allowed() uint64 { return *cmp.Or(a.Limit, &a.Allocation) 
 
 // AreasOf lists the areas of an instance.
 func AreasOf(x apiv1.Instance) (list []InstanceArea) {
-	for _, name := range sorted(x.Areas) {
+	for _, name := range sortedKeys(x.Areas) {
 		list = append(list, InstanceArea{x.Areas[name], name})
 	}
 	return list
@@ -60,7 +60,7 @@ func AreasOf(x apiv1.Instance) (list []InstanceArea) {
 var InstanceAreas = Table[InstanceArea]{
 	{"area", inList, "Area", func(x InstanceArea) any { return x.Name }},
 	{"allocation", inList, "", func(x InstanceArea) any { return x.Allocation }},
-	{"active", inList, "", func(x InstanceArea) any { return or(x.Active, nil) }},
+	{"active", inList, "", func(x InstanceArea) any { return valueOr(x.Active, nil) }},
 	{"", inConsole, "Active", func(x InstanceArea) any { return Use{x.Accounts(), x.Allowed()} }},
 	{"", inConsole, "Blocked", func(x InstanceArea) any { return x.Blocked }},
 	{"", inConsole, "Blocked and waiting", func(x InstanceArea) any { return x.Waiting }},
@@ -74,7 +74,7 @@ const SeparateCopies = "Give a test or staging copy an instance of its own. " +
 // Senders are the columns of a report by one copy of an application.
 var Senders = Table[apiv1.SenderReport]{
 	{"sender", inList, "Sender", func(x apiv1.SenderReport) any { return cmp.Or(x.Sender, "(unnamed)") }},
-	{"active", inList, "Active users", func(x apiv1.SenderReport) any { return byProduct(x.Active) }},
+	{"active", inList, "Active users", func(x apiv1.SenderReport) any { return formatCounts(x.Active) }},
 	{"reported", inList, "Last report", func(x apiv1.SenderReport) any { return x.Reported }},
 }
 
@@ -92,8 +92,8 @@ func InstanceWarnings(x apiv1.Instance) (lines []string) {
 	return lines
 }
 
-// allocated has the areas as "primary 10 (12)".
-func allocated(x instance) string {
+// instanceAllocations has the areas as "primary 10 (12)".
+func instanceAllocations(x instance) string {
 	var areas []string
 	for _, a := range AreasOf(x) {
 		areas = append(areas, a.Name+" "+Number(a.Allocation)+either(a.Active == nil, "", " ("+Number(a.Accounts())+")"))
@@ -101,9 +101,9 @@ func allocated(x instance) string {
 	return strings.Join(areas, ", ")
 }
 
-func sum(x instance, of func(InstanceArea) uint64) (n uint64) {
+func sumAreas(x instance, count func(InstanceArea) uint64) (n uint64) {
 	for _, a := range AreasOf(x) {
-		n += of(a)
+		n += count(a)
 	}
 	return n
 }

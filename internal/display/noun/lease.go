@@ -20,32 +20,34 @@ var Leases = Table[lease]{
 	{"client|host", inBoth, "Host", func(x lease) any { return x.Client }},
 	{"count", inDetails, "", func(x lease) any { return SeatCount(x.Count) }},
 	{"count", inList, "", func(x lease) any { return withCost(Number(SeatCount(x.Count)), x.Units) }},
-	{"units", inDetails, "", func(x lease) any { return only(x.Units != 0, x.Units) }},
+	{"units", inDetails, "", func(x lease) any { return showIf(x.Units != 0, x.Units) }},
 	{"contracts", inDetails, "", func(x lease) any { return x.Contracts }},
 	{"seat number", inDetails, "", func(x lease) any { return SeatNumbers(x) }},
-	{"seat name", inDetails, "", func(x lease) any { return only(SeatNames(x) != SeatNumbers(x), SeatNames(x)) }},
-	{"reserved", inDetails, "", func(x lease) any { return only(x.Reserved != 0, Number(x.Reserved)+" of "+x.Reservation) }},
+	{"seat name", inDetails, "", func(x lease) any { return showIf(SeatNames(x) != SeatNumbers(x), SeatNames(x)) }},
+	{"reserved", inDetails, "", func(x lease) any { return showIf(x.Reserved != 0, Number(x.Reserved)+" of "+x.Reservation) }},
 	{"project", inBoth, "", func(x lease) any { return x.Project }},
-	{"", inConsole, "Product", func(x lease) any { return heldBy(x) }},
+	{"", inConsole, "Product", func(x lease) any { return describeLease(x) }},
 	{"shares seat", inDetails, "", func(x lease) any { return sharedWith[x.Seat] }},
-	{"idle", inDetails, "", func(x lease) any { return only(x.Idle != 0, fmt.Sprintf("%d s of %d s allowed", x.Idle, x.IdleAfter)) }},
+	{"idle", inDetails, "", func(x lease) any {
+		return showIf(x.Idle != 0, fmt.Sprintf("%d s of %d s allowed", x.Idle, x.IdleAfter))
+	}},
 	{"cost centre", inDetails, "", func(x lease) any { return x.CostCentre }},
 	{"state|", inList, "", func(x lease) any { return LeaseState(x) }},
 	{"|state", inList, "", leaseStateForPeople},
 	{"since", inBoth, "Since", func(x lease) any { return Since(x.Since) }},
-	{"ttl|lease time", inDetails, "", func(x lease) any { return only(x.TTL != 0, fmt.Sprint(x.TTL, " s")) }},
+	{"ttl|lease time", inDetails, "", func(x lease) any { return showIf(x.TTL != 0, fmt.Sprint(x.TTL, " s")) }},
 	{"renewals", inDetails, "", func(x lease) any { return x.Renewals }},
-	{"ends|expires", inBoth | wide, "", func(x lease) any { return either(x.Riding, or(x.RideUntil, x.Ends), only(!x.Outside, x.Ends)) }},
+	{"ends|expires", inBoth | wideOnly, "", func(x lease) any { return either(x.Riding, valueOr(x.RideUntil, x.Ends), showIf(!x.Outside, x.Ends)) }},
 	{"anchored at|home node", inDetails, "", func(x lease) any { return x.Anchor }},
 	{"", inConsole, "State", leaseLabel},
-	{"", inConsole, "Ends", func(x lease) any { return only(leaseLabel(x) != inUse || x.Riding, leaseEnd(x)) }},
+	{"", inConsole, "Ends", func(x lease) any { return showIf(leaseLabel(x) != inUse || x.Riding, leaseEnd(x)) }},
 	{"seat", inList | ifUsed, "", func(x lease) any { return SeatNames(x) }},
 	{"job", inBoth | ifUsed, "", func(x lease) any { return x.Job }},
 }
 
 // MyLeases are the columns of a lease for its holder.
 var MyLeases = Table[lease]{
-	{"", inConsole, "Program", func(x lease) any { return heldBy(x) }},
+	{"", inConsole, "Program", func(x lease) any { return describeLease(x) }},
 	{"", inConsole, "Host", func(x lease) any { return x.Client }},
 	{"", inConsole, "Since", func(x lease) any { return Since(x.Since) }},
 	{"", inConsole, "Ends", leaseEnd},
@@ -123,12 +125,12 @@ func Held(product, project string, seats uint64) string {
 	return Joined(", project ", product, project) + either(seats > 1, " ("+Count(seats, "seat")+")", "")
 }
 
-func heldBy(x lease) string {
-	return withSeat(withCost(Held(x.Product, x.Project, x.Count), x.Units), SeatNames(x), x.Job)
+func describeLease(x lease) string {
+	return withSeatAndJob(withCost(Held(x.Product, x.Project, x.Count), x.Units), SeatNames(x), x.Job)
 }
 
-// withSeat adds what only own seats and jobs have, so that the console's tables need no columns for it.
-func withSeat(held, seat, job string) string {
+// withSeatAndJob adds what only own seats and jobs have, so that the console's tables need no columns for it.
+func withSeatAndJob(held, seat, job string) string {
 	return Joined(", job ", Joined(", seat ", held, seat), job)
 }
 

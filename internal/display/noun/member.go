@@ -16,7 +16,7 @@ var Members = Table[member]{
 	{"healthy", inList, "State", func(x member) any {
 		return Code{YesNo(x.Healthy), either(x.Healthy, "healthy", "unhealthy")}
 	}},
-	{"index", inList, "", func(x member) any { return or(x.Index, nil) }},
+	{"index", inList, "", func(x member) any { return valueOr(x.Index, nil) }},
 	{"last contact", inList, "", func(x member) any { return Contact(x.LastContactMs) }},
 	{"clock|clock offset", inList, "", func(x member) any {
 		if x.ClockOffsetMs == nil {

@@ -96,11 +96,11 @@ var OwnSeats = Table[OwnSeat]{
 	{"number", inList, "Number", func(x OwnSeat) any { return x.Number }},
 	{"name", inList, "Name", func(x OwnSeat) any { return x.Name }},
 	{"state", inList, "State", func(x OwnSeat) any { return seatState(x) }},
-	{"lease", inList, "", func(x OwnSeat) any { return only(x.Lease.ID != 0, x.Lease.ID) }},
-	{"user", inList, "User", func(x OwnSeat) any { return only(x.Lease.ID != 0, Person(x.Lease.User)) }},
+	{"lease", inList, "", func(x OwnSeat) any { return showIf(x.Lease.ID != 0, x.Lease.ID) }},
+	{"user", inList, "User", func(x OwnSeat) any { return showIf(x.Lease.ID != 0, Person(x.Lease.User)) }},
 	{"client|host", inList, "Host", func(x OwnSeat) any { return x.Lease.Client }},
 	{"job", inList, "Job", func(x OwnSeat) any { return x.Lease.Job }},
-	{"since", inList, "Since", func(x OwnSeat) any { return only(x.Lease.ID != 0, Since(x.Lease.Since)) }},
+	{"since", inList, "Since", func(x OwnSeat) any { return showIf(x.Lease.ID != 0, Since(x.Lease.Since)) }},
 	{"values", inList, "Values", seatValues},
 }
 
@@ -114,7 +114,7 @@ var ListedSeats = Table[OwnSeat]{
 
 func seatValues(x OwnSeat) any {
 	var pairs []string
-	for _, name := range sorted(x.Values) {
+	for _, name := range sortedKeys(x.Values) {
 		pairs = append(pairs, name+"="+x.Values[name])
 	}
 	return strings.Join(pairs, " ")

@@ -19,7 +19,7 @@ var Pools = withSettingColumns(poolColumns, "restriction")
 var poolColumns = Table[pool]{
 	{"name", inList, "Pool", func(x pool) any { return x.Definition.Name }},
 	{"pool", inDetails, "", func(x pool) any { return x.Definition.Name }},
-	{"contract", inBoth | wide, "", func(x pool) any { return ContractsOf(x.Definition) }},
+	{"contract", inBoth | wideOnly, "", func(x pool) any { return ContractsOf(x.Definition) }},
 	{"site", inDetails, "", func(x pool) any { return x.Definition.Site }},
 	{"revision", inDetails, "", func(x pool) any { return x.Revision }},
 	{"state|", inBoth, "State", func(x pool) any { return PoolState(x) }},
@@ -30,35 +30,35 @@ var poolColumns = Table[pool]{
 		return either(Monitored(x) && x.Watch.Stale, "stale", string(x.State))
 	}},
 	{"size", inBoth, "", func(x pool) any { return x.Definition.Size }},
-	{"counts", inDetails, "", func(x pool) any { return only(x.Units != "", "units of product "+x.Units) }},
+	{"counts", inDetails, "", func(x pool) any { return showIf(x.Units != "", "units of product "+x.Units) }},
 	{"has now|current capacity", inDetails, "", func(x pool) any {
-		return only(Has(x) < x.Definition.Size, Joined(": ", Amount(x, Has(x)), LimitedBy(x.Use.LimitedBy)))
+		return showIf(Has(x) < x.Definition.Size, Joined(": ", Amount(x, Has(x)), LimitedBy(x.Use.LimitedBy)))
 	}},
 	{"used|in use", inList, "In use", func(x pool) any { return Use{x.Use.Used, Has(x)} }},
 	{"", inConsole, "Free", func(x pool) any { return FreeOf(x) }},
-	{"offered", inList | wide, "", func(x pool) any { return x.Use.Offered }},
+	{"offered", inList | wideOnly, "", func(x pool) any { return x.Use.Offered }},
 	{"waiting", inList, "Waiting", func(x pool) any { return x.Use.Waiting }},
 	{"products", inList, "Products", func(x pool) any { return productsAndCosts(x) }},
 	settingColumn("shared"),
 	{"created", inDetails, "", func(x pool) any { return x.Created }},
-	{"valid until", inDetails, "", func(x pool) any { return or(x.Definition.ValidUntil, nil) }},
-	{"ends", inBoth | wide, "", poolEnds},
-	{"note", inBoth | wide, "", func(x pool) any { return x.Definition.Note }},
+	{"valid until", inDetails, "", func(x pool) any { return valueOr(x.Definition.ValidUntil, nil) }},
+	{"ends", inBoth | wideOnly, "", poolEnds},
+	{"note", inBoth | wideOnly, "", func(x pool) any { return x.Definition.Note }},
 	{"free", inList, "", func(x pool) any { return FreeOf(x) }},
-	{"why none|why none free", inList | wide, "", func(x pool) any { return WhyPoolGivesNone(x) }},
-	{"order", inBoth | wide, "Order", func(x pool) any { return only(x.Definition.Order != 0, x.Definition.Order) }},
-	{"watches|monitors", inDetails, "", watchedServer},
-	{"last seen", inBoth | ifUsed, "", ofWatch(func(x *apiv1.Watch) any { return or(x.Seen, nil) })},
-	{"licenses valid", inDetails, "", ofWatch(func(x *apiv1.Watch) any { return strings.Join(LicenseTerms(x), "; ") })},
-	{"server log", inDetails, "", ofWatch(func(x *apiv1.Watch) any { return either(x.Logged, "read", "not read") })},
-	{"server queue", inDetails, "", ofWatch(func(x *apiv1.Watch) any {
-		return only(x.Queued > 0, Count(x.Queued, "request")+" waiting")
+	{"why none|why none free", inList | wideOnly, "", func(x pool) any { return WhyPoolGivesNone(x) }},
+	{"order", inBoth | wideOnly, "Order", func(x pool) any { return showIf(x.Definition.Order != 0, x.Definition.Order) }},
+	{"watches|monitors", inDetails, "", monitoredServer},
+	{"last seen", inBoth | ifUsed, "", ifMonitored(func(x *apiv1.Watch) any { return valueOr(x.Seen, nil) })},
+	{"licenses valid", inDetails, "", ifMonitored(func(x *apiv1.Watch) any { return strings.Join(LicenseTerms(x), "; ") })},
+	{"server log", inDetails, "", ifMonitored(func(x *apiv1.Watch) any { return either(x.Logged, "read", "not read") })},
+	{"server queue", inDetails, "", ifMonitored(func(x *apiv1.Watch) any {
+		return showIf(x.Queued > 0, Count(x.Queued, "request")+" waiting")
 	})},
 	{"follow", inDetails, "", func(x pool) any {
-		return only(Follows(x.Definition), "the size and the products follow the contracts")
+		return showIf(Follows(x.Definition), "the size and the products follow the contracts")
 	}},
 	{"fixed", inDetails, "", func(x pool) any {
-		return only(Fixed(x.Definition), "only operators can change the size and the end date")
+		return showIf(Fixed(x.Definition), "only operators can change the size and the end date")
 	}},
 	{"ttl|lease time", inDetails, "", func(x pool) any {
 		return fmt.Sprintf("%d s (%d to %d s)", x.Definition.TTLDefault, x.Definition.TTLMin, x.Definition.TTLMax)
@@ -72,7 +72,7 @@ var poolColumns = Table[pool]{
 		return fmt.Sprintf("%d waiting (limit %d); offers expire after %d s, tickets after %d s",
 			x.Use.Waiting, x.Definition.QueueLimit, x.Definition.OfferTTL, x.Definition.TicketTTL)
 	}},
-	{"restriction", inDetails, "", func(x pool) any { return restriction(x.Definition.Restriction) }},
+	{"restriction", inDetails, "", func(x pool) any { return formatRestriction(x.Definition.Restriction) }},
 	{"login domain", inDetails, "", func(x pool) any { return x.Definition.LoginDomain }},
 	{"groups|", inDetails, "", callerGroups("it believes the caller", "it doesn't believe the caller")},
 	{"|groups sent by clients", inDetails, "", callerGroups("trusted", "ignored")},
@@ -84,7 +84,7 @@ var poolColumns = Table[pool]{
 // callerGroups says whether a pool trusts the groups that clients send, if any of its rules name a group.
 func callerGroups(trusted, ignored string) func(pool) any {
 	return func(x pool) any {
-		return only(len(GroupsOf(x.Definition)) > 0, either(TrustsCaller(x.Definition), trusted, ignored))
+		return showIf(len(GroupsOf(x.Definition)) > 0, either(TrustsCaller(x.Definition), trusted, ignored))
 	}
 }
 
@@ -97,7 +97,7 @@ func idleSeats(d apiv1.PoolDefinition) string {
 	if d.IdleAfter != 0 {
 		times = append(times, fmt.Sprintf("after %d s", d.IdleAfter))
 	}
-	for _, name := range sorted(d.Products) {
+	for _, name := range sortedKeys(d.Products) {
 		if after := d.Products[name].IdleAfter; after != 0 {
 			times = append(times, fmt.Sprintf("after %d s for %s", after, name))
 		}
@@ -109,7 +109,7 @@ func idleSeats(d apiv1.PoolDefinition) string {
 // stricterSeats lists the products whose seats the pool counts more strictly than its contract.
 func stricterSeats(d apiv1.PoolDefinition) string {
 	var list []string
-	for _, name := range sorted(d.Products) {
+	for _, name := range sortedKeys(d.Products) {
 		x := d.Products[name]
 		if text := Joined(", ", x.Seat, either(x.Sessions == 0, "", "up to "+Count(x.Sessions, "session"))); text != "" {
 			list = append(list, name+": "+text)
@@ -134,7 +134,7 @@ func (x PoolProduct) Has() uint64 { return *cmp.Or(x.Capacity, new(cmp.Or(x.Cap,
 
 // ProductsOf lists the products of a pool.
 func ProductsOf(x apiv1.Pool) (list []PoolProduct) {
-	for _, name := range sorted(x.Definition.Products) {
+	for _, name := range sortedKeys(x.Definition.Products) {
 		list = append(list, PoolProduct{x.Definition.Products[name], x.Use.Products[name], name, x.Definition.Size})
 	}
 	return list
@@ -143,7 +143,7 @@ func ProductsOf(x apiv1.Pool) (list []PoolProduct) {
 // PoolProducts are the columns of a pool's product.
 var PoolProducts = Table[PoolProduct]{
 	{"product", inList, "Product", func(x PoolProduct) any { return x.Title() }},
-	{"cap", inList, "", func(x PoolProduct) any { return only(x.Cap != 0, x.Cap) }},
+	{"cap", inList, "", func(x PoolProduct) any { return showIf(x.Cap != 0, x.Cap) }},
 	{"used|in use", inList, "In use", func(x PoolProduct) any { return Use{x.Used, x.Has()} }},
 	{"", inConsole, "Free", func(x PoolProduct) any { return freeInWords(freeSeats(x.Free, x.Cost != 0), WhyNoneFree(x.ProductUse)) }},
 	{"offered", inList, "", func(x PoolProduct) any { return x.Offered }},
@@ -155,11 +155,11 @@ var PoolProducts = Table[PoolProduct]{
 	}},
 	{"low water|not borrowable", inList, "", func(x PoolProduct) any { return x.LowWater }},
 	{"restriction", inList, "", func(x PoolProduct) any {
-		borrowers := restriction(x.BorrowRestriction)
-		return Joined("; ", restriction(x.Restriction), either(borrowers == "", "", "to borrow: "+borrowers))
+		borrowers := formatRestriction(x.BorrowRestriction)
+		return Joined("; ", formatRestriction(x.Restriction), either(borrowers == "", "", "to borrow: "+borrowers))
 	}},
 	{"free", inList, "", func(x PoolProduct) any { return freeSeats(x.Free, x.Cost != 0) }},
-	{"reserved", inList, "Reserved, unused", func(x PoolProduct) any { return only(x.Free != nil, x.Reserved) }},
+	{"reserved", inList, "Reserved, unused", func(x PoolProduct) any { return showIf(x.Free != nil, x.Reserved) }},
 	{"why none|why none free", inList, "", func(x PoolProduct) any { return WhyNoneFree(x.ProductUse) }},
 }
 
@@ -184,23 +184,23 @@ func ReservationsOf(x apiv1.Pool) (list []Reservation) {
 var Reservations = Table[Reservation]{
 	{"product", inList, "Product", func(x Reservation) any { return x.Product }},
 	{"reservation", inList, "Reservation", func(x Reservation) any { return x.Name }},
-	{"seats", inList, "Seats", func(x Reservation) any { return measured(x.Seats, x.units) }},
+	{"seats", inList, "Seats", func(x Reservation) any { return seatsOrUnits(x.Seats, x.units) }},
 	{"for", inList, "For", func(x Reservation) any {
-		return whom(slices.Concat(x.Users, x.Domains, x.Groups), nil, x.Machines, x.Networks)
+		return labelMembers(slices.Concat(x.Users, x.Domains, x.Groups), nil, x.Machines, x.Networks)
 	}},
 }
 
-// restriction has a restriction as "+acme.example -x@acme.example", with a minus before what is excluded.
-func restriction(r *apiv1.Restriction) string {
+// formatRestriction has a restriction as "+acme.example -x@acme.example", with a minus before what is excluded.
+func formatRestriction(r *apiv1.Restriction) string {
 	if r == nil {
 		return ""
 	}
-	var all []string
+	var entries []string
 	for _, entry := range Included(r) {
-		all = append(all, "+"+entry)
+		entries = append(entries, "+"+entry)
 	}
 	for _, entry := range Excluded(r) {
-		all = append(all, "-"+entry)
+		entries = append(entries, "-"+entry)
 	}
-	return strings.Join(all, " ")
+	return strings.Join(entries, " ")
 }

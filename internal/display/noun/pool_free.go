@@ -9,8 +9,8 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// noneFree says in words why a pool can't grant a seat (rule P9).
-var noneFree = map[string]string{
+// noneFreeReasons says in words why a pool can't grant a seat (rule P9).
+var noneFreeReasons = map[string]string{
 	"inactive":       "the pool is inactive",
 	"not_started":    "the contract has not started",
 	"ended":          "the pool has ended",
@@ -30,8 +30,8 @@ var noneFree = map[string]string{
 	"stale":          "the data from the monitored server is stale",
 }
 
-// limitedBy says in words why a pool has less than its definition allows.
-var limitedBy = map[string]string{
+// capacityReasons says in words why a pool has less than its definition allows.
+var capacityReasons = map[string]string{
 	"not_granted":    "the contract grants no more",
 	"promised":       "the rest is allocated to other pools",
 	"other_pools":    "other pools are using the rest",
@@ -41,30 +41,32 @@ var limitedBy = map[string]string{
 }
 
 // LimitedBy says why a capacity is less than the size or the cap. It is empty if it is not.
-func LimitedBy(code string) string { return cmp.Or(limitedBy[code], noneFree[code], Spoken(code)) }
+func LimitedBy(code string) string {
+	return cmp.Or(capacityReasons[code], noneFreeReasons[code], Spoken(code))
+}
 
 // WhyNone says why a capacity is 0.
-func WhyNone(code string) string { return cmp.Or(noneFree[code], LimitedBy(code)) }
+func WhyNone(code string) string { return cmp.Or(noneFreeReasons[code], LimitedBy(code)) }
 
 // PoolState describes a pool in words that follow its name. For an active pool that denies checkouts, they give the
 // reason (rule P9).
 func PoolState(x apiv1.Pool) Code {
-	words := strings.Join(conditions(x), "; ")
+	words := strings.Join(stateClauses(x), "; ")
 	return Code{string(x.State), either(x.Watch != nil, "is monitored, and ", "") + words}
 }
 
-// conditions are a pool's first few Refusals, or else its state.
-func conditions(x apiv1.Pool) []string {
-	const few = 3
-	switch refusals := Refusals(x); {
+// stateClauses are a pool's first few Refusals, or else its state.
+func stateClauses(x apiv1.Pool) []string {
+	const maxReasons = 3
+	switch reasons := Refusals(x); {
 	case x.Watch != nil && x.Watch.Ignored:
 		return []string{"is left out by --features"}
-	case len(refusals) == 0 && Monitored(x) && x.Watch.NoRoom:
+	case len(reasons) == 0 && Monitored(x) && x.Watch.NoRoom:
 		return []string{"is full: its free seats are too few for a request"}
-	case len(refusals) > few:
-		return append(refusals[:few], "and so on")
-	case len(refusals) > 0:
-		return refusals
+	case len(reasons) > maxReasons:
+		return append(reasons[:maxReasons], "and so on")
+	case len(reasons) > 0:
+		return reasons
 	}
 	return []string{map[apiv1.PoolState]string{
 		apiv1.PoolStateActive: "is active", apiv1.PoolStateInactive: "is inactive",
@@ -168,22 +170,22 @@ func WhyNoneFree(x apiv1.ProductUse) string {
 	if x.NoneFree == "in_use" && x.Cost != 0 {
 		return "too few units are left"
 	}
-	return cmp.Or(noneFree[x.NoneFree], Spoken(x.NoneFree))
+	return cmp.Or(noneFreeReasons[x.NoneFree], Spoken(x.NoneFree))
 }
 
 // WhyPoolGivesNone says why no seat of any product is free. It is empty if some are.
 func WhyPoolGivesNone(x apiv1.Pool) string {
 	why := ""
 	hasProducts := len(CurrentProducts(x)) > 0
-	for _, name := range sorted(x.Use.Products) {
-		switch own := WhyNoneFree(x.Use.Products[name]); {
+	for _, name := range sortedKeys(x.Use.Products) {
+		switch productReason := WhyNoneFree(x.Use.Products[name]); {
 		case hasProducts && x.Use.Products[name].Dropped:
-		case own == "":
+		case productReason == "":
 			return ""
-		case why != "" && why != own:
+		case why != "" && why != productReason:
 			return "the reason differs by product"
 		default:
-			why = own
+			why = productReason
 		}
 	}
 	return why
@@ -197,7 +199,7 @@ func freeSeats(n *uint64, amongUnits bool) string {
 	if n != nil && *n > 0 && amongUnits {
 		return Count(*n, "seat")
 	}
-	return Text(or(n, nil))
+	return Text(valueOr(n, nil))
 }
 
 // freeInWords is for the console: the number, or why it is 0.

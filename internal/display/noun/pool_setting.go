@@ -19,7 +19,7 @@ func (line settingLine) column() Column[pool] {
 	return Column[pool]{Name: line.name, In: inDetails, Value: func(x pool) any {
 		value := PoolDefinitionFields.Named(line.field).In(&x.Definition)
 		text := strings.ReplaceAll(line.text, "%d", fmt.Sprint(value.Interface()))
-		return only(line.always || !value.IsZero(), text)
+		return showIf(line.always || !value.IsZero(), text)
 	}}
 }
 

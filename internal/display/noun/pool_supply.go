@@ -27,16 +27,16 @@ func Amount(x apiv1.Pool, n uint64) string {
 // PoolContracts are the columns of a pool's contract.
 var PoolContracts = Table[apiv1.PoolContract]{
 	{"contract", inList, "Contract", func(x apiv1.PoolContract) any { return x.Contract }},
-	{"gives|allocated", inList, "Allocated", func(x apiv1.PoolContract) any { return byProduct(x.Allotted) }},
-	{"used|in use", inList, "In use", func(x apiv1.PoolContract) any { return byProduct(x.Used) }},
+	{"gives|allocated", inList, "Allocated", func(x apiv1.PoolContract) any { return formatCounts(x.Allotted) }},
+	{"used|in use", inList, "In use", func(x apiv1.PoolContract) any { return formatCounts(x.Used) }},
 	{"start", inList, "Start", func(x apiv1.PoolContract) any { return Code{When(x.Start), FirstDay(x.Start)} }},
-	{"ends", inList, "Valid until", func(x apiv1.PoolContract) any { return Code{When(x.Ends), termOf(x)} }},
+	{"ends", inList, "Valid until", func(x apiv1.PoolContract) any { return Code{When(x.Ends), contractTerm(x)} }},
 }
 
-func termOf(x apiv1.PoolContract) string { return WithGrace(*cmp.Or(x.Expiry, &x.Ends), x.Ends) }
+func contractTerm(x apiv1.PoolContract) string { return WithGrace(*cmp.Or(x.Expiry, &x.Ends), x.Ends) }
 
-func byProduct(counts map[string]uint64) (list []string) {
-	for _, name := range sorted(counts) {
+func formatCounts(counts map[string]uint64) (list []string) {
+	for _, name := range sortedKeys(counts) {
 		list = append(list, Number(counts[name])+" "+name)
 	}
 	return list
@@ -63,7 +63,7 @@ func unitWarnings(x apiv1.Pool) []Warning {
 	if x.Units == "" {
 		return nil
 	}
-	small := func(what string, n uint64, product PoolProduct) []Warning {
+	tooSmall := func(what string, n uint64, product PoolProduct) []Warning {
 		return []Warning{{
 			fmt.Sprintf("pool %s counts units: %s is %s, but a seat of %s takes %d",
 				x.Definition.Name, what, Count(n, "unit"), product.Name, product.Cost),
@@ -72,12 +72,12 @@ func unitWarnings(x apiv1.Pool) []Warning {
 	}
 	products := ProductsOf(x)
 	for _, p := range products {
-		if most := cmp.Or(p.Cap, p.PoolSize); most < p.Cost {
-			return small(either(p.Cap == 0, "its size", "the cap"), most, p)
+		if capacity := cmp.Or(p.Cap, p.PoolSize); capacity < p.Cost {
+			return tooSmall(either(p.Cap == 0, "its size", "the cap"), capacity, p)
 		}
 		for _, r := range p.Reservations {
 			if r.Seats < p.Cost {
-				return small("reservation "+r.Name, r.Seats, p)
+				return tooSmall("reservation "+r.Name, r.Seats, p)
 			}
 		}
 	}
@@ -85,7 +85,7 @@ func unitWarnings(x apiv1.Pool) []Warning {
 	for _, limit := range x.Definition.Limits {
 		cheapest := slices.IndexFunc(products, func(p PoolProduct) bool { return cmp.Or(limit.Product, p.Name) == p.Name })
 		if cheapest >= 0 && limit.Seats < products[cheapest].Cost {
-			return small("limit "+limit.Name, limit.Seats, products[cheapest])
+			return tooSmall("limit "+limit.Name, limit.Seats, products[cheapest])
 		}
 	}
 	return nil
@@ -99,7 +99,7 @@ func supplyWarnings(x apiv1.Pool, now time.Time) (list []Warning) {
 	if s := x.Supply.Shrinks; s != nil && s.At.Sub(now) <= WarnAhead {
 		until := LastDay(s.At)
 		if i := slices.IndexFunc(x.Supply.Contracts, func(c apiv1.PoolContract) bool { return c.Contract == s.Contract }); i >= 0 {
-			until = termOf(x.Supply.Contracts[i])
+			until = contractTerm(x.Supply.Contracts[i])
 		}
 		list = append(list, Warning{
 			fmt.Sprintf("pool %s will shrink from %d to %s of %s after the end of contract %s, which is valid until %s",
@@ -107,9 +107,9 @@ func supplyWarnings(x apiv1.Pool, now time.Time) (list []Warning) {
 			"Ask the vendor to renew the contract, or add another contract to the pool.",
 		})
 	}
-	open := slices.DeleteFunc(slices.Clone(x.Supply.Contracts), func(c apiv1.PoolContract) bool { return !now.Before(c.Ends) })
-	proven := slices.ContainsFunc(open, func(c apiv1.PoolContract) bool { return c.Proven })
-	for _, c := range open {
+	unexpired := slices.DeleteFunc(slices.Clone(x.Supply.Contracts), func(c apiv1.PoolContract) bool { return !now.Before(c.Ends) })
+	proven := slices.ContainsFunc(unexpired, func(c apiv1.PoolContract) bool { return c.Proven })
+	for _, c := range unexpired {
 		if len(c.Unlike) > 0 {
 			list = append(list, Warning{
 				fmt.Sprintf("pool %s gets no seats of %s from contract %s, because that contract defines a seat differently",
@@ -143,23 +143,23 @@ func WithContract(x apiv1.Pool, c apiv1.Contract) apiv1.PoolDefinition {
 		return d
 	}
 	// What an ended contract gave is part of the size still, and the new one fills it first.
-	had := d.Size
+	currentSize := d.Size
 	suppliesLater := func(y apiv1.PoolContract) bool { return y.Start.After(c.Start) && len(y.Allotted) > 0 }
 	if x.Supply != nil && !slices.ContainsFunc(x.Supply.Contracts, suppliesLater) {
-		had = x.Supply.Now
+		currentSize = x.Supply.Now
 	}
-	more := func(product string) uint64 {
+	unallocated := func(product string) uint64 {
 		line := c.Products[cmp.Or(x.Units, product)]
 		return line.Quantity - min(line.Quantity, line.Promised)
 	}
 	for name := range d.Products {
-		d.Size = max(d.Size, had+more(name))
+		d.Size = max(d.Size, currentSize+unallocated(name))
 	}
 	for name, product := range d.Products {
-		most := cmp.Or(product.Cap, had) + more(name)
-		outgrown := most < d.Size && d.Size > x.Definition.Size
+		capacity := cmp.Or(product.Cap, currentSize) + unallocated(name)
+		outgrown := capacity < d.Size && d.Size > x.Definition.Size
 		if x.Units == "" && (product.Cap != 0 || outgrown) {
-			product.Cap = most
+			product.Cap = capacity
 			d.Products[name] = product
 		}
 	}
@@ -170,12 +170,12 @@ func WithContract(x apiv1.Pool, c apiv1.Contract) apiv1.PoolDefinition {
 // A pool that has shrunk for good gets the size that it has left.
 func WithoutContract(x apiv1.Pool, contract string, now time.Time) (apiv1.PoolDefinition, error) {
 	d := x.Definition
-	all := ContractsOf(d)
+	contracts := ContractsOf(d)
 	// A pool has one vendor, so the id alone is enough.
-	rest := slices.DeleteFunc(slices.Clone(all), func(key string) bool { return key == contract || strings.HasSuffix(key, ":"+contract) })
+	rest := slices.DeleteFunc(slices.Clone(contracts), func(key string) bool { return key == contract || strings.HasSuffix(key, ":"+contract) })
 	switch len(rest) {
-	case len(all):
-		return d, fmt.Errorf("pool %s has no contract %.80q; it has %s", d.Name, contract, strings.Join(all, ", "))
+	case len(contracts):
+		return d, fmt.Errorf("pool %s has no contract %.80q; it has %s", d.Name, contract, strings.Join(contracts, ", "))
 	case 0:
 		return d, fmt.Errorf("%s is the only contract of pool %s; add another first, or delete the pool", contract, d.Name)
 	}
@@ -189,18 +189,18 @@ func WithoutContract(x apiv1.Pool, contract string, now time.Time) (apiv1.PoolDe
 }
 
 // SiblingOf returns the key of a typed contract, taking it to be of the same vendor as another.
-func SiblingOf(key, typed string) string {
-	if vendor, _, named := strings.Cut(key, ":"); named && !strings.Contains(typed, ":") {
-		return vendor + ":" + typed
+func SiblingOf(key, input string) string {
+	if vendor, _, named := strings.Cut(key, ":"); named && !strings.Contains(input, ":") {
+		return vendor + ":" + input
 	}
-	return typed
+	return input
 }
 
 // Has is a pool's size, or less if it can give less at present (rule P9).
 func Has(x apiv1.Pool) uint64 { return *cmp.Or(x.Use.Capacity, &x.Definition.Size) }
 
-// measured is a number for a column of seats. It says so if it counts units instead.
-func measured(n uint64, units bool) any { return either[any](units, Count(n, "unit"), n) }
+// seatsOrUnits is a number for a column of seats. It says so if it counts units instead.
+func seatsOrUnits(n uint64, units bool) any { return either[any](units, Count(n, "unit"), n) }
 
 // withCost adds to a text the units that it takes, if it takes some.
 func withCost(text string, units uint64) string {
@@ -208,7 +208,7 @@ func withCost(text string, units uint64) string {
 }
 
 func productsAndCosts(x apiv1.Pool) (list []string) {
-	for _, name := range sorted(x.Definition.Products) {
+	for _, name := range sortedKeys(x.Definition.Products) {
 		list = append(list, withCost(name, x.Use.Products[name].Cost))
 	}
 	return list

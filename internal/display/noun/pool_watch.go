@@ -10,8 +10,8 @@ import (
 
 // A monitored server can have hundreds of pools, so its warnings cover all of them at once.
 
-// expiredLately is for how long licenses that have expired get a warning.
-const expiredLately = 30 * 24 * time.Hour
+// warnAfterExpiry is for how long licenses that have expired get a warning.
+const warnAfterExpiry = 30 * 24 * time.Hour
 
 // Monitored reports whether a pool mirrors a feature that the operator wants to hear about.
 func Monitored(x apiv1.Pool) bool {
@@ -26,7 +26,7 @@ func StaleServers(pools []apiv1.Pool) (list []Warning) {
 			stale[x.Watch.Server] = append(stale[x.Watch.Server], x.Definition.Name)
 		}
 	}
-	for _, server := range sorted(stale) {
+	for _, server := range sortedKeys(stale) {
 		list = append(list, Warning{
 			fmt.Sprintf("monitored server %s has %s, where jobs get no seats: %s",
 				server, Count(len(stale[server]), "stale pool"), Some(stale[server])),
@@ -49,7 +49,7 @@ func ExpiringLicenses(pools []apiv1.Pool, now time.Time) (list []Warning) {
 	for _, x := range slices.DeleteFunc(slices.Clone(pools), func(x apiv1.Pool) bool { return !Monitored(x) }) {
 		for _, date := range expiriesOf(x.Watch) {
 			key := expiry{x.Watch.Server, date.Ends.UTC()}
-			if left := date.Ends.Sub(now); left > WarnAhead || left < -expiredLately {
+			if left := date.Ends.Sub(now); left > WarnAhead || left < -warnAfterExpiry {
 				continue
 			}
 			if expiring[key] == nil {
@@ -84,15 +84,15 @@ func expiriesOf(x *apiv1.Watch) []apiv1.Expiry {
 	return *x.Expiries
 }
 
-func watchedServer(x pool) any {
+func monitoredServer(x pool) any {
 	if x.Watch == nil {
 		return nil
 	}
 	return "server " + x.Watch.Server + either(x.Watch.Stale, " (stale)", "")
 }
 
-// ofWatch is a column's value that only monitored pools have.
-func ofWatch(value func(*apiv1.Watch) any) func(pool) any {
+// ifMonitored is a column's value that only monitored pools have.
+func ifMonitored(value func(*apiv1.Watch) any) func(pool) any {
 	return func(x pool) any {
 		if x.Watch == nil {
 			return nil
@@ -106,5 +106,5 @@ func poolEnds(x pool) any {
 	if dates := expiriesOf(x.Watch); len(dates) > 0 && x.Definition.ValidUntil == nil {
 		return dates[0].Ends
 	}
-	return or(x.Ends, nil)
+	return valueOr(x.Ends, nil)
 }

@@ -13,7 +13,7 @@ var Requests = Table[request]{
 	{"request", inBoth, "Number", func(x request) any { return Number(x.ID) }},
 	{"", inConsole, "Requested", func(x request) any { return Wish(x) }},
 	{"contract", inBoth, "Contract", func(x request) any { return x.Contract }},
-	{"area", inBoth, "", func(x request) any { return only(x.Product == "", x.Area) }},
+	{"area", inBoth, "", func(x request) any { return showIf(x.Product == "", x.Area) }},
 	{"product", inDetails, "", func(x request) any { return x.Product }},
 	{"seats", inBoth, "", func(x request) any { return x.Seats }},
 	{"from", inBoth, "", func(x request) any { return x.From }},
@@ -21,8 +21,8 @@ var Requests = Table[request]{
 	{"note", inDetails, "Note", func(x request) any { return x.Note }},
 	{"opened", inBoth, "Sent", func(x request) any { return x.Opened }},
 	{"product", inList, "", func(x request) any { return x.Product }},
-	{"closed", inDetails, "", func(x request) any { return or(x.Closed, nil) }},
-	{"answered by revision", inDetails, "", func(x request) any { return only(x.Revision != 0, x.Revision) }},
+	{"closed", inDetails, "", func(x request) any { return valueOr(x.Closed, nil) }},
+	{"answered by revision", inDetails, "", func(x request) any { return showIf(x.Revision != 0, x.Revision) }},
 	{"answer", inDetails, "Answer", func(x request) any {
 		return Code{x.Answer, Joined(": ", either(x.Revision > 0, fmt.Sprint("by revision ", x.Revision), ""), x.Answer)}
 	}},

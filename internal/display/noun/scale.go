@@ -60,46 +60,46 @@ var otherScales = map[string]Scale{
 }
 
 // Spell writes a value in the largest unit that is exact. most is the field's largest value.
-func (s Scale) Spell(n, most uint64) string {
-	if s.Never && n == most {
+func (s Scale) Spell(n, maximum uint64) string {
+	if s.Never && n == maximum {
 		return Never
 	}
-	whole := n * s.each
+	amount := n * s.each
 	for _, u := range s.units {
-		if whole%u.size != 0 || whole == 0 && u.size != s.each {
+		if amount%u.size != 0 || amount == 0 && u.size != s.each {
 			continue
 		}
 		if strings.HasSuffix(u.name, "B") {
-			return fmt.Sprint(whole/u.size, " ", u.name)
+			return fmt.Sprint(amount/u.size, " ", u.name)
 		}
-		return Count(whole/u.size, u.name)
+		return Count(amount/u.size, u.name)
 	}
 	return ""
 }
 
 // WithUnit reads a value that has a unit, such as 30m, 1h30m, 7d or "10 min". It is not ok without
 // a unit, or if the value is finer than the scale.
-func (s Scale) WithUnit(typed string, most uint64) (n uint64, ok bool) {
-	typed = strings.ToLower(typed)
-	if typed == Never {
-		return most, s.Never
+func (s Scale) WithUnit(input string, maximum uint64) (n uint64, ok bool) {
+	input = strings.ToLower(input)
+	if input == Never {
+		return maximum, s.Never
 	}
-	whole, ok := amountOf(typed, s.units)
-	if d, err := time.ParseDuration(typed); err == nil && !ok && s.units[0] == timeUnits[0] {
-		whole = uint64(max(d, 0) / time.Second)
+	amount, ok := parseAmount(input, s.units)
+	if d, err := time.ParseDuration(input); err == nil && !ok && s.units[0] == timeUnits[0] {
+		amount = uint64(max(d, 0) / time.Second)
 		ok = d >= 0 && d%time.Second == 0
 	}
-	return whole / s.each, ok && whole%s.each == 0
+	return amount / s.each, ok && amount%s.each == 0
 }
 
 // Parse reads a value with a unit, or a bare number, which counts the scale's own unit.
-func (s Scale) Parse(typed string, least, most uint64) (uint64, error) {
-	n, err := Whole(typed, 0, MaxExact)
+func (s Scale) Parse(input string, minimum, maximum uint64) (uint64, error) {
+	n, err := Whole(input, 0, MaxExact)
 	ok := err == nil
 	if !ok {
-		n, ok = s.WithUnit(typed, most)
+		n, ok = s.WithUnit(input, maximum)
 	}
-	if ok && least <= n && n <= most {
+	if ok && minimum <= n && n <= maximum {
 		return n, nil
 	}
 	kind := "a duration"
@@ -107,17 +107,17 @@ func (s Scale) Parse(typed string, least, most uint64) (uint64, error) {
 	if s.units[0] == sizeUnits[0] {
 		kind, example = "a size", "64MB"
 	}
-	return 0, fmt.Errorf("%.40q is not %s from %s to %s, such as %s", typed, kind, s.Spell(least, most), s.Spell(most, most), example)
+	return 0, fmt.Errorf("%.40q is not %s from %s to %s, such as %s", input, kind, s.Spell(minimum, maximum), s.Spell(maximum, maximum), example)
 }
 
-// amountOf reads a number and the beginning of a unit's name, and returns seconds or bytes.
-func amountOf(typed string, units []unit) (uint64, bool) {
-	const mostDigits = 9 // so that the product can't overflow
-	word := strings.TrimLeft(typed, "0123456789")
-	digits := strings.TrimSuffix(typed, word)
+// parseAmount reads a number and the beginning of a unit's name, and returns seconds or bytes.
+func parseAmount(input string, units []unit) (uint64, bool) {
+	const maxDigits = 9 // so that the product can't overflow
+	word := strings.TrimLeft(input, "0123456789")
+	digits := strings.TrimSuffix(input, word)
 	word = strings.TrimLeft(word, " ")
 	n, err := strconv.ParseUint(digits, 10, 64)
-	if err != nil || len(digits) > mostDigits || word == "" {
+	if err != nil || len(digits) > maxDigits || word == "" {
 		return 0, false
 	}
 	for _, u := range units {
@@ -131,23 +131,23 @@ func amountOf(typed string, units []unit) (uint64, bool) {
 }
 
 // Duration reads a duration that can be finer than a second. A bare number counts seconds.
-func Duration(typed string, least, most time.Duration) (time.Duration, error) {
-	d, err := time.ParseDuration(typed)
+func Duration(input string, minimum, maximum time.Duration) (time.Duration, error) {
+	d, err := time.ParseDuration(input)
 	if err != nil {
 		var seconds uint64
-		seconds, err = InSeconds.Parse(typed, 0, math.MaxUint32)
+		seconds, err = InSeconds.Parse(input, 0, math.MaxUint32)
 		d = time.Duration(seconds) * time.Second //nolint:gosec // G115: it has at most 32 bits
 	}
-	if err == nil && least <= d && d <= most {
+	if err == nil && minimum <= d && d <= maximum {
 		return d, nil
 	}
-	bounds := "up to " + spellDuration(most)
-	if least >= time.Second {
-		bounds = "from " + spellDuration(least) + " to " + spellDuration(most)
+	bounds := "up to " + formatBound(maximum)
+	if minimum >= time.Second {
+		bounds = "from " + formatBound(minimum) + " to " + formatBound(maximum)
 	}
-	return 0, fmt.Errorf("%.40q is not a duration %s, such as 90s or 10m", typed, bounds)
+	return 0, fmt.Errorf("%.40q is not a duration %s, such as 90s or 10m", input, bounds)
 }
 
-func spellDuration(d time.Duration) string {
+func formatBound(d time.Duration) string {
 	return InSeconds.Spell(uint64(d/time.Second), 0) //nolint:gosec // G115: bounds are not negative
 }

@@ -10,8 +10,8 @@ import (
 )
 
 // ReadStandby applies a text such as "lyon=3, paris=0" to a product's standby seats.
-func ReadStandby(typed string, x *apiv1.PoolProduct) error {
-	for item := range strings.SplitSeq(typed, ",") {
+func ReadStandby(input string, x *apiv1.PoolProduct) error {
+	for item := range strings.SplitSeq(input, ",") {
 		site, number, found := strings.Cut(item, "=")
 		site = strings.TrimSpace(site)
 		if !found || signed.CheckName("site", site) != nil {
@@ -35,7 +35,7 @@ func ReadStandby(typed string, x *apiv1.PoolProduct) error {
 // StandbyText is the reverse of ReadStandby.
 func StandbyText(x apiv1.PoolProduct) string {
 	var items []string
-	for _, site := range sorted(x.Standby) {
+	for _, site := range sortedKeys(x.Standby) {
 		items = append(items, fmt.Sprintf("%s=%d", site, x.Standby[site]))
 	}
 	return strings.Join(items, ", ")
@@ -59,7 +59,7 @@ func StandbyState(x apiv1.Pool) string {
 func StandbyNotes(pools []apiv1.Pool) (notes []string) {
 	for _, x := range pools {
 		if slices.ContainsFunc(ProductsOf(x), func(p PoolProduct) bool { return p.NoneFree == "standby" }) {
-			notes = append(notes, "pool "+x.Definition.Name+": "+noneFree["standby"])
+			notes = append(notes, "pool "+x.Definition.Name+": "+noneFreeReasons["standby"])
 		}
 	}
 	return notes

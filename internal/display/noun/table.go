@@ -7,21 +7,21 @@ import (
 	"strings"
 )
 
-// place says where the command line shows a column.
-type place uint8
+// visibility says where the command line shows a column.
+type visibility uint8
 
 // A column that the command line leaves out is inConsole.
 const (
-	inConsole place = 0
-	inList    place = 1
-	inDetails place = 2
-	inBoth          = inList | inDetails
+	inConsole visibility = 0
+	inList    visibility = 1
+	inDetails visibility = 2
+	inBoth               = inList | inDetails
 	// ifUsed marks columns that few lists need. A list has all of them, or none if all would be empty.
-	ifUsed place = 4
-	// wide marks columns that a short list leaves out.
-	wide place = 8
-	// added marks columns that no release had. Scripts parse the plain list, so only a short or a wide one has them.
-	added place = 16
+	ifUsed visibility = 4
+	// wideOnly marks columns that a short list leaves out.
+	wideOnly visibility = 8
+	// notInPlainList marks columns that no release had. Scripts parse the plain list, so only a short or a wide one has them.
+	notInPlainList visibility = 16
 )
 
 // The places for columns that other packages define.
@@ -36,7 +36,7 @@ type Column[T any] struct {
 	// Name is what the command line calls it: in capitals above a list, and as it is among details.
 	// A column that was renamed after a release has both names, as in "client|host"; see NameFor.
 	Name string
-	In   place
+	In   visibility
 	// Title is its head in the console; without one, the console leaves the column out.
 	Title string
 	// Value gives something that Text knows.
@@ -55,17 +55,17 @@ func NameFor(name string, people bool) string {
 type Table[T any] []Column[T]
 
 // List is a table for a terminal, a CSV file or a workbook.
-func (t Table[T]) List(all []T) (header []string, rows [][]string) {
-	rows = make([][]string, len(all))
+func (t Table[T]) List(objects []T) (header []string, rows [][]string) {
+	rows = make([][]string, len(objects))
 	used := slices.ContainsFunc(t, func(c Column[T]) bool {
-		return c.In&ifUsed != 0 && slices.ContainsFunc(all, func(x T) bool { return Text(c.Value(x)) != "" })
+		return c.In&ifUsed != 0 && slices.ContainsFunc(objects, func(x T) bool { return Text(c.Value(x)) != "" })
 	})
 	for _, c := range t {
 		if c.In&inList == 0 || c.In&ifUsed != 0 && !used {
 			continue
 		}
 		header = append(header, strings.ToUpper(c.Name))
-		for i, x := range all {
+		for i, x := range objects {
 			rows[i] = append(rows[i], Text(c.Value(x)))
 		}
 	}
@@ -76,7 +76,7 @@ func (t Table[T]) List(all []T) (header []string, rows [][]string) {
 func (t Table[T]) Wide() Table[T] {
 	t = slices.Clone(t)
 	for i := range t {
-		if t[i].In&added != 0 {
+		if t[i].In&notInPlainList != 0 {
 			t[i].In |= inList
 		}
 	}
@@ -84,10 +84,10 @@ func (t Table[T]) Wide() Table[T] {
 }
 
 // Short leaves out the wide columns, and those that would be empty.
-func (t Table[T]) Short(all []T) Table[T] {
+func (t Table[T]) Short(objects []T) Table[T] {
 	return slices.DeleteFunc(t.Wide(), func(c Column[T]) bool {
-		used := slices.ContainsFunc(all, func(x T) bool { return Text(c.Value(x)) != "" })
-		return c.In&wide != 0 || !used && len(all) > 0
+		used := slices.ContainsFunc(objects, func(x T) bool { return Text(c.Value(x)) != "" })
+		return c.In&wideOnly != 0 || !used && len(objects) > 0
 	})
 }
 
@@ -102,21 +102,21 @@ func (t Table[T]) Details(x T) (pairs []string) {
 }
 
 // Titles are the heads of the console's table, and then more.
-func (t Table[T]) Titles(more ...string) (titles []string) {
+func (t Table[T]) Titles(extra ...string) (titles []string) {
 	for _, c := range t {
 		if c.Title != "" {
 			titles = append(titles, c.Title)
 		}
 	}
-	return append(titles, more...)
+	return append(titles, extra...)
 }
 
 // Values are a row below Titles, and then more.
-func (t Table[T]) Values(x T, more ...any) (values []any) {
+func (t Table[T]) Values(x T, extra ...any) (values []any) {
 	for _, c := range t {
 		if c.Title != "" {
 			values = append(values, c.Value(x))
 		}
 	}
-	return append(values, more...)
+	return append(values, extra...)
 }

@@ -38,30 +38,30 @@ func Terms(product string, t *apiv1.Terms) (lines []string) {
 	if t == nil {
 		return nil
 	}
-	say := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
+	addLine := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
 	if t.Seat != "" {
 		sessions := either(t.Sessions == 0, "any number of sessions", "at most "+Count(t.Sessions, "session"))
-		say("each %s takes one seat of %s, with %s", seatKinds[signed.SeatKind(t.Seat)], product, sessions)
+		addLine("each %s takes one seat of %s, with %s", seatKinds[signed.SeatKind(t.Seat)], product, sessions)
 	}
 	if t.Uses != "" {
-		say("a seat of %s costs %s of product %s", product, Count(t.Cost, "unit"), t.Uses)
+		addLine("a seat of %s costs %s of product %s", product, Count(t.Cost, "unit"), t.Uses)
 	}
 	if t.IdleMinutes > 0 {
-		say("an idle seat of %s can be released after %s at the earliest", product, Count(t.IdleMinutes, "minute"))
+		addLine("an idle seat of %s can be released after %s at the earliest", product, Count(t.IdleMinutes, "minute"))
 	}
 	switch {
 	case t.BorrowDays == nil:
 	case *t.BorrowDays == 0:
-		say("%s can't be borrowed", product)
+		addLine("%s can't be borrowed", product)
 	case t.Moves != nil:
-		say("%s can be borrowed for at most %s, locked to a host, with up to %s in 12 months",
+		addLine("%s can be borrowed for at most %s, locked to a host, with up to %s in 12 months",
 			product, Count(*t.BorrowDays, "day"), Count(*t.Moves, "move"))
 	default:
-		say("%s can be borrowed for at most %s, and %s returned early",
+		addLine("%s can be borrowed for at most %s, and %s returned early",
 			product, Count(*t.BorrowDays, "day"), either(t.EarlyReturn, "can be", "can't be"))
 	}
 	if len(t.Values) > 0 {
-		say("%s has the custom values %s", product, Values(t.Values))
+		addLine("%s has the custom values %s", product, Values(t.Values))
 	}
 	return lines
 }
@@ -69,7 +69,7 @@ func Terms(product string, t *apiv1.Terms) (lines []string) {
 // Values lists a vendor's values by name.
 func Values(values map[string]string) string {
 	var pairs []string
-	for _, name := range sorted(values) {
+	for _, name := range sortedKeys(values) {
 		pairs = append(pairs, fmt.Sprintf("%s=%q", name, values[name]))
 	}
 	return strings.Join(pairs, ", ")
@@ -79,8 +79,8 @@ func Values(values map[string]string) string {
 func ContractTerms(c apiv1.Contract) (lines []string) {
 	for _, x := range ContractProductsOf(c) {
 		if x.Extra != nil {
-			for _, more := range *x.Extra {
-				lines = append(lines, Extra(x.Name, more.Quantity, more.Start, more.Expiry))
+			for _, extra := range *x.Extra {
+				lines = append(lines, Extra(x.Name, extra.Quantity, extra.Start, extra.Expiry))
 			}
 		}
 		if x.UpdatesUntil != nil {
@@ -93,14 +93,14 @@ func ContractTerms(c apiv1.Contract) (lines []string) {
 
 // Dropped warns that loading a contract replaces renewals (rule C3).
 func Dropped(c apiv1.Contract) (lines []string) {
-	which := "had not started yet"
+	reason := "had not started yet"
 	if c.Ended {
-		which = "was for a later period"
+		reason = "was for a later period"
 	}
 	for _, revision := range c.Dropped {
 		lines = append(lines, fmt.Sprintf("Revision %d replaces revision %d, which %s. "+
 			"If you bought both, ask the vendor to sign the replaced one again with a higher revision number.",
-			c.Revision, revision, which))
+			c.Revision, revision, reason))
 	}
 	return lines
 }

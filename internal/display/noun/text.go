@@ -23,7 +23,7 @@ func When(t time.Time) string {
 }
 
 // WhenOr has other words for a time that is missing.
-func WhenOr(t *time.Time, none string) string { return Text(or(t, none)) }
+func WhenOr(t *time.Time, none string) string { return Text(valueOr(t, none)) }
 
 // Number is a whole number in plain digits.
 func Number(n uint64) string { return strconv.FormatUint(n, 10) }
@@ -45,15 +45,15 @@ func Count[N int | uint32 | uint64](n N, what string) string {
 }
 
 // Joined joins the parts that are not empty.
-func Joined(between string, parts ...string) string {
-	return strings.Join(slices.DeleteFunc(slices.Clone(parts), func(s string) bool { return s == "" }), between)
+func Joined(separator string, parts ...string) string {
+	return strings.Join(slices.DeleteFunc(slices.Clone(parts), func(s string) bool { return s == "" }), separator)
 }
 
 // Some names the first few of a list.
 func Some(list []string) string {
-	const few = 8
-	if len(list) > few {
-		return fmt.Sprintf("%s and %d more", strings.Join(list[:few], ", "), len(list)-few)
+	const maxItems = 8
+	if len(list) > maxItems {
+		return fmt.Sprintf("%s and %d more", strings.Join(list[:maxItems], ", "), len(list)-maxItems)
 	}
 	return strings.Join(list, ", ")
 }
@@ -61,8 +61,8 @@ func Some(list []string) string {
 // Spoken is a code as words.
 func Spoken[S ~string](code S) string { return strings.ReplaceAll(string(code), "_", " ") }
 
-// sorted are the names in a map, in their order.
-func sorted[M ~map[string]V, V any](m M) []string { return slices.Sorted(maps.Keys(m)) }
+// sortedKeys are the names in a map, in their order.
+func sortedKeys[M ~map[string]V, V any](m M) []string { return slices.Sorted(maps.Keys(m)) }
 
 // Span is a length of time with two digits that count.
 func Span(d time.Duration) string {

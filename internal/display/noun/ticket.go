@@ -15,7 +15,7 @@ var Tickets = Table[ticket]{
 	{"state", inDetails, "", func(x ticket) any { return x.State }},
 	{"position", inBoth, "Position", func(x ticket) any { return Position(x) }},
 	{"", inConsole, "User", func(x ticket) any { return Person(x.User) }},
-	{"head start|priority", inDetails, "", headStart},
+	{"head start|priority", inDetails, "", ticketPriority},
 	{"ahead|requests ahead", inDetails, "", func(x ticket) any { return x.Ahead }},
 	{"estimated wait", inBoth, "", func(x ticket) any { return Estimate(x) }},
 	{"state", inList, "", func(x ticket) any { return x.State }},
@@ -27,30 +27,30 @@ var Tickets = Table[ticket]{
 	{"client|host", inBoth, "", func(x ticket) any { return x.Client }},
 	{"count", inDetails, "", func(x ticket) any { return SeatCount(x.Count) }},
 	{"count", inList, "", func(x ticket) any { return withCost(Number(SeatCount(x.Count)), x.Units) }},
-	{"units", inDetails, "", func(x ticket) any { return only(x.Units != 0, x.Units) }},
+	{"units", inDetails, "", func(x ticket) any { return showIf(x.Units != 0, x.Units) }},
 	{"project", inBoth, "", func(x ticket) any { return x.Project }},
-	{"", inConsole, "Product", func(x ticket) any { return askedBy(x) }},
+	{"", inConsole, "Product", func(x ticket) any { return describeTicket(x) }},
 	{"since", inDetails, "Since", func(x ticket) any { return Since(x.Since) }},
-	{"ends|expires", inBoth | wide, "", func(x ticket) any { return x.Ends }},
-	{"", inConsole, "Expected", expected},
+	{"ends|expires", inBoth | wideOnly, "", func(x ticket) any { return x.Ends }},
+	{"", inConsole, "Expected", expectedOffer},
 	{"seat", inBoth | ifUsed, "", func(x ticket) any { return x.Seat }},
 	{"out of service", inDetails, "", func(x ticket) any { return x.OutOfService }},
 	{"job", inBoth | ifUsed, "", func(x ticket) any { return x.Job }},
-	{"head start|priority", inList | ifUsed, "", headStart},
+	{"head start|priority", inList | ifUsed, "", ticketPriority},
 }
 
-func headStart(x ticket) any { return only(x.HeadStart != 0, Number(uint64(x.HeadStart))+" s") }
+func ticketPriority(x ticket) any { return showIf(x.HeadStart != 0, Number(uint64(x.HeadStart))+" s") }
 
-func askedBy(x ticket) string {
-	asked := withSeat(withCost(Held(x.Product, x.Project, x.Count), x.Units), x.Seat, x.Job)
+func describeTicket(x ticket) string {
+	asked := withSeatAndJob(withCost(Held(x.Product, x.Project, x.Count), x.Units), x.Seat, x.Job)
 	return asked + either(x.HeadStart == 0, "", ", with a priority of "+Lasting(time.Duration(x.HeadStart)*time.Second))
 }
 
 // MyTickets are the columns of a ticket for the person who waits.
 var MyTickets = Table[ticket]{
-	{"", inConsole, "Program", func(x ticket) any { return askedBy(x) }},
+	{"", inConsole, "Program", func(x ticket) any { return describeTicket(x) }},
 	{"", inConsole, "Your position", func(x ticket) any { return Position(x) }},
-	{"", inConsole, "Expected", expected},
+	{"", inConsole, "Expected", expectedOffer},
 }
 
 // Position is a ticket's place in its queue. One that was offered seats has no number.
@@ -63,14 +63,14 @@ func Position(x apiv1.Ticket) Code {
 
 // Estimate is about how long a ticket still waits; it is empty if nobody can say.
 func Estimate(x apiv1.Ticket) string {
-	return either(x.EstimatedWait == 0, "", "about "+wait(x).String())
+	return either(x.EstimatedWait == 0, "", "about "+estimatedWait(x).String())
 }
 
-func wait(x ticket) time.Duration {
+func estimatedWait(x ticket) time.Duration {
 	return time.Duration(min(x.EstimatedWait, math.MaxInt32)) * time.Second
 }
 
-func expected(x ticket) any {
+func expectedOffer(x ticket) any {
 	switch {
 	case x.State == apiv1.TicketStateOffered:
 		return Until{"a seat is offered until ", x.Ends}
@@ -79,5 +79,5 @@ func expected(x ticket) any {
 	case x.EstimatedWait == 0:
 		return "not known yet"
 	}
-	return "in about " + Lasting(wait(x))
+	return "in about " + Lasting(estimatedWait(x))
 }

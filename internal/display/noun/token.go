@@ -16,14 +16,14 @@ var Tokens = Table[token]{
 	{"role", inBoth, "Role", func(x token) any { return string(x.Role) }},
 	{"scope", inBoth, "Scope", func(x token) any { return Scope(x) }},
 	{"state", inBoth, "State", func(x token) any { return either(x.Revoked != nil, "revoked", string(x.State)) }},
-	{"created", inBoth | wide, "", func(x token) any { return x.Created }},
-	{"expires", inBoth, "Expires", func(x token) any { return or(x.Expires, Never) }},
-	{"used|last used", inBoth | wide, "Last used", func(x token) any { return or(x.Used, "not yet") }},
-	{"maker|created by", inBoth | wide, "", func(x token) any { return x.Maker }},
-	{"leases", inDetails, "", func(x token) any { return only(x.MaxLeases != 0, Number(x.Leases)+" of "+Number(x.MaxLeases)) }},
-	{"tickets", inDetails, "", func(x token) any { return only(x.MaxTickets != 0, Number(x.Tickets)+" of "+Number(x.MaxTickets)) }},
+	{"created", inBoth | wideOnly, "", func(x token) any { return x.Created }},
+	{"expires", inBoth, "Expires", func(x token) any { return valueOr(x.Expires, Never) }},
+	{"used|last used", inBoth | wideOnly, "Last used", func(x token) any { return valueOr(x.Used, "not yet") }},
+	{"maker|created by", inBoth | wideOnly, "", func(x token) any { return x.Maker }},
+	{"leases", inDetails, "", func(x token) any { return showIf(x.MaxLeases != 0, Number(x.Leases)+" of "+Number(x.MaxLeases)) }},
+	{"tickets", inDetails, "", func(x token) any { return showIf(x.MaxTickets != 0, Number(x.Tickets)+" of "+Number(x.MaxTickets)) }},
 	{"priority", inDetails, "", func(x token) any {
-		return only(x.MaxHeadStart != 0, "up to "+Number(uint64(x.MaxHeadStart))+" s")
+		return showIf(x.MaxHeadStart != 0, "up to "+Number(uint64(x.MaxHeadStart))+" s")
 	}},
 }
 

@@ -14,26 +14,26 @@ import (
 const MaxExact = 1<<53 - 1
 
 // Whole reads a whole number as people type it: 1000, also as 1,000, 1.000, 1 000 or 1'000.
-func Whole(typed string, least, most uint64) (uint64, error) {
-	digits := Ungrouped(typed)
+func Whole(input string, minimum, maximum uint64) (uint64, error) {
+	digits := Ungrouped(input)
 	n, err := strconv.ParseUint(digits, 10, 64)
-	if err != nil || n < least || n > most || digits[0] == '+' || len(digits) > 1 && digits[0] == '0' {
-		return 0, fmt.Errorf("%.40q is not a whole number from %d to %d", typed, least, most)
+	if err != nil || n < minimum || n > maximum || digits[0] == '+' || len(digits) > 1 && digits[0] == '0' {
+		return 0, fmt.Errorf("%.40q is not a whole number from %d to %d", input, minimum, maximum)
 	}
 	return n, nil
 }
 
 // Ungrouped takes the separators of thousands out of a number, and leaves whatever else it is given.
-func Ungrouped(typed string) string {
-	at := strings.IndexAny(typed, ",.' ’\u00a0\u2009\u202f")
-	if at < 1 || at > 3 || typed[0] == '0' {
-		return typed
+func Ungrouped(input string) string {
+	at := strings.IndexAny(input, ",.' ’\u00a0\u2009\u202f")
+	if at < 1 || at > 3 || input[0] == '0' {
+		return input
 	}
-	separator, _ := utf8.DecodeRuneInString(typed[at:])
-	groups := strings.Split(typed, string(separator))
+	separator, _ := utf8.DecodeRuneInString(input[at:])
+	groups := strings.Split(input, string(separator))
 	for i, group := range groups {
 		if !IsDigits(group) || i > 0 && len(group) != 3 {
-			return typed
+			return input
 		}
 	}
 	return strings.Join(groups, "")
@@ -44,12 +44,12 @@ func IsDigits(text string) bool { return text != "" && strings.Trim(text, "01234
 
 // Time reads a time, or a date. A date that ends something means the end of that day. People write
 // 9999-12-31 for something without an end, so any end after signed.Never is that.
-func Time(typed string, end bool) (time.Time, error) {
-	at, err := time.Parse(time.DateOnly, typed)
+func Time(input string, end bool) (time.Time, error) {
+	at, err := time.Parse(time.DateOnly, input)
 	if err == nil {
 		at = at.AddDate(0, 0, either(end, 1, 0))
-	} else if at, err = time.Parse(time.RFC3339, typed); err != nil {
-		return at, fmt.Errorf("%.40q is neither a date (2026-12-31) nor a time (2026-12-31T18:00:00Z)", typed)
+	} else if at, err = time.Parse(time.RFC3339, input); err != nil {
+		return at, fmt.Errorf("%.40q is neither a date (2026-12-31) nor a time (2026-12-31T18:00:00Z)", input)
 	}
 	if end && at.After(signed.Never) {
 		return signed.Never, nil

@@ -16,8 +16,8 @@ type Upkeep struct{ Check, What, Next string }
 // LicetCertificateExpires has the same bound.
 const CertificateSoon = 30 * 24 * time.Hour
 
-// rollbackNews is for how long it is worth saying that an upgrade can't be undone.
-const rollbackNews = 30 * 24 * time.Hour
+// rollbackNoticePeriod is for how long it is worth saying that an upgrade can't be undone.
+const rollbackNoticePeriod = 30 * 24 * time.Hour
 
 // Safeguards says how old the newest backup and its copy are, and whether the recovery file is current. Members
 // that don't answer, or are too old to say, don't count.
@@ -38,7 +38,7 @@ func Safeguards(members []apiv1.Member, now time.Time) (lines []Upkeep) {
 			})
 		}
 	}
-	for _, line := range []Upkeep{lastBackup(members, now), lastCopy(members, now), recoveryFile(members)} {
+	for _, line := range []Upkeep{checkLastBackup(members, now), checkLastCopy(members, now), checkRecoveryFile(members)} {
 		if line.What != "" {
 			lines = append(lines, line)
 		}
@@ -46,39 +46,39 @@ func Safeguards(members []apiv1.Member, now time.Time) (lines []Upkeep) {
 	return lines
 }
 
-// newest returns the member with the latest of the times that at picks, or nil.
-func newest(members []apiv1.Member, at func(*apiv1.Safeguards) *time.Time) (found *apiv1.Member) {
+// memberWithLatest returns the member with the latest of the times that at picks, or nil.
+func memberWithLatest(members []apiv1.Member, timeOf func(*apiv1.Safeguards) *time.Time) (found *apiv1.Member) {
 	for i, m := range members {
-		if m.Safeguards != nil && at(m.Safeguards) != nil && (found == nil || at(m.Safeguards).After(*at(found.Safeguards))) {
+		if m.Safeguards != nil && timeOf(m.Safeguards) != nil && (found == nil || timeOf(m.Safeguards).After(*timeOf(found.Safeguards))) {
 			found = &members[i]
 		}
 	}
 	return found
 }
 
-func lastBackup(members []apiv1.Member, now time.Time) Upkeep {
-	var every time.Duration
+func checkLastBackup(members []apiv1.Member, now time.Time) Upkeep {
+	var interval time.Duration
 	known := false
 	for _, m := range members {
 		if s := m.Safeguards; s != nil {
 			known = true
-			every = max(every, time.Duration(min(s.BackupEverySeconds, 1<<32))*time.Second)
+			interval = max(interval, time.Duration(min(s.BackupEverySeconds, 1<<32))*time.Second)
 		}
 	}
-	m := newest(members, func(s *apiv1.Safeguards) *time.Time { return s.Backup })
+	m := memberWithLatest(members, func(s *apiv1.Safeguards) *time.Time { return s.Backup })
 	switch {
 	case !known:
 		return Upkeep{}
-	case every == 0:
+	case interval == 0:
 		return Upkeep{Check: "backups", What: "no node writes backups: backup.every is 0s"}
-	case m == nil && anyHas(members, func(s *apiv1.Safeguards) bool { return s.BackupFault != "" }):
+	case m == nil && anyMember(members, func(s *apiv1.Safeguards) bool { return s.BackupFault != "" }):
 		return Upkeep{} // the failure has a line of its own
 	case m == nil:
 		return Upkeep{Check: "backups", What: "there is no backup yet; a node writes its first one a minute after it starts"}
 	}
 	age := max(0, now.Sub(*m.Safeguards.Backup))
 	line := Upkeep{Check: "backups", What: fmt.Sprintf("the newest backup is %s old, on %s", Span(age.Round(time.Second)), m.ID)}
-	if age > 2*every {
+	if age > 2*interval {
 		line.Next = "Look for `backup` in the nodes' logs. Meanwhile write one with `licet cluster backup FILE`."
 	}
 	return line
@@ -89,8 +89,8 @@ const noRecoveryFile = "no reachable node has a record of a recovery file; " +
 
 // NotCopied has a line if nodes write backups, and none is set up to copy them elsewhere.
 func NotCopied(members []apiv1.Member) []Upkeep {
-	writes := anyHas(members, func(s *apiv1.Safeguards) bool { return s.BackupEverySeconds > 0 })
-	if !writes || anyHas(members, func(s *apiv1.Safeguards) bool { return s.Copies }) {
+	writes := anyMember(members, func(s *apiv1.Safeguards) bool { return s.BackupEverySeconds > 0 })
+	if !writes || anyMember(members, func(s *apiv1.Safeguards) bool { return s.Copies }) {
 		return nil
 	}
 	return []Upkeep{{
@@ -102,7 +102,7 @@ func NotCopied(members []apiv1.Member) []Upkeep {
 // NotSetUp names the safeguards that were never set up.
 func NotSetUp(members []apiv1.Member) []Upkeep {
 	lines := NotCopied(members)
-	if recoveryFile(members).What == "" && anyHas(members, func(s *apiv1.Safeguards) bool { return !s.HasAuthority }) {
+	if checkRecoveryFile(members).What == "" && anyMember(members, func(s *apiv1.Safeguards) bool { return !s.HasAuthority }) {
 		lines = append(lines, Upkeep{
 			"recovery", noRecoveryFile,
 			"Run `licet cluster recovery-file FILE` as root on a node, and keep the file somewhere else. " +
@@ -112,17 +112,17 @@ func NotSetUp(members []apiv1.Member) []Upkeep {
 	return lines
 }
 
-// anyHas reports whether the safeguards of some member pass a test.
-func anyHas(members []apiv1.Member, test func(*apiv1.Safeguards) bool) bool {
+// anyMember reports whether the safeguards of some member pass a test.
+func anyMember(members []apiv1.Member, test func(*apiv1.Safeguards) bool) bool {
 	return slices.ContainsFunc(members, func(m apiv1.Member) bool { return m.Safeguards != nil && test(m.Safeguards) })
 }
 
-func lastCopy(members []apiv1.Member, now time.Time) Upkeep {
-	m := newest(members, func(s *apiv1.Safeguards) *time.Time { return s.Copy })
+func checkLastCopy(members []apiv1.Member, now time.Time) Upkeep {
+	m := memberWithLatest(members, func(s *apiv1.Safeguards) *time.Time { return s.Copy })
 	switch {
-	case !anyHas(members, func(s *apiv1.Safeguards) bool { return s.Copies }):
+	case !anyMember(members, func(s *apiv1.Safeguards) bool { return s.Copies }):
 		return Upkeep{}
-	case m == nil && anyHas(members, func(s *apiv1.Safeguards) bool { return s.CopyFault != "" }):
+	case m == nil && anyMember(members, func(s *apiv1.Safeguards) bool { return s.CopyFault != "" }):
 		return Upkeep{} // the failure has a line of its own
 	case m == nil:
 		return Upkeep{Check: "backups", What: "no backup has been copied yet; a node copies each backup as soon as it has written it"}
@@ -136,16 +136,16 @@ func lastCopy(members []apiv1.Member, now time.Time) Upkeep {
 	return line
 }
 
-func recoveryFile(members []apiv1.Member) Upkeep {
+func checkRecoveryFile(members []apiv1.Member) Upkeep {
 	const next = "Run `licet cluster recovery-file FILE` as root on a node, and keep the file somewhere else."
-	if m := newest(members, func(s *apiv1.Safeguards) *time.Time { return s.RecoveryFile }); m != nil {
+	if m := memberWithLatest(members, func(s *apiv1.Safeguards) *time.Time { return s.RecoveryFile }); m != nil {
 		what := fmt.Sprintf("the recovery file was written on %s at %s", m.ID, When(*m.Safeguards.RecoveryFile))
 		if m.Safeguards.RecoveryFileOutdated {
 			return Upkeep{"recovery", what + ", and is outdated: keys have changed since", next}
 		}
 		return Upkeep{Check: "recovery", What: what + ", and has the current keys"}
 	}
-	if anyHas(members, func(s *apiv1.Safeguards) bool { return s.HasAuthority }) {
+	if anyMember(members, func(s *apiv1.Safeguards) bool { return s.HasAuthority }) {
 		return Upkeep{"recovery", noRecoveryFile, next}
 	}
 	return Upkeep{}
@@ -165,7 +165,7 @@ func Rollback(members []apiv1.Member, now time.Time) string {
 		}
 	}
 	switch {
-	case closed != nil && now.Sub(*closed.Closed) < rollbackNews:
+	case closed != nil && now.Sub(*closed.Closed) < rollbackNoticePeriod:
 		return fmt.Sprintf("You can't roll back to version %s: at %s, %s.", closed.Version, When(*closed.Closed), closed.ClosedBy)
 	case closed == nil && open != nil:
 		return fmt.Sprintf("You can still roll back to version %s, until the cluster uses a feature that this older "+

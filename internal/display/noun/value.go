@@ -60,17 +60,17 @@ func Text(value any) string {
 	return fmt.Sprint(value)
 }
 
-// or is a value that may be missing, or else another.
-func or[T any](value *T, other any) any {
+// valueOr is a value that may be missing, or else another.
+func valueOr[T any](value *T, fallback any) any {
 	if value == nil {
-		return other
+		return fallback
 	}
 	return *value
 }
 
-// only is a value if it is worth showing, or else nothing.
-func only(worth bool, value any) any {
-	if !worth {
+// showIf is a value if it is worth showing, or else nothing.
+func showIf(condition bool, value any) any {
+	if !condition {
 		return nil
 	}
 	return value

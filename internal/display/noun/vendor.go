@@ -12,8 +12,8 @@ type vendor = apiv1.Vendor
 // Vendors are the columns of a vendor.
 var Vendors = Table[vendor]{
 	{"name", inList, "Vendor", func(x vendor) any { return x.Name }},
-	{"admitted|added", inList, "Added", func(x vendor) any { return or(x.Admitted, "with the cluster") }},
-	{"removed", inList, "Removed", func(x vendor) any { return or(x.Removed, "") }},
+	{"admitted|added", inList, "Added", func(x vendor) any { return valueOr(x.Admitted, "with the cluster") }},
+	{"removed", inList, "Removed", func(x vendor) any { return valueOr(x.Removed, "") }},
 	{"keys in force|active keys", inList, "Active keys", func(x vendor) any { return x.Keys }},
 }
 
