@@ -8,7 +8,9 @@ import (
 
 type account = apiv1.Account
 
-// Accounts are the columns of an account.
+// Accounts defines how the named users of an instance are displayed. Each [Column] has a name for the
+// command line, its visibility there, a title for the console, and a value. A name "a|b" is a for scripts
+// and b for people.
 var Accounts = Table[account]{
 	{"name", inList, "Name", func(x account) any { return Person(x.Name) }},
 	{"area", inList, "Area", func(x account) any { return x.Area }},
@@ -20,12 +22,20 @@ var Accounts = Table[account]{
 
 // AccountState says whether an account is blocked, and why.
 func AccountState(x apiv1.Account) Code {
-	reason := either(x.Dormant, "dormant", x.Reason)
-	words := either(x.Deactivated, "by the identity provider", Spoken(reason))
-	return Code{string(x.State) + either(reason == "", "", " ("+reason+")"), Joined(": ", string(x.State), words)}
+	reason := x.Reason
+	if x.Dormant {
+		reason = "dormant"
+	}
+	explanation := Spoken(reason)
+	if x.Deactivated {
+		explanation = "by the identity provider"
+	}
+	state := string(x.State)
+	return Code{withRemark(state, reason), Joined(": ", state, explanation)}
 }
 
-// SyncResults are the results of a sync, with "dormant" for the accounts that are blocked as that.
+// SyncResults returns the result for each user of a sync, with "dormant" for users who are blocked
+// because they haven't logged in for too long.
 func SyncResults(x apiv1.Synced) []string {
 	results := slices.Clone(x.Results)
 	for _, index := range x.Dormant {
@@ -36,15 +46,18 @@ func SyncResults(x apiv1.Synced) []string {
 	return results
 }
 
-// LastLogin is a Day, or nil if nobody has logged in.
+// LastLogin returns the [Day] of the user's last login, or nil if they have never logged in.
 func LastLogin(x apiv1.Account) any { return valueOr((*Day)(x.LastLogin), nil) }
 
-// Exemption says until when an account is not blocked as dormant, or is empty.
+// Exemption says for how long a user is exempt from being blocked as dormant. It is empty if they aren't.
 func Exemption(x apiv1.Account) string {
 	if x.ExemptUntil != nil {
 		return "until " + When(*x.ExemptUntil)
 	}
-	return either(x.Exempt, "permanently", "")
+	if x.Exempt {
+		return "permanently"
+	}
+	return ""
 }
 
 // DormancyWarning explains the effect if an instance has never reported a login. Otherwise it is empty.

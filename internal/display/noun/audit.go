@@ -9,19 +9,26 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// hasCompanyAccount reports whether the actor of a row has a company account and a name.
+// hasCompanyAccount reports whether an audit entry names somebody who signed in with OpenID Connect.
 func hasCompanyAccount(entry apiv1.AuditRow) bool {
 	return entry.ActorName != "" && strings.HasPrefix(entry.Actor, "oidc-")
 }
 
-// Actor returns who sent a row's command: by name, if they signed in with a company account.
+// Actor returns who caused an audit entry: a person's name if they signed in with a company account, and
+// otherwise the caller's id.
 func Actor(entry apiv1.AuditRow) string {
-	return either(hasCompanyAccount(entry), entry.ActorName, entry.Actor)
+	if hasCompanyAccount(entry) {
+		return entry.ActorName
+	}
+	return entry.Actor
 }
 
-// ActorToken returns the name of the API token that sent a row's command, or "".
+// ActorToken returns the name of the API token that caused an audit entry, or "".
 func ActorToken(entry apiv1.AuditRow) string {
-	return either(hasCompanyAccount(entry), "", entry.ActorName)
+	if hasCompanyAccount(entry) {
+		return ""
+	}
+	return entry.ActorName
 }
 
 // seatEvents say in words what happened to a seat, by event or by event and cause.
@@ -62,8 +69,10 @@ func SeatEvent(entry apiv1.AuditSeat, formatTime func(time.Time) string) string 
 		return text + " (" + Spoken(entry.Cause) + ")"
 	case entry.Event == "standby_granted" && entry.Since != nil:
 		return "checked out as a standby seat at " + formatTime(*entry.Since)
+	case entry.Event == "project_converted" && entry.Seats < 0:
+		return "project token released"
 	case entry.Event == "project_converted":
-		return either(entry.Seats < 0, "project token released", "project token taken")
+		return "project token taken"
 	case entry.LastHeard != nil && entry.Cause != "returned" && entry.Cause != "replaced":
 		return text + ", last seen " + formatTime(*entry.LastHeard)
 	}
@@ -86,10 +95,10 @@ func describeChange(entry apiv1.AuditChange) string {
 	return fmt.Sprintf("%s: %s → %s", entry.Field, cmp.Or(entry.Before, "none"), cmp.Or(entry.After, "none"))
 }
 
-// maxSummaryParts is how many changes and seats a story names.
+// maxSummaryParts is how many changes and seat events a summary lists.
 const maxSummaryParts = 3
 
-// Story sums up on one line what a row changed and what it did to seats.
+// Story summarises the changes and the seat events of an audit entry on one line.
 func Story(entry apiv1.AuditRow, formatTime func(time.Time) string) string {
 	var parts []string
 	for _, c := range entry.Changes[:min(len(entry.Changes), maxSummaryParts)] {
@@ -100,13 +109,17 @@ func Story(entry apiv1.AuditRow, formatTime func(time.Time) string) string {
 		event := Joined(" ", SeatNumber(s), SeatEvent(s, formatTime))
 		parts = append(parts, fmt.Sprintf("%s, %s: %s", s.User, product, event))
 	}
-	if more := uint64(len(entry.Changes)+len(entry.Seats)-len(parts)) + entry.SeatsOmitted; more > 0 { //nolint:gosec // G115: the parts are among them
-		parts = append(parts, "and "+Number(more)+" more")
+	unlisted := uint64(len(entry.Changes) + len(entry.Seats) - len(parts)) //nolint:gosec // G115: never negative
+	if omitted := unlisted + entry.SeatsOmitted; omitted > 0 {
+		parts = append(parts, "and "+Number(omitted)+" more")
 	}
 	return Joined("; ", strings.Join(parts, "; "), Repeated(entry))
 }
 
 // Repeated says how many earlier denials were compacted into an audit entry; it is empty for none.
 func Repeated(entry apiv1.AuditRow) string {
-	return either(entry.Repeats > 0, "also denied "+Count(entry.Repeats, "time")+" before", "")
+	if entry.Repeats == 0 {
+		return ""
+	}
+	return "also denied " + Count(entry.Repeats, "time") + " before"
 }

@@ -6,15 +6,22 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// Blocks has the columns of the people who are blocked.
+// Blocks defines how blocked users are displayed. Each [Column] has a name for the command line, its
+// visibility there, a title for the console, and a value.
 var Blocks = Table[apiv1.Block]{
 	{"user", inBoth, "User", func(x apiv1.Block) any { return x.Name }},
 	{"since", inBoth, "Since", func(x apiv1.Block) any { return x.Since }},
 	{"customer", inBoth, "Customer", func(x apiv1.Block) any { return x.Customer }},
-	{"by", inBoth, "Blocked by", func(x apiv1.Block) any { return either(x.ByOperator, "operator", "customer") }},
+	{"by", inBoth, "Blocked by", func(x apiv1.Block) any {
+		if x.ByOperator {
+			return "operator"
+		}
+		return "customer"
+	}},
 }
 
-// BlockEffects calls say with a verb and its object for each thing that a block does.
+// BlockEffects calls report for each effect of blocking a user, such as ("remove", "2 queued requests").
+// The verb is separate, so that the caller can choose its tense.
 func BlockEffects(x apiv1.BlockChange, report func(verb, object string)) {
 	reportIf := func(applies bool, verb, object string) {
 		if applies {

@@ -2,6 +2,7 @@ package noun
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"maps"
 	"slices"
@@ -18,8 +19,7 @@ type Change struct {
 }
 
 func (c Change) String() string {
-	orNone := func(value string) string { return either(value == "", "(none)", value) }
-	return c.Field + ": " + orNone(c.Old) + " -> " + orNone(c.New)
+	return c.Field + ": " + cmp.Or(c.Old, "(none)") + " -> " + cmp.Or(c.New, "(none)")
 }
 
 // Changes compares two values of package apiv1 by their JSON. Fields are named by their path, as in
@@ -36,6 +36,7 @@ func toJSONTree(value any) (tree any) {
 	return tree
 }
 
+// compare returns the differences between two decoded JSON values, which are at the given path.
 func compare(path string, before, after any) []Change {
 	oldFields, wasObject := before.(map[string]any)
 	newFields, isObject := after.(map[string]any)
@@ -69,7 +70,8 @@ func compareFields(path string, before, after map[string]any) (changes []Change)
 	return changes
 }
 
-// compareEntries also reports a new order, because the first limit of a pool that matches applies.
+// compareEntries compares two lists of objects. It also reports a new order, because the order of a pool's limits
+// decides which one applies.
 func compareEntries(path string, before, after []any) []Change {
 	oldNames, oldEntries := indexByName(before)
 	newNames, newEntries := indexByName(after)
@@ -84,7 +86,10 @@ func indexByName(list []any) (names []string, entries map[string]any) {
 	entries = map[string]any{}
 	for _, entry := range list {
 		fields, _ := entry.(map[string]any)
-		key := either(fields["name"] != nil, "name", "number")
+		key := "name"
+		if fields[key] == nil {
+			key = "number"
+		}
 		name := Text(fields[key])
 		fields = maps.Clone(fields)
 		delete(fields, key)
@@ -94,9 +99,12 @@ func indexByName(list []any) (names []string, entries map[string]any) {
 	return names, entries
 }
 
-// formatList writes a list. Of a long one, it writes only the entries that the other version lacks.
+// formatList formats a list. If the list is long, only the entries that its other version lacks are shown.
 func formatList(list, other []any) string {
 	const maxShortList = 8
+	if len(list) == 0 {
+		return ""
+	}
 	inOther := map[string]bool{}
 	for _, entry := range other {
 		inOther[Text(entry)] = true
@@ -110,25 +118,29 @@ func formatList(list, other []any) string {
 	if kept := len(list) - len(shown); kept > 0 {
 		shown = append(shown, strconv.Itoa(kept)+" unchanged")
 	}
-	return either(len(list) == 0, "", "["+strings.Join(shown, ", ")+"]")
+	return "[" + strings.Join(shown, ", ") + "]"
 }
 
 // formatValue writes a value on one line, as YAML would.
 func formatValue(path string, value any) string {
 	switch x := value.(type) {
 	case map[string]any:
+		if len(x) == 0 {
+			return "(defaults)"
+		}
 		var fields []string
 		for _, name := range sortedKeys(x) {
 			fields = append(fields, name+": "+formatValue(name, x[name]))
 		}
-		return either(fields == nil, "(defaults)", "{"+strings.Join(fields, ", ")+"}")
+		return "{" + strings.Join(fields, ", ") + "}"
 	case []any:
 		return formatList(x, nil)
 	case bool:
 		return strconv.FormatBool(x)
 	case json.Number:
 		n, err := strconv.ParseUint(x.String(), 10, 64)
-		if scale, hasUnit := Scales[path[strings.LastIndexByte(path, '.')+1:]]; hasUnit && err == nil {
+		field := path[strings.LastIndexByte(path, '.')+1:]
+		if scale, hasUnit := Scales[field]; hasUnit && err == nil {
 			return scale.Spell(n, neverDays)
 		}
 	}

@@ -5,9 +5,11 @@ import (
 	"time"
 )
 
-// WrongTime says that the cluster's time is off by aheadMs from its nodes' clocks, and what to do.
+// WrongTime warns that the cluster's time, by which contracts expire, differs from the clocks of its
+// nodes, and says what to do. aheadMs is negative if the cluster's time is behind.
 func WrongTime(aheadMs int64) (what, next string) {
-	// Span cuts off, and a clock in the wrong zone is off by a moment less than whole hours.
+	// A clock in the wrong time zone is off by slightly less than whole hours, which would be rounded
+	// down.
 	off := Span((time.Duration(aheadMs) * time.Millisecond).Abs().Round(10 * time.Second))
 	if aheadMs > 0 {
 		return fmt.Sprintf("the cluster's time is %s ahead of its nodes' clocks, "+

@@ -10,7 +10,8 @@ import (
 
 type contract = apiv1.Contract
 
-// Contracts are the columns of a contract.
+// Contracts defines how contracts are displayed. Each [Column] has a name for the command line, its
+// visibility there, a title for the console, and a value. A name "a|b" is a for scripts and b for people.
 var Contracts = Table[contract]{
 	{"id", inList, "Contract", func(x contract) any { return x.ID }},
 	{"contract", inDetails, "", func(x contract) any { return x.ID }},
@@ -23,7 +24,10 @@ var Contracts = Table[contract]{
 	{"expiry", inBoth, "Valid until", func(x contract) any { return Code{When(x.Expiry), LastDay(x.Expiry)} }},
 	{"grace|grace period", inDetails, "", func(x contract) any { return fmt.Sprintf("%d days", x.GraceDays) }},
 	{"", inConsole, "Grace period", func(x contract) any {
-		return either(x.Ends.After(x.Expiry), "until "+LastDay(x.Ends), "none")
+		if x.Ends.After(x.Expiry) {
+			return "until " + LastDay(x.Ends)
+		}
+		return "none"
 	}},
 	{"ends", inBoth | wideOnly, "", func(x contract) any { return x.Ends }},
 	{"runs until|valid until", inDetails, "", func(x contract) any { return WithGrace(x.Expiry, x.Ends) }},
@@ -34,11 +38,17 @@ var Contracts = Table[contract]{
 	{"|state", inBoth, "", func(x contract) any { return contractState(x, "active", "starts") }},
 	{"allocated", inList | wideOnly, "", func(x contract) any { return contractAllocations(x) }},
 	{"grants", notInPlainList, "", func(x contract) any { return Some(Grants(x)) }},
-	{"vendor key", inDetails, "", func(x contract) any { return x.VendorKey + either(x.VendorKeyRevoked, " (revoked)", "") }},
+	{"vendor key", inDetails, "", func(x contract) any {
+		if x.VendorKeyRevoked {
+			return x.VendorKey + " (revoked)"
+		}
+		return x.VendorKey
+	}},
 	{"cluster|valid on cluster", inDetails, "", func(x contract) any { return boundCluster(x) }},
 }
 
-// ContractArea is an area of a contract with its name, and with its accounts if the reader has asked for them.
+// ContractArea is a part of an application for which a contract grants named users. Accounts is zero
+// unless the caller has fetched the totals.
 type ContractArea struct {
 	apiv1.ContractArea
 	Name     string
@@ -87,7 +97,10 @@ var ContractProducts = Table[ContractProduct]{
 	{"promised|allocated", inList, "Allocated to pools", func(x ContractProduct) any { return x.Promised }},
 	{"used|in use", inList, "In use", func(x ContractProduct) any {
 		// A product that costs units needs no quantity of its own.
-		return either[any](x.Quantity == 0 && x.Terms != nil && x.Terms.Uses != "", x.Used, Use{x.Used, x.Quantity})
+		if x.Quantity == 0 && x.Terms != nil && x.Terms.Uses != "" {
+			return x.Used
+		}
+		return Use{x.Used, x.Quantity}
 	}},
 	{"over|over-allocated", inList, "", func(x ContractProduct) any { return x.Over }},
 	{"overdrawn", inList, "", func(x ContractProduct) any { return x.Overdrawn }},
@@ -95,10 +108,13 @@ var ContractProducts = Table[ContractProduct]{
 
 // Trial says how long a trial lasts; it is empty for other contracts.
 func Trial(days uint32) string {
-	return either(days == 0, "", fmt.Sprintf("%d days from when it is loaded", days))
+	if days == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%d days from when it is loaded", days)
 }
 
-// Extra says which more seats a contract has for a time.
+// Extra describes additional seats that a contract grants for a limited period.
 func Extra(product string, quantity uint64, start, expiry time.Time) string {
 	return fmt.Sprintf("%d more seats of %s from %s to %s", quantity, product, FirstDay(start), LastDay(expiry))
 }
@@ -138,7 +154,7 @@ func contractState(c contract, active, starts string) string {
 	return state
 }
 
-// Waiting lists the revisions of a contract that wait for their start, the first one first.
+// Waiting lists the revisions of a contract that haven't started yet, earliest first.
 func Waiting(c contract) []apiv1.NextRevision {
 	if c.Next == nil {
 		return nil
@@ -149,7 +165,7 @@ func Waiting(c contract) []apiv1.NextRevision {
 // Grants says how many seats and named users a contract has.
 func Grants(c contract) (list []string) {
 	for _, x := range ContractProductsOf(c) {
-		list = append(list, either(x.Quantity == 0, x.Name, Count(x.Quantity, "seat")+" of "+x.Name))
+		list = append(list, Joined(" of ", countIfAny(x.Quantity, "seat"), x.Name))
 	}
 	for _, a := range ContractAreasOf(c, nil) {
 		list = append(list, Count(a.Max, "user")+" in "+a.Name)
@@ -157,7 +173,7 @@ func Grants(c contract) (list []string) {
 	return list
 }
 
-// contractAllocations has the areas as "primary 25/30".
+// contractAllocations lists the allocated and the granted users of each area, as in "primary 25/30".
 func contractAllocations(c contract) (areas []string) {
 	for _, a := range ContractAreasOf(c, nil) {
 		areas = append(areas, a.Name+" "+Number(a.Allocated)+"/"+Number(a.Max))
@@ -193,10 +209,13 @@ func SharedUsers(c apiv1.Contract) (lines []string) {
 
 // UsersToRemove says how many active users a revision leaves without a license (rule C4).
 func UsersToRemove(c apiv1.Contract) (lines []string) {
-	when := either(c.Waits, " by "+FirstDay(c.Start), "")
+	deadline := ""
+	if c.Waits {
+		deadline = " by " + FirstDay(c.Start)
+	}
 	for _, area := range sortedKeys(c.MustRemove) {
 		lines = append(lines, fmt.Sprintf("You will have to block or delete %s in %s%s.",
-			Count(c.MustRemove[area], "active user"), area, when))
+			Count(c.MustRemove[area], "active user"), area, deadline))
 	}
 	return lines
 }

@@ -13,7 +13,11 @@ import (
 
 type customer = apiv1.Customer
 
-// Customers returns the columns of a hosted customer. It is no variable, so that the program for desktops lacks them.
+// Customers defines how the customers that a vendor hosts on its cluster are displayed. Each [Column] has
+// a name for the command line, its visibility there, a title for the console, and a value. A name "a|b"
+// is a for scripts and b for people.
+//
+// It is a function, so that the linker can leave it out of the desktop program.
 func Customers() Table[customer] {
 	return Table[customer]{
 		{"customer", inBoth, "Customer", func(x customer) any { return x.Name }},
@@ -36,9 +40,19 @@ func Customers() Table[customer] {
 	}
 }
 
+// renewalSubject names the pool, trial or contract that the customer has to renew next.
 func renewalSubject(x customer) string {
-	what := either(x.Trial, "trial ", "contract ") + x.Contract
-	return either(x.Pool != "", "pool "+x.Pool, what) + either(x.Ended || x.Lapsed, " (ended)", "")
+	subject := "contract " + x.Contract
+	switch {
+	case x.Pool != "":
+		subject = "pool " + x.Pool
+	case x.Trial:
+		subject = "trial " + x.Contract
+	}
+	if x.Ended || x.Lapsed {
+		subject += " (ended)"
+	}
+	return subject
 }
 
 // CustomerChanges lists what an update has changed.
@@ -57,25 +71,31 @@ func WhomToContact(x customer) string {
 	return "Users are told to contact " + cmp.Or(x.VendorContact, "their license administrator") + "."
 }
 
-// Removed names a customer with what its removal deletes.
+// Removed names a customer and everything that is deleted with it.
 func Removed(x apiv1.CustomerRemoval) string {
-	parts := Joined(", ",
-		either(len(x.Pools) > 0, either(len(x.Pools) == 1, "pool ", "pools ")+Some(x.Pools), ""),
-		either(x.Tokens > 0, Count(x.Tokens, "token"), ""),
-		either(x.Groups > 0, Count(x.Groups, "group"), ""),
-		either(x.Instances > 0, Count(x.Instances, "instance")+" with all named users", ""))
-	return "customer " + x.Name + either(parts == "", "", " ("+parts+")")
+	var pools, instances string
+	if len(x.Pools) > 0 {
+		pools = PluralWord(len(x.Pools), "pool", "pools") + " " + Some(x.Pools)
+	}
+	if x.Instances > 0 {
+		instances = Count(x.Instances, "instance") + " with all named users"
+	}
+	deleted := Joined(", ", pools, countIfAny(x.Tokens, "token"), countIfAny(x.Groups, "group"), instances)
+	return withRemark("customer "+x.Name, deleted)
 }
 
-// Setup says what a customer has once it is added, without the secrets.
+// Setup describes the contract, pools and credentials that a customer has after an order. It shows no
+// secrets.
 func Setup(x apiv1.CustomerSetup, order apiv1.CustomerOrder, now time.Time) []string {
 	name := cmp.Or(x.Name, x.Customer)
 	if x.State == apiv1.CustomerRemoved {
 		return []string{fmt.Sprintf("%s was removed after this order, so nothing changes. "+
 			"To bring the customer back, add a new revision or contract.", name)}
 	}
-	repeated := either(x.Repeated, " This order was already added, so nothing changes."+ignoredLimitsHint(x, order), "")
-	lines := []string{fmt.Sprintf("%s has contract %s.%s", name, x.Contract, repeated)}
+	lines := []string{fmt.Sprintf("%s has contract %s.", name, x.Contract)}
+	if x.Repeated {
+		lines[0] += " This order was already added, so nothing changes." + ignoredLimitsHint(x, order)
+	}
 	if x.State == apiv1.CustomerSuspended {
 		lines = append(lines, "The customer is suspended, and gets no seats until you run `licet customer resume`.")
 	}
@@ -93,8 +113,10 @@ func Setup(x apiv1.CustomerSetup, order apiv1.CustomerOrder, now time.Time) []st
 		lines = append(lines, "No sign-in credentials are created for an order that has ended.")
 	case a == nil:
 		lines = append(lines, "The customer already has sign-in credentials, so no new ones are created.")
+	case a.Person == "":
+		lines = append(lines, "The customer's administrator signs in with a token"+tokenExpiryClause(a))
 	default:
-		lines = append(lines, "The customer's administrator signs in "+either(a.Person == "", "with a token", "as "+a.Person)+tokenExpiryClause(a))
+		lines = append(lines, "The customer's administrator signs in as "+a.Person+tokenExpiryClause(a))
 	}
 	if x.Desktops != nil {
 		lines = append(lines, "The customer's desktops get a connection file for all its pools"+tokenExpiryClause(x.Desktops))
@@ -122,7 +144,10 @@ func ignoredLimitsHint(x apiv1.CustomerSetup, order apiv1.CustomerOrder) string 
 	if len(x.Pools) == 0 || slices.ContainsFunc(x.Pools, asOrdered) {
 		return ""
 	}
-	name := either(len(x.Pools) == 1, x.Pools[0].Definition.Name, "POOL")
+	name := "POOL"
+	if len(x.Pools) == 1 {
+		name = x.Pools[0].Definition.Name
+	}
 	return " To change the pool, run `licet pool update " + name + "` with --size, --valid-until or --fixed."
 }
 
@@ -138,18 +163,24 @@ func describeFutureOrder(doc *signed.Contract) string {
 		c.Areas[name] = apiv1.ContractArea{Max: users}
 	}
 	return fmt.Sprintf("This order starts on %s, and is for %s.",
-		FirstDay(doc.Start), either(Grants(c) == nil, "no seats", Some(Grants(c))))
+		FirstDay(doc.Start), cmp.Or(Some(Grants(c)), "no seats"))
 }
 
-// describeOrderedPool describes a pool as it is today. early says that the order starts later, and may change the pool then.
+// describeOrderedPool describes a pool as it is today. If the order starts later, it may change the pool then.
 func describeOrderedPool(p apiv1.Pool, state apiv1.CustomerState, startsLater bool) []string {
 	d := p.Definition
 	until := ""
 	if p.Ends != nil {
-		until = either(startsLater && Has(p) > 0, " today, and is valid until ", " until ") + LastDay(*p.Ends)
+		until = " until " + LastDay(*p.Ends)
+		if startsLater && Has(p) > 0 {
+			until = " today, and is valid" + until
+		}
 	}
-	fixed := either(d.Fixed != nil && *d.Fixed, ", fixed", "")
-	seats := Count(d.Size, either(p.Units == "", "seat", "unit"))
+	fixed := ""
+	if Fixed(d) {
+		fixed = ", fixed"
+	}
+	seats := Count(d.Size, Measure(p))
 	current := slices.DeleteFunc(sortedKeys(d.Products), func(name string) bool { return p.Use.Products[name].Dropped })
 	if len(current) == 0 {
 		return []string{fmt.Sprintf("Pool %s (%s%s) has no seats.", d.Name, p.State, fixed)}
@@ -166,6 +197,7 @@ func describeOrderedPool(p apiv1.Pool, state apiv1.CustomerState, startsLater bo
 	return lines
 }
 
+// tokenExpiryClause ends a sentence about a new token, with its expiry if it has one.
 func tokenExpiryClause(x *apiv1.Token) string {
 	if x.Expires == nil {
 		return "."

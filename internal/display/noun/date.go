@@ -6,7 +6,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// The days of a contract are those of UTC, so they are the same for every reader.
+// The dates of a contract are shown in UTC, so they are the same for every reader.
 const (
 	dayLayout        = "2 Jan 2006"
 	dayAndTimeLayout = "2 Jan 2006, 15:04 MST"
@@ -18,13 +18,18 @@ func Midnight(t time.Time) bool {
 	return hour+minute+second+t.Nanosecond() == 0
 }
 
-// FirstDay is the day that a contract names for a start. If it names a time of day, that is in UTC.
+// FirstDay formats the start of a contract as a date. It adds the time of day, unless that is midnight
+// UTC.
 func FirstDay(start time.Time) string {
-	return start.UTC().Format(either(Midnight(start.UTC()), dayLayout, dayAndTimeLayout))
+	start = start.UTC()
+	if Midnight(start) {
+		return start.Format(dayLayout)
+	}
+	return start.Format(dayAndTimeLayout)
 }
 
-// LastDay is the day that a contract names for an end. A contract that is written to run until 10
-// January ends when 11 January begins.
+// LastDay formats the end of a contract as its last valid day, to follow the word "until". A contract
+// that runs until 10 January ends when 11 January begins.
 func LastDay(end time.Time) string {
 	end = end.UTC()
 	switch {
@@ -36,7 +41,7 @@ func LastDay(end time.Time) string {
 	return end.Format(dayAndTimeLayout)
 }
 
-// WithGrace is the last day of a contract, and that of its grace if it has any.
+// WithGrace formats the last day of a contract, and the last day of its grace period if it has one.
 func WithGrace(expiry, ends time.Time) string {
 	if ends.After(expiry) && expiry.Before(signed.Never) {
 		return LastDay(expiry) + ", with a grace period until " + LastDay(ends)

@@ -8,13 +8,15 @@ import (
 
 type delivery = apiv1.Delivery
 
-// Deliveries are the columns of a notification on its way to one receiver.
+// Deliveries defines how the delivery of a notification to one e-mail address or webhook is displayed.
+// Each [Column] has a name for the command line, its visibility there, a title for the console, and a
+// value. A name "a|b" is a for scripts and b for people.
 var Deliveries = Table[delivery]{
 	{"delivery", inList, "", func(x delivery) any { return x.ID }},
 	{"notice|notification", inList, "", func(x delivery) any { return x.Notice }},
 	{"kind", inList, "About", func(x delivery) any { return Code{x.Kind, cmp.Or(x.Subject, Spoken(x.Kind))} }},
 	{"to", inList, "To", func(x delivery) any {
-		return Code{either(x.Webhook != "", "webhook "+x.Webhook, x.Address), cmp.Or(x.Address, x.Webhook)}
+		return Code{cmp.Or(labelled("webhook", x.Webhook), x.Address), cmp.Or(x.Address, x.Webhook)}
 	}},
 	{"state", inList, "", func(x delivery) any { return x.State }},
 	{"", inConsole, "Since", func(x delivery) any { return x.Since }},

@@ -7,7 +7,8 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// Denials has the columns of the list of recent denials.
+// Denials defines how recently denied requests for a seat are displayed. Each [Column] has a name for the
+// command line, its visibility there, a title for the console, and a value.
 var Denials = Table[apiv1.Denial]{
 	{"user", inList, "User", func(x apiv1.Denial) any { return cmp.Or(x.User, "(hidden)") }},
 	{"product", inList, "Product", func(x apiv1.Denial) any { return x.Product }},
@@ -20,7 +21,10 @@ var Denials = Table[apiv1.Denial]{
 		if x.Served != nil {
 			return "got a seat"
 		}
-		return either(x.Queued, "joined the queue", "no seat")
+		if x.Queued {
+			return "joined the queue"
+		}
+		return "no seat"
 	}},
 }
 
@@ -36,4 +40,4 @@ func MissingDenials(list apiv1.DenialList) string {
 }
 
 // PeopleWere returns "1 person was" or, for example, "2 people were".
-func PeopleWere(n uint64) string { return Number(n) + either(n == 1, " person was", " people were") }
+func PeopleWere(n uint64) string { return Number(n) + " " + PluralWord(n, "person was", "people were") }

@@ -14,10 +14,11 @@ import (
 	"github.com/licet/licet/internal/input/text"
 )
 
-// Kind is what a field holds.
+// Kind is the type of a field's value.
 type Kind uint8
 
-// The kinds. A Line is typed by people and compared in one spelling; a Note is only shown. A Map has names for keys.
+// The kinds of fields. KindLine is a line of text that is normalised so that it can be compared, such as
+// a user's name. KindNote is free text that is only displayed. The keys of a KindMap are names.
 const (
 	KindName Kind = iota
 	KindContract
@@ -33,29 +34,33 @@ const (
 	KindMap
 )
 
-// Field is one thing that people may say of a noun. Its row in api/spec says all of this; fields.gen.go has it in Go.
+// Field describes a property that users can set, such as the size of a pool. The API validates requests
+// with it, the command line derives a flag from it, and the console a form input. The fields are defined
+// in api/spec, from which fields.gen.go is generated.
 type Field struct {
-	// Name is the same in JSON, in YAML files and in the state. The state adds _ms to that of a time.
+	// Name is the same in JSON, in YAML files and in the replicated state, where times have the suffix
+	// _ms.
 	Name     string
 	Kind     Kind
 	Required bool
 	// Min and Max bound a number, the bytes of a text, or the entries of a list or a map.
 	Min, Max uint64
-	// Fields are those of an object, and Of is what a list or a map holds.
+	// Fields has the properties of an object. Of describes the elements of a list or a map.
 	Fields Fields
 	Of     *Field
-	// Flag is its help on the command line; without it, the field has no flag.
+	// Flag is the help text of the field's flag. If it is empty, the field has no flag.
 	Flag string
-	// Label and Hint go with its input in the console, below a Heading if it begins a part. Without a label, it has no input.
+	// Label and Hint describe the field's input in the console. Without a label, there is no input. A
+	// Heading starts a new section of the form.
 	Label, Hint, Heading string
-	// About are the refusals that the console shows beside its input.
+	// About lists the codes of the errors that the console shows beside the input.
 	About []apiv1.Code
 }
 
-// Fields are those of a noun, in the order in which people meet them.
+// Fields lists the fields of an object, in display order.
 type Fields []Field
 
-// Named finds a field; it is nil if there is none.
+// Named returns the field with the given name, or nil.
 func (fields Fields) Named(name string) *Field {
 	for i := range fields {
 		if fields[i].Name == name {
@@ -65,7 +70,7 @@ func (fields Fields) Named(name string) *Field {
 	return nil
 }
 
-// Check says why a text is not one of the field's kind. The error begins with what.
+// Check validates a text for the field's kind. The error message begins with label.
 func (f *Field) Check(label, text string) error {
 	switch f.Kind {
 	case KindName:
@@ -85,7 +90,8 @@ func (f *Field) Check(label, text string) error {
 	return plain.CheckNote(label, text)
 }
 
-// Parse reads a text, a number or a time as somebody has typed it. An empty text removes an optional one. The error begins with what.
+// Parse converts user input to a text, a number or a time. Empty input clears an optional text. The error
+// message begins with label.
 func (f *Field) Parse(label, input string) (value any, err error) {
 	scale, hasUnit := Scales[f.Name]
 	switch {
@@ -108,10 +114,11 @@ func (f *Field) Parse(label, input string) (value any, err error) {
 	return value, nil
 }
 
-// fieldIndexes has for each struct of the API where its fields are, by their names in JSON.
+// fieldIndexes caches a map from JSON names to field indexes for each struct type. The indexes start at 1, so that
+// an unknown name causes a panic instead of selecting the first field.
 var fieldIndexes sync.Map
 
-// In is the field within a struct of package apiv1, to which of points. The struct must have it.
+// In finds the field in object, which must point to a struct of package apiv1 that has this field.
 func (f *Field) In(object any) reflect.Value {
 	v := reflect.ValueOf(object).Elem()
 	indexes, ok := fieldIndexes.Load(v.Type())
@@ -126,10 +133,11 @@ func (f *Field) In(object any) reflect.Value {
 	return v.Field(indexes.(map[string]int)[f.Name] - 1)
 }
 
-// Get is the field's value in a struct.
+// Get returns the field's value in the struct that object points to.
 func (f *Field) Get(object any) any { return f.In(object).Interface() }
 
-// Set puts a value into a struct, behind a pointer if the struct has one there. The value must be within the field's bounds.
+// Set stores a value in the struct that object points to, and allocates the field if it is a pointer. The
+// value must be within the field's bounds.
 func (f *Field) Set(object, value any) {
 	target := f.In(object)
 	if target.Kind() == reflect.Pointer {

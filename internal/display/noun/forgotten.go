@@ -7,17 +7,20 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
+// This file has the messages that follow the erasure of a person's name from the cluster.
+
 // ScheduledBackups says where an erased name remains, besides the backups that the cluster lists. The current settings
 // can't rule these out, because a node may have had different settings earlier.
 const ScheduledBackups = "Scheduled backups still contain the name, on each node and in the directory that " +
 	"the node copies them to. They are deleted after five weeks, as long as the node keeps writing new ones. " +
 	"Copies made by a node's copy command remain until you delete them."
 
-// HostsBackups says the same to a customer's administrator, who has no access to the nodes.
+// HostsBackups explains the remaining backups to a hosted customer's administrator, who has no access to
+// the nodes.
 const HostsBackups = "The license servers erase the name from their disks automatically. " +
 	"Backups and exports still contain it until the operator of this cluster deletes them."
 
-// Namesakes warns an operator that a name means people of several hosted customers.
+// Namesakes warns an operator that several hosted customers have a user with the name to be erased.
 func Namesakes(customers []string) string {
 	return fmt.Sprintf("This erases the name for %d hosted customers, and it may belong to a different person at each: %s.",
 		len(customers), strings.Join(customers, ", "))

@@ -8,7 +8,8 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// Groups are the columns of a group.
+// Groups defines how groups of users, hosts and networks are displayed. Each [Column] has a name for the
+// command line, its visibility there, a title for the console, and a value.
 var Groups = Table[apiv1.Group]{
 	{"group", inBoth, "Group", func(x apiv1.Group) any { return x.Name }},
 	{"members", inBoth, "Members", func(x apiv1.Group) any { return x.Size }},
@@ -21,28 +22,34 @@ func MembersOf(m *apiv1.GroupMembers) []string {
 	return labelMembers(m.Users, nil, m.Machines, m.Networks)
 }
 
-// GroupChanged says in sentences what the change of a group does.
-func GroupChanged(x apiv1.GroupChange) (words []string) {
-	for _, part := range []struct {
-		verb    string
-		total   uint64
-		members *apiv1.GroupMembers
-	}{{"gains", x.AddedTotal, x.Added}, {"loses", x.RemovedTotal, x.Removed}} {
-		if part.total > 0 {
-			some := MembersOf(part.members)
-			some = some[:min(len(some), 10)]
-			summary := "Group " + x.Name + " " + part.verb + " " + Count(part.total, "member")
-			separator := either(uint64(len(some)) < part.total, ", such as ", ": ")
-			words = append(words, summary+separator+strings.Join(some, ", ")+".")
-		}
+// GroupChanged describes the effects of a change to a group, with one sentence for each.
+func GroupChanged(x apiv1.GroupChange) (sentences []string) {
+	if x.AddedTotal > 0 {
+		sentences = append(sentences, "Group "+x.Name+" gains "+summariseMembers(x.AddedTotal, x.Added)+".")
+	}
+	if x.RemovedTotal > 0 {
+		sentences = append(sentences, "Group "+x.Name+" loses "+summariseMembers(x.RemovedTotal, x.Removed)+".")
 	}
 	if x.TicketsTotal > 0 {
-		words = append(words, "The change removes "+Count(x.TicketsTotal, "waiting request")+" from the queues.")
+		requests := Count(x.TicketsTotal, "waiting request")
+		sentences = append(sentences, "The change removes "+requests+" from the queues.")
 	}
-	return words
+	return sentences
 }
 
-// labelMembers lists people and networks as they are, and says which names are groups or machines.
+// summariseMembers returns a text such as "2 members: ann, bob".
+func summariseMembers(total uint64, members *apiv1.GroupMembers) string {
+	const maxExamples = 10
+	examples := MembersOf(members)
+	examples = examples[:min(len(examples), maxExamples)]
+	separator := ": "
+	if uint64(len(examples)) < total {
+		separator = ", such as "
+	}
+	return Count(total, "member") + separator + strings.Join(examples, ", ")
+}
+
+// labelMembers returns all names in one list, in which groups and machines have a prefix.
 func labelMembers(people, groups, machines, networks []string) []string {
 	list := slices.Clone(people)
 	for _, name := range groups {
@@ -54,20 +61,22 @@ func labelMembers(people, groups, machines, networks []string) []string {
 	return append(list, networks...)
 }
 
-// Included lists whom a restriction lets in.
+// Included lists the users, groups, hosts and networks that a restriction allows.
 func Included(r *apiv1.Restriction) []string {
-	return labelMembers(slices.Concat(r.IncludeDomains, r.IncludeEmails, r.IncludeUsers), r.IncludeGroups, r.IncludeMachines, r.IncludeNetworks)
+	people := slices.Concat(r.IncludeDomains, r.IncludeEmails, r.IncludeUsers)
+	return labelMembers(people, r.IncludeGroups, r.IncludeMachines, r.IncludeNetworks)
 }
 
-// Excluded lists whom a restriction keeps out.
+// Excluded lists the users, groups, hosts and networks that a restriction excludes.
 func Excluded(r *apiv1.Restriction) []string {
-	return labelMembers(slices.Concat(r.ExcludeDomains, r.ExcludeEmails, r.ExcludeUsers), r.ExcludeGroups, r.ExcludeMachines, r.ExcludeNetworks)
+	people := slices.Concat(r.ExcludeDomains, r.ExcludeEmails, r.ExcludeUsers)
+	return labelMembers(people, r.ExcludeGroups, r.ExcludeMachines, r.ExcludeNetworks)
 }
 
-// SeatLimit is a limit that knows what its pool counts.
+// SeatLimit is a limit on the seats that some users may hold in a pool.
 type SeatLimit struct {
 	apiv1.SeatLimit
-	units bool
+	units bool // the pool counts units instead of seats
 }
 
 // LimitsOf lists the limits of a pool.
@@ -83,7 +92,7 @@ var SeatLimits = Table[SeatLimit]{
 	{"limit", inList, "Limit", func(x SeatLimit) any { return x.Name }},
 	{"product", inList, "Product", func(x SeatLimit) any { return cmp.Or(x.Product, "all together") }},
 	{"seats|max seats", inList, "Maximum seats", func(x SeatLimit) any { return seatsOrUnits(x.Seats, x.units) }},
-	{"counted", inList, "Counted", func(x SeatLimit) any { return either(x.Each == "", "together", "for each "+x.Each) }},
+	{"counted", inList, "Counted", func(x SeatLimit) any { return cmp.Or(labelled("for each", x.Each), "together") }},
 	{"for|applies to", inList, "Applies to", func(x SeatLimit) any {
 		if list := labelMembers(slices.Concat(x.Users, x.Domains), x.Groups, x.Machines, x.Networks); len(list) > 0 {
 			return list
@@ -92,8 +101,8 @@ var SeatLimits = Table[SeatLimit]{
 	}},
 }
 
-// TrustsCaller reports whether a pool believes the groups that a request names. Nodes that don't
-// say so do.
+// TrustsCaller reports whether a pool trusts the groups that clients send. Older nodes omit the setting,
+// and always trust them.
 func TrustsCaller(d apiv1.PoolDefinition) bool {
 	return d.TrustCallerGroups == nil || *d.TrustCallerGroups
 }

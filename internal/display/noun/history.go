@@ -6,10 +6,11 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// tenYearsInDays is the reach beyond which the number is of no interest.
+// tenYearsInDays is the coverage above which the exact number of days is of no interest.
 const tenYearsInDays = 3653
 
-// Reach says how far back a node's history will go. If that is too little, next says what to do.
+// Reach says how many days of history will fit into a node's audit trail. If they are too few, next says
+// what to do.
 func Reach(node string, coverage *apiv1.HistoryReach) (summary, next string) {
 	days := Count(coverage.ReachDays, "day")
 	switch {

@@ -10,7 +10,9 @@ import (
 
 type instance = apiv1.Instance
 
-// Instances are the columns of an instance.
+// Instances defines how instances are displayed. An instance is an installation of an application that
+// has named users. Each [Column] has a name for the command line, its visibility there, a title for the
+// console, and a value. A name "a|b" is a for scripts and b for people.
 var Instances = Table[instance]{
 	{"", inConsole, "Instance", func(x instance) any { return x.Name }},
 	{"serial", inBoth, "", func(x instance) any { return x.Serial }},
@@ -31,18 +33,21 @@ var Instances = Table[instance]{
 	{"note", inBoth | wideOnly, "", func(x instance) any { return x.Note }},
 }
 
-// InstanceState says how an instance is.
+// InstanceState returns the state of an instance, as a code and in words.
 func InstanceState(x apiv1.Instance) Code {
-	return Code{string(x.State), either(x.State == apiv1.InstanceStateOverAllocation, "over its limit", Spoken(x.State))}
+	if x.State == apiv1.InstanceStateOverAllocation {
+		return Code{string(x.State), "over its limit"}
+	}
+	return Code{string(x.State), Spoken(x.State)}
 }
 
-// InstanceArea is an area of an instance with its name.
+// InstanceArea is a part of an application that has its own allocation of named users.
 type InstanceArea struct {
 	apiv1.InstanceArea
 	Name string
 }
 
-// Accounts is how many are active; 0 if nobody knows.
+// Accounts returns the number of active users, or 0 if it is unknown.
 func (a InstanceArea) Accounts() uint64 { return *cmp.Or(a.Active, new(uint64)) }
 
 // Allowed is how many users may be active.
@@ -67,7 +72,8 @@ var InstanceAreas = Table[InstanceArea]{
 	{"must remove|over limit", inList, "", func(x InstanceArea) any { return x.MustRemove }},
 }
 
-// SeparateCopies says what to do about senders that disagree (rules I13, I14).
+// SeparateCopies says what to do if several copies of an application (senders) report different numbers
+// of users for one instance (rules I13, I14).
 const SeparateCopies = "Give a test or staging copy an instance of its own. " +
 	"If you don't know a sender, replace the license key and the instance's tokens."
 
@@ -92,11 +98,15 @@ func InstanceWarnings(x apiv1.Instance) (lines []string) {
 	return lines
 }
 
-// instanceAllocations has the areas as "primary 10 (12)".
+// instanceAllocations lists the allocated and the active users of each area, as in "primary 10 (12)".
 func instanceAllocations(x instance) string {
 	var areas []string
 	for _, a := range AreasOf(x) {
-		areas = append(areas, a.Name+" "+Number(a.Allocation)+either(a.Active == nil, "", " ("+Number(a.Accounts())+")"))
+		area := a.Name + " " + Number(a.Allocation)
+		if a.Active != nil {
+			area = withRemark(area, Number(*a.Active))
+		}
+		areas = append(areas, area)
 	}
 	return strings.Join(areas, ", ")
 }

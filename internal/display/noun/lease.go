@@ -8,7 +8,9 @@ import (
 
 type lease = apiv1.Lease
 
-// Leases are the columns of a lease.
+// Leases defines how leases, which are checked-out seats, are displayed. Each [Column] has a name for the
+// command line, its visibility there, a title for the console, and a value. A name "a|b" is a for scripts
+// and b for people.
 var Leases = Table[lease]{
 	{"", inConsole, "User", func(x lease) any { return Person(x.User) }},
 	{"lease", inBoth, "", func(x lease) any { return x.ID }},
@@ -37,7 +39,7 @@ var Leases = Table[lease]{
 	{"since", inBoth, "Since", func(x lease) any { return Since(x.Since) }},
 	{"ttl|lease time", inDetails, "", func(x lease) any { return showIf(x.TTL != 0, fmt.Sprint(x.TTL, " s")) }},
 	{"renewals", inDetails, "", func(x lease) any { return x.Renewals }},
-	{"ends|expires", inBoth | wideOnly, "", func(x lease) any { return either(x.Riding, valueOr(x.RideUntil, x.Ends), showIf(!x.Outside, x.Ends)) }},
+	{"ends|expires", inBoth | wideOnly, "", leaseExpiry},
 	{"anchored at|home node", inDetails, "", func(x lease) any { return x.Anchor }},
 	{"", inConsole, "State", leaseLabel},
 	{"", inConsole, "Ends", func(x lease) any { return showIf(leaseLabel(x) != inUse || x.Riding, leaseEnd(x)) }},
@@ -62,6 +64,17 @@ var Projects = Table[apiv1.Project]{
 	{"since", inBoth, "Since", func(x apiv1.Project) any { return Since(x.Since) }},
 }
 
+// leaseExpiry returns when a lease expires unless it is renewed.
+func leaseExpiry(x lease) any {
+	switch {
+	case x.Riding: // its site is isolated, and the partition grace period applies
+		return valueOr(x.RideUntil, x.Ends)
+	case x.Outside: // a monitored server has granted the seat
+		return nil
+	}
+	return x.Ends
+}
+
 const inUse = "in use"
 
 // leaseLabel is a lease's state in a word or two.
@@ -79,7 +92,7 @@ func leaseLabel(x lease) any {
 	return inUse
 }
 
-// LeaseState says how seats are held.
+// LeaseState returns the state of a lease as the command line prints it for scripts.
 func LeaseState(x apiv1.Lease) string {
 	switch {
 	case x.Revoked && x.RideUntil != nil:
@@ -108,7 +121,10 @@ func LeaseState(x apiv1.Lease) string {
 // leaseStateForPeople replaces the released word "outside", which scripts parse.
 func leaseStateForPeople(x lease) any {
 	state := LeaseState(x)
-	return either(state == "outside", "external", state)
+	if state == "outside" {
+		return "external"
+	}
+	return state
 }
 
 func isIdle(x lease) bool { return x.IdleAfter != 0 && x.Idle >= x.IdleAfter }
@@ -120,20 +136,27 @@ var sharedWith = map[string]string{
 	"machine":        "with the other sessions on this host",
 }
 
-// Held says what a lease or a ticket is for.
+// Held describes the seats of a lease or a ticket, as in "cad, project bridge (2 seats)".
 func Held(product, project string, seats uint64) string {
-	return Joined(", project ", product, project) + either(seats > 1, " ("+Count(seats, "seat")+")", "")
+	text := Joined(", project ", product, project)
+	if seats > 1 {
+		return withRemark(text, Count(seats, "seat"))
+	}
+	return text
 }
 
 func describeLease(x lease) string {
-	return withSeatAndJob(withCost(Held(x.Product, x.Project, x.Count), x.Units), SeatNames(x), x.Job)
+	seats := withCost(Held(x.Product, x.Project, x.Count), x.Units)
+	return withSeatAndJob(seats, SeatNames(x), x.Job)
 }
 
-// withSeatAndJob adds what only own seats and jobs have, so that the console's tables need no columns for it.
+// withSeatAndJob appends the names of a shared resource and of a job, if there are any, so that the console's
+// tables need no columns for them.
 func withSeatAndJob(held, seat, job string) string {
 	return Joined(", job ", Joined(", seat ", held, seat), job)
 }
 
+// leaseEnd explains when a lease will end.
 func leaseEnd(x lease) any {
 	switch {
 	case x.Revoked && x.RideUntil != nil:

@@ -8,13 +8,18 @@ import (
 
 type member = apiv1.Member
 
-// Members are the columns of a member of the cluster.
+// Members defines how the nodes of a cluster are displayed. Each [Column] has a name for the command
+// line, its visibility there, a title for the console, and a value. A name "a|b" is a for scripts and b
+// for people.
 var Members = Table[member]{
 	{"id", inList, "Node", func(x member) any { return x.ID }},
 	{"site", inList, "Site", func(x member) any { return x.Site }},
 	{"role", inList, "Role", func(x member) any { return MemberRole(x) }},
 	{"healthy", inList, "State", func(x member) any {
-		return Code{YesNo(x.Healthy), either(x.Healthy, "healthy", "unhealthy")}
+		if x.Healthy {
+			return Code{"yes", "healthy"}
+		}
+		return Code{"no", "unhealthy"}
 	}},
 	{"index", inList, "", func(x member) any { return valueOr(x.Index, nil) }},
 	{"last contact", inList, "", func(x member) any { return Contact(x.LastContactMs) }},
@@ -29,18 +34,20 @@ var Members = Table[member]{
 	{"version", inList, "Version", func(x member) any { return x.Version }},
 }
 
-// MemberRole says whether a member leads, votes or only follows.
+// MemberRole returns a node's Raft role, worded for the command line and for the console.
 func MemberRole(x apiv1.Member) Code {
 	switch {
 	case x.Leader:
 		return Code{"leader", "leader"}
 	case x.Voter:
 		return Code{"voter", "follower"}
+	case x.Replica:
+		return Code{"replica", "non-voter"}
 	}
-	return Code{either(x.Replica, "replica", "non-voter"), "non-voter"}
+	return Code{"non-voter", "non-voter"}
 }
 
-// Contact is how long ago a node has heard of its leader; it is empty if nobody knows.
+// Contact formats the time since a node last heard from the leader. It returns "" if the time is unknown.
 func Contact(ms *int64) string {
 	if ms == nil {
 		return ""

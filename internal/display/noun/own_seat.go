@@ -10,7 +10,10 @@ import (
 	"github.com/licet/licet/fsm/plain"
 )
 
-// SeatNumbers says which of the company's own seats a lease has, such as "1,4".
+// A pool can manage a company's shared resources, such as test rigs, instead of a vendor's licenses. Each resource
+// is a numbered seat, which the API calls an "own seat".
+
+// SeatNumbers lists the numbers of the shared resources that a lease holds, such as "1,4".
 func SeatNumbers(x apiv1.Lease) string {
 	if x.SeatNumbers == nil {
 		return ""
@@ -22,7 +25,7 @@ func SeatNumbers(x apiv1.Lease) string {
 	return strings.Join(texts, ",")
 }
 
-// SeatNames is like SeatNumbers, with a name in place of each number that has one (rule V6).
+// SeatNames lists the shared resources that a lease holds, by name or else by number (rule V6).
 func SeatNames(x apiv1.Lease) string {
 	if x.OwnSeats == nil {
 		return SeatNumbers(x)
@@ -34,7 +37,7 @@ func SeatNames(x apiv1.Lease) string {
 	return strings.Join(texts, ",")
 }
 
-// OwnSeat is one of the company's own seats, with the lease that has it. That has the id 0 if there is none.
+// OwnSeat is a shared resource with the lease that holds it. Lease.ID is 0 if there is no such lease.
 type OwnSeat struct {
 	apiv1.OwnSeat
 	Lease apiv1.Lease `json:"lease,omitzero"`
@@ -42,7 +45,7 @@ type OwnSeat struct {
 	Removed bool `json:"removed,omitempty"`
 }
 
-// Is reports whether the seat has a name or a number.
+// Is reports whether name is the seat's name or its number.
 func (x OwnSeat) Is(name string) bool {
 	return name != "" && x.Name == name || fmt.Sprint(x.Number) == name
 }
@@ -53,12 +56,13 @@ func (x OwnSeat) Title() string { return cmp.Or(x.Name, fmt.Sprint(x.Number)) }
 // Reason says why the seat is out of service. It is empty if the seat is in service.
 func (x OwnSeat) Reason() string { return *cmp.Or(x.OutOfService, new("")) }
 
-// HasOwnSeats reports whether a pool lends the company's own seats (rule V4).
+// HasOwnSeats reports whether a pool manages shared resources (rule V4).
 func HasOwnSeats(x apiv1.Pool) bool {
 	return x.Definition.Contract == "own:"+x.Definition.Name && x.Watch == nil
 }
 
-// AllSeats returns the seats of a pool of own seats, also if its definition has only their number.
+// AllSeats returns a pool's shared resources. If the definition only has a size, they are numbered from
+// 1.
 func AllSeats(d apiv1.PoolDefinition) []apiv1.OwnSeat {
 	list := slices.Clone(d.Seats)
 	for n := uint32(1); len(d.Seats) == 0 && uint64(n) <= min(d.Size, plain.MaxOwnSeats); n++ {
@@ -67,7 +71,7 @@ func AllSeats(d apiv1.PoolDefinition) []apiv1.OwnSeat {
 	return list
 }
 
-// FindSeat returns the place of the seat with a name or a number in a list, or -1.
+// FindSeat returns the index of the seat with the given name or number, or -1.
 func FindSeat(list []apiv1.OwnSeat, name string) int {
 	return slices.IndexFunc(list, func(x apiv1.OwnSeat) bool { return OwnSeat{OwnSeat: x}.Is(name) })
 }
@@ -91,7 +95,8 @@ func OwnSeatsOf(d apiv1.PoolDefinition, leases []apiv1.Lease) (list []OwnSeat) {
 	return list
 }
 
-// OwnSeats are the columns of an own seat.
+// OwnSeats defines how shared resources and their holders are displayed. Each [Column] has a name for the
+// command line, its visibility there, a title for the console, and a value.
 var OwnSeats = Table[OwnSeat]{
 	{"number", inList, "Number", func(x OwnSeat) any { return x.Number }},
 	{"name", inList, "Name", func(x OwnSeat) any { return x.Name }},
@@ -104,7 +109,7 @@ var OwnSeats = Table[OwnSeat]{
 	{"values", inList, "Values", seatValues},
 }
 
-// ListedSeats are the columns of an own seat in the definition of its pool.
+// ListedSeats are the columns of a shared resource in the definition of its pool.
 var ListedSeats = Table[OwnSeat]{
 	{"number", inList, "", func(x OwnSeat) any { return x.Number }},
 	{"name", inList, "", func(x OwnSeat) any { return x.Name }},

@@ -12,10 +12,11 @@ import (
 
 type pool = apiv1.Pool
 
-// Pools are the columns of a pool.
+// Pools defines how pools of seats are displayed. Each [Column] has a name for the command line, its
+// visibility there, a title for the console, and a value. A name "a|b" is a for scripts and b for people.
 var Pools = withSettingColumns(poolColumns, "restriction")
 
-// poolColumns are the hand-written columns, and those of the plain settings that have a place of their own.
+// poolColumns has the hand-written columns, and the generated columns that need a particular position.
 var poolColumns = Table[pool]{
 	{"name", inList, "Pool", func(x pool) any { return x.Definition.Name }},
 	{"pool", inDetails, "", func(x pool) any { return x.Definition.Name }},
@@ -27,7 +28,10 @@ var poolColumns = Table[pool]{
 		if x.Watch != nil && x.Watch.Ignored {
 			return "ignored"
 		}
-		return either(Monitored(x) && x.Watch.Stale, "stale", string(x.State))
+		if Monitored(x) && x.Watch.Stale {
+			return "stale"
+		}
+		return string(x.State)
 	}},
 	{"size", inBoth, "", func(x pool) any { return x.Definition.Size }},
 	{"counts", inDetails, "", func(x pool) any { return showIf(x.Units != "", "units of product "+x.Units) }},
@@ -50,7 +54,12 @@ var poolColumns = Table[pool]{
 	{"watches|monitors", inDetails, "", monitoredServer},
 	{"last seen", inBoth | ifUsed, "", ifMonitored(func(x *apiv1.Watch) any { return valueOr(x.Seen, nil) })},
 	{"licenses valid", inDetails, "", ifMonitored(func(x *apiv1.Watch) any { return strings.Join(LicenseTerms(x), "; ") })},
-	{"server log", inDetails, "", ifMonitored(func(x *apiv1.Watch) any { return either(x.Logged, "read", "not read") })},
+	{"server log", inDetails, "", ifMonitored(func(x *apiv1.Watch) any {
+		if x.Logged {
+			return "read"
+		}
+		return "not read"
+	})},
 	{"server queue", inDetails, "", ifMonitored(func(x *apiv1.Watch) any {
 		return showIf(x.Queued > 0, Count(x.Queued, "request")+" waiting")
 	})},
@@ -84,7 +93,13 @@ var poolColumns = Table[pool]{
 // callerGroups says whether a pool trusts the groups that clients send, if any of its rules name a group.
 func callerGroups(trusted, ignored string) func(pool) any {
 	return func(x pool) any {
-		return showIf(len(GroupsOf(x.Definition)) > 0, either(TrustsCaller(x.Definition), trusted, ignored))
+		switch {
+		case len(GroupsOf(x.Definition)) == 0:
+			return nil
+		case TrustsCaller(x.Definition):
+			return trusted
+		}
+		return ignored
 	}
 }
 
@@ -102,8 +117,14 @@ func idleSeats(d apiv1.PoolDefinition) string {
 			times = append(times, fmt.Sprintf("after %d s for %s", after, name))
 		}
 	}
-	condition := either(d.IdleAlways, ", even if nobody is waiting", ", if somebody is waiting")
-	return either(times == nil, "", "released "+strings.Join(times, ", ")+condition)
+	if len(times) == 0 {
+		return ""
+	}
+	condition := ", if somebody is waiting"
+	if d.IdleAlways {
+		condition = ", even if nobody is waiting"
+	}
+	return "released " + strings.Join(times, ", ") + condition
 }
 
 // stricterSeats lists the products whose seats the pool counts more strictly than its contract.
@@ -111,7 +132,8 @@ func stricterSeats(d apiv1.PoolDefinition) string {
 	var list []string
 	for _, name := range sortedKeys(d.Products) {
 		x := d.Products[name]
-		if text := Joined(", ", x.Seat, either(x.Sessions == 0, "", "up to "+Count(x.Sessions, "session"))); text != "" {
+		sessions := labelled("up to", countIfAny(x.Sessions, "session"))
+		if text := Joined(", ", x.Seat, sessions); text != "" {
 			list = append(list, name+": "+text)
 		}
 	}
@@ -129,8 +151,13 @@ type PoolProduct struct {
 // Title is the product's name, with the units that a seat takes.
 func (x PoolProduct) Title() string { return withCost(x.Name, x.Cost) }
 
-// Has is the product's cap or the pool's size, or less if the pool can give less at present.
-func (x PoolProduct) Has() uint64 { return *cmp.Or(x.Capacity, new(cmp.Or(x.Cap, x.PoolSize))) }
+// Has returns the product's cap or the pool's size, or less if the pool can grant less at present.
+func (x PoolProduct) Has() uint64 {
+	if x.Capacity != nil {
+		return *x.Capacity
+	}
+	return cmp.Or(x.Cap, x.PoolSize)
+}
 
 // ProductsOf lists the products of a pool.
 func ProductsOf(x apiv1.Pool) (list []PoolProduct) {
@@ -145,18 +172,29 @@ var PoolProducts = Table[PoolProduct]{
 	{"product", inList, "Product", func(x PoolProduct) any { return x.Title() }},
 	{"cap", inList, "", func(x PoolProduct) any { return showIf(x.Cap != 0, x.Cap) }},
 	{"used|in use", inList, "In use", func(x PoolProduct) any { return Use{x.Used, x.Has()} }},
-	{"", inConsole, "Free", func(x PoolProduct) any { return freeInWords(freeSeats(x.Free, x.Cost != 0), WhyNoneFree(x.ProductUse)) }},
+	{"", inConsole, "Free", func(x PoolProduct) any {
+		if reason := WhyNoneFree(x.ProductUse); reason != "" {
+			return "none: " + reason
+		}
+		return freeSeats(x.Free, x.Cost != 0)
+	}},
 	{"offered", inList, "", func(x PoolProduct) any { return x.Offered }},
 	{"waiting", inList, "Requests waiting", func(x PoolProduct) any { return x.Waiting }},
 	{"borrowed", inList, "Borrowed", func(x PoolProduct) any { return x.Borrowed }},
 	{"borrow days", inList, "May be borrowed", func(x PoolProduct) any {
-		return Code{fmt.Sprint(x.MaxCheckoutDays), either(x.MaxCheckoutDays == 0, "no",
-			either(x.MaxCheckoutDays == signed.MaxBorrowDays, "as long as the contract allows", "for "+Count(x.MaxCheckoutDays, "day")))}
+		days := fmt.Sprint(x.MaxCheckoutDays)
+		switch x.MaxCheckoutDays {
+		case 0:
+			return Code{days, "no"}
+		case signed.MaxBorrowDays:
+			return Code{days, "as long as the contract allows"}
+		}
+		return Code{days, "for " + Count(x.MaxCheckoutDays, "day")}
 	}},
 	{"low water|not borrowable", inList, "", func(x PoolProduct) any { return x.LowWater }},
 	{"restriction", inList, "", func(x PoolProduct) any {
 		borrowers := formatRestriction(x.BorrowRestriction)
-		return Joined("; ", formatRestriction(x.Restriction), either(borrowers == "", "", "to borrow: "+borrowers))
+		return Joined("; ", formatRestriction(x.Restriction), labelled("to borrow:", borrowers))
 	}},
 	{"free", inList, "", func(x PoolProduct) any { return freeSeats(x.Free, x.Cost != 0) }},
 	{"reserved", inList, "Reserved, unused", func(x PoolProduct) any { return showIf(x.Free != nil, x.Reserved) }},
@@ -167,7 +205,7 @@ var PoolProducts = Table[PoolProduct]{
 type Reservation struct {
 	apiv1.Reservation
 	Product string
-	units   bool
+	units   bool // the pool counts units instead of seats
 }
 
 // ReservationsOf lists the reservations of all products of a pool.
@@ -190,7 +228,8 @@ var Reservations = Table[Reservation]{
 	}},
 }
 
-// formatRestriction has a restriction as "+acme.example -x@acme.example", with a minus before what is excluded.
+// formatRestriction marks allowed entries with a plus and excluded ones with a minus, as in "+acme.example
+// -x@acme.example".
 func formatRestriction(r *apiv1.Restriction) string {
 	if r == nil {
 		return ""

@@ -9,7 +9,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// noneFreeReasons says in words why a pool can't grant a seat (rule P9).
+// noneFreeReasons explains the API's codes for why a pool can't grant a seat (rule P9).
 var noneFreeReasons = map[string]string{
 	"inactive":       "the pool is inactive",
 	"not_started":    "the contract has not started",
@@ -30,7 +30,7 @@ var noneFreeReasons = map[string]string{
 	"stale":          "the data from the monitored server is stale",
 }
 
-// capacityReasons says in words why a pool has less than its definition allows.
+// capacityReasons explains the API's codes for why a pool has fewer seats than its definition allows.
 var capacityReasons = map[string]string{
 	"not_granted":    "the contract grants no more",
 	"promised":       "the rest is allocated to other pools",
@@ -40,7 +40,8 @@ var capacityReasons = map[string]string{
 	"out_of_service": "the rest is out of service",
 }
 
-// LimitedBy says why a capacity is less than the size or the cap. It is empty if it is not.
+// LimitedBy explains why a pool's capacity is less than its size or a product's cap. It returns "" for an
+// empty code.
 func LimitedBy(code string) string {
 	return cmp.Or(capacityReasons[code], noneFreeReasons[code], Spoken(code))
 }
@@ -48,14 +49,17 @@ func LimitedBy(code string) string {
 // WhyNone says why a capacity is 0.
 func WhyNone(code string) string { return cmp.Or(noneFreeReasons[code], LimitedBy(code)) }
 
-// PoolState describes a pool in words that follow its name. For an active pool that denies checkouts, they give the
-// reason (rule P9).
+// PoolState describes a pool with a phrase that follows its name, such as "is active". If an active pool
+// denies checkouts, the phrase gives the reason (rule P9).
 func PoolState(x apiv1.Pool) Code {
 	words := strings.Join(stateClauses(x), "; ")
-	return Code{string(x.State), either(x.Watch != nil, "is monitored, and ", "") + words}
+	if x.Watch != nil {
+		words = "is monitored, and " + words
+	}
+	return Code{string(x.State), words}
 }
 
-// stateClauses are a pool's first few Refusals, or else its state.
+// stateClauses returns the first few reasons why a pool denies checkouts, or else its state.
 func stateClauses(x apiv1.Pool) []string {
 	const maxReasons = 3
 	switch reasons := Refusals(x); {
@@ -79,47 +83,62 @@ func CurrentProducts(x apiv1.Pool) []PoolProduct {
 	return slices.DeleteFunc(ProductsOf(x), func(p PoolProduct) bool { return p.Dropped })
 }
 
-// Refusals say of which products an active pool has no free seat, and why, in words that follow its name.
+// Refusals explains which products of an active pool have no free seat, and why. Each phrase follows the
+// pool's name, and covers all products with the same cause.
 func Refusals(x apiv1.Pool) (list []string) {
 	if x.State != apiv1.PoolStateActive {
 		return nil
 	}
-	var reasons []string
-	products := map[string][]string{}
+	var causes []denialCause
+	products := map[denialCause][]string{}
 	current := CurrentProducts(x)
 	for _, p := range current {
 		if p.NoneFree == "" {
 			continue
 		}
-		why := WhyNoneFree(p.ProductUse)
-		if Taken(p.ProductUse) {
-			why = LimitedBy(p.LimitedBy)
+		cause := denialCause{full: Taken(p.ProductUse), reason: WhyNoneFree(p.ProductUse)}
+		if cause.full {
+			cause.reason = LimitedBy(p.LimitedBy)
 		}
-		// A full product and a blocked one with the same reason don't share a sentence.
-		key := either(Taken(p.ProductUse), "full:", "") + why
-		if products[key] == nil {
-			reasons = append(reasons, key)
+		if products[cause] == nil {
+			causes = append(causes, cause)
 		}
-		products[key] = append(products[key], p.Name)
+		products[cause] = append(products[cause], p.Name)
 	}
-	for _, key := range reasons {
-		why, full := strings.CutPrefix(key, "full:")
-		all := len(products[key]) == len(current)
-		names := Some(products[key])
-		what := "can't grant " + either(all, "seats", "seats of "+names)
-		if full {
-			what = either(all, "is full", "has no free seat of "+names)
-		}
-		list = append(list, Joined(": ", what, why))
+	for _, cause := range causes {
+		wholePool := len(products[cause]) == len(current)
+		list = append(list, cause.describe(products[cause], wholePool))
 	}
 	return list
+}
+
+// denialCause is why a product has no free seat.
+type denialCause struct {
+	full   bool // all of its seats are in use or offered
+	reason string
+}
+
+func (c denialCause) describe(products []string, wholePool bool) string {
+	var state string
+	switch {
+	case c.full && wholePool:
+		state = "is full"
+	case c.full:
+		state = "has no free seat of " + Some(products)
+	case wholePool:
+		state = "can't grant seats"
+	default:
+		state = "can't grant seats of " + Some(products)
+	}
+	return Joined(": ", state, c.reason)
 }
 
 // Stopped warns of an active pool that denies checkouts of a product until an operator or the vendor acts, or
 // until other pools have released seats.
 func Stopped(x apiv1.Pool) []Warning {
+	lastingCauses := []string{"promised", "not_granted", "share", "overdrawn"}
 	for _, p := range CurrentProducts(x) {
-		if x.State == apiv1.PoolStateActive && slices.Contains([]string{"promised", "not_granted", "share", "overdrawn"}, p.NoneFree) {
+		if x.State == apiv1.PoolStateActive && slices.Contains(lastingCauses, p.NoneFree) {
 			return []Warning{{
 				fmt.Sprintf("pool %s can't grant seats of %s: %s", x.Definition.Name, p.Name, WhyNoneFree(p.ProductUse)),
 				"Make the contract's other pools smaller, or ask the vendor for more seats.",
@@ -129,34 +148,47 @@ func Stopped(x apiv1.Pool) []Warning {
 	return nil
 }
 
-// Taken reports whether a product has no free seat only because people use those of the pool.
+// Taken reports whether all of a product's seats in the pool are in use, or offered to queued requests.
 func Taken(x apiv1.ProductUse) bool { return x.NoneFree == "in_use" || x.NoneFree == "offered" }
 
-// Losses says what a change takes from pools. Those that stop come first.
-func Losses(all []apiv1.PoolLoss) (lines []string) {
-	var rest []string
-	for _, x := range all {
-		when, unit := "", either(x.Units, "unit", "seat")
-		if x.At != nil {
-			when = " from " + FirstDay(*x.At)
-		}
-		has := fmt.Sprintf("%s instead of %d, with %d in use", Count(x.To, unit), x.From, x.Used)
-		why := either(x.To == 0, WhyNone(x.Why), LimitedBy(x.Why))
-		switch {
-		case !x.Stops:
-			rest = append(rest, Joined(": ", fmt.Sprintf("Pool %s will shrink for %s%s to %s", x.Pool, x.Product, when, has), why)+".")
-		case x.To < x.From:
-			stops := fmt.Sprintf("Pool %s will stop granting %s%s", x.Pool, cmp.Or(x.Product, "seats"), when)
-			lines = append(lines, Joined(": ", stops, why)+". It will have "+has+".")
-		default:
-			lines = append(lines, fmt.Sprintf("Pool %s will stop granting %s%s: %s.", x.Pool, x.Product, when, why))
+// Losses describes the capacity that pools lose through a change. Pools that stop granting seats come
+// first.
+func Losses(losses []apiv1.PoolLoss) []string {
+	var stopping, shrinking []string
+	for _, loss := range losses {
+		if loss.Stops {
+			stopping = append(stopping, describeLoss(loss))
+		} else {
+			shrinking = append(shrinking, describeLoss(loss))
 		}
 	}
-	lines = append(lines, rest...)
-	if slices.ContainsFunc(all, func(x apiv1.PoolLoss) bool { return x.Used > 0 && x.Stops && x.Why != "ended" }) {
+	lines := slices.Concat(stopping, shrinking)
+	stopsWhileInUse := func(x apiv1.PoolLoss) bool { return x.Used > 0 && x.Stops && x.Why != "ended" }
+	if slices.ContainsFunc(losses, stopsWhileInUse) {
 		lines = append(lines, "Nobody loses a seat at once. Checkouts resume when enough seats have been checked in.")
 	}
 	return lines
+}
+
+func describeLoss(x apiv1.PoolLoss) string {
+	start := ""
+	if x.At != nil {
+		start = " from " + FirstDay(*x.At)
+	}
+	reason := LimitedBy(x.Why)
+	if x.To == 0 {
+		reason = WhyNone(x.Why)
+	}
+	capacity := fmt.Sprintf("%s instead of %d, with %d in use", Count(x.To, seatOrUnit(x.Units)), x.From, x.Used)
+	switch {
+	case !x.Stops:
+		effect := fmt.Sprintf("Pool %s will shrink for %s%s to %s", x.Pool, x.Product, start, capacity)
+		return Joined(": ", effect, reason) + "."
+	case x.To < x.From:
+		effect := fmt.Sprintf("Pool %s will stop granting %s%s", x.Pool, cmp.Or(x.Product, "seats"), start)
+		return Joined(": ", effect, reason) + ". It will have " + capacity + "."
+	}
+	return fmt.Sprintf("Pool %s will stop granting %s%s: %s.", x.Pool, x.Product, start, reason)
 }
 
 // WhyNoneFree says why no seat of a product is free. It is empty if some are.
@@ -191,16 +223,13 @@ func WhyPoolGivesNone(x apiv1.Pool) string {
 	return why
 }
 
-// FreeOf is the number of a pool's free seats, or empty if the answer has none.
+// FreeOf formats the number of a pool's free seats. It returns "" if the API's response lacks the number.
 func FreeOf(x apiv1.Pool) string { return freeSeats(x.Use.Free, x.Units != "") }
 
-// freeSeats says that it counts seats if the numbers beside it are units.
+// freeSeats formats a number of free seats. It adds the word "seats" if the numbers beside it count units.
 func freeSeats(n *uint64, amongUnits bool) string {
 	if n != nil && *n > 0 && amongUnits {
 		return Count(*n, "seat")
 	}
 	return Text(valueOr(n, nil))
 }
-
-// freeInWords is for the console: the number, or why it is 0.
-func freeInWords(free, why string) string { return either(why == "", free, "none: "+why) }

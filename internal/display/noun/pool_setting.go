@@ -6,8 +6,10 @@ import (
 	"strings"
 )
 
-// settingLine is the line of `licet pool show` for a plain setting. It comes from `show` in api/spec/pools.yaml.
+// settingLine describes how `licet pool show` prints a simple setting of a pool, such as a number of seconds. The
+// list settingLines is generated from the `show` keys in api/spec/pools.yaml.
 type settingLine struct {
+	// field is the setting's name in the API, and name is its label in the output.
 	field, name string
 	// text has %d in place of a number.
 	text string
@@ -23,13 +25,13 @@ func (line settingLine) column() Column[pool] {
 	}}
 }
 
-// settingColumn returns the column of a plain setting.
+// settingColumn returns the generated column for a setting.
 func settingColumn(field string) Column[pool] {
 	i := slices.IndexFunc(settingLines, func(line settingLine) bool { return line.field == field })
 	return settingLines[i].column()
 }
 
-// withSettingColumns adds the columns of the plain settings that a table lacks, before the column with a name.
+// withSettingColumns inserts all generated columns that a table lacks, in front of the column named before.
 func withSettingColumns(table Table[pool], before string) Table[pool] {
 	index := func(name string) int {
 		return slices.IndexFunc(table, func(c Column[pool]) bool { return c.Name == name })

@@ -13,7 +13,11 @@ func TestEverySettingIsShown(t *testing.T) {
 		var x pool
 		field := PoolDefinitionFields.Named(line.field)
 		unset := Pools.Details(x)
-		field.Set(&x.Definition, either[any](field.Kind == KindBool, true, field.Max))
+		var value any = field.Max
+		if field.Kind == KindBool {
+			value = true
+		}
+		field.Set(&x.Definition, value)
 		set := Pools.Details(x)
 		name := slices.Index(set, line.name)
 		want := strings.ReplaceAll(line.text, "%d", fmt.Sprint(field.Max))

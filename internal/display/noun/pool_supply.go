@@ -16,15 +16,25 @@ func ContractsOf(d apiv1.PoolDefinition) []string {
 	return append([]string{d.Contract}, d.MoreContracts...)
 }
 
-// Measure is what a pool's numbers count: "seat" or "unit".
-func Measure(x apiv1.Pool) string { return either(x.Units == "", "seat", "unit") }
+// Measure returns the word for what a pool counts: "seat" or "unit". In a pool of units, a seat of each
+// product costs a certain number of them.
+func Measure(x apiv1.Pool) string { return seatOrUnit(x.Units != "") }
 
-// Amount is a number of a pool, with the word "units" if it counts those.
-func Amount(x apiv1.Pool, n uint64) string {
-	return either(x.Units == "", Number(n), Count(n, "unit"))
+func seatOrUnit(countsUnits bool) string {
+	if countsUnits {
+		return "unit"
+	}
+	return "seat"
 }
 
-// PoolContracts are the columns of a pool's contract.
+// Amount formats a quantity, with the word "units" if the pool counts units.
+func Amount(x apiv1.Pool, n uint64) string {
+	return Text(seatsOrUnits(n, x.Units != ""))
+}
+
+// PoolContracts defines how the contracts that supply a pool with seats are displayed. Each [Column] has
+// a name for the command line, its visibility there, a title for the console, and a value. A name "a|b"
+// is a for scripts and b for people.
 var PoolContracts = Table[apiv1.PoolContract]{
 	{"contract", inList, "Contract", func(x apiv1.PoolContract) any { return x.Contract }},
 	{"gives|allocated", inList, "Allocated", func(x apiv1.PoolContract) any { return formatCounts(x.Allotted) }},
@@ -42,14 +52,15 @@ func formatCounts(counts map[string]uint64) (list []string) {
 	return list
 }
 
-// WarnAhead is how long before a pool shrinks that needs attention. The first notice comes then, too.
+// WarnAhead is how long in advance licet warns that a pool will shrink. The first notification is sent at
+// the same time.
 const WarnAhead = 60 * 24 * time.Hour
 
 // Warning is something that needs attention, and what to do about it.
 type Warning struct{ What, Next string }
 
-// PoolWarnings tells what is wrong with a pool's units and contracts at a time, or soon will be (rules
-// U1, U2).
+// PoolWarnings returns the current and upcoming problems with a pool's units and contracts (rules U1,
+// U2).
 func PoolWarnings(x apiv1.Pool, now time.Time) []Warning {
 	if x.State == apiv1.PoolStateEnded {
 		return nil
@@ -57,8 +68,8 @@ func PoolWarnings(x apiv1.Pool, now time.Time) []Warning {
 	return append(unitWarnings(x), supplyWarnings(x, now)...)
 }
 
-// unitWarnings names the first number of a pool that is too small for one seat. Whoever wrote it
-// probably meant seats.
+// unitWarnings reports the first size, cap, reservation or limit that has too few units for one seat. The
+// administrator probably meant seats.
 func unitWarnings(x apiv1.Pool) []Warning {
 	if x.Units == "" {
 		return nil
@@ -72,8 +83,11 @@ func unitWarnings(x apiv1.Pool) []Warning {
 	}
 	products := ProductsOf(x)
 	for _, p := range products {
-		if capacity := cmp.Or(p.Cap, p.PoolSize); capacity < p.Cost {
-			return tooSmall(either(p.Cap == 0, "its size", "the cap"), capacity, p)
+		if p.Cap == 0 && p.PoolSize < p.Cost {
+			return tooSmall("its size", p.PoolSize, p)
+		}
+		if p.Cap != 0 && p.Cap < p.Cost {
+			return tooSmall("the cap", p.Cap, p)
 		}
 		for _, r := range p.Reservations {
 			if r.Seats < p.Cost {
@@ -91,6 +105,7 @@ func unitWarnings(x apiv1.Pool) []Warning {
 	return nil
 }
 
+// supplyWarnings reports contracts that end soon, or that don't match the pool's other contracts.
 func supplyWarnings(x apiv1.Pool, now time.Time) (list []Warning) {
 	if x.Supply == nil {
 		return nil
@@ -98,7 +113,8 @@ func supplyWarnings(x apiv1.Pool, now time.Time) (list []Warning) {
 	name := x.Definition.Name
 	if s := x.Supply.Shrinks; s != nil && s.At.Sub(now) <= WarnAhead {
 		until := LastDay(s.At)
-		if i := slices.IndexFunc(x.Supply.Contracts, func(c apiv1.PoolContract) bool { return c.Contract == s.Contract }); i >= 0 {
+		isEnding := func(c apiv1.PoolContract) bool { return c.Contract == s.Contract }
+		if i := slices.IndexFunc(x.Supply.Contracts, isEnding); i >= 0 {
 			until = contractTerm(x.Supply.Contracts[i])
 		}
 		list = append(list, Warning{
@@ -128,21 +144,24 @@ func supplyWarnings(x apiv1.Pool, now time.Time) (list []Warning) {
 	return list
 }
 
-// WithContract returns a pool's definition with one more contract. Size and caps grow by what the
-// contract has not promised yet, unless it begins only when the pool's other contracts have ended.
+// WithContract returns a pool's definition with one more contract. The size and the caps grow by the
+// contract's unallocated seats, unless the contract only starts when the pool's other contracts have
+// ended.
 func WithContract(x apiv1.Pool, c apiv1.Contract) apiv1.PoolDefinition {
 	d := x.Definition
 	d.MoreContracts = append(slices.Clone(d.MoreContracts), c.ID)
 	d.Products = maps.Clone(d.Products)
 	if Follows(d) {
-		// A size would end following (rule P11).
+		// The pool takes its size from its contracts, and an explicit size would turn that off (rule
+		// P11).
 		d.Size = 0
 		return d
 	}
 	if x.Ends != nil && !c.Start.Before(*x.Ends) {
 		return d
 	}
-	// What an ended contract gave is part of the size still, and the new one fills it first.
+	// The size still includes the seats of contracts that have ended. The new contract replaces these
+	// first.
 	currentSize := d.Size
 	suppliesLater := func(y apiv1.PoolContract) bool { return y.Start.After(c.Start) && len(y.Allotted) > 0 }
 	if x.Supply != nil && !slices.ContainsFunc(x.Supply.Contracts, suppliesLater) {
@@ -166,8 +185,8 @@ func WithContract(x apiv1.Pool, c apiv1.Contract) apiv1.PoolDefinition {
 	return d
 }
 
-// WithoutContract returns a pool's definition without one of its contracts, or says why it can't be.
-// A pool that has shrunk for good gets the size that it has left.
+// WithoutContract returns a pool's definition without one of its contracts. If the pool has shrunk and no
+// future contract will refill it, its size is reduced to the remaining seats.
 func WithoutContract(x apiv1.Pool, contract string, now time.Time) (apiv1.PoolDefinition, error) {
 	d := x.Definition
 	contracts := ContractsOf(d)
@@ -188,7 +207,8 @@ func WithoutContract(x apiv1.Pool, contract string, now time.Time) (apiv1.PoolDe
 	return d, nil
 }
 
-// SiblingOf returns the key of a typed contract, taking it to be of the same vendor as another.
+// SiblingOf adds the vendor prefix of key ("vendor:id") to a contract id that the user entered without
+// one.
 func SiblingOf(key, input string) string {
 	if vendor, _, named := strings.Cut(key, ":"); named && !strings.Contains(input, ":") {
 		return vendor + ":" + input
@@ -196,15 +216,20 @@ func SiblingOf(key, input string) string {
 	return input
 }
 
-// Has is a pool's size, or less if it can give less at present (rule P9).
+// Has returns a pool's size, or less if the pool can grant less at present (rule P9).
 func Has(x apiv1.Pool) uint64 { return *cmp.Or(x.Use.Capacity, &x.Definition.Size) }
 
-// seatsOrUnits is a number for a column of seats. It says so if it counts units instead.
-func seatsOrUnits(n uint64, units bool) any { return either[any](units, Count(n, "unit"), n) }
+// seatsOrUnits returns the value for a column of seats, with the word "units" if n counts units instead.
+func seatsOrUnits(n uint64, countsUnits bool) any {
+	if countsUnits {
+		return Count(n, "unit")
+	}
+	return n
+}
 
-// withCost adds to a text the units that it takes, if it takes some.
+// withCost appends a cost other than 0, as in "cad (5 units)".
 func withCost(text string, units uint64) string {
-	return text + either(units == 0, "", " ("+Count(units, "unit")+")")
+	return withRemark(text, countIfAny(units, "unit"))
 }
 
 func productsAndCosts(x apiv1.Pool) (list []string) {

@@ -8,12 +8,14 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// A monitored server can have hundreds of pools, so its warnings cover all of them at once.
+// A monitored pool mirrors one feature of a FlexNet or RLM license server, and has the field Watch. A
+// server can have hundreds of such pools, so each warning covers all of them at once.
 
 // warnAfterExpiry is for how long licenses that have expired get a warning.
 const warnAfterExpiry = 30 * 24 * time.Hour
 
-// Monitored reports whether a pool mirrors a feature that the operator wants to hear about.
+// Monitored reports whether a pool is active and mirrors a feature that the operator hasn't chosen to
+// ignore.
 func Monitored(x apiv1.Pool) bool {
 	return x.Watch != nil && !x.Watch.Ignored && x.State == apiv1.PoolStateActive
 }
@@ -46,7 +48,10 @@ func ExpiringLicenses(pools []apiv1.Pool, now time.Time) (list []Warning) {
 	}
 	var order []expiry
 	expiring := map[expiry][]string{}
-	for _, x := range slices.DeleteFunc(slices.Clone(pools), func(x apiv1.Pool) bool { return !Monitored(x) }) {
+	for _, x := range pools {
+		if !Monitored(x) {
+			continue
+		}
 		for _, date := range expiriesOf(x.Watch) {
 			key := expiry{x.Watch.Server, date.Ends.UTC()}
 			if left := date.Ends.Sub(now); left > WarnAhead || left < -warnAfterExpiry {
@@ -60,9 +65,13 @@ func ExpiringLicenses(pools []apiv1.Pool, now time.Time) (list []Warning) {
 	}
 	slices.SortStableFunc(order, func(a, b expiry) int { return a.ends.Compare(b.ends) })
 	for _, x := range order {
+		verb := "were"
+		if x.ends.After(now) {
+			verb = "are"
+		}
 		list = append(list, Warning{
 			fmt.Sprintf("licenses of monitored server %s %s valid only until %s: %s",
-				x.server, either(x.ends.After(now), "are", "were"), LastDay(x.ends), Some(expiring[x])),
+				x.server, verb, LastDay(x.ends), Some(expiring[x])),
 			"Ask the vendor for a new license file, and install it on that server.",
 		})
 	}
@@ -72,7 +81,7 @@ func ExpiringLicenses(pools []apiv1.Pool, now time.Time) (list []Warning) {
 // LicenseTerms says until when a monitored pool's licenses are valid, such as "4 seats until 31 Dec 2026".
 func LicenseTerms(x *apiv1.Watch) (list []string) {
 	for _, date := range expiriesOf(x) {
-		list = append(list, either(date.Seats > 0, Count(date.Seats, "seat")+" ", "")+"until "+LastDay(date.Ends))
+		list = append(list, Joined(" ", countIfAny(date.Seats, "seat"), "until", LastDay(date.Ends)))
 	}
 	return list
 }
@@ -88,10 +97,13 @@ func monitoredServer(x pool) any {
 	if x.Watch == nil {
 		return nil
 	}
-	return "server " + x.Watch.Server + either(x.Watch.Stale, " (stale)", "")
+	if x.Watch.Stale {
+		return "server " + x.Watch.Server + " (stale)"
+	}
+	return "server " + x.Watch.Server
 }
 
-// ifMonitored is a column's value that only monitored pools have.
+// ifMonitored wraps a column's value function, so that the column is empty for pools that aren't monitored.
 func ifMonitored(value func(*apiv1.Watch) any) func(pool) any {
 	return func(x pool) any {
 		if x.Watch == nil {

@@ -8,7 +8,8 @@ import (
 
 type request = apiv1.LicenseRequest
 
-// Requests are the columns of a request to the vendor.
+// Requests defines how a customer's requests to the vendor for more licenses are displayed. Each [Column]
+// has a name for the command line, its visibility there, a title for the console, and a value.
 var Requests = Table[request]{
 	{"request", inBoth, "Number", func(x request) any { return Number(x.ID) }},
 	{"", inConsole, "Requested", func(x request) any { return Wish(x) }},
@@ -24,7 +25,10 @@ var Requests = Table[request]{
 	{"closed", inDetails, "", func(x request) any { return valueOr(x.Closed, nil) }},
 	{"answered by revision", inDetails, "", func(x request) any { return showIf(x.Revision != 0, x.Revision) }},
 	{"answer", inDetails, "Answer", func(x request) any {
-		return Code{x.Answer, Joined(": ", either(x.Revision > 0, fmt.Sprint("by revision ", x.Revision), ""), x.Answer)}
+		if x.Revision == 0 {
+			return Code{x.Answer, x.Answer}
+		}
+		return Code{x.Answer, Joined(": ", fmt.Sprint("by revision ", x.Revision), x.Answer)}
 	}},
 }
 

@@ -23,10 +23,11 @@ var (
 	sizeUnits = []unit{{"GB", 1 << 30}, {"MB", 1 << 20}, {"KB", 1 << 10}, {"byte", 1}}
 )
 
-// Scale says what a number of the API counts, so that people can read and type it with a unit.
+// Scale is the unit in which the API stores a duration or a size. It converts between the stored number
+// and the text that people read and type, such as 14400 and "4 hours".
 type Scale struct {
 	units []unit
-	// each is how many seconds or bytes 1 stands for.
+	// each is the size of the stored unit, in seconds or bytes.
 	each uint64
 	// Never is true if the largest value means "never".
 	Never bool
@@ -50,16 +51,18 @@ var Scales = func() map[string]Scale {
 
 // otherScales has the fields that have no `unit` in api/spec.
 var otherScales = map[string]Scale{
-	"offline_hours":       {timeUnits, 3600, false},
-	"usage_hours":         {timeUnits, 3600, false},
-	"job_wait_minutes":    {timeUnits, 60, false},
-	"retention_days":      {timeUnits, secondsPerDay, true},
-	"pseudonym_days":      {timeUnits, secondsPerDay, true},
+	"offline_hours":       {units: timeUnits, each: 3600},
+	"usage_hours":         {units: timeUnits, each: 3600},
+	"job_wait_minutes":    {units: timeUnits, each: 60},
+	"retention_days":      {units: timeUnits, each: secondsPerDay, Never: true},
+	"pseudonym_days":      {units: timeUnits, each: secondsPerDay, Never: true},
 	"request_ttl_seconds": InSeconds,
-	"request_bytes":       {sizeUnits, 1, false},
+	"request_bytes":       {units: sizeUnits, each: 1},
 }
 
-// Spell writes a value in the largest unit that is exact. most is the field's largest value.
+func (s Scale) isDuration() bool { return s.units[0] == timeUnits[0] }
+
+// Spell formats a value in the largest unit that divides it. maximum is the field's largest value.
 func (s Scale) Spell(n, maximum uint64) string {
 	if s.Never && n == maximum {
 		return Never
@@ -77,15 +80,15 @@ func (s Scale) Spell(n, maximum uint64) string {
 	return ""
 }
 
-// WithUnit reads a value that has a unit, such as 30m, 1h30m, 7d or "10 min". It is not ok without
-// a unit, or if the value is finer than the scale.
+// WithUnit parses a value that has a unit, such as 30m, 1h30m, 7d or "10 min". It fails if the unit is
+// missing, or if the value is not a multiple of the stored unit.
 func (s Scale) WithUnit(input string, maximum uint64) (n uint64, ok bool) {
 	input = strings.ToLower(input)
 	if input == Never {
 		return maximum, s.Never
 	}
 	amount, ok := parseAmount(input, s.units)
-	if d, err := time.ParseDuration(input); err == nil && !ok && s.units[0] == timeUnits[0] {
+	if d, err := time.ParseDuration(input); err == nil && !ok && s.isDuration() {
 		amount = uint64(max(d, 0) / time.Second)
 		ok = d >= 0 && d%time.Second == 0
 	}
@@ -103,11 +106,16 @@ func (s Scale) Parse(input string, minimum, maximum uint64) (uint64, error) {
 		return n, nil
 	}
 	kind := "a duration"
-	example := either(s.each < secondsPerDay, "2h", "30d")
-	if s.units[0] == sizeUnits[0] {
-		kind, example = "a size", "64MB"
+	example := "2h"
+	switch {
+	case !s.isDuration():
+		kind = "a size"
+		example = "64MB"
+	case s.each >= secondsPerDay:
+		example = "30d"
 	}
-	return 0, fmt.Errorf("%.40q is not %s from %s to %s, such as %s", input, kind, s.Spell(minimum, maximum), s.Spell(maximum, maximum), example)
+	return 0, fmt.Errorf("%.40q is not %s from %s to %s, such as %s",
+		input, kind, s.Spell(minimum, maximum), s.Spell(maximum, maximum), example)
 }
 
 // parseAmount reads a number and the beginning of a unit's name, and returns seconds or bytes.

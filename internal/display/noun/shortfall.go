@@ -6,10 +6,10 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// Follows reports whether a pool follows its contracts (rule P11).
+// Follows reports whether a pool takes its size and products from its contracts automatically (rule P11).
 func Follows(d apiv1.PoolDefinition) bool { return d.Follow != nil && *d.Follow }
 
-// Shortfall describes purchased seats that no pool can grant, and the command that changes it.
+// Shortfall warns about purchased seats that no pool can grant, and names the command that fixes this.
 func Shortfall(c apiv1.Contract, x apiv1.Shortfall) Warning {
 	var why, next string
 	update := "licet pool update " + x.Pool
@@ -36,8 +36,11 @@ func Shortfall(c apiv1.Contract, x apiv1.Shortfall) Warning {
 		next = "Raise the quota of the pool's site, or reduce the other pools of contract " + c.ID + ". " +
 			"Then run `" + update + " --follow`."
 	}
-	bought := Count(x.Bought, either(x.Units, "purchased unit", "purchased seat"))
-	usable := either(x.Usable == 0, "0", "only "+Number(x.Usable))
+	bought := Count(x.Bought, "purchased "+seatOrUnit(x.Units))
+	usable := "0"
+	if x.Usable > 0 {
+		usable = "only " + Number(x.Usable)
+	}
 	return Warning{fmt.Sprintf("pools can grant %s of %s of %s, because %s", usable, bought, x.Product, why), next}
 }
 

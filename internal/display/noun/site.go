@@ -7,16 +7,19 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// UsualRideOut is how long the seats of a new pool ride out a cut, in seconds (rule S1).
+// UsualRideOut is the partition grace period (`ride_out`) of a new pool, in seconds: how long programs at
+// an isolated site keep their seats (rule S1).
 const UsualRideOut = 4 * 3600
 
-// CanRideOut is false during an upgrade from a version that doesn't know ride_out. A pool with it would
-// close the way back.
+// CanRideOut reports whether a new pool can have a partition grace period. It is false during an upgrade
+// from a version without that setting, because using the setting would prevent a rollback.
 func CanRideOut(status apiv1.NodeStatus) bool {
+	// A node keeps lease renewals in its audit trail only until that upgrade is finalised.
 	return status.History == nil || !status.History.KeepsRenewals
 }
 
-// Sites returns the members' sites, sorted. A member that doesn't answer counts as a site of its own name.
+// Sites returns the sorted sites of a cluster's nodes. An unreachable node reports no site, so its id is
+// used instead.
 func Sites(members []apiv1.Member) (list []string) {
 	for _, m := range members {
 		list = append(list, cmp.Or(m.Site, m.ID))

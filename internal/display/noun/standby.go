@@ -9,6 +9,8 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// Standby seats are set aside for a site, so that its node can grant them during a network partition.
+
 // ReadStandby applies a text such as "lyon=3, paris=0" to a product's standby seats.
 func ReadStandby(input string, x *apiv1.PoolProduct) error {
 	for item := range strings.SplitSeq(input, ",") {
@@ -32,7 +34,7 @@ func ReadStandby(input string, x *apiv1.PoolProduct) error {
 	return nil
 }
 
-// StandbyText is the reverse of ReadStandby.
+// StandbyText formats a product's standby seats, as in "lyon=3, paris=1".
 func StandbyText(x apiv1.PoolProduct) string {
 	var items []string
 	for _, site := range sortedKeys(x.Standby) {
@@ -55,7 +57,7 @@ func StandbyState(x apiv1.Pool) string {
 	return strings.Join(items, "; ")
 }
 
-// StandbyNotes explains the pools that have no free seat, although not all of their seats count as in use.
+// StandbyNotes returns a note for each pool that denies checkouts because only standby seats remain.
 func StandbyNotes(pools []apiv1.Pool) (notes []string) {
 	for _, x := range pools {
 		if slices.ContainsFunc(ProductsOf(x), func(p PoolProduct) bool { return p.NoneFree == "standby" }) {

@@ -1,5 +1,8 @@
-// Package noun says once what people see of each noun, and what they may say of it. The command line, the console and the
-// API follow from it. Each noun has a file with its columns; its fields and their limits come from the API's document.
+// Package noun defines how each type of object (a "noun", such as a pool or a lease) is displayed and
+// edited, so that the command line, the web console and the API agree.
+//
+// Each noun has a file with its [Table] of columns, and with the messages about it. Its editable [Fields]
+// and their limits are generated from api/spec.
 package noun
 
 import (
@@ -7,12 +10,13 @@ import (
 	"strings"
 )
 
-// visibility says where the command line shows a column.
+// visibility is a set of flags that say where the command line shows a column.
 type visibility uint8
 
-// A column that the command line leaves out is inConsole.
 const (
+	// inConsole marks columns that only the console shows.
 	inConsole visibility = 0
+	// inList marks columns for lists of objects, and inDetails those for the view of a single object.
 	inList    visibility = 1
 	inDetails visibility = 2
 	inBoth               = inList | inDetails
@@ -20,27 +24,33 @@ const (
 	ifUsed visibility = 4
 	// wideOnly marks columns that a short list leaves out.
 	wideOnly visibility = 8
-	// notInPlainList marks columns that no release had. Scripts parse the plain list, so only a short or a wide one has them.
+	// notInPlainList marks newer columns that only short and wide lists have. Scripts parse the plain list, so its
+	// columns must not change.
 	notInPlainList visibility = 16
 )
 
-// The places for columns that other packages define.
+// The visibilities for columns that other packages define.
 const (
 	InConsole = inConsole
 	IfUsed    = ifUsed
 	InList    = inList
 )
 
-// Column is one thing that people see of a noun.
+// Column is one displayed property of an object of type T.
 type Column[T any] struct {
-	// Name is what the command line calls it: in capitals above a list, and as it is among details.
-	// A column that was renamed after a release has both names, as in "client|host"; see NameFor.
+	// Name is the label on the command line, which lists print in capitals. A column that was renamed
+	// after a release has both names, as in "client|host"; see NameFor.
 	Name string
 	In   visibility
-	// Title is its head in the console; without one, the console leaves the column out.
+	// Title is the heading in the console. If it is empty, the console omits the column.
 	Title string
-	// Value gives something that Text knows.
+	// Value returns the cell's content, as one of the types that [Text] accepts.
 	Value func(T) any
+}
+
+// hasValues reports whether any of the objects has a value in the column.
+func (c Column[T]) hasValues(objects []T) bool {
+	return slices.ContainsFunc(objects, func(x T) bool { return Text(c.Value(x)) != "" })
 }
 
 // NameFor picks one side of a name such as "client|host". Scripts parse the released name on the left, so pipes and
@@ -48,20 +58,21 @@ type Column[T any] struct {
 // lets a pair of columns, "state|" and "|state", word the same value differently.
 func NameFor(name string, people bool) string {
 	released, current, renamed := strings.Cut(name, "|")
-	return either(renamed && people, current, released)
+	if renamed && people {
+		return current
+	}
+	return released
 }
 
 // Table has the columns of a noun in their order.
 type Table[T any] []Column[T]
 
-// List is a table for a terminal, a CSV file or a workbook.
+// List returns a header and one row for each object, for a terminal, a CSV file or a workbook.
 func (t Table[T]) List(objects []T) (header []string, rows [][]string) {
 	rows = make([][]string, len(objects))
-	used := slices.ContainsFunc(t, func(c Column[T]) bool {
-		return c.In&ifUsed != 0 && slices.ContainsFunc(objects, func(x T) bool { return Text(c.Value(x)) != "" })
-	})
+	showOptional := slices.ContainsFunc(t, func(c Column[T]) bool { return c.In&ifUsed != 0 && c.hasValues(objects) })
 	for _, c := range t {
-		if c.In&inList == 0 || c.In&ifUsed != 0 && !used {
+		if c.In&inList == 0 || c.In&ifUsed != 0 && !showOptional {
 			continue
 		}
 		header = append(header, strings.ToUpper(c.Name))
@@ -72,7 +83,7 @@ func (t Table[T]) List(objects []T) (header []string, rows [][]string) {
 	return header, rows
 }
 
-// Wide also lists the added columns.
+// Wide returns a table whose list includes the columns that the plain list omits.
 func (t Table[T]) Wide() Table[T] {
 	t = slices.Clone(t)
 	for i := range t {
@@ -83,15 +94,14 @@ func (t Table[T]) Wide() Table[T] {
 	return t
 }
 
-// Short leaves out the wide columns, and those that would be empty.
+// Short returns a table without the wideOnly columns, and without those that would be empty.
 func (t Table[T]) Short(objects []T) Table[T] {
 	return slices.DeleteFunc(t.Wide(), func(c Column[T]) bool {
-		used := slices.ContainsFunc(objects, func(x T) bool { return Text(c.Value(x)) != "" })
-		return c.In&wideOnly != 0 || !used && len(objects) > 0
+		return c.In&wideOnly != 0 || len(objects) > 0 && !c.hasValues(objects)
 	})
 }
 
-// Details are the names and values of one noun, in turn.
+// Details returns alternating labels and values for the view of a single object.
 func (t Table[T]) Details(x T) (pairs []string) {
 	for _, c := range t {
 		if c.In&inDetails != 0 {
@@ -101,7 +111,7 @@ func (t Table[T]) Details(x T) (pairs []string) {
 	return pairs
 }
 
-// Titles are the heads of the console's table, and then more.
+// Titles returns the headings of the console's table, followed by extra.
 func (t Table[T]) Titles(extra ...string) (titles []string) {
 	for _, c := range t {
 		if c.Title != "" {
@@ -111,7 +121,7 @@ func (t Table[T]) Titles(extra ...string) (titles []string) {
 	return append(titles, extra...)
 }
 
-// Values are a row below Titles, and then more.
+// Values returns the cells of an object's row in the console's table, followed by extra.
 func (t Table[T]) Values(x T, extra ...any) (values []any) {
 	for _, c := range t {
 		if c.Title != "" {

@@ -33,14 +33,17 @@ var seatKinds = map[signed.SeatKind]string{
 	signed.SeatPersonMachine: "user on a host", signed.SeatPerson: "user", signed.SeatMachine: "host",
 }
 
-// Terms says under which conditions a product is sold, one to a line. t may be nil.
+// Terms describes the license terms of a product, with one line for each. t may be nil.
 func Terms(product string, t *apiv1.Terms) (lines []string) {
 	if t == nil {
 		return nil
 	}
 	addLine := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
 	if t.Seat != "" {
-		sessions := either(t.Sessions == 0, "any number of sessions", "at most "+Count(t.Sessions, "session"))
+		sessions := "any number of sessions"
+		if t.Sessions > 0 {
+			sessions = "at most " + Count(t.Sessions, "session")
+		}
 		addLine("each %s takes one seat of %s, with %s", seatKinds[signed.SeatKind(t.Seat)], product, sessions)
 	}
 	if t.Uses != "" {
@@ -56,9 +59,12 @@ func Terms(product string, t *apiv1.Terms) (lines []string) {
 	case t.Moves != nil:
 		addLine("%s can be borrowed for at most %s, locked to a host, with up to %s in 12 months",
 			product, Count(*t.BorrowDays, "day"), Count(*t.Moves, "move"))
+	case t.EarlyReturn:
+		addLine("%s can be borrowed for at most %s, and can be returned early",
+			product, Count(*t.BorrowDays, "day"))
 	default:
-		addLine("%s can be borrowed for at most %s, and %s returned early",
-			product, Count(*t.BorrowDays, "day"), either(t.EarlyReturn, "can be", "can't be"))
+		addLine("%s can be borrowed for at most %s, and can't be returned early",
+			product, Count(*t.BorrowDays, "day"))
 	}
 	if len(t.Values) > 0 {
 		addLine("%s has the custom values %s", product, Values(t.Values))
@@ -66,7 +72,7 @@ func Terms(product string, t *apiv1.Terms) (lines []string) {
 	return lines
 }
 
-// Values lists a vendor's values by name.
+// Values formats a vendor's custom values as name="value" pairs, sorted by name.
 func Values(values map[string]string) string {
 	var pairs []string
 	for _, name := range sortedKeys(values) {
@@ -75,7 +81,7 @@ func Values(values map[string]string) string {
 	return strings.Join(pairs, ", ")
 }
 
-// ContractTerms says all that a contract's table of products leaves out, one thing to a line.
+// ContractTerms describes the extra seats, update periods and license terms of a contract's products.
 func ContractTerms(c apiv1.Contract) (lines []string) {
 	for _, x := range ContractProductsOf(c) {
 		if x.Extra != nil {
@@ -91,7 +97,7 @@ func ContractTerms(c apiv1.Contract) (lines []string) {
 	return lines
 }
 
-// Dropped warns that loading a contract replaces renewals (rule C3).
+// Dropped warns about each future revision that a newly loaded revision replaces (rule C3).
 func Dropped(c apiv1.Contract) (lines []string) {
 	reason := "had not started yet"
 	if c.Ended {

@@ -11,10 +11,10 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// Never is when a contract without an end expires.
+// Never is shown as the expiry of something that doesn't expire.
 const Never = "never"
 
-// When is a time in UTC, or Never.
+// When formats a time as RFC 3339 in UTC. The end of a perpetual contract is shown as [Never].
 func When(t time.Time) string {
 	if !t.Before(signed.Never) {
 		return Never
@@ -22,26 +22,60 @@ func When(t time.Time) string {
 	return t.UTC().Format(time.RFC3339)
 }
 
-// WhenOr has other words for a time that is missing.
-func WhenOr(t *time.Time, none string) string { return Text(valueOr(t, none)) }
-
-// Number is a whole number in plain digits.
-func Number(n uint64) string { return strconv.FormatUint(n, 10) }
-
-// YesNo is a truth in a word.
-func YesNo(is bool) string { return either(is, "yes", "no") }
-
-// either is the first value if something is so, and else the second.
-func either[T any](is bool, yes, no T) T {
-	if is {
-		return yes
+// WhenOr formats an optional time, and returns fallback for nil.
+func WhenOr(t *time.Time, fallback string) string {
+	if t == nil {
+		return fallback
 	}
-	return no
+	return When(*t)
 }
 
-// Count is a number with what it counts, such as "1 seat" or "2 seats".
-func Count[N int | uint32 | uint64](n N, what string) string {
-	return fmt.Sprint(n, " ", what, either(n == 1, "", "s"))
+// Number formats a number in decimal digits, without separators.
+func Number(n uint64) string { return strconv.FormatUint(n, 10) }
+
+// YesNo returns "yes" or "no".
+func YesNo(value bool) string {
+	if value {
+		return "yes"
+	}
+	return "no"
+}
+
+// Count returns a number followed by a regular noun, such as "1 seat" or "2 seats".
+func Count[N int | uint32 | uint64](n N, singular string) string {
+	return fmt.Sprint(n, " ", PluralWord(n, singular, singular+"s"))
+}
+
+// PluralWord returns the form of a word that agrees with n, without the number.
+func PluralWord[N int | uint32 | uint64](n N, singular, plural string) string {
+	if n == 1 {
+		return singular
+	}
+	return plural
+}
+
+// countIfAny returns a text such as "2 seats", or "" if n is 0.
+func countIfAny[N int | uint32 | uint64](n N, singular string) string {
+	if n == 0 {
+		return ""
+	}
+	return Count(n, singular)
+}
+
+// labelled returns "label value", or "" if the value is empty.
+func labelled(label, value string) string {
+	if value == "" {
+		return ""
+	}
+	return label + " " + value
+}
+
+// withRemark returns "text (remark)", or only the text if the remark is empty.
+func withRemark(text, remark string) string {
+	if remark == "" {
+		return text
+	}
+	return text + " (" + remark + ")"
 }
 
 // Joined joins the parts that are not empty.
@@ -49,7 +83,7 @@ func Joined(separator string, parts ...string) string {
 	return strings.Join(slices.DeleteFunc(slices.Clone(parts), func(s string) bool { return s == "" }), separator)
 }
 
-// Some names the first few of a list.
+// Some joins the first few items with commas, and counts the rest, as in "and 3 more".
 func Some(list []string) string {
 	const maxItems = 8
 	if len(list) > maxItems {
@@ -58,13 +92,12 @@ func Some(list []string) string {
 	return strings.Join(list, ", ")
 }
 
-// Spoken is a code as words.
+// Spoken turns a code such as "pool_full" into the words "pool full".
 func Spoken[S ~string](code S) string { return strings.ReplaceAll(string(code), "_", " ") }
 
-// sortedKeys are the names in a map, in their order.
 func sortedKeys[M ~map[string]V, V any](m M) []string { return slices.Sorted(maps.Keys(m)) }
 
-// Span is a length of time with two digits that count.
+// Span formats a duration in a single unit, such as "3 days", "90 minutes" or "1.5 s".
 func Span(d time.Duration) string {
 	const day = 24 * time.Hour
 	switch {
@@ -81,12 +114,16 @@ func Span(d time.Duration) string {
 	}
 }
 
-// Offset is a Span of so many milliseconds, with its sign.
+// Offset formats a clock offset in milliseconds with its sign, such as "+1.5 s".
 func Offset(ms int64) string {
-	return either(ms < 0, "-", "+") + Span(time.Duration(max(ms, -ms))*time.Millisecond)
+	offset := time.Duration(ms) * time.Millisecond
+	if ms < 0 {
+		return "-" + Span(-offset)
+	}
+	return "+" + Span(offset)
 }
 
-// Lasting is how long somebody has waited or worked.
+// Lasting formats how long somebody has waited or worked, such as "2 h 5 min".
 func Lasting(d time.Duration) string {
 	const day = 24 * time.Hour
 	switch {

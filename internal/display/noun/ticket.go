@@ -9,7 +9,9 @@ import (
 
 type ticket = apiv1.Ticket
 
-// Tickets are the columns of a place in a queue.
+// Tickets defines how tickets, which are requests that wait in a pool's queue, are displayed. Each
+// [Column] has a name for the command line, its visibility there, a title for the console, and a value. A
+// name "a|b" is a for scripts and b for people.
 var Tickets = Table[ticket]{
 	{"ticket", inBoth, "", func(x ticket) any { return x.ID }},
 	{"state", inDetails, "", func(x ticket) any { return x.State }},
@@ -20,7 +22,10 @@ var Tickets = Table[ticket]{
 	{"estimated wait", inBoth, "", func(x ticket) any { return Estimate(x) }},
 	{"state", inList, "", func(x ticket) any { return x.State }},
 	{"pool", inDetails, "", func(x ticket) any {
-		return x.Pool + either(x.AnyPool && x.State == apiv1.TicketStateWaiting, ", or whichever pool has free seats first", "")
+		if x.AnyPool && x.State == apiv1.TicketStateWaiting {
+			return x.Pool + ", or whichever pool has free seats first"
+		}
+		return x.Pool
 	}},
 	{"product", inBoth, "", func(x ticket) any { return x.Product }},
 	{"user", inBoth, "", func(x ticket) any { return x.User }},
@@ -42,8 +47,12 @@ var Tickets = Table[ticket]{
 func ticketPriority(x ticket) any { return showIf(x.HeadStart != 0, Number(uint64(x.HeadStart))+" s") }
 
 func describeTicket(x ticket) string {
-	asked := withSeatAndJob(withCost(Held(x.Product, x.Project, x.Count), x.Units), x.Seat, x.Job)
-	return asked + either(x.HeadStart == 0, "", ", with a priority of "+Lasting(time.Duration(x.HeadStart)*time.Second))
+	seats := withCost(Held(x.Product, x.Project, x.Count), x.Units)
+	text := withSeatAndJob(seats, x.Seat, x.Job)
+	if x.HeadStart != 0 {
+		text += ", with a priority of " + Lasting(time.Duration(x.HeadStart)*time.Second)
+	}
+	return text
 }
 
 // MyTickets are the columns of a ticket for the person who waits.
@@ -53,7 +62,7 @@ var MyTickets = Table[ticket]{
 	{"", inConsole, "Expected", expectedOffer},
 }
 
-// Position is a ticket's place in its queue. One that was offered seats has no number.
+// Position returns a ticket's position in its queue. A ticket that has been offered seats has no number.
 func Position(x apiv1.Ticket) Code {
 	if x.Position == 0 {
 		return Code{"", "next"}
@@ -61,15 +70,19 @@ func Position(x apiv1.Ticket) Code {
 	return Code{Number(x.Position), Number(x.Position)}
 }
 
-// Estimate is about how long a ticket still waits; it is empty if nobody can say.
+// Estimate formats a ticket's estimated remaining wait. It returns "" if there is no estimate.
 func Estimate(x apiv1.Ticket) string {
-	return either(x.EstimatedWait == 0, "", "about "+estimatedWait(x).String())
+	if x.EstimatedWait == 0 {
+		return ""
+	}
+	return "about " + estimatedWait(x).String()
 }
 
 func estimatedWait(x ticket) time.Duration {
 	return time.Duration(min(x.EstimatedWait, math.MaxInt32)) * time.Second
 }
 
+// expectedOffer says when the waiting user can expect a seat.
 func expectedOffer(x ticket) any {
 	switch {
 	case x.State == apiv1.TicketStateOffered:

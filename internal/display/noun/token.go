@@ -8,14 +8,20 @@ import (
 
 type token = apiv1.Token
 
-// Tokens are the columns of an API token.
+// Tokens defines how API tokens are displayed. Each [Column] has a name for the command line, its
+// visibility there, a title for the console, and a value. A name "a|b" is a for scripts and b for people.
 var Tokens = Table[token]{
 	{"token", inBoth, "", func(x token) any { return x.ID }},
 	{"name", inBoth, "Name", func(x token) any { return x.Name }},
 	{"", inConsole, "Name in the audit trail", func(x token) any { return "token-" + Number(x.ID) }},
 	{"role", inBoth, "Role", func(x token) any { return string(x.Role) }},
 	{"scope", inBoth, "Scope", func(x token) any { return Scope(x) }},
-	{"state", inBoth, "State", func(x token) any { return either(x.Revoked != nil, "revoked", string(x.State)) }},
+	{"state", inBoth, "State", func(x token) any {
+		if x.Revoked != nil {
+			return "revoked"
+		}
+		return string(x.State)
+	}},
 	{"created", inBoth | wideOnly, "", func(x token) any { return x.Created }},
 	{"expires", inBoth, "Expires", func(x token) any { return valueOr(x.Expires, Never) }},
 	{"used|last used", inBoth | wideOnly, "Last used", func(x token) any { return valueOr(x.Used, "not yet") }},
@@ -29,18 +35,27 @@ var Tokens = Table[token]{
 
 // Scope describes what a token is limited to. It is empty for a token without limits.
 func Scope(x apiv1.Token) string {
-	labelled := func(name, value string) string { return either(value == "", "", name+" "+value) }
+	var serial, readOnly, withNames string
+	if x.Instance != 0 {
+		serial = Number(x.Instance)
+	}
+	if x.ReadOnly {
+		readOnly = "read-only"
+	}
+	if x.Names {
+		withNames = "with names"
+	}
 	return Joined(", ",
 		labelled("person", x.Person),
 		labelled("site", x.Site),
 		labelled("pools", strings.Join(x.Pools, ",")),
 		labelled("user", x.User),
 		labelled("groups", strings.Join(x.Groups, ",")),
-		either(x.Instance == 0, "", "instance "+Number(x.Instance)),
-		either(x.ReadOnly, "read-only", ""),
+		labelled("instance", serial),
+		readOnly,
 		labelled("customer", x.Customer),
 		labelled("vendor", x.Vendor),
 		labelled("only", x.Only),
-		either(x.Names, "with names", ""),
+		withNames,
 	)
 }

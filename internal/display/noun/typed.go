@@ -10,7 +10,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// MaxExact is the largest number that the interface takes: JSON readers are exact up to there.
+// MaxExact is the largest number that the API accepts. JSON parsers that use floats are exact up to it.
 const MaxExact = 1<<53 - 1
 
 // Whole reads a whole number as people type it: 1000, also as 1,000, 1.000, 1 000 or 1'000.
@@ -23,7 +23,7 @@ func Whole(input string, minimum, maximum uint64) (uint64, error) {
 	return n, nil
 }
 
-// Ungrouped takes the separators of thousands out of a number, and leaves whatever else it is given.
+// Ungrouped removes the thousands separators from a number. It returns any other input unchanged.
 func Ungrouped(input string) string {
 	at := strings.IndexAny(input, ",.' ’\u00a0\u2009\u202f")
 	if at < 1 || at > 3 || input[0] == '0' {
@@ -42,13 +42,16 @@ func Ungrouped(input string) string {
 // IsDigits reports whether a text has digits and nothing else.
 func IsDigits(text string) bool { return text != "" && strings.Trim(text, "0123456789") == "" }
 
-// Time reads a time, or a date. A date that ends something means the end of that day. People write
-// 9999-12-31 for something without an end, so any end after signed.Never is that.
+// Time parses an RFC 3339 time or a date. If end is true, a date means the end of that day, and the
+// result is at most [signed.Never], because people write 9999-12-31 for something that doesn't expire.
 func Time(input string, end bool) (time.Time, error) {
 	at, err := time.Parse(time.DateOnly, input)
-	if err == nil {
-		at = at.AddDate(0, 0, either(end, 1, 0))
-	} else if at, err = time.Parse(time.RFC3339, input); err != nil {
+	if err != nil {
+		at, err = time.Parse(time.RFC3339, input)
+	} else if end {
+		at = at.AddDate(0, 0, 1)
+	}
+	if err != nil {
 		return at, fmt.Errorf("%.40q is neither a date (2026-12-31) nor a time (2026-12-31T18:00:00Z)", input)
 	}
 	if end && at.After(signed.Never) {

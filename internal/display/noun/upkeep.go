@@ -9,18 +9,23 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// Upkeep is one line about what a cluster needs to last. Next is set if somebody should act.
-type Upkeep struct{ Check, What, Next string }
+// Upkeep is the result of a health check on a cluster's backups, or on the recovery file that holds its
+// keys.
+type Upkeep struct {
+	Check string // the name of the check
+	What  string // the finding
+	Next  string // what to do, or "" if all is well
+}
 
 // CertificateSoon is how long before its end a certificate needs attention. The alert
 // LicetCertificateExpires has the same bound.
 const CertificateSoon = 30 * 24 * time.Hour
 
-// rollbackNoticePeriod is for how long it is worth saying that an upgrade can't be undone.
+// rollbackNoticePeriod is for how long licet mentions that an upgrade can no longer be rolled back.
 const rollbackNoticePeriod = 30 * 24 * time.Hour
 
-// Safeguards says how old the newest backup and its copy are, and whether the recovery file is current. Members
-// that don't answer, or are too old to say, don't count.
+// Safeguards reports the age of the newest backup and of its copy, and whether the recovery file is
+// current. It ignores nodes that are unreachable, or whose version doesn't report this.
 func Safeguards(members []apiv1.Member, now time.Time) (lines []Upkeep) {
 	for _, m := range members {
 		if s := m.Safeguards; s != nil && s.BackupFault != "" {
@@ -46,10 +51,13 @@ func Safeguards(members []apiv1.Member, now time.Time) (lines []Upkeep) {
 	return lines
 }
 
-// memberWithLatest returns the member with the latest of the times that at picks, or nil.
+// memberWithLatest returns the member for which timeOf returns the latest time, or nil if none has a time.
 func memberWithLatest(members []apiv1.Member, timeOf func(*apiv1.Safeguards) *time.Time) (found *apiv1.Member) {
 	for i, m := range members {
-		if m.Safeguards != nil && timeOf(m.Safeguards) != nil && (found == nil || timeOf(m.Safeguards).After(*timeOf(found.Safeguards))) {
+		if m.Safeguards == nil || timeOf(m.Safeguards) == nil {
+			continue
+		}
+		if found == nil || timeOf(m.Safeguards).After(*timeOf(found.Safeguards)) {
 			found = &members[i]
 		}
 	}
@@ -87,7 +95,7 @@ func checkLastBackup(members []apiv1.Member, now time.Time) Upkeep {
 const noRecoveryFile = "no reachable node has a record of a recovery file; " +
 	"without one, losing the cluster's machines also loses its keys"
 
-// NotCopied has a line if nodes write backups, and none is set up to copy them elsewhere.
+// NotCopied returns a warning if nodes write backups, but none is set up to copy them elsewhere.
 func NotCopied(members []apiv1.Member) []Upkeep {
 	writes := anyMember(members, func(s *apiv1.Safeguards) bool { return s.BackupEverySeconds > 0 })
 	if !writes || anyMember(members, func(s *apiv1.Safeguards) bool { return s.Copies }) {
@@ -99,10 +107,11 @@ func NotCopied(members []apiv1.Member) []Upkeep {
 	}}
 }
 
-// NotSetUp names the safeguards that were never set up.
+// NotSetUp warns if the copying of backups or the recovery file was never set up.
 func NotSetUp(members []apiv1.Member) []Upkeep {
 	lines := NotCopied(members)
-	if checkRecoveryFile(members).What == "" && anyMember(members, func(s *apiv1.Safeguards) bool { return !s.HasAuthority }) {
+	lacksCA := func(s *apiv1.Safeguards) bool { return !s.HasAuthority }
+	if checkRecoveryFile(members).What == "" && anyMember(members, lacksCA) {
 		lines = append(lines, Upkeep{
 			"recovery", noRecoveryFile,
 			"Run `licet cluster recovery-file FILE` as root on a node, and keep the file somewhere else. " +

@@ -7,10 +7,13 @@ import (
 	"time"
 )
 
-// Use is how much of something is taken. A terminal shows the number, the console a bar.
+// The types in this file are values of table cells, which the command line and the web console render differently.
+
+// Use is the used part of a capacity. A terminal shows the number, and the console shows a bar.
 type Use struct{ Used, Size uint64 }
 
-// Code is a word of the API. A terminal shows it as it is, the console shows Words.
+// Code is a value with two wordings. A terminal shows Code, as the API has it, and the console shows
+// Words.
 type Code struct{ Code, Words string }
 
 // Person is a name that the console links to the person's history.
@@ -22,16 +25,17 @@ type Since time.Time
 // Day is a time of which only the date matters.
 type Day time.Time
 
-// Until is words that end in a time, which the console shows in its reader's zone.
+// Until is a phrase followed by a time, which the console shows in the reader's time zone.
 type Until struct {
 	Words string
 	At    time.Time
 }
 
-// Latest is an Until whose time is followed by "at the latest".
+// Latest is a phrase followed by a time and the words "at the latest".
 type Latest Until
 
-// Text is a value as a terminal or a CSV file has it. It takes the types above, texts, lists of texts, numbers, truths, times and nil.
+// Text formats a cell for a terminal or a CSV file. It accepts the types above, strings, string slices,
+// numbers, booleans, times and nil.
 func Text(value any) string {
 	switch x := value.(type) {
 	case nil:
@@ -60,7 +64,7 @@ func Text(value any) string {
 	return fmt.Sprint(value)
 }
 
-// valueOr is a value that may be missing, or else another.
+// valueOr returns *value, or fallback if value is nil.
 func valueOr[T any](value *T, fallback any) any {
 	if value == nil {
 		return fallback
@@ -68,7 +72,7 @@ func valueOr[T any](value *T, fallback any) any {
 	return *value
 }
 
-// showIf is a value if it is worth showing, or else nothing.
+// showIf returns value if the condition holds, and otherwise nil, which is an empty cell.
 func showIf(condition bool, value any) any {
 	if !condition {
 		return nil

@@ -9,7 +9,9 @@ import (
 
 type vendor = apiv1.Vendor
 
-// Vendors are the columns of a vendor.
+// Vendors defines how the software vendors whose contracts a cluster accepts are displayed. Each [Column]
+// has a name for the command line, its visibility there, a title for the console, and a value. A name
+// "a|b" is a for scripts and b for people.
 var Vendors = Table[vendor]{
 	{"name", inList, "Vendor", func(x vendor) any { return x.Name }},
 	{"admitted|added", inList, "Added", func(x vendor) any { return valueOr(x.Admitted, "with the cluster") }},
@@ -17,18 +19,23 @@ var Vendors = Table[vendor]{
 	{"keys in force|active keys", inList, "Active keys", func(x vendor) any { return x.Keys }},
 }
 
-// SignedUsage is the file for the vendor, which `licet verify` checks.
+// SignedUsage returns a signed usage report as a file with one document on each line. The vendor checks
+// it with `licet verify`.
 func SignedUsage(u apiv1.ContractUsage) []byte {
-	return []byte(strings.Join(strings.Fields(u.Document+" "+u.Proof+" "+u.FullDocument), "\n") + "\n")
+	documents := strings.Fields(u.Document + " " + u.Proof + " " + u.FullDocument)
+	return []byte(strings.Join(documents, "\n") + "\n")
 }
 
-// VendorChange says how a vendor stands after a change.
+// VendorChange returns the confirmation after a vendor was added, restored or removed.
 func VendorChange(x apiv1.Vendor) string {
 	if x.Removed != nil {
 		return fmt.Sprintf("Vendor %s is removed, along with %s and %s.",
 			x.Name, Count(x.Contracts, "contract"), Count(x.Tokens, "token"))
 	}
-	return fmt.Sprintf("The cluster accepts contracts from vendor %s that are signed with key %s.",
-		x.Name, strings.Join(x.Keys, " or ")) +
-		either(x.Contracts == 0, "", " The vendor is restored with "+Count(x.Contracts, "contract")+".")
+	text := fmt.Sprintf("The cluster accepts contracts from vendor %s that are signed with key %s.",
+		x.Name, strings.Join(x.Keys, " or "))
+	if x.Contracts > 0 {
+		text += " The vendor is restored with " + Count(x.Contracts, "contract") + "."
+	}
+	return text
 }
