@@ -86,7 +86,7 @@ func TestAlerts(t *testing.T) {
 				}
 			}
 			for _, m := range regexp.MustCompile(`licet_[a-z0-9_]+`).FindAllString(r.Annotations["next"], -1) {
-				if _, ok := exported(m); !ok && family(Families(), m).Type != histogram {
+				if _, ok := exported(m); !ok && findFamily(Families(), m).Type != histogram {
 					t.Errorf("%s: no node exports %s", r.Alert, m)
 				}
 			}

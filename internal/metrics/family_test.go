@@ -54,8 +54,8 @@ func TestNames(t *testing.T) {
 // A signal goes to a family that has as many labels as it has values.
 func TestSignals(t *testing.T) {
 	fed := map[string]bool{}
-	for key, x := range signals {
-		f := family(raftFamilies, x.family)
+	for key, x := range mappings {
+		f := findFamily(raftFamilies, x.family)
 		values := len(x.values)
 		if x.label != "" {
 			values++

@@ -246,7 +246,7 @@ var _ prometheus.Collector = (*nodeCollector)(nil)
 
 // Watch has scrapes read a node. It is called once.
 func (m *Metrics) Watch(read func() Sample) {
-	m.registry.MustRegister(&nodeCollector{descs: descs(append(append([]Family(nil), nodeFamilies...), seatFamilies...)), read: read})
+	m.registry.MustRegister(&nodeCollector{descs: descsByName(append(append([]Family(nil), nodeFamilies...), seatFamilies...)), read: read})
 }
 
 // Describe implements prometheus.Collector.
@@ -261,21 +261,21 @@ func (c *nodeCollector) Collect(out chan<- prometheus.Metric) {
 	s := c.read()
 	e := emitter{c.descs, out}
 	e.gauge("licet_build_info", 1, s.Version, runtime.Version())
-	e.standing(&s)
-	e.consensus(&s)
-	e.storage(&s)
+	e.emitMembership(&s)
+	e.emitRaft(&s)
+	e.emitStorage(&s)
 	if s.View != nil {
 		last, _, _ := s.View.Chain()
 		e.gauge("licet_trail_lag_rows", number(last-min(last, s.TrailLast)))
 		for target, c := range s.Copies {
 			e.gauge("licet_audit_copy_lag_rows", number(last-min(last, c.Sent)), target)
-			e.gauge("licet_audit_copy_failing", whether(c.Failing), target)
+			e.gauge("licet_audit_copy_failing", boolToFloat(c.Failing), target)
 			e.counter("licet_audit_copy_lost_rows_total", number(c.Lost), target)
 		}
 		e.gauge("licet_audit_rows", number(s.View.WriteCount()))
 		e.gauge("licet_request_ids", number(s.View.RequestCount()))
 		e.counter("licet_writes_decided_total", number(last))
-		e.seats(s.View)
+		e.emitSeats(s.View)
 	}
 }
 
@@ -292,11 +292,11 @@ func (e emitter) counter(name string, value float64, labels ...string) {
 	e.out <- prometheus.MustNewConstMetric(e.descs[name], prometheus.CounterValue, value, labels...)
 }
 
-func (e emitter) standing(s *Sample) {
-	e.gauge("licet_ready", whether(s.Ready))
-	e.gauge("licet_leader", whether(s.Leads))
-	e.gauge("licet_leader_known", whether(s.LeaderKnown))
-	e.gauge("licet_voter", whether(s.Voter))
+func (e emitter) emitMembership(s *Sample) {
+	e.gauge("licet_ready", boolToFloat(s.Ready))
+	e.gauge("licet_leader", boolToFloat(s.Leads))
+	e.gauge("licet_leader_known", boolToFloat(s.LeaderKnown))
+	e.gauge("licet_voter", boolToFloat(s.Voter))
 	e.gauge("licet_leader_contact_age_seconds", s.ContactAge.Seconds())
 	e.gauge("licet_members", number(s.Voters), "voter")
 	e.gauge("licet_members", number(s.Nonvoters), "nonvoter")
@@ -305,7 +305,7 @@ func (e emitter) standing(s *Sample) {
 		if p.Voter && p.Reachable {
 			voters++
 		}
-		e.gauge("licet_peer_reachable", whether(p.Reachable), p.ID)
+		e.gauge("licet_peer_reachable", boolToFloat(p.Reachable), p.ID)
 		if p.Reachable {
 			e.gauge("licet_peer_lag_entries", number(p.Lag), p.ID)
 			e.gauge("licet_clock_offset_seconds", p.Offset.Seconds(), p.ID)
@@ -314,7 +314,7 @@ func (e emitter) standing(s *Sample) {
 	if s.Leads && (len(s.Peers) > 0 || s.Voters == 1) {
 		e.gauge("licet_voters_reachable", number(voters))
 	}
-	e.gauge("licet_clock_believed", whether(s.ClockBelieved))
+	e.gauge("licet_clock_believed", boolToFloat(s.ClockBelieved))
 	e.gauge("licet_clock_limit_seconds", s.ClockLimit.Seconds())
 	e.gauge("licet_riding_seats", float64(s.RidingSeats))
 	for site, left := range s.GraceLeft {
@@ -327,7 +327,7 @@ func (e emitter) standing(s *Sample) {
 	e.gauge("licet_queue_limit", number(s.QueueLimit))
 }
 
-func (e emitter) consensus(s *Sample) {
+func (e emitter) emitRaft(s *Sample) {
 	applied := uint64(0)
 	if s.View != nil {
 		applied = s.View.Index()
@@ -346,7 +346,7 @@ func (e emitter) consensus(s *Sample) {
 	e.gauge("licet_snapshot_bytes", number(s.Snapshot.Bytes))
 }
 
-func (e emitter) storage(s *Sample) {
+func (e emitter) emitStorage(s *Sample) {
 	e.gauge("licet_disk_free_bytes", number(s.DiskFree))
 	e.gauge("licet_disk_size_bytes", number(s.DiskSize))
 	e.gauge("licet_boltdb_file_bytes", number(s.Store.FileBytes))
@@ -364,7 +364,7 @@ func (e emitter) storage(s *Sample) {
 	e.gauge("licet_trail_wanted_seconds", s.TrailWanted.Seconds())
 	e.gauge("licet_backup_timestamp_seconds", number(max(0, s.Backup.Unix())))
 	e.gauge("licet_backup_copy_timestamp_seconds", number(max(0, s.BackupCopy.Unix())))
-	e.gauge("licet_backup_copy_enabled", whether(s.CopiesBackups))
+	e.gauge("licet_backup_copy_enabled", boolToFloat(s.CopiesBackups))
 	e.gauge("licet_backup_every_seconds", s.BackupEvery.Seconds())
 	for name, ends := range s.Certificates {
 		e.gauge("licet_certificate_expiry_timestamp_seconds", number(ends.Unix()), name)

@@ -113,8 +113,8 @@ var raftFamilies = []Family{
 // millis is the unit of go-metrics' timings, in seconds.
 const millis = 1e-3
 
-// signal maps a value that Raft, its store or memberlist reports to one of licet's metrics.
-type signal struct {
+// mapping maps a value that Raft, its store or memberlist reports to one of licet's metrics.
+type mapping struct {
 	family string
 	// values are those of the family's labels; the last one is the reported label's if label is set.
 	values []string
@@ -123,9 +123,9 @@ type signal struct {
 	slow   bool
 }
 
-// signals are the values that licet exports, by the libraries' names for them. The others would duplicate
+// mappings are the values that licet exports, by the libraries' names for them. The others would duplicate
 // these, or the metrics in Requests.
-var signals = map[string]signal{
+var mappings = map[string]mapping{
 	"raft.apply":                           {family: "licet_raft_apply_total"},
 	"raft.barrier":                         {family: "licet_raft_barriers_total"},
 	"raft.verify_leader":                   {family: "licet_raft_verify_leader_total"},
@@ -203,63 +203,63 @@ const maxPeers = 32
 
 // Sink takes what Raft, its store and memberlist report to hashicorp/go-metrics. What it does not know it drops, so that
 // names stay as they are documented whatever the libraries report. Safe for concurrent use.
-type Sink struct{ inputs map[string]*input }
+type Sink struct{ byName map[string]*libraryMetric }
 
 var _ hashicorp.MetricSink = (*Sink)(nil)
 
-// input feeds the instruments of one signal.
-type input struct {
-	signal
-	make func(values ...string) func(float64)
-	// single feeds a signal without a label of its own.
-	single func(float64)
+// libraryMetric feeds the instruments of one signal.
+type libraryMetric struct {
+	mapping
+	newRecorder func(values ...string) func(float64)
+	// fixedRecorder feeds a signal without a label of its own.
+	fixedRecorder func(float64)
 
-	mu     sync.RWMutex
-	labels map[string]func(float64)
+	mu        sync.RWMutex
+	recorders map[string]func(float64)
 }
 
 func newSink(registry *prometheus.Registry) *Sink {
-	m := maker{raftFamilies, registry}
-	made := map[string]func(values ...string) func(float64){}
-	s := &Sink{inputs: make(map[string]*input, len(signals))}
-	for key, x := range signals {
+	m := factory{raftFamilies, registry}
+	factories := map[string]func(values ...string) func(float64){}
+	s := &Sink{byName: make(map[string]*libraryMetric, len(mappings))}
+	for key, x := range mappings {
 		if x.scale == 0 {
 			x.scale = 1
 		}
-		if made[x.family] == nil {
-			made[x.family] = m.feed(x)
+		if factories[x.family] == nil {
+			factories[x.family] = m.registerFamily(x)
 		}
-		in := &input{signal: x, make: made[x.family], labels: map[string]func(float64){}}
+		metric := &libraryMetric{mapping: x, newRecorder: factories[x.family], recorders: map[string]func(float64){}}
 		if x.label == "" {
-			in.single = in.make(x.values...)
+			metric.fixedRecorder = metric.newRecorder(x.values...)
 		}
-		s.inputs[key] = in
+		s.byName[key] = metric
 	}
 	return s
 }
 
-// feed returns what makes the instruments of a signal's family.
-func (m maker) feed(x signal) func(values ...string) func(float64) {
-	switch family(m.list, x.family).Type {
+// registerFamily returns what makes the instruments of a signal's family.
+func (m factory) registerFamily(x mapping) func(values ...string) func(float64) {
+	switch findFamily(m.families, x.family).Type {
 	case counter:
-		all := m.counters(x.family)
-		return func(values ...string) func(float64) { return all.WithLabelValues(values...).Add }
+		vec := m.counterVec(x.family)
+		return func(values ...string) func(float64) { return vec.WithLabelValues(values...).Add }
 	case gauge:
-		all := m.gauges(x.family)
-		return func(values ...string) func(float64) { return all.WithLabelValues(values...).Set }
+		vec := m.gaugeVec(x.family)
+		return func(values ...string) func(float64) { return vec.WithLabelValues(values...).Set }
 	}
-	buckets := seconds
+	buckets := latencyBuckets
 	switch {
 	case x.slow:
-		buckets = slow
+		buckets = snapshotBuckets
 	case x.scale != millis:
-		buckets = byteSizes
+		buckets = byteBuckets
 	}
-	all := m.histograms(x.family, buckets)
-	return func(values ...string) func(float64) { return all.WithLabelValues(values...).Observe }
+	vec := m.histogramVec(x.family, buckets)
+	return func(values ...string) func(float64) { return vec.WithLabelValues(values...).Observe }
 }
 
-func (s *Sink) take(key []string, value float32, labels []hashicorp.Label) {
+func (s *Sink) record(key []string, value float32, labels []hashicorp.Label) {
 	name := make([]byte, 0, 64)
 	for i, part := range key {
 		if i > 0 {
@@ -267,65 +267,65 @@ func (s *Sink) take(key []string, value float32, labels []hashicorp.Label) {
 		}
 		name = append(name, part...)
 	}
-	in := s.inputs[string(name)]
-	if in == nil {
+	metric := s.byName[string(name)]
+	if metric == nil {
 		return
 	}
-	feed := in.single
-	if feed == nil {
+	recorder := metric.fixedRecorder
+	if recorder == nil {
 		for _, l := range labels {
-			if l.Name == in.label {
-				feed = in.labelled(l.Value)
+			if l.Name == metric.label {
+				recorder = metric.recorderFor(l.Value)
 			}
 		}
 	}
 	// A counter that was given less than nothing would panic.
-	if feed != nil && value >= 0 {
-		feed(float64(value) * in.scale)
+	if recorder != nil && value >= 0 {
+		recorder(float64(value) * metric.scale)
 	}
 }
 
-func (in *input) labelled(value string) func(float64) {
-	in.mu.RLock()
-	feed := in.labels[value]
-	in.mu.RUnlock()
-	if feed != nil {
-		return feed
+func (metric *libraryMetric) recorderFor(value string) func(float64) {
+	metric.mu.RLock()
+	recorder := metric.recorders[value]
+	metric.mu.RUnlock()
+	if recorder != nil {
+		return recorder
 	}
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	if len(in.labels) >= maxPeers {
-		value = other
+	metric.mu.Lock()
+	defer metric.mu.Unlock()
+	if len(metric.recorders) >= maxPeers {
+		value = otherLabel
 	}
-	if in.labels[value] == nil {
-		in.labels[value] = in.make(append(append([]string(nil), in.values...), value)...)
+	if metric.recorders[value] == nil {
+		metric.recorders[value] = metric.newRecorder(append(append([]string(nil), metric.values...), value)...)
 	}
-	return in.labels[value]
+	return metric.recorders[value]
 }
 
 // SetGauge implements hashicorp.MetricSink.
-func (s *Sink) SetGauge(key []string, value float32) { s.take(key, value, nil) }
+func (s *Sink) SetGauge(key []string, value float32) { s.record(key, value, nil) }
 
 // SetGaugeWithLabels implements hashicorp.MetricSink.
 func (s *Sink) SetGaugeWithLabels(key []string, value float32, labels []hashicorp.Label) {
-	s.take(key, value, labels)
+	s.record(key, value, labels)
 }
 
 // EmitKey implements hashicorp.MetricSink.
 func (s *Sink) EmitKey([]string, float32) {}
 
 // IncrCounter implements hashicorp.MetricSink.
-func (s *Sink) IncrCounter(key []string, value float32) { s.take(key, value, nil) }
+func (s *Sink) IncrCounter(key []string, value float32) { s.record(key, value, nil) }
 
 // IncrCounterWithLabels implements hashicorp.MetricSink.
 func (s *Sink) IncrCounterWithLabels(key []string, value float32, labels []hashicorp.Label) {
-	s.take(key, value, labels)
+	s.record(key, value, labels)
 }
 
 // AddSample implements hashicorp.MetricSink.
-func (s *Sink) AddSample(key []string, value float32) { s.take(key, value, nil) }
+func (s *Sink) AddSample(key []string, value float32) { s.record(key, value, nil) }
 
 // AddSampleWithLabels implements hashicorp.MetricSink.
 func (s *Sink) AddSampleWithLabels(key []string, value float32, labels []hashicorp.Label) {
-	s.take(key, value, labels)
+	s.record(key, value, labels)
 }

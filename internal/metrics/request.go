@@ -98,36 +98,36 @@ type Requests struct {
 	SnapshotFaults, Miscounts, LeaderChanges, Extensions prometheus.Counter
 
 	http     *prometheus.HistogramVec
-	underway prometheus.Gauge
+	inFlight prometheus.Gauge
 	commands *prometheus.CounterVec
 	faults   *prometheus.CounterVec
 	refused  *prometheus.CounterVec
 }
 
 func newRequests(registry *prometheus.Registry) Requests {
-	m := maker{requestFamilies, registry}
-	batches := m.histograms("licet_batch_commands", sizes)
+	m := factory{requestFamilies, registry}
+	batches := m.histogramVec("licet_batch_commands", batchBuckets)
 	r := Requests{
-		Propose:        m.histogram("licet_propose_seconds", seconds),
-		Forward:        m.histogram("licet_forward_seconds", seconds),
-		Commit:         m.histogram("licet_commit_seconds", seconds),
-		Apply:          m.histogram("licet_apply_seconds", seconds),
-		QueueWait:      m.histogram("licet_queue_wait_seconds", seconds),
-		ReadIndex:      m.histogram("licet_read_index_seconds", seconds),
-		Snapshot:       m.histogram("licet_snapshot_seconds", slow),
-		TicketWait:     m.histogram("licet_ticket_wait_seconds", waits),
+		Propose:        m.histogram("licet_propose_seconds", latencyBuckets),
+		Forward:        m.histogram("licet_forward_seconds", latencyBuckets),
+		Commit:         m.histogram("licet_commit_seconds", latencyBuckets),
+		Apply:          m.histogram("licet_apply_seconds", latencyBuckets),
+		QueueWait:      m.histogram("licet_queue_wait_seconds", latencyBuckets),
+		ReadIndex:      m.histogram("licet_read_index_seconds", latencyBuckets),
+		Snapshot:       m.histogram("licet_snapshot_seconds", snapshotBuckets),
+		TicketWait:     m.histogram("licet_ticket_wait_seconds", queueWaitBuckets),
 		Entry:          batches.WithLabelValues("commit"),
 		Frame:          batches.WithLabelValues("forward"),
-		EntryBytes:     m.histogram("licet_batch_bytes", byteSizes),
+		EntryBytes:     m.histogram("licet_batch_bytes", byteBuckets),
 		SnapshotFaults: m.counter("licet_snapshot_faults_total"),
 		LeaderChanges:  m.counter("licet_leader_changes_total"),
 		Extensions:     m.counter("licet_extensions_total"),
 		Miscounts:      m.counter("licet_miscounts_total"),
-		http:           m.histograms("licet_http_request_seconds", seconds),
-		underway:       m.gauge("licet_http_requests_underway"),
-		commands:       m.counters("licet_commands_total"),
-		faults:         m.counters("licet_command_faults_total"),
-		refused:        m.counters("licet_refused_total"),
+		http:           m.histogramVec("licet_http_request_seconds", latencyBuckets),
+		inFlight:       m.gauge("licet_http_requests_underway"),
+		commands:       m.counterVec("licet_commands_total"),
+		faults:         m.counterVec("licet_command_faults_total"),
+		refused:        m.counterVec("licet_refused_total"),
 	}
 	r.startAtZero()
 	return r
@@ -160,30 +160,30 @@ func (r *Requests) Decided(kind, outcome string) { r.commands.WithLabelValues(ki
 func (r *Requests) GaveUp(code string) { r.faults.WithLabelValues(code).Inc() }
 
 // Began counts a request over HTTP that is under way until it was Served.
-func (r *Requests) Began() { r.underway.Inc() }
+func (r *Requests) Began() { r.inFlight.Inc() }
 
 // Refused counts what a limit refused, by its kind.
 func (r *Requests) Refused(kind string) { r.refused.WithLabelValues(kind).Inc() }
 
-var classes = [6]string{"other", "1xx", "2xx", "3xx", "4xx", "5xx"}
+var statusClasses = [6]string{"other", "1xx", "2xx", "3xx", "4xx", "5xx"}
 
 // Served records an HTTP request. route is as in the API's description, such as "POST /v1/checkouts", or
 // empty for an unknown path. A status of 0 means that the client had disconnected.
 func (r *Requests) Served(route string, status int, took time.Duration) {
 	if route == "" {
-		route = other
+		route = otherLabel
 	}
 	class := 0
 	if status >= 100 && status < 600 {
 		class = status / 100
 	}
-	r.underway.Dec()
-	r.http.WithLabelValues(route, classes[class]).Observe(took.Seconds())
+	r.inFlight.Dec()
+	r.http.WithLabelValues(route, statusClasses[class]).Observe(took.Seconds())
 }
 
 func number[N ~int | ~int64 | ~uint64](n N) float64 { return float64(n) }
 
-func whether(b bool) float64 {
+func boolToFloat(b bool) float64 {
 	if b {
 		return 1
 	}

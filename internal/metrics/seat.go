@@ -116,24 +116,24 @@ var seatFamilies = []Family{
 }
 
 const (
-	// other is a label's value for all that is beyond a bound. It is no name that a pool or a contract can have.
-	other = "_other"
+	// otherLabel is a label's value for all that is beyond a bound. It is no name that a pool or a contract can have.
+	otherLabel = "_other"
 	// maxPoolProducts bounds the products of pools that have series of their own, maxContracts the contracts.
 	maxPoolProducts = 10_000
 	maxContracts    = 200
-	// customerProducts is a hosted customer's share of maxPoolProducts (rule M6).
-	customerProducts = 500
-	// readAtOnce is how many rows of a view are read at a time.
-	readAtOnce = 256
-	// ticketsLookedAt is how far the first ticket without an offer is looked for.
-	ticketsLookedAt = 8
+	// maxCustomerProducts is a hosted customer's share of maxPoolProducts (rule M6).
+	maxCustomerProducts = 500
+	// pageSize is how many rows of a view are read at a time.
+	pageSize = 256
+	// maxTicketsScanned is how far the first ticket without an offer is looked for.
+	maxTicketsScanned = 8
 )
 
 // productSeats are the seats of a product in a pool.
 type productSeats struct {
 	pool, product                                    string
 	used, free, reserved, offered, borrowed, waiting uint64
-	why                                              refusals.NoneFree
+	noneFreeReason                                   refusals.NoneFree
 }
 
 func (p *productSeats) add(x productSeats) {
@@ -145,30 +145,30 @@ func (p *productSeats) add(x productSeats) {
 	p.waiting += x.waiting
 }
 
-// seats reads the counters that the state keeps by pool; no lease is looked at.
-func (e emitter) seats(v *fsm.View) {
-	readPage := func(after string) []seats.PoolStatus { return v.Pools("", after, readAtOnce) }
-	pools := all(readPage, func(p seats.PoolStatus) string { return p.Name })
-	e.contracts(v)
-	rest := productSeats{pool: other, product: other}
+// emitSeats reads the counters that the state keeps by pool; no lease is looked at.
+func (e emitter) emitSeats(v *fsm.View) {
+	readPage := func(after string) []seats.PoolStatus { return v.Pools("", after, pageSize) }
+	pools := readAllPages(readPage, func(p seats.PoolStatus) string { return p.Name })
+	e.emitContracts(v)
+	overflow := productSeats{pool: otherLabel, product: otherLabel}
 	omitted := 0
-	named := 0
-	namedOf := map[string]int{}
+	exported := 0
+	exportedByCustomer := map[string]int{}
 	for _, p := range pools {
 		customer := v.CallerQuotaCustomer(roles.Scope{Pools: []string{p.Name}})
-		fits := named+len(p.Products) <= maxPoolProducts && (customer == "" || namedOf[customer]+len(p.Products) <= customerProducts)
+		fits := exported+len(p.Products) <= maxPoolProducts && (customer == "" || exportedByCustomer[customer]+len(p.Products) <= maxCustomerProducts)
 		for i := range p.Products {
 			if x := seatsOf(p, i); fits {
-				e.product(x)
-				named++
+				e.emitProduct(x)
+				exported++
 			} else {
-				rest.add(x)
+				overflow.add(x)
 				omitted++
 			}
 		}
 		if fits {
-			e.pool(v, p)
-			namedOf[customer] += len(p.Products)
+			e.emitPool(v, p)
+			exportedByCustomer[customer] += len(p.Products)
 		}
 	}
 	e.gauge("licet_token_end_timestamp_seconds", number(nextTokenEnd(v, time.Now().UnixMilli()))/1000)
@@ -181,26 +181,26 @@ func (e emitter) seats(v *fsm.View) {
 	e.gauge("licet_projects_open", number(v.ProjectCount()))
 	e.gauge("licet_pool_series_omitted", number(omitted))
 	if omitted > 0 {
-		e.product(rest)
+		e.emitProduct(overflow)
 	}
 }
 
-// all reads a list of a view in parts.
-func all[R any](part func(after string) []R, name func(R) string) (rows []R) {
+// readAllPages reads a list of a view in parts.
+func readAllPages[R any](readPage func(after string) []R, name func(R) string) (rows []R) {
 	for after := ""; ; {
-		list := part(after)
+		list := readPage(after)
 		rows = append(rows, list...)
-		if len(list) < readAtOnce {
+		if len(list) < pageSize {
 			return rows
 		}
 		after = name(list[len(list)-1])
 	}
 }
 
-// contracts emits the metrics about contracts.
-func (e emitter) contracts(v *fsm.View) {
-	readPage := func(after string) []accounts.ContractStatus { return v.Contracts(after, readAtOnce) }
-	list := all(readPage, func(c accounts.ContractStatus) string { return c.Key() })
+// emitContracts emits the metrics about contracts.
+func (e emitter) emitContracts(v *fsm.View) {
+	readPage := func(after string) []accounts.ContractStatus { return v.Contracts(after, pageSize) }
+	list := readAllPages(readPage, func(c accounts.ContractStatus) string { return c.Key() })
 	revoked := 0
 	for i, c := range list {
 		if c.KeyRevoked && !c.Ended {
@@ -228,46 +228,46 @@ func seatsOf(p seats.PoolStatus, i int) productSeats {
 		free.Why = ""
 	}
 	return productSeats{
-		pool:     p.Name,
-		product:  use.Name,
-		used:     use.Used,
-		free:     free.Seats,
-		reserved: free.Reserved,
-		why:      free.Why,
-		offered:  use.Offered,
-		borrowed: use.Borrowed,
-		waiting:  use.Waiting,
+		pool:           p.Name,
+		product:        use.Name,
+		used:           use.Used,
+		free:           free.Seats,
+		reserved:       free.Reserved,
+		noneFreeReason: free.Why,
+		offered:        use.Offered,
+		borrowed:       use.Borrowed,
+		waiting:        use.Waiting,
 	}
 }
 
-func (e emitter) product(x productSeats) {
+func (e emitter) emitProduct(x productSeats) {
 	e.gauge("licet_pool_seats_used", number(x.used), x.pool, x.product)
 	e.gauge("licet_pool_seats_free", number(x.free), x.pool, x.product)
 	e.gauge("licet_pool_seats_reserved", number(x.reserved), x.pool, x.product)
-	if x.why != "" {
-		e.gauge("licet_pool_none_free", 1, x.pool, x.product, string(x.why))
+	if x.noneFreeReason != "" {
+		e.gauge("licet_pool_none_free", 1, x.pool, x.product, string(x.noneFreeReason))
 	}
 	e.gauge("licet_pool_seats_offered", number(x.offered), x.pool, x.product)
 	e.gauge("licet_pool_seats_borrowed", number(x.borrowed), x.pool, x.product)
 	e.gauge("licet_pool_tickets_waiting", number(x.waiting), x.pool, x.product)
 }
 
-// pool emits the metrics about a pool as a whole.
-func (e emitter) pool(v *fsm.View, p seats.PoolStatus) {
-	e.gauge("licet_pool_active", whether(p.Active && !p.Over), p.Name)
+// emitPool emits the metrics about a pool as a whole.
+func (e emitter) emitPool(v *fsm.View, p seats.PoolStatus) {
+	e.gauge("licet_pool_active", boolToFloat(p.Active && !p.Over), p.Name)
 	full := seats.Full(p.Use.GetUsed()+p.Watch.GetReserved(), seats.UsableSeats(p.Pool.Pool, ""))
-	e.gauge("licet_pool_full", whether(full || p.Watch.GetNoRoom()), p.Name)
+	e.gauge("licet_pool_full", boolToFloat(full || p.Watch.GetNoRoom()), p.Name)
 	if w := p.Watch; w != nil && !w.Ignored {
 		if len(w.Expiries) > 0 {
 			e.gauge("licet_pool_license_end_timestamp_seconds", number(w.Expiries[0].EndsMs)/1000, p.Name, w.Server)
 		}
-		e.gauge("licet_pool_stale", whether(w.Stale), p.Name, w.Server)
+		e.gauge("licet_pool_stale", boolToFloat(w.Stale), p.Name, w.Server)
 		e.gauge("licet_pool_observed_timestamp_seconds", number(p.Seen.Unix()), p.Name, w.Server)
 	}
 	if p.Use.Waiting == 0 {
 		return
 	}
-	for i, t := range v.Tickets(p.Name, 0, ticketsLookedAt) {
+	for i, t := range v.Tickets(p.Name, 0, maxTicketsScanned) {
 		if i == 0 {
 			e.gauge("licet_pool_oldest_ticket_age_seconds", number(max(0, v.Clock().WallMs-t.Ticket.SinceMs))/1000, p.Name)
 		}

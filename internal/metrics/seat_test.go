@@ -236,7 +236,7 @@ func TestShareOfSeries(t *testing.T) {
 	m := newMachine(t)
 	m.contractOf("Bolt", "bolt", 10)
 	m.do(&fsmpb.Body{Kind: &fsmpb.Body_ChangeGroup{ChangeGroup: &fsmpb.ChangeGroup{Group: "all", Customer: "Acme", Replace: true}}})
-	for i := range customerProducts + 3 {
+	for i := range maxCustomerProducts + 3 {
 		m.do(pool(&fsmpb.Pool{Name: fmt.Sprint("a", i), Contract: "acme", Size: 5, Shared: true}, &fsmpb.PoolProduct{Name: "cad"})...)
 	}
 	m.do(pool(&fsmpb.Pool{Name: "b", Contract: "bolt", Size: 5}, &fsmpb.PoolProduct{Name: "cad"})...)

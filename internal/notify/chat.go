@@ -17,29 +17,29 @@ const slackPath = "/services/T"
 // withChatFields adds what a chat shows to the JSON object of a notice. Slack and Mattermost read
 // text and ignore the notice's own fields. Teams needs a card, and Mattermost refuses the field
 // type that comes with it, so only Teams gets one.
-func withChatFields(notice []byte, l *notices.Letter) ([]byte, error) {
-	words := Word(l.Notice)
+func withChatFields(notice []byte, delivery *notices.Letter) ([]byte, error) {
+	words := Word(delivery.Notice)
 	// Next quotes nobody, and has commands that people copy.
-	subject, detail := inert(words.Subject), inert(words.Detail)
+	subject, detail := disableTriggers(words.Subject), disableTriggers(words.Detail)
 	text := subject + "\n" + detail
 	// Slack has no way to escape markup, but can be told to read none.
-	if !strings.Contains(l.To.URL, slackPath) {
-		text = markdown().ReplaceAllString(text, `\$0`)
+	if !strings.Contains(delivery.To.URL, slackPath) {
+		text = markdownChars().ReplaceAllString(text, `\$0`)
 	}
-	fields := map[string]any{"text": entities.Replace(text + "\n" + words.Next), "mrkdwn": false}
-	if strings.Contains(l.To.URL, workflowPath) {
-		fields["type"], fields["attachments"] = "message", []any{card(subject, detail, words.Next)}
+	fields := map[string]any{"text": slackEscaper.Replace(text + "\n" + words.Next), "mrkdwn": false}
+	if strings.Contains(delivery.To.URL, workflowPath) {
+		fields["type"], fields["attachments"] = "message", []any{teamsCard(subject, detail, words.Next)}
 	}
-	more, err := json.Marshal(fields)
+	chatFields, err := json.Marshal(fields)
 	if err != nil {
 		return nil, err
 	}
 	// Both are objects, and the notice's bytes stay as the API shows them.
-	return append(append(notice[:len(notice)-1], ','), more[1:]...), nil
+	return append(append(notice[:len(notice)-1], ','), chatFields[1:]...), nil
 }
 
-// card has the lines as runs of text, because Teams reads Markdown in a TextBlock.
-func card(lines ...string) map[string]any {
+// teamsCard has the lines as runs of text, because Teams reads Markdown in a TextBlock.
+func teamsCard(lines ...string) map[string]any {
 	var blocks []any
 	for i, line := range lines {
 		run := map[string]any{"type": "TextRun", "text": line}
@@ -54,22 +54,22 @@ func card(lines ...string) map[string]any {
 	}
 }
 
-// entities are the characters with which Slack writes links and mentions.
-var entities = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
+// slackEscaper are the characters with which Slack writes links and mentions.
+var slackEscaper = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
 
-// markdown finds the characters of Mattermost's emphasis, code, links, tables and formulas.
-var markdown = lazy.Regexp("[\\\\`*_~\\[\\]|$]")
+// markdownChars finds the characters of Mattermost's emphasis, code, links, tables and formulas.
+var markdownChars = lazy.Regexp("[\\\\`*_~\\[\\]|$]")
 
-// active finds what a chat acts on even if it is escaped: the first character of a mention, a
+// chatTriggers finds what a chat acts on even if it is escaped: the first character of a mention, a
 // channel, a tag, an emoji or a card's function, and the joints of a link. The group has what looks
 // like that but is to stay whole: an e-mail address, a time, a number, or the end of a clause.
-var active = lazy.Regexp(`(?i)www\.|([a-z\d]+(?:[.+-][a-z\d]+)*@[a-z\d-]+(?:\.[a-z\d-]+)+|\d[:.]\d|[:.]"?\.?(?: |$))|[@~#{\]:.]`)
+var chatTriggers = lazy.Regexp(`(?i)www\.|([a-z\d]+(?:[.+-][a-z\d]+)*@[a-z\d-]+(?:\.[a-z\d-]+)+|\d[:.]\d|[:.]"?\.?(?: |$))|[@~#{\]:.]`)
 
-// inert breaks all that is active with a space of no width. Notices quote names and notes that users chose.
-func inert(text string) string {
+// disableTriggers breaks all that is active with a space of no width. Notices quote names and notes that users chose.
+func disableTriggers(text string) string {
 	var b strings.Builder
 	done := 0
-	for _, at := range active().FindAllStringSubmatchIndex(text, -1) {
+	for _, at := range chatTriggers().FindAllStringSubmatchIndex(text, -1) {
 		if stays := at[2] >= 0; !stays {
 			b.WriteString(text[done:at[1]] + "\u200b")
 			done = at[1]

@@ -14,8 +14,8 @@ import (
 	"github.com/licet/licet/fsm/notices"
 )
 
-// attemptTime bounds one attempt.
-const attemptTime = 20 * time.Second
+// attemptTimeout bounds one attempt.
+const attemptTimeout = 20 * time.Second
 
 // Options say how notices leave this node.
 type Options struct {
@@ -33,7 +33,7 @@ type Options struct {
 type Courier struct {
 	options Options
 	client  *http.Client
-	logins  logins
+	logins  loginCache
 }
 
 // New returns a courier. It reaches nobody yet.
@@ -43,26 +43,28 @@ func New(o Options) *Courier {
 
 // Deliver makes one attempt, which takes at most 20 s, and returns the result. It signs requests to
 // webhooks with key, the cluster's signing key.
-func (c *Courier) Deliver(ctx context.Context, l *notices.Letter, key ed25519.PrivateKey) notices.Attempt {
-	ctx, cancel := context.WithTimeout(ctx, attemptTime)
+func (c *Courier) Deliver(ctx context.Context, delivery *notices.Letter, key ed25519.PrivateKey) notices.Attempt {
+	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
-	if l.Webhook != "" {
-		a := c.call(ctx, l, key)
+	if delivery.Webhook != "" {
+		a := c.callWebhook(ctx, delivery, key)
 		a.Reason = notices.HostsOnly(a.Reason)
 		return a
 	}
-	return c.mail(ctx, l)
+	return c.sendMail(ctx, delivery)
 }
 
 // deliveryID names a delivery wherever it arrives: the same however often it is repeated, and no other cluster's.
-func deliveryID(l *notices.Letter) string { return fmt.Sprintf("notice-%s-%d", l.Cluster, l.ID) }
+func deliveryID(delivery *notices.Letter) string {
+	return fmt.Sprintf("notice-%s-%d", delivery.Cluster, delivery.ID)
+}
 
 func delivered() notices.Attempt { return notices.Attempt{Delivered: true} }
 
-func failed(format string, a ...any) notices.Attempt {
+func temporaryFailure(format string, a ...any) notices.Attempt {
 	return notices.Attempt{Reason: fmt.Sprintf(format, a...)}
 }
 
-func refused(format string, a ...any) notices.Attempt {
+func permanentFailure(format string, a ...any) notices.Attempt {
 	return notices.Attempt{Hopeless: true, Reason: fmt.Sprintf(format, a...)}
 }

@@ -42,14 +42,14 @@ type Mail struct {
 
 // Check refuses what no mail can be sent with. It reaches nobody.
 func (m *Mail) Check() error {
-	_, err := m.client(nil)
+	_, err := m.newSMTPClient(nil)
 	if err == nil {
 		err = mail.NewMsg().From(m.From)
 	}
 	return err
 }
 
-func (m *Mail) encryption() *tls.Config {
+func (m *Mail) tlsConfig() *tls.Config {
 	return &tls.Config{ServerName: m.Host, RootCAs: m.Authorities, MinVersion: tls.VersionTLS12}
 }
 
@@ -61,33 +61,33 @@ func (m *Mail) dial(ctx context.Context) (net.Conn, error) {
 	}
 	context.AfterFunc(ctx, func() { _ = conn.Close() })
 	if m.Security == "tls" {
-		return tls.Client(conn, m.encryption()), nil
+		return tls.Client(conn, m.tlsConfig()), nil
 	}
 	return conn, nil
 }
 
-// client is for one attempt, on a connection.
-func (m *Mail) client(conn net.Conn) (*mail.Client, error) {
+// newSMTPClient is for one attempt, on a connection.
+func (m *Mail) newSMTPClient(conn net.Conn) (*mail.Client, error) {
 	// With tls the connection is encrypted before the library sees it: nothing is left to be asked for.
 	policy := map[string]mail.TLSPolicy{"starttls": mail.TLSMandatory, "tls": mail.TLSOpportunistic, "none": mail.NoTLS}[m.Security]
 	o := []mail.Option{
-		mail.WithTimeout(attemptTime),
+		mail.WithTimeout(attemptTimeout),
 		mail.WithPort(m.Port),
-		mail.WithTLSConfig(m.encryption()),
+		mail.WithTLSConfig(m.tlsConfig()),
 		mail.WithTLSPolicy(policy),
-		mail.WithHELO(m.hello(conn)),
+		mail.WithHELO(m.heloName(conn)),
 		mail.WithDialContextFunc(func(context.Context, string, string) (net.Conn, error) { return conn, nil }),
 	}
 	return mail.NewClient(m.Host, o...)
 }
 
-// hello is a name that servers accept: a full one, or else the address (RFC 5321, 4.1.4). Many refuse one such as "localhost" or "node1".
-func (m *Mail) hello(conn net.Conn) string {
+// heloName is a name that servers accept: a full one, or else the address (RFC 5321, 4.1.4). Many refuse one such as "localhost" or "node1".
+func (m *Mail) heloName(conn net.Conn) string {
 	if m.Hello != "" {
 		return m.Hello
 	}
 	machine, _ := os.Hostname() // without one there is the address
-	if name := names.Machine(machine); strings.Contains(name, ".") && !strings.ContainsFunc(name, unfitForDomain) {
+	if name := names.Machine(machine); strings.Contains(name, ".") && !strings.ContainsFunc(name, isInvalidInDomain) {
 		return name
 	}
 	ip := netip.IPv4Unspecified()
@@ -102,84 +102,84 @@ func (m *Mail) hello(conn net.Conn) string {
 	return "[" + ip.String() + "]"
 }
 
-func unfitForDomain(r rune) bool {
+func isInvalidInDomain(r rune) bool {
 	return !('a' <= r && r <= 'z' || '0' <= r && r <= '9' || r == '-' || r == '.')
 }
 
-func (c *Courier) mail(ctx context.Context, l *notices.Letter) notices.Attempt {
+func (c *Courier) sendMail(ctx context.Context, delivery *notices.Letter) notices.Attempt {
 	m := c.options.Mail
 	if m == nil {
 		// To try again would be a write each time, in a cluster that may never have one.
-		return refused("The leader has no mail server configured. Set mail.server and mail.from on every node, " +
+		return permanentFailure("The leader has no mail server configured. Set mail.server and mail.from on every node, " +
 			"and then run `licet settings notification resend dead`.")
 	}
-	letter, err := m.write(l, c.options.Agent)
+	message, err := m.buildMessage(delivery, c.options.Agent)
 	if err != nil {
-		return refused("The e-mail could not be created: %v", err)
+		return permanentFailure("The e-mail could not be created: %v", err)
 	}
-	s, err := c.open(ctx, m)
+	s, err := c.openSession(ctx, m)
 	if err != nil {
-		return failed("The mail server %s %v", m.Host, err)
+		return temporaryFailure("The mail server %s %v", m.Host, err)
 	}
 	defer s.close()
 	client := s.client
 	connection := s.connection
 	// Request SMTPUTF8 only if the address needs it, because servers further on may not support it (RFC
 	// 6531, 3.4).
-	foreign := strings.ContainsFunc(mailbox(l.Address), func(r rune) bool { return r > unicode.MaxASCII })
-	connection.SkipSMTPUTF8(!foreign)
-	if ok, _ := connection.Extension("SMTPUTF8"); foreign && !ok {
-		return refused("The mail server %s does not accept addresses with non-ASCII characters.", m.Host)
+	needsUTF8 := strings.ContainsFunc(withASCIIDomain(delivery.Address), func(r rune) bool { return r > unicode.MaxASCII })
+	connection.SkipSMTPUTF8(!needsUTF8)
+	if ok, _ := connection.Extension("SMTPUTF8"); needsUTF8 && !ok {
+		return permanentFailure("The mail server %s does not accept addresses with non-ASCII characters.", m.Host)
 	}
-	err = client.SendWithSMTPClient(connection, letter)
-	if err != nil && !letter.IsDelivered() {
-		return m.failure(err)
+	err = client.SendWithSMTPClient(connection, message)
+	if err != nil && !message.IsDelivered() {
+		return m.classifyError(err)
 	}
 	return delivered()
 }
 
-// failure separates temporary errors from a permanent rejection of the address or the message. A rejected sender counts
+// classifyError separates temporary errors from a permanent rejection of the address or the message. A rejected sender counts
 // as temporary, because it can be fixed in the configuration.
-func (m *Mail) failure(err error) notices.Attempt {
-	var sent *mail.SendError
-	if errors.As(err, &sent) && sent.ErrorCode() >= 500 {
-		switch sent.Reason {
+func (m *Mail) classifyError(err error) notices.Attempt {
+	var sendErr *mail.SendError
+	if errors.As(err, &sendErr) && sendErr.ErrorCode() >= 500 {
+		switch sendErr.Reason {
 		case mail.ErrSMTPRcptTo:
-			return refused("The mail server %s rejected the address: %v", m.Host, err)
+			return permanentFailure("The mail server %s rejected the address: %v", m.Host, err)
 		case mail.ErrSMTPData, mail.ErrSMTPDataClose:
-			return refused("The mail server %s rejected the e-mail: %v", m.Host, err)
+			return permanentFailure("The mail server %s rejected the e-mail: %v", m.Host, err)
 		}
 	}
-	return failed("The mail server %s did not accept the e-mail: %v", m.Host, err)
+	return temporaryFailure("The mail server %s did not accept the e-mail: %v", m.Host, err)
 }
 
-// write builds the mail for a notification. A retry has the same Message-ID, so that mailboxes recognise it
+// buildMessage builds the mail for a notification. A retry has the same Message-ID, so that mailboxes recognise it
 // as a duplicate.
-func (m *Mail) write(l *notices.Letter, agent string) (*mail.Msg, error) {
-	letter := mail.NewMsg()
-	if err := errors.Join(letter.From(m.From), letter.To(mailbox(l.Address))); err != nil {
+func (m *Mail) buildMessage(delivery *notices.Letter, agent string) (*mail.Msg, error) {
+	message := mail.NewMsg()
+	if err := errors.Join(message.From(m.From), message.To(withASCIIDomain(delivery.Address))); err != nil {
 		return nil, err
 	}
-	id := deliveryID(l)
-	text := Word(l.Notice)
+	id := deliveryID(delivery)
+	text := Word(delivery.Notice)
 	_, domain, _ := strings.Cut(m.From, "@")
-	letter.SetMessageIDWithValue(id + "@" + strings.TrimSuffix(domain, ">"))
+	message.SetMessageIDWithValue(id + "@" + strings.TrimSuffix(domain, ">"))
 	// Who has an old one sent again gets it as of then: filters distrust mail of last week.
-	letter.SetDateWithValue(time.UnixMilli(max(l.Notice.WallMs, l.SinceMs)))
-	letter.SetUserAgent(agent)
-	letter.SetGenHeader("Licet-Delivery", id)
+	message.SetDateWithValue(time.UnixMilli(max(delivery.Notice.WallMs, delivery.SinceMs)))
+	message.SetUserAgent(agent)
+	message.SetGenHeader("Licet-Delivery", id)
 	// No out-of-office answers: by RFC 3834, and for Exchange.
-	letter.SetGenHeader("Auto-Submitted", "auto-generated")
-	letter.SetGenHeader(mail.HeaderXAutoResponseSuppress, "OOF, AutoReply")
-	letter.Subject(text.Subject)
-	letter.SetBodyString(mail.TypeTextPlain, fmt.Sprintf(
+	message.SetGenHeader("Auto-Submitted", "auto-generated")
+	message.SetGenHeader(mail.HeaderXAutoResponseSuppress, "OOF, AutoReply")
+	message.Subject(text.Subject)
+	message.SetBodyString(mail.TypeTextPlain, fmt.Sprintf(
 		"%s\n\n%s\n\n-- \nNotification %d (%s) from the licet license server, cluster %s.\n",
-		text.Detail, text.Next, l.Notice.ID, l.Notice.Kind, l.Cluster))
-	return letter, nil
+		text.Detail, text.Next, delivery.Notice.ID, delivery.Notice.Kind, delivery.Cluster))
+	return message, nil
 }
 
-// mailbox is an address whose domain every mail server reads, as it is in ASCII.
-func mailbox(address string) string {
+// withASCIIDomain is an address whose domain every mail server reads, as it is in ASCII.
+func withASCIIDomain(address string) string {
 	user, domain, _ := strings.Cut(address, "@")
 	ascii, err := idna.Lookup.ToASCII(domain)
 	if err != nil {

@@ -26,8 +26,8 @@ var passwordMethods = []string{
 	"PLAIN", "LOGIN", "SCRAM-SHA-256-PLUS", "SCRAM-SHA-256", "SCRAM-SHA-1-PLUS", "SCRAM-SHA-1", "NTLM", "CRAM-MD5",
 }
 
-// logins is what a courier remembers between mails.
-type logins struct {
+// loginCache is what a courier remembers between mails.
+type loginCache struct {
 	mu sync.Mutex
 	// method worked last, and is tried first.
 	method string
@@ -43,10 +43,10 @@ type session struct {
 // close ignores errors: what the server has taken is delivered, however the connection ends.
 func (s session) close() { _ = s.client.CloseWithSMTPClient(s.connection) }
 
-// open connects and logs in. It tries each method that the server offers, on a connection of its
+// openSession connects and logs in. It tries each method that the server offers, on a connection of its
 // own, because the library hangs up after a failed login. Errors complete the sentence
 // "The mail server …".
-func (c *Courier) open(ctx context.Context, m *Mail) (session, error) {
+func (c *Courier) openSession(ctx context.Context, m *Mail) (session, error) {
 	secret, methods, err := c.credentials(ctx, m)
 	if err != nil {
 		return session{}, fmt.Errorf("was not contacted, because mail.oauth_token_url returned no token: %w", err)
@@ -63,7 +63,7 @@ func (c *Courier) open(ctx context.Context, m *Mail) (session, error) {
 		s.close()
 		return session{}, fmt.Errorf("offers the login methods [%s], but this node needs one of %v", offered, methods)
 	}
-	var refusals []string
+	var loginErrors []string
 	for n, method := range usable {
 		if n > 0 {
 			if s, err = m.connect(ctx); err != nil {
@@ -71,14 +71,14 @@ func (c *Courier) open(ctx context.Context, m *Mail) (session, error) {
 			}
 		}
 		if err = m.logIn(s.connection, method, secret); err == nil {
-			c.logins.worked(method)
+			c.logins.rememberMethod(method)
 			return s, nil
 		}
 		s.close()
-		refusals = append(refusals, fmt.Sprintf("%s: %v", method, err))
+		loginErrors = append(loginErrors, fmt.Sprintf("%s: %v", method, err))
 	}
 	c.logins.dropToken()
-	return session{}, fmt.Errorf("rejected the login as %s: %s", m.User, strings.Join(refusals, "; "))
+	return session{}, fmt.Errorf("rejected the login as %s: %s", m.User, strings.Join(loginErrors, "; "))
 }
 
 // credentials returns the password or token, and the methods for it.
@@ -105,17 +105,17 @@ func (c *Courier) credentials(ctx context.Context, m *Mail) (secret string, meth
 	return token.AccessToken, []string{xoauth2}, nil
 }
 
-func (l *logins) worked(method string) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.method = method
+func (delivery *loginCache) rememberMethod(method string) {
+	delivery.mu.Lock()
+	defer delivery.mu.Unlock()
+	delivery.method = method
 }
 
 // dropToken makes the next attempt fetch a new token, which has any permission granted meanwhile.
-func (l *logins) dropToken() {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.token = nil
+func (delivery *loginCache) dropToken() {
+	delivery.mu.Lock()
+	defer delivery.mu.Unlock()
+	delivery.token = nil
 }
 
 func (m *Mail) fetchToken(ctx context.Context) (*oauth2.Token, error) {
@@ -138,7 +138,7 @@ func (m *Mail) connect(ctx context.Context) (session, error) {
 		return session{}, fmt.Errorf("can't be reached: %w", err)
 	}
 	var s session
-	if s.client, err = m.client(conn); err == nil {
+	if s.client, err = m.newSMTPClient(conn); err == nil {
 		s.connection, err = s.client.DialToSMTPClientWithContext(ctx)
 	}
 	if err != nil {

@@ -20,8 +20,8 @@ import (
 	"github.com/licet/licet/fsm/notices"
 )
 
-// maxAnswer is how much of a receiver's answer is read, in bytes. Nothing of it is kept.
-const maxAnswer = 64 << 10
+// maxResponseBytes is how much of a receiver's answer is read, in bytes. Nothing of it is kept.
+const maxResponseBytes = 64 << 10
 
 // newClient returns an HTTP client for URLs that operators have entered. It follows no redirects, and
 // doesn't connect to addresses that no receiver can have. So a webhook can't reach what only this machine
@@ -35,7 +35,7 @@ func newClient(authorities *x509.CertPool) *http.Client {
 			TLSClientConfig: &tls.Config{RootCAs: authorities, MinVersion: tls.VersionTLS12},
 			// Notices are rare: an idle connection would only be found to be closed.
 			DisableKeepAlives:      true,
-			MaxResponseHeaderBytes: maxAnswer,
+			MaxResponseHeaderBytes: maxResponseBytes,
 		},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
@@ -53,75 +53,75 @@ func checkAddress(address string) error {
 	return nil
 }
 
-// call sends a notice to its webhook in the form of Standard Webhooks, signed with Ed25519 (v1a).
-func (c *Courier) call(ctx context.Context, l *notices.Letter, key ed25519.PrivateKey) notices.Attempt {
-	if l.To == nil {
-		return refused("The webhook %s no longer exists.", l.Webhook)
+// callWebhook sends a notice to its webhook in the form of Standard Webhooks, signed with Ed25519 (v1a).
+func (c *Courier) callWebhook(ctx context.Context, delivery *notices.Letter, key ed25519.PrivateKey) notices.Attempt {
+	if delivery.To == nil {
+		return permanentFailure("The webhook %s no longer exists.", delivery.Webhook)
 	}
-	if l.To.Withheld() {
-		return refused("The webhook %s was restored from an auditor's backup, which does not contain its URL. "+
-			"Set the URL again with `licet settings webhook update`.", l.Webhook)
+	if delivery.To.Withheld() {
+		return permanentFailure("The webhook %s was restored from an auditor's backup, which does not contain its URL. "+
+			"Set the URL again with `licet settings webhook update`.", delivery.Webhook)
 	}
-	if l.To.EndedMs != 0 && l.Notice.Kind != notices.NoticeTest {
-		return refused("The webhook %s is disabled, because it responded with HTTP 410. "+
-			"`licet settings webhook test %s` enables it again if the test succeeds.", l.Webhook, l.Webhook)
+	if delivery.To.EndedMs != 0 && delivery.Notice.Kind != notices.NoticeTest {
+		return permanentFailure("The webhook %s is disabled, because it responded with HTTP 410. "+
+			"`licet settings webhook test %s` enables it again if the test succeeds.", delivery.Webhook, delivery.Webhook)
 	}
 	if key == nil {
-		return failed("The leader does not have the cluster's signing key yet.")
+		return temporaryFailure("The leader does not have the cluster's signing key yet.")
 	}
-	body, err := c.options.Encode(l.Notice)
+	body, err := c.options.Encode(delivery.Notice)
 	if err == nil {
-		body, err = withChatFields(body, l)
+		body, err = withChatFields(body, delivery)
 	}
 	if err != nil {
-		return refused("The notification can't be encoded: %v", err)
+		return permanentFailure("The notification can't be encoded: %v", err)
 	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, l.To.URL, bytes.NewReader(body))
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, delivery.To.URL, bytes.NewReader(body))
 	if err != nil {
-		return refused("%v", err)
+		return permanentFailure("%v", err)
 	}
-	id := deliveryID(l)
+	id := deliveryID(delivery)
 	at := strconv.FormatInt(time.Now().Unix(), 10)
 	request.Header.Set("Content-Type", "application/json")
 	request.Header.Set("User-Agent", c.options.Agent)
 	request.Header.Set("Webhook-Id", id)
 	request.Header.Set("Webhook-Timestamp", at)
 	request.Header.Set("Webhook-Signature", signature(key, id, at, body))
-	answer, err := c.client.Do(request)
+	response, err := c.client.Do(request)
 	if err != nil {
 		return unreachable(err)
 	}
-	defer answer.Body.Close()
+	defer response.Body.Close()
 	// Read the body so that the receiver can finish, but discard it, so that a webhook can't be used to
 	// read from other servers.
-	_, _ = io.CopyN(io.Discard, answer.Body, maxAnswer)
+	_, _ = io.CopyN(io.Discard, response.Body, maxResponseBytes)
 	switch {
-	case answer.StatusCode/100 == 2:
+	case response.StatusCode/100 == 2:
 		return delivered()
-	case answer.StatusCode == http.StatusGone:
-		a := refused("The webhook responded with HTTP 410 (Gone), so it is now disabled. " +
+	case response.StatusCode == http.StatusGone:
+		attempt := permanentFailure("The webhook responded with HTTP 410 (Gone), so it is now disabled. " +
 			"Set a new URL with `licet settings webhook update`.")
-		a.Gone = l.To.URL
-		return a
+		attempt.Gone = delivery.To.URL
+		return attempt
 	}
-	a := failed("The webhook responded with HTTP %d.", answer.StatusCode)
-	if answer.StatusCode/100 == 3 {
-		a = failed("The webhook responded with HTTP %d. licet does not follow redirects, "+
-			"so set the webhook's URL to the redirect's target.", answer.StatusCode)
+	attempt := temporaryFailure("The webhook responded with HTTP %d.", response.StatusCode)
+	if response.StatusCode/100 == 3 {
+		attempt = temporaryFailure("The webhook responded with HTTP %d. licet does not follow redirects, "+
+			"so set the webhook's URL to the redirect's target.", response.StatusCode)
 	}
-	a.PauseMs = retryAfter(answer.Header.Get("Retry-After"), time.Now()).Milliseconds()
-	return a
+	attempt.PauseMs = retryAfter(response.Header.Get("Retry-After"), time.Now()).Milliseconds()
+	return attempt
 }
 
 // unreachable explains why a request got no response.
 func unreachable(err error) notices.Attempt {
-	a := failed("The webhook can't be reached: %v.", err)
+	attempt := temporaryFailure("The webhook can't be reached: %v.", err)
 	if _, untrusted := errors.AsType[x509.UnknownAuthorityError](err); untrusted {
-		a.Reason += " Add its CA to every node's configuration, as `webhooks.ca`."
+		attempt.Reason += " Add its CA to every node's configuration, as `webhooks.ca`."
 	} else if errors.Is(err, context.DeadlineExceeded) {
-		a.Reason += " It did not respond in time. Check the firewall and the proxy."
+		attempt.Reason += " It did not respond in time. Check the firewall and the proxy."
 	}
-	return a
+	return attempt
 }
 
 // retryAfter reads how long a receiver wants the sender to wait, given in seconds or as a date (RFC 9110,

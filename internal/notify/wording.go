@@ -38,30 +38,30 @@ func Word(n *notices.Notice) Wording {
 		return contractText(n)
 	case notices.TokenExpires:
 		return Wording{
-			fmt.Sprintf("Token %s expires in %s", n.TokenName, inDays(n.Days)),
+			fmt.Sprintf("Token %s expires in %s", n.TokenName, formatDays(n.Days)),
 			fmt.Sprintf("API token %d (%s) expires on %s. Anything that still uses it will then stop working.",
-				n.Token, n.TokenName, moment(n.EndMs)),
+				n.Token, n.TokenName, formatTime(n.EndMs)),
 			fmt.Sprintf("Create a new token in the console or with `licet token create`, deploy it, "+
 				"and then revoke token %d.", n.Token),
 		}
 	case notices.AccountsDormant, notices.SendersDisagree:
 		return instanceText(n)
 	case notices.RequestDone:
-		return requestText(n)
+		return requestClosedText(n)
 	case notices.RequestOpened:
-		return openedText(n)
+		return requestOpenedText(n)
 	case notices.NodeLost:
 		return Wording{
 			fmt.Sprintf("Node %s is unreachable", n.Node),
-			fmt.Sprintf("The cluster has had no contact with node %s since %s.", n.Node, moment(n.SinceMs)),
+			fmt.Sprintf("The cluster has had no contact with node %s since %s.", n.Node, formatTime(n.SinceMs)),
 			"Check the machine and its network connection. `licet cluster members` shows the state of the other nodes. " +
 				"Nothing is lost as long as a quorum (more than half of the voting nodes) is available.",
 		}
 	case notices.CertificateExpires:
 		return Wording{
-			fmt.Sprintf("A certificate of node %s expires in %s", n.Node, inDays(n.Days)),
+			fmt.Sprintf("A certificate of node %s expires in %s", n.Node, formatDays(n.Days)),
 			fmt.Sprintf("A certificate of node %s, or of its certificate authority (CA), expires on %s. "+
-				"Other nodes or clients will then reject the node.", n.Node, moment(n.EndMs)),
+				"Other nodes or clients will then reject the node.", n.Node, formatTime(n.EndMs)),
 			"Run `licet doctor --config /etc/licet/licet.yaml` on that machine to see which file is affected, " +
 				"and replace the certificate.",
 		}
@@ -82,22 +82,22 @@ func contractText(n *notices.Notice) Wording {
 	switch n.Kind {
 	case notices.ContractExpires:
 		return Wording{
-			fmt.Sprintf("Contract %s expires in %s", n.Contract, inDays(n.Days)),
-			fmt.Sprintf("Contract %s expires on %s, in %s.", n.Contract, date(n.EndMs), inDays(n.Days)),
+			fmt.Sprintf("Contract %s expires in %s", n.Contract, formatDays(n.Days)),
+			fmt.Sprintf("Contract %s expires on %s, in %s.", n.Contract, formatDate(n.EndMs), formatDays(n.Days)),
 			"Ask the vendor to renew the contract. Otherwise its instances and pools stop working on that date, " +
 				"or at the end of its grace period if it has one.",
 		}
 	case notices.GraceBegun:
 		return Wording{
-			fmt.Sprintf("Contract %s has expired: the grace period ends on %s", n.Contract, date(n.EndMs)),
+			fmt.Sprintf("Contract %s has expired: the grace period ends on %s", n.Contract, formatDate(n.EndMs)),
 			fmt.Sprintf("Contract %s has expired. Everything keeps working until the grace period ends on %s.",
-				n.Contract, moment(n.EndMs)),
+				n.Contract, formatTime(n.EndMs)),
 			"Ask the vendor to renew the contract. After the grace period, nobody can log in or get a seat under it.",
 		}
 	default:
 		return Wording{
 			fmt.Sprintf("Contract %s has ended", n.Contract),
-			fmt.Sprintf("Contract %s ended on %s. Nobody can log in or get a seat under it.", n.Contract, moment(n.EndMs)),
+			fmt.Sprintf("Contract %s ended on %s. Nobody can log in or get a seat under it.", n.Contract, formatTime(n.EndMs)),
 			"Ask the vendor to renew the contract. Its named users and pools are kept, and work again after the renewal.",
 		}
 	}
@@ -105,12 +105,12 @@ func contractText(n *notices.Notice) Wording {
 
 // partialEndText is about the end of a contract whose instances keep working under other contracts.
 func partialEndText(n *notices.Notice) Wording {
-	event := "expires on " + date(n.EndMs)
+	event := "expires on " + formatDate(n.EndMs)
 	switch n.Kind {
 	case notices.GraceBegun:
-		event = "has expired, and its grace period ends on " + moment(n.EndMs)
+		event = "has expired, and its grace period ends on " + formatTime(n.EndMs)
 	case notices.ContractOver:
-		event = "ended on " + moment(n.EndMs)
+		event = "ended on " + formatTime(n.EndMs)
 	}
 	return Wording{
 		contractText(n).Subject,
@@ -125,7 +125,7 @@ func serverText(n *notices.Notice) Wording {
 		return Wording{
 			fmt.Sprintf("Monitored server %s is down", n.Server),
 			fmt.Sprintf("licet has had no status from license server %s since %s. Jobs that need its %s wait until it is back.",
-				n.Server, moment(n.SinceMs), noun.Count(n.Size, "pool")),
+				n.Server, formatTime(n.SinceMs), noun.Count(n.Size, "pool")),
 			"Check that the license server is running, and that the job with `licet observe` works.",
 		}
 	}
@@ -134,8 +134,8 @@ func serverText(n *notices.Notice) Wording {
 		pools += " and " + noun.Count(n.Size-1, "other pool")
 	}
 	return Wording{
-		fmt.Sprintf("Licenses of server %s expire in %s", n.Server, inDays(n.Days)),
-		fmt.Sprintf("Monitored server %s has licenses that are valid only until %s, in %s.", n.Server, date(n.EndMs-1), pools),
+		fmt.Sprintf("Licenses of server %s expire in %s", n.Server, formatDays(n.Days)),
+		fmt.Sprintf("Monitored server %s has licenses that are valid only until %s, in %s.", n.Server, formatDate(n.EndMs-1), pools),
 		"Ask the vendor for a new license file, and install it on that server.",
 	}
 }
@@ -199,7 +199,7 @@ func instanceText(n *notices.Notice) Wording {
 	return Wording{
 		fmt.Sprintf("Instance %s: %s blocked as dormant", n.Instance, users),
 		fmt.Sprintf("In instance %s (contract %s), %s had not logged in for %s and lost their license.",
-			n.Instance, n.Contract, users, inDays(n.Days)),
+			n.Instance, n.Contract, users, formatDays(n.Days)),
 		"No action is needed. These users get a license back at their next login, if one is free. " +
 			"The instance's list of users shows them as dormant.",
 	}
@@ -211,15 +211,15 @@ func poolText(n *notices.Notice) Wording {
 		return deniedText(n)
 	case notices.PoolExpires:
 		return Wording{
-			fmt.Sprintf("Pool %s expires in %s", n.Pool, inDays(n.Days)),
-			fmt.Sprintf("Pool %s (contract %s) expires on %s, in %s.", n.Pool, n.Contract, moment(n.EndMs), inDays(n.Days)),
+			fmt.Sprintf("Pool %s expires in %s", n.Pool, formatDays(n.Days)),
+			fmt.Sprintf("Pool %s (contract %s) expires on %s, in %s.", n.Pool, n.Contract, formatTime(n.EndMs), formatDays(n.Days)),
 			"If you still need the pool, ask your license administrator to extend it.",
 		}
 	case notices.SeatsOffered:
 		return Wording{
 			fmt.Sprintf("A seat of %s is free for you in pool %s", n.Product, n.Pool),
 			fmt.Sprintf("You were waiting for a seat of %s in pool %s. One is held for you until %s, "+
-				"and then goes to the next in the queue.", n.Product, n.Pool, moment(n.EndMs)),
+				"and then goes to the next in the queue.", n.Product, n.Pool, formatTime(n.EndMs)),
 			"Start the application now, or request the seat again in the same way as before.",
 		}
 	}
@@ -263,22 +263,22 @@ func deniedText(n *notices.Notice) Wording {
 	}
 	return Wording{
 		what,
-		fmt.Sprintf("%s%s, because %s. The denials began on %s.", what, source, cause, moment(n.SinceMs)),
+		fmt.Sprintf("%s%s, because %s. The denials began on %s.", what, source, cause, formatTime(n.SinceMs)),
 		"The console's People page shows who was denied. " + next,
 	}
 }
 
 func shrinkText(n *notices.Notice) Wording {
 	return Wording{
-		fmt.Sprintf("Pool %s will shrink in %s", n.Pool, inDays(n.Days)),
+		fmt.Sprintf("Pool %s will shrink in %s", n.Pool, formatDays(n.Days)),
 		fmt.Sprintf("Contract %s ends on %s. The capacity of pool %s for %s will then drop from %d to %d, "+
 			"and any programs over that limit will lose their seats.",
-			n.Contract, moment(n.EndMs), n.Pool, n.Product, n.Size, n.Allocation),
+			n.Contract, formatTime(n.EndMs), n.Pool, n.Product, n.Size, n.Allocation),
 		"Ask the vendor to renew the contract, or ask your license administrator to add another one to the pool.",
 	}
 }
 
-func openedText(n *notices.Notice) Wording {
+func requestOpenedText(n *notices.Notice) Wording {
 	what := noun.Count(n.Size, "more seat") + " of " + n.Product
 	if n.Product == "" {
 		what = noun.Count(n.Size, "more named user") + " in area " + n.Area
@@ -291,7 +291,7 @@ func openedText(n *notices.Notice) Wording {
 	}
 }
 
-func requestText(n *notices.Notice) Wording {
+func requestClosedText(n *notices.Notice) Wording {
 	// Before RulesOfYears, the notice about a product has neither area nor product.
 	of := "for"
 	if n.Area != "" {
@@ -316,8 +316,8 @@ func requestText(n *notices.Notice) Wording {
 	}
 }
 
-func inDays(n uint64) string { return noun.Count(n, "day") }
+func formatDays(n uint64) string { return noun.Count(n, "day") }
 
-func date(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.DateOnly) }
+func formatDate(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.DateOnly) }
 
-func moment(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02 15:04 UTC") }
+func formatTime(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02 15:04 UTC") }

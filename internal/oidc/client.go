@@ -112,7 +112,7 @@ const (
 
 // Redeem exchanges the code that a browser brought back. Errors are *Error.
 func (c *Client) Redeem(ctx context.Context, a Attempt, code string) (Tokens, error) {
-	return request[Tokens](ctx, c, TokenEndpoint, url.Values{
+	return postForm[Tokens](ctx, c, TokenEndpoint, url.Values{
 		"grant_type": {codeGrant}, "code": {code}, "redirect_uri": {a.Return}, "code_verifier": {a.Verifier},
 	})
 }
@@ -120,9 +120,9 @@ func (c *Client) Redeem(ctx context.Context, a Attempt, code string) (Tokens, er
 // Refresh exchanges a refresh token. Even with an error, the result has the refresh token to use next time. Errors
 // are *Error, whose RetryAfter is 0 if the provider has refused.
 func (c *Client) Refresh(ctx context.Context, token string) (Tokens, error) {
-	t, err := request[Tokens](ctx, c, TokenEndpoint, url.Values{"grant_type": {refreshGrant}, "refresh_token": {token}})
+	t, err := postForm[Tokens](ctx, c, TokenEndpoint, url.Values{"grant_type": {refreshGrant}, "refresh_token": {token}})
 	if err == nil && t == (Tokens{}) {
-		err = noResponse(errors.New("it contains no token"))
+		err = noResponseError(errors.New("it contains no token"))
 	}
 	t.Refresh = cmp.Or(t.Refresh, token)
 	return t, err
@@ -137,7 +137,7 @@ func (c *Client) Revoke(ctx context.Context, token string) error {
 // StartDevice returns the code with which a user signs in on any device (RFC 8628). Errors are *Error.
 func (c *Client) StartDevice(ctx context.Context, a Attempt) (oauth2.DeviceAuthResponse, error) {
 	// Keycloak wants PKCE here too, if the client requires it.
-	return request[oauth2.DeviceAuthResponse](ctx, c, DeviceEndpoint, url.Values{
+	return postForm[oauth2.DeviceAuthResponse](ctx, c, DeviceEndpoint, url.Values{
 		"scope":                 {strings.Join(c.scopesOf(a), " ")},
 		"code_challenge":        {oauth2.S256ChallengeFromVerifier(a.Verifier)},
 		"code_challenge_method": {"S256"},
@@ -146,8 +146,8 @@ func (c *Client) StartDevice(ctx context.Context, a Attempt) (oauth2.DeviceAuthR
 
 // AwaitDevice polls until the user has signed in, the provider refuses, or ctx ends.
 func (c *Client) AwaitDevice(ctx context.Context, a Attempt, code oauth2.DeviceAuthResponse) (Tokens, error) {
-	const usual = 5 // seconds (RFC 8628, section 3.5)
-	interval := cmp.Or(min(max(code.Interval, 0), 60), usual)
+	const defaultInterval = 5 // seconds (RFC 8628, section 3.5)
+	interval := cmp.Or(min(max(code.Interval, 0), 60), defaultInterval)
 	form := url.Values{"grant_type": {deviceGrant}, "device_code": {code.DeviceCode}, "code_verifier": {a.Verifier}}
 	for {
 		select {
@@ -155,12 +155,12 @@ func (c *Client) AwaitDevice(ctx context.Context, a Attempt, code oauth2.DeviceA
 			return Tokens{}, ctx.Err()
 		case <-time.After(time.Duration(interval) * time.Second):
 		}
-		t, err := request[Tokens](ctx, c, TokenEndpoint, form)
+		t, err := postForm[Tokens](ctx, c, TokenEndpoint, form)
 		if !IsTemporary(err) {
 			return t, err
 		}
 		if OAuthCode(err) == "slow_down" {
-			interval += usual
+			interval += defaultInterval
 		}
 	}
 }

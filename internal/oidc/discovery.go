@@ -39,8 +39,8 @@ func HTTPClient(authorities *x509.CertPool) *http.Client {
 		DisableKeepAlives: true,
 	}
 	return &http.Client{
-		Transport:     bounded{transport},
-		Timeout:       exchangeTime,
+		Transport:     limitedTransport{transport},
+		Timeout:       requestTimeout,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return errors.New("redirects are not followed") },
 	}
 }
@@ -55,7 +55,7 @@ func (c *Client) Discover(ctx context.Context, issuer string) error {
 		return err
 	}
 	c.Discovery = discoveryOf(provider)
-	if !c.signsIn() {
+	if !c.supportsSignIn() {
 		return errors.New("its authorization and token endpoints must use https")
 	}
 	return nil
@@ -64,7 +64,7 @@ func (c *Client) Discover(ctx context.Context, issuer string) error {
 func discoveryOf(provider *gooidc.Provider) Discovery {
 	var document map[string]any
 	_ = provider.Claims(&document) // the library has already parsed it
-	d := Discovery{URLs: map[Endpoint]string{}, scopes: texts(document["scopes_supported"])}
+	d := Discovery{URLs: map[Endpoint]string{}, scopes: claimStrings(document["scopes_supported"])}
 	for _, name := range []Endpoint{authEndpoint, TokenEndpoint, DeviceEndpoint, RevocationEndpoint} {
 		if address, _ := document[string(name)].(string); strings.HasPrefix(address, "https://") {
 			d.URLs[name] = address
@@ -73,4 +73,6 @@ func discoveryOf(provider *gooidc.Provider) Discovery {
 	return d
 }
 
-func (d Discovery) signsIn() bool { return d.URLs[authEndpoint] != "" && d.URLs[TokenEndpoint] != "" }
+func (d Discovery) supportsSignIn() bool {
+	return d.URLs[authEndpoint] != "" && d.URLs[TokenEndpoint] != ""
+}

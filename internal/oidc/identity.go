@@ -26,92 +26,92 @@ type identityKey struct{}
 
 // WithIdentity makes [Issuer.Principal] use an identity in place of the token. Only code in this
 // process can set it, so an identity is no credential on the network.
-func WithIdentity(ctx context.Context, who *Identity) context.Context {
-	return context.WithValue(ctx, identityKey{}, who)
+func WithIdentity(ctx context.Context, identity *Identity) context.Context {
+	return context.WithValue(ctx, identityKey{}, identity)
 }
 
 // Identify verifies a token and returns its identity. Errors are *Error.
 func (i *Issuer) Identify(ctx context.Context, token string) (*Identity, error) {
-	who, fault := i.identify(ctx, token)
-	if fault != nil {
-		return nil, fault
+	identity, failure := i.identify(ctx, token)
+	if failure != nil {
+		return nil, failure
 	}
-	return i.reduced(who), nil
+	return i.trimClaims(identity), nil
 }
 
 // identify verifies a token. The identity has all of its claims.
 func (i *Issuer) identify(ctx context.Context, token string) (*Identity, *Error) {
-	id, fault := i.verified(ctx, token)
-	if fault != nil {
-		return nil, fault
+	id, failure := i.verifyToken(ctx, token)
+	if failure != nil {
+		return nil, failure
 	}
-	who := &Identity{Subject: id.Subject, Ends: id.Expiry.Unix()}
+	identity := &Identity{Subject: id.Subject, Ends: id.Expiry.Unix()}
 	signature, err := jose.ParseSignedCompact(token, algorithms)
 	if err == nil {
-		who.Key = signature.Signatures[0].Header.KeyID
-		err = id.Claims(&who.Claims)
+		identity.Key = signature.Signatures[0].Header.KeyID
+		err = id.Claims(&identity.Claims)
 	}
 	if err != nil {
-		return nil, i.refusal(err)
+		return nil, i.invalidTokenError(err)
 	}
-	return who, nil
+	return identity, nil
 }
 
-// caller returns the identity of the context if it is still good, or else that of the token.
-func (i *Issuer) caller(ctx context.Context, token string) (*Identity, *Error) {
-	who, _ := ctx.Value(identityKey{}).(*Identity)
+// callerIdentity returns the identity of the context if it is still good, or else that of the token.
+func (i *Issuer) callerIdentity(ctx context.Context, token string) (*Identity, *Error) {
+	identity, _ := ctx.Value(identityKey{}).(*Identity)
 	switch {
-	case who != nil:
-		return i.stillValid(ctx, who)
+	case identity != nil:
+		return i.revalidate(ctx, identity)
 	case len(token) > MaxToken:
-		return nil, refuse(anotherToken, "The token is too long: %d bytes, and the limit is %d.", len(token), MaxToken)
+		return nil, unauthorized(newTokenHint, "The token is too long: %d bytes, and the limit is %d.", len(token), MaxToken)
 	case !IsLoginToken(token):
 		return i.identify(ctx, token)
 	}
-	who, fault := i.openLogin(token)
-	if fault != nil {
-		return nil, fault
+	identity, failure := i.verifyLoginToken(token)
+	if failure != nil {
+		return nil, failure
 	}
-	return i.stillValid(ctx, who)
+	return i.revalidate(ctx, identity)
 }
 
-// stillValid checks that an identity has not expired, and that the issuer still lists its key.
-func (i *Issuer) stillValid(ctx context.Context, who *Identity) (*Identity, *Error) {
-	if ends := time.Unix(who.Ends, 0); i.options.Now().After(ends) {
-		return nil, ended(ends)
+// revalidate checks that an identity has not expired, and that the issuer still lists its key.
+func (i *Issuer) revalidate(ctx context.Context, identity *Identity) (*Identity, *Error) {
+	if ends := time.Unix(identity.Ends, 0); i.options.Now().After(ends) {
+		return nil, expiredError(ends)
 	}
-	listed := func(t *trust) bool {
-		return who.Key == "" || slices.ContainsFunc(t.keys, func(k jose.JSONWebKey) bool { return k.KeyID == who.Key })
+	listed := func(t *metadata) bool {
+		return identity.Key == "" || slices.ContainsFunc(t.keys, func(k jose.JSONWebKey) bool { return k.KeyID == identity.Key })
 	}
-	known, fault := i.current(ctx)
-	if fault == nil && !listed(known) {
-		known, fault = i.ask(ctx)
+	meta, failure := i.cachedMetadata(ctx)
+	if failure == nil && !listed(meta) {
+		meta, failure = i.awaitFetch(ctx)
 	}
-	if fault == nil && !listed(known) {
-		fault = i.refusal(errUnknownKey)
+	if failure == nil && !listed(meta) {
+		failure = i.invalidTokenError(errUnknownKey)
 	}
-	return who, fault
+	return identity, failure
 }
 
-// reduced drops the claims that decide nothing.
-func (i *Issuer) reduced(who *Identity) *Identity {
+// trimClaims drops the claims that decide nothing.
+func (i *Issuer) trimClaims(identity *Identity) *Identity {
 	var groups []any
-	if find(who.Claims, i.options.Claim) != nil {
+	if findClaim(identity.Claims, i.options.Claim) != nil {
 		// The error for a person without a role says whether the claim was missing.
 		groups = []any{}
 	}
 	names := []string{i.options.UserClaim, verifiedClaim}
-	for _, r := range i.rolesOf(who.Claims) {
+	for _, r := range i.rolesOf(identity.Claims) {
 		groups = append(groups, r.Group)
 		names = append(names, r.UserClaim)
 	}
-	small := *who
-	small.Groups = i.groupsOf(who)
-	small.Claims = map[string]any{i.options.Claim: groups}
+	trimmed := *identity
+	trimmed.Groups = i.groupsOf(identity)
+	trimmed.Claims = map[string]any{i.options.Claim: groups}
 	for _, name := range names {
-		if value := find(who.Claims, name); value != nil {
-			small.Claims[name] = value
+		if value := findClaim(identity.Claims, name); value != nil {
+			trimmed.Claims[name] = value
 		}
 	}
-	return &small
+	return &trimmed
 }

@@ -56,20 +56,20 @@ type Options struct {
 type Issuer struct {
 	options Options
 	client  *http.Client
-	// trust is what is known of the issuer; nil until it was asked.
-	trust   atomic.Pointer[trust]
+	// cache is what is known of the issuer; nil until it was asked.
+	cache   atomic.Pointer[metadata]
 	waiting atomic.Int32
-	// loggingIn counts the requests of `licet login` that are waiting for the issuer.
-	loggingIn atomic.Int32
+	// pendingLogins counts the requests of `licet login` that are waiting for the issuer.
+	pendingLogins atomic.Int32
 
 	mu sync.Mutex
-	// asking is closed when the issuer has answered, or has not; nil while nobody asks.
-	asking chan struct{}
+	// fetchDone is closed when the issuer has answered, or has not; nil while nobody asks.
+	fetchDone chan struct{}
 	// Nobody asks before next, pause after the last attempt.
-	pause time.Duration
-	next  time.Time
-	// failure is why the last attempt failed; nil if it did not.
-	failure error
+	pause     time.Duration
+	nextFetch time.Time
+	// fetchErr is why the last attempt failed; nil if it did not.
+	fetchErr error
 }
 
 // New returns the verifier of an issuer, which is not asked yet.
@@ -96,10 +96,10 @@ type Error struct {
 	cause error
 }
 
-// explained adds the cause to the text. It is for sign-ins, whose tokens come from the issuer.
-func (e *Error) explained() *Error {
+// withCause adds the cause to the text. It is for sign-ins, whose tokens come from the issuer.
+func (e *Error) withCause() *Error {
 	if e.cause != nil {
-		e.text += " Cause: " + clip(e.cause) + "."
+		e.text += " Cause: " + truncateError(e.cause) + "."
 	}
 	return e
 }
@@ -116,67 +116,67 @@ func (e *Error) Next() string { return e.next }
 // RetryAfter is when trying again may help; 0 if another token is needed.
 func (e *Error) RetryAfter() time.Duration { return e.retry }
 
-func refuse(next, format string, args ...any) *Error {
+func unauthorized(next, format string, args ...any) *Error {
 	return &Error{code: "unauthorized", text: fmt.Sprintf(format, args...), next: next}
 }
 
-// anotherToken is the next step for most invalid tokens.
+// newTokenHint is the next step for most invalid tokens.
 //
 //nolint:gosec // G101: it is advice, not a token.
-const anotherToken = "Get a new token from the identity provider, for the audience set in oidc.audience."
+const newTokenHint = "Get a new token from the identity provider, for the audience set in oidc.audience."
 
 // Principal is whom a token stands for. It waits for the issuer if it has to be asked. Errors are *Error.
 // With the error of a good token that has no role, the principal still names the person, if the token does.
 func (i *Issuer) Principal(ctx context.Context, token string) (roles.Principal, error) {
-	who, fault := i.caller(ctx, token)
-	if fault != nil {
-		return roles.Principal{}, fault
+	identity, failure := i.callerIdentity(ctx, token)
+	if failure != nil {
+		return roles.Principal{}, failure
 	}
-	p, fault := i.principal(who)
-	if fault != nil {
-		return p, fault
+	p, failure := i.principal(identity)
+	if failure != nil {
+		return p, failure
 	}
 	return p, nil
 }
 
-func (i *Issuer) verified(ctx context.Context, token string) (*gooidc.IDToken, *Error) {
-	known, fault := i.current(ctx)
-	if fault != nil {
-		return nil, fault
+func (i *Issuer) verifyToken(ctx context.Context, token string) (*gooidc.IDToken, *Error) {
+	meta, failure := i.cachedMetadata(ctx)
+	if failure != nil {
+		return nil, failure
 	}
-	id, err := known.verify(ctx, token, &i.options)
+	id, err := meta.verify(ctx, token, &i.options)
 	if errors.Is(err, errUnknownKey) {
 		// The issuer may have a new key.
-		known, fault = i.ask(ctx)
-		if fault != nil {
-			return nil, fault
+		meta, failure = i.awaitFetch(ctx)
+		if failure != nil {
+			return nil, failure
 		}
-		id, err = known.verify(ctx, token, &i.options)
+		id, err = meta.verify(ctx, token, &i.options)
 	}
 	if err != nil {
-		return nil, i.refusal(err)
+		return nil, i.invalidTokenError(err)
 	}
 	return id, nil
 }
 
-// refusal describes an invalid token in licet's own words. The errors of go-oidc quote the token's
+// invalidTokenError describes an invalid token in licet's own words. The errors of go-oidc quote the token's
 // content, even if it is unverified.
-func (i *Issuer) refusal(err error) *Error {
+func (i *Issuer) invalidTokenError(err error) *Error {
 	var expired *gooidc.TokenExpiredError
 	switch {
 	case errors.Is(err, errUnknownKey):
-		return refuse(fmt.Sprintf("If the identity provider has just rotated its keys, try again in %s. "+
-			"Otherwise get a new token.", newKeysEvery),
+		return unauthorized(fmt.Sprintf("If the identity provider has just rotated its keys, try again in %s. "+
+			"Otherwise get a new token.", minFetchInterval),
 			"The token is signed with a key that %s does not list.", i.options.Name)
 	case errors.As(err, &expired):
-		return ended(expired.Expiry)
+		return expiredError(expired.Expiry)
 	}
-	e := refuse(anotherToken, "The token is not a currently valid token issued by %s for %s.",
+	e := unauthorized(newTokenHint, "The token is not a currently valid token issued by %s for %s.",
 		i.options.Name, i.options.Audience)
 	e.cause = err
 	return e
 }
 
-func ended(at time.Time) *Error {
-	return refuse(anotherToken, "The token expired at %s.", at.UTC().Format(time.RFC3339))
+func expiredError(at time.Time) *Error {
+	return unauthorized(newTokenHint, "The token expired at %s.", at.UTC().Format(time.RFC3339))
 }

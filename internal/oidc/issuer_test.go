@@ -59,7 +59,7 @@ func TestRotation(t *testing.T) {
 	p.only("next", gooidc.ES256, next.Public())
 	fresh := oidctest.SignIDToken(next, "next", gooidc.ES256, p.claims(nil))
 	// The issuer was asked just now.
-	if _, err := i.Principal(t.Context(), fresh); codeOf(err) != "unauthorized" || !strings.Contains(faultOf(err).Next(), "10s") {
+	if _, err := i.Principal(t.Context(), fresh); codeOf(err) != "unauthorized" || !strings.Contains(asError(err).Next(), "10s") {
 		t.Errorf("%v", err)
 	}
 	c.advance(10 * time.Second)
@@ -146,7 +146,7 @@ func TestIssuerDownAtTheStart(t *testing.T) {
 		return p.asked["/.well-known/openid-configuration"]
 	}
 	for range 600 {
-		if _, err := i.Principal(t.Context(), good); codeOf(err) != "not_ready" || faultOf(err).RetryAfter() <= 0 {
+		if _, err := i.Principal(t.Context(), good); codeOf(err) != "not_ready" || asError(err).RetryAfter() <= 0 {
 			t.Fatalf("%v", err)
 		}
 		c.advance(time.Second)

@@ -34,38 +34,38 @@ func IsLoginToken(token string) bool { return strings.HasPrefix(token, loginHead
 func (i *Issuer) LoginToken(
 	ctx context.Context, t Tokens, isNamed func(group string) bool,
 ) (token string, complete bool, err error) {
-	who, fault := i.identify(ctx, t.ID)
-	if fault != nil {
-		return "", false, fault
+	identity, failure := i.identify(ctx, t.ID)
+	if failure != nil {
+		return "", false, failure
 	}
-	defer i.loggingIn.Add(-1)
-	if i.loggingIn.Add(1) > maxWaiting {
-		return "", false, i.unavailable(firstPause)
+	defer i.pendingLogins.Add(-1)
+	if i.pendingLogins.Add(1) > maxWaiting {
+		return "", false, i.unavailableError(firstPause)
 	}
-	alone := i.reduced(who)
-	complete = i.belongTogether(ctx, t) && i.complete(ctx, t, who) == nil
-	who = i.reduced(who)
-	if reflect.DeepEqual(who, alone) && len(t.ID) <= MaxToken {
+	fromIDToken := i.trimClaims(identity)
+	complete = i.accessTokenMatches(ctx, t) && i.addMissingClaims(ctx, t, identity) == nil
+	identity = i.trimClaims(identity)
+	if reflect.DeepEqual(identity, fromIDToken) && len(t.ID) <= MaxToken {
 		return t.ID, complete, nil
 	}
-	claims := loginClaims{i.options.Name, who.Subject, who.Ends, *who}
+	claims := loginClaims{i.options.Name, identity.Subject, identity.Ends, *identity}
 	text, _ := json.Marshal(claims) // all of it came from JSON
 	if len(text) > maxLoginClaims {
-		claims.Identity.Groups = slices.DeleteFunc(who.Groups, func(name string) bool { return !isNamed(name) })
+		claims.Identity.Groups = slices.DeleteFunc(identity.Groups, func(name string) bool { return !isNamed(name) })
 		text, _ = json.Marshal(claims)
 	}
-	token, fault = i.signLogin(base64.RawURLEncoding.EncodeToString(text))
-	if fault != nil {
-		return "", false, fault
+	token, failure = i.signLogin(base64.RawURLEncoding.EncodeToString(text))
+	if failure != nil {
+		return "", false, failure
 	}
 	return token, complete, nil
 }
 
-// belongTogether checks the access token against its hash in the ID token, if there is one. The person's access
+// accessTokenMatches checks the access token against its hash in the ID token, if there is one. The person's access
 // token for another application could bring other groups.
-func (i *Issuer) belongTogether(ctx context.Context, t Tokens) bool {
-	id, fault := i.verified(ctx, t.ID)
-	if fault != nil || id.AccessTokenHash != "" && id.VerifyAccessToken(t.Access) != nil {
+func (i *Issuer) accessTokenMatches(ctx context.Context, t Tokens) bool {
+	id, failure := i.verifyToken(ctx, t.ID)
+	if failure != nil || id.AccessTokenHash != "" && id.VerifyAccessToken(t.Access) != nil {
 		i.options.Log.Warn("the access token of a login doesn't match the at_hash claim of its ID token")
 		return false
 	}
@@ -85,18 +85,18 @@ func (i *Issuer) signLogin(payload string) (string, *Error) {
 	return loginHeader + payload + "." + base64.RawURLEncoding.EncodeToString(mac.Sum(nil)), nil
 }
 
-// openLogin returns the identity in a genuine login token, which may have expired.
-func (i *Issuer) openLogin(token string) (*Identity, *Error) {
+// verifyLoginToken returns the identity in a genuine login token, which may have expired.
+func (i *Issuer) verifyLoginToken(token string) (*Identity, *Error) {
 	payload, _, _ := strings.Cut(strings.TrimPrefix(token, loginHeader), ".")
-	genuine, fault := i.signLogin(payload)
-	if fault != nil {
-		return nil, fault
+	expected, failure := i.signLogin(payload)
+	if failure != nil {
+		return nil, failure
 	}
 	var claims loginClaims
 	text, _ := base64.RawURLEncoding.DecodeString(payload) // what is left of it is no JSON
-	valid := hmac.Equal([]byte(token), []byte(genuine)) && json.Unmarshal(text, &claims) == nil
+	valid := hmac.Equal([]byte(token), []byte(expected)) && json.Unmarshal(text, &claims) == nil
 	if !valid || claims.Issuer != i.options.Name {
-		return nil, refuse("Run `licet login` again.", "The token is not a login of this cluster.")
+		return nil, unauthorized("Run `licet login` again.", "The token is not a login of this cluster.")
 	}
 	return &claims.Identity, nil
 }

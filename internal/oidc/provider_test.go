@@ -153,14 +153,14 @@ func trusting(t *testing.T, p *provider, change func(*oidc.Options)) (*oidc.Issu
 }
 
 func codeOf(err error) string {
-	if known := faultOf(err); known != nil {
+	if known := asError(err); known != nil {
 		return known.Code()
 	}
 	return fmt.Sprint(err)
 }
 
-// faultOf is nil for what is no error of the package.
-func faultOf(err error) *oidc.Error {
+// asError is nil for what is no error of the package.
+func asError(err error) *oidc.Error {
 	var known *oidc.Error
 	errors.As(err, &known)
 	return known

@@ -6,12 +6,12 @@ import (
 )
 
 const (
-	// askTime bounds one attempt to ask the issuer for all that is to be known of it.
-	askTime = 5 * time.Second
+	// fetchTimeout bounds one attempt to ask the issuer for all that is to be known of it.
+	fetchTimeout = 5 * time.Second
 	// maxWaiting is how many tokens wait at a time for the issuer to answer.
 	maxWaiting = 64
-	// newKeysEvery is how often the issuer is asked at most, whatever tokens come.
-	newKeysEvery = 10 * time.Second
+	// minFetchInterval is how often the issuer is asked at most, whatever tokens come.
+	minFetchInterval = 10 * time.Second
 	// refreshAfter is how old what is known may be before it is asked for anew, by a token that does not wait for it. So long a key
 	// is believed that the issuer has taken back.
 	refreshAfter = 10 * time.Minute
@@ -22,48 +22,48 @@ const (
 	maxPause   = time.Minute
 )
 
-// current returns the issuer's cached keys and settings. It waits only if there are none, or they are too
+// cachedMetadata returns the issuer's cached keys and settings. It waits only if there are none, or they are too
 // old.
-func (i *Issuer) current(ctx context.Context) (*trust, *Error) {
-	t := i.trust.Load()
+func (i *Issuer) cachedMetadata(ctx context.Context) (*metadata, *Error) {
+	t := i.cache.Load()
 	if t == nil || i.age(t) > maxAge {
-		return i.ask(ctx)
+		return i.awaitFetch(ctx)
 	}
 	if i.age(t) > refreshAfter {
-		i.begin()
+		i.startFetch()
 	}
 	return t, nil
 }
 
-func (i *Issuer) age(t *trust) time.Duration { return i.options.Now().Sub(t.since) }
+func (i *Issuer) age(t *metadata) time.Duration { return i.options.Now().Sub(t.fetchedAt) }
 
-// ask waits until the issuer has been asked, if it may be now, and returns what is known of it then.
-func (i *Issuer) ask(ctx context.Context) (*trust, *Error) {
+// awaitFetch waits until the issuer has been asked, if it may be now, and returns what is known of it then.
+func (i *Issuer) awaitFetch(ctx context.Context) (*metadata, *Error) {
 	if i.waiting.Add(1) > maxWaiting {
 		i.waiting.Add(-1)
-		return nil, i.unavailable(firstPause)
+		return nil, i.unavailableError(firstPause)
 	}
 	defer i.waiting.Add(-1)
-	if asking := i.begin(); asking != nil {
+	if done := i.startFetch(); done != nil {
 		select {
-		case <-asking:
+		case <-done:
 		case <-ctx.Done():
-			return nil, i.unavailable(firstPause)
+			return nil, i.unavailableError(firstPause)
 		}
 	}
 	i.mu.Lock()
-	failure := i.failure
-	again := i.next.Sub(i.options.Now())
+	failure := i.fetchErr
+	retryAfter := i.nextFetch.Sub(i.options.Now())
 	i.mu.Unlock()
 	if failure != nil {
-		fault := i.unavailable(max(again, firstPause))
+		fault := i.unavailableError(max(retryAfter, firstPause))
 		fault.cause = failure
 		return nil, fault
 	}
-	return i.trust.Load(), nil
+	return i.cache.Load(), nil
 }
 
-func (i *Issuer) unavailable(retry time.Duration) *Error {
+func (i *Issuer) unavailableError(retry time.Duration) *Error {
 	return &Error{
 		code: "not_ready",
 		text: "This node can't reach the identity provider " + i.options.Name + ", so it can't verify the token.",
@@ -73,52 +73,52 @@ func (i *Issuer) unavailable(retry time.Duration) *Error {
 	}
 }
 
-// begin starts a request to the issuer, unless one is running or requests are paused. It returns a channel
+// startFetch starts a request to the issuer, unless one is running or requests are paused. It returns a channel
 // that is closed when the request has finished, or nil during a pause.
-func (i *Issuer) begin() <-chan struct{} {
+func (i *Issuer) startFetch() <-chan struct{} {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	if i.asking == nil && !i.options.Now().Before(i.next) {
-		i.asking = make(chan struct{})
-		go i.refresh(i.asking)
+	if i.fetchDone == nil && !i.options.Now().Before(i.nextFetch) {
+		i.fetchDone = make(chan struct{})
+		go i.refresh(i.fetchDone)
 	}
-	return i.asking
+	return i.fetchDone
 }
 
 // refresh asks the issuer. It belongs to no request, as many may wait for it.
 func (i *Issuer) refresh(done chan<- struct{}) {
-	ctx, cancel := context.WithTimeout(context.Background(), askTime)
+	ctx, cancel := context.WithTimeout(context.Background(), fetchTimeout)
 	defer cancel()
-	fresh, err := i.fetch(ctx)
+	meta, err := i.fetchMetadata(ctx)
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	failed := i.failure != nil
-	i.failure = err
+	wasFailing := i.fetchErr != nil
+	i.fetchErr = err
 	switch {
 	case err == nil:
-		i.trust.Store(fresh)
-		i.pause = newKeysEvery
-	case failed:
+		i.cache.Store(meta)
+		i.pause = minFetchInterval
+	case wasFailing:
 		i.pause = min(2*i.pause, maxPause)
 	default:
 		i.pause = firstPause
 	}
-	i.next = i.options.Now().Add(i.pause)
+	i.nextFetch = i.options.Now().Add(i.pause)
 	switch {
-	case err != nil && !failed:
+	case err != nil && !wasFailing:
 		i.options.Log.Warn("can't fetch the keys of the OpenID Connect identity provider",
-			"issuer", i.options.Name, "reason", clip(err))
-	case err == nil && failed:
+			"issuer", i.options.Name, "reason", truncateError(err))
+	case err == nil && wasFailing:
 		i.options.Log.Info("the OpenID Connect identity provider is reachable again",
-			"issuer", i.options.Name, "keys", len(fresh.keys))
+			"issuer", i.options.Name, "keys", len(meta.keys))
 	}
-	i.asking = nil
+	i.fetchDone = nil
 	close(done)
 }
 
-// clip bounds an error, which may have an answer of the issuer in it.
-func clip(err error) string {
-	const most = 300
+// truncateError bounds an error, which may have an answer of the issuer in it.
+func truncateError(err error) string {
+	const maxBytes = 300
 	text := err.Error()
-	return text[:min(len(text), most)]
+	return text[:min(len(text), maxBytes)]
 }

@@ -14,7 +14,7 @@ var relayedFields = []string{
 	"scope", "code_challenge", "code_challenge_method", "token", "token_type_hint",
 }
 
-var loopbackReturn = lazy.Regexp(`^http://127\.0\.0\.1:\d+/callback$`)
+var loopbackRedirect = lazy.Regexp(`^http://127\.0\.0\.1:\d+/callback$`)
 
 // Relays reports whether `licet login` shares a client that has a secret, which must not leave the nodes.
 func (i *Issuer) Relays() bool {
@@ -23,42 +23,42 @@ func (i *Issuer) Relays() bool {
 
 // Relay adds the client's secret to a request of `licet login`, and returns the provider's response. Anybody can
 // call it, so it passes on only requests that a person has to approve at the provider. Errors are *Error.
-func (i *Issuer) Relay(ctx context.Context, to Endpoint, given url.Values) (Reply, error) {
-	if !i.Relays() || !isLoginRequest(to, given) {
+func (i *Issuer) Relay(ctx context.Context, endpoint Endpoint, submitted url.Values) (Reply, error) {
+	if !i.Relays() || !isLoginRequest(endpoint, submitted) {
 		const body = `{"error":"invalid_request","error_description":"The licet node doesn't relay this request"}`
 		return Reply{http.StatusBadRequest, body}, nil
 	}
-	defer i.loggingIn.Add(-1)
-	if i.loggingIn.Add(1) > maxWaiting {
-		return Reply{}, i.unavailable(firstPause)
+	defer i.pendingLogins.Add(-1)
+	if i.pendingLogins.Add(1) > maxWaiting {
+		return Reply{}, i.unavailableError(firstPause)
 	}
-	known, fault := i.current(ctx)
-	if fault != nil {
-		return Reply{}, fault
+	meta, failure := i.cachedMetadata(ctx)
+	if failure != nil {
+		return Reply{}, failure
 	}
 	form := url.Values{}
 	for _, name := range relayedFields {
-		if given.Has(name) {
-			form.Set(name, given.Get(name))
+		if submitted.Has(name) {
+			form.Set(name, submitted.Get(name))
 		}
 	}
-	reply, err := i.consoleClient(known).send(ctx, to, form)
+	reply, err := i.consoleClient(meta).send(ctx, endpoint, form)
 	if reply.Status == 0 {
 		i.options.Log.Warn("can't relay a login to the identity provider", "reason", err)
-		return reply, i.unavailable(firstPause)
+		return reply, i.unavailableError(firstPause)
 	}
 	return reply, nil
 }
 
 // isLoginRequest rules out tokens for the client itself, and codes that were meant for the console.
-func isLoginRequest(to Endpoint, form url.Values) bool {
+func isLoginRequest(endpoint Endpoint, form url.Values) bool {
 	switch form.Get("grant_type") {
 	case "":
-		return to == DeviceEndpoint || to == RevocationEndpoint
+		return endpoint == DeviceEndpoint || endpoint == RevocationEndpoint
 	case codeGrant:
-		return to == TokenEndpoint && loopbackReturn().MatchString(form.Get("redirect_uri"))
+		return endpoint == TokenEndpoint && loopbackRedirect().MatchString(form.Get("redirect_uri"))
 	case refreshGrant, deviceGrant:
-		return to == TokenEndpoint
+		return endpoint == TokenEndpoint
 	}
 	return false
 }

@@ -16,27 +16,27 @@ func (i *Issuer) Now() time.Time { return i.options.Now() }
 // RetryAfter is 0 if the issuer no longer vouches for the person, and longer if it couldn't be asked.
 func (i *Issuer) Renew(ctx context.Context, old SignIn) (SignIn, error) {
 	// A page waits for the answer.
-	ctx, cancel := context.WithTimeout(ctx, askTime)
+	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
-	known, fault := i.forBrowsers(ctx)
-	if fault != nil {
-		return old, fault
+	meta, failure := i.signInMetadata(ctx)
+	if failure != nil {
+		return old, failure
 	}
-	answer, err := i.consoleClient(known).Refresh(ctx, old.Refresh)
+	tokens, err := i.consoleClient(meta).Refresh(ctx, old.Refresh)
 	if err != nil {
 		return old, err
 	}
-	old.Refresh = answer.Refresh
+	old.Refresh = tokens.Refresh
 	// The answer need not have an ID token (OpenID Connect Core 1.0, section 12.2).
-	if answer.ID == "" {
-		who := *old.Identity
-		who.Ends = i.Now().Add(CheckEvery).Unix()
-		old.Identity = &who
+	if tokens.ID == "" {
+		identity := *old.Identity
+		identity.Ends = i.Now().Add(CheckEvery).Unix()
+		old.Identity = &identity
 		return old, nil
 	}
-	next, fault := i.accept(ctx, answer, func(who *Identity) bool { return who.Subject == old.Identity.Subject })
-	if fault != nil {
-		return old, fault
+	next, failure := i.acceptTokens(ctx, tokens, func(identity *Identity) bool { return identity.Subject == old.Identity.Subject })
+	if failure != nil {
+		return old, failure
 	}
 	return next, nil
 }

@@ -15,8 +15,8 @@ import (
 	"time"
 )
 
-// exchangeTime limits a request to the provider.
-const exchangeTime = 10 * time.Second
+// requestTimeout limits a request to the provider.
+const requestTimeout = 10 * time.Second
 
 // Reply is a provider's HTTP response.
 type Reply struct {
@@ -27,75 +27,75 @@ type Reply struct {
 // Sender posts a form to one of the provider's endpoints, and authenticates the client in one particular way.
 type Sender func(context.Context, Endpoint, url.Values) (Reply, error)
 
-// request posts a form, and decodes the response.
-func request[T any](ctx context.Context, c *Client, to Endpoint, form url.Values) (value T, err error) {
-	reply, err := c.send(ctx, to, form)
+// postForm posts a form, and decodes the response.
+func postForm[T any](ctx context.Context, c *Client, endpoint Endpoint, form url.Values) (value T, err error) {
+	reply, err := c.send(ctx, endpoint, form)
 	if err != nil {
 		return value, err
 	}
 	if err := json.Unmarshal([]byte(reply.Body), &value); err != nil {
-		return value, noResponse(err)
+		return value, noResponseError(err)
 	}
 	return value, nil
 }
 
 // send tries each way of authenticating the client, because providers differ in which they accept. If all are
 // refused, it returns the first refusal that is not about the client: that request may have used up the code.
-func (c *Client) send(ctx context.Context, to Endpoint, form url.Values) (Reply, error) {
-	if c.URLs[to] == "" {
-		return Reply{}, refuse("Check the identity provider's settings.", "The identity provider lists no %s.", to)
+func (c *Client) send(ctx context.Context, endpoint Endpoint, form url.Values) (Reply, error) {
+	if c.URLs[endpoint] == "" {
+		return Reply{}, unauthorized("Check the identity provider's settings.", "The identity provider lists no %s.", endpoint)
 	}
-	ctx, cancel := context.WithTimeout(ctx, exchangeTime)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	var kept Reply
-	var refusal *Error
+	var bestReply Reply
+	var bestErr *Error
 	for _, send := range c.senders() {
-		reply, err := send(ctx, to, form)
-		fault := faultOf(reply, err)
-		if fault == nil {
+		reply, err := send(ctx, endpoint, form)
+		failure := responseError(reply, err)
+		if failure == nil {
 			return reply, nil
 		}
-		if refusal == nil || refusal.isAboutClient() {
-			kept = reply
-			refusal = fault
+		if bestErr == nil || bestErr.isAboutClient() {
+			bestReply = reply
+			bestErr = failure
 		}
-		if fault.retry > 0 {
+		if failure.retry > 0 {
 			break
 		}
 	}
-	return kept, refusal
+	return bestReply, bestErr
 }
 
 func (c *Client) senders() []Sender {
 	switch {
 	case c.Secret != "":
-		return []Sender{c.direct(true), c.direct(false)}
+		return []Sender{c.directSender(true), c.directSender(false)}
 	case c.Relay == nil:
-		return []Sender{c.direct(false)}
+		return []Sender{c.directSender(false)}
 	case c.Relayed:
-		return []Sender{c.relay, c.direct(false)}
+		return []Sender{c.relay, c.directSender(false)}
 	}
 	// Entra ID has clients that need a secret for the console, and refuse one from the command line.
-	return []Sender{c.direct(false), c.relay}
+	return []Sender{c.directSender(false), c.relay}
 }
 
-func (c *Client) relay(ctx context.Context, to Endpoint, form url.Values) (Reply, error) {
-	reply, err := c.Relay(ctx, to, form)
+func (c *Client) relay(ctx context.Context, endpoint Endpoint, form url.Values) (Reply, error) {
+	reply, err := c.Relay(ctx, endpoint, form)
 	c.Relayed = c.Relayed || reply.Status == http.StatusOK
 	return reply, err
 }
 
-// direct returns a Sender that puts the client's secret into the header, or else into the form.
-func (c *Client) direct(inHeader bool) Sender {
-	return func(ctx context.Context, to Endpoint, form url.Values) (Reply, error) {
+// directSender returns a Sender that puts the client's secret into the header, or else into the form.
+func (c *Client) directSender(inHeader bool) Sender {
+	return func(ctx context.Context, endpoint Endpoint, form url.Values) (Reply, error) {
 		form = maps.Clone(form)
-		if !inHeader || to == DeviceEndpoint {
+		if !inHeader || endpoint == DeviceEndpoint {
 			form.Set("client_id", c.ID)
 		}
 		if !inHeader && c.Secret != "" {
 			form.Set("client_secret", c.Secret)
 		}
-		r, err := http.NewRequestWithContext(ctx, http.MethodPost, c.URLs[to], strings.NewReader(form.Encode()))
+		r, err := http.NewRequestWithContext(ctx, http.MethodPost, c.URLs[endpoint], strings.NewReader(form.Encode()))
 		if err != nil {
 			return Reply{}, err
 		}
@@ -117,10 +117,10 @@ func (c *Client) direct(inHeader bool) Sender {
 	}
 }
 
-// faultOf returns nil for a successful response.
-func faultOf(r Reply, err error) *Error {
+// responseError returns nil for a successful response.
+func responseError(r Reply, err error) *Error {
 	if err != nil {
-		return noResponse(err)
+		return noResponseError(err)
 	}
 	var body struct {
 		Code        string `json:"error"`
@@ -132,30 +132,30 @@ func faultOf(r Reply, err error) *Error {
 	case !refused && r.Status/100 == 2:
 		return nil
 	case !refused:
-		return noResponse(fmt.Errorf("status %d", r.Status))
+		return noResponseError(fmt.Errorf("status %d", r.Status))
 	}
-	fault := Rejection(cmp.Or(body.Code, "invalid_request"), body.Description)
-	passing := []string{"authorization_pending", "slow_down", "temporarily_unavailable", "server_error"}
+	failure := Rejection(cmp.Or(body.Code, "invalid_request"), body.Description)
+	temporaryCodes := []string{"authorization_pending", "slow_down", "temporarily_unavailable", "server_error"}
 	busy := r.Status >= http.StatusInternalServerError || r.Status == http.StatusTooManyRequests
-	if busy || slices.Contains(passing, body.Code) {
-		fault.retry = firstPause
+	if busy || slices.Contains(temporaryCodes, body.Code) {
+		failure.retry = firstPause
 	}
-	return fault
+	return failure
 }
 
-func noResponse(err error) *Error {
-	fault := refuse("Try again.", "The identity provider gave no usable response: %s.", clip(err))
-	fault.retry = firstPause
-	return fault
+func noResponseError(err error) *Error {
+	failure := unauthorized("Try again.", "The identity provider gave no usable response: %s.", truncateError(err))
+	failure.retry = firstPause
+	return failure
 }
 
 // Rejection returns the error for a provider's OAuth error code and description.
 func Rejection(code, description string) *Error {
-	fault := refuse("Try again. If the problem persists, "+
+	failure := unauthorized("Try again. If the problem persists, "+
 		"ask an operator to check oidc.audience and oidc.client_secret_file.",
 		"The identity provider rejected the request: %s.", Explanation(code, description))
-	fault.oauthCode = code
-	return fault
+	failure.oauthCode = code
+	return failure
 }
 
 func (e *Error) isAboutClient() bool {
@@ -164,14 +164,14 @@ func (e *Error) isAboutClient() bool {
 
 // OAuthCode returns the provider's own code in an error, or "".
 func OAuthCode(err error) string {
-	if fault, ok := errors.AsType[*Error](err); ok {
-		return fault.oauthCode
+	if failure, ok := errors.AsType[*Error](err); ok {
+		return failure.oauthCode
 	}
 	return ""
 }
 
 // IsTemporary reports whether the same request to the provider may succeed later.
 func IsTemporary(err error) bool {
-	fault, ok := errors.AsType[*Error](err)
-	return ok && fault.retry > 0
+	failure, ok := errors.AsType[*Error](err)
+	return ok && failure.retry > 0
 }

@@ -28,7 +28,7 @@ const verifiedClaim = "email_verified"
 // rolesOf returns the first role that one of the groups has. If that is a client's, the further
 // client roles for the same users follow it.
 func (i *Issuer) rolesOf(claims map[string]any) (list []Role) {
-	groups := texts(find(claims, i.options.Claim))
+	groups := claimStrings(findClaim(claims, i.options.Claim))
 	for _, r := range i.options.Roles {
 		// Keycloak writes the path of a group, which begins with a slash.
 		if !slices.Contains(groups, r.Group) && !slices.Contains(groups, "/"+r.Group) {
@@ -49,29 +49,29 @@ func (i *Issuer) rolesOf(claims map[string]any) (list []Role) {
 
 // principal returns the principal for an identity. A user without a role gets an error and, if the claims
 // name a person, a principal that can access only that person's seats.
-func (i *Issuer) principal(who *Identity) (roles.Principal, *Error) {
-	p, fault := i.withRole(who)
-	if fault == nil {
+func (i *Issuer) principal(identity *Identity) (roles.Principal, *Error) {
+	p, failure := i.principalWithRole(identity)
+	if failure == nil {
 		return p, nil
 	}
-	if _, err := userOf(who.Claims, i.options.UserClaim); err != nil {
-		fault.text += fmt.Sprintf(" It doesn't identify a user either (%v).", err)
-		fault.next += " People without a role can see their own seats if oidc.user_claim names a claim that " +
+	if _, err := userOf(identity.Claims, i.options.UserClaim); err != nil {
+		failure.text += fmt.Sprintf(" It doesn't identify a user either (%v).", err)
+		failure.next += " People without a role can see their own seats if oidc.user_claim names a claim that " +
 			"identifies them."
 	}
-	name, err := roles.IssuedID(i.options.Name, who.Subject)
-	if person := personOf(who.Claims, i.options.UserClaim); err == nil && person != "" {
-		return roles.Principal{Kind: roles.ByIssuer, ID: name, Person: person, Groups: i.groupsOf(who)}, fault
+	name, err := roles.IssuedID(i.options.Name, identity.Subject)
+	if person := personOf(identity.Claims, i.options.UserClaim); err == nil && person != "" {
+		return roles.Principal{Kind: roles.ByIssuer, ID: name, Person: person, Groups: i.groupsOf(identity)}, failure
 	}
-	return roles.Principal{}, fault
+	return roles.Principal{}, failure
 }
 
-func (i *Issuer) withRole(who *Identity) (roles.Principal, *Error) {
-	claims := who.Claims
+func (i *Issuer) principalWithRole(identity *Identity) (roles.Principal, *Error) {
+	claims := identity.Claims
 	granted := i.rolesOf(claims)
 	switch {
 	case len(granted) > 0:
-	case leftOut(claims, i.options.Claim):
+	case claimOverflowed(claims, i.options.Claim):
 		return roles.Principal{}, &Error{
 			code: "forbidden",
 			text: "The token grants no role: " +
@@ -80,13 +80,13 @@ func (i *Issuer) withRole(who *Identity) (roles.Principal, *Error) {
 				"application\", and assign the groups in oidc.roles to the application. " +
 				"Or use app roles, with oidc.group_claim: roles.",
 		}
-	case find(claims, i.options.Claim) == nil:
-		fault := roleless("the identity provider sent no %s claim", i.options.Claim)
-		fault.next = "Configure the identity provider to send groups, " +
+	case findClaim(claims, i.options.Claim) == nil:
+		failure := noRoleError("the identity provider sent no %s claim", i.options.Claim)
+		failure.next = "Configure the identity provider to send groups, " +
 			"or set oidc.group_claim to the claim that contains them."
-		return roles.Principal{}, fault
+		return roles.Principal{}, failure
 	default:
-		return roles.Principal{}, roleless("none of the groups in its %s claim has a role", i.options.Claim)
+		return roles.Principal{}, noRoleError("none of the groups in its %s claim has a role", i.options.Claim)
 	}
 	r := granted[0]
 	scope := r.Scope
@@ -99,10 +99,10 @@ func (i *Issuer) withRole(who *Identity) (roles.Principal, *Error) {
 	if r.UserClaim != "" {
 		var err error
 		if scope.User, err = userOf(claims, r.UserClaim); err != nil {
-			return roles.Principal{}, roleless("%v", err)
+			return roles.Principal{}, noRoleError("%v", err)
 		}
 	}
-	name, err := roles.IssuedID(i.options.Name, who.Subject)
+	name, err := roles.IssuedID(i.options.Name, identity.Subject)
 	p := roles.Principal{
 		Kind:   roles.ByIssuer,
 		ID:     name,
@@ -110,19 +110,19 @@ func (i *Issuer) withRole(who *Identity) (roles.Principal, *Error) {
 		Scope:  scope,
 		Person: personOf(claims, cmp.Or(r.UserClaim, i.options.UserClaim)),
 	}
-	p.Groups = i.groupsOf(who)
+	p.Groups = i.groupsOf(identity)
 	if err = errors.Join(err, p.Check()); err != nil {
-		return roles.Principal{}, roleless("%v", err)
+		return roles.Principal{}, noRoleError("%v", err)
 	}
 	return p, nil
 }
 
 // groupsOf returns the groups of a token that a pool could name (rule W2).
-func (i *Issuer) groupsOf(who *Identity) (list []string) {
-	if who.Groups != nil {
-		return who.Groups
+func (i *Issuer) groupsOf(identity *Identity) (list []string) {
+	if identity.Groups != nil {
+		return identity.Groups
 	}
-	for _, name := range texts(find(who.Claims, i.options.Claim)) {
+	for _, name := range claimStrings(findClaim(identity.Claims, i.options.Claim)) {
 		name = names.Person(strings.TrimPrefix(name, "/"))
 		if plain.CheckGroup("group", name) == nil {
 			list = append(list, name)
@@ -139,8 +139,8 @@ func personOf(claims map[string]any, name string) string {
 	return ""
 }
 
-// roleless returns the error for a valid token that grants no role.
-func roleless(format string, args ...any) *Error {
+// noRoleError returns the error for a valid token that grants no role.
+func noRoleError(format string, args ...any) *Error {
 	return &Error{
 		code: "forbidden",
 		text: "The token grants no role (" + strings.ReplaceAll(fmt.Sprintf(format, args...), "\n", "; ") + ").",
@@ -149,17 +149,17 @@ func roleless(format string, args ...any) *Error {
 	}
 }
 
-// leftOut reports a claim that was too long for the token, which says so in Entra ID's way: where to ask for it (OpenID Connect Core 1.0,
+// claimOverflowed reports a claim that was too long for the token, which says so in Entra ID's way: where to ask for it (OpenID Connect Core 1.0,
 // section 5.6.2), or only that there are groups.
-func leftOut(claims map[string]any, name string) bool {
-	elsewhere, _ := claims["_claim_names"].(map[string]any)
-	return elsewhere[name] != nil || name == "groups" && fmt.Sprint(claims["hasgroups"]) == "true"
+func claimOverflowed(claims map[string]any, name string) bool {
+	externalClaims, _ := claims["_claim_names"].(map[string]any)
+	return externalClaims[name] != nil || name == "groups" && fmt.Sprint(claims["hasgroups"]) == "true"
 }
 
 // userOf returns the user that a claim names. An e-mail address is accepted only if the identity
 // provider has verified it, because anybody could enter somebody else's address.
 func userOf(claims map[string]any, name string) (string, error) {
-	user, ok := find(claims, name).(string)
+	user, ok := findClaim(claims, name).(string)
 	if !ok || user == "" {
 		return "", fmt.Errorf("its %s claim contains no user name", name)
 	}
@@ -171,20 +171,20 @@ func userOf(claims map[string]any, name string) (string, error) {
 	return user, nil
 }
 
-// find looks a claim up: by its whole name, or else along the dots in it.
-func find(claims map[string]any, name string) any {
+// findClaim looks a claim up: by its whole name, or else along the dots in it.
+func findClaim(claims map[string]any, name string) any {
 	if value, ok := claims[name]; ok {
 		return value
 	}
 	outer, inner, nested := strings.Cut(name, ".")
-	if below, ok := claims[outer].(map[string]any); nested && ok {
-		return find(below, inner)
+	if object, ok := claims[outer].(map[string]any); nested && ok {
+		return findClaim(object, inner)
 	}
 	return nil
 }
 
-// texts are the strings of a claim that is one, or a list of them.
-func texts(claim any) (list []string) {
+// claimStrings are the strings of a claim that is one, or a list of them.
+func claimStrings(claim any) (list []string) {
 	switch c := claim.(type) {
 	case string:
 		return []string{c}

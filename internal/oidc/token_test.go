@@ -83,7 +83,7 @@ func TestBadTokens(t *testing.T) {
 		if codeOf(err) != "unauthorized" || got.Role != "" || got.ID != "" {
 			t.Errorf("%s: %+v, %v", what, got, err)
 		}
-		if err != nil && len(parts[2]) > 20 && strings.Contains(err.Error()+faultOf(err).Next(), parts[2][:20]) {
+		if err != nil && len(parts[2]) > 20 && strings.Contains(err.Error()+asError(err).Next(), parts[2][:20]) {
 			t.Errorf("%s: the error has the token", what)
 		}
 	}

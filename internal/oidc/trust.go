@@ -19,11 +19,11 @@ import (
 )
 
 const (
-	// maxDocument is the longest answer of an issuer, in bytes; maxKeys how many keys it may list.
-	maxDocument = 256 << 10
-	maxKeys     = 64
-	// minRSA is the shortest key of RSA that is believed, in bits (RFC 7518, section 3.3).
-	minRSA = 2048
+	// maxResponseBytes is the longest answer of an issuer, in bytes; maxKeys how many keys it may list.
+	maxResponseBytes = 256 << 10
+	maxKeys          = 64
+	// minRSABits is the shortest key of RSA that is believed, in bits (RFC 7518, section 3.3).
+	minRSABits = 2048
 )
 
 // algorithms are the accepted signature algorithms, all of which need a private key. The issuer's discovery
@@ -32,32 +32,32 @@ var algorithms = []jose.SignatureAlgorithm{
 	jose.RS256, jose.RS384, jose.RS512, jose.PS256, jose.PS384, jose.PS512, jose.ES256, jose.ES384, jose.ES512, jose.EdDSA,
 }
 
-// types are the accepted token types, compared without regard to case. This excludes, for example, logout
+// tokenTypes are the accepted token types, compared without regard to case. This excludes, for example, logout
 // tokens (RFC 8725, section 3.11; RFC 9068, section 2.1).
-var types = []string{"jwt", "at+jwt"}
+var tokenTypes = []string{"jwt", "at+jwt"}
 
-// typed reports whether what a token says of itself is among them. It may leave out that it is an application's (RFC 7515, section 4.1.9).
-func typed(says any) bool {
-	text, isText := says.(string)
-	return says == nil || isText && slices.Contains(types, strings.TrimPrefix(strings.ToLower(text), "application/"))
+// isAcceptedType reports whether what a token says of itself is among them. It may leave out that it is an application's (RFC 7515, section 4.1.9).
+func isAcceptedType(headerType any) bool {
+	text, isText := headerType.(string)
+	return headerType == nil || isText && slices.Contains(tokenTypes, strings.TrimPrefix(strings.ToLower(text), "application/"))
 }
 
 // errUnknownKey means that a token is signed with a key that the identity provider does not list.
 var errUnknownKey = errors.New("the identity provider does not list the token's signing key")
 
-// trust is what an issuer said of itself. It does not change.
-type trust struct {
+// metadata is what an issuer said of itself. It does not change.
+type metadata struct {
 	keys       []jose.JSONWebKey
 	algorithms []jose.SignatureAlgorithm
-	since      time.Time
-	// provider, discovery and signOut are for browsers.
-	provider  *gooidc.Provider
-	discovery Discovery
-	signOut   string
+	fetchedAt  time.Time
+	// provider, discovery and signOutURL are for browsers.
+	provider   *gooidc.Provider
+	discovery  Discovery
+	signOutURL string
 }
 
-// fetch asks the issuer for its discovery document and its keys.
-func (i *Issuer) fetch(ctx context.Context) (*trust, error) {
+// fetchMetadata asks the issuer for its discovery document and its keys.
+func (i *Issuer) fetchMetadata(ctx context.Context) (*metadata, error) {
 	since := i.options.Now()
 	provider, err := gooidc.NewProvider(gooidc.ClientContext(ctx, i.client), i.options.Name)
 	if err != nil {
@@ -75,13 +75,13 @@ func (i *Issuer) fetch(ctx context.Context) (*trust, error) {
 		document.Algorithms = []jose.SignatureAlgorithm{jose.RS256}
 	}
 	unusable := func(a jose.SignatureAlgorithm) bool { return !slices.Contains(document.Algorithms, a) }
-	t := &trust{since: since, algorithms: slices.DeleteFunc(slices.Clone(algorithms), unusable)}
+	t := &metadata{fetchedAt: since, algorithms: slices.DeleteFunc(slices.Clone(algorithms), unusable)}
 	if len(t.algorithms) == 0 {
 		return nil, fmt.Errorf("the identity provider supports none of the signing algorithms %v", algorithms)
 	}
 	t.provider = provider
 	t.discovery = discoveryOf(provider)
-	t.signOut, _ = document.SignOut.(string)
+	t.signOutURL, _ = document.SignOut.(string)
 	t.keys, err = i.fetchKeys(ctx, document.Keys)
 	return t, err
 }
@@ -115,7 +115,7 @@ func (i *Issuer) fetchKeys(ctx context.Context, address string) ([]jose.JSONWebK
 	for _, text := range set.Keys {
 		var key jose.JSONWebKey
 		// What is not understood is passed by (RFC 7517, section 5).
-		if json.Unmarshal(text, &key) == nil && verifies(&key) {
+		if json.Unmarshal(text, &key) == nil && isVerificationKey(&key) {
 			keys = append(keys, key)
 		}
 	}
@@ -126,14 +126,14 @@ func (i *Issuer) fetchKeys(ctx context.Context, address string) ([]jose.JSONWebK
 	return keys, nil
 }
 
-// verifies reports whether a key is a public one for signatures.
-func verifies(key *jose.JSONWebKey) bool {
+// isVerificationKey reports whether a key is a public one for signatures.
+func isVerificationKey(key *jose.JSONWebKey) bool {
 	if key.Use != "" && key.Use != "sig" {
 		return false
 	}
 	switch k := key.Key.(type) {
 	case *rsa.PublicKey:
-		return k.N.BitLen() >= minRSA
+		return k.N.BitLen() >= minRSABits
 	case *ecdsa.PublicKey, ed25519.PublicKey:
 		return true
 	}
@@ -141,15 +141,15 @@ func verifies(key *jose.JSONWebKey) bool {
 }
 
 // verify checks signature, issuer, audience and times of a token. Its error is errUnknownKey if the issuer may have to be asked again.
-func (t *trust) verify(ctx context.Context, token string, o *Options) (*gooidc.IDToken, error) {
-	keys := &keySet{trust: t}
+func (t *metadata) verify(ctx context.Context, token string, o *Options) (*gooidc.IDToken, error) {
+	keys := &keySet{metadata: t}
 	names := make([]string, len(t.algorithms))
 	for n, a := range t.algorithms {
 		names[n] = string(a)
 	}
 	checks := &gooidc.Config{SkipClientIDCheck: true, SupportedSigningAlgs: names, Now: o.Now}
 	id, err := gooidc.NewVerifier(o.Name, keys, checks).Verify(ctx, token)
-	if keys.unknown {
+	if keys.unknownKey {
 		// go-oidc does not wrap what its key set says.
 		return nil, errUnknownKey
 	}
@@ -169,8 +169,8 @@ func (t *trust) verify(ctx context.Context, token string, o *Options) (*gooidc.I
 // keySet verifies one token. go-oidc's key set would query the issuer for each token with an unknown key or
 // a wrong signature, and would trust a key that the issuer has withdrawn until a restart.
 type keySet struct {
-	*trust
-	unknown bool
+	*metadata
+	unknownKey bool
 }
 
 // VerifySignature implements gooidc.KeySet.
@@ -180,35 +180,35 @@ func (k *keySet) VerifySignature(_ context.Context, token string) ([]byte, error
 		return nil, err
 	}
 	header := signature.Signatures[0].Header
-	if !typed(header.ExtraHeaders[jose.HeaderType]) {
+	if !isAcceptedType(header.ExtraHeaders[jose.HeaderType]) {
 		return nil, errors.New("the token is not an ID token or access token")
 	}
-	k.unknown = true
+	k.unknownKey = true
 	for n := range k.keys {
 		key := &k.keys[n]
 		if header.KeyID != "" && key.KeyID != header.KeyID {
 			continue
 		}
-		k.unknown = header.KeyID == ""
+		k.unknownKey = header.KeyID == ""
 		if key.Algorithm != "" && key.Algorithm != header.Algorithm {
 			continue
 		}
 		if payload, err := signature.Verify(key.Key); err == nil {
-			k.unknown = false
+			k.unknownKey = false
 			return payload, nil
 		}
 	}
 	return nil, errors.New("the token's signature is invalid")
 }
 
-// bounded cuts answers off that are longer than any of an issuer's.
-type bounded struct{ http.RoundTripper }
+// limitedTransport cuts answers off that are longer than any of an issuer's.
+type limitedTransport struct{ http.RoundTripper }
 
 // RoundTrip implements http.RoundTripper.
-func (b bounded) RoundTrip(r *http.Request) (*http.Response, error) {
+func (b limitedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	response, err := b.RoundTripper.RoundTrip(r)
 	if err == nil {
-		response.Body = http.MaxBytesReader(nil, response.Body, maxDocument)
+		response.Body = http.MaxBytesReader(nil, response.Body, maxResponseBytes)
 	}
 	return response, err
 }

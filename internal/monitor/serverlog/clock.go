@@ -24,7 +24,7 @@ type clock struct {
 	yearless bool
 }
 
-func (d date) days() int64 {
+func (d date) unixDays() int64 {
 	return time.Date(d.year, time.Month(d.month), d.day, 0, 0, 0, 0, time.UTC).Unix() / day
 }
 
@@ -42,7 +42,7 @@ func (c *clock) advance(d date, second int) int64 {
 		c.today-- // two daemons wrote their lines out of order at midnight
 	}
 	if d.year != 0 {
-		c.confirm(d.days())
+		c.confirmDate(d.unixDays())
 	}
 	return c.now()
 }
@@ -58,13 +58,13 @@ func (c *clock) advanceYearless(d date) {
 	c.yearless = true
 }
 
-// confirm takes the real date of the current line. If the count of midnights was off, the server was stopped for days,
+// confirmDate takes the real date of the current line. If the count of midnights was off, the server was stopped for days,
 // or two files were joined. That most likely happened at the longest pause since the last date.
-func (c *clock) confirm(today int64) {
-	if off := today - c.today; off != 0 && c.dated {
-		shift(c.entries[c.longestPause():], off*day)
+func (c *clock) confirmDate(today int64) {
+	if drift := today - c.today; drift != 0 && c.dated {
+		shiftTimes(c.entries[c.longestPause():], drift*day)
 	} else if !c.dated {
-		shift(c.entries, off*day)
+		shiftTimes(c.entries, drift*day)
 	}
 	c.today = today
 	c.dated = true
@@ -90,7 +90,7 @@ func (c *clock) longestPause() int {
 	return found
 }
 
-func shift(entries []Entry, by int64) {
+func shiftTimes(entries []Entry, by int64) {
 	for i := range entries {
 		entries[i].At += by
 	}
@@ -104,7 +104,7 @@ func (c *clock) finish(written time.Time) {
 		c.addYears(written.Unix() + day)
 	case !c.dated:
 		days := (written.Unix() - int64(c.second) + day/2) / day
-		shift(c.entries, (days-c.today)*day)
+		shiftTimes(c.entries, (days-c.today)*day)
 	}
 }
 
@@ -113,7 +113,7 @@ func (c *clock) addYears(latest int64) {
 	first := time.Unix(latest, 0).UTC().Year() - int(c.today/yearDays)
 	withYear := func(at int64) int64 {
 		days := int(at / day)
-		return date{first + days/yearDays, days%yearDays/monthDays + 1, days%monthDays + 1}.days()*day + at%day
+		return date{first + days/yearDays, days%yearDays/monthDays + 1, days%monthDays + 1}.unixDays()*day + at%day
 	}
 	if withYear(c.now()) > latest {
 		first--

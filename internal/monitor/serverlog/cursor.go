@@ -64,8 +64,8 @@ func positionIn(head fileHead, offset int64) position {
 	return position{base64.RawURLEncoding.EncodeToString(sum[:9]), offset}
 }
 
-// isIn reports whether the position belongs to the file that begins with head.
-func (p position) isIn(head fileHead) bool {
+// belongsTo reports whether the position belongs to the file that begins with head.
+func (p position) belongsTo(head fileHead) bool {
 	if p.Offset <= head.hole || int64(len(head.text)) < min(p.Offset-head.hole, headBytes) {
 		return false
 	}
@@ -78,19 +78,19 @@ func (p position) isIn(head fileHead) bool {
 // offsetIn returns how far a file has been read, or 0 if the cursor doesn't know it.
 func (c cursor) offsetIn(head fileHead) (offset int64) {
 	for _, p := range c.Files {
-		if p.isIn(head) {
+		if p.belongsTo(head) {
 			offset = max(offset, p.Offset)
 		}
 	}
 	return offset
 }
 
-// advanced returns the cursor after a file has been read up to an offset.
-func (c cursor) advanced(head fileHead, offset int64) cursor {
+// withOffset returns the cursor after a file has been read up to an offset.
+func (c cursor) withOffset(head fileHead, offset int64) cursor {
 	if offset <= max(c.offsetIn(head), head.hole) {
 		return c
 	}
-	others := slices.DeleteFunc(slices.Clone(c.Files), func(p position) bool { return p.isIn(head) })
+	others := slices.DeleteFunc(slices.Clone(c.Files), func(p position) bool { return p.belongsTo(head) })
 	c.Files = append([]position{positionIn(head, offset)}, others[:min(len(others), MaxFollowed-1)]...)
 	return c
 }

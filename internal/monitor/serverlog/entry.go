@@ -20,8 +20,8 @@ type Kind uint8
 
 // The kinds of entries.
 const (
-	// tick is any other line. It only shows that the server was running.
-	tick Kind = iota
+	// otherLine is any other line. It only shows that the server was running.
+	otherLine Kind = iota
 	// Started means that a vendor daemon has started, and so has no seats checked out.
 	Started
 	// Reserved is a reservation that a daemon lists when it reads its options. The holder says whom it is for.
@@ -78,7 +78,7 @@ type Names struct {
 	holders  map[Holder]uint32
 }
 
-func (n *Names) feature(daemon, name string) uint32 {
+func (n *Names) featureIndex(daemon, name string) uint32 {
 	i, known := n.features[Feature{daemon, name}]
 	if !known {
 		if n.features == nil {
@@ -86,12 +86,12 @@ func (n *Names) feature(daemon, name string) uint32 {
 		}
 		i = uint32(len(n.Features)) //nolint:gosec // G115: memory runs out first
 		n.features[Feature{strings.Clone(daemon), strings.Clone(name)}] = i
-		n.Features = append(n.Features, Feature{printable(daemon), printable(name)})
+		n.Features = append(n.Features, Feature{toPrintable(daemon), toPrintable(name)})
 	}
 	return i
 }
 
-func (n *Names) holder(user, host string) uint32 {
+func (n *Names) holderIndex(user, host string) uint32 {
 	i, known := n.holders[Holder{user, host}]
 	if !known {
 		if n.holders == nil {
@@ -99,13 +99,13 @@ func (n *Names) holder(user, host string) uint32 {
 		}
 		i = uint32(len(n.Holders)) //nolint:gosec // G115: memory runs out first
 		n.holders[Holder{strings.Clone(user), strings.Clone(host)}] = i
-		n.Holders = append(n.Holders, Holder{printable(user), printable(host)})
+		n.Holders = append(n.Holders, Holder{toPrintable(user), toPrintable(host)})
 	}
 	return i
 }
 
-// printable decodes a text by itself, because clients send names in their own encodings.
-func printable(text string) string {
+// toPrintable decodes a text by itself, because clients send names in their own encodings.
+func toPrintable(text string) string {
 	if !utf8.ValidString(text) {
 		text, _ = charmap.Windows1252.NewDecoder().String(text) // every byte has a character
 	}

@@ -18,22 +18,22 @@ const maxLine = 64 << 10
 // MaxExamples is how many unreadable lines a Damage quotes.
 const MaxExamples = 5
 
-// Damage describes the lines that could not be read.
-type Damage struct {
+// UnreadableLines describes the lines that could not be read.
+type UnreadableLines struct {
 	Lines int
 	// Examples are the first of them, each with its place.
 	Examples []string
 }
 
-func (d *Damage) add(file, unit string, position int64, raw string) {
+func (d *UnreadableLines) add(file, unit string, position int64, raw string) {
 	d.Lines++
 	if len(d.Examples) < MaxExamples {
-		d.Examples = append(d.Examples, fmt.Sprintf("%s, %s %d: %.100q", file, unit, position, printable(raw)))
+		d.Examples = append(d.Examples, fmt.Sprintf("%s, %s %d: %.100q", file, unit, position, toPrintable(raw)))
 	}
 }
 
-// unpacked returns a file's content, and whether it was compressed with gzip.
-func unpacked(file io.Reader) (io.Reader, bool, error) {
+// decompress returns a file's content, and whether it was compressed with gzip.
+func decompress(file io.Reader) (io.Reader, bool, error) {
 	buffered := bufio.NewReader(file)
 	if start, _ := buffered.Peek(2); !bytes.Equal(start, []byte{0x1f, 0x8b}) { // an error comes again with the text
 		return buffered, false, nil
@@ -67,75 +67,75 @@ func eachLine(r io.Reader, complete bool, visit func(raw string, end int64) erro
 	}
 }
 
-// parser turns the lines of one file into entries.
-type parser struct {
+// debugParser turns the lines of one file into entries.
+type debugParser struct {
 	clock
 	names *Names
 	// recognised counts the lines that begin like those of a log. rlm says of which format they are.
 	recognised int
 	rlm        bool
-	// stamped is true if the file has one of FlexNet's six-hourly TIMESTAMP lines.
-	stamped bool
-	// denial is the index after that of an RLM denial whose reason comes in the next line, or 0.
-	denial int
+	// hasTimestamps is true if the file has one of FlexNet's six-hourly TIMESTAMP lines.
+	hasTimestamps bool
+	// pendingDenial is the index after that of an RLM denial whose reason comes in the next line, or 0.
+	pendingDenial int
 	// suites, unless it is nil, collects the components of each suite. listing is the suite whose list is being read.
-	suites  map[Feature]map[string]bool
-	listing Feature
+	suites       map[Feature]map[string]bool
+	currentSuite Feature
 	// announcements counts FlexNet's banners and rereads. listedAfter has that count at each daemon's last list of
 	// features.
 	announcements int
 	listedAfter   map[uint32]int
 }
 
-// take adds at most one entry for a line. It reports false if the line can't be read.
-func (p *parser) take(raw string) bool {
+// parseLine adds at most one entry for a line. It reports false if the line can't be read.
+func (p *debugParser) parseLine(raw string) bool {
 	l, ok := splitLine(raw)
 	if !ok || p.recognised > 0 && (l.rlm != p.rlm || l.rlm && (l.date.year == 0) != p.yearless) {
 		return raw == "" || strings.HasPrefix(raw, "Shut down FlexNet ")
 	}
 	p.recognised = p.recognised + 1
 	p.rlm = l.rlm
-	if p.denial > 0 && strings.Contains(raw, "All licenses in use") {
-		p.entries[p.denial-1].Kind = NoSeat
+	if p.pendingDenial > 0 && strings.Contains(raw, "All licenses in use") {
+		p.entries[p.pendingDenial-1].Kind = NoSeat
 	}
-	p.denial = 0
+	p.pendingDenial = 0
 	kind, rest := l.kind()
-	if kind == tick {
-		p.takeOther(l)
+	if kind == otherLine {
+		p.parseOther(l)
 		return true
 	}
 	r, ok := l.readRequest(rest)
 	if !ok {
 		return false
 	}
-	p.takeRequest(l, kind, r)
+	p.addRequest(l, kind, r)
 	return true
 }
 
-func (p *parser) takeOther(l line) {
+func (p *debugParser) parseOther(l line) {
 	if l.date.month == 0 {
 		l.date = l.dateInText()
 	}
-	p.stamped = p.stamped || strings.HasPrefix(l.text, "TIMESTAMP ")
-	p.takeComponents(l)
+	p.hasTimestamps = p.hasTimestamps || strings.HasPrefix(l.text, "TIMESTAMP ")
+	p.parseComponents(l)
 	e := Entry{At: p.advance(l.date, l.second)}
 	var feature string
 	if m := reservation().FindStringSubmatch(l.text); m != nil && len(l.text) <= maxName {
 		e.Kind = Reserved
 		feature = m[2]
-		e.Seats, e.Holder = max(seatCount(m[1]), 1), p.names.holder(m[3], "")
+		e.Seats, e.Holder = max(parseSeats(m[1]), 1), p.names.holderIndex(m[3], "")
 	} else if p.startsDaemon(l) {
 		e.Kind = Started
 	} else if n := len(p.entries); n > 0 && p.entries[n-1].At == e.At {
 		return
 	}
-	e.Feature = p.names.feature(l.daemon, feature)
+	e.Feature = p.names.featureIndex(l.daemon, feature)
 	p.entries = append(p.entries, e)
 }
 
 // startsDaemon reports whether a line is the first sign of a vendor daemon's start. FlexNet also writes "Server started
 // on" after it has reread the license file, which frees no seats.
-func (p *parser) startsDaemon(l line) bool {
+func (p *debugParser) startsDaemon(l line) bool {
 	isBanner := banner().MatchString(l.text)
 	if isBanner || strings.HasPrefix(l.text, "Rereading license") {
 		p.announcements++
@@ -143,55 +143,55 @@ func (p *parser) startsDaemon(l line) bool {
 	if !strings.HasPrefix(l.text, "Server started on") {
 		return isBanner
 	}
-	daemon := p.names.feature(l.daemon, "")
+	daemon := p.names.featureIndex(l.daemon, "")
 	announced := p.listedAfter[daemon] < p.announcements
 	p.listedAfter[daemon] = p.announcements
 	return l.rlm || !announced
 }
 
-// takeComponents reads the lists that FlexNet writes when it starts, as in "suite (consisting of: a b)". A list can
+// parseComponents reads the lists that FlexNet writes when it starts, as in "suite (consisting of: a b)". A list can
 // take several lines.
-func (p *parser) takeComponents(l line) {
+func (p *debugParser) parseComponents(l line) {
 	before, text, begins := strings.Cut(l.text, " (consisting of:")
 	switch {
-	case p.suites == nil, !begins && (p.listing.Name == "" || p.listing.Daemon != l.daemon):
+	case p.suites == nil, !begins && (p.currentSuite.Name == "" || p.currentSuite.Daemon != l.daemon):
 		return
 	case begins:
-		p.listing = p.names.Features[p.names.feature(l.daemon, before[strings.LastIndexAny(before, " \t")+1:])]
+		p.currentSuite = p.names.Features[p.names.featureIndex(l.daemon, before[strings.LastIndexAny(before, " \t")+1:])]
 	default:
 		text = l.text
 	}
-	if p.suites[p.listing] == nil {
-		p.suites[p.listing] = map[string]bool{}
+	if p.suites[p.currentSuite] == nil {
+		p.suites[p.currentSuite] = map[string]bool{}
 	}
 	text, _, ends := strings.Cut(text, ")")
 	for name := range strings.FieldsSeq(text) {
-		p.suites[p.listing][p.names.Features[p.names.feature(l.daemon, name)].Folded().Name] = true
+		p.suites[p.currentSuite][p.names.Features[p.names.featureIndex(l.daemon, name)].Folded().Name] = true
 	}
 	if ends {
-		p.listing = Feature{}
+		p.currentSuite = Feature{}
 	}
 }
 
-func (p *parser) takeRequest(l line, kind Kind, r request) {
+func (p *debugParser) addRequest(l line, kind Kind, r request) {
 	if !kind.IsDenial() && kind != Added {
 		r.seats = max(r.seats, 1)
 	}
 	at := p.advance(l.date, l.second)
 	p.entries = append(p.entries, Entry{
-		At: at, Kind: kind, Feature: p.names.feature(l.daemon, r.feature), Holder: p.names.holder(r.user, r.host),
+		At: at, Kind: kind, Feature: p.names.featureIndex(l.daemon, r.feature), Holder: p.names.holderIndex(r.user, r.host),
 		Seats: uint32(r.seats), //nolint:gosec // G115: at most maxSeats
 	})
 	if l.rlm && kind == Denied {
-		p.denial = len(p.entries)
+		p.pendingDenial = len(p.entries)
 	}
 }
 
 // otherArchive matches the beginning of a file in zip, bzip2, 7z or xz format.
 var otherArchive = lazy.Regexp(`^(PK\x03|BZh\d|7z|.7zXZ)`)
 
-// notALog returns the error for a file in which no line is one of a debug log.
-func notALog(name, firstLine string) error {
+// notALogError returns the error for a file in which no line is one of a debug log.
+func notALogError(name, firstLine string) error {
 	what := "is not a debug log of FlexNet or RLM"
 	switch {
 	case otherArchive().MatchString(firstLine):
@@ -207,7 +207,7 @@ func notALog(name, firstLine string) error {
 		return fmt.Errorf("%s is a server's status, and not its debug log; for a report, put --status before it", name)
 	}
 	return fmt.Errorf("%s %s: line 1 is %.60q, and no line looks like "+
-		`'9:05:01 (daemon) OUT: "solver" ann@ws-1'`, name, what, printable(firstLine))
+		`'9:05:01 (daemon) OUT: "solver" ann@ws-1'`, name, what, toPrintable(firstLine))
 }
 
 const (
@@ -220,9 +220,9 @@ const (
 // markSubstitutes finds the denials that kept nobody from working: the program tries several features, such as a
 // product and then a suite that contains it, and stops at the first that it gets.
 func markSubstitutes(entries []Entry) {
-	type asker struct{ holder, feature uint32 }
+	type requester struct{ holder, feature uint32 }
 	nextOut := map[uint32]Entry{}
-	nextDenial := map[asker]int64{}
+	nextDenial := map[requester]int64{}
 	for i := len(entries) - 1; i >= 0; i-- {
 		e := &entries[i]
 		if e.Kind == Out {
@@ -232,11 +232,11 @@ func markSubstitutes(entries []Entry) {
 			continue
 		}
 		out, served := nextOut[e.Holder]
-		again, retried := nextDenial[asker{e.Holder, e.Feature}]
-		if served && out.Feature != e.Feature && out.At-e.At <= substituteWithin && (!retried || again-e.At > retryWithin) {
+		retryAt, retried := nextDenial[requester{e.Holder, e.Feature}]
+		if served && out.Feature != e.Feature && out.At-e.At <= substituteWithin && (!retried || retryAt-e.At > retryWithin) {
 			e.Kind = Substituted
 		} else {
-			nextDenial[asker{e.Holder, e.Feature}] = e.At
+			nextDenial[requester{e.Holder, e.Feature}] = e.At
 		}
 	}
 }

@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// firstLook is how much of a file's end the first run reads, to learn whose log it is.
-	firstLook = 1 << 20
+	// initialTailBytes is how much of a file's end the first run reads, to learn whose log it is.
+	initialTailBytes = 1 << 20
 	// SilentAfter is for how long a log can go unwritten before it is taken to be the wrong one.
 	SilentAfter = maxSilence * time.Second
 )
@@ -29,7 +29,7 @@ type News struct {
 	Names
 	// Entries have their real times, in the order of each file.
 	Entries    []Entry
-	Unreadable Damage
+	Unreadable UnreadableLines
 	// From is the cursor that Follow was given. First is true if that was none, so that there are no entries.
 	From  string
 	First bool
@@ -37,17 +37,17 @@ type News struct {
 	Written time.Time
 
 	before, after cursor
-	stretches     []stretch
-	// starts has the offset of each entry's line.
-	starts []int64
-	now    time.Time
+	segments      []segment
+	// lineOffsets has the offset of each entry's line.
+	lineOffsets []int64
+	now         time.Time
 }
 
-// stretch is the new part of one file. Its entries end before the index until.
-type stretch struct {
-	head  fileHead
-	end   int64
-	until int
+// segment is the new part of one file. Its entries end before the index until.
+type segment struct {
+	head      fileHead
+	endOffset int64
+	endIndex  int
 }
 
 type logFile struct {
@@ -84,7 +84,7 @@ func Follow(patterns []string, from string, now time.Time) (*News, error) {
 		if f.written.UnixNano() < n.before.Written {
 			continue
 		}
-		if err := n.read(f); err != nil {
+		if err := n.readFile(f); err != nil {
 			return nil, err
 		}
 	}
@@ -108,11 +108,11 @@ func (n *News) CursorBefore(index int) string {
 	}
 	c := n.before
 	c.Daemons = n.after.Daemons
-	for _, x := range n.stretches {
-		if index < x.until {
-			return c.advanced(x.head, n.starts[index]).String()
+	for _, x := range n.segments {
+		if index < x.endIndex {
+			return c.withOffset(x.head, n.lineOffsets[index]).String()
 		}
-		c = c.advanced(x.head, x.end)
+		c = c.withOffset(x.head, x.endOffset)
 	}
 	return c.String()
 }
@@ -157,8 +157,8 @@ func suffixOf(name string, matching []string) string {
 	return suffix
 }
 
-// read takes the new lines of one file.
-func (n *News) read(f logFile) error {
+// readFile takes the new lines of one file.
+func (n *News) readFile(f logFile) error {
 	file, err := os.Open(f.name)
 	if errors.Is(err, os.ErrNotExist) || err != nil && f.rotated() {
 		return nil // it is being rotated, or belongs to somebody else
@@ -166,16 +166,16 @@ func (n *News) read(f logFile) error {
 		return err
 	}
 	defer func() { _ = file.Close() }() // it was only read
-	content, packed, err := unpacked(file)
+	content, compressed, err := decompress(file)
 	buffered := bufio.NewReaderSize(content, maxLine)
 	var head fileHead
 	if err == nil {
 		head, err = readHead(buffered)
 	}
-	start, wanted := n.startIn(f, head, packed)
+	start, wanted := n.startOffset(f, head, compressed)
 	switch {
 	case err != nil || !wanted:
-	case packed:
+	case compressed:
 		if _, err = io.CopyN(io.Discard, buffered, start-head.hole); err == nil {
 			err = n.parse(f, buffered, head, start)
 		}
@@ -188,14 +188,14 @@ func (n *News) read(f logFile) error {
 	return nil
 }
 
-// startIn returns the offset of a file's first new line, and false if the file can't have any.
-func (n *News) startIn(f logFile, head fileHead, packed bool) (int64, bool) {
+// startOffset returns the offset of a file's first new line, and false if the file can't have any.
+func (n *News) startOffset(f logFile, head fileHead, compressed bool) (int64, bool) {
 	if offset := n.after.offsetIn(head); offset > 0 {
 		return offset, true
 	}
 	olderCopy := n.before.offsetIn(head) > 0
 	ours := !f.rotated() || rotationSuffix().MatchString(f.suffix)
-	return head.hole, ours && !olderCopy && (!packed || !n.First && f.written.UnixNano() > n.before.Written)
+	return head.hole, ours && !olderCopy && (!compressed || !n.First && f.written.UnixNano() > n.before.Written)
 }
 
 func (n *News) readFrom(f logFile, file *os.File, head fileHead, start int64) error {
@@ -204,18 +204,18 @@ func (n *News) readFrom(f logFile, file *os.File, head fileHead, start int64) er
 		return err
 	}
 	if n.First {
-		start = max(start, size-firstLook)
+		start = max(start, size-initialTailBytes)
 	}
 	return n.parse(f, io.NewSectionReader(file, start, max(size-start, 0)), head, start)
 }
 
 func (n *News) parse(f logFile, content io.Reader, head fileHead, start int64) error {
-	p := &parser{names: &n.Names, listedAfter: map[uint32]int{}}
+	p := &debugParser{names: &n.Names, listedAfter: map[uint32]int{}}
 	end := start
 	lines := 0
 	var starts []int64
 	err := eachLine(content, false, func(raw string, read int64) error {
-		if !p.take(raw) && !n.First {
+		if !p.parseLine(raw) && !n.First {
 			n.Unreadable.add(f.name, "at byte", end, raw)
 		}
 		if len(p.entries) > len(starts) {
@@ -230,30 +230,30 @@ func (n *News) parse(f logFile, content io.Reader, head fileHead, start int64) e
 	}
 	if n.First && lines > 0 && p.recognised == 0 {
 		firstLine, _, _ := bytes.Cut(head.text, []byte("\n"))
-		return notALog(f.name, string(bytes.TrimSpace(firstLine)))
+		return notALogError(f.name, string(bytes.TrimSpace(firstLine)))
 	}
 	for _, e := range p.entries {
 		if e.Kind == Out {
 			n.after.addDaemon(n.Features[e.Feature].Daemon)
 		}
 	}
-	n.after = n.after.advanced(head, end)
+	n.after = n.after.withOffset(head, end)
 	if !n.First && len(p.entries) > 0 {
 		p.finish(f.written)
-		n.date(p.entries, f.written)
+		n.assignTimes(p.entries, f.written)
 		n.Entries = append(n.Entries, p.entries...)
-		n.starts = append(n.starts, starts...)
+		n.lineOffsets = append(n.lineOffsets, starts...)
 	}
-	n.stretches = append(n.stretches, stretch{head, end, len(n.Entries)})
+	n.segments = append(n.segments, segment{head, end, len(n.Entries)})
 	return nil
 }
 
-// date takes the last line to be as old as the file. That needs neither a date in the log nor its time zone.
-func (n *News) date(entries []Entry, written time.Time) {
+// assignTimes takes the last line to be as old as the file. That needs neither a date in the log nor its time zone.
+func (n *News) assignTimes(entries []Entry, written time.Time) {
 	if written.UnixNano() == n.before.Written || written.After(n.now) {
 		// Windows doesn't always update the time of a file that stays open.
 		written = n.now
 	}
-	settle(entries, nil)
-	shift(entries, written.Unix()-entries[len(entries)-1].At)
+	normaliseTimes(entries, nil)
+	shiftTimes(entries, written.Unix()-entries[len(entries)-1].At)
 }

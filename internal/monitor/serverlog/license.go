@@ -41,7 +41,7 @@ func (f Feature) Folded() Feature { return Feature{strings.ToLower(f.Daemon), st
 
 type licenseSet map[Feature]*License
 
-func (set licenseSet) of(f Feature) *License {
+func (set licenseSet) getOrAdd(f Feature) *License {
 	if set[f.Folded()] == nil {
 		set[f.Folded()] = &License{
 			Feature: f, Expiries: map[time.Time]uint64{}, Components: map[string]uint64{}, PerFile: map[string]uint64{},
@@ -53,20 +53,20 @@ func (set licenseSet) of(f Feature) *License {
 // Licenses returns the counted licenses at a time, in order of name. A license file overrides what the logs list.
 func (l *Log) Licenses(at time.Time) []*License {
 	set := licenseSet{}
-	for _, x := range l.linesInForce(at) {
-		set.of(x.Feature).add(x, at)
+	for _, line := range l.effectiveLines(at) {
+		set.getOrAdd(line.Feature).add(line, at)
 	}
 	for suite, components := range l.suites {
-		x := set.of(suite)
-		x.Suite = x.Suite || len(x.Components) == 0
+		license := set.getOrAdd(suite)
+		license.Suite = license.Suite || len(license.Components) == 0
 		for name := range components {
-			x.Components[name] = max(x.Components[name], 1)
+			license.Components[name] = max(license.Components[name], 1)
 		}
 	}
-	for _, reported := range l.reported {
+	for _, reported := range l.reportLogs {
 		for product, seats := range reported.products {
-			x := set.of(product)
-			x.Seats = cmp.Or(x.Seats, min(seats, maxSeats))
+			license := set.getOrAdd(product)
+			license.Seats = cmp.Or(license.Seats, min(seats, maxSeats))
 		}
 	}
 	return slices.SortedFunc(maps.Values(set), func(a, b *License) int {
@@ -74,19 +74,19 @@ func (l *Log) Licenses(at time.Time) []*License {
 	})
 }
 
-func (x licenseLine) hasExpired(at time.Time) bool {
-	return !x.lastDay.IsZero() && at.Format(time.DateOnly) > x.lastDay.Format(time.DateOnly)
+func (line licenseLine) hasExpired(at time.Time) bool {
+	return !line.lastDay.IsZero() && at.Format(time.DateOnly) > line.lastDay.Format(time.DateOnly)
 }
 
-// linesInForce leaves out the lines that are uncounted, superseded or yet to start, and all but one FEATURE line of
+// effectiveLines leaves out the lines that are uncounted, superseded or yet to start, and all but one FEATURE line of
 // each feature. It keeps superseded PACKAGE lines, because the log may still have their components.
-func (l *Log) linesInForce(at time.Time) []licenseLine {
+func (l *Log) effectiveLines(at time.Time) []licenseLine {
 	lines := l.startedLines(at)
 	superseded := map[Feature]int64{}
-	for _, x := range lines {
-		for _, name := range x.supersedes() {
-			f := Feature{x.Daemon, name}.Folded()
-			superseded[f] = max(superseded[f], x.issued.Unix())
+	for _, line := range lines {
+		for _, name := range line.supersedes() {
+			f := Feature{line.Daemon, name}.Folded()
+			superseded[f] = max(superseded[f], line.issued.Unix())
 		}
 	}
 	// FlexNet sorts the lines in this way before it takes the first FEATURE line.
@@ -95,11 +95,11 @@ func (l *Log) linesInForce(at time.Time) []licenseLine {
 	})
 	var kept []licenseLine
 	taken := map[Feature]bool{}
-	for _, x := range lines {
-		f := x.Folded()
-		single := x.keyword == "FEATURE" && !x.hasExpired(at)
-		if x.keyword == "PACKAGE" || x.seats > 0 && max(x.issued.Unix(), 0) >= superseded[f] && (!single || !taken[f]) {
-			kept = append(kept, x)
+	for _, line := range lines {
+		f := line.Folded()
+		single := line.keyword == "FEATURE" && !line.hasExpired(at)
+		if line.keyword == "PACKAGE" || line.seats > 0 && max(line.issued.Unix(), 0) >= superseded[f] && (!single || !taken[f]) {
+			kept = append(kept, line)
 			taken[f] = taken[f] || single
 		}
 	}
@@ -110,42 +110,42 @@ func (l *Log) linesInForce(at time.Time) []licenseLine {
 // without a valid license keeps those that start next.
 func (l *Log) startedLines(at time.Time) []licenseLine {
 	first := map[Feature]time.Time{}
-	for _, x := range l.licenseLines {
-		if start, found := first[x.Folded()]; x.seats > 0 && !x.hasExpired(at) && (!found || x.start.Before(start)) {
-			first[x.Folded()] = x.start
+	for _, line := range l.licenseLines {
+		if start, found := first[line.Folded()]; line.seats > 0 && !line.hasExpired(at) && (!found || line.start.Before(start)) {
+			first[line.Folded()] = line.start
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(l.licenseLines), func(x licenseLine) bool {
-		return x.start.After(at) && x.start.After(first[x.Folded()])
+	return slices.DeleteFunc(slices.Clone(l.licenseLines), func(line licenseLine) bool {
+		return line.start.After(at) && line.start.After(first[line.Folded()])
 	})
 }
 
-func (l *License) add(x licenseLine, at time.Time) {
-	if x.keyword == "PACKAGE" {
-		l.Suite = l.Suite || strings.HasPrefix(strings.ToUpper(x.options["OPTIONS"]), "SUITE")
-		for component := range strings.FieldsSeq(strings.ToLower(x.options["COMPONENTS"])) {
+func (l *License) add(line licenseLine, at time.Time) {
+	if line.keyword == "PACKAGE" {
+		l.Suite = l.Suite || strings.HasPrefix(strings.ToUpper(line.options["OPTIONS"]), "SUITE")
+		for component := range strings.FieldsSeq(strings.ToLower(line.options["COMPONENTS"])) {
 			parts := strings.Split(component+"::", ":") // the name, the version and the seats
-			l.Components[parts[0]] = cmp.Or(l.Components[parts[0]], uint64(seatCount(parts[2])), 1)
+			l.Components[parts[0]] = cmp.Or(l.Components[parts[0]], uint64(parseSeats(parts[2])), 1)
 		}
 		return
 	}
 	if l.Seats == 0 {
-		l.Sharing = x.sharing()
+		l.Sharing = line.sharing()
 	}
-	if x.hasExpired(at) {
-		l.Expired = slices.MaxFunc([]time.Time{l.Expired, x.lastDay}, time.Time.Compare)
+	if line.hasExpired(at) {
+		l.Expired = slices.MaxFunc([]time.Time{l.Expired, line.lastDay}, time.Time.Compare)
 		return
 	}
-	if rule := x.sharing(); rule == nil || l.Sharing != nil && *rule != *l.Sharing {
+	if rule := line.sharing(); rule == nil || l.Sharing != nil && *rule != *l.Sharing {
 		l.Sharing = nil
 	}
-	l.Seats = min(l.Seats+x.seats, maxSeats)
-	for name := range x.files {
-		l.PerFile[name] += x.seats
+	l.Seats = min(l.Seats+line.seats, maxSeats)
+	for name := range line.files {
+		l.PerFile[name] += line.seats
 	}
-	if x.lastDay.IsZero() {
-		l.Permanent += x.seats
+	if line.lastDay.IsZero() {
+		l.Permanent += line.seats
 	} else {
-		l.Expiries[x.lastDay] += x.seats
+		l.Expiries[line.lastDay] += line.seats
 	}
 }

@@ -39,16 +39,16 @@ func LicenseDate(text string) (time.Time, bool) {
 		return at, err == nil
 	}
 	// Vendors write the year 0 or 1900 for never, or a year that nobody will see.
-	if year := count(m[2]); year < 1970 || year > 2199 {
+	if year := parseCount(m[2]); year < 1970 || year > 2199 {
 		return time.Time{}, true
 	}
 	at, err := time.Parse("2-Jan-2006", m[0])
 	return at, err == nil
 }
 
-// statements joins the continued lines of a license file, and visits each result with its line number. FlexNet ends
+// eachStatement joins the continued lines of a license file, and visits each result with its line number. FlexNet ends
 // a continued line with a backslash, while RLM continues until the next keyword.
-func statements(text string, visit func(number int, fields []string)) {
+func eachStatement(text string, visit func(number int, fields []string)) {
 	lines := strings.Split(text, "\n")
 	continues := func(i int) bool {
 		return strings.HasSuffix(lines[i-1], `\`) ||
@@ -62,14 +62,14 @@ func statements(text string, visit func(number int, fields []string)) {
 		for i+1 < len(lines) && continues(i+1) {
 			i++
 		}
-		visit(first+1, quotedFields(printable(strings.ReplaceAll(strings.Join(lines[first:i+1], " "), `\`, " "))))
+		visit(first+1, quotedFields(toPrintable(strings.ReplaceAll(strings.Join(lines[first:i+1], " "), `\`, " "))))
 	}
 }
 
 // readLicenseFile adds the licenses in a text, and reports whether there were any.
 func (l *Log) readLicenseFile(name, text string) (found bool) {
 	rlm := false
-	statements(text, func(number int, fields []string) {
+	eachStatement(text, func(number int, fields []string) {
 		keyword := strings.ToUpper(fields[0])
 		rlm = rlm || fields[0] == "ISV"
 		if rlm && keyword == "FEATURE" {
@@ -78,66 +78,66 @@ func (l *Log) readLicenseFile(name, text string) (found bool) {
 		if !slices.Contains([]string{"FEATURE", "INCREMENT", "LICENSE", "PACKAGE"}, keyword) {
 			return
 		}
-		x, ok := readLicenseLine(keyword, fields)
-		whole := strings.Join(fields, " ")
+		license, ok := readLicenseLine(keyword, fields)
+		statement := strings.Join(fields, " ")
 		switch {
 		case !ok && keyword == fields[0]: // anything else is the text of the vendor's e-mail
-			l.Unreadable.add(name, "line", int64(number), whole)
-		case l.licenseTexts[whole] != nil:
-			l.licenseTexts[whole][name] = true
+			l.Unreadable.add(name, "line", int64(number), statement)
+		case l.licenseTexts[statement] != nil:
+			l.licenseTexts[statement][name] = true
 		case ok:
-			x.files = map[string]bool{name: true}
-			l.licenseTexts[whole] = x.files
-			l.licenseLines = append(l.licenseLines, x)
+			license.files = map[string]bool{name: true}
+			l.licenseTexts[statement] = license.files
+			l.licenseLines = append(l.licenseLines, license)
 		}
 		found = found || ok
 	})
 	return found
 }
 
-func readLicenseLine(keyword string, fields []string) (x licenseLine, ok bool) {
+func readLicenseLine(keyword string, fields []string) (license licenseLine, ok bool) {
 	if len(fields) < 4 || max(len(fields[1]), len(fields[2])) > maxName {
-		return x, false
+		return license, false
 	}
-	x = licenseLine{Feature: Feature{Name: fields[1], Daemon: fields[2]}, keyword: keyword}
-	x.options = map[string]string{}
+	license = licenseLine{Feature: Feature{Name: fields[1], Daemon: fields[2]}, keyword: keyword}
+	license.options = map[string]string{}
 	if keyword == "LICENSE" {
-		x.Name, x.Daemon = x.Daemon, x.Name
+		license.Name, license.Daemon = license.Daemon, license.Name
 	}
 	for _, field := range fields[3:] {
 		key, value, _ := strings.Cut(field, "=")
-		x.options[strings.ToUpper(key)] = strings.Trim(value, `"`)
+		license.options[strings.ToUpper(key)] = strings.Trim(value, `"`)
 	}
-	x.version, _ = strconv.ParseFloat(fields[3], 64) // a package needs no version
-	x.start, _ = LicenseDate(x.options["START"])
-	x.issued, _ = LicenseDate(cmp.Or(x.options["ISSUED"], x.options["START"]))
+	license.version, _ = strconv.ParseFloat(fields[3], 64) // a package needs no version
+	license.start, _ = LicenseDate(license.options["START"])
+	license.issued, _ = LicenseDate(cmp.Or(license.options["ISSUED"], license.options["START"]))
 	if keyword == "PACKAGE" || len(fields) < 6 {
-		return x, x.options["COMPONENTS"] != ""
+		return license, license.options["COMPONENTS"] != ""
 	}
-	x.seats = uint64(seatCount(fields[5]))
-	x.lastDay, ok = LicenseDate(fields[4])
-	return x, ok && licenseCount().MatchString(fields[5])
+	license.seats = uint64(parseSeats(fields[5]))
+	license.lastDay, ok = LicenseDate(fields[4])
+	return license, ok && licenseCount().MatchString(fields[5])
 }
 
 // supersedes returns the features whose earlier licenses the line replaces.
-func (x licenseLine) supersedes() []string {
+func (license licenseLine) supersedes() []string {
 	option := "SUPERSEDE"
-	if x.keyword == "LICENSE" {
+	if license.keyword == "LICENSE" {
 		option = "REPLACE"
 	}
-	names, found := x.options[option]
-	if !found || x.keyword == "PACKAGE" {
+	names, found := license.options[option]
+	if !found || license.keyword == "PACKAGE" {
 		return nil
 	}
-	return strings.Fields(strings.ReplaceAll(cmp.Or(names, x.Name), ",", " "))
+	return strings.Fields(strings.ReplaceAll(cmp.Or(names, license.Name), ",", " "))
 }
 
 // sharing returns nil if the rule depends only on details that a log doesn't have, such as the display.
-func (x licenseLine) sharing() *Sharing {
-	rule := strings.ToUpper(cmp.Or(x.options["SUITE_DUP_GROUP"], x.options["DUP_GROUP"], x.options["SHARE"], "NONE"))
+func (license licenseLine) sharing() *Sharing {
+	rule := strings.ToUpper(cmp.Or(license.options["SUITE_DUP_GROUP"], license.options["DUP_GROUP"], license.options["SHARE"], "NONE"))
 	letters, limit, _ := strings.Cut(rule, ":")
 	s := &Sharing{
-		Shared: letters != "NONE", Limit: uint64(seatCount(limit)),
+		Shared: letters != "NONE", Limit: uint64(parseSeats(limit)),
 		User: strings.Contains(letters, "U"), Host: strings.Contains(letters, "H"),
 		Display: strings.Contains(letters, "D"),
 	}

@@ -42,7 +42,7 @@ func FuzzLicenseFile(f *testing.F) {
 		}
 		twice := mustRead(t, text, text, flex("9:00:00 ann")).Licenses(written)
 		for i, x := range once.Licenses(written) {
-			if x.Seats > maxSeats || x.Seats != twice[i].Seats || x.Name != printable(x.Name) {
+			if x.Seats > maxSeats || x.Seats != twice[i].Seats || x.Name != toPrintable(x.Name) {
 				t.Fatalf("%+v, and %+v from two copies", x, twice[i])
 			}
 		}

@@ -40,8 +40,8 @@ type line struct {
 	rlm          bool
 }
 
-// numbers reads up to three numbers between separators, and returns how many it found.
-func numbers(text string, separator byte) (found [3]int, n int) {
+// parseNumbers reads up to three numbers between separators, and returns how many it found.
+func parseNumbers(text string, separator byte) (found [3]int, n int) {
 	digits := 0
 	for i := range len(text) {
 		switch c := text[i]; {
@@ -77,15 +77,15 @@ func splitLine(raw string) (l line, ok bool) {
 		}
 		stamp = strings.TrimSuffix(strings.TrimSpace(stamp[i+1:]), "Z")
 	}
-	clock, n := numbers(stamp, ':')
+	clock, n := parseNumbers(stamp, ':')
 	l.second = 3600*clock[0] + 60*clock[1] + clock[2]
 	return l, (n == 3 || n == 2 && l.rlm) && clock[0] < 24 && clock[1] < 60 && clock[2] <= 60
 }
 
 func (l *line) readDate(text string) bool {
-	if iso, n := numbers(text, '-'); n == 3 {
+	if iso, n := parseNumbers(text, '-'); n == 3 {
 		l.date = date{iso[0], iso[1], iso[2]}
-	} else if american, n := numbers(text, '/'); n >= 2 {
+	} else if american, n := parseNumbers(text, '/'); n >= 2 {
 		l.date = date{american[2], american[0], american[1]}
 		l.rlm = true
 	}
@@ -103,7 +103,7 @@ func (l *line) dateInText() (d date) {
 	switch {
 	case strings.HasPrefix(l.text, "TIMESTAMP ") || strings.Contains(l.text, " started on "):
 		if m := numericDate().FindStringSubmatch(l.text); m != nil {
-			american, _ := numbers(m[1], '/')
+			american, _ := parseNumbers(m[1], '/')
 			d = date{american[2], american[0], american[1]}
 		}
 	case strings.Contains(l.text, "Time: "):
@@ -144,7 +144,7 @@ func (l *line) kind() (Kind, string) {
 		}
 		return Denied, rest
 	}
-	return tick, ""
+	return otherLine, ""
 }
 
 // request is who a line is about.
@@ -160,9 +160,9 @@ func (l *line) readRequest(text string) (r request, ok bool) {
 	// A denial can begin with its count, and RLM's check-in with a reason.
 	if inner, found := strings.CutPrefix(text, "("); found {
 		inner, text, _ = strings.Cut(inner, ") ")
-		r.seats = count(inner)
-	} else if first, rest, _ := strings.Cut(text, " "); !l.rlm && count(first) > 0 {
-		r.seats = count(first)
+		r.seats = parseCount(inner)
+	} else if first, rest, _ := strings.Cut(text, " "); !l.rlm && parseCount(first) > 0 {
+		r.seats = parseCount(first)
 		text = rest
 	}
 	r.feature, text = l.cutFeature(text)
@@ -202,18 +202,18 @@ func seatsIn(text string) int {
 		}
 		from, to, grew := strings.Cut(before[strings.LastIndexByte(before, '(')+1:], "->")
 		switch {
-		case !strings.HasPrefix(strings.TrimPrefix(after, "s"), ")") || count(from) == 0:
+		case !strings.HasPrefix(strings.TrimPrefix(after, "s"), ")") || parseCount(from) == 0:
 			text = after
 		case grew:
-			return max(count(to)-count(from), 0)
+			return max(parseCount(to)-parseCount(from), 0)
 		default:
-			return count(from)
+			return parseCount(from)
 		}
 	}
 }
 
-// count returns 0 for a text that is not a number.
-func count(text string) int {
+// parseCount returns 0 for a text that is not a number.
+func parseCount(text string) int {
 	if text == "" || text[0] < '0' || text[0] > '9' {
 		return 0
 	}
@@ -221,7 +221,7 @@ func count(text string) int {
 	return min(n, maxSeats)
 }
 
-func seatCount(text string) uint32 { return uint32(count(text)) } //nolint:gosec // G115: at most maxSeats
+func parseSeats(text string) uint32 { return uint32(parseCount(text)) } //nolint:gosec // G115: at most maxSeats
 
 // quotedFields splits a text at the spaces outside double quotes. The fields keep their quotes.
 func quotedFields(text string) []string {

@@ -11,12 +11,12 @@ import (
 // one is a gap in the log. A long weekend is shorter.
 const maxSilence = 4 * day
 
-// maxUnstamped replaces maxSilence between the files of a server that writes a TIMESTAMP line every six hours.
-const maxUnstamped = day / 2
+// maxTimestampGap replaces maxSilence between the files of a server that writes a TIMESTAMP line every six hours.
+const maxTimestampGap = day / 2
 
-// split cuts a file's entries into pieces without a gap, in which time doesn't go back by much. A file has several
+// splitAtGaps cuts a file's entries into pieces without a gap, in which time doesn't go back by much. A file has several
 // if the server was down for long, or if somebody joined files that overlap or are out of order.
-func split(entries []Entry) (pieces [][]Entry) {
+func splitAtGaps(entries []Entry) (pieces [][]Entry) {
 	from, silence := 0, 0
 	cut := func(at int) {
 		pieces = append(pieces, entries[from:at])
@@ -25,7 +25,7 @@ func split(entries []Entry) (pieces [][]Entry) {
 	for i := 1; i < len(entries); i++ {
 		step := entries[i].At - entries[i-1].At
 		switch {
-		case step < -maxStepBack, step < -minute && repeats(entries[from:i], entries[i:]):
+		case step < -maxStepBack, step < -minute && overlapsEarlier(entries[from:i], entries[i:]):
 			cut(i)
 		case step > maxSilence:
 			silence = i
@@ -42,16 +42,16 @@ func split(entries []Entry) (pieces [][]Entry) {
 	return pieces
 }
 
-// repeats distinguishes two overlapping files from a clock that was set back: in overlapping files, the
+// overlapsEarlier distinguishes two overlapping files from a clock that was set back: in overlapping files, the
 // next event has been seen before.
-func repeats(before, after []Entry) bool {
-	const lookedAt = 100_000
-	i := slices.IndexFunc(after[:min(len(after), lookedAt)], func(e Entry) bool { return e.Kind != tick })
-	return i >= 0 && slices.Contains(before[max(0, len(before)-lookedAt):], after[i])
+func overlapsEarlier(before, after []Entry) bool {
+	const searchWindow = 100_000
+	i := slices.IndexFunc(after[:min(len(after), searchWindow)], func(e Entry) bool { return e.Kind != otherLine })
+	return i >= 0 && slices.Contains(before[max(0, len(before)-searchWindow):], after[i])
 }
 
-// settle converts a piece's local times, and keeps them from going back. The order of the lines is what counts.
-func settle(piece []Entry, zone *time.Location) {
+// normaliseTimes converts a piece's local times, and keeps them from going back. The order of the lines is what counts.
+func normaliseTimes(piece []Entry, zone *time.Location) {
 	latest := int64(math.MinInt64)
 	for i := range piece {
 		at := piece[i].At
@@ -77,7 +77,7 @@ func (r *Reader) periods() map[string][]Period {
 	for _, piece := range r.pieces {
 		next := Period{piece[0].At, piece[len(piece)-1].At}
 		seen := map[uint32]bool{}
-		if r.stamped && !r.rlm && next.From-end > maxUnstamped {
+		if r.hasTimestamps && !r.rlm && next.From-end > maxTimestampGap {
 			resumed = next.From
 		}
 		end = max(end, next.Until)
@@ -115,7 +115,7 @@ func merge(pieces [][]Entry, features []Feature) (entries []Entry, repeated int)
 		}
 		end = max(end, piece[len(piece)-1].At)
 		for _, e := range piece {
-			if e.Kind != tick {
+			if e.Kind != otherLine {
 				e.source = source
 				entries = append(entries, e)
 			}

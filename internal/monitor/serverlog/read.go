@@ -21,7 +21,7 @@ type limits struct {
 	lines, holders, features, licenseBytes int
 }
 
-var usualLimits = limits{bytes: 4 << 30, lines: 20_000_000, holders: 1_000_000, features: 20_000, licenseBytes: 8 << 20}
+var defaultLimits = limits{bytes: 4 << 30, lines: 20_000_000, holders: 1_000_000, features: 20_000, licenseBytes: 8 << 20}
 
 // ErrTooLarge means that the files together exceed a limit.
 var ErrTooLarge = errors.New("the input is too large for one report")
@@ -34,7 +34,7 @@ type Log struct {
 	Periods map[string][]Period
 	// Lines counts all lines. Repeated counts the entries that were left out because two files have them.
 	Lines, Repeated int
-	Unreadable      Damage
+	Unreadable      UnreadableLines
 	// Guessed has the files whose dates or years come from the time at which they were last written. Truncated has
 	// those that could only be read in part.
 	Guessed, Truncated []string
@@ -45,12 +45,12 @@ type Log struct {
 	licenseLines []licenseLine
 	licenseTexts map[string]map[string]bool
 	suites       map[Feature]map[string]bool
-	// reported has the latest report log of each daemon.
-	reported map[string]*reportParser
+	// reportLogs has the latest report log of each daemon.
+	reportLogs map[string]*reportParser
 }
 
 // CountsSeats reports whether a daemon's entries come from report logs, which already allow for shared seats.
-func (l *Log) CountsSeats(daemon string) bool { return l.reported[daemon] != nil }
+func (l *Log) CountsSeats(daemon string) bool { return l.reportLogs[daemon] != nil }
 
 // Period is a time without a gap in the log, in seconds since 1970.
 type Period struct{ From, Until int64 }
@@ -63,29 +63,29 @@ type Reader struct {
 	log Log
 	// pieces come from debug logs, and reportPieces from report logs.
 	pieces, reportPieces [][]Entry
-	most, read           limits
-	// stamped and rlm are true if they are for any file's parser.
-	stamped, rlm bool
+	limit, consumed      limits
+	// hasTimestamps and rlm are true if they are for any file's parser.
+	hasTimestamps, rlm bool
 }
 
 // Read adds a log or a license file, which may be compressed with gzip. written is when it was last written. An empty
 // file adds nothing.
 func (r *Reader) Read(name string, file io.Reader, written time.Time) error {
-	content, _, err := unpacked(file)
+	content, _, err := decompress(file)
 	if err != nil {
 		return fmt.Errorf("%s can't be read: %w", name, err)
 	}
 	if r.log.suites == nil {
-		r.most = cmp.Or(r.most, usualLimits)
+		r.limit = cmp.Or(r.limit, defaultLimits)
 		r.log.suites = map[Feature]map[string]bool{}
 		r.log.licenseTexts = map[string]map[string]bool{}
-		r.log.reported = map[string]*reportParser{}
+		r.log.reportLogs = map[string]*reportParser{}
 	}
-	f := &inputFile{Reader: r, name: name, damage: r.log.Unreadable}
-	f.debug = parser{names: &r.log.Names, suites: r.log.suites, listedAfter: map[uint32]int{}}
-	limited := &io.LimitedReader{R: content, N: r.most.bytes - r.read.bytes + 1}
-	err = eachLine(text.NewReader(limited), true, f.take)
-	r.read.bytes = r.most.bytes + 1 - limited.N
+	f := &inputFile{Reader: r, name: name, unreadable: r.log.Unreadable}
+	f.debug = debugParser{names: &r.log.Names, suites: r.log.suites, listedAfter: map[uint32]int{}}
+	limited := &io.LimitedReader{R: content, N: r.limit.bytes - r.consumed.bytes + 1}
+	err = eachLine(text.NewReader(limited), true, f.parseLine)
+	r.consumed.bytes = r.limit.bytes + 1 - limited.N
 	switch err = cmp.Or(r.checkSize(), err); {
 	case errors.Is(err, io.ErrUnexpectedEOF):
 		r.log.Truncated = append(r.log.Truncated, fmt.Sprintf("%s, after line %d", name, f.lines))
@@ -97,16 +97,16 @@ func (r *Reader) Read(name string, file io.Reader, written time.Time) error {
 
 func (r *Reader) checkSize() error {
 	switch {
-	case r.read.bytes > r.most.bytes:
-		return fmt.Errorf("%w: it has more than %d GiB", ErrTooLarge, r.most.bytes>>30)
-	case r.read.lines > r.most.lines:
-		return fmt.Errorf("%w: it has more than %d lines", ErrTooLarge, r.most.lines)
-	case len(r.log.Holders) > r.most.holders:
-		return fmt.Errorf("%w: it has more than %d pairs of user and host", ErrTooLarge, r.most.holders)
-	case len(r.log.Features) > r.most.features:
-		return fmt.Errorf("%w: it has more than %d features", ErrTooLarge, r.most.features)
-	case r.read.licenseBytes > r.most.licenseBytes:
-		return fmt.Errorf("%w: it has more than %d MiB of license files", ErrTooLarge, r.most.licenseBytes>>20)
+	case r.consumed.bytes > r.limit.bytes:
+		return fmt.Errorf("%w: it has more than %d GiB", ErrTooLarge, r.limit.bytes>>30)
+	case r.consumed.lines > r.limit.lines:
+		return fmt.Errorf("%w: it has more than %d lines", ErrTooLarge, r.limit.lines)
+	case len(r.log.Holders) > r.limit.holders:
+		return fmt.Errorf("%w: it has more than %d pairs of user and host", ErrTooLarge, r.limit.holders)
+	case len(r.log.Features) > r.limit.features:
+		return fmt.Errorf("%w: it has more than %d features", ErrTooLarge, r.limit.features)
+	case r.consumed.licenseBytes > r.limit.licenseBytes:
+		return fmt.Errorf("%w: it has more than %d MiB of license files", ErrTooLarge, r.limit.licenseBytes>>20)
 	}
 	return nil
 }
@@ -114,32 +114,32 @@ func (r *Reader) checkSize() error {
 // inputFile is a file while it is read. Only its content shows what kind of file it is.
 type inputFile struct {
 	*Reader
-	name, first string
-	lines       int
-	damage      Damage
-	debug       parser
-	report      *reportParser
-	// other has the text for as long as the file may be a license file.
-	other strings.Builder
+	name, firstLine string
+	lines           int
+	unreadable      UnreadableLines
+	debug           debugParser
+	report          *reportParser
+	// licenseText has the text for as long as the file may be a license file.
+	licenseText strings.Builder
 }
 
-func (f *inputFile) take(raw string, _ int64) error {
+func (f *inputFile) parseLine(raw string, _ int64) error {
 	f.lines++
-	f.read.lines++
-	f.first = cmp.Or(f.first, raw)
+	f.consumed.lines++
+	f.firstLine = cmp.Or(f.firstLine, raw)
 	if f.report == nil && f.debug.recognised == 0 {
 		if beginsReportLog(raw) {
 			f.report = newReportParser(&f.log.Names)
-		} else if f.other.Len() <= f.most.licenseBytes {
-			f.other.WriteString(raw + "\n")
+		} else if f.licenseText.Len() <= f.limit.licenseBytes {
+			f.licenseText.WriteString(raw + "\n")
 		}
 	}
-	take := f.debug.take
+	parse := f.debug.parseLine
 	if f.report != nil {
-		take = f.report.take
+		parse = f.report.parseLine
 	}
-	if !take(raw) {
-		f.damage.add(f.name, "line", int64(f.lines), raw)
+	if !parse(raw) {
+		f.unreadable.add(f.name, "line", int64(f.lines), raw)
 	}
 	return f.checkSize()
 }
@@ -147,28 +147,28 @@ func (f *inputFile) take(raw string, _ int64) error {
 func (f *inputFile) finish(written time.Time) error {
 	switch p := &f.debug; {
 	case f.report != nil:
-		f.reportPieces = append(f.reportPieces, split(f.report.entries)...)
+		f.reportPieces = append(f.reportPieces, splitAtGaps(f.report.entries)...)
 		f.report.entries = nil
-		daemon := printable(f.report.daemon)
-		if last := cmp.Or(f.log.reported[daemon], new(reportParser)); last.now.Before(f.report.now) {
-			f.log.reported[daemon] = f.report
+		daemon := toPrintable(f.report.daemon)
+		if last := cmp.Or(f.log.reportLogs[daemon], new(reportParser)); last.now.Before(f.report.now) {
+			f.log.reportLogs[daemon] = f.report
 		}
-	case p.recognised == 0 && f.first != "":
-		if !f.log.readLicenseFile(f.name, f.other.String()) {
-			return notALog(f.name, f.first)
+	case p.recognised == 0 && f.firstLine != "":
+		if !f.log.readLicenseFile(f.name, f.licenseText.String()) {
+			return notALogError(f.name, f.firstLine)
 		}
-		f.read.licenseBytes += f.other.Len()
+		f.consumed.licenseBytes += f.licenseText.Len()
 		return f.checkSize()
 	default:
 		if !p.dated && len(p.entries) > 0 {
 			f.log.Guessed = append(f.log.Guessed, f.name)
 		}
 		p.finish(written)
-		f.stamped, f.rlm = f.stamped || p.stamped, f.rlm || p.rlm
-		f.pieces = append(f.pieces, split(p.entries)...)
+		f.hasTimestamps, f.rlm = f.hasTimestamps || p.hasTimestamps, f.rlm || p.rlm
+		f.pieces = append(f.pieces, splitAtGaps(p.entries)...)
 	}
 	f.log.Lines += f.lines
-	f.log.Unreadable = f.damage
+	f.log.Unreadable = f.unreadable
 	return nil
 }
 
@@ -195,7 +195,7 @@ func (r *Reader) Log() (*Log, error) {
 		return nil, errors.New("the log is empty")
 	}
 	for _, piece := range r.pieces {
-		settle(piece, r.Zone)
+		normaliseTimes(piece, r.Zone)
 	}
 	r.log.Periods = r.periods()
 	r.log.Entries, r.log.Repeated = merge(r.pieces, r.log.Features)

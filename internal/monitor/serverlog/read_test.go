@@ -188,12 +188,12 @@ func TestLimits(t *testing.T) {
 		func(l *limits) { l.features-- },
 		func(l *limits) { l.licenseBytes-- },
 	} {
-		r := Reader{most: limits{int64(len(log + license)), 4, 2, 2, len(license)}}
-		lower(&r.most)
+		r := Reader{limit: limits{int64(len(log + license)), 4, 2, 2, len(license)}}
+		lower(&r.limit)
 		err := errors.Join(r.Read("lic", strings.NewReader(license), written),
 			r.Read("log", strings.NewReader(packed(log)), written))
 		if errors.Is(err, ErrTooLarge) != (i > 0) {
-			t.Errorf("%+v: %v", r.most, err)
+			t.Errorf("%+v: %v", r.limit, err)
 		}
 	}
 }

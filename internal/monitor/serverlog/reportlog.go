@@ -12,22 +12,22 @@ import (
 type reportLayout struct {
 	keyword                                    string
 	kind                                       Kind
-	fields                                     int
+	minFields                                  int
 	product, user, seats, total, handle, share int
 }
 
 // reportLayouts has the longer layout of each keyword first.
 var reportLayouts = []reportLayout{
-	{keyword: "OUT", kind: Out, fields: 14, product: 1, user: 4, seats: 7, total: 8, handle: 10, share: 11},
-	{keyword: "OUT", kind: Out, fields: 10, product: 1, user: 3, seats: 6, handle: 7, share: 8},
-	{keyword: "IN", kind: In, fields: 13, product: 2, user: 4, seats: 7, handle: 10},
-	{keyword: "IN", kind: In, fields: 5, seats: 2, handle: 3},
-	{keyword: "INUSE", kind: Added, fields: 13, product: 1, user: 4, seats: 7, handle: 8, share: 9},
-	{keyword: "INUSE", kind: Added, fields: 12, product: 1, user: 4, seats: 7, handle: 8},
-	{keyword: "DENY", kind: Denied, fields: 11, product: 1, user: 3, seats: 6},
-	{keyword: "QUE", kind: Queued, fields: 9, product: 1, user: 3, seats: 6, handle: 7},
-	{keyword: "DEQUE", kind: Dequeued, fields: 11, product: 2, user: 4, seats: 7, handle: 8},
-	{keyword: "DEQUE", kind: Dequeued, fields: 5, seats: 2, handle: 3},
+	{keyword: "OUT", kind: Out, minFields: 14, product: 1, user: 4, seats: 7, total: 8, handle: 10, share: 11},
+	{keyword: "OUT", kind: Out, minFields: 10, product: 1, user: 3, seats: 6, handle: 7, share: 8},
+	{keyword: "IN", kind: In, minFields: 13, product: 2, user: 4, seats: 7, handle: 10},
+	{keyword: "IN", kind: In, minFields: 5, seats: 2, handle: 3},
+	{keyword: "INUSE", kind: Added, minFields: 13, product: 1, user: 4, seats: 7, handle: 8, share: 9},
+	{keyword: "INUSE", kind: Added, minFields: 12, product: 1, user: 4, seats: 7, handle: 8},
+	{keyword: "DENY", kind: Denied, minFields: 11, product: 1, user: 3, seats: 6},
+	{keyword: "QUE", kind: Queued, minFields: 9, product: 1, user: 3, seats: 6, handle: 7},
+	{keyword: "DEQUE", kind: Dequeued, minFields: 11, product: 2, user: 4, seats: 7, handle: 8},
+	{keyword: "DEQUE", kind: Dequeued, minFields: 5, seats: 2, handle: 3},
 }
 
 // reportParser turns the lines of an RLM report log into entries. Such a log says which sessions share a seat, so an
@@ -63,31 +63,31 @@ func newReportParser(names *Names) *reportParser {
 	}
 }
 
-// take reports false if a line about a request can't be read. It ignores the lines that it doesn't know.
-func (p *reportParser) take(raw string) bool {
+// parseLine reports false if a line about a request can't be read. It ignores the lines that it doesn't know.
+func (p *reportParser) parseLine(raw string) bool {
 	fields := quotedFields(raw)
 	known := false
 	for _, l := range reportLayouts {
 		if len(fields) > 0 && fields[0] == l.keyword {
-			if len(fields) >= l.fields {
-				return p.takeRequest(l, fields)
+			if len(fields) >= l.minFields {
+				return p.parseRequest(l, fields)
 			}
 			known = true
 		}
 	}
 	if !known && len(fields) > 1 && len(fields[1]) <= maxName {
-		p.takeOther(fields)
+		p.parseOther(fields)
 	}
 	return !known
 }
 
-func (p *reportParser) takeOther(fields []string) {
-	kind := tick
+func (p *reportParser) parseOther(fields []string) {
+	kind := otherLine
 	switch fields[0] {
 	case "ISV:":
 		p.daemon = strings.TrimSuffix(fields[1], ",")
 	case "PRODUCT":
-		p.takeProduct(fields)
+		p.parseProduct(fields)
 	case "REREAD":
 		clear(p.products)
 	case "START":
@@ -98,18 +98,18 @@ func (p *reportParser) takeOther(fields []string) {
 		clear(p.products)
 	}
 	if len(fields) <= 5 && strings.Contains(fields[len(fields)-2], "/") && p.advance(fields[len(fields)-2:]) {
-		p.entries = append(p.entries, Entry{At: p.now.Unix(), Kind: kind, Feature: p.names.feature(p.daemon, "")})
+		p.entries = append(p.entries, Entry{At: p.now.Unix(), Kind: kind, Feature: p.names.featureIndex(p.daemon, "")})
 	}
 }
 
-// takeProduct reads a product's name, version and pool, and then its unreserved and its reserved seats.
-func (p *reportParser) takeProduct(fields []string) {
+// parseProduct reads a product's name, version and pool, and then its unreserved and its reserved seats.
+func (p *reportParser) parseProduct(fields []string) {
 	if len(fields) < 6 || len(fields[3]) > maxName {
 		return
 	}
-	e := Entry{At: p.now.Unix(), Kind: Reserved, Feature: p.names.feature(p.daemon, fields[1])}
-	e.Seats, e.Holder = seatCount(fields[5]), p.names.holder(fields[3], "")
-	p.products[p.names.Features[e.Feature]] += uint64(seatCount(fields[4]) + e.Seats)
+	e := Entry{At: p.now.Unix(), Kind: Reserved, Feature: p.names.featureIndex(p.daemon, fields[1])}
+	e.Seats, e.Holder = parseSeats(fields[5]), p.names.holderIndex(fields[3], "")
+	p.products[p.names.Features[e.Feature]] += uint64(parseSeats(fields[4]) + e.Seats)
 	if e.Seats > 0 && !p.now.IsZero() {
 		p.entries = append(p.entries, e)
 	}
@@ -122,7 +122,7 @@ func (p *reportParser) advance(fields []string) bool {
 		return false
 	}
 	text, _, _ := strings.Cut(fields[i], ".")
-	clock, n := numbers(text, ':')
+	clock, n := parseNumbers(text, ':')
 	var l line
 	dated := l.readDate(fields[i-1])
 	if n < 2 || clock[0] > 23 || p.now.IsZero() && l.date.year == 0 || l.rlm != dated {
@@ -141,22 +141,22 @@ func (p *reportParser) advance(fields []string) bool {
 	return true
 }
 
-func (p *reportParser) takeRequest(l reportLayout, fields []string) bool {
+func (p *reportParser) parseRequest(l reportLayout, fields []string) bool {
 	product, user, host, handle := fields[l.product], fields[l.user], fields[l.user+1], fields[l.handle]
 	if max(len(product), len(user), len(host), len(handle)) > maxName || !p.advance(fields[l.seats:]) {
 		return false
 	}
-	e := Entry{At: p.now.Unix(), Kind: l.kind, Seats: seatCount(fields[l.seats])}
+	e := Entry{At: p.now.Unix(), Kind: l.kind, Seats: parseSeats(fields[l.seats])}
 	if l.product > 0 {
-		e.Feature = p.names.feature(p.daemon, product)
-		e.Holder = p.names.holder(strings.Trim(user, `"`), strings.Trim(host, `"`))
+		e.Feature = p.names.featureIndex(p.daemon, product)
+		e.Holder = p.names.holderIndex(strings.Trim(user, `"`), strings.Trim(host, `"`))
 	}
-	p.takeSession(e, l, fields)
+	p.trackSession(e, l, fields)
 	return true
 }
 
-// takeSession completes an entry with what the earlier lines have said about its handle.
-func (p *reportParser) takeSession(e Entry, l reportLayout, fields []string) {
+// trackSession completes an entry with what the earlier lines have said about its handle.
+func (p *reportParser) trackSession(e Entry, l reportLayout, fields []string) {
 	handle := fields[l.handle]
 	seat := p.handles[handle]
 	ends := l.kind == In || l.kind == Dequeued
@@ -165,15 +165,15 @@ func (p *reportParser) takeSession(e Entry, l reportLayout, fields []string) {
 		e.Kind = reportedDenial(fields[l.seats+1], fields[l.seats+2])
 	case ends && seat != nil:
 		delete(p.handles, handle)
-		seat.leave(&e)
+		seat.endSession(&e)
 	case l.product == 0, l.kind == Added && seat != nil:
 		return // the checkout is older than the file, or is listed again at the file's end
 	case !ends:
-		p.begin(&e, handle, fields[l.share])
+		p.beginSession(&e, handle, fields[l.share])
 	case l.kind == In:
-		e.Holder = p.names.holder("", "")
+		e.Holder = p.names.holderIndex("", "")
 	}
-	p.add(e, int64(seatCount(fields[l.total])))
+	p.add(e, int64(parseSeats(fields[l.total])))
 }
 
 // add appends an entry. If the server's total is higher than the log explains, the rest was checked out before the
@@ -189,15 +189,15 @@ func (p *reportParser) add(e Entry, total int64) {
 	}
 	p.entries = append(p.entries, e)
 	if total > used {
-		e.Kind, e.Holder = Added, p.names.holder("", "")
+		e.Kind, e.Holder = Added, p.names.holderIndex("", "")
 		e.Seats = uint32(total - used) //nolint:gosec // G115: at most maxSeats
 		p.entries = append(p.entries, e)
 	}
 	p.used[e.Feature] = max(used, total)
 }
 
-// begin gives a session a new seat, or the one of the session that has the handle shared.
-func (p *reportParser) begin(e *Entry, handle, shared string) {
+// beginSession gives a session a new seat, or the one of the session that has the handle shared.
+func (p *reportParser) beginSession(e *Entry, handle, shared string) {
 	seat := p.handles[shared]
 	switch {
 	case seat == nil, shared == handle, seat.Feature != e.Feature, seat.Kind == Queued:
@@ -212,8 +212,8 @@ func (p *reportParser) begin(e *Entry, handle, shared string) {
 	p.handles[strings.Clone(handle)] = seat
 }
 
-// leave completes the entry with which a session ends.
-func (s *reportedSeat) leave(e *Entry) {
+// endSession completes the entry with which a session ends.
+func (s *reportedSeat) endSession(e *Entry) {
 	e.Feature, e.Holder, e.Seats = s.Feature, s.Holder, s.Seats
 	s.sessions--
 	if s.sessions > 0 {

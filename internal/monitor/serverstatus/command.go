@@ -30,24 +30,24 @@ func Command(x apiv1.Observation) *fsmpb.Body {
 		Partial: x.Partial,
 	}
 	for _, f := range x.Features {
-		cmd.Features = append(cmd.Features, featureOf(f))
+		cmd.Features = append(cmd.Features, featureToProto(f))
 	}
 	if x.Log != nil {
 		cmd.Log = &fsmpb.ObservedLog{From: x.Log.From, To: x.Log.To}
 		for _, e := range x.Log.Events {
-			cmd.Log.Events = append(cmd.Log.Events, eventOf(e))
+			cmd.Log.Events = append(cmd.Log.Events, eventToProto(e))
 		}
 	}
 	return &fsmpb.Body{Kind: &fsmpb.Body_Observe{Observe: cmd}}
 }
 
-func featureOf(f apiv1.ObservedFeature) *fsmpb.ObservedFeature {
+func featureToProto(f apiv1.ObservedFeature) *fsmpb.ObservedFeature {
 	x := &fsmpb.ObservedFeature{
 		Name: f.Name, Issued: f.Issued, InUse: f.InUse, Reserved: f.Reserved,
 		Queued: f.Queued, Dated: f.Dated || len(f.Expiries) > 0, Logged: f.Logged, Ignored: f.Ignored,
 	}
 	for _, h := range f.Holders {
-		x.Lines = append(x.Lines, lineOf(h))
+		x.Lines = append(x.Lines, holderToProto(h))
 	}
 	for _, expiry := range f.Expiries {
 		x.Expiries = append(x.Expiries, &fsmpb.Expiry{EndsMs: expiry.Ends.UnixMilli(), Seats: expiry.Seats})
@@ -55,19 +55,19 @@ func featureOf(f apiv1.ObservedFeature) *fsmpb.ObservedFeature {
 	return x
 }
 
-func eventOf(e apiv1.LogEvent) *fsmpb.LogEvent {
+func eventToProto(e apiv1.LogEvent) *fsmpb.LogEvent {
 	return &fsmpb.LogEvent{
 		Feature: e.Feature, Kind: e.Kind, AtMs: e.At.UnixMilli(), User: names.Person(e.User), Client: e.Client,
 		Seats: e.Seats,
 	}
 }
 
-// lineOf spells a holder's names as those of a checkout, so that the state machine can compare them (rule N1).
-func lineOf(h apiv1.ObservedHolder) *fsmpb.ObservedLine {
-	x := &fsmpb.ObservedLine{Key: keyOf(h.User, h.Client, h.Rest, h.Mark), Seats: h.Seats, User: names.Person(h.User), Client: h.Client}
+// holderToProto spells a holder's names as those of a checkout, so that the state machine can compare them (rule N1).
+func holderToProto(h apiv1.ObservedHolder) *fsmpb.ObservedLine {
+	x := &fsmpb.ObservedLine{Key: hashOf(h.User, h.Client, h.Rest, h.Mark), Seats: h.Seats, User: names.Person(h.User), Client: h.Client}
 	// No name or machine has a slash, and most displays do.
 	rest, _, _ := strings.Cut(h.Rest, "/")
-	if words := short(names.Person(h.Client + " " + rest)); words != h.Client {
+	if words := truncateName(names.Person(h.Client + " " + rest)); words != h.Client {
 		x.Words = words
 	}
 	return x

@@ -8,18 +8,18 @@ import (
 	"github.com/licet/licet/internal/monitor/serverlog"
 )
 
-func (f *Feature) expire(day time.Time, seats int64) {
+func (f *Feature) addExpiry(day time.Time, seats int64) {
 	if f.Expiries == nil {
 		f.Expiries = map[time.Time]int64{}
 	}
 	f.Expiries[day] = min(f.Expiries[day]+seats, maxSeats)
 }
 
-// expireAfter notes the date that follows a label in a line, if there is one.
-func (f *Feature) expireAfter(label, line string, seats int64) {
+// parseExpiry notes the date that follows a label in a line, if there is one.
+func (f *Feature) parseExpiry(label, line string, seats int64) {
 	_, rest, _ := strings.Cut(line, label)
 	if day, ok := serverlog.LicenseDate(rest); ok {
-		f.expire(day, seats)
+		f.addExpiry(day, seats)
 	}
 }
 
@@ -37,14 +37,14 @@ type license struct {
 	seats   int64
 }
 
-// tableLine reports whether it has consumed the line.
-func (p *parser) tableLine(line string, torn bool) bool {
+// parseTableLine reports whether it has consumed the line.
+func (p *parser) parseTableLine(line string, truncated bool) bool {
 	if strings.HasPrefix(line, "NOTE: lmstat -i") {
-		p.breakOff()
+		p.endSection()
 		return true
 	}
 	if strings.HasPrefix(line, "Feature Version ") {
-		p.breakOff()
+		p.endSection()
 		p.columns = strings.Fields(strings.Replace(line, "# licenses", "#licenses", 1))
 		return true
 	}
@@ -59,23 +59,23 @@ func (p *parser) tableLine(line string, torn bool) bool {
 		return ""
 	}
 	day, ok := serverlog.LicenseDate(cell("Expires"))
-	if !ok || torn && day.IsZero() {
+	if !ok || truncated && day.IsZero() {
 		return false
 	}
 	if p.licenses == nil {
 		p.licenses = map[string][]license{}
 	}
 	name := strings.ToLower(cells[0])
-	p.licenses[name] = append(p.licenses[name], license{cell("Vendor"), day, number(cell("#licenses"))})
+	p.licenses[name] = append(p.licenses[name], license{cell("Vendor"), day, parseSeats(cell("#licenses"))})
 	return true
 }
 
-// dateFromTable prefers the table's dates to those of the blocks, which cover only the licenses in use.
-func (t *expiryTable) dateFromTable(e *entry) {
+// applyExpiries prefers the table's dates to those of the blocks, which cover only the licenses in use.
+func (t *expiryTable) applyExpiries(e *entry) {
 	var dated Feature
 	for _, x := range t.licenses[strings.ToLower(e.Name)] {
 		if !e.Qualified || x.daemon == e.Daemons[0] {
-			dated.expire(x.lastDay, x.seats)
+			dated.addExpiry(x.lastDay, x.seats)
 		}
 	}
 	if dated.Expiries != nil {

@@ -20,79 +20,79 @@ var (
 
 // flexNet is the feature that is being read.
 type flexNet struct {
-	feature *entry
-	apart   bool // its total is without reservations
-	owing   bool // a block or a line has begun, and nothing has come of it yet
-	blanks  int  // empty lines since the last other one
-	terse   bool // the last feature before it that is in use had no lines at all
+	feature          *entry
+	excludesReserved bool // its total is without reservations
+	awaitsHolder     bool // a block or a line has begun, and nothing has come of it yet
+	blankLines       int  // empty lines since the last other one
+	omitsHolders     bool // the last feature before it that is in use had no lines at all
 }
 
-// flexNetLine reports whether it has consumed the line.
-func (p *parser) flexNetLine(line string, torn bool) bool {
+// parseFlexNetLine reports whether it has consumed the line.
+func (p *parser) parseFlexNetLine(line string, truncated bool) bool {
 	if m := flexHeading().FindStringSubmatch(line); m != nil {
-		p.beginFeature(m[1], m[2], torn)
+		p.beginFeature(m[1], m[2], truncated)
 		return true
 	}
 	if p.feature == nil {
 		return false
 	}
-	if line == "" && !torn {
-		p.blanks++
+	if line == "" && !truncated {
+		p.blankLines++
 		return true
 	}
-	p.blanks = 0
-	if seats, ok := p.claim(line); ok {
-		p.feature.unexplained -= seats
-		p.owing = torn && p.feature.unexplained != 0
+	p.blankLines = 0
+	if seats, ok := p.parseUsageLine(line); ok {
+		p.feature.unlistedSeats -= seats
+		p.awaitsHolder = truncated && p.feature.unlistedSeats != 0
 		return true
 	}
-	if strings.HasPrefix(line, `"`) && !torn {
-		p.feature.expireAfter("expiry: ", line, 0)
+	if strings.HasPrefix(line, `"`) && !truncated {
+		p.feature.parseExpiry("expiry: ", line, 0)
 	}
-	p.owing = p.owing || strings.HasPrefix(line, `"`) || torn && line != ""
+	p.awaitsHolder = p.awaitsHolder || strings.HasPrefix(line, `"`) || truncated && line != ""
 	return strings.HasPrefix(line, "vendor_string:") // the vendor's own words, even if they look like an error
 }
 
-func (p *parser) beginFeature(name, rest string, torn bool) {
+func (p *parser) beginFeature(name, rest string, truncated bool) {
 	p.endFeature(false)
 	e := &entry{Feature: Feature{Name: name, Daemons: p.daemons}, host: p.host}
 	p.complete = true
 	p.entries = append(p.entries, e)
 	switch m := flexTotals().FindStringSubmatch(rest); {
 	case p.isDown():
-		e.why = "the license server reports " + quote(p.down)
+		e.skipReason = "the license server reports " + quote(p.serverError)
 	case m != nil:
-		e.Issued = number(m[1])
-		e.InUse = number(m[2])
-		e.unexplained = number(m[2])
-		p.flexNet = flexNet{feature: e, apart: m[3] != "", terse: p.terse}
+		e.Issued = parseSeats(m[1])
+		e.InUse = parseSeats(m[2])
+		e.unlistedSeats = parseSeats(m[2])
+		p.flexNet = flexNet{feature: e, excludesReserved: m[3] != "", omitsHolders: p.omitsHolders}
 	case strings.HasPrefix(strings.ToLower(rest), "(uncounted"):
-		e.why = uncounted
-	case torn:
-		e.why = cutOff
+		e.skipReason = reasonUncounted
+	case truncated:
+		e.skipReason = reasonTruncated
 	default:
-		e.why = "the license server reports " + quote(rest)
-		p.fault = cmp.Or(p.fault, rest)
+		e.skipReason = "the license server reports " + quote(rest)
+		p.featureError = cmp.Or(p.featureError, rest)
 	}
 }
 
-// claim takes the line of a holder, a reservation or somebody who waits, and gives the seats that it explains.
-func (f *flexNet) claim(line string) (seats int64, ok bool) {
+// parseUsageLine takes the line of a holder, a reservation or somebody who waits, and gives the seats that it explains.
+func (f *flexNet) parseUsageLine(line string) (seats int64, ok bool) {
 	if m := flexHolder().FindStringSubmatch(line); len(m) > 4 && !strings.Contains(m[4], "queued for") {
-		who, version := m[1], ""
-		if i := strings.LastIndex(who, " (v"); i >= 0 && strings.HasSuffix(who, ")") {
-			who, version = who[:i], who[i+2:len(who)-1]
+		holder, version := m[1], ""
+		if i := strings.LastIndex(holder, " (v"); i >= 0 && strings.HasSuffix(holder, ")") {
+			holder, version = holder[:i], holder[i+2:len(holder)-1]
 		}
-		user, machine := userAndMachine(who)
+		user, machine := userAndMachine(holder)
 		seats = 1
 		if count := flexSeats().FindStringSubmatch(m[4]); count != nil {
-			seats = number(count[1])
+			seats = parseSeats(count[1])
 		}
-		f.feature.Lines = append(f.feature.Lines, Line{user, machine, who, version + " " + m[2] + " " + m[3], seats})
+		f.feature.Lines = append(f.feature.Lines, HolderLine{user, machine, holder, version + " " + m[2] + " " + m[3], seats})
 		return seats, true
 	}
 	if m := flexReserved().FindStringSubmatch(line); m != nil {
-		seats = number(m[1] + m[2])
+		seats = parseSeats(m[1] + m[2])
 		f.feature.Reserved += seats
 		return seats, true
 	}
@@ -108,43 +108,43 @@ const maxNameWords = 5
 
 // userAndMachine splits the beginning of a holder's line. Any of user, machine and display can have spaces, but the
 // display usually looks like one, or repeats the machine.
-func userAndMachine(who string) (user, machine string) {
-	words := strings.SplitN(who, " ", maxNameWords+3)
+func userAndMachine(holder string) (user, machine string) {
+	words := strings.SplitN(holder, " ", maxNameWords+3)
 	for i := 1; i <= maxNameWords && i+1 < len(words); i++ {
-		machine := strings.ToLower(host(words[i]))
+		machine := strings.ToLower(shortHostName(words[i]))
 		next := strings.ToLower(words[i+1])
-		if host(next) == machine || next == machine+"0.0" || display().MatchString(next) {
+		if shortHostName(next) == machine || next == machine+"0.0" || display().MatchString(next) {
 			return strings.Join(words[:i], " "), words[i]
 		}
 	}
 	return words[0], append(words, "")[1]
 }
 
-func host(machine string) string {
+func shortHostName(machine string) string {
 	short, _, _ := strings.Cut(machine, ".")
 	return short
 }
 
-// seemsCut judges a feature that no other follows. Lines need not explain the total, but then the empty line that
+// seemsTruncated judges a feature that no other follows. Lines need not explain the total, but then the empty line that
 // ends them must be there. If reservations may yet take free seats, so must the one that ends the text.
-func (f *flexNet) seemsCut() bool {
-	if f.feature == nil || f.blanks > 1 {
+func (f *flexNet) seemsTruncated() bool {
+	if f.feature == nil || f.blankLines > 1 {
 		return false
 	}
-	listsNobody := f.terse && len(f.feature.Lines) == 0
-	return f.apart || f.owing && f.feature.InUse > 0 || f.feature.unexplained > 0 && f.blanks == 0 && !listsNobody
+	listsNobody := f.omitsHolders && len(f.feature.Lines) == 0
+	return f.excludesReserved || f.awaitsHolder && f.feature.InUse > 0 || f.feature.unlistedSeats > 0 && f.blankLines == 0 && !listsNobody
 }
 
-func (f *flexNet) endFeature(cut bool) {
+func (f *flexNet) endFeature(truncated bool) {
 	switch e := f.feature; {
-	case cut:
-		e.why = cutOff
-	case e != nil && !f.apart:
+	case truncated:
+		e.skipReason = reasonTruncated
+	case e != nil && !f.excludesReserved:
 		e.Reserved = min(e.Reserved, e.InUse)
 		e.InUse -= e.Reserved
 	}
 	if e := f.feature; e != nil && e.InUse > 0 {
-		f.terse = len(e.Lines) == 0
+		f.omitsHolders = len(e.Lines) == 0
 	}
-	*f = flexNet{terse: f.terse}
+	*f = flexNet{omitsHolders: f.omitsHolders}
 }

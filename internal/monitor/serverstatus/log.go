@@ -16,10 +16,10 @@ import (
 func (s Status) Logs(server string, news *serverlog.News) []*apiv1.ObservedLog {
 	// eventBytes is the least room that an event counts for, which keeps a request within monitoring.MaxLogEvents.
 	const eventBytes = logBytes/monitoring.MaxLogEvents + 1
-	const emptyRoom = logBytes - 2*monitoring.MaxLogCursor
+	const bytesPerLog = logBytes - 2*monitoring.MaxLogCursor
 	products := s.productsOf(server, news.Features)
 	log := &apiv1.ObservedLog{From: news.From}
-	room := emptyRoom
+	bytesLeft := bytesPerLog
 	logs := []*apiv1.ObservedLog{log}
 	for i, e := range news.Entries {
 		kind := e.Kind.Name()
@@ -32,15 +32,15 @@ func (s Status) Logs(server string, news *serverlog.News) []*apiv1.ObservedLog {
 			User: userName(holder.User), Client: machineName(holder.Host),
 		}
 		text, _ := json.Marshal(x) // the time is in range, and the rest can always be encoded
-		size := max(eventOf(x).SizeVT()+frameBytes, len(text)/2+1, eventBytes)
-		if size > room {
+		size := max(eventToProto(x).SizeVT()+frameBytes, len(text)/2+1, eventBytes)
+		if size > bytesLeft {
 			log.To = news.CursorBefore(i)
 			log = &apiv1.ObservedLog{From: log.To}
-			room = emptyRoom
+			bytesLeft = bytesPerLog
 			logs = append(logs, log)
 		}
 		log.Events = append(log.Events, x)
-		room = room - size
+		bytesLeft = bytesLeft - size
 	}
 	log.To = news.CursorBefore(len(news.Entries))
 	return logs

@@ -23,7 +23,7 @@ type daemonList struct {
 	complete bool
 }
 
-func (d *daemonList) daemonLine(line string) {
+func (d *daemonList) parseDaemonLine(line string) {
 	if m := daemonsHeading().FindStringSubmatch(line); m != nil {
 		*d = daemonList{host: strings.ToLower(m[1])}
 	} else if strings.HasPrefix(line, "License server status") {
@@ -38,7 +38,9 @@ func (d *daemonList) daemonLine(line string) {
 	}
 }
 
-func (e *entry) unreadable() bool { return e.why != "" && e.why != uncounted && e.why != repeated }
+func (e *entry) unreadable() bool {
+	return e.skipReason != "" && e.skipReason != reasonUncounted && e.skipReason != reasonRepeated
+}
 
 // ofOtherDaemon reports whether two entries are known to come from different vendor daemons.
 func (e *entry) ofOtherDaemon(other *entry) bool {
@@ -48,7 +50,7 @@ func (e *entry) ofOtherDaemon(other *entry) bool {
 // add counts another server's seats of the same feature. If they are unknown, so is the sum.
 func (e *entry) add(other *entry) {
 	if other.unreadable() {
-		e.why = other.why
+		e.skipReason = other.skipReason
 	}
 	e.Issued += other.Issued
 	e.InUse += other.InUse
@@ -56,36 +58,36 @@ func (e *entry) add(other *entry) {
 	e.Queued += other.Queued
 	e.Lines = append(e.Lines, other.Lines...)
 	for day, seats := range other.Expiries {
-		e.expire(day, seats)
+		e.addExpiry(day, seats)
 	}
 }
 
-// merged returns the entries without those that add to an earlier one. The first of a name counts even if it is
+// mergeEntries returns the entries without those that add to an earlier one. The first of a name counts even if it is
 // unreadable, because another server's figures must not stand in for it.
-func (p *parser) merged() (list []*entry) {
+func (p *parser) mergeEntries() (list []*entry) {
 	// maxDaemons bounds the work for a text that repeats one name.
 	const maxDaemons = 16
 	type source struct {
-		first *entry
-		host  string
+		firstLine *entry
+		host      string
 	}
-	firsts := map[string][]*entry{}
+	byName := map[string][]*entry{}
 	counted := map[source]bool{}
 	for _, e := range p.entries {
-		namesakes := firsts[e.Name]
-		i := slices.IndexFunc(namesakes, func(first *entry) bool { return !e.ofOtherDaemon(first) })
+		sameName := byName[e.Name]
+		i := slices.IndexFunc(sameName, func(first *entry) bool { return !e.ofOtherDaemon(first) })
 		switch {
-		case e.why == uncounted:
-		case i < 0 && len(namesakes) < maxDaemons:
-			firsts[e.Name], counted[source{e, e.host}] = append(namesakes, e), true
-			if len(namesakes) > 0 {
-				e.Qualified, namesakes[0].Qualified = true, true
+		case e.skipReason == reasonUncounted:
+		case i < 0 && len(sameName) < maxDaemons:
+			byName[e.Name], counted[source{e, e.host}] = append(sameName, e), true
+			if len(sameName) > 0 {
+				e.Qualified, sameName[0].Qualified = true, true
 			}
-		case i < 0 || e.host == "" || namesakes[i].host == "" || counted[source{namesakes[i], e.host}]:
-			e.why = repeated
+		case i < 0 || e.host == "" || sameName[i].host == "" || counted[source{sameName[i], e.host}]:
+			e.skipReason = reasonRepeated
 		default:
-			counted[source{namesakes[i], e.host}] = true
-			namesakes[i].add(e)
+			counted[source{sameName[i], e.host}] = true
+			sameName[i].add(e)
 			continue
 		}
 		list = append(list, e)
@@ -95,15 +97,15 @@ func (p *parser) merged() (list []*entry) {
 
 func (p *parser) status() Status {
 	status := Status{Partial: p.partial || p.isDown()}
-	for _, e := range p.merged() {
-		if e.why != "" {
-			status.Skipped = append(status.Skipped, Skipped{e.FullName(), e.why, e.unreadable()})
+	for _, e := range p.mergeEntries() {
+		if e.skipReason != "" {
+			status.Skipped = append(status.Skipped, Skipped{e.FullName(), e.skipReason, e.unreadable()})
 			continue
 		}
 		e.Issued = min(e.Issued, maxSeats)
 		e.InUse = min(e.InUse, maxSeats)
 		e.Reserved = min(e.Reserved, maxSeats)
-		p.dateFromTable(e)
+		p.applyExpiries(e)
 		status.Features = append(status.Features, e.Feature)
 	}
 	return status

@@ -32,11 +32,11 @@ const (
 	frameBytes = 4
 	// logBytes is the part of that room which the log may take.
 	logBytes = partBytes / 4
-	// maxWords is how many bytes are kept of a line's user, of its machine, and of what follows them.
-	maxWords = 100
+	// maxNameBytes is how many bytes are kept of a line's user, of its machine, and of what follows them.
+	maxNameBytes = 100
 )
 
-var notOfAName = lazy.Regexp(`[^A-Za-z0-9._-]`)
+var invalidNameChars = lazy.Regexp(`[^A-Za-z0-9._-]`)
 
 // Options say how a status is sent.
 type Options struct {
@@ -61,31 +61,31 @@ func Matches(patterns []string, name string) bool {
 // Parts returns the requests that report a status to a cluster, and everything that they leave out. There
 // is at least one request. The request for an empty status makes the server's pools stale.
 func (s Status) Parts(o Options) (parts []apiv1.Observation, skipped []Skipped) {
-	features, skipped := s.named(o)
+	features, skipped := s.nameFeatures(o)
 	empty := apiv1.Observation{Server: o.Server, ValidFor: o.ValidFor, Partial: s.Partial && len(features) > 0}
 	part := empty
-	room := partBytes
+	bytesLeft := partBytes
 	if o.Log != nil {
 		part.Log = o.Log
-		room = room - logBytes
+		bytesLeft = bytesLeft - logBytes
 	}
 	for _, f := range features {
-		x, size, unlisted := f.observed(o)
+		x, size, unlisted := f.toObserved(o)
 		if unlisted > 0 {
 			skipped = append(skipped, Skipped{
 				Name: fmt.Sprintf("the names of %d users of %s", unlisted, f.Name),
 				Why:  "there are too many to list; their seats are counted under " + seats.UnnamedUser,
 			})
 		}
-		if size > room {
+		if size > bytesLeft {
 			part.Before = x.Name
 			parts = append(parts, part)
 			part = empty
-			room = partBytes
+			bytesLeft = partBytes
 			part.From = x.Name
 		}
 		part.Features = append(part.Features, x)
-		room = room - size
+		bytesLeft = bytesLeft - size
 	}
 	return append(parts, part), skipped
 }
@@ -94,10 +94,10 @@ func (s Status) Parts(o Options) (parts []apiv1.Observation, skipped []Skipped) 
 // hash replaces its end.
 func productName(server, feature string) string {
 	const hashLength = 6
-	name := notOfAName().ReplaceAllString(feature, "_")
-	room := monitoring.MaxWatchedName - len(seats.MonitoredPoolName(server, ""))
-	if len(name) > room && room > 2*hashLength {
-		return fmt.Sprintf("%s-%0*x", name[:room-hashLength-1], hashLength, keyOf(feature)>>(64-4*hashLength))
+	name := invalidNameChars().ReplaceAllString(feature, "_")
+	bytesLeft := monitoring.MaxWatchedName - len(seats.MonitoredPoolName(server, ""))
+	if len(name) > bytesLeft && bytesLeft > 2*hashLength {
+		return fmt.Sprintf("%s-%0*x", name[:bytesLeft-hashLength-1], hashLength, hashOf(feature)>>(64-4*hashLength))
 	}
 	return name
 }
@@ -109,15 +109,15 @@ type namedFeature struct {
 	ignored bool
 }
 
-// named returns the features that can have a pool, sorted by the names of their products.
-func (s Status) named(o Options) (list []namedFeature, skipped []Skipped) {
-	times := map[string]int{}
+// nameFeatures returns the features that can have a pool, sorted by the names of their products.
+func (s Status) nameFeatures(o Options) (list []namedFeature, skipped []Skipped) {
+	nameCounts := map[string]int{}
 	for _, f := range s.Features {
-		times[productName(o.Server, f.FullName())]++
+		nameCounts[productName(o.Server, f.FullName())]++
 	}
 	for _, x := range s.Skipped {
 		if x.Unreadable {
-			times[productName(o.Server, x.Name)]++
+			nameCounts[productName(o.Server, x.Name)]++
 		}
 		if Matches(o.Features, x.Name) {
 			skipped = append(skipped, x)
@@ -126,7 +126,7 @@ func (s Status) named(o Options) (list []namedFeature, skipped []Skipped) {
 	for _, f := range s.Features {
 		x := namedFeature{Feature: f, product: productName(o.Server, f.FullName())}
 		x.ignored = !Matches(o.Features, f.Name) && !Matches(o.Features, x.product)
-		switch why := x.whySkipped(o.Server, times[x.product]); {
+		switch why := x.whySkipped(o.Server, nameCounts[x.product]); {
 		case why == "":
 			list = append(list, x)
 		case !x.ignored:
@@ -138,13 +138,13 @@ func (s Status) named(o Options) (list []namedFeature, skipped []Skipped) {
 }
 
 // whySkipped says why a feature can't have a pool, or returns "". namesakes includes the feature itself.
-func (f namedFeature) whySkipped(server string, namesakes int) string {
+func (f namedFeature) whySkipped(server string, sameName int) string {
 	switch {
 	case len(seats.MonitoredPoolName(server, f.product)) > monitoring.MaxWatchedName:
 		return fmt.Sprintf("its pool name would be longer than %d characters; use a shorter NAME", monitoring.MaxWatchedName)
 	case signed.CheckName("name", f.product) != nil:
 		return "its name doesn't start with a letter or a digit"
-	case namesakes > 1 && (f.product != f.Name || f.Qualified):
+	case sameName > 1 && (f.product != f.Name || f.Qualified):
 		return "another feature would also be called " + f.product
 	case f.Issued == 0:
 		return "no seats are issued"
@@ -172,8 +172,8 @@ func (f Feature) expiries() (list []apiv1.Expiry) {
 
 // holdersFirst puts each user's first line on a machine before all further ones. If sessions share a seat, the lines
 // outnumber the seats, and the first lines get them (rule O2).
-func (f Feature) holdersFirst() []Line {
-	var first, further []Line
+func (f Feature) holdersFirst() []HolderLine {
+	var first, further []HolderLine
 	seen := map[[2]string]bool{}
 	for _, l := range f.Lines {
 		if holder := [2]string{l.User, l.Machine}; seen[holder] {
@@ -186,8 +186,8 @@ func (f Feature) holdersFirst() []Line {
 	return append(first, further...)
 }
 
-// observed converts a feature with as many holders as fit into one part. The total counts the others (rule O2).
-func (f namedFeature) observed(o Options) (x apiv1.ObservedFeature, size, unlisted int) {
+// toObserved converts a feature with as many holders as fit into one part. The total counts the others (rule O2).
+func (f namedFeature) toObserved(o Options) (x apiv1.ObservedFeature, size, unlisted int) {
 	if f.ignored {
 		return apiv1.ObservedFeature{Name: f.product, Issued: quantity(f.Issued), Ignored: true}, featureBytes, 0
 	}
@@ -199,17 +199,17 @@ func (f namedFeature) observed(o Options) (x apiv1.ObservedFeature, size, unlist
 	for i, l := range f.holdersFirst() {
 		h := apiv1.ObservedHolder{
 			User: userName(l.User), Client: machineName(l.Machine),
-			Rest: short(strings.TrimPrefix(l.Who, l.User+" "+l.Machine)), Seats: quantity(l.Seats),
-			Mark: strconv.FormatUint(keyOf(l.Who, l.Mark), 36),
+			Rest: truncateName(strings.TrimPrefix(l.RawHolder, l.User+" "+l.Machine)), Seats: quantity(l.Seats),
+			Mark: strconv.FormatUint(hashOf(l.RawHolder, l.Mark), 36),
 		}
 		text, _ := json.Marshal(h) // texts and a number can always be encoded
-		more := max(lineOf(h).SizeVT()+frameBytes, len(text)/2+1, holderBytes)
-		if size+more > partBytes-logBytes {
+		holderSize := max(holderToProto(h).SizeVT()+frameBytes, len(text)/2+1, holderBytes)
+		if size+holderSize > partBytes-logBytes {
 			return x, size, len(f.Lines) - i
 		}
 		if h.Seats > 0 {
 			x.Holders = append(x.Holders, h)
-			size = size + more
+			size = size + holderSize
 		}
 	}
 	return x, size, 0
@@ -217,15 +217,17 @@ func (f namedFeature) observed(o Options) (x apiv1.ObservedFeature, size, unlist
 
 func quantity(n int64) uint64 { return uint64(max(n, 0)) }
 
-func userName(text string) string { return cmp.Or(short(names.Person(short(text))), seats.UnnamedUser) }
-
-func machineName(text string) string { return cmp.Or(short(text), seats.UnnamedUser) }
-
-func short(text string) string {
-	return strings.TrimSpace(strings.ToValidUTF8(text[:min(len(text), maxWords)], ""))
+func userName(text string) string {
+	return cmp.Or(truncateName(names.Person(truncateName(text))), seats.UnnamedUser)
 }
 
-func keyOf(texts ...string) uint64 {
+func machineName(text string) string { return cmp.Or(truncateName(text), seats.UnnamedUser) }
+
+func truncateName(text string) string {
+	return strings.TrimSpace(strings.ToValidUTF8(text[:min(len(text), maxNameBytes)], ""))
+}
+
+func hashOf(texts ...string) uint64 {
 	sum := sha256.Sum256([]byte(strings.Join(texts, "\n")))
 	return binary.BigEndian.Uint64(sum[:])
 }

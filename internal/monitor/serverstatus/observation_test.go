@@ -41,7 +41,7 @@ func TestPartsFit(t *testing.T) {
 		for i := range tt.features {
 			f := serverstatus.Feature{Name: fmt.Sprint("f", i), Issued: 1e9, InUse: 1e9}
 			for range tt.lines {
-				f.Lines = append(f.Lines, serverstatus.Line{User: tt.user, Machine: tt.user, Who: strings.Repeat(tt.user+" ", 3), Seats: 1})
+				f.Lines = append(f.Lines, serverstatus.HolderLine{User: tt.user, Machine: tt.user, RawHolder: strings.Repeat(tt.user+" ", 3), Seats: 1})
 			}
 			status.Features = append(status.Features, f)
 		}

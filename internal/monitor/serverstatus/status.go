@@ -28,11 +28,11 @@ const (
 	maxSeats = 1_000_000_000
 	maxLine  = 4096 // bytes of a line that are looked at; servers print a few hundred
 
-	uncounted = "it is uncounted"
-	repeated  = "it is listed more than once, and only the first entry is used"
-	cutOff    = "its part of the output is truncated"
+	reasonUncounted = "it is uncounted"
+	reasonRepeated  = "it is listed more than once, and only the first entry is used"
+	reasonTruncated = "its part of the output is truncated"
 
-	commands = `"lmutil lmstat -a" or "rlmutil rlmstat -a"`
+	statusCommands = `"lmutil lmstat -a" or "rlmutil rlmstat -a"`
 )
 
 // Status is what a server said. All its strings are valid UTF-8 without control characters.
@@ -53,8 +53,8 @@ type Skipped struct {
 type Feature struct {
 	Name                    string
 	Issued, InUse, Reserved int64
-	Lines                   []Line // holders, in the order of the text; they need not add up to InUse
-	Queued                  int64  // requests in the server's own queue
+	Lines                   []HolderLine // holders, in the order of the text; they need not add up to InUse
+	Queued                  int64        // requests in the server's own queue
 	// Daemons has the vendor daemon that serves it, or all that the text lists if it doesn't say which one does.
 	Daemons []string
 	// Qualified is true if another daemon has a feature of the same name.
@@ -64,10 +64,10 @@ type Feature struct {
 	Expiries map[time.Time]int64
 }
 
-// Line is a holder's line. Equal lines each count.
-type Line struct {
+// HolderLine is a holder's line. Equal lines each count.
+type HolderLine struct {
 	User, Machine string // in FlexNet's lines, a guess if the user's name has spaces
-	Who           string // begins with the whole name of the user, which may have spaces
+	RawHolder     string // begins with the whole name of the user, which may have spaces
 	Mark          string // version, handle and start, which stay the same while the line lasts
 	Seats         int64  // from 0 to 1e9
 }
@@ -83,9 +83,9 @@ var (
 // entry is a feature while it is read.
 type entry struct {
 	Feature
-	why         string // it is skipped
-	unexplained int64  // seats in use for which no line has come yet
-	host        string // of its server, if the text says
+	skipReason    string // it is skipped
+	unlistedSeats int64  // seats in use for which no line has come yet
+	host          string // of its server, if the text says
 }
 
 // parser knows both formats, since banners may be missing.
@@ -94,95 +94,95 @@ type parser struct {
 	rlm
 	daemonList
 	expiryTable
-	entries  []*entry
-	first    string // line of the text
-	isStatus bool
-	up       bool   // something runs under the latest banner: one server of three may be down
-	down     string // the first error under the latest banner
-	fault    string // the first error of a feature
-	partial  bool   // a server under an earlier banner is down
+	entries      []*entry
+	firstLine    string // line of the text
+	isStatus     bool
+	up           bool   // something runs under the latest banner: one server of three may be down
+	serverError  string // the first error under the latest banner
+	featureError string // the first error of a feature
+	partial      bool   // a server under an earlier banner is down
 }
 
 // Read reads a status in UTF-8, UTF-16 or Windows-1252, and refuses more than MaxBytes without reading
 // further. Its error tells an administrator what is wrong and what to do. If all features are uncounted or
 // truncated, there is neither a Feature nor an error. Read is safe for concurrent use.
 func Read(r io.Reader) (Status, error) {
-	saved, err := io.ReadAll(io.LimitReader(r, MaxBytes+1))
-	if len(saved) > MaxBytes {
+	input, err := io.ReadAll(io.LimitReader(r, MaxBytes+1))
+	if len(input) > MaxBytes {
 		return Status{}, fmt.Errorf("the input is larger than %d MiB; pass the output of a single run of %s",
-			MaxBytes>>20, commands)
+			MaxBytes>>20, statusCommands)
 	}
 	if err == nil {
-		saved, err = io.ReadAll(text.NewReader(bytes.NewReader(saved))) // text.Decode gives up at a stray NUL
+		input, err = io.ReadAll(text.NewReader(bytes.NewReader(input))) // text.Decode gives up at a stray NUL
 	}
 	if err != nil {
 		return Status{}, fmt.Errorf("the input can't be read: %w", err)
 	}
 	p := parser{rlm: rlm{vendors: map[string]*vendor{}}}
-	for raw := range strings.Lines(string(saved)) {
-		p.line(clean(raw), !strings.HasSuffix(raw, "\n"))
+	for raw := range strings.Lines(string(input)) {
+		p.parseLine(normaliseLine(raw), !strings.HasSuffix(raw, "\n"))
 	}
-	p.breakOff()
+	p.endSection()
 	for _, v := range p.vendors {
 		v.finish()
 	}
 	status := p.status()
 	if len(status.Features) == 0 {
-		if err := p.refusal(); err != nil {
+		if err := p.noFeaturesError(); err != nil {
 			return Status{}, err
 		}
 	}
 	return status, nil
 }
 
-// line takes the next line. One that is torn has no line end, and may have lost more than that.
-func (p *parser) line(line string, torn bool) {
-	p.first = cmp.Or(p.first, line)
-	p.daemonLine(line)
+// parseLine takes the next line. One that is torn has no line end, and may have lost more than that.
+func (p *parser) parseLine(line string, truncated bool) {
+	p.firstLine = cmp.Or(p.firstLine, line)
+	p.parseDaemonLine(line)
 	switch {
-	case p.tableLine(line, torn), p.flexNetLine(line, torn), p.rlmLine(line, torn):
+	case p.parseTableLine(line, truncated), p.parseFlexNetLine(line, truncated), p.parseRLMLine(line, truncated):
 	case banner().MatchString(line):
-		p.breakOff()
+		p.endSection()
 		p.partial = p.partial || p.isDown()
 		p.isStatus = true
 		p.up = false
-		p.down = ""
+		p.serverError = ""
 	case running().MatchString(line):
 		p.up = true
 	case failure().MatchString(line), errorCode().MatchString(line):
-		p.breakOff()
-		p.down = cmp.Or(p.down, line)
+		p.endSection()
+		p.serverError = cmp.Or(p.serverError, line)
 	}
 }
 
-// breakOff ends a server's text.
-func (p *parser) breakOff() {
-	p.endFeature(p.seemsCut())
+// endSection ends a server's text.
+func (p *parser) endSection() {
+	p.endFeature(p.seemsTruncated())
 	p.vendor = nil
 }
 
-func (p *parser) isDown() bool { return p.down != "" && !p.up }
+func (p *parser) isDown() bool { return p.serverError != "" && !p.up }
 
-// refusal says what is wrong with a text that gave no figures, unless its skipped features do.
-func (p *parser) refusal() error {
+// noFeaturesError says what is wrong with a text that gave no figures, unless its skipped features do.
+func (p *parser) noFeaturesError() error {
 	switch {
-	case p.first == "":
-		return errors.New("the input is empty; check that " + commands + " runs and prints a status")
-	case p.isDown(), p.fault != "":
+	case p.firstLine == "":
+		return errors.New("the input is empty; check that " + statusCommands + " runs and prints a status")
+	case p.isDown(), p.featureError != "":
 		return fmt.Errorf("the license server is down or failing: %s; check that it is running and reachable",
-			quote(cmp.Or(p.fault, p.down)))
+			quote(cmp.Or(p.featureError, p.serverError)))
 	case len(p.entries) > 0:
 		return nil
 	case p.isStatus:
-		return errors.New("the status lists no features; use -a, as in " + commands)
+		return errors.New("the status lists no features; use -a, as in " + statusCommands)
 	}
 	return fmt.Errorf("the input is not a license server status: it begins with %s; pass the output of %s",
-		quote(p.first), commands)
+		quote(p.firstLine), statusCommands)
 }
 
-// clean gives a line's words with single spaces. Each word is decoded alone, since clients send names in their own
+// normaliseLine gives a line's words with single spaces. Each word is decoded alone, since clients send names in their own
 // encodings, and a scrambled display must not change how anything else is read.
-func clean(raw string) string {
+func normaliseLine(raw string) string {
 	words := strings.FieldsFunc(raw[:min(len(raw), maxLine)], func(r rune) bool {
 		return unicode.IsSpace(r) || unicode.IsControl(r)
 	})
@@ -195,8 +195,8 @@ func clean(raw string) string {
 	return strings.Join(words, " ")
 }
 
-// number reads digits; none are 0. Vendors write huge counts for "no limit".
-func number(digits string) int64 {
+// parseSeats reads digits; none are 0. Vendors write huge counts for "no limit".
+func parseSeats(digits string) int64 {
 	n, _ := strconv.ParseInt(digits, 10, 64) // too many give the largest number
 	return min(n, maxSeats)
 }

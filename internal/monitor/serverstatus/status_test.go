@@ -111,12 +111,12 @@ func forms(in string) map[string]string {
 }
 
 func TestRead(t *testing.T) {
-	kim := Line{"kim", "rack", "kim rack", "v8.0 14 Sat 8/8 7:03", 1}
+	kim := HolderLine{"kim", "rack", "kim rack", "v8.0 14 Sat 8/8 7:03", 1}
 	loom, mill := []string{"loom"}, []string{"mill"}
 	never := func(seats int64) map[time.Time]int64 { return map[time.Time]int64{{}: seats} }
 	for in, want := range map[string]Status{
 		flexText: {Features: []Feature{
-			{Name: "weave", Issued: 30, InUse: 16, Reserved: 3, Daemons: loom, Queued: 1, Lines: []Line{
+			{Name: "weave", Issued: 30, InUse: 16, Reserved: 3, Daemons: loom, Queued: 1, Lines: []HolderLine{
 				{"Zoë van Dam", "desk-1", "Zoë van Dam desk-1 :0", "v7.2 11 Sat 8/8 7:01", 12},
 				{"ida", "desk-2", "ida desk-2 (v9) (x/1 2), start 1:11, 8 licenses", "v7.1 12 Sat 8/8/2026 7:02", 1},
 				kim,
@@ -124,23 +124,23 @@ func TestRead(t *testing.T) {
 				{"lev", "rack", "lev rack", " 15 Sat 8/8 7:04", 1},
 			}},
 			{Name: "dye", Issued: 9, Reserved: 4, Daemons: loom},
-			{Name: "spin", Issued: 1, InUse: 2, Daemons: loom, Lines: []Line{
+			{Name: "spin", Issued: 1, InUse: 2, Daemons: loom, Lines: []HolderLine{
 				{"ida", "desk-2", "ida desk-2 :0", "v1 17 Sat 8/8 7:06", 2},
 			}},
 		}, Skipped: []Skipped{
 			{"fire", `the license server reports "Cannot get users of fire: No such feature exists. (-5,222)"`, true},
 			{"glaze", `the license server reports "(Error: 4 licenses, unsupported by licensed server)"`, true},
-			{"look", uncounted, false},
-			{"weave", repeated, false},
+			{"look", reasonUncounted, false},
+			{"weave", reasonRepeated, false},
 		}},
 		rlmText: {Features: []Feature{
-			{Name: "weave", Issued: 86, InUse: 74, Reserved: 3, Daemons: loom, Expiries: never(86), Lines: []Line{
+			{Name: "weave", Issued: 86, InUse: 74, Reserved: 3, Daemons: loom, Expiries: never(86), Lines: []HolderLine{
 				{"ida@corp", "desk-2", "ida@corp desk-2", "v8.0 (v8.0) (7e) 08/08 07:02", 1},
 				{"Zoë van Dam", "desk-1", "Zoë van Dam desk-1", "v7.2 (handle: 7f) 08/08 07:01", 73},
 			}},
 			{Name: "grind", Issued: 3, Daemons: mill, Expiries: never(3)},
 			{Name: "twist", Issued: 500, Daemons: mill, Expiries: never(500)},
-		}, Skipped: []Skipped{{"look", uncounted, false}, {"tokens", uncounted, false}}},
+		}, Skipped: []Skipped{{"look", reasonUncounted, false}, {"tokens", reasonUncounted, false}}},
 	} {
 		for name, form := range forms(in) {
 			if got, err := read(form); err != nil || !reflect.DeepEqual(got, want) {
@@ -283,7 +283,7 @@ func FuzzRead(f *testing.F) {
 				t.Fatalf("%+v", f)
 			}
 			for _, l := range f.Lines {
-				if l.Seats < 0 || l.Seats > maxSeats || l.User == "" || !strings.HasPrefix(l.Who, l.User) {
+				if l.Seats < 0 || l.Seats > maxSeats || l.User == "" || !strings.HasPrefix(l.RawHolder, l.User) {
 					t.Fatalf("%+v", l)
 				}
 			}
