@@ -76,7 +76,7 @@ func (m *machine) do(bodies ...*fsmpb.Body) {
 		}
 		outcomes, err := m.state.Apply(m.index, 1, data)
 		if err != nil || outcomes[0].Refusal != nil {
-			m.t.Fatal(err, refusals.Detail(outcomes[0].GetRefusal()))
+			m.t.Fatalf("the command failed: error %v, denial %v", err, refusals.Detail(outcomes[0].GetRefusal()))
 		}
 	}
 }
@@ -242,7 +242,7 @@ func TestShareOfSeries(t *testing.T) {
 	m.do(pool(&fsmpb.Pool{Name: "b", Contract: "bolt", Size: 5}, &fsmpb.PoolProduct{Name: "cad"})...)
 	text := m.text()
 	if !strings.Contains(text, "licet_pool_series_omitted 3\n") || !strings.Contains(text, `licet_pool_active{pool="b"}`) {
-		t.Error(linesOf(text, "licet_pool_series_omitted"))
+		t.Errorf("got %v, want 3 omitted series, and a series for pool b", linesOf(text, "licet_pool_series_omitted"))
 	}
 }
 

@@ -89,7 +89,7 @@ func TestChatsShowTextAsText(t *testing.T) {
 			l := server.letter()
 			l.To.URL, l.Notice.Instance = server.URL+x.path, name
 			if a := server.courier().Deliver(t.Context(), l, signing); !a.Delivered {
-				t.Fatalf("%s: %+v", chat, a)
+				t.Fatalf("%s: got attempt %+v, want a delivery", chat, a)
 			}
 			text := x.shows(<-posted)
 			found := x.acts.FindString(strings.ReplaceAll(text, whole, ""))
@@ -121,7 +121,7 @@ func TestNextStepQuotesNobody(t *testing.T) {
 		}
 		n.Kind = kind
 		if strings.Contains(notify.Word(&n).Next, "typed") {
-			t.Errorf("%s: %s", kind, notify.Word(&n).Next)
+			t.Errorf("%s: the next step %q must not quote user input", kind, notify.Word(&n).Next)
 		}
 	}
 }
@@ -132,6 +132,6 @@ func TestWebhookFromAnAuditorsBackup(t *testing.T) {
 	l.To.URL = x.URL + "/withheld-from-backup"
 	a := x.courier().Deliver(t.Context(), l, signing)
 	if !a.Hopeless || !strings.Contains(a.Reason, "licet settings webhook update") || len(x.got) > 0 {
-		t.Errorf("%+v", a)
+		t.Errorf("got attempt %+v and %d requests, want a permanent failure with a hint, and none", a, len(x.got))
 	}
 }

@@ -26,7 +26,7 @@ func TestMailFindsTheLoginThatWorks(t *testing.T) {
 		for range 2 {
 			a := c.Deliver(t.Context(), letter(), nil)
 			if a.Delivered != (x.reason == "") || a.Hopeless || !strings.Contains(a.Reason, x.reason) {
-				t.Errorf("%+v: %+v", x, a)
+				t.Errorf("case %+v: got attempt %+v, want reason %q and no permanent failure", x, a, x.reason)
 			}
 		}
 		p.mu.Lock()
@@ -43,7 +43,7 @@ func TestMailWithOAuth(t *testing.T) {
 	tokens := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		err := r.ParseForm()
 		if err != nil || r.PostForm.Encode() != "client_id=app&client_secret=hush&grant_type=client_credentials&scope=mail" {
-			t.Errorf("%v, %v", r.PostForm, err)
+			t.Errorf("got token request %v (error %v), want the client's credentials and scope", r.PostForm, err)
 		}
 		w.Header().Set("Content-Type", "application/json")
 		select {

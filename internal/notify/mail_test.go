@@ -189,7 +189,7 @@ func TestMail(t *testing.T) {
 		}
 		c := notify.New(notify.Options{Mail: m})
 		if a := c.Deliver(t.Context(), letter(), nil); !a.Delivered {
-			t.Fatalf("%s: %+v", security, a)
+			t.Fatalf("security %s: got attempt %+v, want a delivery", security, a)
 		}
 		mails := p.delivered()
 		if len(mails) != 1 {
@@ -235,7 +235,8 @@ func TestMailThatFails(t *testing.T) {
 		p.wrong, p.wrongMail = x.wrong, x.mail
 		a := notify.New(notify.Options{Mail: m}).Deliver(t.Context(), letter(), nil)
 		if a.Delivered || a.Hopeless != x.hopeless || !strings.Contains(a.Reason, x.reason) || strings.Contains(a.Reason, "secret") {
-			t.Errorf("%s: %+v", what, a)
+			t.Errorf("%s: got attempt %+v, want a failure (permanent: %t) with %q and no password",
+				what, a, x.hopeless, x.reason)
 		}
 	}
 	if n := len(p.delivered()) + len(plain.delivered()); n != 0 {
@@ -256,7 +257,7 @@ func TestMailToAStranger(t *testing.T) {
 		l := letter()
 		l.Address = address
 		if a := c.Deliver(t.Context(), l, nil); a.Delivered != want || a.Hopeless == want {
-			t.Errorf("%s: %+v", address, a)
+			t.Errorf("mail to %s: got attempt %+v, want Delivered %t and Hopeless %t", address, a, want, !want)
 		}
 	}
 }
@@ -305,7 +306,7 @@ func TestMailAsReceiversWantIt(t *testing.T) {
 	l.Notice.Instance = strings.Repeat("Żółć ", 30)
 	l.SinceMs = l.Notice.WallMs + 7*24*3600*1000
 	if a := notify.New(notify.Options{Mail: p.mail("none"), Agent: "licet/test"}).Deliver(t.Context(), l, nil); !a.Delivered {
-		t.Fatalf("%+v", a)
+		t.Fatalf("got attempt %+v, want a delivery", a)
 	}
 	text := p.delivered()[0]
 	for line := range strings.SplitSeq(text, "\r\n") {
@@ -329,7 +330,7 @@ func TestMailAsReceiversWantIt(t *testing.T) {
 		"Auto-Submitted": "auto-generated", "X-Auto-Response-Suppress": "OOF, AutoReply", "User-Agent": "licet/test",
 	} {
 		if got := parsed.Header[name]; len(got) != 1 || got[0] != want {
-			t.Errorf("%s: %q", name, got)
+			t.Errorf("header %s is %q, want only %q", name, got, want)
 		}
 	}
 }
@@ -366,7 +367,7 @@ func TestMailToAServerThatHangsUp(t *testing.T) {
 	}()
 	m := (&postOffice{address: listener.Addr().String()}).mail("none")
 	if a := notify.New(notify.Options{Mail: m}).Deliver(t.Context(), letter(), nil); !a.Delivered {
-		t.Errorf("%+v", a)
+		t.Errorf("got attempt %+v, want a delivery", a)
 	}
 }
 

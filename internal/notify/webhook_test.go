@@ -64,7 +64,7 @@ func TestWebhook(t *testing.T) {
 		x.status = status
 		a := c.Deliver(t.Context(), x.letter(), signing)
 		if a.Delivered != want.Delivered || a.Hopeless != want.Hopeless || a.Delivered != (a.Reason == "") {
-			t.Errorf("%d: %+v", status, a)
+			t.Errorf("status %d: got attempt %+v, want %+v, with a reason if it failed", status, a, want)
 		}
 	}
 	if len(x.got) != 6 {
@@ -73,7 +73,7 @@ func TestWebhook(t *testing.T) {
 	for i, n := range x.got {
 		if x.errs[i] != nil || n.ID != "notice-01J-7" || n.Notice.ID != 3 || n.Notice.Kind != "seat_limit_reached" ||
 			n.Notice.Active != 15 {
-			t.Errorf("%+v, %v", n, x.errs[i])
+			t.Errorf("the receiver got %+v (error %v), want notification 3 as notice-01J-7", n, x.errs[i])
 		}
 	}
 	// Whoever else signs is not the cluster.
@@ -84,7 +84,7 @@ func TestWebhook(t *testing.T) {
 	gone := x.letter()
 	gone.To = nil
 	if a := c.Deliver(t.Context(), gone, signing); !a.Hopeless || !strings.Contains(a.Reason, "webhook ops no longer exists") {
-		t.Errorf("%+v", a)
+		t.Errorf("got attempt %+v, want a permanent failure because the webhook was deleted", a)
 	}
 	if a := c.Deliver(t.Context(), x.letter(), nil); a.Delivered || a.Hopeless || len(x.got) != 7 {
 		t.Errorf("without a key: %+v", a)
@@ -102,7 +102,7 @@ func TestWebhookThatAsksForAPause(t *testing.T) {
 		x.status, x.after = http.StatusServiceUnavailable, after
 		a := x.courier().Deliver(t.Context(), x.letter(), signing)
 		if a.Delivered || a.Hopeless || a.PauseMs < want[0] || a.PauseMs > want[1] {
-			t.Errorf("%q: %+v", after, a)
+			t.Errorf("Retry-After %q: got attempt %+v, want a retry in %d to %d ms", after, a, want[0], want[1])
 		}
 	}
 }
@@ -113,7 +113,7 @@ func TestWebhookThatHasEnded(t *testing.T) {
 	x.status = http.StatusGone
 	l := x.letter()
 	if a := x.courier().Deliver(t.Context(), l, signing); !a.Hopeless || a.Gone != l.To.URL {
-		t.Errorf("%+v", a)
+		t.Errorf("got attempt %+v, want a permanent failure that marks %s as gone", a, l.To.URL)
 	}
 	x.status, l.To.EndedMs = http.StatusOK, 1
 	if a := x.courier().Deliver(t.Context(), l, signing); !a.Hopeless || a.Gone != "" || len(x.got) != 1 {
@@ -132,6 +132,6 @@ func TestWebhookAtNoReceiversAddress(t *testing.T) {
 	l.To.URL = strings.Replace(x.URL, "127.0.0.1", "0.0.0.0", 1) + "/hush"
 	a := x.courier().Deliver(t.Context(), l, signing)
 	if a.Delivered || !strings.Contains(a.Reason, "is not allowed as a destination") || strings.Contains(a.Reason, "hush") {
-		t.Errorf("%+v", a)
+		t.Errorf("got attempt %+v, want the destination rejected without revealing the URL's secret", a)
 	}
 }

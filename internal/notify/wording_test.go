@@ -19,7 +19,7 @@ func TestWording(t *testing.T) {
 			forOperators := kind == notices.NodeLost || kind == notices.TokenExpires || kind == notices.CertificateExpires ||
 				kind == notices.ServerDown || kind == notices.RequestOpened
 			if strings.Contains(fmt.Sprint(words), "licet") != forOperators {
-				t.Errorf("%s: %s", kind, words)
+				t.Errorf("%s: got text %s, want a mention of licet: %t", kind, words, forOperators)
 			}
 			for _, x := range []string{words.Detail, words.Next} {
 				if !strings.HasSuffix(x, ".") || strings.Contains(x, "%!") || strings.Contains(x, "  ") {
@@ -35,7 +35,7 @@ func TestWordingOfRequests(t *testing.T) {
 	for want, n := range map[string]notices.Notice{"for": {}, "for product f of": {Product: "f"}, "for area a of": {Area: "a"}} {
 		n.Kind, n.Request, n.Contract = notices.RequestDone, 1, "acme"
 		if got := Word(&n).Detail; !strings.Contains(got, "request 1 "+want+" contract acme") {
-			t.Errorf("%s: %s", want, got)
+			t.Errorf("got detail %q, want %q between the request and the contract", got, want)
 		}
 	}
 }

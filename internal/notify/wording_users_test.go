@@ -16,7 +16,7 @@ func TestWordingWhenOtherContractsContinue(t *testing.T) {
 		notices.AreaLimit:       "The trial has ended, so the newest 7 users",
 	} {
 		if got := Word(&notices.Notice{Kind: kind, Size: 7}).Detail; !strings.Contains(got, want) {
-			t.Errorf("%s: %s", kind, got)
+			t.Errorf("%s: got detail %q, want it to contain %q", kind, got, want)
 		}
 	}
 }

@@ -60,7 +60,7 @@ func TestRotation(t *testing.T) {
 	fresh := oidctest.SignIDToken(next, "next", gooidc.ES256, p.claims(nil))
 	// The issuer was asked just now.
 	if _, err := i.Principal(t.Context(), fresh); codeOf(err) != "unauthorized" || !strings.Contains(asError(err).Next(), "10s") {
-		t.Errorf("%v", err)
+		t.Errorf("a token with a new key gave %v, want unauthorized with a hint to retry in 10s", err)
 	}
 	c.advance(10 * time.Second)
 	if _, err := i.Principal(t.Context(), fresh); err != nil {
@@ -147,7 +147,7 @@ func TestIssuerDownAtTheStart(t *testing.T) {
 	}
 	for range 600 {
 		if _, err := i.Principal(t.Context(), good); codeOf(err) != "not_ready" || asError(err).RetryAfter() <= 0 {
-			t.Fatalf("%v", err)
+			t.Fatalf("got error %v, want not_ready with a time to retry", err)
 		}
 		c.advance(time.Second)
 	}
@@ -378,7 +378,7 @@ func eventually(t *testing.T, what string, check func() error) {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
-			t.Fatalf("%s: %v", what, err)
+			t.Fatalf("%s: timed out while waiting; the last error was %v", what, err)
 		}
 	}
 }

@@ -43,15 +43,16 @@ func TestRoles(t *testing.T) {
 		} {
 			got, err := i.Principal(t.Context(), p.token(algorithm, c.claims))
 			if err != nil {
-				t.Errorf("%s, %v: %v", algorithm, c.claims, err)
+				t.Errorf("%s: a valid token with claims %v was rejected: %v", algorithm, c.claims, err)
 				continue
 			}
 			if got.Kind != roles.ByIssuer || got.ID != p.URL+"#ann" || got.Role != c.role || got.Scope.Site != c.scope.Site ||
 				got.Scope.Instance != c.scope.Instance || got.Scope.User != c.scope.User || !slices.Equal(got.Scope.Pools, c.scope.Pools) {
-				t.Errorf("%s, %v: %+v", algorithm, c.claims, got)
+				t.Errorf("%s, claims %v: got %+v, want ann with role %s and scope %+v",
+					algorithm, c.claims, got, c.role, c.scope)
 			}
 			if !strings.HasPrefix(got.Actor(), "oidc-ann-") {
-				t.Error(got.Actor())
+				t.Errorf("got actor %q, want the prefix oidc-ann-", got.Actor())
 			}
 		}
 	}
@@ -79,7 +80,7 @@ func TestNoRole(t *testing.T) {
 	} {
 		got, err := i.Principal(t.Context(), p.token(gooidc.ES256, more))
 		if codeOf(err) != "forbidden" || got.Role != "" {
-			t.Errorf("%s: %+v, %v", what, got, err)
+			t.Errorf("%s: got principal %+v and error %v, want forbidden and no role", what, got, err)
 		}
 	}
 }
@@ -99,7 +100,7 @@ func TestTooManyGroups(t *testing.T) {
 		if !errors.As(err, &refused) || refused.Code() != "forbidden" ||
 			!strings.Contains(refused.Error(), "more groups") ||
 			!strings.Contains(refused.Next(), "Groups assigned to the application") {
-			t.Errorf("%v: %v", more, err)
+			t.Errorf("claims %v: got %v, want an error that explains the limit on groups", more, err)
 		}
 	}
 }
@@ -110,10 +111,10 @@ func TestNestedClaim(t *testing.T) {
 	i, _ := trusting(t, p, func(o *oidc.Options) { o.Claim = "realm_access.roles" })
 	nested := map[string]any{"groups": nil, "realm_access": map[string]any{"roles": []string{"audit"}}}
 	if got, err := i.Principal(t.Context(), p.token(gooidc.ES256, nested)); err != nil || got.Role != roles.Auditor {
-		t.Errorf("%+v, %v", got, err)
+		t.Errorf("a nested claim gave %+v, %v; want an auditor", got, err)
 	}
 	nested["realm_access.roles"] = "ops"
 	if got, err := i.Principal(t.Context(), p.token(gooidc.ES256, nested)); err != nil || got.Role != roles.Operator {
-		t.Errorf("%+v, %v", got, err)
+		t.Errorf("a claim with a dot in its name gave %+v, %v; want an operator", got, err)
 	}
 }

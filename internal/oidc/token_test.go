@@ -81,14 +81,14 @@ func TestBadTokens(t *testing.T) {
 	} {
 		got, err := i.Principal(t.Context(), token)
 		if codeOf(err) != "unauthorized" || got.Role != "" || got.ID != "" {
-			t.Errorf("%s: %+v, %v", what, got, err)
+			t.Errorf("%s: got principal %+v and error %v, want unauthorized and no principal", what, got, err)
 		}
 		if err != nil && len(parts[2]) > 20 && strings.Contains(err.Error()+asError(err).Next(), parts[2][:20]) {
 			t.Errorf("%s: the error has the token", what)
 		}
 	}
 	if got, err := i.Principal(t.Context(), good); err != nil || got.Role != roles.Operator {
-		t.Errorf("%+v, %v", got, err)
+		t.Errorf("the valid token gave %+v, %v; want an operator", got, err)
 	}
 	if n := p.times(); n != 1 {
 		t.Errorf("the issuer was asked %d times", n)
@@ -114,7 +114,7 @@ func TestAlgorithmOfAKey(t *testing.T) {
 	} {
 		_, err := i.Principal(t.Context(), oidctest.SignIDToken(private()[gooidc.RS256], c.kid, c.algorithm, p.claims(nil)))
 		if (err == nil) != c.may {
-			t.Errorf("%+v: %v", c, err)
+			t.Errorf("key %q with %s: got error %v, want accepted: %t", c.kid, c.algorithm, err, c.may)
 		}
 	}
 }
@@ -148,7 +148,7 @@ func TestTypeOfToken(t *testing.T) {
 	} {
 		_, err := i.Principal(t.Context(), signTyped(t, kind, p.claims(nil)))
 		if (err == nil) != may {
-			t.Errorf("%s: %v", kind, err)
+			t.Errorf("token type %q: got error %v, want accepted: %t", kind, err, may)
 		}
 	}
 }

@@ -59,7 +59,7 @@ func TestDuration(t *testing.T) {
 	} {
 		got, err := Duration(typed, 1, 7*24*time.Hour)
 		if got != want || (err == nil) != (want != 0) {
-			t.Errorf("%q is %s, %v", typed, got, err)
+			t.Errorf("parsing %q gave %s, %v; want %s, where 0s means an error", typed, got, err, want)
 		}
 	}
 }

@@ -13,7 +13,7 @@ func TestWhole(t *testing.T) {
 		"12,345": 12345, "1,000,000": 1000000, "1.000.000": 1000000,
 	} {
 		if n, err := Whole(typed, 0, MaxExact); err != nil || n != want {
-			t.Errorf("%q: %d, %v", typed, n, err)
+			t.Errorf("parsing %q gave %d, %v; want %d", typed, n, err, want)
 		}
 	}
 	for _, typed := range []string{
@@ -21,7 +21,7 @@ func TestWhole(t *testing.T) {
 		"1e3", "١٠٠",
 	} {
 		if n, err := Whole(typed, 0, MaxExact); err == nil || !strings.Contains(err.Error(), typed) {
-			t.Errorf("%q: %d, %v", typed, n, err)
+			t.Errorf("parsing %q gave %d, %v; want an error that quotes the input", typed, n, err)
 		}
 	}
 }

@@ -164,7 +164,7 @@ func TestFollowWaitsForTheEndOfALine(t *testing.T) {
 	first := l.follow(9)
 	l.write("log", text)
 	if got := fmt.Sprint(first, l.follow(9)); got != "[ann] [bob]" {
-		t.Error(got)
+		t.Errorf("the two reads gave users %s, want [ann] [bob]", got)
 	}
 }
 
@@ -176,7 +176,7 @@ func TestFollowDatesByTheFile(t *testing.T) {
 	news, err := Follow([]string{l.path("log")}, l.cursor, l.now.Add(time.Minute))
 	l.must(err)
 	if got := news.Entries[0].At - l.now.Unix(); got != -30 || fmt.Sprint(news.Daemons()) != "[loom]" {
-		t.Errorf("%d s, %v", got, news.Daemons())
+		t.Errorf("got an entry at %d s and daemons %v, want -30 s and [loom]", got, news.Daemons())
 	}
 	news, err = Follow([]string{l.path("log")}, l.cursor, l.now.Add(2*SilentAfter))
 	if err != nil || news.Daemons() != nil {

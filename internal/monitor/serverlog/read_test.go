@@ -193,7 +193,7 @@ func TestLimits(t *testing.T) {
 		err := errors.Join(r.Read("lic", strings.NewReader(license), written),
 			r.Read("log", strings.NewReader(packed(log)), written))
 		if errors.Is(err, ErrTooLarge) != (i > 0) {
-			t.Errorf("%+v: %v", r.limit, err)
+			t.Errorf("with limits %+v: got error %v, want ErrTooLarge: %t", r.limit, err, i > 0)
 		}
 	}
 }
@@ -214,7 +214,7 @@ func TestGaps(t *testing.T) {
 		},
 	} {
 		if got := mustRead(t, c.files...).Periods["loom"]; len(got) != c.periods {
-			t.Errorf("%s: %v", name, got)
+			t.Errorf("%s: got periods %v, want %d", name, got, c.periods)
 		}
 	}
 }
@@ -237,7 +237,7 @@ func TestDamage(t *testing.T) {
 	good := flex("8:00:00 3/2/2026", "9:00:00 a")
 	log := mustRead(t, good+"\nnoise\n9:00:01 (loom) OUT: \"a\n")
 	if log.Unreadable.Lines != 2 || !strings.HasPrefix(log.Unreadable.Examples[1], "log.0, line 5: ") || len(log.Entries) != 1 {
-		t.Errorf("%+v", log)
+		t.Errorf("got log %+v, want one entry and two unreadable lines, the second at line 5", log)
 	}
 	if cut := packed(good); mustRead(t, cut[:len(cut)-4]).Truncated == nil {
 		t.Error("a truncated file passes for whole")

@@ -67,20 +67,20 @@ func TestReportLogBeginsWithSeatsInUse(t *testing.T) {
 	log := mustRead(t, reportHead+`OUT a 1.0 1 ann ws "" 2 7 0 a1 a1 7 "" "" "" 12/31 23:00:00
 IN 1 a 1.0 bob ws "" 4 3 0 ff 12/31 23:10:00`)
 	if rest, in := log.Entries[3], log.Entries[4]; rest.Kind != Added || rest.Seats != 4 || in.Holder != rest.Holder {
-		t.Errorf("%+v", log.Entries)
+		t.Errorf("got entries %+v, want 4 added seats and then a check-in by the same holder", log.Entries)
 	}
 }
 
 func TestReservedSeatsOfAProduct(t *testing.T) {
 	log := mustRead(t, reportHead+`PRODUCT a 3.0 3 10 4 14 "" ""`)
 	if e := log.Entries[2]; e.Kind != Reserved || e.Seats != 4 || log.Licenses(written)[0].Seats != 17 {
-		t.Errorf("%+v, %+v", e, log.Licenses(written)[0])
+		t.Errorf("got entry %+v and license %+v, want 4 reserved seats of 17", e, log.Licenses(written)[0])
 	}
 }
 
 func TestProcessIDIsNoPartOfTheDaemon(t *testing.T) {
 	if l, ok := splitLine(`9:00:00 (loom[243]) OUT: "a" ann@ws`); !ok || l.daemon != "loom" {
-		t.Errorf("%+v", l)
+		t.Errorf("got line %+v (valid: %t), want a valid line of daemon loom", l, ok)
 	}
 }
 

@@ -72,6 +72,6 @@ func TestServerThatListsNobody(t *testing.T) {
 	const totals = ":  (Total of 4 licenses issued;  Total of 2 licenses in use)\n"
 	status, err := serverstatus.Read(strings.NewReader("Users of a" + totals + "\nUsers of b" + totals))
 	if err != nil || len(status.Features) != 2 || status.Features[1].InUse != 2 {
-		t.Errorf("%+v, %v", status, err)
+		t.Errorf("got status %+v and error %v, want two features, the second with 2 seats in use", status, err)
 	}
 }

@@ -268,7 +268,7 @@ func FuzzRead(f *testing.F) {
 		whole, err := read(in)
 		all := byName(whole)
 		if len(all) != len(whole.Features) || (err != nil) != (len(all)+len(whole.Skipped) == 0) {
-			t.Fatalf("%+v, %v", whole, err)
+			t.Fatalf("got status %+v and error %v, want unique features, and an error only without any", whole, err)
 		}
 		if s := fmt.Sprint(whole, err); !utf8.ValidString(s) || strings.ContainsFunc(s, unicode.IsControl) {
 			t.Fatalf("unclean: %q", s)
@@ -280,11 +280,11 @@ func FuzzRead(f *testing.F) {
 		}
 		for _, f := range all {
 			if min(f.Issued, f.InUse, f.Reserved) < 0 || max(f.Issued, f.InUse, f.Reserved) > maxSeats {
-				t.Fatalf("%+v", f)
+				t.Fatalf("got feature %+v, want seat counts from 0 to %d", f, maxSeats)
 			}
 			for _, l := range f.Lines {
 				if l.Seats < 0 || l.Seats > maxSeats || l.User == "" || !strings.HasPrefix(l.RawHolder, l.User) {
-					t.Fatalf("%+v", l)
+					t.Fatalf("got holder %+v, want seats in range and a user that begins RawHolder", l)
 				}
 			}
 		}
