@@ -6,21 +6,21 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Kinds of families.
+// The Prometheus metric types.
 const (
 	counter   = "counter"
 	gauge     = "gauge"
 	histogram = "histogram"
 )
 
-// Family is all there is to know about one name. docs/reference/metrics.md has a row for each.
+// Family describes a metric, with all of its labelled series. docs/reference/metrics.md has a row for each.
 type Family struct {
 	Name, Type string
 	Labels     []string
 	Unit, Help string
 }
 
-// Families returns all that a node exports of its own, in the order of docs/reference/metrics.md. The slice is the caller's.
+// Families returns a new slice with all of licet's own metrics, in the order of docs/reference/metrics.md.
 func Families() []Family {
 	return slices.Concat(nodeFamilies, seatFamilies, requestFamilies, raftFamilies)
 }
@@ -37,7 +37,7 @@ func (f Family) desc() *prometheus.Desc {
 	return prometheus.NewDesc(f.Name, f.Help, f.Labels, nil)
 }
 
-// gauges and counters of a list, read at each scrape.
+// descsByName returns the descriptors for metrics whose values are read at each scrape.
 func descsByName(list []Family) map[string]*prometheus.Desc {
 	all := make(map[string]*prometheus.Desc, len(list))
 	for _, f := range list {
@@ -46,18 +46,20 @@ func descsByName(list []Family) map[string]*prometheus.Desc {
 	return all
 }
 
-// Buckets. Seconds from a tenth of a millisecond, which an idle node takes, to the longest that a request may take.
+// The buckets of the histograms.
 var (
+	// latencyBuckets range from the latency of an idle node to the request timeout, in seconds.
 	latencyBuckets = []float64{.0001, .00025, .0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10}
-	// snapshotBuckets is for what writes or moves a whole state.
+	// snapshotBuckets are for operations that write or transfer the whole state.
 	snapshotBuckets = []float64{.001, .01, .1, .5, 1, 5, 10, 30, 60, 300, 1800}
-	// queueWaitBuckets are people's: from a moment to a day.
+	// queueWaitBuckets are for users who wait for a seat, from a second to a day.
 	queueWaitBuckets = []float64{1, 5, 15, 60, 300, 900, 3600, 4 * 3600, 24 * 3600}
 	batchBuckets     = []float64{1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1024, 4096}
 	byteBuckets      = []float64{256, 1 << 10, 4 << 10, 16 << 10, 64 << 10, 256 << 10, 1 << 20, 4 << 20}
 )
 
-// factory makes the instruments of a list and registers them. A name that is not in the list is a fault of this package.
+// factory creates and registers the metrics in a list of families. It panics if a name is not in the list, or has
+// another type.
 type factory struct {
 	families []Family
 	registry *prometheus.Registry

@@ -1,8 +1,9 @@
-// Package metrics has what a node measures, for Prometheus: the names, which docs/reference/metrics.md lists, the instruments
-// on the way of writes and reads, and what a scrape reads of the node and its state.
+// Package metrics defines a node's Prometheus metrics, which docs/reference/metrics.md lists. Some are updated as
+// requests are handled (request.go), some are reported by libraries (sink.go), and the rest are read from the node
+// and its state at each scrape (node.go, seat.go).
 //
-// A scrape works on an immutable view and on counters that the state keeps anyway; it holds up no write and
-// walks no leases. The number of series is bounded, see docs/reference/metrics.md.
+// A scrape reads an immutable view, and counters that the state keeps anyway. It blocks no writes and doesn't iterate
+// over leases. The number of series is bounded.
 package metrics
 
 import (
@@ -16,32 +17,32 @@ import (
 	"github.com/prometheus/common/expfmt"
 )
 
-// Metrics are those of one node. Safe for concurrent use.
+// Metrics has the metrics of one node. It is safe for concurrent use.
 type Metrics struct {
 	Requests
-	// Sink is for what Raft, its store and memberlist report; see TakeLibraries.
+	// Sink receives the metrics of Raft, its log store and memberlist, once it is installed as the global sink.
 	Sink     *Sink
 	registry *prometheus.Registry
 }
 
-// New returns metrics that nobody else shares: Go's, the process's, and licet's own.
+// New creates a separate registry with the metrics of the Go runtime, the process and licet.
 func New() *Metrics {
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return &Metrics{Requests: newRequests(registry), Sink: newSink(registry), registry: registry}
 }
 
-// TakeLibraries has Raft, its store and memberlist report here. They know one place for the whole process: of
-// several nodes in one process the last one's metrics have it all.
+// TakeLibraries makes Raft, its log store and memberlist report to m. These libraries have one sink for the whole
+// process, so if it runs several nodes, the last caller gets the values of all.
 func (m *Metrics) TakeLibraries() error {
 	_, err := hashicorp.NewGlobal(&hashicorp.Config{FilterDefault: true, TimerGranularity: time.Millisecond}, m.Sink)
 	return err
 }
 
-// Gatherer is for tests that look at families.
+// Gatherer returns the registry, for tests.
 func (m *Metrics) Gatherer() prometheus.Gatherer { return m.registry }
 
-// Text is the present state of all metrics in Prometheus' text format.
+// Text returns the current values of all metrics in Prometheus' text format.
 func (m *Metrics) Text() ([]byte, error) {
 	all, err := m.registry.Gather()
 	if err != nil {

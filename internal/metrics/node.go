@@ -2,6 +2,7 @@ package metrics
 
 import (
 	"runtime"
+	"slices"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -9,6 +10,7 @@ import (
 	"github.com/licet/licet/fsm"
 )
 
+// nodeFamilies are the metrics about a node's health, which are read at each scrape.
 var nodeFamilies = []Family{
 	{
 		"licet_build_info", gauge,
@@ -173,7 +175,8 @@ var nodeFamilies = []Family{
 	{"licet_writes_decided_total", counter, nil, "", "Writes that the cluster has processed since it was created."},
 }
 
-// Sample is what a scrape reads from a node. Reading it must neither wait nor block other goroutines.
+// Sample has the values that a scrape reads from a node; nodeFamilies explains them. Reading a sample must neither
+// wait nor block other goroutines.
 type Sample struct {
 	Version                                string
 	Ready, Leads, LeaderKnown, Voter       bool
@@ -204,7 +207,8 @@ type Sample struct {
 	View *fsm.View
 }
 
-// Peer is another member as the leader saw it last; Lag and Offset are of one that answered.
+// Peer is the result of the leader's last probe of another member. Lag and Offset are only valid if it is
+// reachable.
 type Peer struct {
 	ID        string
 	Reachable bool
@@ -214,13 +218,13 @@ type Peer struct {
 	Offset time.Duration
 }
 
-// Copy is how far a running copy of the audit trail has come.
+// Copy is the progress of copying the audit trail to a file or to syslog, in entries.
 type Copy struct {
 	Sent, Lost uint64
 	Failing    bool
 }
 
-// Snapshot is the newest one on disk; the zero value if there is none.
+// Snapshot describes the newest Raft snapshot on disk. It is zero if there is none.
 type Snapshot struct {
 	Index uint64
 	Taken time.Time
@@ -244,9 +248,10 @@ type nodeCollector struct {
 
 var _ prometheus.Collector = (*nodeCollector)(nil)
 
-// Watch has scrapes read a node. It is called once.
+// Watch registers the function that each scrape calls to read the node's state. Call it only once.
 func (m *Metrics) Watch(read func() Sample) {
-	m.registry.MustRegister(&nodeCollector{descs: descsByName(append(append([]Family(nil), nodeFamilies...), seatFamilies...)), read: read})
+	descs := descsByName(slices.Concat(nodeFamilies, seatFamilies))
+	m.registry.MustRegister(&nodeCollector{descs: descs, read: read})
 }
 
 // Describe implements prometheus.Collector.
@@ -266,19 +271,20 @@ func (c *nodeCollector) Collect(out chan<- prometheus.Metric) {
 	e.emitStorage(&s)
 	if s.View != nil {
 		last, _, _ := s.View.Chain()
-		e.gauge("licet_trail_lag_rows", number(last-min(last, s.TrailLast)))
+		e.gauge("licet_trail_lag_rows", float64(last-min(last, s.TrailLast)))
 		for target, c := range s.Copies {
-			e.gauge("licet_audit_copy_lag_rows", number(last-min(last, c.Sent)), target)
+			e.gauge("licet_audit_copy_lag_rows", float64(last-min(last, c.Sent)), target)
 			e.gauge("licet_audit_copy_failing", boolToFloat(c.Failing), target)
-			e.counter("licet_audit_copy_lost_rows_total", number(c.Lost), target)
+			e.counter("licet_audit_copy_lost_rows_total", float64(c.Lost), target)
 		}
-		e.gauge("licet_audit_rows", number(s.View.WriteCount()))
-		e.gauge("licet_request_ids", number(s.View.RequestCount()))
-		e.counter("licet_writes_decided_total", number(last))
+		e.gauge("licet_audit_rows", float64(s.View.WriteCount()))
+		e.gauge("licet_request_ids", float64(s.View.RequestCount()))
+		e.counter("licet_writes_decided_total", float64(last))
 		e.emitSeats(s.View)
 	}
 }
 
+// emitter sends the values of one scrape to Prometheus.
 type emitter struct {
 	descs map[string]*prometheus.Desc
 	out   chan<- prometheus.Metric
@@ -298,8 +304,8 @@ func (e emitter) emitMembership(s *Sample) {
 	e.gauge("licet_leader_known", boolToFloat(s.LeaderKnown))
 	e.gauge("licet_voter", boolToFloat(s.Voter))
 	e.gauge("licet_leader_contact_age_seconds", s.ContactAge.Seconds())
-	e.gauge("licet_members", number(s.Voters), "voter")
-	e.gauge("licet_members", number(s.Nonvoters), "nonvoter")
+	e.gauge("licet_members", float64(s.Voters), "voter")
+	e.gauge("licet_members", float64(s.Nonvoters), "nonvoter")
 	voters := 1
 	for _, p := range s.Peers {
 		if p.Voter && p.Reachable {
@@ -307,12 +313,12 @@ func (e emitter) emitMembership(s *Sample) {
 		}
 		e.gauge("licet_peer_reachable", boolToFloat(p.Reachable), p.ID)
 		if p.Reachable {
-			e.gauge("licet_peer_lag_entries", number(p.Lag), p.ID)
+			e.gauge("licet_peer_lag_entries", float64(p.Lag), p.ID)
 			e.gauge("licet_clock_offset_seconds", p.Offset.Seconds(), p.ID)
 		}
 	}
 	if s.Leads && (len(s.Peers) > 0 || s.Voters == 1) {
-		e.gauge("licet_voters_reachable", number(voters))
+		e.gauge("licet_voters_reachable", float64(voters))
 	}
 	e.gauge("licet_clock_believed", boolToFloat(s.ClockBelieved))
 	e.gauge("licet_clock_limit_seconds", s.ClockLimit.Seconds())
@@ -321,10 +327,10 @@ func (e emitter) emitMembership(s *Sample) {
 		e.gauge("licet_grace_period_left_seconds", left.Seconds(), site)
 	}
 	e.gauge("licet_time_ahead_seconds", s.TimeAhead.Seconds())
-	e.gauge("licet_queue_commands", number(s.Proposals), "proposals")
-	e.gauge("licet_queue_commands", number(s.Forwards), "forwards")
-	e.gauge("licet_queue_commands", number(s.Reads), "reads")
-	e.gauge("licet_queue_limit", number(s.QueueLimit))
+	e.gauge("licet_queue_commands", float64(s.Proposals), "proposals")
+	e.gauge("licet_queue_commands", float64(s.Forwards), "forwards")
+	e.gauge("licet_queue_commands", float64(s.Reads), "reads")
+	e.gauge("licet_queue_limit", float64(s.QueueLimit))
 }
 
 func (e emitter) emitRaft(s *Sample) {
@@ -332,41 +338,41 @@ func (e emitter) emitRaft(s *Sample) {
 	if s.View != nil {
 		applied = s.View.Index()
 	}
-	e.gauge("licet_raft_term", number(s.Term))
-	e.gauge("licet_raft_last_index", number(s.LastIndex))
-	e.gauge("licet_raft_commit_index", number(s.CommitIndex))
-	e.gauge("licet_raft_snapshot_index", number(s.Snapshot.Index))
-	e.gauge("licet_applied_index", number(applied))
-	e.gauge("licet_apply_lag_entries", number(s.CommitIndex-min(s.CommitIndex, applied)))
+	e.gauge("licet_raft_term", float64(s.Term))
+	e.gauge("licet_raft_last_index", float64(s.LastIndex))
+	e.gauge("licet_raft_commit_index", float64(s.CommitIndex))
+	e.gauge("licet_raft_snapshot_index", float64(s.Snapshot.Index))
+	e.gauge("licet_applied_index", float64(applied))
+	e.gauge("licet_apply_lag_entries", float64(s.CommitIndex-min(s.CommitIndex, applied)))
 	taken := 0.0
 	if !s.Snapshot.Taken.IsZero() {
-		taken = number(s.Snapshot.Taken.UnixMilli()) / 1000
+		taken = float64(s.Snapshot.Taken.UnixMilli()) / 1000
 	}
 	e.gauge("licet_snapshot_timestamp_seconds", taken)
-	e.gauge("licet_snapshot_bytes", number(s.Snapshot.Bytes))
+	e.gauge("licet_snapshot_bytes", float64(s.Snapshot.Bytes))
 }
 
 func (e emitter) emitStorage(s *Sample) {
-	e.gauge("licet_disk_free_bytes", number(s.DiskFree))
-	e.gauge("licet_disk_size_bytes", number(s.DiskSize))
-	e.gauge("licet_boltdb_file_bytes", number(s.Store.FileBytes))
-	e.gauge("licet_boltdb_free_bytes", number(s.Store.FreeBytes))
-	e.gauge("licet_boltdb_free_pages", number(s.Store.FreePages))
-	e.gauge("licet_boltdb_pending_pages", number(s.Store.PendingPages))
-	e.gauge("licet_boltdb_freelist_bytes", number(s.Store.FreelistBytes))
-	e.gauge("licet_boltdb_open_reads", number(s.Store.OpenReads))
-	e.counter("licet_boltdb_writes_total", number(s.Store.Writes))
+	e.gauge("licet_disk_free_bytes", float64(s.DiskFree))
+	e.gauge("licet_disk_size_bytes", float64(s.DiskSize))
+	e.gauge("licet_boltdb_file_bytes", float64(s.Store.FileBytes))
+	e.gauge("licet_boltdb_free_bytes", float64(s.Store.FreeBytes))
+	e.gauge("licet_boltdb_free_pages", float64(s.Store.FreePages))
+	e.gauge("licet_boltdb_pending_pages", float64(s.Store.PendingPages))
+	e.gauge("licet_boltdb_freelist_bytes", float64(s.Store.FreelistBytes))
+	e.gauge("licet_boltdb_open_reads", float64(s.Store.OpenReads))
+	e.counter("licet_boltdb_writes_total", float64(s.Store.Writes))
 	e.counter("licet_boltdb_write_seconds_total", s.Store.WriteTime.Seconds())
 	e.counter("licet_boltdb_spill_seconds_total", s.Store.SpillTime.Seconds())
 	e.counter("licet_boltdb_rebalance_seconds_total", s.Store.RebalanceTime.Seconds())
-	e.gauge("licet_trail_last_row", number(s.TrailLast))
+	e.gauge("licet_trail_last_row", float64(s.TrailLast))
 	e.gauge("licet_trail_reach_seconds", s.TrailReach.Seconds())
 	e.gauge("licet_trail_wanted_seconds", s.TrailWanted.Seconds())
-	e.gauge("licet_backup_timestamp_seconds", number(max(0, s.Backup.Unix())))
-	e.gauge("licet_backup_copy_timestamp_seconds", number(max(0, s.BackupCopy.Unix())))
+	e.gauge("licet_backup_timestamp_seconds", float64(max(0, s.Backup.Unix())))
+	e.gauge("licet_backup_copy_timestamp_seconds", float64(max(0, s.BackupCopy.Unix())))
 	e.gauge("licet_backup_copy_enabled", boolToFloat(s.CopiesBackups))
 	e.gauge("licet_backup_every_seconds", s.BackupEvery.Seconds())
 	for name, ends := range s.Certificates {
-		e.gauge("licet_certificate_expiry_timestamp_seconds", number(ends.Unix()), name)
+		e.gauge("licet_certificate_expiry_timestamp_seconds", float64(ends.Unix()), name)
 	}
 }

@@ -1,12 +1,14 @@
 package metrics
 
 import (
+	"slices"
 	"sync"
 
 	hashicorp "github.com/hashicorp/go-metrics"
 	"github.com/prometheus/client_golang/prometheus"
 )
 
+// raftFamilies are the metrics that come from the Raft, log store and gossip libraries, through a [Sink].
 var raftFamilies = []Family{
 	{"licet_raft_apply_total", counter, nil, "", "Log entries that this node submitted to Raft as the leader."},
 	{"licet_raft_barriers_total", counter, nil, "", "Barriers that this node requested from Raft."},
@@ -113,14 +115,17 @@ var raftFamilies = []Family{
 // millis is the unit of go-metrics' timings, in seconds.
 const millis = 1e-3
 
-// mapping maps a value that Raft, its store or memberlist reports to one of licet's metrics.
+// mapping says how a value from Raft, its log store or memberlist becomes one of licet's metrics.
 type mapping struct {
 	family string
-	// values are those of the family's labels; the last one is the reported label's if label is set.
+	// values are the fixed values of the family's labels.
 	values []string
-	label  string
-	scale  float64
-	slow   bool
+	// label, if set, names the library's label whose value is appended to values.
+	label string
+	// scale converts the reported value to the family's unit. 0 means no conversion.
+	scale float64
+	// slow selects snapshotBuckets for a histogram.
+	slow bool
 }
 
 // mappings are the values that licet exports, by the libraries' names for them. The others would duplicate
@@ -197,30 +202,36 @@ var mappings = map[string]mapping{
 	"memberlist.udp.received":     {family: "licet_gossip_bytes_total", values: []string{"udp", "in"}},
 }
 
-// maxPeers limits the values of one reported label, including those of former members. Further values are
-// counted as other.
+// maxPeers limits the values of one reported label, including those of former members. Further values are counted
+// under otherLabel.
 const maxPeers = 32
 
-// Sink takes what Raft, its store and memberlist report to hashicorp/go-metrics. What it does not know it drops, so that
-// names stay as they are documented whatever the libraries report. Safe for concurrent use.
+// Sink passes the values that libraries report to hashicorp/go-metrics on to Prometheus. It drops those that have
+// no entry in mappings, so that only documented metrics are exported. It is safe for concurrent use.
 type Sink struct{ byName map[string]*libraryMetric }
 
 var _ hashicorp.MetricSink = (*Sink)(nil)
 
-// libraryMetric feeds the instruments of one signal.
+// recordFunc adds a value to one Prometheus series.
+type recordFunc func(value float64)
+
+// recorderFactory returns the recordFunc for the series with the given label values.
+type recorderFactory func(values ...string) recordFunc
+
+// libraryMetric connects one metric of a library to its Prometheus series.
 type libraryMetric struct {
 	mapping
-	newRecorder func(values ...string) func(float64)
-	// fixedRecorder feeds a signal without a label of its own.
-	fixedRecorder func(float64)
+	newRecorder recorderFactory
+	// fixedRecorder is set if the mapping uses no label of the library, and so has only one series.
+	fixedRecorder recordFunc
 
 	mu        sync.RWMutex
-	recorders map[string]func(float64)
+	recorders map[string]recordFunc // by the value of the library's label
 }
 
 func newSink(registry *prometheus.Registry) *Sink {
 	m := factory{raftFamilies, registry}
-	factories := map[string]func(values ...string) func(float64){}
+	factories := map[string]recorderFactory{}
 	s := &Sink{byName: make(map[string]*libraryMetric, len(mappings))}
 	for key, x := range mappings {
 		if x.scale == 0 {
@@ -229,7 +240,7 @@ func newSink(registry *prometheus.Registry) *Sink {
 		if factories[x.family] == nil {
 			factories[x.family] = m.registerFamily(x)
 		}
-		metric := &libraryMetric{mapping: x, newRecorder: factories[x.family], recorders: map[string]func(float64){}}
+		metric := &libraryMetric{mapping: x, newRecorder: factories[x.family], recorders: map[string]recordFunc{}}
 		if x.label == "" {
 			metric.fixedRecorder = metric.newRecorder(x.values...)
 		}
@@ -238,15 +249,15 @@ func newSink(registry *prometheus.Registry) *Sink {
 	return s
 }
 
-// registerFamily returns what makes the instruments of a signal's family.
-func (m factory) registerFamily(x mapping) func(values ...string) func(float64) {
+// registerFamily registers the Prometheus metric that a mapping refers to.
+func (m factory) registerFamily(x mapping) recorderFactory {
 	switch findFamily(m.families, x.family).Type {
 	case counter:
 		vec := m.counterVec(x.family)
-		return func(values ...string) func(float64) { return vec.WithLabelValues(values...).Add }
+		return func(values ...string) recordFunc { return vec.WithLabelValues(values...).Add }
 	case gauge:
 		vec := m.gaugeVec(x.family)
-		return func(values ...string) func(float64) { return vec.WithLabelValues(values...).Set }
+		return func(values ...string) recordFunc { return vec.WithLabelValues(values...).Set }
 	}
 	buckets := latencyBuckets
 	switch {
@@ -256,7 +267,7 @@ func (m factory) registerFamily(x mapping) func(values ...string) func(float64) 
 		buckets = byteBuckets
 	}
 	vec := m.histogramVec(x.family, buckets)
-	return func(values ...string) func(float64) { return vec.WithLabelValues(values...).Observe }
+	return func(values ...string) recordFunc { return vec.WithLabelValues(values...).Observe }
 }
 
 func (s *Sink) record(key []string, value float32, labels []hashicorp.Label) {
@@ -279,13 +290,13 @@ func (s *Sink) record(key []string, value float32, labels []hashicorp.Label) {
 			}
 		}
 	}
-	// A counter that was given less than nothing would panic.
+	// Adding a negative value to a counter would panic.
 	if recorder != nil && value >= 0 {
 		recorder(float64(value) * metric.scale)
 	}
 }
 
-func (metric *libraryMetric) recorderFor(value string) func(float64) {
+func (metric *libraryMetric) recorderFor(value string) recordFunc {
 	metric.mu.RLock()
 	recorder := metric.recorders[value]
 	metric.mu.RUnlock()
@@ -298,7 +309,7 @@ func (metric *libraryMetric) recorderFor(value string) func(float64) {
 		value = otherLabel
 	}
 	if metric.recorders[value] == nil {
-		metric.recorders[value] = metric.newRecorder(append(append([]string(nil), metric.values...), value)...)
+		metric.recorders[value] = metric.newRecorder(append(slices.Clone(metric.values), value)...)
 	}
 	return metric.recorders[value]
 }

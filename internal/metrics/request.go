@@ -8,6 +8,7 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 )
 
+// requestFamilies are the metrics that are updated as requests are handled.
 var requestFamilies = []Family{
 	{
 		"licet_http_request_seconds", histogram,
@@ -88,13 +89,13 @@ var requestFamilies = []Family{
 	},
 }
 
-// Requests are the instruments on the way of writes and reads. They take no lock that is held for long, and allocate nothing.
+// Requests has the metrics that writes and reads update. Updates allocate nothing, and hold locks only briefly.
 type Requests struct {
 	// Times in seconds.
 	Propose, Forward, Commit, Apply, QueueWait, ReadIndex, Snapshot, TicketWait prometheus.Observer
-	// Entry and Frame are numbers of commands, EntryBytes is a size.
+	// These observe the commands in a log entry, the commands in a forwarded batch, and the size of a log entry.
 	Entry, Frame, EntryBytes prometheus.Observer
-	// SnapshotFaults, Miscounts, LeaderChanges and Extensions count.
+	// requestFamilies explains these counters.
 	SnapshotFaults, Miscounts, LeaderChanges, Extensions prometheus.Counter
 
 	http     *prometheus.HistogramVec
@@ -153,16 +154,16 @@ func (r *Requests) startAtZero() {
 	}
 }
 
-// Decided counts a command of a kind and its outcome: ok, queued or the code of a refusal.
+// Decided counts a processed command by its kind and its outcome: ok, queued or an error code.
 func (r *Requests) Decided(kind, outcome string) { r.commands.WithLabelValues(kind, outcome).Inc() }
 
-// GaveUp counts a command without an outcome.
+// GaveUp counts a command that the node could not complete, by error code.
 func (r *Requests) GaveUp(code string) { r.faults.WithLabelValues(code).Inc() }
 
-// Began counts a request over HTTP that is under way until it was Served.
+// Began counts an HTTP request as in progress, until its completion is recorded.
 func (r *Requests) Began() { r.inFlight.Inc() }
 
-// Refused counts what a limit refused, by its kind.
+// Refused counts a request or a connection that one of the node's limits rejected.
 func (r *Requests) Refused(kind string) { r.refused.WithLabelValues(kind).Inc() }
 
 var statusClasses = [6]string{"other", "1xx", "2xx", "3xx", "4xx", "5xx"}
@@ -180,8 +181,6 @@ func (r *Requests) Served(route string, status int, took time.Duration) {
 	r.inFlight.Dec()
 	r.http.WithLabelValues(route, statusClasses[class]).Observe(took.Seconds())
 }
-
-func number[N ~int | ~int64 | ~uint64](n N) float64 { return float64(n) }
 
 func boolToFloat(b bool) float64 {
 	if b {

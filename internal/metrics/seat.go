@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/fsm/tokens"
 )
 
+// seatFamilies are the metrics about contracts, pools and seats, which each scrape reads from the replicated state.
 var seatFamilies = []Family{
 	{"licet_contracts", gauge, nil, "", "Contracts, including expired ones."},
 	{"licet_contracts_key_revoked", gauge, nil, "", "Unexpired contracts whose vendor key was revoked."},
@@ -116,16 +117,18 @@ var seatFamilies = []Family{
 }
 
 const (
-	// otherLabel is a label's value for all that is beyond a bound. It is no name that a pool or a contract can have.
+	// otherLabel is the label value for everything beyond a limit on series. No pool or contract can have this
+	// name.
 	otherLabel = "_other"
-	// maxPoolProducts bounds the products of pools that have series of their own, maxContracts the contracts.
+	// maxPoolProducts and maxContracts limit the pool and product pairs, and the contracts, that get their own
+	// series.
 	maxPoolProducts = 10_000
 	maxContracts    = 200
 	// maxCustomerProducts is a hosted customer's share of maxPoolProducts (rule M6).
 	maxCustomerProducts = 500
 	// pageSize is how many rows of a view are read at a time.
 	pageSize = 256
-	// maxTicketsScanned is how far the first ticket without an offer is looked for.
+	// maxTicketsScanned limits the search for the first queued request that has no offer.
 	maxTicketsScanned = 8
 )
 
@@ -145,7 +148,7 @@ func (p *productSeats) add(x productSeats) {
 	p.waiting += x.waiting
 }
 
-// emitSeats reads the counters that the state keeps by pool; no lease is looked at.
+// emitSeats emits all seatFamilies. It reads the counters of each pool, and never individual leases.
 func (e emitter) emitSeats(v *fsm.View) {
 	readPage := func(after string) []seats.PoolStatus { return v.Pools("", after, pageSize) }
 	pools := readAllPages(readPage, func(p seats.PoolStatus) string { return p.Name })
@@ -156,7 +159,8 @@ func (e emitter) emitSeats(v *fsm.View) {
 	exportedByCustomer := map[string]int{}
 	for _, p := range pools {
 		customer := v.CallerQuotaCustomer(roles.Scope{Pools: []string{p.Name}})
-		fits := exported+len(p.Products) <= maxPoolProducts && (customer == "" || exportedByCustomer[customer]+len(p.Products) <= maxCustomerProducts)
+		withinQuota := customer == "" || exportedByCustomer[customer]+len(p.Products) <= maxCustomerProducts
+		fits := withinQuota && exported+len(p.Products) <= maxPoolProducts
 		for i := range p.Products {
 			if x := seatsOf(p, i); fits {
 				e.emitProduct(x)
@@ -171,21 +175,21 @@ func (e emitter) emitSeats(v *fsm.View) {
 			exportedByCustomer[customer] += len(p.Products)
 		}
 	}
-	e.gauge("licet_token_end_timestamp_seconds", number(nextTokenEnd(v, time.Now().UnixMilli()))/1000)
-	e.gauge("licet_pools", number(len(pools)))
-	e.gauge("licet_leases", number(v.LeaseCount()))
-	e.gauge("licet_tickets_waiting", number(v.WaitingCount()))
+	e.gauge("licet_token_end_timestamp_seconds", float64(nextTokenEnd(v, time.Now().UnixMilli()))/1000)
+	e.gauge("licet_pools", float64(len(pools)))
+	e.gauge("licet_leases", float64(v.LeaseCount()))
+	e.gauge("licet_tickets_waiting", float64(v.WaitingCount()))
 	waiting, dead := v.DeliveryCounts()
-	e.gauge("licet_notice_deliveries", number(waiting), "waiting")
-	e.gauge("licet_notice_deliveries", number(dead), "dead")
-	e.gauge("licet_projects_open", number(v.ProjectCount()))
-	e.gauge("licet_pool_series_omitted", number(omitted))
+	e.gauge("licet_notice_deliveries", float64(waiting), "waiting")
+	e.gauge("licet_notice_deliveries", float64(dead), "dead")
+	e.gauge("licet_projects_open", float64(v.ProjectCount()))
+	e.gauge("licet_pool_series_omitted", float64(omitted))
 	if omitted > 0 {
 		e.emitProduct(overflow)
 	}
 }
 
-// readAllPages reads a list of a view in parts.
+// readAllPages collects a paginated list. Each page starts after the name of the previous page's last row.
 func readAllPages[R any](readPage func(after string) []R, name func(R) string) (rows []R) {
 	for after := ""; ; {
 		list := readPage(after)
@@ -207,20 +211,20 @@ func (e emitter) emitContracts(v *fsm.View) {
 			revoked++
 		}
 		if i < maxContracts && !v.IsConverted(c.Contract) {
-			e.gauge("licet_contract_end_timestamp_seconds", number(c.Ends().Unix()), c.Key())
+			e.gauge("licet_contract_end_timestamp_seconds", float64(c.Ends().Unix()), c.Key())
 		}
 		for _, p := range v.Products(c.Contract) {
 			if i < maxContracts {
-				e.gauge("licet_contract_seats", number(p.Quantity), c.Key(), p.Name)
-				e.gauge("licet_contract_seats_used", number(p.Used), c.Key(), p.Name)
+				e.gauge("licet_contract_seats", float64(p.Quantity), c.Key(), p.Name)
+				e.gauge("licet_contract_seats_used", float64(p.Used), c.Key(), p.Name)
 			}
 		}
 	}
-	e.gauge("licet_contracts", number(len(list)))
-	e.gauge("licet_contracts_key_revoked", number(revoked))
+	e.gauge("licet_contracts", float64(len(list)))
+	e.gauge("licet_contracts_key_revoked", float64(revoked))
 }
 
-// seatsOf are the seats of a pool's product.
+// seatsOf returns the seat counts of the pool's product with index i.
 func seatsOf(p seats.PoolStatus, i int) productSeats {
 	use := p.Use.Products[i]
 	free := p.Free[i]
@@ -241,15 +245,15 @@ func seatsOf(p seats.PoolStatus, i int) productSeats {
 }
 
 func (e emitter) emitProduct(x productSeats) {
-	e.gauge("licet_pool_seats_used", number(x.used), x.pool, x.product)
-	e.gauge("licet_pool_seats_free", number(x.free), x.pool, x.product)
-	e.gauge("licet_pool_seats_reserved", number(x.reserved), x.pool, x.product)
+	e.gauge("licet_pool_seats_used", float64(x.used), x.pool, x.product)
+	e.gauge("licet_pool_seats_free", float64(x.free), x.pool, x.product)
+	e.gauge("licet_pool_seats_reserved", float64(x.reserved), x.pool, x.product)
 	if x.noneFreeReason != "" {
 		e.gauge("licet_pool_none_free", 1, x.pool, x.product, string(x.noneFreeReason))
 	}
-	e.gauge("licet_pool_seats_offered", number(x.offered), x.pool, x.product)
-	e.gauge("licet_pool_seats_borrowed", number(x.borrowed), x.pool, x.product)
-	e.gauge("licet_pool_tickets_waiting", number(x.waiting), x.pool, x.product)
+	e.gauge("licet_pool_seats_offered", float64(x.offered), x.pool, x.product)
+	e.gauge("licet_pool_seats_borrowed", float64(x.borrowed), x.pool, x.product)
+	e.gauge("licet_pool_tickets_waiting", float64(x.waiting), x.pool, x.product)
 }
 
 // emitPool emits the metrics about a pool as a whole.
@@ -259,25 +263,26 @@ func (e emitter) emitPool(v *fsm.View, p seats.PoolStatus) {
 	e.gauge("licet_pool_full", boolToFloat(full || p.Watch.GetNoRoom()), p.Name)
 	if w := p.Watch; w != nil && !w.Ignored {
 		if len(w.Expiries) > 0 {
-			e.gauge("licet_pool_license_end_timestamp_seconds", number(w.Expiries[0].EndsMs)/1000, p.Name, w.Server)
+			e.gauge("licet_pool_license_end_timestamp_seconds", float64(w.Expiries[0].EndsMs)/1000, p.Name, w.Server)
 		}
 		e.gauge("licet_pool_stale", boolToFloat(w.Stale), p.Name, w.Server)
-		e.gauge("licet_pool_observed_timestamp_seconds", number(p.Seen.Unix()), p.Name, w.Server)
+		e.gauge("licet_pool_observed_timestamp_seconds", float64(p.Seen.Unix()), p.Name, w.Server)
 	}
 	if p.Use.Waiting == 0 {
 		return
 	}
 	for i, t := range v.Tickets(p.Name, 0, maxTicketsScanned) {
 		if i == 0 {
-			e.gauge("licet_pool_oldest_ticket_age_seconds", number(max(0, v.Clock().WallMs-t.Ticket.SinceMs))/1000, p.Name)
+			e.gauge("licet_pool_oldest_ticket_age_seconds", float64(max(0, v.Clock().WallMs-t.Ticket.SinceMs))/1000, p.Name)
 		}
 		if !t.Ticket.Offered {
-			e.gauge("licet_pool_wait_estimate_seconds", number(t.WaitMs)/1000, p.Name)
+			e.gauge("licet_pool_wait_estimate_seconds", float64(t.WaitMs)/1000, p.Name)
 			return
 		}
 	}
 }
 
+// nextTokenEnd returns the earliest expiry among the API tokens that are due for a warning, or 0.
 func nextTokenEnd(v *fsm.View, nowMs int64) (endMs int64) {
 	for _, x := range v.Tokens(0, tokens.MaxTokens+contracts.MaxCustomers*contracts.CustomerTokens) {
 		if from, warns := x.WarnsFrom(); warns && nowMs >= from && !x.Expired(nowMs) {

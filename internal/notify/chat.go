@@ -14,13 +14,14 @@ const workflowPath = "/triggers/manual/paths/invoke"
 // slackPath is in the address of every incoming webhook of Slack.
 const slackPath = "/services/T"
 
-// withChatFields adds what a chat shows to the JSON object of a notice. Slack and Mattermost read
-// text and ignore the notice's own fields. Teams needs a card, and Mattermost refuses the field
-// type that comes with it, so only Teams gets one.
+// withChatFields adds a chat message to the JSON object of a notification, so that a webhook can post to a chat.
+// Slack and Mattermost read "text" and ignore the other fields. Teams needs a card, and Mattermost rejects the
+// card's "type" field, so only Teams gets one.
 func withChatFields(notice []byte, delivery *notices.Letter) ([]byte, error) {
 	words := Word(delivery.Notice)
-	// Next quotes nobody, and has commands that people copy.
-	subject, detail := disableTriggers(words.Subject), disableTriggers(words.Detail)
+	// words.Next stays as it is, because it has no user input, and has commands that people copy.
+	subject := disableTriggers(words.Subject)
+	detail := disableTriggers(words.Detail)
 	text := subject + "\n" + detail
 	// Slack has no way to escape markup, but can be told to read none.
 	if !strings.Contains(delivery.To.URL, slackPath) {
@@ -28,17 +29,19 @@ func withChatFields(notice []byte, delivery *notices.Letter) ([]byte, error) {
 	}
 	fields := map[string]any{"text": slackEscaper.Replace(text + "\n" + words.Next), "mrkdwn": false}
 	if strings.Contains(delivery.To.URL, workflowPath) {
-		fields["type"], fields["attachments"] = "message", []any{teamsCard(subject, detail, words.Next)}
+		fields["type"] = "message"
+		fields["attachments"] = []any{teamsCard(subject, detail, words.Next)}
 	}
 	chatFields, err := json.Marshal(fields)
 	if err != nil {
 		return nil, err
 	}
-	// Both are objects, and the notice's bytes stay as the API shows them.
+	// Join the two JSON objects as text, so that the notification's bytes stay as the API shows them.
 	return append(append(notice[:len(notice)-1], ','), chatFields[1:]...), nil
 }
 
-// teamsCard has the lines as runs of text, because Teams reads Markdown in a TextBlock.
+// teamsCard builds an Adaptive Card with a bold first line. It uses TextRuns, because Teams would interpret
+// Markdown in a TextBlock.
 func teamsCard(lines ...string) map[string]any {
 	var blocks []any
 	for i, line := range lines {
@@ -54,25 +57,30 @@ func teamsCard(lines ...string) map[string]any {
 	}
 }
 
-// slackEscaper are the characters with which Slack writes links and mentions.
+// slackEscaper escapes the characters that mark links and mentions in Slack.
 var slackEscaper = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
 
 // markdownChars finds the characters of Mattermost's emphasis, code, links, tables and formulas.
 var markdownChars = lazy.Regexp("[\\\\`*_~\\[\\]|$]")
 
-// chatTriggers finds what a chat acts on even if it is escaped: the first character of a mention, a
-// channel, a tag, an emoji or a card's function, and the joints of a link. The group has what looks
-// like that but is to stay whole: an e-mail address, a time, a number, or the end of a clause.
-var chatTriggers = lazy.Regexp(`(?i)www\.|([a-z\d]+(?:[.+-][a-z\d]+)*@[a-z\d-]+(?:\.[a-z\d-]+)+|\d[:.]\d|[:.]"?\.?(?: |$))|[@~#{\]:.]`)
+// chatTriggers matches the text that chat services act on even if it is escaped. Its only capturing group matches
+// similar but harmless text, which must stay intact.
+var chatTriggers = lazy.Regexp(`(?i)www\.` + // the start of a link
+	`|([a-z\d]+(?:[.+-][a-z\d]+)*@[a-z\d-]+(?:\.[a-z\d-]+)+` + // harmless: an e-mail address
+	`|\d[:.]\d` + // harmless: a time or a number
+	`|[:.]"?\.?(?: |$))` + // harmless: the end of a clause
+	`|[@~#{\]:.]`) // a mention, a channel, a tag, a card's function, an emoji or part of a link
 
-// disableTriggers breaks all that is active with a space of no width. Notices quote names and notes that users chose.
+// disableTriggers inserts a zero-width space after each trigger. Notifications quote names and notes from users,
+// which must not become links or mentions.
 func disableTriggers(text string) string {
 	var b strings.Builder
 	done := 0
-	for _, at := range chatTriggers().FindAllStringSubmatchIndex(text, -1) {
-		if stays := at[2] >= 0; !stays {
-			b.WriteString(text[done:at[1]] + "\u200b")
-			done = at[1]
+	for _, match := range chatTriggers().FindAllStringSubmatchIndex(text, -1) {
+		end := match[1]
+		if harmless := match[2] >= 0; !harmless {
+			b.WriteString(text[done:end] + "\u200b")
+			done = end
 		}
 	}
 	return b.String() + text[done:]

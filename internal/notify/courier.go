@@ -17,26 +17,26 @@ import (
 // attemptTimeout bounds one attempt.
 const attemptTimeout = 20 * time.Second
 
-// Options say how notices leave this node.
+// Options configure how this node sends notifications.
 type Options struct {
-	// Mail is the server that takes mail; nil if none is configured.
+	// Mail is the SMTP server, or nil if none is configured.
 	Mail *Mail
 	// Authorities are the CAs that are trusted for webhooks. Nil means the system's.
 	Authorities *x509.CertPool
-	// Encode gives a notice as webhooks get it.
+	// Encode returns the JSON that webhooks receive for a notification.
 	Encode func(*notices.Notice) ([]byte, error)
-	// Agent is what licet calls itself to receivers.
+	// Agent is the value of the User-Agent header.
 	Agent string
 }
 
-// Courier makes deliveries. Safe for concurrent use.
+// Courier delivers notifications. It is safe for concurrent use.
 type Courier struct {
 	options Options
 	client  *http.Client
 	logins  loginCache
 }
 
-// New returns a courier. It reaches nobody yet.
+// New returns a Courier. It opens no connections yet.
 func New(o Options) *Courier {
 	return &Courier{options: o, client: newClient(o.Authorities)}
 }
@@ -54,7 +54,7 @@ func (c *Courier) Deliver(ctx context.Context, delivery *notices.Letter, key ed2
 	return c.sendMail(ctx, delivery)
 }
 
-// deliveryID names a delivery wherever it arrives: the same however often it is repeated, and no other cluster's.
+// deliveryID lets receivers detect duplicates. It is the same for every retry, and unique across clusters.
 func deliveryID(delivery *notices.Letter) string {
 	return fmt.Sprintf("notice-%s-%d", delivery.Cluster, delivery.ID)
 }

@@ -21,26 +21,26 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// Mail is the server that takes mail from this node.
+// Mail configures the SMTP server through which this node sends notifications.
 type Mail struct {
 	Host string
 	Port int
 	// Security is "starttls", "tls" or "none".
 	Security string
-	// User and Password prove who sends; empty where the server asks for nothing.
+	// User and Password are empty if the server needs no login.
 	User, Password string
 	// OAuth gets the tokens that replace the password; nil if there is a password.
 	OAuth *OAuth
 	// From is the sender's address.
 	From string
-	// Hello is how this node names itself to the server; empty: by the machine's full name, or else its address.
+	// Hello is this node's name in the SMTP greeting. The default is its full host name, or else its IP address.
 	Hello string
 	// Authorities are the CAs that are trusted for the server and for OAuth.TokenURL. Nil means the
 	// system's.
 	Authorities *x509.CertPool
 }
 
-// Check refuses what no mail can be sent with. It reaches nobody.
+// Check validates the settings without contacting the server.
 func (m *Mail) Check() error {
 	_, err := m.newSMTPClient(nil)
 	if err == nil {
@@ -66,10 +66,13 @@ func (m *Mail) dial(ctx context.Context) (net.Conn, error) {
 	return conn, nil
 }
 
-// newSMTPClient is for one attempt, on a connection.
+// newSMTPClient returns a client for one delivery attempt on an open connection.
 func (m *Mail) newSMTPClient(conn net.Conn) (*mail.Client, error) {
-	// With tls the connection is encrypted before the library sees it: nothing is left to be asked for.
-	policy := map[string]mail.TLSPolicy{"starttls": mail.TLSMandatory, "tls": mail.TLSOpportunistic, "none": mail.NoTLS}[m.Security]
+	policy := map[string]mail.TLSPolicy{
+		"starttls": mail.TLSMandatory,
+		"tls":      mail.TLSOpportunistic, // dial has already encrypted the connection, so STARTTLS isn't needed
+		"none":     mail.NoTLS,
+	}[m.Security]
 	o := []mail.Option{
 		mail.WithTimeout(attemptTimeout),
 		mail.WithPort(m.Port),
@@ -81,12 +84,13 @@ func (m *Mail) newSMTPClient(conn net.Conn) (*mail.Client, error) {
 	return mail.NewClient(m.Host, o...)
 }
 
-// heloName is a name that servers accept: a full one, or else the address (RFC 5321, 4.1.4). Many refuse one such as "localhost" or "node1".
+// heloName returns a fully qualified host name, or else the IP address (RFC 5321, 4.1.4). Many servers reject a
+// greeting with a name such as "localhost" or "node1".
 func (m *Mail) heloName(conn net.Conn) string {
 	if m.Hello != "" {
 		return m.Hello
 	}
-	machine, _ := os.Hostname() // without one there is the address
+	machine, _ := os.Hostname() // on failure, the IP address is used
 	if name := names.Machine(machine); strings.Contains(name, ".") && !strings.ContainsFunc(name, isInvalidInDomain) {
 		return name
 	}
@@ -109,7 +113,7 @@ func isInvalidInDomain(r rune) bool {
 func (c *Courier) sendMail(ctx context.Context, delivery *notices.Letter) notices.Attempt {
 	m := c.options.Mail
 	if m == nil {
-		// To try again would be a write each time, in a cluster that may never have one.
+		// Each retry would cost a write to the cluster, which may never get a mail server.
 		return permanentFailure("The leader has no mail server configured. Set mail.server and mail.from on every node, " +
 			"and then run `licet settings notification resend dead`.")
 	}
@@ -164,11 +168,11 @@ func (m *Mail) buildMessage(delivery *notices.Letter, agent string) (*mail.Msg, 
 	text := Word(delivery.Notice)
 	_, domain, _ := strings.Cut(m.From, "@")
 	message.SetMessageIDWithValue(id + "@" + strings.TrimSuffix(domain, ">"))
-	// Who has an old one sent again gets it as of then: filters distrust mail of last week.
+	// A resent notification gets the date of the resending, because spam filters distrust old mail.
 	message.SetDateWithValue(time.UnixMilli(max(delivery.Notice.WallMs, delivery.SinceMs)))
 	message.SetUserAgent(agent)
 	message.SetGenHeader("Licet-Delivery", id)
-	// No out-of-office answers: by RFC 3834, and for Exchange.
+	// Suppress out-of-office replies, both as in RFC 3834 and for Exchange.
 	message.SetGenHeader("Auto-Submitted", "auto-generated")
 	message.SetGenHeader(mail.HeaderXAutoResponseSuppress, "OOF, AutoReply")
 	message.Subject(text.Subject)
@@ -178,7 +182,7 @@ func (m *Mail) buildMessage(delivery *notices.Letter, agent string) (*mail.Msg, 
 	return message, nil
 }
 
-// withASCIIDomain is an address whose domain every mail server reads, as it is in ASCII.
+// withASCIIDomain converts the domain of an address to Punycode, which every mail server accepts.
 func withASCIIDomain(address string) string {
 	user, domain, _ := strings.Cut(address, "@")
 	ascii, err := idna.Lookup.ToASCII(domain)

@@ -26,7 +26,7 @@ var passwordMethods = []string{
 	"PLAIN", "LOGIN", "SCRAM-SHA-256-PLUS", "SCRAM-SHA-256", "SCRAM-SHA-1-PLUS", "SCRAM-SHA-1", "NTLM", "CRAM-MD5",
 }
 
-// loginCache is what a courier remembers between mails.
+// loginCache keeps the state of SMTP authentication between e-mails.
 type loginCache struct {
 	mu sync.Mutex
 	// method worked last, and is tried first.
@@ -40,7 +40,7 @@ type session struct {
 	connection *smtp.Client
 }
 
-// close ignores errors: what the server has taken is delivered, however the connection ends.
+// close ignores errors, because an accepted e-mail is delivered however the connection ends.
 func (s session) close() { _ = s.client.CloseWithSMTPClient(s.connection) }
 
 // openSession connects and logs in. It tries each method that the server offers, on a connection of its
@@ -124,7 +124,7 @@ func (m *Mail) fetchToken(ctx context.Context) (*oauth2.Token, error) {
 		Scopes: strings.Fields(m.OAuth.Scope), AuthStyle: oauth2.AuthStyleInParams,
 	}
 	token, err := grant.Token(context.WithValue(ctx, oauth2.HTTPClient, newClient(m.Authorities)))
-	// The library's text has the whole body of an answer, which may be any page.
+	// The library's error quotes the whole response body, which could be any web page.
 	if refused, ok := errors.AsType[*oauth2.RetrieveError](err); ok {
 		words := strings.Fields(cmp.Or(refused.ErrorCode, refused.Response.Status) + " " + refused.ErrorDescription)
 		return nil, errors.New(strings.Join(words, " "))

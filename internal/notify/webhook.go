@@ -20,7 +20,7 @@ import (
 	"github.com/licet/licet/fsm/notices"
 )
 
-// maxResponseBytes is how much of a receiver's answer is read, in bytes. Nothing of it is kept.
+// maxResponseBytes is how much of a webhook's response is read and discarded.
 const maxResponseBytes = 64 << 10
 
 // newClient returns an HTTP client for URLs that operators have entered. It follows no redirects, and
@@ -33,7 +33,7 @@ func newClient(authorities *x509.CertPool) *http.Client {
 			Proxy:           http.ProxyFromEnvironment,
 			DialContext:     dialer.DialContext,
 			TLSClientConfig: &tls.Config{RootCAs: authorities, MinVersion: tls.VersionTLS12},
-			// Notices are rare: an idle connection would only be found to be closed.
+			// Notifications are rare, so an idle connection would be closed before its next use.
 			DisableKeepAlives:      true,
 			MaxResponseHeaderBytes: maxResponseBytes,
 		},
@@ -41,7 +41,7 @@ func newClient(authorities *x509.CertPool) *http.Client {
 	}
 }
 
-// checkAddress looks at the address itself, whatever name led to it.
+// checkAddress rejects forbidden destinations. It runs after name resolution, so a DNS name can't bypass it.
 func checkAddress(address string) error {
 	at, err := netip.ParseAddrPort(address)
 	if err != nil {

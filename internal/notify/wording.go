@@ -13,7 +13,7 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
-// Wording is what a notification says to its reader.
+// Wording is the text of a notification.
 type Wording struct {
 	// Subject is a one-line summary. Detail says what happened, with the numbers. Next says what to
 	// do about it.
@@ -140,6 +140,7 @@ func serverText(n *notices.Notice) Wording {
 	}
 }
 
+// areaText is about the named-user licenses of an area, which is a separately licensed part of an application.
 func areaText(n *notices.Notice) Wording {
 	where := fmt.Sprintf("area %s of instance %s", n.Area, n.Instance)
 	next := "Block or delete users who no longer need access, ask your license administrator to allocate more of the " +
@@ -292,14 +293,14 @@ func requestOpenedText(n *notices.Notice) Wording {
 }
 
 func requestClosedText(n *notices.Notice) Wording {
-	// Before RulesOfYears, the notice about a product has neither area nor product.
-	of := "for"
+	// In older notifications (before RulesOfYears), a request for a product names neither an area nor the product.
+	scope := "for"
 	if n.Area != "" {
-		of = "for area " + n.Area + " of"
+		scope = "for area " + n.Area + " of"
 	} else if n.Product != "" {
-		of = "for product " + n.Product + " of"
+		scope = "for product " + n.Product + " of"
 	}
-	what := fmt.Sprintf("License request %d %s contract %s", n.Request, of, n.Contract)
+	what := fmt.Sprintf("License request %d %s contract %s", n.Request, scope, n.Contract)
 	if n.State == accounts.RequestAnswered {
 		return Wording{
 			fmt.Sprintf("License request %d was granted", n.Request), what + " was granted with a new revision of the contract.",

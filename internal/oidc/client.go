@@ -40,11 +40,12 @@ type Tokens struct {
 // Attempt is one try to sign in, with PKCE.
 type Attempt struct {
 	State, Nonce, Verifier string
-	// Return is where the issuer sends the browser afterwards.
+	// Return is the URL to which the provider redirects the browser afterwards.
 	Return string
-	// Anew makes the issuer ask who is there, even if it knows the browser.
+	// Anew makes the provider ask for credentials, even if the browser already has a session there.
 	Anew bool
-	// Dropped has a bit for each optional scope that is left out, because the issuer refused an earlier attempt.
+	// Dropped has a bit for each of the optionalScopes that is left out, because the provider rejected an earlier
+	// attempt.
 	Dropped int
 }
 
@@ -85,6 +86,7 @@ func (c *Client) Retry(a Attempt, code string) (Attempt, bool) {
 	offline := code == "not_allowed" && slices.Contains(c.scopesOf(a), gooidc.ScopeOfflineAccess)
 	combinations := 1 << len(c.optionalScopes())
 	a.Dropped++
+	// The highest bit stands for email, and the next one for profile.
 	if a.Dropped >= combinations/2 {
 		// Browsers follow only 16 to 20 redirects, so an attempt without email goes without profile too.
 		a.Dropped |= combinations / 4
@@ -147,7 +149,8 @@ func (c *Client) StartDevice(ctx context.Context, a Attempt) (oauth2.DeviceAuthR
 // AwaitDevice polls until the user has signed in, the provider refuses, or ctx ends.
 func (c *Client) AwaitDevice(ctx context.Context, a Attempt, code oauth2.DeviceAuthResponse) (Tokens, error) {
 	const defaultInterval = 5 // seconds (RFC 8628, section 3.5)
-	interval := cmp.Or(min(max(code.Interval, 0), 60), defaultInterval)
+	const maxInterval = 60
+	interval := cmp.Or(min(max(code.Interval, 0), maxInterval), defaultInterval)
 	form := url.Values{"grant_type": {deviceGrant}, "device_code": {code.DeviceCode}, "code_verifier": {a.Verifier}}
 	for {
 		select {

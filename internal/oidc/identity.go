@@ -57,7 +57,7 @@ func (i *Issuer) identify(ctx context.Context, token string) (*Identity, *Error)
 	return identity, nil
 }
 
-// callerIdentity returns the identity of the context if it is still good, or else that of the token.
+// callerIdentity authenticates a request by the identity in its context, or else by its token.
 func (i *Issuer) callerIdentity(ctx context.Context, token string) (*Identity, *Error) {
 	identity, _ := ctx.Value(identityKey{}).(*Identity)
 	switch {
@@ -93,7 +93,7 @@ func (i *Issuer) revalidate(ctx context.Context, identity *Identity) (*Identity,
 	return identity, failure
 }
 
-// trimClaims drops the claims that decide nothing.
+// trimClaims returns a copy of an identity with only the claims that determine the role and the user's name.
 func (i *Issuer) trimClaims(identity *Identity) *Identity {
 	var groups []any
 	if findClaim(identity.Claims, i.options.Claim) != nil {

@@ -1,8 +1,8 @@
 // Package oidc implements OpenID Connect. A [Client] signs people in, for the console and for `licet login`. An
 // [Issuer] verifies their tokens with the provider's keys, and finds their role in the claims.
 //
-// The issuer is asked for its keys when there is a token to verify, never before, by one request at a time, for a bounded time, and
-// not again before a pause. So an issuer that is down, slow or hostile holds up nobody but who comes with its tokens.
+// The provider's keys are fetched only when there is a token to verify, by one request at a time, with a timeout and
+// a pause between attempts. So a provider that is down, slow or hostile only delays the callers who use its tokens.
 package oidc
 
 import (
@@ -21,16 +21,16 @@ import (
 	"github.com/licet/licet/fsm/roles"
 )
 
-// MaxToken is the longest token that a request may bring, in bytes. A sign-in's can be longer.
+// MaxToken is the size limit of a bearer token, in bytes. It doesn't apply to the tokens of a sign-in.
 const MaxToken = 12 << 10
 
-// Options say whom to trust, and for what.
+// Options configure the trusted identity provider, and the roles of its users.
 type Options struct {
 	// Name is the issuer, a URL, exactly as its tokens and its discovery document have it.
 	Name string
-	// Audience is what tokens must be for.
+	// Audience is the client id that tokens must be issued for.
 	Audience string
-	// LoginClient is the client of `licet login`, if it is another one. Its tokens are accepted too.
+	// LoginClient is the client id of `licet login`, if it differs from Audience. Its tokens are accepted too.
 	LoginClient string
 	// Secret is the client secret for Audience, with which browsers sign in. It is empty for a public
 	// client.
@@ -39,10 +39,10 @@ type Options struct {
 	UserClaim string
 	// Authorities are the CAs that are trusted for the issuer's certificate. Nil means the system's.
 	Authorities *x509.CertPool
-	// Claim names the groups of a token's subject: a string, or a list of strings. If there is none of the name,
-	// dots lead into objects.
+	// Claim names the claim with the user's groups, which is a string or a list of strings. A name with dots can
+	// also be a path into nested objects.
 	Claim string
-	// Roles say which group has which role. The first that fits counts.
+	// Roles maps groups to roles. The first match applies.
 	Roles []Role
 	// LoginKey returns the key of login tokens, which is the same on every node.
 	LoginKey func() ([]byte, error)
@@ -52,27 +52,28 @@ type Options struct {
 	Now func() time.Time
 }
 
-// Issuer verifies tokens. It is safe for concurrent use.
+// Issuer verifies the tokens of one identity provider. It is safe for concurrent use.
 type Issuer struct {
 	options Options
 	client  *http.Client
-	// cache is what is known of the issuer; nil until it was asked.
-	cache   atomic.Pointer[metadata]
+	// cache has the provider's keys and settings. It is nil until the first successful fetch.
+	cache atomic.Pointer[metadata]
+	// waiting counts the requests that are waiting for a fetch.
 	waiting atomic.Int32
 	// pendingLogins counts the requests of `licet login` that are waiting for the issuer.
 	pendingLogins atomic.Int32
 
 	mu sync.Mutex
-	// fetchDone is closed when the issuer has answered, or has not; nil while nobody asks.
+	// fetchDone is closed when the running fetch ends. It is nil if no fetch is running.
 	fetchDone chan struct{}
-	// Nobody asks before next, pause after the last attempt.
+	// No fetch starts before nextFetch, which is the end of the last fetch plus pause.
 	pause     time.Duration
 	nextFetch time.Time
-	// fetchErr is why the last attempt failed; nil if it did not.
+	// fetchErr is the error of the last fetch, or nil.
 	fetchErr error
 }
 
-// New returns the verifier of an issuer, which is not asked yet.
+// New returns an Issuer. It doesn't contact the provider yet.
 func New(o Options) (*Issuer, error) {
 	if o.Name == "" || o.Audience == "" || o.Claim == "" || len(o.Roles) == 0 {
 		return nil, errors.New("identity provider: name, audience, claim and roles are required")
@@ -86,7 +87,7 @@ func New(o Options) (*Issuer, error) {
 	return &Issuer{options: o, client: HTTPClient(o.Authorities)}, nil
 }
 
-// Error is why a token is not taken for anybody. It holds nothing of the token but what its verified claims say.
+// Error explains why a token or a sign-in was rejected. Its text only quotes claims that have been verified.
 type Error struct {
 	code, text, next string
 	retry            time.Duration
@@ -106,11 +107,11 @@ func (e *Error) withCause() *Error {
 
 func (e *Error) Error() string { return e.text }
 
-// Code is unauthorized for a token that is not good, forbidden for a good one that has no role, and not_ready if the
-// issuer must be asked and can't be.
+// Code returns "unauthorized" for an invalid token, "forbidden" for a valid token without a role, and "not_ready"
+// if the provider is needed but unreachable.
 func (e *Error) Code() string { return e.code }
 
-// Next says what to do about it.
+// Next tells the user what to do about the error.
 func (e *Error) Next() string { return e.next }
 
 // RetryAfter is when trying again may help; 0 if another token is needed.
@@ -125,8 +126,8 @@ func unauthorized(next, format string, args ...any) *Error {
 //nolint:gosec // G101: it is advice, not a token.
 const newTokenHint = "Get a new token from the identity provider, for the audience set in oidc.audience."
 
-// Principal is whom a token stands for. It waits for the issuer if it has to be asked. Errors are *Error.
-// With the error of a good token that has no role, the principal still names the person, if the token does.
+// Principal authenticates a token, and may have to wait for the provider's keys. Errors are *Error. If a valid
+// token has no role, Principal returns an error together with a principal that names the person, if the token does.
 func (i *Issuer) Principal(ctx context.Context, token string) (roles.Principal, error) {
 	identity, failure := i.callerIdentity(ctx, token)
 	if failure != nil {

@@ -28,9 +28,11 @@ type loginClaims struct {
 // IsLoginToken reports whether a token claims to come from [Issuer.LoginToken], and not from the provider.
 func IsLoginToken(token string) bool { return strings.HasPrefix(token, loginHeader) }
 
-// LoginToken returns a bearer token that has the same role as a console session with these tokens. If the ID token
-// is enough for that, it is the result. isNamed reports whether a pool names a group. complete is false if the
-// UserInfo endpoint failed, so that the token may lack a role. Errors are *Error.
+// LoginToken returns a bearer token that has the same role as a console session with these tokens. It returns the
+// ID token itself if that has all the necessary claims.
+//
+// isNamed reports whether any pool refers to a group; other groups are dropped if the token gets too large.
+// complete is false if the UserInfo endpoint failed, so that the token may lack a role. Errors are *Error.
 func (i *Issuer) LoginToken(
 	ctx context.Context, t Tokens, isNamed func(group string) bool,
 ) (token string, complete bool, err error) {
@@ -93,7 +95,7 @@ func (i *Issuer) verifyLoginToken(token string) (*Identity, *Error) {
 		return nil, failure
 	}
 	var claims loginClaims
-	text, _ := base64.RawURLEncoding.DecodeString(payload) // what is left of it is no JSON
+	text, _ := base64.RawURLEncoding.DecodeString(payload) // a damaged payload fails the checks below
 	valid := hmac.Equal([]byte(token), []byte(expected)) && json.Unmarshal(text, &claims) == nil
 	if !valid || claims.Issuer != i.options.Name {
 		return nil, unauthorized("Run `licet login` again.", "The token is not a login of this cluster.")

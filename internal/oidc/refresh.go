@@ -6,18 +6,18 @@ import (
 )
 
 const (
-	// fetchTimeout bounds one attempt to ask the issuer for all that is to be known of it.
+	// fetchTimeout limits one attempt to fetch the identity provider's discovery document and keys.
 	fetchTimeout = 5 * time.Second
-	// maxWaiting is how many tokens wait at a time for the issuer to answer.
+	// maxWaiting is how many requests may wait for the provider at the same time.
 	maxWaiting = 64
-	// minFetchInterval is how often the issuer is asked at most, whatever tokens come.
+	// minFetchInterval is the pause after a successful fetch, even if tokens with unknown keys arrive.
 	minFetchInterval = 10 * time.Second
-	// refreshAfter is how old what is known may be before it is asked for anew, by a token that does not wait for it. So long a key
-	// is believed that the issuer has taken back.
+	// refreshAfter is the age at which the next token triggers a refresh of the cache in the background. A key that
+	// the provider has withdrawn stays trusted until then.
 	refreshAfter = 10 * time.Minute
-	// maxAge is when it is not believed any more, if the issuer has not answered since.
+	// maxAge is the age at which the cache is no longer used, if no refresh has succeeded.
 	maxAge = 24 * time.Hour
-	// firstPause is how long nobody asks after a failure; after each further one twice as long, up to maxPause.
+	// firstPause is the pause after a failed fetch. It doubles with each further failure, up to maxPause.
 	firstPause = time.Second
 	maxPause   = time.Minute
 )
@@ -37,7 +37,7 @@ func (i *Issuer) cachedMetadata(ctx context.Context) (*metadata, *Error) {
 
 func (i *Issuer) age(t *metadata) time.Duration { return i.options.Now().Sub(t.fetchedAt) }
 
-// awaitFetch waits until the issuer has been asked, if it may be now, and returns what is known of it then.
+// awaitFetch starts or joins a fetch, and returns its result. During a pause, it returns the last result at once.
 func (i *Issuer) awaitFetch(ctx context.Context) (*metadata, *Error) {
 	if i.waiting.Add(1) > maxWaiting {
 		i.waiting.Add(-1)
@@ -52,13 +52,13 @@ func (i *Issuer) awaitFetch(ctx context.Context) (*metadata, *Error) {
 		}
 	}
 	i.mu.Lock()
-	failure := i.fetchErr
+	fetchErr := i.fetchErr
 	retryAfter := i.nextFetch.Sub(i.options.Now())
 	i.mu.Unlock()
-	if failure != nil {
-		fault := i.unavailableError(max(retryAfter, firstPause))
-		fault.cause = failure
-		return nil, fault
+	if fetchErr != nil {
+		failure := i.unavailableError(max(retryAfter, firstPause))
+		failure.cause = fetchErr
+		return nil, failure
 	}
 	return i.cache.Load(), nil
 }
@@ -85,7 +85,8 @@ func (i *Issuer) startFetch() <-chan struct{} {
 	return i.fetchDone
 }
 
-// refresh asks the issuer. It belongs to no request, as many may wait for it.
+// refresh fetches the provider's metadata and updates the cache. It has its own context, because many requests may
+// be waiting for it.
 func (i *Issuer) refresh(done chan<- struct{}) {
 	ctx, cancel := context.WithTimeout(context.Background(), fetchTimeout)
 	defer cancel()
@@ -116,7 +117,7 @@ func (i *Issuer) refresh(done chan<- struct{}) {
 	close(done)
 }
 
-// truncateError bounds an error, which may have an answer of the issuer in it.
+// truncateError shortens an error's text, which may contain a whole response of the provider.
 func truncateError(err error) string {
 	const maxBytes = 300
 	text := err.Error()

@@ -8,7 +8,7 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
-// relayedFields are those that a [Client] sends.
+// relayedFields are the form fields that a node passes on to the identity provider: all that a [Client] sends.
 var relayedFields = []string{
 	"grant_type", "code", "redirect_uri", "code_verifier", "refresh_token", "device_code",
 	"scope", "code_challenge", "code_challenge_method", "token", "token_type_hint",
@@ -16,7 +16,8 @@ var relayedFields = []string{
 
 var loopbackRedirect = lazy.Regexp(`^http://127\.0\.0\.1:\d+/callback$`)
 
-// Relays reports whether `licet login` shares a client that has a secret, which must not leave the nodes.
+// Relays reports whether `licet login` must reach the provider through a node. This is so if it uses the console's
+// OAuth client, and that client has a secret, which must not leave the nodes.
 func (i *Issuer) Relays() bool {
 	return i.options.Secret != "" && (i.options.LoginClient == "" || i.options.LoginClient == i.options.Audience)
 }

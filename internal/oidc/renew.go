@@ -5,17 +5,17 @@ import (
 	"time"
 )
 
-// CheckEvery is how long a sign-in with a refresh token goes on before the issuer is asked again,
-// however long its ID token lasts.
+// CheckEvery is how often a session with a refresh token is checked with the identity provider, however long its ID
+// token is valid.
 const CheckEvery = 10 * time.Minute
 
-// Now is the time by which tokens expire.
+// Now returns the current time of the clock against which tokens are checked.
 func (i *Issuer) Now() time.Time { return i.options.Now() }
 
-// Renew exchanges a sign-in's refresh token for the person's current identity. Errors are *Error. Their
-// RetryAfter is 0 if the issuer no longer vouches for the person, and longer if it couldn't be asked.
+// Renew exchanges a sign-in's refresh token for the person's current identity. Errors are *Error. Their RetryAfter
+// is 0 if the provider has rejected the person, and positive if it was unreachable.
 func (i *Issuer) Renew(ctx context.Context, old SignIn) (SignIn, error) {
-	// A page waits for the answer.
+	// The timeout is short, because a user is waiting for a page of the console.
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
 	meta, failure := i.signInMetadata(ctx)
@@ -27,14 +27,15 @@ func (i *Issuer) Renew(ctx context.Context, old SignIn) (SignIn, error) {
 		return old, err
 	}
 	old.Refresh = tokens.Refresh
-	// The answer need not have an ID token (OpenID Connect Core 1.0, section 12.2).
+	// The response need not have an ID token (OpenID Connect Core 1.0, section 12.2).
 	if tokens.ID == "" {
 		identity := *old.Identity
 		identity.Ends = i.Now().Add(CheckEvery).Unix()
 		old.Identity = &identity
 		return old, nil
 	}
-	next, failure := i.acceptTokens(ctx, tokens, func(identity *Identity) bool { return identity.Subject == old.Identity.Subject })
+	samePerson := func(identity *Identity) bool { return identity.Subject == old.Identity.Subject }
+	next, failure := i.acceptTokens(ctx, tokens, samePerson)
 	if failure != nil {
 		return old, failure
 	}

@@ -66,6 +66,7 @@ func (c *Client) send(ctx context.Context, endpoint Endpoint, form url.Values) (
 	return bestReply, bestErr
 }
 
+// senders returns the ways of authenticating the client, in the order in which to try them.
 func (c *Client) senders() []Sender {
 	switch {
 	case c.Secret != "":
@@ -117,7 +118,7 @@ func (c *Client) directSender(inHeader bool) Sender {
 	}
 }
 
-// responseError returns nil for a successful response.
+// responseError converts a failed request or an OAuth error response to an Error. It returns nil for success.
 func responseError(r Reply, err error) *Error {
 	if err != nil {
 		return noResponseError(err)

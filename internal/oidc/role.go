@@ -12,21 +12,22 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// Role is what members of a group may do.
+// Role grants a role in licet to the members of a group at the identity provider.
 type Role struct {
 	// Group is a value of Options.Claim.
 	Group string
 	Role  roles.Role
 	Scope roles.Scope
-	// UserClaim names the claim that has the only user that a client may ask for; empty: Scope says which, or any.
+	// UserClaim names the claim with the only user for whom a client may request seats. If it is empty, Scope.User
+	// applies.
 	UserClaim string
 }
 
 // verifiedClaim says whether the issuer has verified the address in the claim email.
 const verifiedClaim = "email_verified"
 
-// rolesOf returns the first role that one of the groups has. If that is a client's, the further
-// client roles for the same users follow it.
+// rolesOf returns the first configured role that matches one of the token's groups. If that is a client role, it
+// also returns the other matching client roles for the same user, so that their pools can be combined.
 func (i *Issuer) rolesOf(claims map[string]any) (list []Role) {
 	groups := claimStrings(findClaim(claims, i.options.Claim))
 	for _, r := range i.options.Roles {
@@ -131,7 +132,7 @@ func (i *Issuer) groupsOf(identity *Identity) (list []string) {
 	return list
 }
 
-// personOf is empty if the claim names nobody who could have seats.
+// personOf returns the user that a claim names, or "" if that is not a valid user name.
 func personOf(claims map[string]any, name string) string {
 	if user, err := userOf(claims, name); err == nil && plain.CheckLine("user", user) == nil {
 		return user
@@ -149,8 +150,8 @@ func noRoleError(format string, args ...any) *Error {
 	}
 }
 
-// claimOverflowed reports a claim that was too long for the token, which says so in Entra ID's way: where to ask for it (OpenID Connect Core 1.0,
-// section 5.6.2), or only that there are groups.
+// claimOverflowed reports whether the provider omitted a claim because it was too long. Entra ID signals this with
+// a distributed claim (OpenID Connect Core 1.0, section 5.6.2), or with "hasgroups".
 func claimOverflowed(claims map[string]any, name string) bool {
 	externalClaims, _ := claims["_claim_names"].(map[string]any)
 	return externalClaims[name] != nil || name == "groups" && fmt.Sprint(claims["hasgroups"]) == "true"
@@ -163,7 +164,7 @@ func userOf(claims map[string]any, name string) (string, error) {
 	if !ok || user == "" {
 		return "", fmt.Errorf("its %s claim contains no user name", name)
 	}
-	// Some issuers write it as a text.
+	// Some providers send email_verified as a string instead of a boolean.
 	if name == "email" && fmt.Sprint(claims[verifiedClaim]) != "true" {
 		return "", errors.New("its email claim requires email_verified, " +
 			"and the identity provider has not verified the address")
@@ -171,7 +172,7 @@ func userOf(claims map[string]any, name string) (string, error) {
 	return user, nil
 }
 
-// findClaim looks a claim up: by its whole name, or else along the dots in it.
+// findClaim looks up a claim by its full name, or else as a dotted path into nested objects.
 func findClaim(claims map[string]any, name string) any {
 	if value, ok := claims[name]; ok {
 		return value
@@ -183,7 +184,7 @@ func findClaim(claims map[string]any, name string) any {
 	return nil
 }
 
-// claimStrings are the strings of a claim that is one, or a list of them.
+// claimStrings returns the values of a claim that is a string or a list of strings.
 func claimStrings(claim any) (list []string) {
 	switch c := claim.(type) {
 	case string:

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/oauth2"
 )
 
-// SignInURL is where a browser signs in. Errors are *Error.
+// SignInURL returns the identity provider's page on which a user of the console signs in. Errors are *Error.
 func (i *Issuer) SignInURL(ctx context.Context, a Attempt) (string, error) {
 	meta, failure := i.signInMetadata(ctx)
 	if failure != nil {
@@ -29,7 +29,7 @@ func (i *Issuer) Retry(ctx context.Context, a Attempt, code string) (Attempt, bo
 	return i.consoleClient(meta).Retry(a, code)
 }
 
-// SignIn is what the issuer gives for a person who has signed in.
+// SignIn is the result of a successful sign-in at the identity provider.
 type SignIn struct {
 	Identity *Identity
 	// Token is the ID token. Refresh is the refresh token, and is empty if the issuer gives none.
@@ -47,14 +47,15 @@ func (i *Issuer) Redeem(ctx context.Context, a Attempt, code string) (SignIn, er
 	if err != nil {
 		return SignIn{}, err
 	}
-	signIn, failure := i.acceptTokens(ctx, tokens, func(identity *Identity) bool { return identity.Claims["nonce"] == a.Nonce })
+	nonceMatches := func(identity *Identity) bool { return identity.Claims["nonce"] == a.Nonce }
+	signIn, failure := i.acceptTokens(ctx, tokens, nonceMatches)
 	if failure != nil {
 		return SignIn{}, failure
 	}
 	return signIn, nil
 }
 
-// acceptTokens verifies an answer of the token endpoint. belongs checks that it is for this sign-in.
+// acceptTokens verifies a response of the token endpoint. matchesSignIn checks that it is for this sign-in.
 func (i *Issuer) acceptTokens(ctx context.Context, tokens Tokens, matchesSignIn func(*Identity) bool) (SignIn, *Error) {
 	token := tokens.ID
 	if token == "" {
@@ -119,7 +120,7 @@ func (i *Issuer) addUserInfo(ctx context.Context, meta *metadata, tokens Tokens,
 	if err := info.Claims(&extraClaims); err != nil {
 		return err
 	}
-	// A statement about one address says nothing about another.
+	// email_verified only applies to the address that came with it.
 	switch tokenEmail, _ := identity.Claims["email"].(string); {
 	case tokenEmail == "":
 		delete(identity.Claims, verifiedClaim)
@@ -134,9 +135,8 @@ func (i *Issuer) addUserInfo(ctx context.Context, meta *metadata, tokens Tokens,
 	return nil
 }
 
-// SignOutURL is where a browser ends its session at the issuer; empty if there is no such place.
-// The ID token may be empty. The address names no page to return to, since issuers refuse one that
-// nobody has registered.
+// SignOutURL returns the page that ends a browser's session at the provider, or "" if there is none. The ID token
+// may be empty. The URL names no page to return to, because providers reject one that isn't registered.
 func (i *Issuer) SignOutURL(ctx context.Context, token string) string {
 	meta, failure := i.cachedMetadata(ctx)
 	if failure != nil {
@@ -155,7 +155,7 @@ func (i *Issuer) SignOutURL(ctx context.Context, token string) string {
 	return endpoint.String()
 }
 
-// signInMetadata is what is known of the issuer, if browsers can sign in there.
+// signInMetadata returns the provider's metadata, or an error if browsers can't sign in there.
 func (i *Issuer) signInMetadata(ctx context.Context) (*metadata, *Error) {
 	meta, failure := i.cachedMetadata(ctx)
 	if failure != nil {

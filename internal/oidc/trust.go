@@ -19,10 +19,10 @@ import (
 )
 
 const (
-	// maxResponseBytes is the longest answer of an issuer, in bytes; maxKeys how many keys it may list.
+	// maxResponseBytes limits a response of the identity provider, and maxKeys the number of its keys.
 	maxResponseBytes = 256 << 10
 	maxKeys          = 64
-	// minRSABits is the shortest key of RSA that is believed, in bits (RFC 7518, section 3.3).
+	// minRSABits is the size of the shortest accepted RSA key (RFC 7518, section 3.3).
 	minRSABits = 2048
 )
 
@@ -36,21 +36,25 @@ var algorithms = []jose.SignatureAlgorithm{
 // tokens (RFC 8725, section 3.11; RFC 9068, section 2.1).
 var tokenTypes = []string{"jwt", "at+jwt"}
 
-// isAcceptedType reports whether what a token says of itself is among them. It may leave out that it is an application's (RFC 7515, section 4.1.9).
+// isAcceptedType reports whether a token's "typ" header is missing or among tokenTypes. The prefix "application/"
+// is optional (RFC 7515, section 4.1.9).
 func isAcceptedType(headerType any) bool {
+	if headerType == nil {
+		return true
+	}
 	text, isText := headerType.(string)
-	return headerType == nil || isText && slices.Contains(tokenTypes, strings.TrimPrefix(strings.ToLower(text), "application/"))
+	return isText && slices.Contains(tokenTypes, strings.TrimPrefix(strings.ToLower(text), "application/"))
 }
 
 // errUnknownKey means that a token is signed with a key that the identity provider does not list.
 var errUnknownKey = errors.New("the identity provider does not list the token's signing key")
 
-// metadata is what an issuer said of itself. It does not change.
+// metadata is an immutable copy of the identity provider's signing keys and discovery document.
 type metadata struct {
 	keys       []jose.JSONWebKey
 	algorithms []jose.SignatureAlgorithm
 	fetchedAt  time.Time
-	// provider, discovery and signOutURL are for browsers.
+	// The remaining fields are for signing in and out with a browser.
 	provider   *gooidc.Provider
 	discovery  Discovery
 	signOutURL string
@@ -114,7 +118,7 @@ func (i *Issuer) fetchKeys(ctx context.Context, address string) ([]jose.JSONWebK
 	var keys []jose.JSONWebKey
 	for _, text := range set.Keys {
 		var key jose.JSONWebKey
-		// What is not understood is passed by (RFC 7517, section 5).
+		// Keys that can't be parsed or used are ignored (RFC 7517, section 5).
 		if json.Unmarshal(text, &key) == nil && isVerificationKey(&key) {
 			keys = append(keys, key)
 		}
@@ -140,7 +144,8 @@ func isVerificationKey(key *jose.JSONWebKey) bool {
 	return false
 }
 
-// verify checks signature, issuer, audience and times of a token. Its error is errUnknownKey if the issuer may have to be asked again.
+// verify checks a token's signature, issuer, audience and times. It returns errUnknownKey if fetching the keys
+// again may help.
 func (t *metadata) verify(ctx context.Context, token string, o *Options) (*gooidc.IDToken, error) {
 	keys := &keySet{metadata: t}
 	names := make([]string, len(t.algorithms))
@@ -150,7 +155,7 @@ func (t *metadata) verify(ctx context.Context, token string, o *Options) (*gooid
 	checks := &gooidc.Config{SkipClientIDCheck: true, SupportedSigningAlgs: names, Now: o.Now}
 	id, err := gooidc.NewVerifier(o.Name, keys, checks).Verify(ctx, token)
 	if keys.unknownKey {
-		// go-oidc does not wrap what its key set says.
+		// go-oidc doesn't wrap the errors of a key set, so the flag carries this one.
 		return nil, errUnknownKey
 	}
 	if err != nil {
@@ -201,7 +206,7 @@ func (k *keySet) VerifySignature(_ context.Context, token string) ([]byte, error
 	return nil, errors.New("the token's signature is invalid")
 }
 
-// limitedTransport cuts answers off that are longer than any of an issuer's.
+// limitedTransport limits response bodies to maxResponseBytes.
 type limitedTransport struct{ http.RoundTripper }
 
 // RoundTrip implements http.RoundTripper.

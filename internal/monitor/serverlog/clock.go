@@ -3,24 +3,32 @@ package serverlog
 import "time"
 
 const (
-	minute, hour, day = 60, 3600, 24 * 3600
-	// maxStepBack is how far a clock can go back without that being midnight. Summer time ends with an hour.
+	// Times and durations in this package are in seconds.
+	minute = 60
+	hour   = 60 * minute
+	day    = 24 * hour
+	// maxStepBack is how far the time of day can go back between two lines before we assume that midnight has
+	// passed. It allows for the end of summer time.
 	maxStepBack = 2 * hour
-	// monthDays and yearDays make up the calendar in which dates wait until their year is known.
-	monthDays, yearDays = 31, 12 * 31
+	// Dates without a year are counted in a provisional calendar of twelve equal months, until addYears converts them.
+	monthDays = 31
+	yearDays  = 12 * monthDays
 )
 
-// clock gives the lines of one file their times, in the server's local time. It counts midnights between the lines
-// that have a date, and corrects the entries that it has already made when it learns better.
+// clock works out full timestamps, in the server's local time, for the lines of one debug log.
+//
+// Most FlexNet lines only have a time of day, so the clock counts the midnights that pass, and corrects the earlier
+// entries when a line has a date. RLM lines have a month and a day, so the clock adds the years at the end.
 type clock struct {
 	entries []Entry
-	// today is the day of the last line, and second is its time of day.
+	// today is the day number of the last line, and second is its time of day.
 	today  int64
 	second int
-	// dated is true once a line has had a full date. The entries from unconfirmed on came after the last such line.
-	dated       bool
+	// dated is true once a line has had a full date.
+	dated bool
+	// unconfirmed is the index of the first entry since the last full date.
 	unconfirmed int
-	// yearless is true for RLM's dates, which have no year. today is then in the calendar of yearDays.
+	// yearless is true if the dates have no year. today then counts in the provisional calendar.
 	yearless bool
 }
 
@@ -28,14 +36,15 @@ func (d date) unixDays() int64 {
 	return time.Date(d.year, time.Month(d.month), d.day, 0, 0, 0, 0, time.UTC).Unix() / day
 }
 
-// advance moves on to a line, and returns its time.
+// advance sets the clock to the next line's date, which may be incomplete, and time of day. It returns the
+// timestamp.
 func (c *clock) advance(d date, second int) int64 {
 	step := second - c.second
 	c.second = second
 	switch {
 	case d.year == 0 && d.month != 0:
 		c.advanceYearless(d)
-	case len(c.entries) == 0:
+	case len(c.entries) == 0: // there is no earlier line to compare with
 	case step < -maxStepBack:
 		c.today++
 	case step > day-minute:
@@ -49,8 +58,10 @@ func (c *clock) advance(d date, second int) int64 {
 
 func (c *clock) now() int64 { return c.today*day + int64(c.second) }
 
+// advanceYearless moves to a month and a day. A step back by more than half a year means that a new year has begun.
 func (c *clock) advanceYearless(d date) {
-	next := c.today - c.today%yearDays + int64((d.month-1)*monthDays+d.day-1)
+	startOfYear := c.today - c.today%yearDays
+	next := startOfYear + int64((d.month-1)*monthDays+d.day-1)
 	if c.yearless && next < c.today-yearDays/2 {
 		next += yearDays
 	}
@@ -58,8 +69,9 @@ func (c *clock) advanceYearless(d date) {
 	c.yearless = true
 }
 
-// confirmDate takes the real date of the current line. If the count of midnights was off, the server was stopped for days,
-// or two files were joined. That most likely happened at the longest pause since the last date.
+// confirmDate sets the real date of the current line, and corrects earlier entries. If the count of midnights was
+// wrong, the server was stopped for days, or two files were joined. That most likely happened at the longest pause
+// since the last date.
 func (c *clock) confirmDate(today int64) {
 	if drift := today - c.today; drift != 0 && c.dated {
 		shiftTimes(c.entries[c.longestPause():], drift*day)
@@ -71,7 +83,8 @@ func (c *clock) confirmDate(today int64) {
 	c.unconfirmed = len(c.entries)
 }
 
-// longestPause returns the index of the entry after that pause. The current line has no entry yet.
+// longestPause returns the index of the entry that follows the longest pause since the last full date. It returns
+// len(c.entries) for the current line, which has no entry yet.
 func (c *clock) longestPause() int {
 	found := len(c.entries)
 	longest := int64(-1)
@@ -108,15 +121,17 @@ func (c *clock) finish(written time.Time) {
 	}
 }
 
-// addYears chooses the latest years with which the last line is no later than a time.
+// addYears converts the entries from the provisional calendar to real dates. It chooses the most recent years that
+// don't put the last line after latest.
 func (c *clock) addYears(latest int64) {
-	first := time.Unix(latest, 0).UTC().Year() - int(c.today/yearDays)
+	firstYear := time.Unix(latest, 0).UTC().Year() - int(c.today/yearDays)
 	withYear := func(at int64) int64 {
 		days := int(at / day)
-		return date{first + days/yearDays, days%yearDays/monthDays + 1, days%monthDays + 1}.unixDays()*day + at%day
+		d := date{year: firstYear + days/yearDays, month: days%yearDays/monthDays + 1, day: days%monthDays + 1}
+		return d.unixDays()*day + at%day
 	}
 	if withYear(c.now()) > latest {
-		first--
+		firstYear--
 	}
 	for i := range c.entries {
 		c.entries[i].At = withYear(c.entries[i].At)

@@ -12,10 +12,13 @@ import (
 )
 
 const (
-	// MaxFollowed is how many files a cursor knows. Those that grew last stay.
+	// MaxFollowed is how many files a cursor remembers. It keeps those that grew most recently.
 	MaxFollowed = 24
-	// maxDaemons and maxDaemonName bound the rest of a cursor.
-	maxDaemons, maxDaemonName = 16, 32
+	// maxDaemons and maxDaemonName limit the size of a cursor's list of daemons.
+	maxDaemons    = 16
+	maxDaemonName = 32
+	// hashBytes is how much of the hash of a file's head a cursor stores.
+	hashBytes = 9
 	// headBytes is how much of a file's beginning identifies it, whatever it is called after rotation. A restarted
 	// server writes a new date within that.
 	headBytes = 4096
@@ -30,6 +33,7 @@ type cursor struct {
 	Daemons []string `json:"daemons"`
 }
 
+// position is the offset up to which one file has been read.
 type position struct {
 	// Head is a hash of the file's first bytes, up to Offset at most.
 	Head   string `json:"head"`
@@ -39,11 +43,11 @@ type position struct {
 // fileHead identifies a file by its first text. If a log is truncated while the server goes on writing at its old
 // offset, that text follows a hole of NULs.
 type fileHead struct {
-	hole int64
+	hole int64 // the number of leading NULs
 	text []byte
 }
 
-// readHead leaves the reader at the end of the hole.
+// readHead skips the leading NULs of a file, and returns its head without consuming the text.
 func readHead(r *bufio.Reader) (head fileHead, err error) {
 	for {
 		text, err := r.Peek(headBytes)
@@ -60,8 +64,9 @@ func readHead(r *bufio.Reader) (head fileHead, err error) {
 }
 
 func positionIn(head fileHead, offset int64) position {
-	sum := sha256.Sum256(head.text[:min(offset-head.hole, int64(len(head.text)))])
-	return position{base64.RawURLEncoding.EncodeToString(sum[:9]), offset}
+	length := min(offset-head.hole, int64(len(head.text)))
+	sum := sha256.Sum256(head.text[:length])
+	return position{base64.RawURLEncoding.EncodeToString(sum[:hashBytes]), offset}
 }
 
 // belongsTo reports whether the position belongs to the file that begins with head.

@@ -20,12 +20,13 @@ type Kind uint8
 
 // The kinds of entries.
 const (
-	// otherLine is any other line. It only shows that the server was running.
+	// otherLine is a line without an event. It only shows that the server was running.
 	otherLine Kind = iota
 	// Started means that a vendor daemon has started, and so has no seats checked out.
 	Started
 	// Reserved is a reservation that a daemon lists when it reads its options. The holder says whom it is for.
 	Reserved
+	// Out is a checkout, and In is a check-in. All kinds from Out on are about a user's request.
 	Out
 	In
 	// Added means that a checkout has grown by some seats, or continues from the previous report log.
@@ -46,6 +47,8 @@ func (k Kind) Name() string {
 		NoSeat: monitoring.LogNoSeat, Denied: monitoring.LogDenied, Substituted: monitoring.LogSubstituted,
 	}[k]
 }
+
+func (k Kind) isRequest() bool { return k >= Out }
 
 // IsDenial reports whether the line was a DENIED line.
 func (k Kind) IsDenial() bool { return k >= NoSeat }
@@ -78,6 +81,7 @@ type Names struct {
 	holders  map[Holder]uint32
 }
 
+// featureIndex returns the index of a feature in n.Features, and adds the feature if it is new.
 func (n *Names) featureIndex(daemon, name string) uint32 {
 	i, known := n.features[Feature{daemon, name}]
 	if !known {
@@ -91,6 +95,7 @@ func (n *Names) featureIndex(daemon, name string) uint32 {
 	return i
 }
 
+// holderIndex returns the index of a holder in n.Holders, and adds the holder if it is new.
 func (n *Names) holderIndex(user, host string) uint32 {
 	i, known := n.holders[Holder{user, host}]
 	if !known {
@@ -104,7 +109,8 @@ func (n *Names) holderIndex(user, host string) uint32 {
 	return i
 }
 
-// toPrintable decodes a text by itself, because clients send names in their own encodings.
+// toPrintable converts a name to UTF-8 without control characters. Each name is decoded separately, because clients
+// send names in their own encodings.
 func toPrintable(text string) string {
 	if !utf8.ValidString(text) {
 		text, _ = charmap.Windows1252.NewDecoder().String(text) // every byte has a character

@@ -15,13 +15,13 @@ import (
 // maxLine is how many bytes of a line are read. Servers write a few hundred.
 const maxLine = 64 << 10
 
-// MaxExamples is how many unreadable lines a Damage quotes.
+// MaxExamples is how many unreadable lines are quoted.
 const MaxExamples = 5
 
 // UnreadableLines describes the lines that could not be read.
 type UnreadableLines struct {
 	Lines int
-	// Examples are the first of them, each with its place.
+	// Examples quotes the first few lines, each with its file and position.
 	Examples []string
 }
 
@@ -35,7 +35,9 @@ func (d *UnreadableLines) add(file, unit string, position int64, raw string) {
 // decompress returns a file's content, and whether it was compressed with gzip.
 func decompress(file io.Reader) (io.Reader, bool, error) {
 	buffered := bufio.NewReader(file)
-	if start, _ := buffered.Peek(2); !bytes.Equal(start, []byte{0x1f, 0x8b}) { // an error comes again with the text
+	gzipMagic := []byte{0x1f, 0x8b}
+	start, _ := buffered.Peek(len(gzipMagic)) // the next read reports any error again
+	if !bytes.Equal(start, gzipMagic) {
 		return buffered, false, nil
 	}
 	content, err := gzip.NewReader(buffered)
@@ -67,18 +69,19 @@ func eachLine(r io.Reader, complete bool, visit func(raw string, end int64) erro
 	}
 }
 
-// debugParser turns the lines of one file into entries.
+// debugParser turns the lines of one FlexNet or RLM debug log into entries. line.go has examples of both formats.
 type debugParser struct {
 	clock
 	names *Names
-	// recognised counts the lines that begin like those of a log. rlm says of which format they are.
+	// recognised counts the lines that begin like those of a debug log. rlm is true if they are in RLM's format.
 	recognised int
 	rlm        bool
 	// hasTimestamps is true if the file has one of FlexNet's six-hourly TIMESTAMP lines.
 	hasTimestamps bool
-	// pendingDenial is the index after that of an RLM denial whose reason comes in the next line, or 0.
+	// pendingDenial is 1 plus the index of an RLM denial whose reason comes in the next line, or 0.
 	pendingDenial int
-	// suites, unless it is nil, collects the components of each suite. listing is the suite whose list is being read.
+	// suites, unless it is nil, collects the components of each suite (a bundle of features). currentSuite is the
+	// suite whose list is being read.
 	suites       map[Feature]map[string]bool
 	currentSuite Feature
 	// announcements counts FlexNet's banners and rereads. listedAfter has that count at each daemon's last list of
@@ -87,13 +90,22 @@ type debugParser struct {
 	listedAfter   map[uint32]int
 }
 
+// matchesFormat reports whether a line has the same format as the file's earlier lines.
+func (p *debugParser) matchesFormat(l line) bool {
+	if p.recognised == 0 {
+		return true
+	}
+	yearless := l.date.year == 0
+	return l.rlm == p.rlm && (!l.rlm || yearless == p.yearless)
+}
+
 // parseLine adds at most one entry for a line. It reports false if the line can't be read.
 func (p *debugParser) parseLine(raw string) bool {
 	l, ok := splitLine(raw)
-	if !ok || p.recognised > 0 && (l.rlm != p.rlm || l.rlm && (l.date.year == 0) != p.yearless) {
+	if !ok || !p.matchesFormat(l) {
 		return raw == "" || strings.HasPrefix(raw, "Shut down FlexNet ")
 	}
-	p.recognised = p.recognised + 1
+	p.recognised++
 	p.rlm = l.rlm
 	if p.pendingDenial > 0 && strings.Contains(raw, "All licenses in use") {
 		p.entries[p.pendingDenial-1].Kind = NoSeat
@@ -112,6 +124,7 @@ func (p *debugParser) parseLine(raw string) bool {
 	return true
 }
 
+// parseOther handles a line that isn't about a request. It may have a date, a reservation or a daemon's start.
 func (p *debugParser) parseOther(l line) {
 	if l.date.month == 0 {
 		l.date = l.dateInText()
@@ -123,7 +136,8 @@ func (p *debugParser) parseOther(l line) {
 	if m := reservation().FindStringSubmatch(l.text); m != nil && len(l.text) <= maxName {
 		e.Kind = Reserved
 		feature = m[2]
-		e.Seats, e.Holder = max(parseSeats(m[1]), 1), p.names.holderIndex(m[3], "")
+		e.Seats = max(parseSeats(m[1]), 1)
+		e.Holder = p.names.holderIndex(m[3], "")
 	} else if p.startsDaemon(l) {
 		e.Kind = Started
 	} else if n := len(p.entries); n > 0 && p.entries[n-1].At == e.At {
@@ -157,7 +171,8 @@ func (p *debugParser) parseComponents(l line) {
 	case p.suites == nil, !begins && (p.currentSuite.Name == "" || p.currentSuite.Daemon != l.daemon):
 		return
 	case begins:
-		p.currentSuite = p.names.Features[p.names.featureIndex(l.daemon, before[strings.LastIndexAny(before, " \t")+1:])]
+		suite := before[strings.LastIndexAny(before, " \t")+1:]
+		p.currentSuite = p.names.Features[p.names.featureIndex(l.daemon, suite)]
 	default:
 		text = l.text
 	}
@@ -166,7 +181,8 @@ func (p *debugParser) parseComponents(l line) {
 	}
 	text, _, ends := strings.Cut(text, ")")
 	for name := range strings.FieldsSeq(text) {
-		p.suites[p.currentSuite][p.names.Features[p.names.featureIndex(l.daemon, name)].Folded().Name] = true
+		component := p.names.Features[p.names.featureIndex(l.daemon, name)]
+		p.suites[p.currentSuite][component.Folded().Name] = true
 	}
 	if ends {
 		p.currentSuite = Feature{}
@@ -233,7 +249,9 @@ func markSubstitutes(entries []Entry) {
 		}
 		out, served := nextOut[e.Holder]
 		retryAt, retried := nextDenial[requester{e.Holder, e.Feature}]
-		if served && out.Feature != e.Feature && out.At-e.At <= substituteWithin && (!retried || retryAt-e.At > retryWithin) {
+		gotOtherFeature := served && out.Feature != e.Feature && out.At-e.At <= substituteWithin
+		retriedSoon := retried && retryAt-e.At <= retryWithin
+		if gotOtherFeature && !retriedSoon {
 			e.Kind = Substituted
 		} else {
 			nextDenial[requester{e.Holder, e.Feature}] = e.At

@@ -18,24 +18,25 @@ import (
 )
 
 const (
-	// initialTailBytes is how much of a file's end the first run reads, to learn whose log it is.
+	// initialTailBytes is how much of a file's end the first run reads, to learn which daemons write to it.
 	initialTailBytes = 1 << 20
 	// SilentAfter is for how long a log can go unwritten before it is taken to be the wrong one.
 	SilentAfter = maxSilence * time.Second
 )
 
-// News is what a live log has gained since a cursor.
+// News has the entries that a license server has appended to its debug log since a cursor.
 type News struct {
 	Names
 	// Entries have their real times, in the order of each file.
 	Entries    []Entry
 	Unreadable UnreadableLines
-	// From is the cursor that Follow was given. First is true if that was none, so that there are no entries.
+	// From is the cursor that Follow was given. First is true if it was missing or invalid; Entries is then empty.
 	From  string
 	First bool
 	// Written is when the log was last written.
 	Written time.Time
 
+	// before and after are the cursors at the start and at the end of this read.
 	before, after cursor
 	segments      []segment
 	// lineOffsets has the offset of each entry's line.
@@ -43,7 +44,7 @@ type News struct {
 	now         time.Time
 }
 
-// segment is the new part of one file. Its entries end before the index until.
+// segment is the newly read part of one file. Its entries end before Entries[endIndex].
 type segment struct {
 	head      fileHead
 	endOffset int64
@@ -88,6 +89,7 @@ func Follow(patterns []string, from string, now time.Time) (*News, error) {
 			return nil, err
 		}
 	}
+	// The time never goes back or into the future, and is never 0, which would mean a first run.
 	n.after.Written = max(n.before.Written, min(n.Written.UnixNano(), now.UnixNano()), 1)
 	markSubstitutes(n.Entries)
 	return n, nil
@@ -101,7 +103,7 @@ func (n *News) Daemons() []string {
 	return n.after.Daemons
 }
 
-// CursorBefore returns the cursor from which the entry with this index comes next. For len(Entries), it is at the end.
+// CursorBefore returns a cursor that resumes reading at Entries[index], or after all entries for len(Entries).
 func (n *News) CursorBefore(index int) string {
 	if index == len(n.Entries) {
 		return n.after.String()
@@ -157,7 +159,7 @@ func suffixOf(name string, matching []string) string {
 	return suffix
 }
 
-// readFile takes the new lines of one file.
+// readFile adds the new lines of one file.
 func (n *News) readFile(f logFile) error {
 	file, err := os.Open(f.name)
 	if errors.Is(err, os.ErrNotExist) || err != nil && f.rotated() {
@@ -193,9 +195,10 @@ func (n *News) startOffset(f logFile, head fileHead, compressed bool) (int64, bo
 	if offset := n.after.offsetIn(head); offset > 0 {
 		return offset, true
 	}
-	olderCopy := n.before.offsetIn(head) > 0
-	ours := !f.rotated() || rotationSuffix().MatchString(f.suffix)
-	return head.hole, ours && !olderCopy && (!compressed || !n.First && f.written.UnixNano() > n.before.Written)
+	isOlderCopy := n.before.offsetIn(head) > 0
+	isSameLog := !f.rotated() || rotationSuffix().MatchString(f.suffix)
+	writtenSinceLastRun := !n.First && f.written.UnixNano() > n.before.Written
+	return head.hole, isSameLog && !isOlderCopy && (!compressed || writtenSinceLastRun)
 }
 
 func (n *News) readFrom(f logFile, file *os.File, head fileHead, start int64) error {
@@ -209,6 +212,7 @@ func (n *News) readFrom(f logFile, file *os.File, head fileHead, start int64) er
 	return n.parse(f, io.NewSectionReader(file, start, max(size-start, 0)), head, start)
 }
 
+// parse adds the entries in content, which begins at the file offset start, and advances the cursor.
 func (n *News) parse(f logFile, content io.Reader, head fileHead, start int64) error {
 	p := &debugParser{names: &n.Names, listedAfter: map[uint32]int{}}
 	end := start
@@ -222,7 +226,7 @@ func (n *News) parse(f logFile, content io.Reader, head fileHead, start int64) e
 			starts = append(starts, end)
 		}
 		end = start + read
-		lines = lines + 1
+		lines++
 		return nil
 	})
 	if err != nil {
@@ -248,7 +252,8 @@ func (n *News) parse(f logFile, content io.Reader, head fileHead, start int64) e
 	return nil
 }
 
-// assignTimes takes the last line to be as old as the file. That needs neither a date in the log nor its time zone.
+// assignTimes shifts the entries so that the last one has the file's modification time. This needs neither a date
+// in the log nor the server's time zone.
 func (n *News) assignTimes(entries []Entry, written time.Time) {
 	if written.UnixNano() == n.before.Written || written.After(n.now) {
 		// Windows doesn't always update the time of a file that stays open.

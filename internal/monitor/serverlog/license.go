@@ -17,7 +17,7 @@ type Sharing struct {
 	Limit uint64
 }
 
-// License is what the files say about a feature's seats.
+// License sums up the seats of one feature, from the license files and logs of a FlexNet or RLM server.
 type License struct {
 	Feature
 	// Seats is 0 if the number is unknown, or if all licenses have expired.
@@ -97,10 +97,12 @@ func (l *Log) effectiveLines(at time.Time) []licenseLine {
 	taken := map[Feature]bool{}
 	for _, line := range lines {
 		f := line.Folded()
-		single := line.keyword == "FEATURE" && !line.hasExpired(at)
-		if line.keyword == "PACKAGE" || line.seats > 0 && max(line.issued.Unix(), 0) >= superseded[f] && (!single || !taken[f]) {
+		exclusive := line.keyword == "FEATURE" && !line.hasExpired(at)
+		duplicate := exclusive && taken[f]
+		current := max(line.issued.Unix(), 0) >= superseded[f]
+		if line.keyword == "PACKAGE" || line.seats > 0 && current && !duplicate {
 			kept = append(kept, line)
-			taken[f] = taken[f] || single
+			taken[f] = taken[f] || exclusive
 		}
 	}
 	return kept
@@ -111,7 +113,10 @@ func (l *Log) effectiveLines(at time.Time) []licenseLine {
 func (l *Log) startedLines(at time.Time) []licenseLine {
 	first := map[Feature]time.Time{}
 	for _, line := range l.licenseLines {
-		if start, found := first[line.Folded()]; line.seats > 0 && !line.hasExpired(at) && (!found || line.start.Before(start)) {
+		if line.seats == 0 || line.hasExpired(at) {
+			continue
+		}
+		if start, found := first[line.Folded()]; !found || line.start.Before(start) {
 			first[line.Folded()] = line.start
 		}
 	}
@@ -120,6 +125,7 @@ func (l *Log) startedLines(at time.Time) []licenseLine {
 	})
 }
 
+// add includes one line of a license file in the feature's totals.
 func (l *License) add(line licenseLine, at time.Time) {
 	if line.keyword == "PACKAGE" {
 		l.Suite = l.Suite || strings.HasPrefix(strings.ToUpper(line.options["OPTIONS"]), "SUITE")

@@ -62,7 +62,9 @@ func eachStatement(text string, visit func(number int, fields []string)) {
 		for i+1 < len(lines) && continues(i+1) {
 			i++
 		}
-		visit(first+1, quotedFields(toPrintable(strings.ReplaceAll(strings.Join(lines[first:i+1], " "), `\`, " "))))
+		statement := strings.Join(lines[first:i+1], " ")
+		statement = strings.ReplaceAll(statement, `\`, " ")
+		visit(first+1, quotedFields(toPrintable(statement)))
 	}
 }
 
@@ -95,6 +97,11 @@ func (l *Log) readLicenseFile(name, text string) (found bool) {
 	return found
 }
 
+// readLicenseLine parses the fields of a statement, which has one of these forms:
+//
+//	FEATURE|INCREMENT name daemon version expiry seats [KEY=value ...]
+//	LICENSE daemon name version expiry seats [key=value ...]
+//	PACKAGE name daemon [version] COMPONENTS="..." [KEY=value ...]
 func readLicenseLine(keyword string, fields []string) (license licenseLine, ok bool) {
 	if len(fields) < 4 || max(len(fields[1]), len(fields[2])) > maxName {
 		return license, false

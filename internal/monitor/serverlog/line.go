@@ -23,7 +23,7 @@ const (
 	maxName = 256
 )
 
-// date has zeros for what a line doesn't say.
+// date is the date of a line. The parts that the line lacks are 0.
 type date struct{ year, month, day int }
 
 func (d date) valid() bool {
@@ -49,7 +49,8 @@ func parseNumbers(text string, separator byte) (found [3]int, n int) {
 			found[n] = 10*found[n] + int(c-'0')
 			digits++
 		case c == separator && digits > 0 && n < 2:
-			n, digits = n+1, 0
+			n++
+			digits = 0
 		default:
 			return found, 0
 		}
@@ -70,7 +71,8 @@ func splitLine(raw string) (l line, ok bool) {
 	if strings.HasSuffix(daemon, "]") {
 		daemon, _, _ = strings.Cut(daemon, "[") // a process ID
 	}
-	l.daemon, l.text = daemon, strings.TrimSpace(text)
+	l.daemon = daemon
+	l.text = strings.TrimSpace(text)
 	if i := strings.IndexAny(stamp, " T"); i >= 0 {
 		if !l.readDate(stamp[:i]) {
 			return l, false
@@ -78,10 +80,12 @@ func splitLine(raw string) (l line, ok bool) {
 		stamp = strings.TrimSuffix(strings.TrimSpace(stamp[i+1:]), "Z")
 	}
 	clock, n := parseNumbers(stamp, ':')
-	l.second = 3600*clock[0] + 60*clock[1] + clock[2]
-	return l, (n == 3 || n == 2 && l.rlm) && clock[0] < 24 && clock[1] < 60 && clock[2] <= 60
+	l.second = hour*clock[0] + minute*clock[1] + clock[2]
+	complete := n == 3 || n == 2 && l.rlm // RLM can omit the seconds
+	return l, complete && clock[0] < 24 && clock[1] < 60 && clock[2] <= 60
 }
 
+// readDate parses FlexNet's year-month-day or RLM's month/day[/year], and reports whether the date is valid.
 func (l *line) readDate(text string) bool {
 	if iso, n := parseNumbers(text, '-'); n == 3 {
 		l.date = date{iso[0], iso[1], iso[2]}
@@ -147,7 +151,7 @@ func (l *line) kind() (Kind, string) {
 	return otherLine, ""
 }
 
-// request is who a line is about.
+// request has the details of a checkout, a check-in, a denial or a queued request.
 type request struct {
 	feature, user, host string
 	// seats is 0 if the line has no count.

@@ -7,6 +7,9 @@ import (
 	"time"
 )
 
+// Log files can overlap, have gaps and come in any order. So each file is split into pieces, which are continuous
+// runs of entries, and the pieces are then merged by time without their duplicates.
+
 // maxSilence is the longest time between two files, or before a restart, that counts as a time without use. A longer
 // one is a gap in the log. A long weekend is shorter.
 const maxSilence = 4 * day
@@ -17,26 +20,28 @@ const maxTimestampGap = day / 2
 // splitAtGaps cuts a file's entries into pieces without a gap, in which time doesn't go back by much. A file has several
 // if the server was down for long, or if somebody joined files that overlap or are out of order.
 func splitAtGaps(entries []Entry) (pieces [][]Entry) {
-	from, silence := 0, 0
+	start := 0        // of the current piece
+	afterSilence := 0 // the entry after a long silence that no request has followed yet, or 0
 	cut := func(at int) {
-		pieces = append(pieces, entries[from:at])
-		from, silence = at, 0
+		pieces = append(pieces, entries[start:at])
+		start = at
+		afterSilence = 0
 	}
 	for i := 1; i < len(entries); i++ {
 		step := entries[i].At - entries[i-1].At
 		switch {
-		case step < -maxStepBack, step < -minute && overlapsEarlier(entries[from:i], entries[i:]):
+		case step < -maxStepBack, step < -minute && overlapsEarlier(entries[start:i], entries[i:]):
 			cut(i)
 		case step > maxSilence:
-			silence = i
+			afterSilence = i
 		}
-		if entries[i].Kind == Started && silence > 0 {
-			cut(silence)
-		} else if entries[i].Kind >= Out {
-			silence = 0
+		if entries[i].Kind == Started && afterSilence > 0 {
+			cut(afterSilence)
+		} else if entries[i].Kind.isRequest() {
+			afterSilence = 0
 		}
 	}
-	if from < len(entries) {
+	if start < len(entries) {
 		cut(len(entries))
 	}
 	return pieces
@@ -50,7 +55,8 @@ func overlapsEarlier(before, after []Entry) bool {
 	return i >= 0 && slices.Contains(before[max(0, len(before)-searchWindow):], after[i])
 }
 
-// normaliseTimes converts a piece's local times, and keeps them from going back. The order of the lines is what counts.
+// normaliseTimes converts a piece's local times to UTC, unless zone is nil. It also keeps the times from going
+// back, because the order of the lines is more reliable than the server's clock.
 func normaliseTimes(piece []Entry, zone *time.Location) {
 	latest := int64(math.MinInt64)
 	for i := range piece {
@@ -72,8 +78,8 @@ func byStart(a, b []Entry) int {
 func (r *Reader) periods() map[string][]Period {
 	slices.SortStableFunc(r.pieces, byStart)
 	periods := map[string][]Period{}
-	// end is that of all pieces so far, and resumed is the beginning of the piece after the latest missing file.
-	end, resumed := r.pieces[0][0].At, int64(math.MinInt64)
+	end := r.pieces[0][0].At        // the end of all pieces so far
+	resumed := int64(math.MinInt64) // the start of the piece after the latest missing file
 	for _, piece := range r.pieces {
 		next := Period{piece[0].At, piece[len(piece)-1].At}
 		seen := map[uint32]bool{}
@@ -97,7 +103,8 @@ func (r *Reader) periods() map[string][]Period {
 	return periods
 }
 
-// merge puts the entries of sorted pieces in order of time. It leaves out ticks, and what another piece has too.
+// merge combines pieces, which are sorted by their start, in order of time. It drops the lines without an event,
+// and the duplicates in overlapping pieces, which it counts.
 func merge(pieces [][]Entry, features []Feature) (entries []Entry, repeated int) {
 	total := 0
 	for _, piece := range pieces {
@@ -130,8 +137,8 @@ func merge(pieces [][]Entry, features []Feature) (entries []Entry, repeated int)
 	return kept, len(entries) - len(kept)
 }
 
-// withoutStandbyStarts handles the logs of a triad, in which only one server grants seats. The start of another
-// server frees no seats until that server takes over, when the programs check out again.
+// withoutStandbyStarts handles the logs of three redundant servers, of which only one grants seats. The start of
+// another server frees no seats until that server takes over, when the programs check out again.
 func withoutStandbyStarts(entries []Entry, features []Feature) []Entry {
 	type server struct {
 		daemon string
@@ -147,7 +154,7 @@ func withoutStandbyStarts(entries []Entry, features []Feature) []Entry {
 			standby[from] = e
 			continue
 		}
-		if e.Kind >= Out {
+		if e.Kind.isRequest() {
 			// A request in the same second as another source's comes from a copy of that log.
 			if start, waiting := standby[from]; waiting && last.At < e.At {
 				start.At = e.At
@@ -161,7 +168,8 @@ func withoutStandbyStarts(entries []Entry, features []Feature) []Entry {
 	return list
 }
 
-// withoutRepeats keeps an entry as often as any one source has it.
+// withoutRepeats removes the duplicates between sources. Equal entries within one source are separate events, so an
+// entry is kept as many times as the source with the most copies has it.
 func withoutRepeats(entries []Entry) []Entry {
 	kept, inSource := map[Entry]int{}, map[Entry]int{}
 	list := entries[:0]

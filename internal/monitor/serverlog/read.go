@@ -26,7 +26,7 @@ var defaultLimits = limits{bytes: 4 << 30, lines: 20_000_000, holders: 1_000_000
 // ErrTooLarge means that the files together exceed a limit.
 var ErrTooLarge = errors.New("the input is too large for one report")
 
-// Log is the content of some files, in order of time.
+// Log is the merged content of a license server's logs and license files, with the entries in order of time.
 type Log struct {
 	Names
 	Entries []Entry
@@ -41,7 +41,8 @@ type Log struct {
 	// Replaced counts the entries of debug logs that were left out, because their daemon has a report log.
 	Replaced int
 
-	// licenseLines has the lines of the license files, and licenseTexts has their files by their text.
+	// licenseLines has the distinct lines of the license files. licenseTexts maps the text of each line to the set
+	// of files that contain it, and suites maps each suite to the set of its components.
 	licenseLines []licenseLine
 	licenseTexts map[string]map[string]bool
 	suites       map[Feature]map[string]bool
@@ -61,10 +62,10 @@ type Reader struct {
 	Zone *time.Location
 
 	log Log
-	// pieces come from debug logs, and reportPieces from report logs.
+	// pieces are continuous runs of entries from debug logs, and reportPieces are those from report logs.
 	pieces, reportPieces [][]Entry
 	limit, consumed      limits
-	// hasTimestamps and rlm are true if they are for any file's parser.
+	// hasTimestamps is true if any file has FlexNet's TIMESTAMP lines, and rlm if any is in RLM's format.
 	hasTimestamps, rlm bool
 }
 
@@ -111,7 +112,8 @@ func (r *Reader) checkSize() error {
 	return nil
 }
 
-// inputFile is a file while it is read. Only its content shows what kind of file it is.
+// inputFile is the state of reading one file. Its content shows whether it is a debug log, a report log or a
+// license file.
 type inputFile struct {
 	*Reader
 	name, firstLine string
@@ -144,6 +146,7 @@ func (f *inputFile) parseLine(raw string, _ int64) error {
 	return f.checkSize()
 }
 
+// finish adds the file's content to the Reader, according to the kind of file that it turned out to be.
 func (f *inputFile) finish(written time.Time) error {
 	switch p := &f.debug; {
 	case f.report != nil:
@@ -164,7 +167,8 @@ func (f *inputFile) finish(written time.Time) error {
 			f.log.Guessed = append(f.log.Guessed, f.name)
 		}
 		p.finish(written)
-		f.hasTimestamps, f.rlm = f.hasTimestamps || p.hasTimestamps, f.rlm || p.rlm
+		f.hasTimestamps = f.hasTimestamps || p.hasTimestamps
+		f.rlm = f.rlm || p.rlm
 		f.pieces = append(f.pieces, splitAtGaps(p.entries)...)
 	}
 	f.log.Lines += f.lines
@@ -182,7 +186,8 @@ func (r *Reader) preferReportLogs() {
 			r.reportPieces = append(r.reportPieces, kept)
 		}
 	}
-	r.pieces, r.reportPieces = r.reportPieces, nil
+	r.pieces = r.reportPieces
+	r.reportPieces = nil
 }
 
 // Log merges the files. Call it once, after the last Read.

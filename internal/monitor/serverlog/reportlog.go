@@ -81,6 +81,7 @@ func (p *reportParser) parseLine(raw string) bool {
 	return !known
 }
 
+// parseOther handles the lines about the server itself. Short ones may end in a date and a time.
 func (p *reportParser) parseOther(fields []string) {
 	kind := otherLine
 	switch fields[0] {
@@ -108,14 +109,16 @@ func (p *reportParser) parseProduct(fields []string) {
 		return
 	}
 	e := Entry{At: p.now.Unix(), Kind: Reserved, Feature: p.names.featureIndex(p.daemon, fields[1])}
-	e.Seats, e.Holder = parseSeats(fields[5]), p.names.holderIndex(fields[3], "")
+	e.Seats = parseSeats(fields[5])
+	e.Holder = p.names.holderIndex(fields[3], "")
 	p.products[p.names.Features[e.Feature]] += uint64(parseSeats(fields[4]) + e.Seats)
 	if e.Seats > 0 && !p.now.IsZero() {
 		p.entries = append(p.entries, e)
 	}
 }
 
-// advance moves on to the first time among some fields. The field before it may have a date, with or without a year.
+// advance sets p.now to the first time of day among the fields, and reports whether it is valid. The field before
+// the time may have a date, with or without a year.
 func (p *reportParser) advance(fields []string) bool {
 	i := slices.IndexFunc(fields, func(field string) bool { return strings.Contains(field, ":") && field[0] != '"' })
 	if i < 1 {
@@ -125,7 +128,9 @@ func (p *reportParser) advance(fields []string) bool {
 	clock, n := parseNumbers(text, ':')
 	var l line
 	dated := l.readDate(fields[i-1])
-	if n < 2 || clock[0] > 23 || p.now.IsZero() && l.date.year == 0 || l.rlm != dated {
+	yearUnknown := p.now.IsZero() && l.date.year == 0
+	badDate := l.rlm != dated // a date must be both valid and in RLM's format
+	if n < 2 || clock[0] > 23 || yearUnknown || badDate {
 		return false
 	}
 	year, month, today := p.now.Date()
@@ -133,8 +138,9 @@ func (p *reportParser) advance(fields []string) bool {
 		clock[0], clock[1], clock[2], 0, time.UTC)
 	switch back := p.now.Unix() - at.Unix(); {
 	case !dated && back > maxStepBack:
-		at = at.AddDate(0, 0, 1)
+		at = at.AddDate(0, 0, 1) // midnight has passed
 	case l.date.year == 0:
+		// A jump of more than half a year means that the line belongs to a neighbouring year.
 		at = at.AddDate(int(back/(yearDays*day/2)), 0, 0)
 	}
 	p.now = at
@@ -142,7 +148,10 @@ func (p *reportParser) advance(fields []string) bool {
 }
 
 func (p *reportParser) parseRequest(l reportLayout, fields []string) bool {
-	product, user, host, handle := fields[l.product], fields[l.user], fields[l.user+1], fields[l.handle]
+	product := fields[l.product]
+	user := fields[l.user]
+	host := fields[l.user+1]
+	handle := fields[l.handle]
 	if max(len(product), len(user), len(host), len(handle)) > maxName || !p.advance(fields[l.seats:]) {
 		return false
 	}
@@ -189,14 +198,16 @@ func (p *reportParser) add(e Entry, total int64) {
 	}
 	p.entries = append(p.entries, e)
 	if total > used {
-		e.Kind, e.Holder = Added, p.names.holderIndex("", "")
+		e.Kind = Added
+		e.Holder = p.names.holderIndex("", "")
 		e.Seats = uint32(total - used) //nolint:gosec // G115: at most maxSeats
 		p.entries = append(p.entries, e)
 	}
 	p.used[e.Feature] = max(used, total)
 }
 
-// beginSession gives a session a new seat, or the one of the session that has the handle shared.
+// beginSession records a new session. If it shares the seat of the session whose handle is shared, the entry is
+// reduced to the additional seats.
 func (p *reportParser) beginSession(e *Entry, handle, shared string) {
 	seat := p.handles[shared]
 	switch {
@@ -204,7 +215,8 @@ func (p *reportParser) beginSession(e *Entry, handle, shared string) {
 		seat = &reportedSeat{Entry: *e}
 	case e.Seats > seat.Seats:
 		e.Holder = seat.Holder
-		e.Seats, seat.Seats = e.Seats-seat.Seats, e.Seats
+		e.Seats -= seat.Seats
+		seat.Seats += e.Seats
 	default:
 		e.Seats = 0
 	}
@@ -212,9 +224,11 @@ func (p *reportParser) beginSession(e *Entry, handle, shared string) {
 	p.handles[strings.Clone(handle)] = seat
 }
 
-// endSession completes the entry with which a session ends.
+// endSession fills in the entry that ends a session. Only the last session on a seat frees it.
 func (s *reportedSeat) endSession(e *Entry) {
-	e.Feature, e.Holder, e.Seats = s.Feature, s.Holder, s.Seats
+	e.Feature = s.Feature
+	e.Holder = s.Holder
+	e.Seats = s.Seats
 	s.sessions--
 	if s.sessions > 0 {
 		e.Seats = 0

@@ -10,7 +10,8 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// Basic returns a request with only what release 0.4.0 knows. Ignored features are then missing, and so stale.
+// Basic reduces an observation to the fields that release 0.4.0 knows. It omits ignored features, so their pools
+// become stale.
 func Basic(x apiv1.Observation) apiv1.Observation {
 	basic := apiv1.Observation{Server: x.Server, ValidFor: x.ValidFor, From: x.From, Before: x.Before}
 	for _, f := range x.Features {
@@ -23,7 +24,8 @@ func Basic(x apiv1.Observation) apiv1.Observation {
 	return basic
 }
 
-// Command returns the command for a request whose features are sorted.
+// Command converts an observation, which reports a monitored server's status through the API, to a command for the
+// state machine. The features must be sorted.
 func Command(x apiv1.Observation) *fsmpb.Body {
 	cmd := &fsmpb.Observe{
 		Server: x.Server, ValidFor: cmp.Or(x.ValidFor, monitoring.DefaultValidFor), From: x.From, Before: x.Before,
@@ -62,10 +64,12 @@ func eventToProto(e apiv1.LogEvent) *fsmpb.LogEvent {
 	}
 }
 
-// holderToProto spells a holder's names as those of a checkout, so that the state machine can compare them (rule N1).
+// holderToProto normalises a holder's names like those of a checkout, so that the state machine can compare them
+// (rule N1).
 func holderToProto(h apiv1.ObservedHolder) *fsmpb.ObservedLine {
 	x := &fsmpb.ObservedLine{Key: hashOf(h.User, h.Client, h.Rest, h.Mark), Seats: h.Seats, User: names.Person(h.User), Client: h.Client}
-	// No name or machine has a slash, and most displays do.
+	// Words has the text after the user, which may continue a name with spaces. It ends at the first slash, because
+	// no user or host has one, and most displays do.
 	rest, _, _ := strings.Cut(h.Rest, "/")
 	if words := truncateName(names.Person(h.Client + " " + rest)); words != h.Client {
 		x.Words = words

@@ -37,7 +37,7 @@ type license struct {
 	seats   int64
 }
 
-// parseTableLine reports whether it has consumed the line.
+// parseTableLine reads a line of the expiry table, and reports whether it has consumed the line.
 func (p *parser) parseTableLine(line string, truncated bool) bool {
 	if strings.HasPrefix(line, "NOTE: lmstat -i") {
 		p.endSection()
@@ -70,7 +70,8 @@ func (p *parser) parseTableLine(line string, truncated bool) bool {
 	return true
 }
 
-// applyExpiries prefers the table's dates to those of the blocks, which cover only the licenses in use.
+// applyExpiries replaces a feature's expiry dates with those of the table, if it has any. The dates in the rest of
+// the status only cover the licenses in use.
 func (t *expiryTable) applyExpiries(e *entry) {
 	var dated Feature
 	for _, x := range t.licenses[strings.ToLower(e.Name)] {

@@ -7,27 +7,35 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
+// FlexNet's lmstat prints a section like this for each feature:
+//
+//	Users of solver:  (Total of 10 licenses issued;  Total of 3 licenses in use)
+//	  "solver" v2.0, vendor: loom, expiry: 31-dec-2026
+//	    ann ws-1 /dev/tty (v2.0) (server/27000 101), start Mon 3/2 9:05, 2 licenses
+//	    1 RESERVATION for USER bob (server/27000)
+
 var (
 	flexHeading = lazy.Regexp(`^Users of (\S+?):(?: |$)(.*)`)
 	flexTotals  = lazy.Regexp(`^\(Total of (\d+) licenses? issued[^;]*; ` +
 		`Total of (\d+) (floating non-reserved )?licenses? in use.*\)`)
-	// A display can look like anything, so the first group takes all that it can.
+	// The groups are the holder with the version, the handle, the start time and the rest. A display can look like
+	// anything, so the first group is greedy.
 	flexHolder   = lazy.Regexp(`^(.+) \([^() ]+ ?([^()]*)\), start ([^,(:]*:\d\d)(.*)`)
 	display      = lazy.Regexp(`^/dev/|^\S*:\d+(\.\d+)?$`)
 	flexSeats    = lazy.Regexp(`, (\d+) licenses?\b`)
 	flexReserved = lazy.Regexp(`^(?:(\d+) RESERVATIONs? for |\(Total of .* (\d+) licenses? reserved)`)
 )
 
-// flexNet is the feature that is being read.
+// flexNet is the parser's state within the section of one FlexNet feature.
 type flexNet struct {
 	feature          *entry
-	excludesReserved bool // its total is without reservations
-	awaitsHolder     bool // a block or a line has begun, and nothing has come of it yet
-	blankLines       int  // empty lines since the last other one
-	omitsHolders     bool // the last feature before it that is in use had no lines at all
+	excludesReserved bool // the total in use doesn't include reservations
+	awaitsHolder     bool // a license block or a line has begun, but no complete holder has followed
+	blankLines       int  // consecutive empty lines so far
+	omitsHolders     bool // the previous feature with seats in use listed no holders
 }
 
-// parseFlexNetLine reports whether it has consumed the line.
+// parseFlexNetLine reads a line of a feature's section, and reports whether it has consumed the line.
 func (p *parser) parseFlexNetLine(line string, truncated bool) bool {
 	if m := flexHeading().FindStringSubmatch(line); m != nil {
 		p.beginFeature(m[1], m[2], truncated)
@@ -76,19 +84,23 @@ func (p *parser) beginFeature(name, rest string, truncated bool) {
 	}
 }
 
-// parseUsageLine takes the line of a holder, a reservation or somebody who waits, and gives the seats that it explains.
+// parseUsageLine reads a holder, a reservation or a queued request, and returns the seats that it accounts for.
 func (f *flexNet) parseUsageLine(line string) (seats int64, ok bool) {
 	if m := flexHolder().FindStringSubmatch(line); len(m) > 4 && !strings.Contains(m[4], "queued for") {
-		holder, version := m[1], ""
+		holder := m[1]
+		version := ""
 		if i := strings.LastIndex(holder, " (v"); i >= 0 && strings.HasSuffix(holder, ")") {
-			holder, version = holder[:i], holder[i+2:len(holder)-1]
+			version = holder[i+2 : len(holder)-1]
+			holder = holder[:i]
 		}
 		user, machine := userAndMachine(holder)
 		seats = 1
 		if count := flexSeats().FindStringSubmatch(m[4]); count != nil {
 			seats = parseSeats(count[1])
 		}
-		f.feature.Lines = append(f.feature.Lines, HolderLine{user, machine, holder, version + " " + m[2] + " " + m[3], seats})
+		f.feature.Lines = append(f.feature.Lines, HolderLine{
+			User: user, Machine: machine, RawHolder: holder, Mark: version + " " + m[2] + " " + m[3], Seats: seats,
+		})
 		return seats, true
 	}
 	if m := flexReserved().FindStringSubmatch(line); m != nil {
@@ -117,7 +129,10 @@ func userAndMachine(holder string) (user, machine string) {
 			return strings.Join(words[:i], " "), words[i]
 		}
 	}
-	return words[0], append(words, "")[1]
+	if len(words) == 1 {
+		return words[0], ""
+	}
+	return words[0], words[1]
 }
 
 func shortHostName(machine string) string {
@@ -125,16 +140,21 @@ func shortHostName(machine string) string {
 	return short
 }
 
-// seemsTruncated judges a feature that no other follows. Lines need not explain the total, but then the empty line that
-// ends them must be there. If reservations may yet take free seats, so must the one that ends the text.
+// seemsTruncated reports whether the output may have been cut off within a server's last feature. Complete output
+// has one empty line after the holders, and a second one at its end.
 func (f *flexNet) seemsTruncated() bool {
 	if f.feature == nil || f.blankLines > 1 {
 		return false
 	}
 	listsNobody := f.omitsHolders && len(f.feature.Lines) == 0
-	return f.excludesReserved || f.awaitsHolder && f.feature.InUse > 0 || f.feature.unlistedSeats > 0 && f.blankLines == 0 && !listsNobody
+	lacksHolder := f.awaitsHolder && f.feature.InUse > 0
+	// The holders need not add up to the total, but then an empty line must end their list.
+	listUnfinished := f.feature.unlistedSeats > 0 && f.blankLines == 0 && !listsNobody
+	// If the total excludes reservations, a lost reservation line would make seats look free.
+	return f.excludesReserved || lacksHolder || listUnfinished
 }
 
+// endFeature finishes the current feature, if there is one, and resets the state for the next.
 func (f *flexNet) endFeature(truncated bool) {
 	switch e := f.feature; {
 	case truncated:

@@ -11,10 +11,10 @@ import (
 	"github.com/licet/licet/internal/monitor/serverlog"
 )
 
-// Logs converts the new lines of a server's log. Each result goes with one observation, in this order. There is at
-// least one, and more if the observer has to catch up.
+// Logs converts the new entries of a server's debug log to batches of events, each of which fits into one request
+// to the cluster. There is always at least one batch, and they must be sent in order.
 func (s Status) Logs(server string, news *serverlog.News) []*apiv1.ObservedLog {
-	// eventBytes is the least room that an event counts for, which keeps a request within monitoring.MaxLogEvents.
+	// Each event counts as at least eventBytes, which keeps a batch within monitoring.MaxLogEvents.
 	const eventBytes = logBytes/monitoring.MaxLogEvents + 1
 	const bytesPerLog = logBytes - 2*monitoring.MaxLogCursor
 	products := s.productsOf(server, news.Features)
@@ -32,6 +32,7 @@ func (s Status) Logs(server string, news *serverlog.News) []*apiv1.ObservedLog {
 			User: userName(holder.User), Client: machineName(holder.Host),
 		}
 		text, _ := json.Marshal(x) // the time is in range, and the rest can always be encoded
+		// The event must fit both as protobuf and as JSON, for which the limit is twice as high.
 		size := max(eventToProto(x).SizeVT()+frameBytes, len(text)/2+1, eventBytes)
 		if size > bytesLeft {
 			log.To = news.CursorBefore(i)
@@ -40,7 +41,7 @@ func (s Status) Logs(server string, news *serverlog.News) []*apiv1.ObservedLog {
 			logs = append(logs, log)
 		}
 		log.Events = append(log.Events, x)
-		bytesLeft = bytesLeft - size
+		bytesLeft -= size
 	}
 	log.To = news.CursorBefore(len(news.Entries))
 	return logs

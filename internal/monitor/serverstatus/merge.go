@@ -19,7 +19,7 @@ var (
 type daemonList struct {
 	host    string
 	daemons []string
-	// complete is true once features have followed.
+	// complete is true once a feature has followed the list, so that the next daemon starts a new list.
 	complete bool
 }
 
@@ -62,8 +62,8 @@ func (e *entry) add(other *entry) {
 	}
 }
 
-// mergeEntries returns the entries without those that add to an earlier one. The first of a name counts even if it is
-// unreadable, because another server's figures must not stand in for it.
+// mergeEntries adds up the entries that several servers have for one feature. The first entry of a name is kept
+// even if it is unreadable, because another server's counts alone would be wrong.
 func (p *parser) mergeEntries() (list []*entry) {
 	// maxDaemons bounds the work for a text that repeats one name.
 	const maxDaemons = 16
@@ -78,14 +78,17 @@ func (p *parser) mergeEntries() (list []*entry) {
 		i := slices.IndexFunc(sameName, func(first *entry) bool { return !e.ofOtherDaemon(first) })
 		switch {
 		case e.skipReason == reasonUncounted:
-		case i < 0 && len(sameName) < maxDaemons:
-			byName[e.Name], counted[source{e, e.host}] = append(sameName, e), true
+		case i < 0 && len(sameName) < maxDaemons: // the first entry of this daemon
+			byName[e.Name] = append(sameName, e)
+			counted[source{e, e.host}] = true
 			if len(sameName) > 0 {
-				e.Qualified, sameName[0].Qualified = true, true
+				e.Qualified = true
+				sameName[0].Qualified = true
 			}
 		case i < 0 || e.host == "" || sameName[i].host == "" || counted[source{sameName[i], e.host}]:
+			// This server may have been counted already.
 			e.skipReason = reasonRepeated
-		default:
+		default: // the same feature on another server
 			counted[source{sameName[i], e.host}] = true
 			sameName[i].add(e)
 			continue
@@ -111,7 +114,7 @@ func (p *parser) status() Status {
 	return status
 }
 
-// FullName is the feature's name, after that of its daemon if another daemon has the same feature.
+// FullName returns the feature's name, or "daemon.name" if another daemon has a feature of the same name.
 func (f Feature) FullName() string {
 	if f.Qualified {
 		return f.Daemons[0] + "." + f.Name

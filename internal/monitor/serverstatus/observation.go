@@ -22,17 +22,20 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
+// A server's status is sent to the cluster as an observation. A large one is split into parts, each of which is one
+// API request and becomes one command of the state machine.
+
 const (
-	// partBytes is the room in one command. As JSON, a part may be twice as long, which a node takes by default.
+	// partBytes limits a part as protobuf. As JSON it may be twice as long, which nodes accept by default.
 	partBytes = fsm.MaxBody - 4096
-	// featureBytes and holderBytes are the least room that one counts for. They keep a part within the other limits.
+	// Each feature and holder counts as at least this size, which also keeps their number within its limit.
 	featureBytes = partBytes/monitoring.MaxObservedFeatures + 1
 	holderBytes  = partBytes/monitoring.MaxObservedLines + 1
-	// frameBytes is what surrounds a message in a command.
+	// frameBytes is the protobuf overhead of a nested message.
 	frameBytes = 4
-	// logBytes is the part of that room which the log may take.
+	// logBytes is how much of a part is set aside for log events.
 	logBytes = partBytes / 4
-	// maxNameBytes is how many bytes are kept of a line's user, of its machine, and of what follows them.
+	// maxNameBytes limits a holder's user, its host, and the text that follows them.
 	maxNameBytes = 100
 )
 
@@ -67,7 +70,7 @@ func (s Status) Parts(o Options) (parts []apiv1.Observation, skipped []Skipped) 
 	bytesLeft := partBytes
 	if o.Log != nil {
 		part.Log = o.Log
-		bytesLeft = bytesLeft - logBytes
+		bytesLeft -= logBytes
 	}
 	for _, f := range features {
 		x, size, unlisted := f.toObserved(o)
@@ -85,7 +88,7 @@ func (s Status) Parts(o Options) (parts []apiv1.Observation, skipped []Skipped) 
 			part.From = x.Name
 		}
 		part.Features = append(part.Features, x)
-		bytesLeft = bytesLeft - size
+		bytesLeft -= size
 	}
 	return append(parts, part), skipped
 }
@@ -97,7 +100,8 @@ func productName(server, feature string) string {
 	name := invalidNameChars().ReplaceAllString(feature, "_")
 	bytesLeft := monitoring.MaxWatchedName - len(seats.MonitoredPoolName(server, ""))
 	if len(name) > bytesLeft && bytesLeft > 2*hashLength {
-		return fmt.Sprintf("%s-%0*x", name[:bytesLeft-hashLength-1], hashLength, hashOf(feature)>>(64-4*hashLength))
+		hash := hashOf(feature) >> (64 - 4*hashLength) // the first hexadecimal digits
+		return fmt.Sprintf("%s-%0*x", name[:bytesLeft-hashLength-1], hashLength, hash)
 	}
 	return name
 }
@@ -137,7 +141,8 @@ func (s Status) nameFeatures(o Options) (list []namedFeature, skipped []Skipped)
 	return list, skipped
 }
 
-// whySkipped says why a feature can't have a pool, or returns "". namesakes includes the feature itself.
+// whySkipped says why a feature can't have a pool, or returns "". sameName counts the features with its product
+// name, including itself.
 func (f namedFeature) whySkipped(server string, sameName int) string {
 	switch {
 	case len(seats.MonitoredPoolName(server, f.product)) > monitoring.MaxWatchedName:
@@ -152,7 +157,7 @@ func (f namedFeature) whySkipped(server string, sameName int) string {
 	return ""
 }
 
-// IsLogged reports whether a log with the checkouts of some vendor daemons has those of the feature.
+// IsLogged reports whether a log that covers the given vendor daemons has all checkouts of the feature.
 func (f Feature) IsLogged(daemons []string) bool {
 	missing := func(own string) bool {
 		return !slices.ContainsFunc(daemons, func(logged string) bool { return strings.EqualFold(own, logged) })
@@ -186,7 +191,8 @@ func (f Feature) holdersFirst() []HolderLine {
 	return append(first, further...)
 }
 
-// toObserved converts a feature with as many holders as fit into one part. The total counts the others (rule O2).
+// toObserved converts a feature with as many holders as fit into one part. It also returns the encoded size, and
+// the number of holders left out, whose seats still count in the total (rule O2).
 func (f namedFeature) toObserved(o Options) (x apiv1.ObservedFeature, size, unlisted int) {
 	if f.ignored {
 		return apiv1.ObservedFeature{Name: f.product, Issued: quantity(f.Issued), Ignored: true}, featureBytes, 0
@@ -209,7 +215,7 @@ func (f namedFeature) toObserved(o Options) (x apiv1.ObservedFeature, size, unli
 		}
 		if h.Seats > 0 {
 			x.Holders = append(x.Holders, h)
-			size = size + holderSize
+			size += holderSize
 		}
 	}
 	return x, size, 0

@@ -6,6 +6,14 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
+// RLM's rlmstat prints two sections for each vendor's server (an "ISV server"):
+//
+//	loom license pool status on server (port 5053)
+//	    solver v2.0
+//	        count: 10, # reservations: 0, inuse: 2, exp: 31-dec-2026
+//	loom license usage status on server (port 5053)
+//	    solver v2.0: ann@ws-1 2/0 at 03/02 09:05  (handle: 41)
+
 var (
 	rlmHeading = lazy.Regexp(`^(\S+) license (pool|usage) status on (\S+)`)
 	rlmProduct = lazy.Regexp(`^(\S+) v\d[^\s:,]*(?:,.*| \(.*| pool.*)?$`)
@@ -18,10 +26,10 @@ var (
 	rlmHandle = lazy.Regexp(`\(handle: \w+\)`)
 )
 
-// rlm is the ISV servers so far, by name and host, and the one whose section is being read.
+// rlm is the parser's state for RLM's output.
 type rlm struct {
-	vendors map[string]*vendor
-	vendor  *vendor
+	vendors map[string]*vendor // all ISV servers so far, by name and host
+	vendor  *vendor            // the one whose section is being read
 	// previous is the last line outside any section.
 	previous string
 }
@@ -33,22 +41,22 @@ const unnamed = " "
 type vendor struct {
 	name, host      string
 	products        map[string]*product
-	pendingProduct  *product // has a pool whose figures are still to come
-	inUsageSection  bool     // the holders have begun, so all pools are known
-	hasHolders      bool     // one has come
-	holdersComplete bool     // an empty line has followed the last
-	truncated       bool     // the text ends inside one of its lines
+	pendingProduct  *product // the product whose line of counts comes next
+	inUsageSection  bool     // the usage section has begun, so all pools are known
+	hasHolders      bool     // at least one holder has been read
+	holdersComplete bool     // an empty line has followed the last holder
+	truncated       bool     // the output ends in the middle of a line of this server
 }
 
-// product is the sum of the pools of one name.
+// product adds up the RLM license pools that have the same product name.
 type product struct {
 	entry
-	counted     bool
-	unreadPools int   // pools without figures
+	counted     bool  // at least one pool has a seat count
+	unreadPools int   // pools whose counts haven't been read
 	free        int64 // the sum of what each pool has free
 }
 
-// parseRLMLine reports whether it has consumed the line.
+// parseRLMLine reads a line of RLM's output, and reports whether it has consumed the line.
 func (p *parser) parseRLMLine(line string, truncated bool) bool {
 	if m := rlmHeading().FindStringSubmatch(line); m != nil {
 		p.beginSection(m[1], strings.ToLower(m[3]), m[2] == "usage")
@@ -96,7 +104,7 @@ func (p *parser) beginSection(name, host string, usage bool) {
 			earlier.inUsageSection = true
 			return
 		}
-		earlier.finish() // a server that the license path names twice has no more seats for that
+		earlier.finish() // the license path names this server twice, so its seats must not be added up
 	}
 	p.vendor = &vendor{name: name, host: host, products: map[string]*product{}, inUsageSection: usage}
 	p.vendors[key] = p.vendor
@@ -121,14 +129,16 @@ func (p *parser) parsePoolLine(v *vendor, line string) bool {
 	return true
 }
 
-// addPool takes the figures of a pool, if the line has them.
+// addPool adds a pool's seat counts. It reports false if the line is not a pool's line of counts.
 func (e *product) addPool(line string) bool {
 	m := rlmCounts().FindStringSubmatch(line)
 	if m == nil {
 		return rlmNoCount().MatchString(line)
 	}
-	count, used := parseSeats(m[1]), parseSeats(m[2])
-	left, reserved := max(0, count-used), int64(0)
+	count := parseSeats(m[1])
+	used := parseSeats(m[2])
+	left := max(0, count-used)
+	var reserved int64
 	if r := rlmReserve().FindStringSubmatch(line); r != nil {
 		reserved = min(parseSeats(r[1]), left)
 	}
@@ -158,7 +168,12 @@ func (v *vendor) parseHolderLine(line string, truncated bool) bool {
 		e.Queued++
 	default:
 		seats := min(parseSeats(m[6])+parseSeats(m[7]), maxSeats) // unreserved and reserved ones
-		e.Lines = append(e.Lines, HolderLine{m[3], m[4], m[3] + " " + m[4], m[2] + " " + handle + " " + m[8], seats})
+		user, host := m[3], m[4]
+		version, start := m[2], m[8]
+		e.Lines = append(e.Lines, HolderLine{
+			User: user, Machine: host, RawHolder: user + " " + host,
+			Mark: version + " " + handle + " " + start, Seats: seats,
+		})
 		e.unlistedSeats -= seats
 	}
 	return true
@@ -174,6 +189,7 @@ func (v *vendor) lacksPools() bool {
 	return truncated && !v.inUsageSection
 }
 
+// finish computes the final counts of the server's products, and marks those that must be skipped.
 func (v *vendor) finish() {
 	lacksPools := v.lacksPools()
 	for _, e := range v.products {
@@ -185,11 +201,14 @@ func (v *vendor) finish() {
 		case !e.counted:
 			e.skipReason = reasonUncounted
 		case e.free > 0:
-			// A pool that is overdrawn takes nothing from the others. So losing a pool never frees a seat.
+			// An overdrawn pool must not reduce the free seats of the others. Otherwise a pool that is missing from
+			// the output would make more seats look free.
 			e.Issued = e.InUse + e.Reserved + e.free
 		}
-		// Holders beyond the total have taken up reservations. What is free never depends on lines, which may be lost.
+		// Holders beyond the total are using reserved seats. Moving these seats leaves the number of free seats
+		// unchanged, which must not depend on holder lines that may be missing.
 		taken := min(e.Reserved, max(0, -e.unlistedSeats))
-		e.InUse, e.Reserved = e.InUse+taken, e.Reserved-taken
+		e.InUse += taken
+		e.Reserved -= taken
 	}
 }

@@ -35,21 +35,21 @@ const (
 	statusCommands = `"lmutil lmstat -a" or "rlmutil rlmstat -a"`
 )
 
-// Status is what a server said. All its strings are valid UTF-8 without control characters.
+// Status is the parsed status of a license server. All its strings are valid UTF-8 without control characters.
 type Status struct {
 	Features []Feature // the counted features that were read completely, in the order of the text
 	Skipped  []Skipped // all the others, and repeats of a feature
 	Partial  bool      // the text covers several servers, and one of them is down
 }
 
-// Skipped is a feature that has no figures. Why is a clause such as "it is uncounted".
+// Skipped is a feature without usable seat counts. Why is a clause such as "it is uncounted".
 type Skipped struct {
 	Name, Why  string
 	Unreadable bool // it has an error or is cut off; no Feature then has its name
 }
 
-// Feature is a feature of FlexNet or a product of RLM. Its figures are seats, from 0 to 1e9. InUse is without
-// reservations and may exceed Issued. Issued-InUse-Reserved are free.
+// Feature is a feature of FlexNet or a product of RLM. Its numbers count seats, from 0 to 1e9. InUse excludes
+// reservations and may exceed Issued. Issued-InUse-Reserved seats are free.
 type Feature struct {
 	Name                    string
 	Issued, InUse, Reserved int64
@@ -64,7 +64,7 @@ type Feature struct {
 	Expiries map[time.Time]int64
 }
 
-// HolderLine is a holder's line. Equal lines each count.
+// HolderLine is one checkout that the server lists. Identical lines are separate checkouts.
 type HolderLine struct {
 	User, Machine string // in FlexNet's lines, a guess if the user's name has spaces
 	RawHolder     string // begins with the whole name of the user, which may have spaces
@@ -83,21 +83,21 @@ var (
 // entry is a feature while it is read.
 type entry struct {
 	Feature
-	skipReason    string // it is skipped
-	unlistedSeats int64  // seats in use for which no line has come yet
-	host          string // of its server, if the text says
+	skipReason    string // why the feature is skipped, or ""
+	unlistedSeats int64  // seats in use whose holder hasn't been read yet
+	host          string // the server's host, if the output names it
 }
 
-// parser knows both formats, since banners may be missing.
+// parser tries both formats on each line, because the banner that identifies a server may be missing.
 type parser struct {
 	flexNet
 	rlm
 	daemonList
 	expiryTable
 	entries      []*entry
-	firstLine    string // line of the text
-	isStatus     bool
-	up           bool   // something runs under the latest banner: one server of three may be down
+	firstLine    string
+	isStatus     bool   // a banner or an RLM heading was found
+	up           bool   // a server under the latest banner is running; one of three redundant servers may be down
 	serverError  string // the first error under the latest banner
 	featureError string // the first error of a feature
 	partial      bool   // a server under an earlier banner is down
@@ -135,7 +135,7 @@ func Read(r io.Reader) (Status, error) {
 	return status, nil
 }
 
-// parseLine takes the next line. One that is torn has no line end, and may have lost more than that.
+// parseLine reads the next line. A truncated line has no line end, so part of its text may be missing too.
 func (p *parser) parseLine(line string, truncated bool) {
 	p.firstLine = cmp.Or(p.firstLine, line)
 	p.parseDaemonLine(line)
@@ -155,7 +155,7 @@ func (p *parser) parseLine(line string, truncated bool) {
 	}
 }
 
-// endSection ends a server's text.
+// endSection finishes the FlexNet feature or the RLM section that is being read.
 func (p *parser) endSection() {
 	p.endFeature(p.seemsTruncated())
 	p.vendor = nil
@@ -163,7 +163,7 @@ func (p *parser) endSection() {
 
 func (p *parser) isDown() bool { return p.serverError != "" && !p.up }
 
-// noFeaturesError says what is wrong with a text that gave no figures, unless its skipped features do.
+// noFeaturesError explains why the input had no usable feature. It returns nil if Status.Skipped explains that.
 func (p *parser) noFeaturesError() error {
 	switch {
 	case p.firstLine == "":
@@ -195,7 +195,7 @@ func normaliseLine(raw string) string {
 	return strings.Join(words, " ")
 }
 
-// parseSeats reads digits; none are 0. Vendors write huge counts for "no limit".
+// parseSeats returns 0 for an empty text, and at most maxSeats. Vendors write huge counts for "no limit".
 func parseSeats(digits string) int64 {
 	n, _ := strconv.ParseInt(digits, 10, 64) // too many give the largest number
 	return min(n, maxSeats)
