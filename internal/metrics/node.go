@@ -376,3 +376,10 @@ func (e emitter) emitStorage(s *Sample) {
 		e.gauge("licet_certificate_expiry_timestamp_seconds", float64(ends.Unix()), name)
 	}
 }
+
+func boolToFloat(b bool) float64 {
+	if b {
+		return 1
+	}
+	return 0
+}

@@ -181,10 +181,3 @@ func (r *Requests) Served(route string, status int, took time.Duration) {
 	r.inFlight.Dec()
 	r.http.WithLabelValues(route, statusClasses[class]).Observe(took.Seconds())
 }
-
-func boolToFloat(b bool) float64 {
-	if b {
-		return 1
-	}
-	return 0
-}

@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Wording is the text of a notification.
@@ -115,7 +116,7 @@ func partialEndText(n *notices.Notice) Wording {
 	return Wording{
 		contractText(n).Subject,
 		fmt.Sprintf("Contract %s %s. Its instances keep working, with the %s that other contracts grant.",
-			n.Contract, event, noun.Count(n.Size, "named user")),
+			n.Contract, event, humanize.Plural(n.Size, "named user")),
 		"Ask the vendor to renew the contract if you still need its named users or seats.",
 	}
 }
@@ -125,13 +126,13 @@ func serverText(n *notices.Notice) Wording {
 		return Wording{
 			fmt.Sprintf("Monitored server %s is down", n.Server),
 			fmt.Sprintf("licet has had no status from license server %s since %s. Jobs that need its %s wait until it is back.",
-				n.Server, formatTime(n.SinceMs), noun.Count(n.Size, "pool")),
+				n.Server, formatTime(n.SinceMs), humanize.Plural(n.Size, "pool")),
 			"Check that the license server is running, and that the job with `licet observe` works.",
 		}
 	}
 	pools := "pool " + n.Pool
 	if n.Size > 1 {
-		pools += " and " + noun.Count(n.Size-1, "other pool")
+		pools += " and " + humanize.Plural(n.Size-1, "other pool")
 	}
 	return Wording{
 		fmt.Sprintf("Licenses of server %s expire in %s", n.Server, formatDays(n.Days)),
@@ -171,7 +172,7 @@ func areaText(n *notices.Notice) Wording {
 		}
 	}
 	if n.Size > 0 {
-		users := noun.Count(n.Size, "user")
+		users := humanize.Plural(n.Size, "user")
 		return Wording{
 			fmt.Sprintf("Instance %s: %s must wait for a license (%s)", n.Instance, users, n.Area),
 			fmt.Sprintf("The trial has ended, so the newest %s in %s must wait for a license: %s.",
@@ -196,7 +197,7 @@ func instanceText(n *notices.Notice) Wording {
 			"The instance's page in the console lists the senders. " + noun.SeparateCopies,
 		}
 	}
-	users := noun.Count(n.Blocked, "user")
+	users := humanize.Plural(n.Blocked, "user")
 	return Wording{
 		fmt.Sprintf("Instance %s: %s blocked as dormant", n.Instance, users),
 		fmt.Sprintf("In instance %s (contract %s), %s had not logged in for %s and lost their license.",
@@ -280,9 +281,9 @@ func shrinkText(n *notices.Notice) Wording {
 }
 
 func requestOpenedText(n *notices.Notice) Wording {
-	what := noun.Count(n.Size, "more seat") + " of " + n.Product
+	what := humanize.Plural(n.Size, "more seat") + " of " + n.Product
 	if n.Product == "" {
-		what = noun.Count(n.Size, "more named user") + " in area " + n.Area
+		what = humanize.Plural(n.Size, "more named user") + " in area " + n.Area
 	}
 	return Wording{
 		fmt.Sprintf("Customer %s asks for %s", n.Customer, what),
@@ -317,7 +318,7 @@ func requestClosedText(n *notices.Notice) Wording {
 	}
 }
 
-func formatDays(n uint64) string { return noun.Count(n, "day") }
+func formatDays(n uint64) string { return humanize.Plural(n, "day") }
 
 func formatDate(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.DateOnly) }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/humanize"
 )
 
 type account = apiv1.Account
@@ -26,12 +27,12 @@ func AccountState(x apiv1.Account) Code {
 	if x.Dormant {
 		reason = "dormant"
 	}
-	explanation := Spoken(reason)
+	explanation := humanize.CodeToWords(reason)
 	if x.Deactivated {
 		explanation = "by the identity provider"
 	}
 	state := string(x.State)
-	return Code{withRemark(state, reason), Joined(": ", state, explanation)}
+	return Code{withRemark(state, reason), humanize.JoinNonEmpty(": ", state, explanation)}
 }
 
 // SyncResults returns the result for each user of a sync, with "dormant" for users who are blocked
@@ -52,7 +53,7 @@ func LastLogin(x apiv1.Account) any { return valueOr((*Day)(x.LastLogin), nil) }
 // Exemption says for how long a user is exempt from being blocked as dormant. It is empty if they aren't.
 func Exemption(x apiv1.Account) string {
 	if x.ExemptUntil != nil {
-		return "until " + When(*x.ExemptUntil)
+		return "until " + humanize.FormatTime(*x.ExemptUntil)
 	}
 	if x.Exempt {
 		return "permanently"

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // hasCompanyAccount reports whether an audit entry names somebody who signed in with OpenID Connect.
@@ -63,10 +64,10 @@ var seatEvents = map[string]string{
 
 // SeatEvent says what happened to a seat, such as "expired, last seen 2026-06-01T12:00:00Z".
 func SeatEvent(entry apiv1.AuditSeat, formatTime func(time.Time) string) string {
-	text := cmp.Or(seatEvents[entry.Event+" "+entry.Cause], seatEvents[entry.Event], Spoken(entry.Event))
+	text := cmp.Or(seatEvents[entry.Event+" "+entry.Cause], seatEvents[entry.Event], humanize.CodeToWords(entry.Event))
 	switch {
 	case entry.Event == "refused":
-		return text + " (" + Spoken(entry.Cause) + ")"
+		return text + " (" + humanize.CodeToWords(entry.Cause) + ")"
 	case entry.Event == "standby_granted" && entry.Since != nil:
 		return "checked out as a standby seat at " + formatTime(*entry.Since)
 	case entry.Event == "project_converted" && entry.Seats < 0:
@@ -83,9 +84,9 @@ func SeatEvent(entry apiv1.AuditSeat, formatTime func(time.Time) string) string 
 func SeatNumber(entry apiv1.AuditSeat) string {
 	switch {
 	case entry.Lease != 0:
-		return "lease " + Number(entry.Lease)
+		return "lease " + humanize.FormatUint(entry.Lease)
 	case entry.Ticket != 0:
-		return "ticket " + Number(entry.Ticket)
+		return "ticket " + humanize.FormatUint(entry.Ticket)
 	}
 	return ""
 }
@@ -105,15 +106,15 @@ func Story(entry apiv1.AuditRow, formatTime func(time.Time) string) string {
 		parts = append(parts, describeChange(c))
 	}
 	for _, s := range entry.Seats[:min(len(entry.Seats), maxSummaryParts-len(parts))] {
-		product := Joined(" in ", s.Product, s.Pool)
-		event := Joined(" ", SeatNumber(s), SeatEvent(s, formatTime))
+		product := humanize.JoinNonEmpty(" in ", s.Product, s.Pool)
+		event := humanize.JoinNonEmpty(" ", SeatNumber(s), SeatEvent(s, formatTime))
 		parts = append(parts, fmt.Sprintf("%s, %s: %s", s.User, product, event))
 	}
 	unlisted := uint64(len(entry.Changes) + len(entry.Seats) - len(parts)) //nolint:gosec // G115: never negative
 	if omitted := unlisted + entry.SeatsOmitted; omitted > 0 {
-		parts = append(parts, "and "+Number(omitted)+" more")
+		parts = append(parts, "and "+humanize.FormatUint(omitted)+" more")
 	}
-	return Joined("; ", strings.Join(parts, "; "), Repeated(entry))
+	return humanize.JoinNonEmpty("; ", strings.Join(parts, "; "), Repeated(entry))
 }
 
 // Repeated says how many earlier denials were compacted into an audit entry; it is empty for none.
@@ -121,5 +122,5 @@ func Repeated(entry apiv1.AuditRow) string {
 	if entry.Repeats == 0 {
 		return ""
 	}
-	return "also denied " + Count(entry.Repeats, "time") + " before"
+	return "also denied " + humanize.Plural(entry.Repeats, "time") + " before"
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Blocks defines how blocked users are displayed. Each [Column] has a name for the command line, its
@@ -28,10 +29,10 @@ func BlockEffects(x apiv1.BlockChange, report func(verb, object string)) {
 			report(verb, object)
 		}
 	}
-	report("block", Joined(" of customer ", x.Name+" in all pools and instances", x.Customer))
-	reportIf(x.Leases > 0, "revoke", Count(x.Leases, "lease")+"; a running program stops at its next renewal")
-	reportIf(x.Tickets > 0, "remove", Count(x.Tickets, "queued request"))
+	report("block", humanize.JoinNonEmpty(" of customer ", x.Name+" in all pools and instances", x.Customer))
+	reportIf(x.Leases > 0, "revoke", humanize.Plural(x.Leases, "lease")+"; a running program stops at its next renewal")
+	reportIf(x.Tickets > 0, "remove", humanize.Plural(x.Tickets, "queued request"))
 	reportIf(len(x.Instances) > 0, "block", "their named-user license on "+strings.Join(x.Instances, ", "))
-	reportIf(len(x.Tokens) > 0, "revoke", Count(len(x.Tokens), "token")+": "+strings.Join(x.Tokens, ", "))
+	reportIf(len(x.Tokens) > 0, "revoke", humanize.Plural(len(x.Tokens), "token")+": "+strings.Join(x.Tokens, ", "))
 	reportIf(len(x.Pools) > 0, "remove", "them from the reservations of pool "+strings.Join(x.Pools, ", "))
 }

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Change is a field whose value differs between two versions of an object. Old or New is empty if
@@ -65,7 +67,7 @@ func compareFields(path string, before, after map[string]any) (changes []Change)
 	both := maps.Clone(before)
 	maps.Copy(both, after)
 	for _, name := range sortedKeys(both) {
-		changes = append(changes, compare(Joined(".", path, name), before[name], after[name])...)
+		changes = append(changes, compare(humanize.JoinNonEmpty(".", path, name), before[name], after[name])...)
 	}
 	return changes
 }

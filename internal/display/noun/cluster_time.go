@@ -3,6 +3,8 @@ package noun
 import (
 	"fmt"
 	"time"
+
+	"github.com/licet/licet/internal/humanize"
 )
 
 // WrongTime warns that the cluster's time, by which contracts expire, differs from the clocks of its
@@ -10,7 +12,7 @@ import (
 func WrongTime(aheadMs int64) (what, next string) {
 	// A clock in the wrong time zone is off by slightly less than whole hours, which would be rounded
 	// down.
-	off := Span((time.Duration(aheadMs) * time.Millisecond).Abs().Round(10 * time.Second))
+	off := humanize.FormatDuration((time.Duration(aheadMs) * time.Millisecond).Abs().Round(10 * time.Second))
 	if aheadMs > 0 {
 		return fmt.Sprintf("the cluster's time is %s ahead of its nodes' clocks, "+
 				"so contracts expire early and newly borrowed seats may fail verification", off),

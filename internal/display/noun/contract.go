@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/humanize"
 )
 
 type contract = apiv1.Contract
@@ -21,23 +22,23 @@ var Contracts = Table[contract]{
 	{"", inConsole, "Areas and products", func(x contract) any { return slices.Concat(sortedKeys(x.Areas), sortedKeys(x.Products)) }},
 	{"e-mail", inDetails, "", func(x contract) any { return x.Email }},
 	{"start", inDetails, "", func(x contract) any { return x.Start }},
-	{"expiry", inBoth, "Valid until", func(x contract) any { return Code{When(x.Expiry), LastDay(x.Expiry)} }},
+	{"expiry", inBoth, "Valid until", func(x contract) any { return Code{humanize.FormatTime(x.Expiry), humanize.LastDay(x.Expiry)} }},
 	{"grace|grace period", inDetails, "", func(x contract) any { return fmt.Sprintf("%d days", x.GraceDays) }},
 	{"", inConsole, "Grace period", func(x contract) any {
 		if x.Ends.After(x.Expiry) {
-			return "until " + LastDay(x.Ends)
+			return "until " + humanize.LastDay(x.Ends)
 		}
 		return "none"
 	}},
 	{"ends", inBoth | wideOnly, "", func(x contract) any { return x.Ends }},
-	{"runs until|valid until", inDetails, "", func(x contract) any { return WithGrace(x.Expiry, x.Ends) }},
+	{"runs until|valid until", inDetails, "", func(x contract) any { return humanize.LastDayWithGrace(x.Expiry, x.Ends) }},
 	{"application", inDetails, "", func(x contract) any { return x.Application }},
 	{"values", inDetails, "", func(x contract) any { return Values(x.Values) }},
 	{"trial", inDetails, "", func(x contract) any { return Trial(x.TrialDays) }},
 	{"state|", inBoth, "", func(x contract) any { return contractState(x, "in force", "waits for") }},
 	{"|state", inBoth, "", func(x contract) any { return contractState(x, "active", "starts") }},
 	{"allocated", inList | wideOnly, "", func(x contract) any { return contractAllocations(x) }},
-	{"grants", notInPlainList, "", func(x contract) any { return Some(Grants(x)) }},
+	{"grants", notInPlainList, "", func(x contract) any { return humanize.AbbreviateList(Grants(x)) }},
 	{"vendor key", inDetails, "", func(x contract) any {
 		if x.VendorKeyRevoked {
 			return x.VendorKey + " (revoked)"
@@ -116,12 +117,12 @@ func Trial(days uint32) string {
 
 // Extra describes additional seats that a contract grants for a limited period.
 func Extra(product string, quantity uint64, start, expiry time.Time) string {
-	return fmt.Sprintf("%d more seats of %s from %s to %s", quantity, product, FirstDay(start), LastDay(expiry))
+	return fmt.Sprintf("%d more seats of %s from %s to %s", quantity, product, humanize.FirstDay(start), humanize.LastDay(expiry))
 }
 
 // Updates says which releases of a product a contract covers.
 func Updates(product string, until time.Time) string {
-	return fmt.Sprintf("the contract covers releases of %s up to %s", product, LastDay(until))
+	return fmt.Sprintf("the contract covers releases of %s up to %s", product, humanize.LastDay(until))
 }
 
 // boundCluster says for which cluster the vendor signed a contract.
@@ -142,14 +143,14 @@ func contractState(c contract, active, starts string) string {
 	case c.Ended:
 		state = "ended"
 	case c.Waits:
-		return starts + " " + When(c.Start)
+		return starts + " " + humanize.FormatTime(c.Start)
 	case c.OverAllocated:
 		state = "over_allocated"
 	case c.VendorKeyRevoked:
 		state += ", its vendor key revoked"
 	}
 	for _, x := range Waiting(c) {
-		state += "; revision " + Number(x.Revision) + " from " + When(x.Start)
+		state += "; revision " + humanize.FormatUint(x.Revision) + " from " + humanize.FormatTime(x.Start)
 	}
 	return state
 }
@@ -165,10 +166,10 @@ func Waiting(c contract) []apiv1.NextRevision {
 // Grants says how many seats and named users a contract has.
 func Grants(c contract) (list []string) {
 	for _, x := range ContractProductsOf(c) {
-		list = append(list, Joined(" of ", countIfAny(x.Quantity, "seat"), x.Name))
+		list = append(list, humanize.JoinNonEmpty(" of ", countIfAny(x.Quantity, "seat"), x.Name))
 	}
 	for _, a := range ContractAreasOf(c, nil) {
-		list = append(list, Count(a.Max, "user")+" in "+a.Name)
+		list = append(list, humanize.Plural(a.Max, "user")+" in "+a.Name)
 	}
 	return list
 }
@@ -176,7 +177,7 @@ func Grants(c contract) (list []string) {
 // contractAllocations lists the allocated and the granted users of each area, as in "primary 25/30".
 func contractAllocations(c contract) (areas []string) {
 	for _, a := range ContractAreasOf(c, nil) {
-		areas = append(areas, a.Name+" "+Number(a.Allocated)+"/"+Number(a.Max))
+		areas = append(areas, a.Name+" "+humanize.FormatUint(a.Allocated)+"/"+humanize.FormatUint(a.Max))
 	}
 	return areas
 }
@@ -187,22 +188,22 @@ func SharedUsers(c apiv1.Contract) (lines []string) {
 	for _, a := range ContractAreasOf(c, nil) {
 		if a.Overdraft > 0 {
 			lines = append(lines, fmt.Sprintf("Area %s has an overdraft of %s, which its instances can use "+
-				"once all licenses are allocated.", a.Name, Count(a.Overdraft, "user")))
+				"once all licenses are allocated.", a.Name, humanize.Plural(a.Overdraft, "user")))
 		}
 	}
 	if len(c.AddsUpWith) > 0 {
 		lines = append(lines, fmt.Sprintf("Its named users add up with those of %s, for the same instances.",
-			Some(c.AddsUpWith)))
+			humanize.AbbreviateList(c.AddsUpWith)))
 	}
 	if len(c.SeparateFrom) > 0 {
 		lines = append(lines, fmt.Sprintf("The instances of %s can't use the named users of %s. If they should, "+
 			"ask the vendor for revisions of these contracts that name the same application.",
-			Some(c.SeparateFrom), c.ID))
+			humanize.AbbreviateList(c.SeparateFrom), c.ID))
 	}
 	if len(c.CustomerDiffersFrom) > 0 {
 		lines = append(lines, fmt.Sprintf("Its named users don't add up with those of %s, because the customer there "+
 			"isn't spelt %q. If they should, ask the vendor for revisions that name the same customer.",
-			Some(c.CustomerDiffersFrom), c.Customer))
+			humanize.AbbreviateList(c.CustomerDiffersFrom), c.Customer))
 	}
 	return lines
 }
@@ -211,11 +212,11 @@ func SharedUsers(c apiv1.Contract) (lines []string) {
 func UsersToRemove(c apiv1.Contract) (lines []string) {
 	deadline := ""
 	if c.Waits {
-		deadline = " by " + FirstDay(c.Start)
+		deadline = " by " + humanize.FirstDay(c.Start)
 	}
 	for _, area := range sortedKeys(c.MustRemove) {
 		lines = append(lines, fmt.Sprintf("You will have to block or delete %s in %s%s.",
-			Count(c.MustRemove[area], "active user"), area, deadline))
+			humanize.Plural(c.MustRemove[area], "active user"), area, deadline))
 	}
 	return lines
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/humanize"
 )
 
 type customer = apiv1.Customer
@@ -27,7 +28,7 @@ func Customers() Table[customer] {
 		{"users are told to contact", inDetails, "", func(x customer) any { return x.VendorContact }},
 		{"contact address", inDetails, "", func(x customer) any { return x.ContactAddress }},
 		{"due|renewal due", inBoth, "Valid until", func(x customer) any {
-			return showIf(!x.Due.IsZero(), Code{When(x.Due), LastDay(x.Due)})
+			return showIf(!x.Due.IsZero(), Code{humanize.FormatTime(x.Due), humanize.LastDay(x.Due)})
 		}},
 		{"to renew", inBoth, "To renew", func(x customer) any { return showIf(x.Contract != "", renewalSubject(x)) }},
 		{"seats", inBoth, "", func(x customer) any { return x.Seats }},
@@ -75,12 +76,12 @@ func WhomToContact(x customer) string {
 func Removed(x apiv1.CustomerRemoval) string {
 	var pools, instances string
 	if len(x.Pools) > 0 {
-		pools = PluralWord(len(x.Pools), "pool", "pools") + " " + Some(x.Pools)
+		pools = humanize.PluralWord(len(x.Pools), "pool", "pools") + " " + humanize.AbbreviateList(x.Pools)
 	}
 	if x.Instances > 0 {
-		instances = Count(x.Instances, "instance") + " with all named users"
+		instances = humanize.Plural(x.Instances, "instance") + " with all named users"
 	}
-	deleted := Joined(", ", pools, countIfAny(x.Tokens, "token"), countIfAny(x.Groups, "group"), instances)
+	deleted := humanize.JoinNonEmpty(", ", pools, countIfAny(x.Tokens, "token"), countIfAny(x.Groups, "group"), instances)
 	return withRemark("customer "+x.Name, deleted)
 }
 
@@ -163,7 +164,7 @@ func describeFutureOrder(doc *signed.Contract) string {
 		c.Areas[name] = apiv1.ContractArea{Max: users}
 	}
 	return fmt.Sprintf("This order starts on %s, and is for %s.",
-		FirstDay(doc.Start), cmp.Or(Some(Grants(c)), "no seats"))
+		humanize.FirstDay(doc.Start), cmp.Or(humanize.AbbreviateList(Grants(c)), "no seats"))
 }
 
 // describeOrderedPool describes a pool as it is today. If the order starts later, it may change the pool then.
@@ -171,7 +172,7 @@ func describeOrderedPool(p apiv1.Pool, state apiv1.CustomerState, startsLater bo
 	d := p.Definition
 	until := ""
 	if p.Ends != nil {
-		until = " until " + LastDay(*p.Ends)
+		until = " until " + humanize.LastDay(*p.Ends)
 		if startsLater && Has(p) > 0 {
 			until = " today, and is valid" + until
 		}
@@ -180,16 +181,16 @@ func describeOrderedPool(p apiv1.Pool, state apiv1.CustomerState, startsLater bo
 	if Fixed(d) {
 		fixed = ", fixed"
 	}
-	seats := Count(d.Size, Measure(p))
+	seats := humanize.Plural(d.Size, Measure(p))
 	current := slices.DeleteFunc(sortedKeys(d.Products), func(name string) bool { return p.Use.Products[name].Dropped })
 	if len(current) == 0 {
 		return []string{fmt.Sprintf("Pool %s (%s%s) has no seats.", d.Name, p.State, fixed)}
 	}
-	products := Some(current)
+	products := humanize.AbbreviateList(current)
 	lines := []string{fmt.Sprintf("Pool %s (%s%s) has %s of %s%s.", d.Name, p.State, fixed, seats, products, until)}
 	if len(d.MoreContracts) > 0 {
 		contracts := append([]string{d.Contract}, d.MoreContracts...)
-		lines = append(lines, "It draws on the contracts "+Some(contracts)+", each until it expires.")
+		lines = append(lines, "It draws on the contracts "+humanize.AbbreviateList(contracts)+", each until it expires.")
 	}
 	if n := p.Use.Capacity; n != nil && *n < d.Size && state != apiv1.CustomerSuspended {
 		lines = append(lines, fmt.Sprintf("Today, the pool can grant %d of them: %s.", *n, LimitedBy(p.Use.LimitedBy)))
@@ -202,5 +203,5 @@ func tokenExpiryClause(x *apiv1.Token) string {
 	if x.Expires == nil {
 		return "."
 	}
-	return ", but only until " + LastDay(*x.Expires) + ", when your own token expires."
+	return ", but only until " + humanize.LastDay(*x.Expires) + ", when your own token expires."
 }

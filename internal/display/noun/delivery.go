@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/humanize"
 )
 
 type delivery = apiv1.Delivery
@@ -14,7 +15,7 @@ type delivery = apiv1.Delivery
 var Deliveries = Table[delivery]{
 	{"delivery", inList, "", func(x delivery) any { return x.ID }},
 	{"notice|notification", inList, "", func(x delivery) any { return x.Notice }},
-	{"kind", inList, "About", func(x delivery) any { return Code{x.Kind, cmp.Or(x.Subject, Spoken(x.Kind))} }},
+	{"kind", inList, "About", func(x delivery) any { return Code{x.Kind, cmp.Or(x.Subject, humanize.CodeToWords(x.Kind))} }},
 	{"to", inList, "To", func(x delivery) any {
 		return Code{cmp.Or(labelled("webhook", x.Webhook), x.Address), cmp.Or(x.Address, x.Webhook)}
 	}},

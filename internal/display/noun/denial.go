@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Denials defines how recently denied requests for a seat are displayed. Each [Column] has a name for the
@@ -40,4 +41,6 @@ func MissingDenials(list apiv1.DenialList) string {
 }
 
 // PeopleWere returns "1 person was" or, for example, "2 people were".
-func PeopleWere(n uint64) string { return Number(n) + " " + PluralWord(n, "person was", "people were") }
+func PeopleWere(n uint64) string {
+	return humanize.FormatUint(n) + " " + humanize.PluralWord(n, "person was", "people were")
+}

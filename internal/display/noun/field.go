@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/names"
 	"github.com/licet/licet/internal/input/text"
 )
@@ -98,9 +99,9 @@ func (f *Field) Parse(label, input string) (value any, err error) {
 	case f.Kind == KindNumber && hasUnit:
 		value, err = scale.Parse(input, f.Min, f.Max)
 	case f.Kind == KindNumber:
-		value, err = Whole(input, f.Min, f.Max)
+		value, err = humanize.ParseUint(input, f.Min, f.Max)
 	case f.Kind == KindTime:
-		value, err = Time(input, true)
+		value, err = humanize.ParseTime(input, true)
 	case f.Kind == KindNote && text.Spaces(input) != input:
 		return f.Parse(label, text.Spaces(input))
 	case input == "" && !f.Required:

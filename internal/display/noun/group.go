@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Groups defines how groups of users, hosts and networks are displayed. Each [Column] has a name for the
@@ -31,7 +32,7 @@ func GroupChanged(x apiv1.GroupChange) (sentences []string) {
 		sentences = append(sentences, "Group "+x.Name+" loses "+summariseMembers(x.RemovedTotal, x.Removed)+".")
 	}
 	if x.TicketsTotal > 0 {
-		requests := Count(x.TicketsTotal, "waiting request")
+		requests := humanize.Plural(x.TicketsTotal, "waiting request")
 		sentences = append(sentences, "The change removes "+requests+" from the queues.")
 	}
 	return sentences
@@ -46,7 +47,7 @@ func summariseMembers(total uint64, members *apiv1.GroupMembers) string {
 	if uint64(len(examples)) < total {
 		separator = ", such as "
 	}
-	return Count(total, "member") + separator + strings.Join(examples, ", ")
+	return humanize.Plural(total, "member") + separator + strings.Join(examples, ", ")
 }
 
 // labelMembers returns all names in one list, in which groups and machines have a prefix.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/humanize"
 )
 
 type instance = apiv1.Instance
@@ -38,7 +39,7 @@ func InstanceState(x apiv1.Instance) Code {
 	if x.State == apiv1.InstanceStateOverAllocation {
 		return Code{string(x.State), "over its limit"}
 	}
-	return Code{string(x.State), Spoken(x.State)}
+	return Code{string(x.State), humanize.CodeToWords(x.State)}
 }
 
 // InstanceArea is a part of an application that has its own allocation of named users.
@@ -89,7 +90,7 @@ func InstanceWarnings(x apiv1.Instance) (lines []string) {
 	for _, a := range AreasOf(x) {
 		if a.Overdraft > 0 && a.Accounts() > a.Allocation {
 			lines = append(lines, fmt.Sprintf("Area %s has %s beyond its allocation, and may have %d. "+
-				"The vendor can bill this overdraft.", a.Name, Count(a.Accounts()-a.Allocation, "user"), a.Overdraft))
+				"The vendor can bill this overdraft.", a.Name, humanize.Plural(a.Accounts()-a.Allocation, "user"), a.Overdraft))
 		}
 	}
 	if x.SendersDisagree {
@@ -102,9 +103,9 @@ func InstanceWarnings(x apiv1.Instance) (lines []string) {
 func instanceAllocations(x instance) string {
 	var areas []string
 	for _, a := range AreasOf(x) {
-		area := a.Name + " " + Number(a.Allocation)
+		area := a.Name + " " + humanize.FormatUint(a.Allocation)
 		if a.Active != nil {
-			area = withRemark(area, Number(*a.Active))
+			area = withRemark(area, humanize.FormatUint(*a.Active))
 		}
 		areas = append(areas, area)
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/humanize"
 )
 
 type lease = apiv1.Lease
@@ -21,12 +22,14 @@ var Leases = Table[lease]{
 	{"user", inBoth, "", func(x lease) any { return x.User }},
 	{"client|host", inBoth, "Host", func(x lease) any { return x.Client }},
 	{"count", inDetails, "", func(x lease) any { return SeatCount(x.Count) }},
-	{"count", inList, "", func(x lease) any { return withCost(Number(SeatCount(x.Count)), x.Units) }},
+	{"count", inList, "", func(x lease) any { return withCost(humanize.FormatUint(SeatCount(x.Count)), x.Units) }},
 	{"units", inDetails, "", func(x lease) any { return showIf(x.Units != 0, x.Units) }},
 	{"contracts", inDetails, "", func(x lease) any { return x.Contracts }},
 	{"seat number", inDetails, "", func(x lease) any { return SeatNumbers(x) }},
 	{"seat name", inDetails, "", func(x lease) any { return showIf(SeatNames(x) != SeatNumbers(x), SeatNames(x)) }},
-	{"reserved", inDetails, "", func(x lease) any { return showIf(x.Reserved != 0, Number(x.Reserved)+" of "+x.Reservation) }},
+	{"reserved", inDetails, "", func(x lease) any {
+		return showIf(x.Reserved != 0, humanize.FormatUint(x.Reserved)+" of "+x.Reservation)
+	}},
 	{"project", inBoth, "", func(x lease) any { return x.Project }},
 	{"", inConsole, "Product", func(x lease) any { return describeLease(x) }},
 	{"shares seat", inDetails, "", func(x lease) any { return sharedWith[x.Seat] }},
@@ -138,9 +141,9 @@ var sharedWith = map[string]string{
 
 // Held describes the seats of a lease or a ticket, as in "cad, project bridge (2 seats)".
 func Held(product, project string, seats uint64) string {
-	text := Joined(", project ", product, project)
+	text := humanize.JoinNonEmpty(", project ", product, project)
 	if seats > 1 {
-		return withRemark(text, Count(seats, "seat"))
+		return withRemark(text, humanize.Plural(seats, "seat"))
 	}
 	return text
 }
@@ -153,7 +156,7 @@ func describeLease(x lease) string {
 // withSeatAndJob appends the names of a shared resource and of a job, if there are any, so that the console's
 // tables need no columns for them.
 func withSeatAndJob(held, seat, job string) string {
-	return Joined(", job ", Joined(", seat ", held, seat), job)
+	return humanize.JoinNonEmpty(", job ", humanize.JoinNonEmpty(", seat ", held, seat), job)
 }
 
 // leaseEnd explains when a lease will end.

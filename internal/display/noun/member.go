@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/humanize"
 )
 
 type member = apiv1.Member
@@ -27,7 +28,7 @@ var Members = Table[member]{
 		if x.ClockOffsetMs == nil {
 			return nil
 		}
-		return Offset(*x.ClockOffsetMs)
+		return humanize.FormatOffset(*x.ClockOffsetMs)
 	}},
 	{"address", inList, "", func(x member) any { return x.Address }},
 	{"http", inList, "", func(x member) any { return x.HTTP }},

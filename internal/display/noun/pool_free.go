@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // noneFreeReasons explains the API's codes for why a pool can't grant a seat (rule P9).
@@ -43,7 +44,7 @@ var capacityReasons = map[string]string{
 // LimitedBy explains why a pool's capacity is less than its size or a product's cap. It returns "" for an
 // empty code.
 func LimitedBy(code string) string {
-	return cmp.Or(capacityReasons[code], noneFreeReasons[code], Spoken(code))
+	return cmp.Or(capacityReasons[code], noneFreeReasons[code], humanize.CodeToWords(code))
 }
 
 // WhyNone says why a capacity is 0.
@@ -124,13 +125,13 @@ func (c denialCause) describe(products []string, wholePool bool) string {
 	case c.full && wholePool:
 		state = "is full"
 	case c.full:
-		state = "has no free seat of " + Some(products)
+		state = "has no free seat of " + humanize.AbbreviateList(products)
 	case wholePool:
 		state = "can't grant seats"
 	default:
-		state = "can't grant seats of " + Some(products)
+		state = "can't grant seats of " + humanize.AbbreviateList(products)
 	}
-	return Joined(": ", state, c.reason)
+	return humanize.JoinNonEmpty(": ", state, c.reason)
 }
 
 // Stopped warns of an active pool that denies checkouts of a product until an operator or the vendor acts, or
@@ -173,20 +174,20 @@ func Losses(losses []apiv1.PoolLoss) []string {
 func describeLoss(x apiv1.PoolLoss) string {
 	start := ""
 	if x.At != nil {
-		start = " from " + FirstDay(*x.At)
+		start = " from " + humanize.FirstDay(*x.At)
 	}
 	reason := LimitedBy(x.Why)
 	if x.To == 0 {
 		reason = WhyNone(x.Why)
 	}
-	capacity := fmt.Sprintf("%s instead of %d, with %d in use", Count(x.To, seatOrUnit(x.Units)), x.From, x.Used)
+	capacity := fmt.Sprintf("%s instead of %d, with %d in use", humanize.Plural(x.To, seatOrUnit(x.Units)), x.From, x.Used)
 	switch {
 	case !x.Stops:
 		effect := fmt.Sprintf("Pool %s will shrink for %s%s to %s", x.Pool, x.Product, start, capacity)
-		return Joined(": ", effect, reason) + "."
+		return humanize.JoinNonEmpty(": ", effect, reason) + "."
 	case x.To < x.From:
 		effect := fmt.Sprintf("Pool %s will stop granting %s%s", x.Pool, cmp.Or(x.Product, "seats"), start)
-		return Joined(": ", effect, reason) + ". It will have " + capacity + "."
+		return humanize.JoinNonEmpty(": ", effect, reason) + ". It will have " + capacity + "."
 	}
 	return fmt.Sprintf("Pool %s will stop granting %s%s: %s.", x.Pool, x.Product, start, reason)
 }
@@ -202,7 +203,7 @@ func WhyNoneFree(x apiv1.ProductUse) string {
 	if x.NoneFree == "in_use" && x.Cost != 0 {
 		return "too few units are left"
 	}
-	return cmp.Or(noneFreeReasons[x.NoneFree], Spoken(x.NoneFree))
+	return cmp.Or(noneFreeReasons[x.NoneFree], humanize.CodeToWords(x.NoneFree))
 }
 
 // WhyPoolGivesNone says why no seat of any product is free. It is empty if some are.
@@ -229,7 +230,7 @@ func FreeOf(x apiv1.Pool) string { return freeSeats(x.Use.Free, x.Units != "") }
 // freeSeats formats a number of free seats. It adds the word "seats" if the numbers beside it count units.
 func freeSeats(n *uint64, amongUnits bool) string {
 	if n != nil && *n > 0 && amongUnits {
-		return Count(*n, "seat")
+		return humanize.Plural(*n, "seat")
 	}
 	return Text(valueOr(n, nil))
 }

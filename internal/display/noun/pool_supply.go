@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // ContractsOf lists the contracts of a pool, in the order in which it draws on them.
@@ -39,15 +40,17 @@ var PoolContracts = Table[apiv1.PoolContract]{
 	{"contract", inList, "Contract", func(x apiv1.PoolContract) any { return x.Contract }},
 	{"gives|allocated", inList, "Allocated", func(x apiv1.PoolContract) any { return formatCounts(x.Allotted) }},
 	{"used|in use", inList, "In use", func(x apiv1.PoolContract) any { return formatCounts(x.Used) }},
-	{"start", inList, "Start", func(x apiv1.PoolContract) any { return Code{When(x.Start), FirstDay(x.Start)} }},
-	{"ends", inList, "Valid until", func(x apiv1.PoolContract) any { return Code{When(x.Ends), contractTerm(x)} }},
+	{"start", inList, "Start", func(x apiv1.PoolContract) any { return Code{humanize.FormatTime(x.Start), humanize.FirstDay(x.Start)} }},
+	{"ends", inList, "Valid until", func(x apiv1.PoolContract) any { return Code{humanize.FormatTime(x.Ends), contractTerm(x)} }},
 }
 
-func contractTerm(x apiv1.PoolContract) string { return WithGrace(*cmp.Or(x.Expiry, &x.Ends), x.Ends) }
+func contractTerm(x apiv1.PoolContract) string {
+	return humanize.LastDayWithGrace(*cmp.Or(x.Expiry, &x.Ends), x.Ends)
+}
 
 func formatCounts(counts map[string]uint64) (list []string) {
 	for _, name := range sortedKeys(counts) {
-		list = append(list, Number(counts[name])+" "+name)
+		list = append(list, humanize.FormatUint(counts[name])+" "+name)
 	}
 	return list
 }
@@ -77,7 +80,7 @@ func unitWarnings(x apiv1.Pool) []Warning {
 	tooSmall := func(what string, n uint64, product PoolProduct) []Warning {
 		return []Warning{{
 			fmt.Sprintf("pool %s counts units: %s is %s, but a seat of %s takes %d",
-				x.Definition.Name, what, Count(n, "unit"), product.Name, product.Cost),
+				x.Definition.Name, what, humanize.Plural(n, "unit"), product.Name, product.Cost),
 			"Set the pool's size, caps, reservations and limits in units, not in seats.",
 		}}
 	}
@@ -112,14 +115,14 @@ func supplyWarnings(x apiv1.Pool, now time.Time) (list []Warning) {
 	}
 	name := x.Definition.Name
 	if s := x.Supply.Shrinks; s != nil && s.At.Sub(now) <= WarnAhead {
-		until := LastDay(s.At)
+		until := humanize.LastDay(s.At)
 		isEnding := func(c apiv1.PoolContract) bool { return c.Contract == s.Contract }
 		if i := slices.IndexFunc(x.Supply.Contracts, isEnding); i >= 0 {
 			until = contractTerm(x.Supply.Contracts[i])
 		}
 		list = append(list, Warning{
 			fmt.Sprintf("pool %s will shrink from %d to %s of %s after the end of contract %s, which is valid until %s",
-				name, s.From, Count(s.To, Measure(x)), s.Product, s.Contract, until),
+				name, s.From, humanize.Plural(s.To, Measure(x)), s.Product, s.Contract, until),
 			"Ask the vendor to renew the contract, or add another contract to the pool.",
 		})
 	}
@@ -222,7 +225,7 @@ func Has(x apiv1.Pool) uint64 { return *cmp.Or(x.Use.Capacity, &x.Definition.Siz
 // seatsOrUnits returns the value for a column of seats, with the word "units" if n counts units instead.
 func seatsOrUnits(n uint64, countsUnits bool) any {
 	if countsUnits {
-		return Count(n, "unit")
+		return humanize.Plural(n, "unit")
 	}
 	return n
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/humanize"
 )
 
 type request = apiv1.LicenseRequest
@@ -11,7 +12,7 @@ type request = apiv1.LicenseRequest
 // Requests defines how a customer's requests to the vendor for more licenses are displayed. Each [Column]
 // has a name for the command line, its visibility there, a title for the console, and a value.
 var Requests = Table[request]{
-	{"request", inBoth, "Number", func(x request) any { return Number(x.ID) }},
+	{"request", inBoth, "Number", func(x request) any { return humanize.FormatUint(x.ID) }},
 	{"", inConsole, "Requested", func(x request) any { return Wish(x) }},
 	{"contract", inBoth, "Contract", func(x request) any { return x.Contract }},
 	{"area", inBoth, "", func(x request) any { return showIf(x.Product == "", x.Area) }},
@@ -28,7 +29,7 @@ var Requests = Table[request]{
 		if x.Revision == 0 {
 			return Code{x.Answer, x.Answer}
 		}
-		return Code{x.Answer, Joined(": ", fmt.Sprint("by revision ", x.Revision), x.Answer)}
+		return Code{x.Answer, humanize.JoinNonEmpty(": ", fmt.Sprint("by revision ", x.Revision), x.Answer)}
 	}},
 }
 
@@ -36,9 +37,9 @@ var Requests = Table[request]{
 func Wish(x apiv1.LicenseRequest) string {
 	switch {
 	case x.From != "":
-		return fmt.Sprintf("%s moved from %s to %s", Count(x.Seats, "user"), x.From, x.Area)
+		return fmt.Sprintf("%s moved from %s to %s", humanize.Plural(x.Seats, "user"), x.From, x.Area)
 	case x.Product != "":
-		return Count(x.Seats, "more seat") + " of " + x.Product
+		return humanize.Plural(x.Seats, "more seat") + " of " + x.Product
 	}
-	return Count(x.Seats, "more user") + " in " + x.Area
+	return humanize.Plural(x.Seats, "more user") + " in " + x.Area
 }

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/licet/licet/internal/humanize"
 )
 
 // unit is a name for a number of seconds or bytes.
@@ -65,7 +67,7 @@ func (s Scale) isDuration() bool { return s.units[0] == timeUnits[0] }
 // Spell formats a value in the largest unit that divides it. maximum is the field's largest value.
 func (s Scale) Spell(n, maximum uint64) string {
 	if s.Never && n == maximum {
-		return Never
+		return humanize.Never
 	}
 	amount := n * s.each
 	for _, u := range s.units {
@@ -75,7 +77,7 @@ func (s Scale) Spell(n, maximum uint64) string {
 		if strings.HasSuffix(u.name, "B") {
 			return fmt.Sprint(amount/u.size, " ", u.name)
 		}
-		return Count(amount/u.size, u.name)
+		return humanize.Plural(amount/u.size, u.name)
 	}
 	return ""
 }
@@ -84,7 +86,7 @@ func (s Scale) Spell(n, maximum uint64) string {
 // missing, or if the value is not a multiple of the stored unit.
 func (s Scale) WithUnit(input string, maximum uint64) (n uint64, ok bool) {
 	input = strings.ToLower(input)
-	if input == Never {
+	if input == humanize.Never {
 		return maximum, s.Never
 	}
 	amount, ok := parseAmount(input, s.units)
@@ -97,7 +99,7 @@ func (s Scale) WithUnit(input string, maximum uint64) (n uint64, ok bool) {
 
 // Parse reads a value with a unit, or a bare number, which counts the scale's own unit.
 func (s Scale) Parse(input string, minimum, maximum uint64) (uint64, error) {
-	n, err := Whole(input, 0, MaxExact)
+	n, err := humanize.ParseUint(input, 0, humanize.MaxSafeInteger)
 	ok := err == nil
 	if !ok {
 		n, ok = s.WithUnit(input, maximum)

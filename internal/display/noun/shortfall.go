@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Follows reports whether a pool takes its size and products from its contracts automatically (rule P11).
@@ -36,10 +37,10 @@ func Shortfall(c apiv1.Contract, x apiv1.Shortfall) Warning {
 		next = "Raise the quota of the pool's site, or reduce the other pools of contract " + c.ID + ". " +
 			"Then run `" + update + " --follow`."
 	}
-	bought := Count(x.Bought, "purchased "+seatOrUnit(x.Units))
+	bought := humanize.Plural(x.Bought, "purchased "+seatOrUnit(x.Units))
 	usable := "0"
 	if x.Usable > 0 {
-		usable = "only " + Number(x.Usable)
+		usable = "only " + humanize.FormatUint(x.Usable)
 	}
 	return Warning{fmt.Sprintf("pools can grant %s of %s of %s, because %s", usable, bought, x.Product, why), next}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Standby seats are set aside for a site, so that its node can grant them during a network partition.
@@ -19,7 +20,7 @@ func ReadStandby(input string, x *apiv1.PoolProduct) error {
 		if !found || signed.CheckName("site", site) != nil {
 			return fmt.Errorf("%.80q is not a site with a number of seats, such as lyon=3", strings.TrimSpace(item))
 		}
-		n, err := Whole(strings.TrimSpace(number), 0, PoolProductFields.Named("standby").Of.Max)
+		n, err := humanize.ParseUint(strings.TrimSpace(number), 0, PoolProductFields.Named("standby").Of.Max)
 		if err != nil {
 			return fmt.Errorf("site %s: %w", site, err)
 		}

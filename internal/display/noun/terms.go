@@ -6,6 +6,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // TermsOf converts a product's terms for the API. It returns nil if there are none.
@@ -42,15 +43,15 @@ func Terms(product string, t *apiv1.Terms) (lines []string) {
 	if t.Seat != "" {
 		sessions := "any number of sessions"
 		if t.Sessions > 0 {
-			sessions = "at most " + Count(t.Sessions, "session")
+			sessions = "at most " + humanize.Plural(t.Sessions, "session")
 		}
 		addLine("each %s takes one seat of %s, with %s", seatKinds[signed.SeatKind(t.Seat)], product, sessions)
 	}
 	if t.Uses != "" {
-		addLine("a seat of %s costs %s of product %s", product, Count(t.Cost, "unit"), t.Uses)
+		addLine("a seat of %s costs %s of product %s", product, humanize.Plural(t.Cost, "unit"), t.Uses)
 	}
 	if t.IdleMinutes > 0 {
-		addLine("an idle seat of %s can be released after %s at the earliest", product, Count(t.IdleMinutes, "minute"))
+		addLine("an idle seat of %s can be released after %s at the earliest", product, humanize.Plural(t.IdleMinutes, "minute"))
 	}
 	switch {
 	case t.BorrowDays == nil:
@@ -58,13 +59,13 @@ func Terms(product string, t *apiv1.Terms) (lines []string) {
 		addLine("%s can't be borrowed", product)
 	case t.Moves != nil:
 		addLine("%s can be borrowed for at most %s, locked to a host, with up to %s in 12 months",
-			product, Count(*t.BorrowDays, "day"), Count(*t.Moves, "move"))
+			product, humanize.Plural(*t.BorrowDays, "day"), humanize.Plural(*t.Moves, "move"))
 	case t.EarlyReturn:
 		addLine("%s can be borrowed for at most %s, and can be returned early",
-			product, Count(*t.BorrowDays, "day"))
+			product, humanize.Plural(*t.BorrowDays, "day"))
 	default:
 		addLine("%s can be borrowed for at most %s, and can't be returned early",
-			product, Count(*t.BorrowDays, "day"))
+			product, humanize.Plural(*t.BorrowDays, "day"))
 	}
 	if len(t.Values) > 0 {
 		addLine("%s has the custom values %s", product, Values(t.Values))

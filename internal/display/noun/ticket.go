@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/humanize"
 )
 
 type ticket = apiv1.Ticket
@@ -31,7 +32,7 @@ var Tickets = Table[ticket]{
 	{"user", inBoth, "", func(x ticket) any { return x.User }},
 	{"client|host", inBoth, "", func(x ticket) any { return x.Client }},
 	{"count", inDetails, "", func(x ticket) any { return SeatCount(x.Count) }},
-	{"count", inList, "", func(x ticket) any { return withCost(Number(SeatCount(x.Count)), x.Units) }},
+	{"count", inList, "", func(x ticket) any { return withCost(humanize.FormatUint(SeatCount(x.Count)), x.Units) }},
 	{"units", inDetails, "", func(x ticket) any { return showIf(x.Units != 0, x.Units) }},
 	{"project", inBoth, "", func(x ticket) any { return x.Project }},
 	{"", inConsole, "Product", func(x ticket) any { return describeTicket(x) }},
@@ -44,13 +45,15 @@ var Tickets = Table[ticket]{
 	{"head start|priority", inList | ifUsed, "", ticketPriority},
 }
 
-func ticketPriority(x ticket) any { return showIf(x.HeadStart != 0, Number(uint64(x.HeadStart))+" s") }
+func ticketPriority(x ticket) any {
+	return showIf(x.HeadStart != 0, humanize.FormatUint(uint64(x.HeadStart))+" s")
+}
 
 func describeTicket(x ticket) string {
 	seats := withCost(Held(x.Product, x.Project, x.Count), x.Units)
 	text := withSeatAndJob(seats, x.Seat, x.Job)
 	if x.HeadStart != 0 {
-		text += ", with a priority of " + Lasting(time.Duration(x.HeadStart)*time.Second)
+		text += ", with a priority of " + humanize.FormatElapsed(time.Duration(x.HeadStart)*time.Second)
 	}
 	return text
 }
@@ -67,7 +70,7 @@ func Position(x apiv1.Ticket) Code {
 	if x.Position == 0 {
 		return Code{"", "next"}
 	}
-	return Code{Number(x.Position), Number(x.Position)}
+	return Code{humanize.FormatUint(x.Position), humanize.FormatUint(x.Position)}
 }
 
 // Estimate formats a ticket's estimated remaining wait. It returns "" if there is no estimate.
@@ -92,5 +95,5 @@ func expectedOffer(x ticket) any {
 	case x.EstimatedWait == 0:
 		return "not known yet"
 	}
-	return "in about " + Lasting(estimatedWait(x))
+	return "in about " + humanize.FormatElapsed(estimatedWait(x))
 }

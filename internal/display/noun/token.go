@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/humanize"
 )
 
 type token = apiv1.Token
@@ -13,7 +14,7 @@ type token = apiv1.Token
 var Tokens = Table[token]{
 	{"token", inBoth, "", func(x token) any { return x.ID }},
 	{"name", inBoth, "Name", func(x token) any { return x.Name }},
-	{"", inConsole, "Name in the audit trail", func(x token) any { return "token-" + Number(x.ID) }},
+	{"", inConsole, "Name in the audit trail", func(x token) any { return "token-" + humanize.FormatUint(x.ID) }},
 	{"role", inBoth, "Role", func(x token) any { return string(x.Role) }},
 	{"scope", inBoth, "Scope", func(x token) any { return Scope(x) }},
 	{"state", inBoth, "State", func(x token) any {
@@ -23,13 +24,17 @@ var Tokens = Table[token]{
 		return string(x.State)
 	}},
 	{"created", inBoth | wideOnly, "", func(x token) any { return x.Created }},
-	{"expires", inBoth, "Expires", func(x token) any { return valueOr(x.Expires, Never) }},
+	{"expires", inBoth, "Expires", func(x token) any { return valueOr(x.Expires, humanize.Never) }},
 	{"used|last used", inBoth | wideOnly, "Last used", func(x token) any { return valueOr(x.Used, "not yet") }},
 	{"maker|created by", inBoth | wideOnly, "", func(x token) any { return x.Maker }},
-	{"leases", inDetails, "", func(x token) any { return showIf(x.MaxLeases != 0, Number(x.Leases)+" of "+Number(x.MaxLeases)) }},
-	{"tickets", inDetails, "", func(x token) any { return showIf(x.MaxTickets != 0, Number(x.Tickets)+" of "+Number(x.MaxTickets)) }},
+	{"leases", inDetails, "", func(x token) any {
+		return showIf(x.MaxLeases != 0, humanize.FormatUint(x.Leases)+" of "+humanize.FormatUint(x.MaxLeases))
+	}},
+	{"tickets", inDetails, "", func(x token) any {
+		return showIf(x.MaxTickets != 0, humanize.FormatUint(x.Tickets)+" of "+humanize.FormatUint(x.MaxTickets))
+	}},
 	{"priority", inDetails, "", func(x token) any {
-		return showIf(x.MaxHeadStart != 0, "up to "+Number(uint64(x.MaxHeadStart))+" s")
+		return showIf(x.MaxHeadStart != 0, "up to "+humanize.FormatUint(uint64(x.MaxHeadStart))+" s")
 	}},
 }
 
@@ -37,7 +42,7 @@ var Tokens = Table[token]{
 func Scope(x apiv1.Token) string {
 	var serial, readOnly, withNames string
 	if x.Instance != 0 {
-		serial = Number(x.Instance)
+		serial = humanize.FormatUint(x.Instance)
 	}
 	if x.ReadOnly {
 		readOnly = "read-only"
@@ -45,7 +50,7 @@ func Scope(x apiv1.Token) string {
 	if x.Names {
 		withNames = "with names"
 	}
-	return Joined(", ",
+	return humanize.JoinNonEmpty(", ",
 		labelled("person", x.Person),
 		labelled("site", x.Site),
 		labelled("pools", strings.Join(x.Pools, ",")),

@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/licet/licet/internal/humanize"
 )
 
 // The types in this file are values of table cells, which the command line and the web console render differently.
@@ -43,21 +45,21 @@ func Text(value any) string {
 	case []string:
 		return strings.Join(x, ", ")
 	case bool:
-		return YesNo(x)
+		return humanize.YesNo(x)
 	case float64:
 		return strconv.FormatFloat(x, 'f', 1, 64)
 	case time.Time:
-		return When(x)
+		return humanize.FormatTime(x)
 	case Since:
-		return When(time.Time(x))
+		return humanize.FormatTime(time.Time(x))
 	case Day:
 		return time.Time(x).Format(time.DateOnly)
 	case Until:
-		return x.Words + When(x.At)
+		return x.Words + humanize.FormatTime(x.At)
 	case Latest:
-		return x.Words + When(x.At) + " at the latest"
+		return x.Words + humanize.FormatTime(x.At) + " at the latest"
 	case Use:
-		return Number(x.Used)
+		return humanize.FormatUint(x.Used)
 	case Code:
 		return x.Code
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/humanize"
 )
 
 type vendor = apiv1.Vendor
@@ -30,12 +31,12 @@ func SignedUsage(u apiv1.ContractUsage) []byte {
 func VendorChange(x apiv1.Vendor) string {
 	if x.Removed != nil {
 		return fmt.Sprintf("Vendor %s is removed, along with %s and %s.",
-			x.Name, Count(x.Contracts, "contract"), Count(x.Tokens, "token"))
+			x.Name, humanize.Plural(x.Contracts, "contract"), humanize.Plural(x.Tokens, "token"))
 	}
 	text := fmt.Sprintf("The cluster accepts contracts from vendor %s that are signed with key %s.",
 		x.Name, strings.Join(x.Keys, " or "))
 	if x.Contracts > 0 {
-		text += " The vendor is restored with " + Count(x.Contracts, "contract") + "."
+		text += " The vendor is restored with " + humanize.Plural(x.Contracts, "contract") + "."
 	}
 	return text
 }

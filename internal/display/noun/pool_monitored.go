@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // A monitored pool mirrors one feature of a FlexNet or RLM license server, and has the field Watch. A
@@ -31,7 +32,7 @@ func StaleServers(pools []apiv1.Pool) (list []Warning) {
 	for _, server := range sortedKeys(stale) {
 		list = append(list, Warning{
 			fmt.Sprintf("monitored server %s has %s, where jobs get no seats: %s",
-				server, Count(len(stale[server]), "stale pool"), Some(stale[server])),
+				server, humanize.Plural(len(stale[server]), "stale pool"), humanize.AbbreviateList(stale[server])),
 			"Check the monitored server and the job that reports its status. " +
 				"If the server no longer has a feature, delete that feature's pool.",
 		})
@@ -71,7 +72,7 @@ func ExpiringLicenses(pools []apiv1.Pool, now time.Time) (list []Warning) {
 		}
 		list = append(list, Warning{
 			fmt.Sprintf("licenses of monitored server %s %s valid only until %s: %s",
-				x.server, verb, LastDay(x.ends), Some(expiring[x])),
+				x.server, verb, humanize.LastDay(x.ends), humanize.AbbreviateList(expiring[x])),
 			"Ask the vendor for a new license file, and install it on that server.",
 		})
 	}
@@ -81,7 +82,7 @@ func ExpiringLicenses(pools []apiv1.Pool, now time.Time) (list []Warning) {
 // LicenseTerms says until when a monitored pool's licenses are valid, such as "4 seats until 31 Dec 2026".
 func LicenseTerms(x *apiv1.Watch) (list []string) {
 	for _, date := range expiriesOf(x) {
-		list = append(list, Joined(" ", countIfAny(date.Seats, "seat"), "until", LastDay(date.Ends)))
+		list = append(list, humanize.JoinNonEmpty(" ", countIfAny(date.Seats, "seat"), "until", humanize.LastDay(date.Ends)))
 	}
 	return list
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // tenYearsInDays is the coverage above which the exact number of days is of no interest.
@@ -12,7 +13,7 @@ const tenYearsInDays = 3653
 // Reach says how many days of history will fit into a node's audit trail. If they are too few, next says
 // what to do.
 func Reach(node string, coverage *apiv1.HistoryReach) (summary, next string) {
-	days := Count(coverage.ReachDays, "day")
+	days := humanize.Plural(coverage.ReachDays, "day")
 	switch {
 	case coverage.ReachDays == 0:
 		days = "less than a day"
@@ -28,5 +29,5 @@ func Reach(node string, coverage *apiv1.HistoryReach) (summary, next string) {
 		next = "Lease renewals use extra space until the upgrade is finalised, a day after the last node's upgrade. " +
 			"Check again then."
 	}
-	return fmt.Sprintf("%s, which is less than the target of %s", summary, Count(coverage.WantedDays, "day")), next
+	return fmt.Sprintf("%s, which is less than the target of %s", summary, humanize.Plural(coverage.WantedDays, "day")), next
 }

@@ -1,4 +1,4 @@
-package noun
+package humanize
 
 import (
 	"time"
@@ -12,8 +12,8 @@ const (
 	dayAndTimeLayout = "2 Jan 2006, 15:04 MST"
 )
 
-// Midnight reports whether a day begins at t, in t's zone.
-func Midnight(t time.Time) bool {
+// IsMidnight reports whether a day begins at t, in t's zone.
+func IsMidnight(t time.Time) bool {
 	hour, minute, second := t.Clock()
 	return hour+minute+second+t.Nanosecond() == 0
 }
@@ -22,7 +22,7 @@ func Midnight(t time.Time) bool {
 // UTC.
 func FirstDay(start time.Time) string {
 	start = start.UTC()
-	if Midnight(start) {
+	if IsMidnight(start) {
 		return start.Format(dayLayout)
 	}
 	return start.Format(dayAndTimeLayout)
@@ -35,14 +35,14 @@ func LastDay(end time.Time) string {
 	switch {
 	case !end.Before(signed.Never):
 		return "further notice"
-	case Midnight(end):
+	case IsMidnight(end):
 		return end.AddDate(0, 0, -1).Format(dayLayout)
 	}
 	return end.Format(dayAndTimeLayout)
 }
 
-// WithGrace formats the last day of a contract, and the last day of its grace period if it has one.
-func WithGrace(expiry, ends time.Time) string {
+// LastDayWithGrace formats the last day of a contract, and the last day of its grace period if it has one.
+func LastDayWithGrace(expiry, ends time.Time) string {
 	if ends.After(expiry) && expiry.Before(signed.Never) {
 		return LastDay(expiry) + ", with a grace period until " + LastDay(ends)
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Upkeep is the result of a health check on a cluster's backups, or on the recovery file that holds its
@@ -85,7 +86,7 @@ func checkLastBackup(members []apiv1.Member, now time.Time) Upkeep {
 		return Upkeep{Check: "backups", What: "there is no backup yet; a node writes its first one a minute after it starts"}
 	}
 	age := max(0, now.Sub(*m.Safeguards.Backup))
-	line := Upkeep{Check: "backups", What: fmt.Sprintf("the newest backup is %s old, on %s", Span(age.Round(time.Second)), m.ID)}
+	line := Upkeep{Check: "backups", What: fmt.Sprintf("the newest backup is %s old, on %s", humanize.FormatDuration(age.Round(time.Second)), m.ID)}
 	if age > 2*interval {
 		line.Next = "Look for `backup` in the nodes' logs. Meanwhile write one with `licet cluster backup FILE`."
 	}
@@ -138,7 +139,7 @@ func checkLastCopy(members []apiv1.Member, now time.Time) Upkeep {
 	}
 	age := max(0, now.Sub(*m.Safeguards.Copy))
 	line := Upkeep{Check: "backups", What: fmt.Sprintf("%s last copied a backup %s ago, at %s",
-		m.ID, Span(age.Round(time.Second)), When(*m.Safeguards.Copy))}
+		m.ID, humanize.FormatDuration(age.Round(time.Second)), humanize.FormatTime(*m.Safeguards.Copy))}
 	if age.Seconds() > 2*float64(m.Safeguards.BackupEverySeconds) {
 		line.Next = "Look for `backup` in that node's log, and check that the network share or the copy command is not hanging."
 	}
@@ -148,7 +149,7 @@ func checkLastCopy(members []apiv1.Member, now time.Time) Upkeep {
 func checkRecoveryFile(members []apiv1.Member) Upkeep {
 	const next = "Run `licet cluster recovery-file FILE` as root on a node, and keep the file somewhere else."
 	if m := memberWithLatest(members, func(s *apiv1.Safeguards) *time.Time { return s.RecoveryFile }); m != nil {
-		what := fmt.Sprintf("the recovery file was written on %s at %s", m.ID, When(*m.Safeguards.RecoveryFile))
+		what := fmt.Sprintf("the recovery file was written on %s at %s", m.ID, humanize.FormatTime(*m.Safeguards.RecoveryFile))
 		if m.Safeguards.RecoveryFileOutdated {
 			return Upkeep{"recovery", what + ", and is outdated: keys have changed since", next}
 		}
@@ -175,7 +176,7 @@ func Rollback(members []apiv1.Member, now time.Time) string {
 	}
 	switch {
 	case closed != nil && now.Sub(*closed.Closed) < rollbackNoticePeriod:
-		return fmt.Sprintf("You can't roll back to version %s: at %s, %s.", closed.Version, When(*closed.Closed), closed.ClosedBy)
+		return fmt.Sprintf("You can't roll back to version %s: at %s, %s.", closed.Version, humanize.FormatTime(*closed.Closed), closed.ClosedBy)
 	case closed == nil && open != nil:
 		return fmt.Sprintf("You can still roll back to version %s, until the cluster uses a feature that this older "+
 			"version lacks, and at most until a day after the last node's upgrade.", open.Version)

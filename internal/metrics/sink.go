@@ -1,0 +1,148 @@
+package metrics
+
+import (
+	"slices"
+	"sync"
+
+	hashicorp "github.com/hashicorp/go-metrics"
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+// maxPeers limits the values of one reported label, including those of former members. Further values are counted
+// under otherLabel.
+const maxPeers = 32
+
+// Sink passes the values that libraries report to hashicorp/go-metrics on to Prometheus. It drops those that have
+// no entry in mappings, so that only documented metrics are exported. It is safe for concurrent use.
+type Sink struct{ byName map[string]*libraryMetric }
+
+var _ hashicorp.MetricSink = (*Sink)(nil)
+
+// recordFunc adds a value to one Prometheus series.
+type recordFunc func(value float64)
+
+// recorderFactory returns the recordFunc for the series with the given label values.
+type recorderFactory func(values ...string) recordFunc
+
+// libraryMetric connects one metric of a library to its Prometheus series.
+type libraryMetric struct {
+	mapping
+	newRecorder recorderFactory
+	// fixedRecorder is set if the mapping uses no label of the library, and so has only one series.
+	fixedRecorder recordFunc
+
+	mu        sync.RWMutex
+	recorders map[string]recordFunc // by the value of the library's label
+}
+
+func newSink(registry *prometheus.Registry) *Sink {
+	m := factory{raftFamilies, registry}
+	factories := map[string]recorderFactory{}
+	s := &Sink{byName: make(map[string]*libraryMetric, len(mappings))}
+	for key, x := range mappings {
+		if x.scale == 0 {
+			x.scale = 1
+		}
+		if factories[x.family] == nil {
+			factories[x.family] = m.registerFamily(x)
+		}
+		metric := &libraryMetric{mapping: x, newRecorder: factories[x.family], recorders: map[string]recordFunc{}}
+		if x.label == "" {
+			metric.fixedRecorder = metric.newRecorder(x.values...)
+		}
+		s.byName[key] = metric
+	}
+	return s
+}
+
+// registerFamily registers the Prometheus metric that a mapping refers to.
+func (m factory) registerFamily(x mapping) recorderFactory {
+	switch findFamily(m.families, x.family).Type {
+	case counter:
+		vec := m.counterVec(x.family)
+		return func(values ...string) recordFunc { return vec.WithLabelValues(values...).Add }
+	case gauge:
+		vec := m.gaugeVec(x.family)
+		return func(values ...string) recordFunc { return vec.WithLabelValues(values...).Set }
+	}
+	buckets := latencyBuckets
+	switch {
+	case x.slow:
+		buckets = snapshotBuckets
+	case x.scale != millis:
+		buckets = byteBuckets
+	}
+	vec := m.histogramVec(x.family, buckets)
+	return func(values ...string) recordFunc { return vec.WithLabelValues(values...).Observe }
+}
+
+func (s *Sink) record(key []string, value float32, labels []hashicorp.Label) {
+	name := make([]byte, 0, 64)
+	for i, part := range key {
+		if i > 0 {
+			name = append(name, '.')
+		}
+		name = append(name, part...)
+	}
+	metric := s.byName[string(name)]
+	if metric == nil {
+		return
+	}
+	recorder := metric.fixedRecorder
+	if recorder == nil {
+		for _, l := range labels {
+			if l.Name == metric.label {
+				recorder = metric.recorderFor(l.Value)
+			}
+		}
+	}
+	// Adding a negative value to a counter would panic.
+	if recorder != nil && value >= 0 {
+		recorder(float64(value) * metric.scale)
+	}
+}
+
+func (metric *libraryMetric) recorderFor(value string) recordFunc {
+	metric.mu.RLock()
+	recorder := metric.recorders[value]
+	metric.mu.RUnlock()
+	if recorder != nil {
+		return recorder
+	}
+	metric.mu.Lock()
+	defer metric.mu.Unlock()
+	if len(metric.recorders) >= maxPeers {
+		value = otherLabel
+	}
+	if metric.recorders[value] == nil {
+		metric.recorders[value] = metric.newRecorder(append(slices.Clone(metric.values), value)...)
+	}
+	return metric.recorders[value]
+}
+
+// SetGauge implements hashicorp.MetricSink.
+func (s *Sink) SetGauge(key []string, value float32) { s.record(key, value, nil) }
+
+// SetGaugeWithLabels implements hashicorp.MetricSink.
+func (s *Sink) SetGaugeWithLabels(key []string, value float32, labels []hashicorp.Label) {
+	s.record(key, value, labels)
+}
+
+// EmitKey implements hashicorp.MetricSink.
+func (s *Sink) EmitKey([]string, float32) {}
+
+// IncrCounter implements hashicorp.MetricSink.
+func (s *Sink) IncrCounter(key []string, value float32) { s.record(key, value, nil) }
+
+// IncrCounterWithLabels implements hashicorp.MetricSink.
+func (s *Sink) IncrCounterWithLabels(key []string, value float32, labels []hashicorp.Label) {
+	s.record(key, value, labels)
+}
+
+// AddSample implements hashicorp.MetricSink.
+func (s *Sink) AddSample(key []string, value float32) { s.record(key, value, nil) }
+
+// AddSampleWithLabels implements hashicorp.MetricSink.
+func (s *Sink) AddSampleWithLabels(key []string, value float32, labels []hashicorp.Label) {
+	s.record(key, value, labels)
+}

@@ -1,0 +1,139 @@
+package serverlog
+
+import (
+	"strings"
+)
+
+// debugParser turns the lines of one FlexNet or RLM debug log into entries. line.go has examples of both formats.
+type debugParser struct {
+	clock
+	names *Names
+	// recognised counts the lines that begin like those of a debug log. rlm is true if they are in RLM's format.
+	recognised int
+	rlm        bool
+	// hasTimestamps is true if the file has one of FlexNet's six-hourly TIMESTAMP lines.
+	hasTimestamps bool
+	// pendingDenial is 1 plus the index of an RLM denial whose reason comes in the next line, or 0.
+	pendingDenial int
+	// suites, unless it is nil, collects the components of each suite (a bundle of features). currentSuite is the
+	// suite whose list is being read.
+	suites       map[Feature]map[string]bool
+	currentSuite Feature
+	// announcements counts FlexNet's banners and rereads. listedAfter has that count at each daemon's last list of
+	// features.
+	announcements int
+	listedAfter   map[uint32]int
+}
+
+// matchesFormat reports whether a line has the same format as the file's earlier lines.
+func (p *debugParser) matchesFormat(l line) bool {
+	if p.recognised == 0 {
+		return true
+	}
+	yearless := l.date.year == 0
+	return l.rlm == p.rlm && (!l.rlm || yearless == p.yearless)
+}
+
+// parseLine adds at most one entry for a line. It reports false if the line can't be read.
+func (p *debugParser) parseLine(raw string) bool {
+	l, ok := splitLine(raw)
+	if !ok || !p.matchesFormat(l) {
+		return raw == "" || strings.HasPrefix(raw, "Shut down FlexNet ")
+	}
+	p.recognised++
+	p.rlm = l.rlm
+	if p.pendingDenial > 0 && strings.Contains(raw, "All licenses in use") {
+		p.entries[p.pendingDenial-1].Kind = NoSeat
+	}
+	p.pendingDenial = 0
+	kind, rest := l.kind()
+	if kind == otherLine {
+		p.parseOther(l)
+		return true
+	}
+	r, ok := l.readRequest(rest)
+	if !ok {
+		return false
+	}
+	p.addRequest(l, kind, r)
+	return true
+}
+
+// parseOther handles a line that isn't about a request. It may have a date, a reservation or a daemon's start.
+func (p *debugParser) parseOther(l line) {
+	if l.date.month == 0 {
+		l.date = l.dateInText()
+	}
+	p.hasTimestamps = p.hasTimestamps || strings.HasPrefix(l.text, "TIMESTAMP ")
+	p.parseComponents(l)
+	e := Entry{At: p.advance(l.date, l.second)}
+	var feature string
+	if m := reservation().FindStringSubmatch(l.text); m != nil && len(l.text) <= maxName {
+		e.Kind = Reserved
+		feature = m[2]
+		e.Seats = max(parseSeats(m[1]), 1)
+		e.Holder = p.names.holderIndex(m[3], "")
+	} else if p.startsDaemon(l) {
+		e.Kind = Started
+	} else if n := len(p.entries); n > 0 && p.entries[n-1].At == e.At {
+		return
+	}
+	e.Feature = p.names.featureIndex(l.daemon, feature)
+	p.entries = append(p.entries, e)
+}
+
+// startsDaemon reports whether a line is the first sign of a vendor daemon's start. FlexNet also writes "Server started
+// on" after it has reread the license file, which frees no seats.
+func (p *debugParser) startsDaemon(l line) bool {
+	isBanner := banner().MatchString(l.text)
+	if isBanner || strings.HasPrefix(l.text, "Rereading license") {
+		p.announcements++
+	}
+	if !strings.HasPrefix(l.text, "Server started on") {
+		return isBanner
+	}
+	daemon := p.names.featureIndex(l.daemon, "")
+	announced := p.listedAfter[daemon] < p.announcements
+	p.listedAfter[daemon] = p.announcements
+	return l.rlm || !announced
+}
+
+// parseComponents reads the lists that FlexNet writes when it starts, as in "suite (consisting of: a b)". A list can
+// take several lines.
+func (p *debugParser) parseComponents(l line) {
+	before, text, begins := strings.Cut(l.text, " (consisting of:")
+	switch {
+	case p.suites == nil, !begins && (p.currentSuite.Name == "" || p.currentSuite.Daemon != l.daemon):
+		return
+	case begins:
+		suite := before[strings.LastIndexAny(before, " \t")+1:]
+		p.currentSuite = p.names.Features[p.names.featureIndex(l.daemon, suite)]
+	default:
+		text = l.text
+	}
+	if p.suites[p.currentSuite] == nil {
+		p.suites[p.currentSuite] = map[string]bool{}
+	}
+	text, _, ends := strings.Cut(text, ")")
+	for name := range strings.FieldsSeq(text) {
+		component := p.names.Features[p.names.featureIndex(l.daemon, name)]
+		p.suites[p.currentSuite][component.Folded().Name] = true
+	}
+	if ends {
+		p.currentSuite = Feature{}
+	}
+}
+
+func (p *debugParser) addRequest(l line, kind Kind, r request) {
+	if !kind.IsDenial() && kind != Added {
+		r.seats = max(r.seats, 1)
+	}
+	at := p.advance(l.date, l.second)
+	p.entries = append(p.entries, Entry{
+		At: at, Kind: kind, Feature: p.names.featureIndex(l.daemon, r.feature), Holder: p.names.holderIndex(r.user, r.host),
+		Seats: uint32(r.seats), //nolint:gosec // G115: at most maxSeats
+	})
+	if l.rlm && kind == Denied {
+		p.pendingDenial = len(p.entries)
+	}
+}
