@@ -28,7 +28,10 @@ type Metrics struct {
 // New creates a separate registry with the metrics of the Go runtime, the process and licet.
 func New() *Metrics {
 	registry := prometheus.NewRegistry()
-	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	registry.MustRegister(
+		collectors.NewGoCollector(),
+		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
+	)
 	return &Metrics{Requests: newRequests(registry), Sink: newSink(registry), registry: registry}
 }
 

@@ -22,7 +22,13 @@ var nodeFamilies = []Family{
 	{"licet_leader", gauge, nil, "", "1 if this node is the leader and is serving as such, otherwise 0."},
 	{"licet_leader_known", gauge, nil, "", "1 if this node knows of a leader, otherwise 0."},
 	{"licet_voter", gauge, nil, "", "1 if this node is a voter, otherwise 0."},
-	{"licet_leader_contact_age_seconds", gauge, nil, "seconds", "Time since this node last heard from a leader; 0 on the leader."},
+	{
+		"licet_leader_contact_age_seconds",
+		gauge,
+		nil,
+		"seconds",
+		"Time since this node last heard from a leader; 0 on the leader.",
+	},
 	{
 		"licet_members", gauge,
 		[]string{"suffrage"},
@@ -39,7 +45,13 @@ var nodeFamilies = []Family{
 		"",
 		"Leader only: 1 if the member responded to the last probe, otherwise 0.",
 	},
-	{"licet_peer_lag_entries", gauge, []string{"peer"}, "entries", "Leader only: how many log entries a reachable member is behind."},
+	{
+		"licet_peer_lag_entries",
+		gauge,
+		[]string{"peer"},
+		"entries",
+		"Leader only: how many log entries a reachable member is behind.",
+	},
 	{
 		"licet_clock_offset_seconds",
 		gauge,
@@ -157,7 +169,13 @@ var nodeFamilies = []Family{
 		"seconds since 1970",
 		"Time at which a certificate or its CA expires, by certificate: node (between nodes) or http (the API).",
 	},
-	{"licet_backup_timestamp_seconds", gauge, nil, "seconds since 1970", "Time of this node's newest backup; 0 if there is none."},
+	{
+		"licet_backup_timestamp_seconds",
+		gauge,
+		nil,
+		"seconds since 1970",
+		"Time of this node's newest backup; 0 if there is none.",
+	},
 	{
 		"licet_backup_copy_timestamp_seconds", gauge, nil, "seconds since 1970",
 		"Time at which this node last copied a backup off its machine; 0 if it never has.",

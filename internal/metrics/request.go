@@ -144,7 +144,15 @@ func (r *Requests) startAtZero() {
 	for _, code := range faultCodes {
 		r.faults.WithLabelValues(code)
 	}
-	for _, kind := range []string{"rate_principal", "rate_address", "rate_unknown", "waits", "connections", "connections_of_address"} {
+	limitKinds := []string{
+		"rate_principal",
+		"rate_address",
+		"rate_unknown",
+		"waits",
+		"connections",
+		"connections_of_address",
+	}
+	for _, kind := range limitKinds {
 		r.refused.WithLabelValues(kind)
 	}
 	for code := range refusals.Codes() {
@@ -155,7 +163,9 @@ func (r *Requests) startAtZero() {
 }
 
 // Decided counts a processed command by its kind and its outcome: ok, queued or an error code.
-func (r *Requests) Decided(kind, outcome string) { r.commands.WithLabelValues(kind, outcome).Inc() }
+func (r *Requests) Decided(kind, outcome string) {
+	r.commands.WithLabelValues(kind, outcome).Inc()
+}
 
 // GaveUp counts a command that the node could not complete, by error code.
 func (r *Requests) GaveUp(code string) { r.faults.WithLabelValues(code).Inc() }

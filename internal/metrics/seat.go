@@ -23,7 +23,13 @@ var seatFamilies = []Family{
 		"seconds since 1970",
 		"Time at which a contract expires, including its grace period. Omitted for a hosted trial after the purchase.",
 	},
-	{"licet_contract_seats", gauge, []string{"contract", "product"}, "seats", "Seats of a product that the contract grants."},
+	{
+		"licet_contract_seats",
+		gauge,
+		[]string{"contract", "product"},
+		"seats",
+		"Seats of a product that the contract grants.",
+	},
 	{
 		"licet_contract_seats_used", gauge,
 		[]string{"contract", "product"},
@@ -88,7 +94,8 @@ var seatFamilies = []Family{
 		"licet_pool_none_free", gauge,
 		[]string{"pool", "product", "reason"},
 		"",
-		"1 while no seat is free, unless a following pool has dropped the product. The reason label has the same values as none_free in the API.",
+		"1 while no seat is free, unless a following pool has dropped the product. " +
+			"The reason label has the same values as none_free in the API.",
 	},
 	{
 		"licet_pool_seats_offered", gauge,
@@ -273,7 +280,8 @@ func (e emitter) emitPool(v *fsm.View, p seats.PoolStatus) {
 	}
 	for i, t := range v.Tickets(p.Name, 0, maxTicketsScanned) {
 		if i == 0 {
-			e.gauge("licet_pool_oldest_ticket_age_seconds", float64(max(0, v.Clock().WallMs-t.Ticket.SinceMs))/1000, p.Name)
+			ageMs := max(0, v.Clock().WallMs-t.Ticket.SinceMs)
+			e.gauge("licet_pool_oldest_ticket_age_seconds", float64(ageMs)/1000, p.Name)
 		}
 		if !t.Ticket.Offered {
 			e.gauge("licet_pool_wait_estimate_seconds", float64(t.WaitMs)/1000, p.Name)

@@ -114,7 +114,8 @@ func (c *Courier) sendMail(ctx context.Context, delivery *notices.Letter) notice
 	m := c.options.Mail
 	if m == nil {
 		// Each retry would cost a write to the cluster, which may never get a mail server.
-		return permanentFailure("The leader has no mail server configured. Set mail.server and mail.from on every node, " +
+		return permanentFailure("The leader has no mail server configured. " +
+			"Set mail.server and mail.from on every node, " +
 			"and then run `licet settings notification resend dead`.")
 	}
 	message, err := m.buildMessage(delivery, c.options.Agent)
@@ -130,7 +131,9 @@ func (c *Courier) sendMail(ctx context.Context, delivery *notices.Letter) notice
 	connection := s.connection
 	// Request SMTPUTF8 only if the address needs it, because servers further on may not support it (RFC
 	// 6531, 3.4).
-	needsUTF8 := strings.ContainsFunc(withASCIIDomain(delivery.Address), func(r rune) bool { return r > unicode.MaxASCII })
+	needsUTF8 := strings.ContainsFunc(withASCIIDomain(delivery.Address), func(r rune) bool {
+		return r > unicode.MaxASCII
+	})
 	connection.SkipSMTPUTF8(!needsUTF8)
 	if ok, _ := connection.Extension("SMTPUTF8"); needsUTF8 && !ok {
 		return permanentFailure("The mail server %s does not accept addresses with non-ASCII characters.", m.Host)
@@ -142,8 +145,8 @@ func (c *Courier) sendMail(ctx context.Context, delivery *notices.Letter) notice
 	return delivered()
 }
 
-// classifyError separates temporary errors from a permanent rejection of the address or the message. A rejected sender counts
-// as temporary, because it can be fixed in the configuration.
+// classifyError separates temporary errors from a permanent rejection of the address or the message. A rejected
+// sender counts as temporary, because it can be fixed in the configuration.
 func (m *Mail) classifyError(err error) notices.Attempt {
 	var sendErr *mail.SendError
 	if errors.As(err, &sendErr) && sendErr.ErrorCode() >= 500 {

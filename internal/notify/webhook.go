@@ -59,12 +59,14 @@ func (c *Courier) callWebhook(ctx context.Context, delivery *notices.Letter, key
 		return permanentFailure("The webhook %s no longer exists.", delivery.Webhook)
 	}
 	if delivery.To.Withheld() {
-		return permanentFailure("The webhook %s was restored from an auditor's backup, which does not contain its URL. "+
+		return permanentFailure("The webhook %s was restored from an auditor's backup, "+
+			"which does not contain its URL. "+
 			"Set the URL again with `licet settings webhook update`.", delivery.Webhook)
 	}
 	if delivery.To.EndedMs != 0 && delivery.Notice.Kind != notices.NoticeTest {
 		return permanentFailure("The webhook %s is disabled, because it responded with HTTP 410. "+
-			"`licet settings webhook test %s` enables it again if the test succeeds.", delivery.Webhook, delivery.Webhook)
+			"`licet settings webhook test %s` enables it again if the test succeeds.",
+			delivery.Webhook, delivery.Webhook)
 	}
 	if key == nil {
 		return temporaryFailure("The leader does not have the cluster's signing key yet.")

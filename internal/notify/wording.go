@@ -55,7 +55,8 @@ func Word(n *notices.Notice) Wording {
 		return Wording{
 			fmt.Sprintf("Node %s is unreachable", n.Node),
 			fmt.Sprintf("The cluster has had no contact with node %s since %s.", n.Node, formatTime(n.SinceMs)),
-			"Check the machine and its network connection. `licet cluster members` shows the state of the other nodes. " +
+			"Check the machine and its network connection. " +
+				"`licet cluster members` shows the state of the other nodes. " +
 				"Nothing is lost as long as a quorum (more than half of the voting nodes) is available.",
 		}
 	case notices.CertificateExpires:
@@ -98,8 +99,10 @@ func contractText(n *notices.Notice) Wording {
 	default:
 		return Wording{
 			fmt.Sprintf("Contract %s has ended", n.Contract),
-			fmt.Sprintf("Contract %s ended on %s. Nobody can log in or get a seat under it.", n.Contract, formatTime(n.EndMs)),
-			"Ask the vendor to renew the contract. Its named users and pools are kept, and work again after the renewal.",
+			fmt.Sprintf("Contract %s ended on %s. Nobody can log in or get a seat under it.",
+				n.Contract, formatTime(n.EndMs)),
+			"Ask the vendor to renew the contract. Its named users and pools are kept, " +
+				"and work again after the renewal.",
 		}
 	}
 }
@@ -125,7 +128,8 @@ func serverText(n *notices.Notice) Wording {
 	if n.Kind == notices.ServerDown {
 		return Wording{
 			fmt.Sprintf("Monitored server %s is down", n.Server),
-			fmt.Sprintf("licet has had no status from license server %s since %s. Jobs that need its %s wait until it is back.",
+			fmt.Sprintf("licet has had no status from license server %s since %s. "+
+				"Jobs that need its %s wait until it is back.",
 				n.Server, formatTime(n.SinceMs), humanize.Plural(n.Size, "pool")),
 			"Check that the license server is running, and that the job with `licet observe` works.",
 		}
@@ -136,7 +140,8 @@ func serverText(n *notices.Notice) Wording {
 	}
 	return Wording{
 		fmt.Sprintf("Licenses of server %s expire in %s", n.Server, formatDays(n.Days)),
-		fmt.Sprintf("Monitored server %s has licenses that are valid only until %s, in %s.", n.Server, formatDate(n.EndMs-1), pools),
+		fmt.Sprintf("Monitored server %s has licenses that are valid only until %s, in %s.",
+			n.Server, formatDate(n.EndMs-1), pools),
 		"Ask the vendor for a new license file, and install it on that server.",
 	}
 }
@@ -154,7 +159,8 @@ func areaText(n *notices.Notice) Wording {
 	case notices.AreaFilling:
 		return Wording{
 			fmt.Sprintf("Instance %s is using %d %% of its licenses (%s)", n.Instance, n.Percent, n.Area),
-			fmt.Sprintf("In %s (contract %s), %s, which is %d %% or more.", where, n.Contract, numbers, n.Percent), next,
+			fmt.Sprintf("In %s (contract %s), %s, which is %d %% or more.", where, n.Contract, numbers, n.Percent),
+			next,
 		}
 	case notices.AreaOver:
 		if n.Active > n.Allocation {
@@ -168,7 +174,8 @@ func areaText(n *notices.Notice) Wording {
 		return Wording{
 			fmt.Sprintf("Instance %s has more users than licenses (%s)", n.Instance, n.Area),
 			fmt.Sprintf("In %s (contract %s), more users need to be active than there are licenses. "+
-				"%d were active before, and %d licenses are allocated.", where, n.Contract, n.Active, n.Allocation), next,
+				"%d were active before, and %d licenses are allocated.", where, n.Contract, n.Active, n.Allocation),
+			next,
 		}
 	}
 	if n.Size > 0 {
@@ -214,7 +221,8 @@ func poolText(n *notices.Notice) Wording {
 	case notices.PoolExpires:
 		return Wording{
 			fmt.Sprintf("Pool %s expires in %s", n.Pool, formatDays(n.Days)),
-			fmt.Sprintf("Pool %s (contract %s) expires on %s, in %s.", n.Pool, n.Contract, formatTime(n.EndMs), formatDays(n.Days)),
+			fmt.Sprintf("Pool %s (contract %s) expires on %s, in %s.",
+				n.Pool, n.Contract, formatTime(n.EndMs), formatDays(n.Days)),
 			"If you still need the pool, ask your license administrator to extend it.",
 		}
 	case notices.SeatsOffered:
@@ -287,7 +295,8 @@ func requestOpenedText(n *notices.Notice) Wording {
 	}
 	return Wording{
 		fmt.Sprintf("Customer %s asks for %s", n.Customer, what),
-		fmt.Sprintf("Customer %s asks for %s under contract %s (license request %d).", n.Customer, what, n.Contract, n.Request),
+		fmt.Sprintf("Customer %s asks for %s under contract %s (license request %d).",
+			n.Customer, what, n.Contract, n.Request),
 		fmt.Sprintf("Sign a new revision of the contract with `answers: [%d]`, and add it with `licet customer add`. "+
 			"To decline, run `licet contract request reject %[1]d`.", n.Request),
 	}
@@ -304,7 +313,8 @@ func requestClosedText(n *notices.Notice) Wording {
 	what := fmt.Sprintf("License request %d %s contract %s", n.Request, scope, n.Contract)
 	if n.State == accounts.RequestAnswered {
 		return Wording{
-			fmt.Sprintf("License request %d was granted", n.Request), what + " was granted with a new revision of the contract.",
+			fmt.Sprintf("License request %d was granted", n.Request),
+			what + " was granted with a new revision of the contract.",
 			"Ask your license administrator to allocate the new seats to the instance or pool that needs them.",
 		}
 	}

@@ -122,7 +122,8 @@ func (c *Client) Redeem(ctx context.Context, a Attempt, code string) (Tokens, er
 // Refresh exchanges a refresh token. Even with an error, the result has the refresh token to use next time. Errors
 // are *Error, whose RetryAfter is 0 if the provider has refused.
 func (c *Client) Refresh(ctx context.Context, token string) (Tokens, error) {
-	t, err := postForm[Tokens](ctx, c, TokenEndpoint, url.Values{"grant_type": {refreshGrant}, "refresh_token": {token}})
+	form := url.Values{"grant_type": {refreshGrant}, "refresh_token": {token}}
+	t, err := postForm[Tokens](ctx, c, TokenEndpoint, form)
 	if err == nil && t == (Tokens{}) {
 		err = noResponseError(errors.New("it contains no token"))
 	}

@@ -64,7 +64,8 @@ func (i *Issuer) callerIdentity(ctx context.Context, token string) (*Identity, *
 	case identity != nil:
 		return i.revalidate(ctx, identity)
 	case len(token) > MaxToken:
-		return nil, unauthorized(newTokenHint, "The token is too long: %d bytes, and the limit is %d.", len(token), MaxToken)
+		return nil, unauthorized(newTokenHint, "The token is too long: %d bytes, and the limit is %d.",
+			len(token), MaxToken)
 	case !IsLoginToken(token):
 		return i.identify(ctx, token)
 	}
@@ -81,7 +82,9 @@ func (i *Issuer) revalidate(ctx context.Context, identity *Identity) (*Identity,
 		return nil, expiredError(ends)
 	}
 	listed := func(t *metadata) bool {
-		return identity.Key == "" || slices.ContainsFunc(t.keys, func(k jose.JSONWebKey) bool { return k.KeyID == identity.Key })
+		return identity.Key == "" || slices.ContainsFunc(t.keys, func(k jose.JSONWebKey) bool {
+			return k.KeyID == identity.Key
+		})
 	}
 	meta, failure := i.cachedMetadata(ctx)
 	if failure == nil && !listed(meta) {

@@ -59,7 +59,8 @@ func TestRotation(t *testing.T) {
 	p.only("next", gooidc.ES256, next.Public())
 	fresh := oidctest.SignIDToken(next, "next", gooidc.ES256, p.claims(nil))
 	// The issuer was asked just now.
-	if _, err := i.Principal(t.Context(), fresh); codeOf(err) != "unauthorized" || !strings.Contains(asError(err).Next(), "10s") {
+	if _, err := i.Principal(t.Context(), fresh); codeOf(err) != "unauthorized" ||
+		!strings.Contains(asError(err).Next(), "10s") {
 		t.Errorf("a token with a new key gave %v, want unauthorized with a hint to retry in 10s", err)
 	}
 	c.advance(10 * time.Second)

@@ -29,7 +29,8 @@ const (
 // algorithms are the accepted signature algorithms, all of which need a private key. The issuer's discovery
 // document selects among them, and a token can only choose from that selection.
 var algorithms = []jose.SignatureAlgorithm{
-	jose.RS256, jose.RS384, jose.RS512, jose.PS256, jose.PS384, jose.PS512, jose.ES256, jose.ES384, jose.ES512, jose.EdDSA,
+	jose.RS256, jose.RS384, jose.RS512, jose.PS256, jose.PS384, jose.PS512,
+	jose.ES256, jose.ES384, jose.ES512, jose.EdDSA,
 }
 
 // tokenTypes are the accepted token types, compared without regard to case. This excludes, for example, logout

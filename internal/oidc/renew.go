@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// CheckEvery is how often a session with a refresh token is checked with the identity provider, however long its ID
-// token is valid.
+// CheckEvery is how often a session with a refresh token is checked with the identity provider, however long its
+// ID token is valid.
 const CheckEvery = 10 * time.Minute
 
 // Now returns the current time of the clock against which tokens are checked.

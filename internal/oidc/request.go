@@ -43,7 +43,11 @@ func postForm[T any](ctx context.Context, c *Client, endpoint Endpoint, form url
 // refused, it returns the first refusal that is not about the client: that request may have used up the code.
 func (c *Client) send(ctx context.Context, endpoint Endpoint, form url.Values) (Reply, error) {
 	if c.URLs[endpoint] == "" {
-		return Reply{}, unauthorized("Check the identity provider's settings.", "The identity provider lists no %s.", endpoint)
+		return Reply{}, unauthorized(
+			"Check the identity provider's settings.",
+			"The identity provider lists no %s.",
+			endpoint,
+		)
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()

@@ -59,8 +59,10 @@ func (i *Issuer) Redeem(ctx context.Context, a Attempt, code string) (SignIn, er
 func (i *Issuer) acceptTokens(ctx context.Context, tokens Tokens, matchesSignIn func(*Identity) bool) (SignIn, *Error) {
 	token := tokens.ID
 	if token == "" {
-		return SignIn{}, unauthorized("Ask an operator to allow the openid scope for this client at the identity provider.",
-			"The identity provider's response has no ID token.")
+		return SignIn{}, unauthorized(
+			"Ask an operator to allow the openid scope for this client at the identity provider.",
+			"The identity provider's response has no ID token.",
+		)
 	}
 	identity, failure := i.identify(ctx, token)
 	if failure != nil {
@@ -73,7 +75,8 @@ func (i *Issuer) acceptTokens(ctx context.Context, tokens Tokens, matchesSignIn 
 	userInfoErr := i.addMissingClaims(ctx, tokens, identity)
 	if p, failure := i.principal(identity); failure != nil && p.Person == "" {
 		if userInfoErr != nil {
-			failure.text += " The identity provider's UserInfo endpoint can't be used: " + truncateError(userInfoErr) + "."
+			cause := truncateError(userInfoErr)
+			failure.text += " The identity provider's UserInfo endpoint can't be used: " + cause + "."
 		}
 		return SignIn{}, failure
 	}
@@ -89,8 +92,8 @@ func Explanation(code, description string) string {
 	return fmt.Sprintf("%.400s (%.60s)", strings.TrimSuffix(description, "."), code)
 }
 
-// addMissingClaims adds claims that the verified ID token lacks, and logs a failure. Okta returns groups and email_verified
-// only from its UserInfo endpoint.
+// addMissingClaims adds claims that the verified ID token lacks, and logs a failure. Okta returns groups and
+// email_verified only from its UserInfo endpoint.
 func (i *Issuer) addMissingClaims(ctx context.Context, tokens Tokens, identity *Identity) error {
 	meta := i.cache.Load()
 	p, failure := i.principal(identity)
@@ -162,7 +165,8 @@ func (i *Issuer) signInMetadata(ctx context.Context) (*metadata, *Error) {
 		return nil, failure.withCause()
 	}
 	if !meta.discovery.supportsSignIn() {
-		return nil, unauthorized("Sign in with a token.", "The identity provider %s lists no HTTPS endpoints for signing in.",
+		return nil, unauthorized("Sign in with a token.",
+			"The identity provider %s lists no HTTPS endpoints for signing in.",
 			i.options.Name)
 	}
 	return meta, nil

@@ -9,9 +9,9 @@ import (
 
 type account = apiv1.Account
 
-// Accounts defines how the named users of an instance are displayed. Each [Column] has a name for the
-// command line, its visibility there, a title for the console, and a value. A name "a|b" is a for scripts
-// and b for people.
+// Accounts defines how the named users of an instance are displayed. Each [Column] has a name for the command
+// line, its visibility there, a title for the console, and a value. If a name has a "|", scripts see its left side
+// and people its right.
 var Accounts = Table[account]{
 	{"name", inList, "Name", func(x account) any { return Person(x.Name) }},
 	{"area", inList, "Area", func(x account) any { return x.Area }},
@@ -69,7 +69,8 @@ func DormancyWarning(x apiv1.DormantAccounts) string {
 		return noLogins + "The dormancy rule therefore blocks nobody until the application reports its first login, " +
 			"and counts the days from then."
 	case x.NoLogins:
-		return noLogins + "A blocked user gets their license back only if the application checks their login with licet."
+		return noLogins + "A blocked user gets their license back only " +
+			"if the application checks their login with licet."
 	}
 	return ""
 }

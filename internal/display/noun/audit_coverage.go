@@ -29,5 +29,6 @@ func Reach(node string, coverage *apiv1.HistoryReach) (summary, next string) {
 		next = "Lease renewals use extra space until the upgrade is finalised, a day after the last node's upgrade. " +
 			"Check again then."
 	}
-	return fmt.Sprintf("%s, which is less than the target of %s", summary, humanize.Plural(coverage.WantedDays, "day")), next
+	target := humanize.Plural(coverage.WantedDays, "day")
+	return fmt.Sprintf("%s, which is less than the target of %s", summary, target), next
 }

@@ -20,5 +20,6 @@ func WrongTime(aheadMs int64) (what, next string) {
 	}
 	return fmt.Sprintf("the nodes' clocks have jumped %s ahead, which would make a contract expire, "+
 			"so the cluster keeps its own time for up to a day", off),
-		"Check the date on the nodes, and correct it if it is wrong. If it is right, run `licet cluster set-clock --forward`."
+		"Check the date on the nodes, and correct it if it is wrong. If it is right, " +
+			"run `licet cluster set-clock --forward`."
 }

@@ -11,18 +11,22 @@ import (
 
 type contract = apiv1.Contract
 
-// Contracts defines how contracts are displayed. Each [Column] has a name for the command line, its
-// visibility there, a title for the console, and a value. A name "a|b" is a for scripts and b for people.
+// Contracts defines how contracts are displayed. Each [Column] has a name for the command line, its visibility
+// there, a title for the console, and a value. If a name has a "|", scripts see its left side and people its right.
 var Contracts = Table[contract]{
 	{"id", inList, "Contract", func(x contract) any { return x.ID }},
 	{"contract", inDetails, "", func(x contract) any { return x.ID }},
 	{"vendor", inDetails, "", func(x contract) any { return x.Vendor }},
 	{"revision", inBoth | wideOnly, "", func(x contract) any { return x.Revision }},
 	{"customer", inBoth, "Customer", func(x contract) any { return x.Customer }},
-	{"", inConsole, "Areas and products", func(x contract) any { return slices.Concat(sortedKeys(x.Areas), sortedKeys(x.Products)) }},
+	{"", inConsole, "Areas and products", func(x contract) any {
+		return slices.Concat(sortedKeys(x.Areas), sortedKeys(x.Products))
+	}},
 	{"e-mail", inDetails, "", func(x contract) any { return x.Email }},
 	{"start", inDetails, "", func(x contract) any { return x.Start }},
-	{"expiry", inBoth, "Valid until", func(x contract) any { return Code{humanize.FormatTime(x.Expiry), humanize.LastDay(x.Expiry)} }},
+	{"expiry", inBoth, "Valid until", func(x contract) any {
+		return Code{humanize.FormatTime(x.Expiry), humanize.LastDay(x.Expiry)}
+	}},
 	{"grace|grace period", inDetails, "", func(x contract) any { return fmt.Sprintf("%d days", x.GraceDays) }},
 	{"", inConsole, "Grace period", func(x contract) any {
 		if x.Ends.After(x.Expiry) {
@@ -31,7 +35,9 @@ var Contracts = Table[contract]{
 		return "none"
 	}},
 	{"ends", inBoth | wideOnly, "", func(x contract) any { return x.Ends }},
-	{"runs until|valid until", inDetails, "", func(x contract) any { return humanize.LastDayWithGrace(x.Expiry, x.Ends) }},
+	{"runs until|valid until", inDetails, "", func(x contract) any {
+		return humanize.LastDayWithGrace(x.Expiry, x.Ends)
+	}},
 	{"application", inDetails, "", func(x contract) any { return x.Application }},
 	{"values", inDetails, "", func(x contract) any { return Values(x.Values) }},
 	{"trial", inDetails, "", func(x contract) any { return Trial(x.TrialDays) }},
@@ -117,7 +123,8 @@ func Trial(days uint32) string {
 
 // Extra describes additional seats that a contract grants for a limited period.
 func Extra(product string, quantity uint64, start, expiry time.Time) string {
-	return fmt.Sprintf("%d more seats of %s from %s to %s", quantity, product, humanize.FirstDay(start), humanize.LastDay(expiry))
+	return fmt.Sprintf("%d more seats of %s from %s to %s",
+		quantity, product, humanize.FirstDay(start), humanize.LastDay(expiry))
 }
 
 // Updates says which releases of a product a contract covers.

@@ -14,9 +14,9 @@ import (
 
 type customer = apiv1.Customer
 
-// Customers defines how the customers that a vendor hosts on its cluster are displayed. Each [Column] has
-// a name for the command line, its visibility there, a title for the console, and a value. A name "a|b"
-// is a for scripts and b for people.
+// Customers defines how the customers that a vendor hosts on its cluster are displayed. Each [Column] has a
+// name for the command line, its visibility there, a title for the console, and a value. If a name has a "|", scripts
+// see its left side and people its right.
 //
 // It is a function, so that the linker can leave it out of the desktop program.
 func Customers() Table[customer] {
@@ -32,11 +32,19 @@ func Customers() Table[customer] {
 		}},
 		{"to renew", inBoth, "To renew", func(x customer) any { return showIf(x.Contract != "", renewalSubject(x)) }},
 		{"seats", inBoth, "", func(x customer) any { return x.Seats }},
-		{"used|in use", inBoth, "Seats in use", func(x customer) any { return showIf(x.Seats+x.Used > 0, Use{x.Used, x.Seats}) }},
-		{"accounts|named users", inBoth | ifUsed, "", func(x customer) any { return showIf(x.Accounts > 0, x.Accounts) }},
-		{"active", inBoth | ifUsed, "Active users", func(x customer) any { return showIf(x.Accounts > 0, Use{x.Active, x.Accounts}) }},
+		{"used|in use", inBoth, "Seats in use", func(x customer) any {
+			return showIf(x.Seats+x.Used > 0, Use{x.Used, x.Seats})
+		}},
+		{"accounts|named users", inBoth | ifUsed, "", func(x customer) any {
+			return showIf(x.Accounts > 0, x.Accounts)
+		}},
+		{"active", inBoth | ifUsed, "Active users", func(x customer) any {
+			return showIf(x.Accounts > 0, Use{x.Active, x.Accounts})
+		}},
 		{"refusals|denials", inBoth, "Denials in 30 days", func(x customer) any { return x.Refusals }},
-		{"requests", inDetails | notInPlainList, "Open requests", func(x customer) any { return showIf(x.OpenRequests > 0, x.OpenRequests) }},
+		{"requests", inDetails | notInPlainList, "Open requests", func(x customer) any {
+			return showIf(x.OpenRequests > 0, x.OpenRequests)
+		}},
 		{"recommend fewer seats", inDetails, "", func(x customer) any { return x.RecommendFewerSeats }},
 	}
 }
@@ -59,7 +67,11 @@ func renewalSubject(x customer) string {
 // CustomerChanges lists what an update has changed.
 func CustomerChanges(before, after customer) []Change {
 	fields := func(x customer) apiv1.CustomerUpdate {
-		return apiv1.CustomerUpdate{Name: &x.Name, ContactAddress: &x.ContactAddress, RecommendFewerSeats: &x.RecommendFewerSeats}
+		return apiv1.CustomerUpdate{
+			Name:                &x.Name,
+			ContactAddress:      &x.ContactAddress,
+			RecommendFewerSeats: &x.RecommendFewerSeats,
+		}
 	}
 	return Changes(fields(before), fields(after))
 }
@@ -81,7 +93,8 @@ func Removed(x apiv1.CustomerRemoval) string {
 	if x.Instances > 0 {
 		instances = humanize.Plural(x.Instances, "instance") + " with all named users"
 	}
-	deleted := humanize.JoinNonEmpty(", ", pools, countIfAny(x.Tokens, "token"), countIfAny(x.Groups, "group"), instances)
+	tokens := countIfAny(x.Tokens, "token")
+	deleted := humanize.JoinNonEmpty(", ", pools, tokens, countIfAny(x.Groups, "group"), instances)
 	return withRemark("customer "+x.Name, deleted)
 }
 
@@ -120,7 +133,8 @@ func Setup(x apiv1.CustomerSetup, order apiv1.CustomerOrder, now time.Time) []st
 		lines = append(lines, "The customer's administrator signs in as "+a.Person+tokenExpiryClause(a))
 	}
 	if x.Desktops != nil {
-		lines = append(lines, "The customer's desktops get a connection file for all its pools"+tokenExpiryClause(x.Desktops))
+		expiry := tokenExpiryClause(x.Desktops)
+		lines = append(lines, "The customer's desktops get a connection file for all its pools"+expiry)
 	}
 	return lines
 }
@@ -190,10 +204,12 @@ func describeOrderedPool(p apiv1.Pool, state apiv1.CustomerState, startsLater bo
 	lines := []string{fmt.Sprintf("Pool %s (%s%s) has %s of %s%s.", d.Name, p.State, fixed, seats, products, until)}
 	if len(d.MoreContracts) > 0 {
 		contracts := append([]string{d.Contract}, d.MoreContracts...)
-		lines = append(lines, "It draws on the contracts "+humanize.AbbreviateList(contracts)+", each until it expires.")
+		list := humanize.AbbreviateList(contracts)
+		lines = append(lines, "It draws on the contracts "+list+", each until it expires.")
 	}
 	if n := p.Use.Capacity; n != nil && *n < d.Size && state != apiv1.CustomerSuspended {
-		lines = append(lines, fmt.Sprintf("Today, the pool can grant %d of them: %s.", *n, LimitedBy(p.Use.LimitedBy)))
+		reason := LimitedBy(p.Use.LimitedBy)
+		lines = append(lines, fmt.Sprintf("Today, the pool can grant %d of them: %s.", *n, reason))
 	}
 	return lines
 }

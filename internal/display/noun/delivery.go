@@ -9,13 +9,15 @@ import (
 
 type delivery = apiv1.Delivery
 
-// Deliveries defines how the delivery of a notification to one e-mail address or webhook is displayed.
-// Each [Column] has a name for the command line, its visibility there, a title for the console, and a
-// value. A name "a|b" is a for scripts and b for people.
+// Deliveries defines how the delivery of a notification to one e-mail address or webhook is displayed. Each
+// [Column] has a name for the command line, its visibility there, a title for the console, and a value. If a name has
+// a "|", scripts see its left side and people its right.
 var Deliveries = Table[delivery]{
 	{"delivery", inList, "", func(x delivery) any { return x.ID }},
 	{"notice|notification", inList, "", func(x delivery) any { return x.Notice }},
-	{"kind", inList, "About", func(x delivery) any { return Code{x.Kind, cmp.Or(x.Subject, humanize.CodeToWords(x.Kind))} }},
+	{"kind", inList, "About", func(x delivery) any {
+		return Code{x.Kind, cmp.Or(x.Subject, humanize.CodeToWords(x.Kind))}
+	}},
 	{"to", inList, "To", func(x delivery) any {
 		return Code{cmp.Or(labelled("webhook", x.Webhook), x.Address), cmp.Or(x.Address, x.Webhook)}
 	}},

@@ -11,9 +11,9 @@ import (
 
 type instance = apiv1.Instance
 
-// Instances defines how instances are displayed. An instance is an installation of an application that
-// has named users. Each [Column] has a name for the command line, its visibility there, a title for the
-// console, and a value. A name "a|b" is a for scripts and b for people.
+// Instances defines how instances are displayed. An instance is an installation of an application that has
+// named users. Each [Column] has a name for the command line, its visibility there, a title for the console, and a
+// value. If a name has a "|", scripts see its left side and people its right.
 var Instances = Table[instance]{
 	{"", inConsole, "Instance", func(x instance) any { return x.Name }},
 	{"serial", inBoth, "", func(x instance) any { return x.Serial }},
@@ -22,7 +22,9 @@ var Instances = Table[instance]{
 	{"site", inDetails, "Site", func(x instance) any { return x.Site }},
 	{"state", inBoth, "State", func(x instance) any { return InstanceState(x) }},
 	{"allocated (active)", inList, "", func(x instance) any { return instanceAllocations(x) }},
-	{"", inConsole, "Allocated users", func(x instance) any { return sumAreas(x, func(a InstanceArea) uint64 { return a.Allocation }) }},
+	{"", inConsole, "Allocated users", func(x instance) any {
+		return sumAreas(x, func(a InstanceArea) uint64 { return a.Allocation })
+	}},
 	{"", inConsole, "Active users", func(x instance) any { return sumAreas(x, InstanceArea.Accounts) }},
 	{"key|key revision", inList | wideOnly, "", func(x instance) any { return x.KeyRevision }},
 	{"key revision", inDetails, "", func(x instance) any { return x.KeyRevision }},
@@ -90,11 +92,13 @@ func InstanceWarnings(x apiv1.Instance) (lines []string) {
 	for _, a := range AreasOf(x) {
 		if a.Overdraft > 0 && a.Accounts() > a.Allocation {
 			lines = append(lines, fmt.Sprintf("Area %s has %s beyond its allocation, and may have %d. "+
-				"The vendor can bill this overdraft.", a.Name, humanize.Plural(a.Accounts()-a.Allocation, "user"), a.Overdraft))
+				"The vendor can bill this overdraft.",
+				a.Name, humanize.Plural(a.Accounts()-a.Allocation, "user"), a.Overdraft))
 		}
 	}
 	if x.SendersDisagree {
-		lines = append(lines, "The senders keep reporting different numbers, and the highest counts. "+SeparateCopies)
+		lines = append(lines, "The senders keep reporting different numbers, "+
+			"and the highest counts. "+SeparateCopies)
 	}
 	return lines
 }

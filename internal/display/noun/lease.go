@@ -10,8 +10,8 @@ import (
 type lease = apiv1.Lease
 
 // Leases defines how leases, which are checked-out seats, are displayed. Each [Column] has a name for the
-// command line, its visibility there, a title for the console, and a value. A name "a|b" is a for scripts
-// and b for people.
+// command line, its visibility there, a title for the console, and a value. If a name has a "|", scripts see its left
+// side and people its right.
 var Leases = Table[lease]{
 	{"", inConsole, "User", func(x lease) any { return Person(x.User) }},
 	{"lease", inBoth, "", func(x lease) any { return x.ID }},

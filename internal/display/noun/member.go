@@ -9,9 +9,9 @@ import (
 
 type member = apiv1.Member
 
-// Members defines how the nodes of a cluster are displayed. Each [Column] has a name for the command
-// line, its visibility there, a title for the console, and a value. A name "a|b" is a for scripts and b
-// for people.
+// Members defines how the nodes of a cluster are displayed. Each [Column] has a name for the command line, its
+// visibility there, a title for the console, and a value. If a name has a "|", scripts see its left side and people
+// its right.
 var Members = Table[member]{
 	{"id", inList, "Node", func(x member) any { return x.ID }},
 	{"site", inList, "Site", func(x member) any { return x.Site }},

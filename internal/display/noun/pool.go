@@ -10,12 +10,12 @@ import (
 
 type pool = apiv1.Pool
 
-// Pools defines how pools of seats are displayed. Each [Column] has a name for the command line, its
-// visibility there, a title for the console, and a value. A name "a|b" is a for scripts and b for people.
-var Pools = withSettingColumns(poolColumns, "restriction")
+// Pools defines how pools of seats are displayed. Each [Column] has a name for the command line, its visibility
+// there, a title for the console, and a value. If a name has a "|", scripts see its left side and people its right.
+var Pools = withSettingColumns(basePoolColumns, "restriction")
 
-// poolColumns has the hand-written columns, and the generated columns that need a particular position.
-var poolColumns = Table[pool]{
+// basePoolColumns has the hand-written columns, and the generated columns that need a particular position.
+var basePoolColumns = Table[pool]{
 	{"name", inList, "Pool", func(x pool) any { return x.Definition.Name }},
 	{"pool", inDetails, "", func(x pool) any { return x.Definition.Name }},
 	{"contract", inBoth | wideOnly, "", func(x pool) any { return ContractsOf(x.Definition) }},
@@ -34,7 +34,8 @@ var poolColumns = Table[pool]{
 	{"size", inBoth, "", func(x pool) any { return x.Definition.Size }},
 	{"counts", inDetails, "", func(x pool) any { return showIf(x.Units != "", "units of product "+x.Units) }},
 	{"has now|current capacity", inDetails, "", func(x pool) any {
-		return showIf(Has(x) < x.Definition.Size, humanize.JoinNonEmpty(": ", Amount(x, Has(x)), LimitedBy(x.Use.LimitedBy)))
+		capacity := humanize.JoinNonEmpty(": ", Amount(x, Has(x)), LimitedBy(x.Use.LimitedBy))
+		return showIf(Has(x) < x.Definition.Size, capacity)
 	}},
 	{"used|in use", inList, "In use", func(x pool) any { return Use{x.Use.Used, Has(x)} }},
 	{"", inConsole, "Free", func(x pool) any { return FreeOf(x) }},
@@ -48,10 +49,14 @@ var poolColumns = Table[pool]{
 	{"note", inBoth | wideOnly, "", func(x pool) any { return x.Definition.Note }},
 	{"free", inList, "", func(x pool) any { return FreeOf(x) }},
 	{"why none|why none free", inList | wideOnly, "", func(x pool) any { return WhyPoolGivesNone(x) }},
-	{"order", inBoth | wideOnly, "Order", func(x pool) any { return showIf(x.Definition.Order != 0, x.Definition.Order) }},
+	{"order", inBoth | wideOnly, "Order", func(x pool) any {
+		return showIf(x.Definition.Order != 0, x.Definition.Order)
+	}},
 	{"watches|monitors", inDetails, "", monitoredServer},
 	{"last seen", inBoth | ifUsed, "", ifMonitored(func(x *apiv1.Watch) any { return valueOr(x.Seen, nil) })},
-	{"licenses valid", inDetails, "", ifMonitored(func(x *apiv1.Watch) any { return strings.Join(LicenseTerms(x), "; ") })},
+	{"licenses valid", inDetails, "", ifMonitored(func(x *apiv1.Watch) any {
+		return strings.Join(LicenseTerms(x), "; ")
+	})},
 	{"server log", inDetails, "", ifMonitored(func(x *apiv1.Watch) any {
 		if x.Logged {
 			return "read"

@@ -134,14 +134,15 @@ func (c denialCause) describe(products []string, wholePool bool) string {
 	return humanize.JoinNonEmpty(": ", state, c.reason)
 }
 
-// Stopped warns of an active pool that denies checkouts of a product until an operator or the vendor acts, or
-// until other pools have released seats.
+// Stopped warns of an active pool that denies checkouts of a product until an operator or the vendor
+// acts, or until other pools have released seats.
 func Stopped(x apiv1.Pool) []Warning {
 	lastingCauses := []string{"promised", "not_granted", "share", "overdrawn"}
 	for _, p := range CurrentProducts(x) {
 		if x.State == apiv1.PoolStateActive && slices.Contains(lastingCauses, p.NoneFree) {
 			return []Warning{{
-				fmt.Sprintf("pool %s can't grant seats of %s: %s", x.Definition.Name, p.Name, WhyNoneFree(p.ProductUse)),
+				fmt.Sprintf("pool %s can't grant seats of %s: %s",
+					x.Definition.Name, p.Name, WhyNoneFree(p.ProductUse)),
 				"Make the contract's other pools smaller, or ask the vendor for more seats.",
 			}}
 		}
@@ -180,7 +181,8 @@ func describeLoss(x apiv1.PoolLoss) string {
 	if x.To == 0 {
 		reason = WhyNone(x.Why)
 	}
-	capacity := fmt.Sprintf("%s instead of %d, with %d in use", humanize.Plural(x.To, seatOrUnit(x.Units)), x.From, x.Used)
+	capacity := fmt.Sprintf("%s instead of %d, with %d in use",
+		humanize.Plural(x.To, seatOrUnit(x.Units)), x.From, x.Used)
 	switch {
 	case !x.Stops:
 		effect := fmt.Sprintf("Pool %s will shrink for %s%s to %s", x.Pool, x.Product, start, capacity)

@@ -82,7 +82,8 @@ func ExpiringLicenses(pools []apiv1.Pool, now time.Time) (list []Warning) {
 // LicenseTerms says until when a monitored pool's licenses are valid, such as "4 seats until 31 Dec 2026".
 func LicenseTerms(x *apiv1.Watch) (list []string) {
 	for _, date := range expiriesOf(x) {
-		list = append(list, humanize.JoinNonEmpty(" ", countIfAny(date.Seats, "seat"), "until", humanize.LastDay(date.Ends)))
+		seats := countIfAny(date.Seats, "seat")
+		list = append(list, humanize.JoinNonEmpty(" ", seats, "until", humanize.LastDay(date.Ends)))
 	}
 	return list
 }

@@ -38,7 +38,9 @@ func ProductsOf(x apiv1.Pool) (list []PoolProduct) {
 	return list
 }
 
-// PoolProducts are the columns of a pool's product.
+// PoolProducts defines how the products of a pool are displayed. Each [Column] has a name for the command line,
+// its visibility there, a title for the console, and a value. If a name has a "|", scripts see its left side and
+// people its right.
 var PoolProducts = Table[PoolProduct]{
 	{"product", inList, "Product", func(x PoolProduct) any { return x.Title() }},
 	{"cap", inList, "", func(x PoolProduct) any { return showIf(x.Cap != 0, x.Cap) }},

@@ -33,15 +33,19 @@ func Amount(x apiv1.Pool, n uint64) string {
 	return Text(seatsOrUnits(n, x.Units != ""))
 }
 
-// PoolContracts defines how the contracts that supply a pool with seats are displayed. Each [Column] has
-// a name for the command line, its visibility there, a title for the console, and a value. A name "a|b"
-// is a for scripts and b for people.
+// PoolContracts defines how the contracts that supply a pool with seats are displayed. Each [Column] has a name
+// for the command line, its visibility there, a title for the console, and a value. If a name has a "|", scripts see
+// its left side and people its right.
 var PoolContracts = Table[apiv1.PoolContract]{
 	{"contract", inList, "Contract", func(x apiv1.PoolContract) any { return x.Contract }},
 	{"gives|allocated", inList, "Allocated", func(x apiv1.PoolContract) any { return formatCounts(x.Allotted) }},
 	{"used|in use", inList, "In use", func(x apiv1.PoolContract) any { return formatCounts(x.Used) }},
-	{"start", inList, "Start", func(x apiv1.PoolContract) any { return Code{humanize.FormatTime(x.Start), humanize.FirstDay(x.Start)} }},
-	{"ends", inList, "Valid until", func(x apiv1.PoolContract) any { return Code{humanize.FormatTime(x.Ends), contractTerm(x)} }},
+	{"start", inList, "Start", func(x apiv1.PoolContract) any {
+		return Code{humanize.FormatTime(x.Start), humanize.FirstDay(x.Start)}
+	}},
+	{"ends", inList, "Valid until", func(x apiv1.PoolContract) any {
+		return Code{humanize.FormatTime(x.Ends), contractTerm(x)}
+	}},
 }
 
 func contractTerm(x apiv1.PoolContract) string {
@@ -100,7 +104,9 @@ func unitWarnings(x apiv1.Pool) []Warning {
 	}
 	slices.SortStableFunc(products, func(a, b PoolProduct) int { return cmp.Compare(a.Cost, b.Cost) })
 	for _, limit := range x.Definition.Limits {
-		cheapest := slices.IndexFunc(products, func(p PoolProduct) bool { return cmp.Or(limit.Product, p.Name) == p.Name })
+		cheapest := slices.IndexFunc(products, func(p PoolProduct) bool {
+			return cmp.Or(limit.Product, p.Name) == p.Name
+		})
 		if cheapest >= 0 && limit.Seats < products[cheapest].Cost {
 			return tooSmall("limit "+limit.Name, limit.Seats, products[cheapest])
 		}
@@ -126,12 +132,15 @@ func supplyWarnings(x apiv1.Pool, now time.Time) (list []Warning) {
 			"Ask the vendor to renew the contract, or add another contract to the pool.",
 		})
 	}
-	unexpired := slices.DeleteFunc(slices.Clone(x.Supply.Contracts), func(c apiv1.PoolContract) bool { return !now.Before(c.Ends) })
+	unexpired := slices.DeleteFunc(slices.Clone(x.Supply.Contracts), func(c apiv1.PoolContract) bool {
+		return !now.Before(c.Ends)
+	})
 	proven := slices.ContainsFunc(unexpired, func(c apiv1.PoolContract) bool { return c.Proven })
 	for _, c := range unexpired {
 		if len(c.Unlike) > 0 {
 			list = append(list, Warning{
-				fmt.Sprintf("pool %s gets no seats of %s from contract %s, because that contract defines a seat differently",
+				fmt.Sprintf("pool %s gets no seats of %s from contract %s, "+
+					"because that contract defines a seat differently",
 					name, strings.Join(c.Unlike, ", "), c.Contract),
 				"Remove the contract from the pool, and create a separate pool for it.",
 			})
@@ -194,12 +203,16 @@ func WithoutContract(x apiv1.Pool, contract string, now time.Time) (apiv1.PoolDe
 	d := x.Definition
 	contracts := ContractsOf(d)
 	// A pool has one vendor, so the id alone is enough.
-	rest := slices.DeleteFunc(slices.Clone(contracts), func(key string) bool { return key == contract || strings.HasSuffix(key, ":"+contract) })
+	rest := slices.DeleteFunc(slices.Clone(contracts), func(key string) bool {
+		return key == contract || strings.HasSuffix(key, ":"+contract)
+	})
 	switch len(rest) {
 	case len(contracts):
-		return d, fmt.Errorf("pool %s has no contract %.80q; it has %s", d.Name, contract, strings.Join(contracts, ", "))
+		return d, fmt.Errorf("pool %s has no contract %.80q; it has %s",
+			d.Name, contract, strings.Join(contracts, ", "))
 	case 0:
-		return d, fmt.Errorf("%s is the only contract of pool %s; add another first, or delete the pool", contract, d.Name)
+		return d, fmt.Errorf("%s is the only contract of pool %s; add another first, or delete the pool",
+			contract, d.Name)
 	}
 	d.Contract = rest[0]
 	d.MoreContracts = rest[1:]

@@ -44,7 +44,8 @@ func Safeguards(members []apiv1.Member, now time.Time) (lines []Upkeep) {
 			})
 		}
 	}
-	for _, line := range []Upkeep{checkLastBackup(members, now), checkLastCopy(members, now), checkRecoveryFile(members)} {
+	findings := []Upkeep{checkLastBackup(members, now), checkLastCopy(members, now), checkRecoveryFile(members)}
+	for _, line := range findings {
 		if line.What != "" {
 			lines = append(lines, line)
 		}
@@ -83,10 +84,14 @@ func checkLastBackup(members []apiv1.Member, now time.Time) Upkeep {
 	case m == nil && anyMember(members, func(s *apiv1.Safeguards) bool { return s.BackupFault != "" }):
 		return Upkeep{} // the failure has a line of its own
 	case m == nil:
-		return Upkeep{Check: "backups", What: "there is no backup yet; a node writes its first one a minute after it starts"}
+		return Upkeep{
+			Check: "backups",
+			What:  "there is no backup yet; a node writes its first one a minute after it starts",
+		}
 	}
 	age := max(0, now.Sub(*m.Safeguards.Backup))
-	line := Upkeep{Check: "backups", What: fmt.Sprintf("the newest backup is %s old, on %s", humanize.FormatDuration(age.Round(time.Second)), m.ID)}
+	ageText := humanize.FormatDuration(age.Round(time.Second))
+	line := Upkeep{Check: "backups", What: fmt.Sprintf("the newest backup is %s old, on %s", ageText, m.ID)}
 	if age > 2*interval {
 		line.Next = "Look for `backup` in the nodes' logs. Meanwhile write one with `licet cluster backup FILE`."
 	}
@@ -116,7 +121,8 @@ func NotSetUp(members []apiv1.Member) []Upkeep {
 		lines = append(lines, Upkeep{
 			"recovery", noRecoveryFile,
 			"Run `licet cluster recovery-file FILE` as root on a node, and keep the file somewhere else. " +
-				"If the cluster was installed without `licet init`, run `licet cluster convert`, which also writes the file.",
+				"If the cluster was installed without `licet init`, run `licet cluster convert`, " +
+				"which also writes the file.",
 		})
 	}
 	return lines
@@ -135,13 +141,17 @@ func checkLastCopy(members []apiv1.Member, now time.Time) Upkeep {
 	case m == nil && anyMember(members, func(s *apiv1.Safeguards) bool { return s.CopyFault != "" }):
 		return Upkeep{} // the failure has a line of its own
 	case m == nil:
-		return Upkeep{Check: "backups", What: "no backup has been copied yet; a node copies each backup as soon as it has written it"}
+		return Upkeep{
+			Check: "backups",
+			What:  "no backup has been copied yet; a node copies each backup as soon as it has written it",
+		}
 	}
 	age := max(0, now.Sub(*m.Safeguards.Copy))
 	line := Upkeep{Check: "backups", What: fmt.Sprintf("%s last copied a backup %s ago, at %s",
 		m.ID, humanize.FormatDuration(age.Round(time.Second)), humanize.FormatTime(*m.Safeguards.Copy))}
 	if age.Seconds() > 2*float64(m.Safeguards.BackupEverySeconds) {
-		line.Next = "Look for `backup` in that node's log, and check that the network share or the copy command is not hanging."
+		line.Next = "Look for `backup` in that node's log, " +
+			"and check that the network share or the copy command is not hanging."
 	}
 	return line
 }
@@ -149,7 +159,8 @@ func checkLastCopy(members []apiv1.Member, now time.Time) Upkeep {
 func checkRecoveryFile(members []apiv1.Member) Upkeep {
 	const next = "Run `licet cluster recovery-file FILE` as root on a node, and keep the file somewhere else."
 	if m := memberWithLatest(members, func(s *apiv1.Safeguards) *time.Time { return s.RecoveryFile }); m != nil {
-		what := fmt.Sprintf("the recovery file was written on %s at %s", m.ID, humanize.FormatTime(*m.Safeguards.RecoveryFile))
+		what := fmt.Sprintf("the recovery file was written on %s at %s",
+			m.ID, humanize.FormatTime(*m.Safeguards.RecoveryFile))
 		if m.Safeguards.RecoveryFileOutdated {
 			return Upkeep{"recovery", what + ", and is outdated: keys have changed since", next}
 		}
@@ -176,7 +187,8 @@ func Rollback(members []apiv1.Member, now time.Time) string {
 	}
 	switch {
 	case closed != nil && now.Sub(*closed.Closed) < rollbackNoticePeriod:
-		return fmt.Sprintf("You can't roll back to version %s: at %s, %s.", closed.Version, humanize.FormatTime(*closed.Closed), closed.ClosedBy)
+		return fmt.Sprintf("You can't roll back to version %s: at %s, %s.",
+			closed.Version, humanize.FormatTime(*closed.Closed), closed.ClosedBy)
 	case closed == nil && open != nil:
 		return fmt.Sprintf("You can still roll back to version %s, until the cluster uses a feature that this older "+
 			"version lacks, and at most until a day after the last node's upgrade.", open.Version)

@@ -21,7 +21,13 @@ const secondsPerDay = 86400
 
 // The units of durations and sizes, the largest first.
 var (
-	timeUnits = []unit{{"year", 365 * secondsPerDay}, {"day", secondsPerDay}, {"hour", 3600}, {"minute", 60}, {"second", 1}}
+	timeUnits = []unit{
+		{"year", 365 * secondsPerDay},
+		{"day", secondsPerDay},
+		{"hour", 3600},
+		{"minute", 60},
+		{"second", 1},
+	}
 	sizeUnits = []unit{{"GB", 1 << 30}, {"MB", 1 << 20}, {"KB", 1 << 10}, {"byte", 1}}
 )
 
@@ -133,7 +139,8 @@ func parseAmount(input string, units []unit) (uint64, bool) {
 	for _, u := range units {
 		// An abbreviation can have a plural, as in "5 mins", but "ms" is another unit.
 		name := strings.ToLower(u.name)
-		if strings.HasPrefix(name+"s", word) || len(word) > 2 && strings.HasPrefix(name, strings.TrimSuffix(word, "s")) {
+		pluralAbbreviation := len(word) > 2 && strings.HasPrefix(name, strings.TrimSuffix(word, "s"))
+		if strings.HasPrefix(name+"s", word) || pluralAbbreviation {
 			return n * u.size, true
 		}
 	}

@@ -45,5 +45,6 @@ func Shortfall(c apiv1.Contract, x apiv1.Shortfall) Warning {
 	return Warning{fmt.Sprintf("pools can grant %s of %s of %s, because %s", usable, bought, x.Product, why), next}
 }
 
-// AsSold reports whether a shortfall is deliberate, because the vendor has fixed a pool's size or expiry (rule M5).
+// AsSold reports whether a shortfall is deliberate, because the vendor has fixed a pool's size or
+// expiry (rule M5).
 func AsSold(x apiv1.Shortfall) bool { return x.Cause == "fixed" }

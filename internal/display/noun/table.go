@@ -44,7 +44,7 @@ type Column[T any] struct {
 	In   visibility
 	// Title is the heading in the console. If it is empty, the console omits the column.
 	Title string
-	// Value returns the cell's content, as one of the types that [Text] accepts.
+	// Value returns the cell's content, as a plain value or one of the types in value.go.
 	Value func(T) any
 }
 

@@ -51,7 +51,8 @@ func Terms(product string, t *apiv1.Terms) (lines []string) {
 		addLine("a seat of %s costs %s of product %s", product, humanize.Plural(t.Cost, "unit"), t.Uses)
 	}
 	if t.IdleMinutes > 0 {
-		addLine("an idle seat of %s can be released after %s at the earliest", product, humanize.Plural(t.IdleMinutes, "minute"))
+		addLine("an idle seat of %s can be released after %s at the earliest",
+			product, humanize.Plural(t.IdleMinutes, "minute"))
 	}
 	switch {
 	case t.BorrowDays == nil:

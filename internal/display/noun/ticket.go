@@ -10,9 +10,9 @@ import (
 
 type ticket = apiv1.Ticket
 
-// Tickets defines how tickets, which are requests that wait in a pool's queue, are displayed. Each
-// [Column] has a name for the command line, its visibility there, a title for the console, and a value. A
-// name "a|b" is a for scripts and b for people.
+// Tickets defines how tickets, which are requests that wait in a pool's queue, are displayed. Each [Column] has
+// a name for the command line, its visibility there, a title for the console, and a value. If a name has a "|",
+// scripts see its left side and people its right.
 var Tickets = Table[ticket]{
 	{"ticket", inBoth, "", func(x ticket) any { return x.ID }},
 	{"state", inDetails, "", func(x ticket) any { return x.State }},

@@ -9,8 +9,8 @@ import (
 
 type token = apiv1.Token
 
-// Tokens defines how API tokens are displayed. Each [Column] has a name for the command line, its
-// visibility there, a title for the console, and a value. A name "a|b" is a for scripts and b for people.
+// Tokens defines how API tokens are displayed. Each [Column] has a name for the command line, its visibility
+// there, a title for the console, and a value. If a name has a "|", scripts see its left side and people its right.
 var Tokens = Table[token]{
 	{"token", inBoth, "", func(x token) any { return x.ID }},
 	{"name", inBoth, "Name", func(x token) any { return x.Name }},

@@ -10,9 +10,9 @@ import (
 
 type vendor = apiv1.Vendor
 
-// Vendors defines how the software vendors whose contracts a cluster accepts are displayed. Each [Column]
-// has a name for the command line, its visibility there, a title for the console, and a value. A name
-// "a|b" is a for scripts and b for people.
+// Vendors defines how the software vendors whose contracts a cluster accepts are displayed. Each [Column] has a
+// name for the command line, its visibility there, a title for the console, and a value. If a name has a "|", scripts
+// see its left side and people its right.
 var Vendors = Table[vendor]{
 	{"name", inList, "Vendor", func(x vendor) any { return x.Name }},
 	{"admitted|added", inList, "Added", func(x vendor) any { return valueOr(x.Admitted, "with the cluster") }},

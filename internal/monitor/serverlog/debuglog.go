@@ -130,8 +130,10 @@ func (p *debugParser) addRequest(l line, kind Kind, r request) {
 	}
 	at := p.advance(l.date, l.second)
 	p.entries = append(p.entries, Entry{
-		At: at, Kind: kind, Feature: p.names.featureIndex(l.daemon, r.feature), Holder: p.names.holderIndex(r.user, r.host),
-		Seats: uint32(r.seats), //nolint:gosec // G115: at most maxSeats
+		At: at, Kind: kind,
+		Feature: p.names.featureIndex(l.daemon, r.feature),
+		Holder:  p.names.holderIndex(r.user, r.host),
+		Seats:   uint32(r.seats), //nolint:gosec // G115: at most maxSeats
 	})
 	if l.rlm && kind == Denied {
 		p.pendingDenial = len(p.entries)

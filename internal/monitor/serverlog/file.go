@@ -79,7 +79,8 @@ func notALogError(name, firstLine string) error {
 	case otherArchive().MatchString(firstLine):
 		return fmt.Errorf("%s is compressed, and licet can only unpack gzip; unpack it first", name)
 	case strings.HasPrefix(firstLine, "\xff\xfe"):
-		return fmt.Errorf("%s is in UTF-16, which only `licet report logs` can read; let the server write the log itself, "+
+		return fmt.Errorf("%s is in UTF-16, which only `licet report logs` can read; "+
+			"let the server write the log itself, "+
 			"instead of redirecting its output", name)
 	case beginsReportLog(firstLine):
 		what = "is a report log, which only `licet report logs` can read"

@@ -68,51 +68,51 @@ func (f logFile) rotated() bool { return f.suffix != "" }
 // cursor knows files by their content, so they can be renamed, copied, compressed, truncated and replaced. Without
 // a cursor, Follow starts at their ends.
 func Follow(patterns []string, from string, now time.Time) (*News, error) {
-	n := &News{From: from, now: now}
-	if json.Unmarshal([]byte(from), &n.before) != nil || n.before.Written == 0 {
-		n.before = cursor{}
-		n.First = true
+	u := &News{From: from, now: now}
+	if json.Unmarshal([]byte(from), &u.before) != nil || u.before.Written == 0 {
+		u.before = cursor{}
+		u.First = true
 	}
-	n.after = n.before
+	u.after = u.before
 	files, err := matchingFiles(patterns)
 	if err != nil {
 		return nil, err
 	}
 	for _, f := range files {
 		if !f.rotated() {
-			n.Written = f.written
+			u.Written = f.written
 		}
-		if f.written.UnixNano() < n.before.Written {
+		if f.written.UnixNano() < u.before.Written {
 			continue
 		}
-		if err := n.readFile(f); err != nil {
+		if err := u.readFile(f); err != nil {
 			return nil, err
 		}
 	}
 	// The time never goes back or into the future, and is never 0, which would mean a first run.
-	n.after.Written = max(n.before.Written, min(n.Written.UnixNano(), now.UnixNano()), 1)
-	markSubstitutes(n.Entries)
-	return n, nil
+	u.after.Written = max(u.before.Written, min(u.Written.UnixNano(), now.UnixNano()), 1)
+	markSubstitutes(u.Entries)
+	return u, nil
 }
 
 // Daemons returns the vendor daemons whose checkouts are in the log, or none if the log is no longer written.
-func (n *News) Daemons() []string {
-	if n.now.Sub(n.Written) > SilentAfter {
+func (u *News) Daemons() []string {
+	if u.now.Sub(u.Written) > SilentAfter {
 		return nil
 	}
-	return n.after.Daemons
+	return u.after.Daemons
 }
 
 // CursorBefore returns a cursor that resumes reading at Entries[index], or after all entries for len(Entries).
-func (n *News) CursorBefore(index int) string {
-	if index == len(n.Entries) {
-		return n.after.String()
+func (u *News) CursorBefore(index int) string {
+	if index == len(u.Entries) {
+		return u.after.String()
 	}
-	c := n.before
-	c.Daemons = n.after.Daemons
-	for _, x := range n.segments {
+	c := u.before
+	c.Daemons = u.after.Daemons
+	for _, x := range u.segments {
 		if index < x.endIndex {
-			return c.withOffset(x.head, n.lineOffsets[index]).String()
+			return c.withOffset(x.head, u.lineOffsets[index]).String()
 		}
 		c = c.withOffset(x.head, x.endOffset)
 	}
@@ -160,7 +160,7 @@ func suffixOf(name string, matching []string) string {
 }
 
 // readFile adds the new lines of one file.
-func (n *News) readFile(f logFile) error {
+func (u *News) readFile(f logFile) error {
 	file, err := os.Open(f.name)
 	if errors.Is(err, os.ErrNotExist) || err != nil && f.rotated() {
 		return nil // it is being rotated, or belongs to somebody else
@@ -174,15 +174,15 @@ func (n *News) readFile(f logFile) error {
 	if err == nil {
 		head, err = readHead(buffered)
 	}
-	start, wanted := n.startOffset(f, head, compressed)
+	start, wanted := u.startOffset(f, head, compressed)
 	switch {
 	case err != nil || !wanted:
 	case compressed:
 		if _, err = io.CopyN(io.Discard, buffered, start-head.hole); err == nil {
-			err = n.parse(f, buffered, head, start)
+			err = u.parse(f, buffered, head, start)
 		}
 	default:
-		err = n.readFrom(f, file, head, start)
+		err = u.readFrom(f, file, head, start)
 	}
 	if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) { // gzip may still be at work
 		return fmt.Errorf("%s can't be read: %w", f.name, err)
@@ -191,36 +191,36 @@ func (n *News) readFile(f logFile) error {
 }
 
 // startOffset returns the offset of a file's first new line, and false if the file can't have any.
-func (n *News) startOffset(f logFile, head fileHead, compressed bool) (int64, bool) {
-	if offset := n.after.offsetIn(head); offset > 0 {
+func (u *News) startOffset(f logFile, head fileHead, compressed bool) (int64, bool) {
+	if offset := u.after.offsetIn(head); offset > 0 {
 		return offset, true
 	}
-	isOlderCopy := n.before.offsetIn(head) > 0
+	isOlderCopy := u.before.offsetIn(head) > 0
 	isSameLog := !f.rotated() || rotationSuffix().MatchString(f.suffix)
-	writtenSinceLastRun := !n.First && f.written.UnixNano() > n.before.Written
+	writtenSinceLastRun := !u.First && f.written.UnixNano() > u.before.Written
 	return head.hole, isSameLog && !isOlderCopy && (!compressed || writtenSinceLastRun)
 }
 
-func (n *News) readFrom(f logFile, file *os.File, head fileHead, start int64) error {
+func (u *News) readFrom(f logFile, file *os.File, head fileHead, start int64) error {
 	size, err := file.Seek(0, io.SeekEnd)
 	if err != nil {
 		return err
 	}
-	if n.First {
+	if u.First {
 		start = max(start, size-initialTailBytes)
 	}
-	return n.parse(f, io.NewSectionReader(file, start, max(size-start, 0)), head, start)
+	return u.parse(f, io.NewSectionReader(file, start, max(size-start, 0)), head, start)
 }
 
 // parse adds the entries in content, which begins at the file offset start, and advances the cursor.
-func (n *News) parse(f logFile, content io.Reader, head fileHead, start int64) error {
-	p := &debugParser{names: &n.Names, listedAfter: map[uint32]int{}}
+func (u *News) parse(f logFile, content io.Reader, head fileHead, start int64) error {
+	p := &debugParser{names: &u.Names, listedAfter: map[uint32]int{}}
 	end := start
 	lines := 0
 	var starts []int64
 	err := eachLine(content, false, func(raw string, read int64) error {
-		if !p.parseLine(raw) && !n.First {
-			n.Unreadable.add(f.name, "at byte", end, raw)
+		if !p.parseLine(raw) && !u.First {
+			u.Unreadable.add(f.name, "at byte", end, raw)
 		}
 		if len(p.entries) > len(starts) {
 			starts = append(starts, end)
@@ -232,32 +232,32 @@ func (n *News) parse(f logFile, content io.Reader, head fileHead, start int64) e
 	if err != nil {
 		return err
 	}
-	if n.First && lines > 0 && p.recognised == 0 {
+	if u.First && lines > 0 && p.recognised == 0 {
 		firstLine, _, _ := bytes.Cut(head.text, []byte("\n"))
 		return notALogError(f.name, string(bytes.TrimSpace(firstLine)))
 	}
 	for _, e := range p.entries {
 		if e.Kind == Out {
-			n.after.addDaemon(n.Features[e.Feature].Daemon)
+			u.after.addDaemon(u.Features[e.Feature].Daemon)
 		}
 	}
-	n.after = n.after.withOffset(head, end)
-	if !n.First && len(p.entries) > 0 {
+	u.after = u.after.withOffset(head, end)
+	if !u.First && len(p.entries) > 0 {
 		p.finish(f.written)
-		n.assignTimes(p.entries, f.written)
-		n.Entries = append(n.Entries, p.entries...)
-		n.lineOffsets = append(n.lineOffsets, starts...)
+		u.assignTimes(p.entries, f.written)
+		u.Entries = append(u.Entries, p.entries...)
+		u.lineOffsets = append(u.lineOffsets, starts...)
 	}
-	n.segments = append(n.segments, segment{head, end, len(n.Entries)})
+	u.segments = append(u.segments, segment{head, end, len(u.Entries)})
 	return nil
 }
 
 // assignTimes shifts the entries so that the last one has the file's modification time. This needs neither a date
 // in the log nor the server's time zone.
-func (n *News) assignTimes(entries []Entry, written time.Time) {
-	if written.UnixNano() == n.before.Written || written.After(n.now) {
+func (u *News) assignTimes(entries []Entry, written time.Time) {
+	if written.UnixNano() == u.before.Written || written.After(u.now) {
 		// Windows doesn't always update the time of a file that stays open.
-		written = n.now
+		written = u.now
 	}
 	normaliseTimes(entries, nil)
 	shiftTimes(entries, written.Unix()-entries[len(entries)-1].At)

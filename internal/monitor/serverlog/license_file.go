@@ -141,7 +141,8 @@ func (license licenseLine) supersedes() []string {
 
 // sharing returns nil if the rule depends only on details that a log doesn't have, such as the display.
 func (license licenseLine) sharing() *Sharing {
-	rule := strings.ToUpper(cmp.Or(license.options["SUITE_DUP_GROUP"], license.options["DUP_GROUP"], license.options["SHARE"], "NONE"))
+	options := license.options
+	rule := strings.ToUpper(cmp.Or(options["SUITE_DUP_GROUP"], options["DUP_GROUP"], options["SHARE"], "NONE"))
 	letters, limit, _ := strings.Cut(rule, ":")
 	s := &Sharing{
 		Shared: letters != "NONE", Limit: uint64(parseSeats(limit)),

@@ -197,7 +197,8 @@ func (l *line) cutFeature(text string) (feature, rest string) {
 	return strings.Trim(feature, `"`), rest
 }
 
-// seatsIn finds "(4 licenses)" in a text. For "(4->6 licenses)" it returns the difference. It returns 0 if there is none.
+// seatsIn finds "(4 licenses)" in a text. For "(4->6 licenses)" it returns the difference. It returns 0 if there is
+// none.
 func seatsIn(text string) int {
 	for {
 		before, after, found := strings.Cut(text, " license")

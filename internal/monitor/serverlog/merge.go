@@ -17,8 +17,8 @@ const maxSilence = 4 * day
 // maxTimestampGap replaces maxSilence between the files of a server that writes a TIMESTAMP line every six hours.
 const maxTimestampGap = day / 2
 
-// splitAtGaps cuts a file's entries into pieces without a gap, in which time doesn't go back by much. A file has several
-// if the server was down for long, or if somebody joined files that overlap or are out of order.
+// splitAtGaps cuts a file's entries into pieces without a gap, in which time doesn't go back by much. A file has
+// several if the server was down for long, or if somebody joined files that overlap or are out of order.
 func splitAtGaps(entries []Entry) (pieces [][]Entry) {
 	start := 0        // of the current piece
 	afterSilence := 0 // the entry after a long silence that no request has followed yet, or 0
@@ -63,7 +63,8 @@ func normaliseTimes(piece []Entry, zone *time.Location) {
 		at := piece[i].At
 		if zone != nil {
 			local := time.Unix(at, 0).UTC()
-			at = time.Date(local.Year(), local.Month(), local.Day(), local.Hour(), local.Minute(), local.Second(), 0, zone).Unix()
+			at = time.Date(local.Year(), local.Month(), local.Day(),
+				local.Hour(), local.Minute(), local.Second(), 0, zone).Unix()
 		}
 		latest = max(latest, at)
 		piece[i].At = latest

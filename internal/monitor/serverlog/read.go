@@ -21,7 +21,13 @@ type limits struct {
 	lines, holders, features, licenseBytes int
 }
 
-var defaultLimits = limits{bytes: 4 << 30, lines: 20_000_000, holders: 1_000_000, features: 20_000, licenseBytes: 8 << 20}
+var defaultLimits = limits{
+	bytes:        4 << 30,
+	lines:        20_000_000,
+	holders:      1_000_000,
+	features:     20_000,
+	licenseBytes: 8 << 20,
+}
 
 // ErrTooLarge means that the files together exceed a limit.
 var ErrTooLarge = errors.New("the input is too large for one report")

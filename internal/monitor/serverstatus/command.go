@@ -10,8 +10,8 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// Basic reduces an observation to the fields that release 0.4.0 knows. It omits ignored features, so their pools
-// become stale.
+// Basic reduces an observation to the fields that release 0.4.0 knows. It omits ignored features, so
+// their pools become stale.
 func Basic(x apiv1.Observation) apiv1.Observation {
 	basic := apiv1.Observation{Server: x.Server, ValidFor: x.ValidFor, From: x.From, Before: x.Before}
 	for _, f := range x.Features {
@@ -67,7 +67,12 @@ func eventToProto(e apiv1.LogEvent) *fsmpb.LogEvent {
 // holderToProto normalises a holder's names like those of a checkout, so that the state machine can compare them
 // (rule N1).
 func holderToProto(h apiv1.ObservedHolder) *fsmpb.ObservedLine {
-	x := &fsmpb.ObservedLine{Key: hashOf(h.User, h.Client, h.Rest, h.Mark), Seats: h.Seats, User: names.Person(h.User), Client: h.Client}
+	x := &fsmpb.ObservedLine{
+		Key:    hashOf(h.User, h.Client, h.Rest, h.Mark),
+		Seats:  h.Seats,
+		User:   names.Person(h.User),
+		Client: h.Client,
+	}
 	// Words has the text after the user, which may continue a name with spaces. It ends at the first slash, because
 	// no user or host has one, and most displays do.
 	rest, _, _ := strings.Cut(h.Rest, "/")

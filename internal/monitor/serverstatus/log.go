@@ -13,20 +13,20 @@ import (
 
 // Logs converts the new entries of a server's debug log to batches of events, each of which fits into one request
 // to the cluster. There is always at least one batch, and they must be sent in order.
-func (s Status) Logs(server string, news *serverlog.News) []*apiv1.ObservedLog {
+func (s Status) Logs(server string, update *serverlog.News) []*apiv1.ObservedLog {
 	// Each event counts as at least eventBytes, which keeps a batch within monitoring.MaxLogEvents.
 	const eventBytes = logBytes/monitoring.MaxLogEvents + 1
 	const bytesPerLog = logBytes - 2*monitoring.MaxLogCursor
-	products := s.productsOf(server, news.Features)
-	log := &apiv1.ObservedLog{From: news.From}
+	products := s.productsOf(server, update.Features)
+	log := &apiv1.ObservedLog{From: update.From}
 	bytesLeft := bytesPerLog
 	logs := []*apiv1.ObservedLog{log}
-	for i, e := range news.Entries {
+	for i, e := range update.Entries {
 		kind := e.Kind.Name()
 		if kind == "" || products[e.Feature] == "" {
 			continue
 		}
-		holder := news.Holders[e.Holder]
+		holder := update.Holders[e.Holder]
 		x := apiv1.LogEvent{
 			Feature: products[e.Feature], Kind: kind, At: time.Unix(max(e.At, 1), 0).UTC(), Seats: uint64(e.Seats),
 			User: userName(holder.User), Client: machineName(holder.Host),
@@ -35,7 +35,7 @@ func (s Status) Logs(server string, news *serverlog.News) []*apiv1.ObservedLog {
 		// The event must fit both as protobuf and as JSON, for which the limit is twice as high.
 		size := max(eventToProto(x).SizeVT()+frameBytes, len(text)/2+1, eventBytes)
 		if size > bytesLeft {
-			log.To = news.CursorBefore(i)
+			log.To = update.CursorBefore(i)
 			log = &apiv1.ObservedLog{From: log.To}
 			bytesLeft = bytesPerLog
 			logs = append(logs, log)
@@ -43,7 +43,7 @@ func (s Status) Logs(server string, news *serverlog.News) []*apiv1.ObservedLog {
 		log.Events = append(log.Events, x)
 		bytesLeft -= size
 	}
-	log.To = news.CursorBefore(len(news.Entries))
+	log.To = update.CursorBefore(len(update.Entries))
 	return logs
 }
 

@@ -146,7 +146,8 @@ func (s Status) nameFeatures(o Options) (list []namedFeature, skipped []Skipped)
 func (f namedFeature) whySkipped(server string, sameName int) string {
 	switch {
 	case len(seats.MonitoredPoolName(server, f.product)) > monitoring.MaxWatchedName:
-		return fmt.Sprintf("its pool name would be longer than %d characters; use a shorter NAME", monitoring.MaxWatchedName)
+		return fmt.Sprintf("its pool name would be longer than %d characters; use a shorter NAME",
+			monitoring.MaxWatchedName)
 	case signed.CheckName("name", f.product) != nil:
 		return "its name doesn't start with a letter or a digit"
 	case sameName > 1 && (f.product != f.Name || f.Qualified):

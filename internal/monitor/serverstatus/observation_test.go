@@ -26,7 +26,10 @@ func TestNamesOfFeatures(t *testing.T) {
 	for _, x := range skipped {
 		left = append(left, x.Name)
 	}
-	if got, want := fmt.Sprint(kept, left), "[a_b map_edit "+longest[7:]+"-295f53 "+longest+"] [a/b c/d c+d _e none]"; got != want {
+	if got, want := fmt.Sprint(
+		kept,
+		left,
+	), "[a_b map_edit "+longest[7:]+"-295f53 "+longest+"] [a/b c/d c+d _e none]"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
@@ -41,7 +44,15 @@ func TestPartsFit(t *testing.T) {
 		for i := range tt.features {
 			f := serverstatus.Feature{Name: fmt.Sprint("f", i), Issued: 1e9, InUse: 1e9}
 			for range tt.lines {
-				f.Lines = append(f.Lines, serverstatus.HolderLine{User: tt.user, Machine: tt.user, RawHolder: strings.Repeat(tt.user+" ", 3), Seats: 1})
+				f.Lines = append(
+					f.Lines,
+					serverstatus.HolderLine{
+						User:      tt.user,
+						Machine:   tt.user,
+						RawHolder: strings.Repeat(tt.user+" ", 3),
+						Seats:     1,
+					},
+				)
 			}
 			status.Features = append(status.Features, f)
 		}

@@ -114,7 +114,8 @@ func (p *parser) parsePoolLine(v *vendor, line string) bool {
 	if m := rlmProduct().FindStringSubmatch(line); m != nil {
 		v.pendingProduct = v.products[m[1]]
 		if v.pendingProduct == nil {
-			v.pendingProduct = &product{entry: entry{Feature: Feature{Name: m[1], Daemons: strings.Fields(v.name)}, host: v.host}}
+			feature := Feature{Name: m[1], Daemons: strings.Fields(v.name)}
+			v.pendingProduct = &product{entry: entry{Feature: feature, host: v.host}}
 			v.products[m[1]] = v.pendingProduct
 			p.entries = append(p.entries, &v.pendingProduct.entry)
 		}

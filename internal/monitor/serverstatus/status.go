@@ -180,8 +180,8 @@ func (p *parser) noFeaturesError() error {
 		quote(p.firstLine), statusCommands)
 }
 
-// normaliseLine gives a line's words with single spaces. Each word is decoded alone, since clients send names in their own
-// encodings, and a scrambled display must not change how anything else is read.
+// normaliseLine gives a line's words with single spaces. Each word is decoded alone, since clients send names in
+// their own encodings, and a scrambled display must not change how anything else is read.
 func normaliseLine(raw string) string {
 	words := strings.FieldsFunc(raw[:min(len(raw), maxLine)], func(r rune) bool {
 		return unicode.IsSpace(r) || unicode.IsControl(r)
