@@ -19,7 +19,11 @@ func TestMeasuringAllocatesNothing(t *testing.T) {
 		"a refused request":   func() { m.Refused("rate_address") },
 		"a command":           func() { m.Decided("checkout", "ok"); m.Propose.Observe(.001) },
 		"a fault":             func() { m.GaveUp("overloaded") },
-		"a batch":             func() { m.Entry.Observe(3); m.EntryBytes.Observe(900); m.QueueWait.Observe(.1) },
+		"a batch": func() {
+			m.Entry.Observe(3)
+			m.EntryBytes.Observe(900)
+			m.QueueWait.Observe(.1)
+		},
 		"Raft's own":          func() { m.Sink.AddSample(commit, 1.5) },
 		"Raft's with a label": func() { m.Sink.AddSampleWithLabels(sample, 1.5, labels) },
 		"what is dropped":     func() { m.Sink.AddSample(labelled, 1) },

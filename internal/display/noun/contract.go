@@ -173,7 +173,11 @@ func Waiting(c contract) []apiv1.NextRevision {
 // Grants says how many seats and named users a contract has.
 func Grants(c contract) (list []string) {
 	for _, x := range ContractProductsOf(c) {
-		list = append(list, humanize.JoinNonEmpty(" of ", countIfAny(x.Quantity, "seat"), x.Name))
+		grant := x.Name
+		if x.Quantity > 0 {
+			grant = humanize.Plural(x.Quantity, "seat") + " of " + x.Name
+		}
+		list = append(list, grant)
 	}
 	for _, a := range ContractAreasOf(c, nil) {
 		list = append(list, humanize.Plural(a.Max, "user")+" in "+a.Name)
