@@ -26,7 +26,7 @@ func (n *Node) ID() string { return n.core.Options.ID }
 
 // SetMaxClockSkew changes how far this node's clock may differ from the others (rule D3). It is
 // safe for concurrent use.
-func (n *Node) SetMaxClockSkew(most time.Duration) { n.core.Clock.SetLimit(most) }
+func (n *Node) SetMaxClockSkew(limit time.Duration) { n.core.Clock.SetLimit(limit) }
 
 // Pacer returns the pacer that makes long jobs yield to this node's writes.
 func (n *Node) Pacer() *pace.Pacer { return n.core.Pacer() }
@@ -46,29 +46,29 @@ func (n *Node) Read(ctx context.Context, r Read) (*fsm.View, time.Duration, erro
 }
 
 // Anchor returns the name under which this node anchors leases, for fsmpb.Command (rule S1).
-func (n *Node) Anchor() string { return n.rideout.Name() }
+func (n *Node) Anchor() string { return n.grace.HomeNodeName() }
 
 // Extend answers a renewal that could not be committed, from this node's own state (rule S2).
 func (n *Node) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome { return n.standby.Extend(renewal) }
 
 // MayResume reports whether this node can be sure that it has not given up a lease before a restart (rule S7).
-func (n *Node) MayResume(lease uint64) bool { return n.rideout.Anchor.MayResume(lease) }
+func (n *Node) MayResume(lease uint64) bool { return n.grace.HomeNode.MayResume(lease) }
 
 // GrantedStandby returns the standby leases that this node has granted, but not yet reported.
 func (n *Node) GrantedStandby() []uint64 { return n.standby.Granted() }
 
 // GrantStandby answers a checkout with a standby seat while this node is isolated (rule S10).
-func (n *Node) GrantStandby(origin *fsmpb.Command, ask *fsmpb.Checkout) (o *fsmpb.Outcome, handle string) {
-	return n.standby.Grant(origin, ask)
+func (n *Node) GrantStandby(origin *fsmpb.Command, checkout *fsmpb.Checkout) (o *fsmpb.Outcome, handle string) {
+	return n.standby.Grant(origin, checkout)
 }
 
 // AnchorAnswers reports whether the node behind an anchor's name answers this one.
-func (n *Node) AnchorAnswers(ctx context.Context, anchor string) bool {
-	return n.rideout.Answers(ctx, anchor)
+func (n *Node) AnchorAnswers(ctx context.Context, homeNode string) bool {
+	return n.grace.IsReachable(ctx, homeNode)
 }
 
 // Riding returns the sites whose seats are in the partition grace period, as far as this node knows.
-func (n *Node) Riding() (sites []rideout.Site, here bool) { return n.rideout.Riding() }
+func (n *Node) Riding() (sites []rideout.Site, here bool) { return n.grace.SitesInGracePeriod() }
 
 // Propose is like ProposeFor, with the node itself as the principal.
 func (n *Node) Propose(ctx context.Context, c *fsmpb.Command) (*fsmpb.Outcome, error) {
@@ -87,7 +87,9 @@ func (n *Node) ProposePatiently(ctx context.Context, p roles.Principal, c *fsmpb
 }
 
 // Note proposes a command on the node's own behalf.
-func (n *Node) Note(ctx context.Context, body *fsmpb.Body) error { return n.writer.Note(ctx, body) }
+func (n *Node) Note(ctx context.Context, body *fsmpb.Body) error {
+	return n.writer.ProposeBody(ctx, body)
+}
 
 // GossipKeys asks all members which gossip keys they have.
 func (n *Node) GossipKeys(ctx context.Context) ([]keys.MemberKeys, error) {
@@ -95,8 +97,8 @@ func (n *Node) GossipKeys(ctx context.Context) ([]keys.MemberKeys, error) {
 }
 
 // RotateGossipKey asks the leader to switch all members to a new gossip key and drop the old one.
-func (n *Node) RotateGossipKey(ctx context.Context, who roles.Principal) (keys.GossipKey, error) {
-	return n.keys.RotateGossipKey(ctx, who)
+func (n *Node) RotateGossipKey(ctx context.Context, principal roles.Principal) (keys.GossipKey, error) {
+	return n.keys.RotateGossipKey(ctx, principal)
 }
 
 // RotateSigningKey asks the leader to switch the cluster to a new signing key.
@@ -140,32 +142,32 @@ func (n *Node) SignLicenseKey(k *signed.LicenseKey) (string, error) {
 
 // Replace lets an empty node join with the id of a current or former member, within the next 30
 // seconds.
-func (n *Node) Replace(ctx context.Context, id string, who roles.Principal) error {
-	return n.members.Replace(ctx, id, who)
+func (n *Node) Replace(ctx context.Context, id string, principal roles.Principal) error {
+	return n.members.Replace(ctx, id, principal)
 }
 
 // SignJoinToken returns a token that lets the node with this id join for a limited time.
-func (n *Node) SignJoinToken(node string, lasts time.Duration) (token string, expiry time.Time, err error) {
-	return n.members.SignJoinToken(node, lasts)
+func (n *Node) SignJoinToken(node string, lifetime time.Duration) (token string, expiry time.Time, err error) {
+	return n.members.SignJoinToken(node, lifetime)
 }
 
 // Members lists the members, and probes each for its status.
 func (n *Node) Members(ctx context.Context) ([]Member, error) { return n.members.Members(ctx) }
 
 // Remove asks the leader to remove a member.
-func (n *Node) Remove(ctx context.Context, id string, who roles.Principal) error {
-	return n.members.Remove(ctx, id, who)
+func (n *Node) Remove(ctx context.Context, id string, principal roles.Principal) error {
+	return n.members.Remove(ctx, id, principal)
 }
 
 // Transfer hands leadership to a voter.
-func (n *Node) Transfer(ctx context.Context, id string, who roles.Principal) error {
-	return n.members.Transfer(ctx, id, who)
+func (n *Node) Transfer(ctx context.Context, id string, principal roles.Principal) error {
+	return n.members.Transfer(ctx, id, principal)
 }
 
 // Leave removes this node from the cluster, and marks its data directory so that it can't rejoin by
 // mistake.
-func (n *Node) Leave(ctx context.Context, who roles.Principal) error {
-	return n.members.Leave(ctx, who)
+func (n *Node) Leave(ctx context.Context, principal roles.Principal) error {
+	return n.members.Leave(ctx, principal)
 }
 
 // Backup writes a backup of a view, signed with the cluster's key.
@@ -180,7 +182,7 @@ func (n *Node) Restore(ctx context.Context, source io.Reader, r Restore) (*Resto
 
 // Trail returns up to limit audit rows that follow row number after.
 func (n *Node) Trail(ctx context.Context, v *fsm.View, after uint64, limit int) ([]*trail.Write, error) {
-	return n.archive.Keeper.Rows(ctx, v, after, limit)
+	return n.archive.Keeper.Entries(ctx, v, after, limit)
 }
 
 // History waits until the audit files hold all rows of a view, and returns their directory.

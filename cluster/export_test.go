@@ -78,7 +78,7 @@ func (n *Node) CloseStore() error { return n.core.Store.Close() }
 
 // RemoveSilent asks the leader to remove a member, as autopilot does for one that seems dead.
 func (n *Node) RemoveSilent(id string) {
-	m, _ := n.core.Server(id)
+	m, _ := n.core.FindMember(id)
 	n.members.Pilot.RemoveFailedServer(&autopilot.Server{ID: m.ID, Address: m.Address})
 }
 
@@ -89,14 +89,14 @@ func (n *Node) Handed(change raft.Future) error { return n.members.AwaitTransfer
 // given command kinds and features, and to read snapshots only up to the given version.
 func (n *Node) Announce(without []int32, names []string, snapshot uint32) {
 	own := olderBuild(without, snapshot)
-	own.Features = slices.DeleteFunc(feature.Own("").Features, func(hash uint32) bool {
+	own.Features = slices.DeleteFunc(feature.OwnAnnouncement("").Features, func(hash uint32) bool {
 		return slices.ContainsFunc(names, func(name string) bool { return feature.Hash(name) == hash })
 	})
 	n.upgrade.Features.Announce(own)
 }
 
 // VersionOf returns the version that the feature gate assumes for another node.
-func (n *Node) VersionOf(id string) string { return n.upgrade.Features.Of(id).Version }
+func (n *Node) VersionOf(id string) string { return n.upgrade.Features.Announcement(id).Version }
 
 // olderBuild returns an announcement of all command kinds except those in without.
 func olderBuild(without []int32, snapshot uint32) feature.Announcement {
@@ -106,7 +106,7 @@ func olderBuild(without []int32, snapshot uint32) feature.Announcement {
 
 // AdoptRulesIfDue immediately runs the check that the leader does every second.
 func (n *Node) AdoptRulesIfDue() error {
-	term := n.core.LeadsTerm.Load()
+	term := n.core.LeaderTerm.Load()
 	if term == 0 {
 		return failure.Errorf(failure.NotLeader, "This node is not the leader.")
 	}
@@ -116,7 +116,7 @@ func (n *Node) AdoptRulesIfDue() error {
 
 // CountsRulesWait returns an error until this process has added to the wait for new rules.
 func (n *Node) CountsRulesWait() error {
-	if n.timekeeper.Stopwatches.Read().Known <= n.timekeeper.Stopwatches.Earlier.Known {
+	if n.timekeeper.Stopwatches.Read().RulesKnown <= n.timekeeper.Stopwatches.Earlier.RulesKnown {
 		return failure.Errorf(failure.NotReady, "The stopwatch stands still.")
 	}
 	return nil
@@ -124,19 +124,21 @@ func (n *Node) CountsRulesWait() error {
 
 // CountsDoubt returns an error until the node counts how long a jump has been held back.
 func (n *Node) CountsDoubt() error {
-	if n.timekeeper.Stopwatches.Read().Doubted == 0 {
+	if n.timekeeper.Stopwatches.Read().JumpHeld == 0 {
 		return failure.Errorf(failure.NotReady, "The stopwatch stands still.")
 	}
 	return nil
 }
 
 // SavedRulesWait returns how much of the wait for new rules is saved in a data directory.
-func SavedRulesWait(dir string) time.Duration { return timekeeper.OpenStopwatches(dir).Read().Known }
+func SavedRulesWait(dir string) time.Duration {
+	return timekeeper.OpenStopwatches(dir).Read().RulesKnown
+}
 
 // Hear makes the node believe that a member knows all command kinds except these.
 func (n *Node) Hear(id string, without []int32) {
-	a := olderBuild(without, feature.FoundingSnapshot)
-	if err := n.upgrade.Features.Hear(id, a, func(string) bool { return true }); err != nil {
+	a := olderBuild(without, feature.BaselineSnapshot)
+	if err := n.upgrade.Features.Record(id, a, func(string) bool { return true }); err != nil {
 		panic(err)
 	}
 }
@@ -161,7 +163,7 @@ func (n *Node) Confirm(ctx context.Context, term uint64) error {
 
 // SentBy and PrincipalProto convert principals to and from their form between nodes.
 var (
-	SentBy         = rights.SentBy
+	SentBy         = rights.ForwardedPrincipal
 	PrincipalProto = rights.PrincipalProto
 )
 
@@ -181,7 +183,7 @@ func (n *Node) SigningKeys() []string { return n.core.Identity.SigningKeys().IDs
 func (n *Node) KnowsAll() bool { return n.upgrade.Gate() == nil }
 
 // Bars reports whether this node knows that another was removed.
-func (n *Node) Bars(node string) bool { return n.core.Identity.Barred(node) }
+func (n *Node) Bars(node string) bool { return n.core.Identity.IsExcluded(node) }
 
 // Diverge changes an idle node's state, as a bug or faulty memory would.
 func (n *Node) Diverge() { n.core.Replica.Diverge() }

@@ -8,35 +8,35 @@ import (
 
 // Sample returns the node's current values for a metrics scrape. It is safe for concurrent use.
 func (n *Node) Sample() metrics.Sample {
-	s := n.Status()
-	v := n.Vitals()
+	status := n.Status()
+	vitals := n.Vitals()
 	sample := metrics.Sample{
-		Version: s.Version, Ready: s.Fault == nil, Leads: v.Leads, LeaderKnown: s.Leader != "", Voter: s.Voter,
-		ContactAge: s.Age, Voters: v.Voters, Nonvoters: v.Nonvoters, ClockBelieved: v.ClockFault == nil, ClockLimit: v.ClockLimit,
-		Term: s.Term, LastIndex: s.LastIndex, CommitIndex: s.CommitIndex, Snapshot: metrics.Snapshot(v.Snapshot),
-		Proposals: v.Proposals, Forwards: v.Forwards, Reads: v.Reads, QueueLimit: s.QueueLimit, TimeAhead: s.TimeAhead,
-		DiskFree: v.Disk.Free, DiskSize: v.Disk.Size, TrailLast: v.TrailLast, View: s.View,
+		Version: status.Version, Ready: status.Fault == nil, Leads: vitals.Leads, LeaderKnown: status.Leader != "", Voter: status.Voter,
+		ContactAge: status.Age, Voters: vitals.Voters, Nonvoters: vitals.Nonvoters, ClockBelieved: vitals.ClockFault == nil, ClockLimit: vitals.ClockLimit,
+		Term: status.Term, LastIndex: status.LastIndex, CommitIndex: status.CommitIndex, Snapshot: metrics.Snapshot(vitals.Snapshot),
+		Proposals: vitals.Proposals, Forwards: vitals.Forwards, Reads: vitals.Reads, QueueLimit: status.QueueLimit, TimeAhead: status.TimeAhead,
+		DiskFree: vitals.Disk.Free, DiskSize: vitals.Disk.Size, TrailLast: vitals.TrailLast, View: status.View,
 		Store: metrics.Store{
-			FileBytes: v.StoreBytes, FreePages: v.Store.FreePageN, PendingPages: v.Store.PendingPageN,
-			FreeBytes: v.Store.FreeAlloc, FreelistBytes: v.Store.FreelistInuse, OpenReads: v.Store.OpenTxN,
-			Writes: v.Store.TxStats.GetWrite(), WriteTime: v.Store.TxStats.GetWriteTime(),
-			SpillTime: v.Store.TxStats.GetSpillTime(), RebalanceTime: v.Store.TxStats.GetRebalanceTime(),
+			FileBytes: vitals.StoreBytes, FreePages: vitals.Store.FreePageN, PendingPages: vitals.Store.PendingPageN,
+			FreeBytes: vitals.Store.FreeAlloc, FreelistBytes: vitals.Store.FreelistInuse, OpenReads: vitals.Store.OpenTxN,
+			Writes: vitals.Store.TxStats.GetWrite(), WriteTime: vitals.Store.TxStats.GetWriteTime(),
+			SpillTime: vitals.Store.TxStats.GetSpillTime(), RebalanceTime: vitals.Store.TxStats.GetRebalanceTime(),
 		},
-		Certificates: map[string]time.Time{"node": v.CertificateEnds},
+		Certificates: map[string]time.Time{"node": vitals.CertificateEnds},
 		GraceLeft:    map[string]time.Duration{},
 	}
-	if v.Reach != nil {
-		sample.TrailReach = v.Reach.Expected
-		sample.TrailWanted = v.Reach.Wanted
+	if vitals.Reach != nil {
+		sample.TrailReach = vitals.Reach.Expected
+		sample.TrailWanted = vitals.Reach.Wanted
 	}
-	sites, _ := n.rideout.Riding()
-	for _, x := range sites {
-		sample.RidingSeats += x.Seats
-		if x.FirstLossMs != 0 {
-			sample.GraceLeft[x.Site] = max(0, time.UnixMilli(x.FirstLossMs).Sub(n.Wall()))
+	sites, _ := n.grace.SitesInGracePeriod()
+	for _, site := range sites {
+		sample.RidingSeats += site.Seats
+		if site.FirstLossMs != 0 {
+			sample.GraceLeft[site.Site] = max(0, time.UnixMilli(site.FirstLossMs).Sub(n.Wall()))
 		}
 	}
-	for _, p := range v.Peers {
+	for _, p := range vitals.Peers {
 		sample.Peers = append(sample.Peers, metrics.Peer(p))
 	}
 	return sample

@@ -45,9 +45,9 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// callWorkers is how many goroutines stay to serve other nodes' calls. A new one for each call
+// rpcWorkers is how many goroutines stay to serve other nodes' calls. A new one for each call
 // would have to grow its stack. Further calls still get their own.
-const callWorkers = 4
+const rpcWorkers = 4
 
 // Node is a running node. Its methods are safe for concurrent use.
 type Node struct {
@@ -57,7 +57,7 @@ type Node struct {
 	guard      *guard.Guard
 	rights     *rights.Checker
 	reader     *reader.Reader
-	rideout    *rideout.Rideout
+	grace      *rideout.Extender
 	writer     *writer.Writer
 	standby    *standby.Keeper
 	keys       *keys.Keys
@@ -68,17 +68,17 @@ type Node struct {
 	watch      *watch.Watcher
 	endpoints  *watch.Endpoints
 
-	// libraries holds the loggers for Raft and gossip.
-	libraries []hclog.Logger
-	rpc       *grpc.Server
-	running   sync.WaitGroup
+	// libraryLogs holds the loggers for Raft and gossip.
+	libraryLogs []hclog.Logger
+	rpc         *grpc.Server
+	running     sync.WaitGroup
 }
 
 // Start starts a node. It returns once the node is running, which may be before it belongs to a
 // cluster. See Ready.
 func Start(o Options) (*Node, error) {
 	n := newNode(o)
-	err := raftstore.Advise(n.open())
+	err := raftstore.WithRemedy(n.open())
 	if err == nil && o.Gossip != nil {
 		err = n.openGossip()
 	}
@@ -92,22 +92,22 @@ func Start(o Options) (*Node, error) {
 
 // newNode connects the parts of a node. It opens and starts nothing.
 func newNode(o Options) *Node {
-	n := &Node{libraries: []hclog.Logger{o.Log.Named("raft"), o.Log.Named("gossip")}}
+	n := &Node{libraryLogs: []hclog.Logger{o.Log.Named("raft"), o.Log.Named("gossip")}}
 	n.core = core.New(o)
 	n.upgrade = upgrade.New(n.core)
 	n.timekeeper = timekeeper.New(n.core, n.upgrade)
-	n.core.Clock.Doubts = n.timekeeper.Doubts
+	n.core.Clock.HoldsJumpBack = n.timekeeper.HoldsJumpBack
 	n.guard = guard.New(n.core, n.upgrade)
 	n.rights = rights.New(n.core, n.timekeeper)
 	n.reader = reader.New(n.core, n.guard)
-	n.rideout = rideout.New(n.core, n.timekeeper, n.guard)
-	n.writer = writer.New(n.core, n.upgrade, n.timekeeper, n.guard, n.rights, n.rideout)
-	n.standby = standby.New(n.core, n.timekeeper, n.rideout, n.writer)
+	n.grace = rideout.New(n.core, n.timekeeper, n.guard)
+	n.writer = writer.New(n.core, n.upgrade, n.timekeeper, n.guard, n.rights, n.grace)
+	n.standby = standby.New(n.core, n.timekeeper, n.grace, n.writer)
 	n.keys = keys.New(n.core, n.upgrade, n.guard, n.rights, n.writer)
 	n.members = members.New(n.core, n.upgrade, n.guard, n.rights, n.keys)
 	n.joining = joining.New(n.core, n.guard)
 	n.archive = archive.New(n.core, n.upgrade, n.timekeeper, n.writer, n.keys)
-	n.term = term.New(n.core, n.upgrade, n.timekeeper, n.rideout, n.writer, n.keys, n.members)
+	n.term = term.New(n.core, n.upgrade, n.timekeeper, n.grace, n.writer, n.keys, n.members)
 	n.watch = watch.New(n.core, n.guard, n.members, n.joining)
 	n.endpoints = watch.NewEndpoints(n.core)
 	return n
@@ -143,15 +143,15 @@ func (n *Node) open() error {
 	r.Trail = n.archive.Keeper
 	r.SnapshotDir = filepath.Join(o.DataDir, raftstore.SnapshotDir)
 	r.Metrics = n.core.Metrics
-	r.Readable = n.upgrade.SnapshotReadable
-	r.Members = n.guard.NoteMembers
-	r.Counts = &recount.Checker{Log: n.core.Log, Pacer: n.core.Pacer(), Found: n.core.Metrics.Miscounts.Inc}
+	r.CheckSnapshotFormat = n.upgrade.CheckSnapshotFormat
+	r.OnConfiguration = n.guard.RecordMembers
+	r.Counts = &recount.Checker{Log: n.core.Log, Pacer: n.core.Pacer(), OnMiscount: n.core.Metrics.Miscounts.Inc}
 	n.core.Peers = peers.New(o.Certificates, n.core.Refusals, n.core.Locate, n.core.Clock.Steady)
-	n.core.Peers.Heard, n.core.Peers.Dial, n.core.Peers.Identity = n.watch.Hear, o.Dial, n.core.Identity
+	n.core.Peers.OnProbe, n.core.Peers.Dial, n.core.Peers.Identity = n.watch.HandleProbe, o.Dial, n.core.Identity
 	if err := n.openRaft(); err != nil {
 		return err
 	}
-	return n.rideout.OpenAnchor()
+	return n.grace.Open()
 }
 
 func (n *Node) openGossip() error {
@@ -160,21 +160,21 @@ func (n *Node) openGossip() error {
 	if err != nil {
 		return err
 	}
-	n.core.Gossip, err = gossip.Start(gossip.Self{ID: o.ID, Site: o.Site, Address: o.Advertise}, *o.Gossip, n.keys.Keyring, n.libraries[1])
+	n.core.Gossip, err = gossip.Start(gossip.Self{ID: o.ID, Site: o.Site, Address: o.Advertise}, *o.Gossip, n.keys.Keyring, n.libraryLogs[1])
 	return err
 }
 
 func (n *Node) openRaft() error {
 	o := n.core.Options
-	log := raftnet.NewLogger(n.libraries[0])
+	log := raftnet.NewLogger(n.libraryLogs[0])
 	var err error
 	if n.core.Snapshots, err = raftstore.OpenSnapshots(o.DataDir, log, n.core.Fail); err != nil {
 		return err
 	}
-	if err := n.joining.ResumeFounding(); err != nil {
+	if err := n.joining.ResetInterruptedBootstrap(); err != nil {
 		return fmt.Errorf("raft in %s: %w", o.DataDir, err)
 	}
-	if err := n.guard.RefuseOlderData(); err != nil {
+	if err := n.guard.CheckDataIsCurrent(); err != nil {
 		return err
 	}
 	storage, err := raftstore.Prepare(n.core.Store, n.core.Snapshots)
@@ -188,24 +188,24 @@ func (n *Node) openRaft() error {
 		Detour: func(address string) string { return n.core.Locate(address).Address },
 	})
 	n.core.Transport = raftnet.New(n.guard.Stream(), log, raftnet.Options{
-		Repeat:  o.HeartbeatTimeout / 10,
-		Stopped: n.core.Stopped,
-		Logs:    n.core.Logs,
-		To:      transport.NodeAddress[raft.ServerID, raft.ServerAddress],
+		Repeat:      o.HeartbeatTimeout / 10,
+		Stopped:     n.core.Stopped,
+		Logs:        n.core.Logs,
+		DialAddress: transport.NodeAddress[raft.ServerID, raft.ServerAddress],
 	})
 	storage.Logs = n.core.Transport.Logs()
-	c := raft.DefaultConfig()
-	c.LocalID = raft.ServerID(o.ID)
-	c.HeartbeatTimeout = o.HeartbeatTimeout
-	c.ElectionTimeout = o.ElectionTimeout
-	c.LeaderLeaseTimeout = o.HeartbeatTimeout / 2
-	c.CommitTimeout = max(raftnet.CommitTimeout, o.HeartbeatTimeout/50)
-	c.SnapshotThreshold = o.SnapshotThreshold
-	c.SnapshotInterval = o.SnapshotInterval
-	c.TrailingLogs = o.TrailingLogs
-	c.Logger = log
-	c.NoLegacyTelemetry = true
-	if n.core.Raft, err = storage.NewRaft(c, n.core.Replica, n.core.Transport); err != nil {
+	config := raft.DefaultConfig()
+	config.LocalID = raft.ServerID(o.ID)
+	config.HeartbeatTimeout = o.HeartbeatTimeout
+	config.ElectionTimeout = o.ElectionTimeout
+	config.LeaderLeaseTimeout = o.HeartbeatTimeout / 2
+	config.CommitTimeout = max(raftnet.CommitTimeout, o.HeartbeatTimeout/50)
+	config.SnapshotThreshold = o.SnapshotThreshold
+	config.SnapshotInterval = o.SnapshotInterval
+	config.TrailingLogs = o.TrailingLogs
+	config.Logger = log
+	config.NoLegacyTelemetry = true
+	if n.core.Raft, err = storage.NewRaft(config, n.core.Replica, n.core.Transport); err != nil {
 		select {
 		case reason := <-n.core.Failed:
 			// Raft also panics on an unwritable disk. Report that cause, because nothing is damaged
@@ -223,7 +223,7 @@ func (n *Node) openRaft() error {
 // run starts the node's background goroutines.
 func (n *Node) run() {
 	o := n.core.Options
-	n.core.Leader = leaderwatch.New(n.core.Ctx, n.core.Raft, 3*(o.HeartbeatTimeout+o.ElectionTimeout), n.core.TellLeader)
+	n.core.Leader = leaderwatch.New(n.core.Ctx, n.core.Raft, 3*(o.HeartbeatTimeout+o.ElectionTimeout), n.core.LogLeaderChange)
 	n.core.Leader.Site = cmp.Or(o.Site, o.ID)
 	n.core.Leader.Links = n.core.Links
 	n.members.ConnectPilot()
@@ -231,32 +231,32 @@ func (n *Node) run() {
 	n.reader.Start()
 	n.rpc = grpc.NewServer(
 		grpc.Creds(transport.ServerCredentials()),
-		grpc.MaxRecvMsgSize(peers.MaxFrame),
-		grpc.UnaryInterceptor(n.guard.AdmitCalls),
-		grpc.NumStreamWorkers(callWorkers),
+		grpc.MaxRecvMsgSize(peers.MaxMessageBytes),
+		grpc.UnaryInterceptor(n.guard.AuthoriseCall),
+		grpc.NumStreamWorkers(rpcWorkers),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second, PermitWithoutStream: true}))
 	clusterpb.RegisterNodeServer(n.rpc, &server{node: n})
-	n.start(func() {
+	n.goBackground(func() {
 		if err := n.rpc.Serve(o.Port.RPC()); err != nil && n.core.Ctx.Err() == nil {
 			n.core.Fail(fmt.Errorf("the node port failed: %w", err))
 		}
 	})
-	n.start(func() { n.core.Leader.Follow(n.core.Ctx) })
-	n.start(n.term.Duties)
-	n.start(n.timekeeper.WatchContact)
-	n.start(n.rideout.WatchAnchor)
-	n.start(n.standby.Run)
-	n.start(n.guard.WatchProgress)
-	n.start(n.reader.WatchLog)
-	n.start(n.members.WatchSpace)
-	n.start(n.archive.KeepHistory)
-	n.start(n.keys.WatchSigningKeys)
-	n.start(n.upgrade.WatchRollback)
-	n.start(n.watchCounts)
-	n.start(n.endpoints.Watch)
-	n.start(n.watch.WatchLinks)
-	n.start(func() {
-		n.joining.Form(n.core.Ctx)
+	n.goBackground(func() { n.core.Leader.Run(n.core.Ctx) })
+	n.goBackground(n.term.Run)
+	n.goBackground(n.timekeeper.WatchContact)
+	n.goBackground(n.grace.SavePeriodically)
+	n.goBackground(n.standby.Run)
+	n.goBackground(n.guard.WatchProgress)
+	n.goBackground(n.reader.WatchLog)
+	n.goBackground(n.members.WatchDiskSpace)
+	n.goBackground(n.archive.MaintainHistory)
+	n.goBackground(n.keys.WatchSigningKeys)
+	n.goBackground(n.upgrade.WatchRollback)
+	n.goBackground(n.watchCounts)
+	n.goBackground(n.endpoints.Watch)
+	n.goBackground(n.watch.WatchLinks)
+	n.goBackground(func() {
+		n.joining.JoinOrCreate(n.core.Ctx)
 		n.watch.WatchMembership()
 	})
 }
@@ -264,7 +264,7 @@ func (n *Node) run() {
 // Endpoints returns the URLs of the members' APIs, and a digest that changes with them.
 func (n *Node) Endpoints() (urls []string, digest string) { return n.endpoints.List() }
 
-func (n *Node) start(f func()) {
+func (n *Node) goBackground(f func()) {
 	n.running.Add(1)
 	go func() {
 		defer n.running.Done()
@@ -274,19 +274,19 @@ func (n *Node) start(f func()) {
 
 // Ready returns an *Error that says why the node can't serve now, or nil.
 func (n *Node) Ready() error {
-	switch unfit := n.guard.Unfit(); {
+	switch unfit := n.guard.CheckCanServe(); {
 	case n.core.Stopping.Load():
 		return failure.Errorf(failure.ShuttingDown, "Node %s is shutting down.", n.core.Options.ID)
 	case unfit != nil:
 		return unfit
-	case !n.core.Formed():
+	case !n.core.HasClusterData():
 		return failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", n.core.Options.ID)
 	case n.core.View().ClusterID() == "":
 		return failure.Errorf(failure.NotReady, "The cluster is not initialised yet.")
 	case n.core.Leader.Address() == "" || n.core.Leader.Outage() > 0:
-		return n.watch.Leaderless()
+		return n.watch.NoLeaderError()
 	}
-	return n.reader.Behind()
+	return n.reader.CheckCaughtUp()
 }
 
 // DryRun returns the outcome that a command would have now, without changing anything (rule K7).
@@ -299,7 +299,7 @@ func (n *Node) DryRun(ctx context.Context, c *fsmpb.Command) (*fsmpb.Outcome, er
 	if err := n.writer.CheckCommand(c); err != nil {
 		return nil, err
 	}
-	if err := n.upgrade.Gate().RefuseEncoded(c); err != nil {
+	if err := n.upgrade.Gate().CheckEncoded(c); err != nil {
 		return nil, err
 	}
 	return n.writer.DryRun(view, c)

@@ -47,75 +47,75 @@ func Recover(o Options) (dropped []string, err error) {
 	for _, m := range others {
 		dropped = append(dropped, m.ID)
 	}
-	own, err := identity.Lock(o.DataDir, o.ID)
+	directory, err := identity.Lock(o.DataDir, o.ID)
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, own.Close()) }()
-	if left, yielded := own.HasLeft(); left && !yielded {
-		return nil, own.MayVote()
+	defer func() { err = errors.Join(err, directory.Close()) }()
+	if left, yielded := directory.HasLeft(); left && !yielded {
+		return nil, directory.CheckMayVote()
 	}
 	now, _ := o.Clock.Now()
-	last := own.Recovery().AtMs
-	if err := own.Fork(identity.Recovery{AtMs: max(now.UnixMilli(), last+1), AfterMs: last, End: before.End}, others); err != nil {
+	previousMs := directory.Recovery().AtMs
+	if err := directory.SaveRecovery(identity.Recovery{AtMs: max(now.UnixMilli(), previousMs+1), AfterMs: previousMs, End: before.End}, others); err != nil {
 		return nil, err
 	}
 	var faults []error
-	err = recoverAlone(o, own.Admission(), before.Broken, func(err error) { faults = append(faults, err) })
+	err = recoverAsOnlyMember(o, directory.Admission(), before.Broken, func(err error) { faults = append(faults, err) })
 	if err := errors.Join(err, errors.Join(faults...)); err != nil {
 		return dropped, err
 	}
-	own.ForgetLeaving()
-	return dropped, own.Claim()
+	directory.ClearLeft()
+	return dropped, directory.MarkAsOriginal()
 }
 
-func recoverAlone(o Options, admission uint64, broken []InspectedEntry, fail func(error)) (err error) {
-	s, err := core.OpenStore(o, fail)
+func recoverAsOnlyMember(o Options, admission uint64, broken []InspectedEntry, fail func(error)) (err error) {
+	store, err := core.OpenStore(o, fail)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, s.Close()) }()
+	defer func() { err = errors.Join(err, store.Close()) }()
 	log := o.Log.Named("raft")
 	snapshots, err := raft.NewFileSnapshotStoreWithLogger(o.DataDir, raftstore.RetainSnapshots, log)
 	if err != nil {
 		return err
 	}
-	rows, err := history.Start(audit.Options{
+	auditTrail, err := history.Start(audit.Options{
 		Dir: audit.Directory(o.DataDir), Node: o.ID, FileBytes: o.TrailFileBytes, TotalBytes: o.TrailTotalBytes,
 	}, o.Log.Named("trail"), fail, nil)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, rows.Close()) }()
-	now := clock.New(o.Clock, o.MaxClockSkew)
-	r := replica.New(now.Steady, fail)
-	r.Trail = rows
+	defer func() { err = errors.Join(err, auditTrail.Close()) }()
+	nodeClock := clock.New(o.Clock, o.MaxClockSkew)
+	r := replica.New(nodeClock.Steady, fail)
+	r.Trail = auditTrail
 	r.SnapshotDir = filepath.Join(o.DataDir, raftstore.SnapshotDir)
-	c := raft.DefaultConfig()
-	c.LocalID = raft.ServerID(o.ID)
-	c.Logger = log
+	config := raft.DefaultConfig()
+	config.LocalID = raft.ServerID(o.ID)
+	config.Logger = log
 	id, address := core.RaftServer(o.ID, o.Advertise, admission)
-	_, trans := raft.NewInmemTransport(address)
-	defer func() { err = errors.Join(err, trans.Close()) }()
+	_, transport := raft.NewInmemTransport(address)
+	defer func() { err = errors.Join(err, transport.Close()) }()
 	skip := func(index uint64) bool {
 		return slices.ContainsFunc(broken, func(e InspectedEntry) bool { return e.Index == index })
 	}
-	alone := raft.Configuration{Servers: []raft.Server{{ID: id, Address: address}}}
-	return raft.RecoverCluster(c, r.ForRecovery(now.Wall, skip), s, s, snapshots, trans, alone)
+	membership := raft.Configuration{Servers: []raft.Server{{ID: id, Address: address}}}
+	return raft.RecoverCluster(config, r.ForRecovery(nodeClock.Wall, skip), store, store, snapshots, transport, membership)
 }
 
 // ForgetAdmission frees the directory of a stopped node that a cluster has admitted, but never sent its log.
 func ForgetAdmission(dir string) error {
-	found, err := Inspect(dir, 0)
+	contents, err := Inspect(dir, 0)
 	if err != nil {
 		return err
 	}
-	if found.LastIndex > 0 || len(found.Snapshots) > 0 {
-		return fmt.Errorf("%s already contains data of cluster %s", dir, found.Cluster)
+	if contents.LastIndex > 0 || len(contents.Snapshots) > 0 {
+		return fmt.Errorf("%s already contains data of cluster %s", dir, contents.Cluster)
 	}
-	is, err := identity.Lock(dir, found.Node)
+	directory, err := identity.Lock(dir, contents.Node)
 	if err != nil {
 		return err
 	}
-	return errors.Join(is.Release(found.Cluster), is.Close())
+	return errors.Join(directory.Unbind(contents.Cluster), directory.Close())
 }

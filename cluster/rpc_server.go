@@ -22,15 +22,15 @@ func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*c
 	n := s.node
 	view := n.core.View()
 	cluster, _ := n.core.Identity.Cluster()
-	own := n.upgrade.Features.Of(n.core.Options.ID)
+	announcement := n.upgrade.Features.Announcement(n.core.Options.ID)
 	reply := &clusterpb.ProbeReply{
 		Node:            n.core.Options.ID,
 		Site:            n.core.Options.Site,
 		Address:         n.core.Options.Advertise,
 		HttpAddress:     n.core.Options.HTTPAdvertise,
-		Version:         own.Version,
+		Version:         announcement.Version,
 		Cluster:         cluster,
-		Formed:          n.core.Formed(),
+		Formed:          n.core.HasClusterData(),
 		Expect:          uint32(n.core.Options.Expect), //nolint:gosec // G115: the configuration bounds it
 		WallMs:          n.core.Clock.Wall().UnixMilli(),
 		ContactMs:       -1,
@@ -38,25 +38,25 @@ func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*c
 		LastIndex:       n.core.Raft.LastIndex(),
 		AppliedIndex:    view.Index(),
 		Digest:          view.Digest().String(),
-		Kinds:           own.Kinds,
-		Words:           own.Features,
-		SnapshotVersion: own.Snapshot,
+		Kinds:           announcement.Kinds,
+		Words:           announcement.Features,
+		SnapshotVersion: announcement.Snapshot,
 		LeaderAddress:   n.core.Leader.Address(),
 		Keyring:         n.keys.KeyringState(),
 		SigningKeys:     n.core.Identity.SigningKeys().IDs(),
 		Admission:       n.core.Identity.Admission(),
-		Admissions:      own.Admissions,
+		Admissions:      announcement.Admissions,
 	}
 	n.timekeeper.DescribeTime(reply, view, request.BeforeTerm)
 	n.guard.DescribeMembership(ctx, request, reply, view)
 	reply.Nonvoter = n.core.Options.Nonvoter
 	reply.PreferredSites = n.core.Policy.Load().PreferredSites
 	reply.CertificateEndsMs = n.core.CertificateEndsMs()
-	reply.Miscounted = n.core.Replica.Counts.Wrong(view)
+	reply.Miscounted = n.core.Replica.Counts.WrongCounts(view)
 	reply.QuorumLost = n.watch.QuorumLost()
 	if !reply.Differs {
 		reply.Links = n.core.Links.Rows()
-		reply.Links[reply.Node].Healthy = n.core.Leader.IsFollowed()
+		reply.Links[reply.Node].Healthy = n.core.Leader.IsCaughtUp()
 	}
 	if n.core.Gossip != nil {
 		reply.Gossip = n.core.Gossip.State()
@@ -75,29 +75,29 @@ func (s *server) Join(ctx context.Context, request *clusterpb.JoinRequest) (*clu
 		return &clusterpb.JoinReply{Fault: failure.Errorf(failure.MemberRefused,
 			"Node %s sent a request on behalf of node %s.", caller, request.Node).Proto()}, nil
 	}
-	return s.node.members.Admit(ctx, request)
+	return s.node.members.ServeJoin(ctx, request)
 }
 
 // Remove implements clusterpb.NodeServer.
 func (s *server) Remove(_ context.Context, request *clusterpb.RemoveRequest) (*clusterpb.RemoveReply, error) {
-	who := rights.SentBy(request.GetActor(), request.GetPrincipal())
-	return &clusterpb.RemoveReply{Fault: s.node.members.RemoveFor(who, request.Node).Proto()}, nil
+	principal := rights.ForwardedPrincipal(request.GetActor(), request.GetPrincipal())
+	return &clusterpb.RemoveReply{Fault: s.node.members.ServeRemove(principal, request.Node).Proto()}, nil
 }
 
 // Transfer implements clusterpb.NodeServer.
 func (s *server) Transfer(_ context.Context, request *clusterpb.TransferRequest) (*clusterpb.TransferReply, error) {
-	who := rights.SentBy(request.GetActor(), request.GetPrincipal())
-	return &clusterpb.TransferReply{Fault: s.node.members.TransferFor(who, request.Node).Proto()}, nil
+	principal := rights.ForwardedPrincipal(request.GetActor(), request.GetPrincipal())
+	return &clusterpb.TransferReply{Fault: s.node.members.ServeTransfer(principal, request.Node).Proto()}, nil
 }
 
 // Replace implements clusterpb.NodeServer.
 func (s *server) Replace(_ context.Context, request *clusterpb.ReplaceRequest) (*clusterpb.ReplaceReply, error) {
-	return &clusterpb.ReplaceReply{Fault: s.node.members.ReplaceFor(rights.SentBy("", request.GetPrincipal()), request.Node).Proto()}, nil
+	return &clusterpb.ReplaceReply{Fault: s.node.members.ServeReplace(rights.ForwardedPrincipal("", request.GetPrincipal()), request.Node).Proto()}, nil
 }
 
 // RotateKeyring implements clusterpb.NodeServer.
 func (s *server) RotateKeyring(ctx context.Context, request *clusterpb.RotateKeyringRequest) (*clusterpb.RotateKeyringReply, error) {
-	reply, fault := s.node.keys.RotateFor(ctx, rights.SentBy("", request.GetPrincipal()))
+	reply, fault := s.node.keys.RotateGossipKeyAsLeader(ctx, rights.ForwardedPrincipal("", request.GetPrincipal()))
 	if fault != nil {
 		return &clusterpb.RotateKeyringReply{Fault: fault.Proto()}, nil
 	}
@@ -108,7 +108,7 @@ func (s *server) RotateKeyring(ctx context.Context, request *clusterpb.RotateKey
 func (s *server) RotateSigningKey(
 	ctx context.Context, request *clusterpb.RotateSigningKeyRequest,
 ) (*clusterpb.RotateSigningKeyReply, error) {
-	reply, fault := s.node.keys.RotateSigningHere(ctx, rights.PrincipalFrom(request.Principal), request.RequestId)
+	reply, fault := s.node.keys.RotateSigningKeyAsLeader(ctx, rights.PrincipalFrom(request.Principal), request.RequestId)
 	if fault != nil {
 		return &clusterpb.RotateSigningKeyReply{Fault: fault.Proto()}, nil
 	}
@@ -117,7 +117,7 @@ func (s *server) RotateSigningKey(
 
 // Confirm implements clusterpb.NodeServer.
 func (s *server) Confirm(ctx context.Context, request *clusterpb.ConfirmRequest) (*clusterpb.ConfirmReply, error) {
-	return s.node.rideout.ServeConfirm(ctx, request)
+	return s.node.grace.ServeConfirm(ctx, request)
 }
 
 // HandOverSeats implements clusterpb.NodeServer.

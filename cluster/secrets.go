@@ -20,9 +20,9 @@ func PutSecrets(
 	ctx context.Context, certificates *transport.Certificates, id, address string, secrets *clusterpb.PutSecretsRequest,
 ) (*clusterpb.PutSecretsReply, error) {
 	locate := func(string) peers.Peer { return peers.Peer{Address: address, ID: id} }
-	p := peers.New(certificates, peers.NewRefusals(hclog.NewNullLogger()), locate, time.Now)
-	defer func() { _ = p.Close() }() // the answer is there, or an error
-	member, err := p.At(address)
+	pool := peers.New(certificates, peers.NewRefusals(hclog.NewNullLogger()), locate, time.Now)
+	defer func() { _ = pool.Close() }() // the answer is there, or an error
+	member, err := pool.ClientAt(address)
 	if err != nil {
 		return nil, err
 	}

@@ -84,10 +84,10 @@ func (n *Node) Status() Status {
 		View:          view,
 		Fault:         n.Ready(),
 		Replica:       o.Nonvoter,
-		Clock:         n.core.Clock.Compared(),
-		Lost:          n.guard.LostData() != nil,
+		Clock:         n.core.Clock.Status(),
+		Lost:          n.guard.DataLossError() != nil,
 	}
-	s.TimeAhead, s.Alone = n.timekeeper.TimeAhead(), n.rideout.Alone()
+	s.TimeAhead, s.Alone = n.timekeeper.TimeAhead(), n.grace.IsolatedFor()
 	if fault, ok := errors.AsType[*failure.Error](s.Fault); ok {
 		s.QuorumLost = fault.QuorumLost
 	}

@@ -38,8 +38,8 @@ func (n *Node) Stop(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
 	defer cancel()
 	n.handOver(ctx)
-	n.rideout.HandOverSeats(ctx)
-	for _, log := range n.libraries {
+	n.grace.HandOverSeats(ctx)
+	for _, log := range n.libraryLogs {
 		// Raft and gossip would log an error for each connection that the stop closes.
 		log.SetLevel(hclog.Off)
 	}
@@ -56,15 +56,15 @@ func (n *Node) Stop(ctx context.Context) error {
 // handOver transfers leadership before a stop. It waits at most half of stopTimeout, because Raft
 // never answers if its disk hangs.
 func (n *Node) handOver(ctx context.Context) {
-	others := slices.ContainsFunc(n.core.Members(), func(m raft.Server) bool {
+	hasOtherVoters := slices.ContainsFunc(n.core.Members(), func(m raft.Server) bool {
 		return m.Suffrage == raft.Voter && string(m.ID) != n.core.Options.ID
 	})
-	if n.core.Raft.State() != raft.Leader || !others || n.core.Broken.Load() || ctx.Err() != nil {
+	if n.core.Raft.State() != raft.Leader || !hasOtherVoters || n.core.Broken.Load() || ctx.Err() != nil {
 		return
 	}
 	done := make(chan *Error, 1)
 	go func() {
-		done <- n.members.TransferHere("", members.Handover{By: members.NodeItself(n.core.Options.ID), Reason: "it " +
+		done <- n.members.TransferAsLeader("", members.Handover{By: members.NodeActor(n.core.Options.ID), Reason: "it " +
 			"is shutting down"})
 	}()
 	timer := time.NewTimer(stopTimeout / 2)

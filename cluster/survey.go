@@ -38,25 +38,25 @@ type Surveyed struct {
 // certificate but no running node, so it can check a setup before the start. It returns when all
 // have answered or ctx ends.
 func Survey(ctx context.Context, certificates *transport.Certificates, addresses []string) ([]Surveyed, error) {
-	p := peers.New(certificates, peers.NewRefusals(hclog.NewNullLogger()), peers.Anybody, time.Now)
-	answers := make([]peers.Probed, len(addresses))
-	var asked sync.WaitGroup
+	pool := peers.New(certificates, peers.NewRefusals(hclog.NewNullLogger()), peers.AnyNodeAt, time.Now)
+	results := make([]peers.ProbeResult, len(addresses))
+	var probes sync.WaitGroup
 	for i, address := range addresses {
-		asked.Go(func() {
-			answers[i] = p.ProbeOne(ctx, peers.Anybody(address), &clusterpb.ProbeRequest{Node: certificates.Identity().Name})
+		probes.Go(func() {
+			results[i] = pool.ProbeOne(ctx, peers.AnyNodeAt(address), &clusterpb.ProbeRequest{Node: certificates.Identity().Name})
 		})
 	}
-	asked.Wait()
+	probes.Wait()
 	list := make([]Surveyed, len(addresses))
-	for i, a := range answers {
-		list[i] = Surveyed{Address: a.Address, Err: a.Err}
-		if r := a.Reply; a.Err == nil {
+	for i, result := range results {
+		list[i] = Surveyed{Address: result.Address, Err: result.Err}
+		if r := result.Reply; result.Err == nil {
 			list[i] = Surveyed{
-				Address: a.Address, Node: r.Node, Site: r.Site, Version: r.Version, HTTP: r.HttpAddress, Cluster: r.Cluster,
-				Formed: r.Formed, Expect: int(r.Expect), Member: r.Member, Leads: r.Leads, ClockDifference: a.Difference(clock.System{}),
+				Address: result.Address, Node: r.Node, Site: r.Site, Version: r.Version, HTTP: r.HttpAddress, Cluster: r.Cluster,
+				Formed: r.Formed, Expect: int(r.Expect), Member: r.Member, Leads: r.Leads, ClockDifference: result.ClockOffset(clock.System{}),
 				QuorumLost: r.QuorumLost != "",
 			}
 		}
 	}
-	return list, p.Close()
+	return list, pool.Close()
 }

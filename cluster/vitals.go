@@ -45,12 +45,12 @@ type Vitals struct {
 // the disk are zero. It is safe for concurrent use.
 func (n *Node) Vitals() Vitals {
 	v := Vitals{
-		Leads: n.core.LeadsTerm.Load() != 0, ClockLimit: n.core.Options.MaxClockSkew,
+		Leads: n.core.LeaderTerm.Load() != 0, ClockLimit: n.core.Options.MaxClockSkew,
 		Proposals: n.writer.WaitingProposals(), Forwards: n.writer.WaitingForwards(), Reads: n.reader.Waiting(),
 		Snapshot: n.core.NewestSnapshot(), Store: n.core.Store.Stats(), TrailLast: n.archive.Keeper.Last(), Reach: n.archive.Reach(),
-		CertificateEnds: n.core.Options.Certificates.NotAfter(), Peers: n.term.SeenPeers(),
+		CertificateEnds: n.core.Options.Certificates.NotAfter(), Peers: n.term.PeerStatus(),
 	}
-	if fault := n.core.Clock.Suspect(); fault != nil {
+	if fault := n.core.Clock.Fault(); fault != nil {
 		v.ClockFault = fault
 	}
 	for _, m := range n.core.Members() {

@@ -21,7 +21,7 @@ const name = "lyon/lyon#0"
 
 // world is a cluster's state, and an anchor whose own state and wall clock may differ.
 type world struct {
-	*Anchor
+	*HomeNode
 	t       *testing.T
 	dir     string
 	state   *fsm.State
@@ -66,7 +66,7 @@ func (w *world) check(err error) {
 
 func (w *world) restart() {
 	var err error
-	w.Anchor, err = Open(w.dir, Node{
+	w.HomeNode, err = Open(w.dir, Options{
 		Now:     func() (wall, steady time.Time) { return w.now.Add(w.skew), w.now },
 		Applied: func() (*fsm.View, time.Time) { return w.view, w.applied },
 		Skew:    func() time.Duration { return 5 * time.Second },
@@ -89,7 +89,7 @@ func (w *world) commit(body *fsmpb.Body) {
 		w.t.Fatal(refusals.Detail(outcomes[0].Refusal))
 	}
 	w.view, w.applied = w.state.View(), w.now
-	w.Answered(outcomes[0], w.now.Add(w.skew), w.now)
+	w.RecordOutcome(outcomes[0], w.now.Add(w.skew), w.now)
 	w.check(w.Save(true))
 }
 
@@ -168,7 +168,7 @@ func TestRenewalOvertakesAnExtension(t *testing.T) {
 	w.pass(20 * time.Second)
 	w.commit(&fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: renewal}})
 	now := w.now.UnixMilli()
-	if c, err := w.Confirm(&fsmpb.Confirmation{Node: name, EndedMs: now}); err != nil || c.EndedMs != now || w.Extending() {
+	if c, err := w.Confirm(&fsmpb.Confirmation{Node: name, EndedMs: now}); err != nil || c.EndedMs != now || w.IsExtending() {
 		t.Errorf("%v, %v", c, err)
 	}
 }
@@ -213,7 +213,7 @@ func TestNoExtensionAfterAnOutage(t *testing.T) {
 func TestDamagedFile(t *testing.T) {
 	w := newWorld(t)
 	w.check(os.WriteFile(filepath.Join(w.dir, File), []byte("{"), 0o600))
-	if _, err := Open(w.dir, w.node); err == nil {
+	if _, err := Open(w.dir, w.options); err == nil {
 		t.Error("the node starts without its promises")
 	}
 }

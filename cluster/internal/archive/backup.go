@@ -56,7 +56,7 @@ type Restored struct {
 // Errors are *Error or come from source. After any error but OutcomeUnknown, nothing has changed. A
 // retry with the same request id restores at most once (rule E1).
 func (a *Archive) Restore(ctx context.Context, source io.Reader, r Restore) (*Restored, error) {
-	if err := a.core.MustLead(); err != nil {
+	if err := a.core.CheckIsLeader(); err != nil {
 		return nil, err
 	}
 	if !a.restoring.TryLock() {
@@ -64,15 +64,15 @@ func (a *Archive) Restore(ctx context.Context, source io.Reader, r Restore) (*Re
 	}
 	defer a.restoring.Unlock()
 	// A member would stop if it couldn't read part of the backup.
-	if err := a.upgrade.SnapshotReadable(); err != nil {
+	if err := a.upgrade.CheckSnapshotFormat(); err != nil {
 		return nil, failure.Errorf(failure.Unsupported, "Nothing was changed: %v.", err)
 	}
-	if fault := a.upgrade.Gate().RefuseAll(); fault != nil {
+	if fault := a.upgrade.Gate().CheckAllFeatures(); fault != nil {
 		return nil, fault
 	}
-	present := a.core.View()
-	if r.Into != present.ClusterID() {
-		return nil, failure.Errorf(failure.WrongCluster, "This is cluster %s, not %s; nothing was changed.", present.ClusterID(), r.Into)
+	currentView := a.core.View()
+	if r.Into != currentView.ClusterID() {
+		return nil, failure.Errorf(failure.WrongCluster, "This is cluster %s, not %s; nothing was changed.", currentView.ClusterID(), r.Into)
 	}
 	b, err := backup.Read(source)
 	switch {
@@ -88,20 +88,20 @@ func (a *Archive) Restore(ctx context.Context, source io.Reader, r Restore) (*Re
 			"The backup is from cluster %s, not from %s. Nothing was changed.", b.Cluster, r.From)
 	}
 	if b.Cluster == r.Into {
-		if err := b.Verify(present.SigningKeys()); err != nil {
+		if err := b.Verify(currentView.SigningKeys()); err != nil {
 			return nil, failure.Errorf(failure.BackupInvalid, "Nothing was changed: %v.", err)
 		}
 	}
-	if fault := refuseRetiredKey(b, present); fault != nil {
+	if fault := refuseRetiredKey(b, currentView); fault != nil {
 		return nil, fault
 	}
-	return a.replace(ctx, b, r)
+	return a.replaceState(ctx, b, r)
 }
 
 // refuseRetiredKey keeps a retired key from signing again. That could happen if the cluster was created
 // with a copy of signing.key from before a rotation.
-func refuseRetiredKey(b *backup.Backup, present *fsm.View) *failure.Error {
-	current := present.SigningKeys()[0]
+func refuseRetiredKey(b *backup.Backup, currentView *fsm.View) *failure.Error {
+	current := currentView.SigningKeys()[0]
 	if !slices.ContainsFunc(b.State.View().RetiredKeys(), func(key ed25519.PublicKey) bool { return key.Equal(current) }) {
 		return nil
 	}
@@ -113,27 +113,27 @@ func refuseRetiredKey(b *backup.Backup, present *fsm.View) *failure.Error {
 	return fault
 }
 
-// replace stages a backup and then makes it the state.
-func (a *Archive) replace(ctx context.Context, b *backup.Backup, r Restore) (*Restored, error) {
-	term := a.core.LeadsTerm.Load()
-	present := a.core.View()
-	done, fault := a.restoredBefore(present, b, r)
+// replaceState stages a backup and then makes it the state.
+func (a *Archive) replaceState(ctx context.Context, b *backup.Backup, r Restore) (*Restored, error) {
+	term := a.core.LeaderTerm.Load()
+	currentView := a.core.View()
+	done, fault := a.findEarlierResult(currentView, b, r)
 	if done != nil || fault != nil {
 		return done, failure.AsError(fault)
 	}
-	takes, fault := a.keys.TakeSigningKey(ctx, b, present)
+	signingKey, fault := a.keys.ImportBackupKey(ctx, b, currentView)
 	if fault != nil {
 		return nil, fault
 	}
 	// Try the restore locally first. There is no point in replicating a backup that the state
 	// machine would refuse.
-	err := b.State.View().Fork().TakeOverFrom(present, fsm.Restoration{
-		Index:      present.Index(),
+	err := b.State.View().Fork().TakeOverFrom(currentView, fsm.Restoration{
+		Index:      currentView.Index(),
 		Term:       term,
 		NowMs:      a.timekeeper.Wall().UnixMilli(),
 		Actor:      r.Actor,
 		RequestID:  r.RequestID,
-		SigningKey: takes,
+		SigningKey: signingKey,
 	})
 	if err != nil {
 		return nil, failure.Errorf(failure.BackupInvalid, "Nothing was changed: %v.", err)
@@ -141,7 +141,7 @@ func (a *Archive) replace(ctx context.Context, b *backup.Backup, r Restore) (*Re
 	a.core.Log.Warn("restoring a backup",
 		"cluster", b.Cluster, "index", b.Index, "digest", b.Digest, "written_by", b.Node,
 		"actor", r.Actor, "request_id", r.RequestID)
-	complete, err := b.State.SplitForRestore(func(part *fsmpb.StageRestoration) error { return failure.AsError(a.stage(ctx, term, part)) })
+	complete, err := b.State.SplitForRestore(func(part *fsmpb.StageRestoration) error { return failure.AsError(a.stagePart(ctx, term, part)) })
 	if fault, ok := errors.AsType[*failure.Error](err); ok {
 		return nil, fault
 	}
@@ -150,40 +150,40 @@ func (a *Archive) replace(ctx context.Context, b *backup.Backup, r Restore) (*Re
 	}
 	b.State = nil // Avoid holding three states in memory at once.
 	complete.BackupSha256 = b.SHA256
-	complete.SigningKey = takes
-	now, fault := a.complete(term, complete, r)
+	complete.SigningKey = signingKey
+	restoredView, fault := a.completeRestore(term, complete, r)
 	if fault != nil {
 		return nil, fault
 	}
-	a.core.Log.Warn("backup restored", "index", now.Index(), "digest", now.Digest())
-	return &Restored{BackupHeader: b.BackupHeader, Now: now}, nil
+	a.core.Log.Warn("backup restored", "index", restoredView.Index(), "digest", restoredView.Digest())
+	return &Restored{BackupHeader: b.BackupHeader, Now: restoredView}, nil
 }
 
-// restoredBefore returns the result if this request was already carried out, or else nil (rule E1).
-func (a *Archive) restoredBefore(present *fsm.View, b *backup.Backup, r Restore) (*Restored, *failure.Error) {
-	asked, err := restoration(r, &fsmpb.CompleteRestoration{Cluster: b.Cluster, Index: b.Index, Digest: b.Digest, BackupSha256: b.SHA256})
+// findEarlierResult returns the result if this request was already carried out, or else nil (rule E1).
+func (a *Archive) findEarlierResult(currentView *fsm.View, b *backup.Backup, r Restore) (*Restored, *failure.Error) {
+	command, err := newRestoreCommand(r, &fsmpb.CompleteRestoration{Cluster: b.Cluster, Index: b.Index, Digest: b.Digest, BackupSha256: b.SHA256})
 	if err != nil {
 		return nil, failure.Errorf(failure.Unsupported, "%v", err)
 	}
-	o, err := present.DryRun(asked, a.core.Clock.Wall().UnixMilli())
+	outcome, err := currentView.DryRun(command, a.core.Clock.Wall().UnixMilli())
 	switch {
 	case err != nil:
 		return nil, failure.Errorf(failure.Unsupported, "%v", err)
-	case o.Repeated:
-		return &Restored{BackupHeader: b.BackupHeader, Now: present}, nil
-	case refusals.Code(o.Refusal.GetCode()) == refusals.IdempotencyMismatch:
-		return nil, failure.Errorf(failure.IdempotencyMismatch, "%s Nothing was changed.", refusals.Detail(o.Refusal))
+	case outcome.Repeated:
+		return &Restored{BackupHeader: b.BackupHeader, Now: currentView}, nil
+	case refusals.Code(outcome.Refusal.GetCode()) == refusals.IdempotencyMismatch:
+		return nil, failure.Errorf(failure.IdempotencyMismatch, "%s Nothing was changed.", refusals.Detail(outcome.Refusal))
 	}
 	return nil, nil
 }
 
-func restoration(r Restore, complete *fsmpb.CompleteRestoration) (*fsmpb.Command, error) {
+func newRestoreCommand(r Restore, complete *fsmpb.CompleteRestoration) (*fsmpb.Command, error) {
 	return fsm.NewCommand(r.Actor, r.RequestID, &fsmpb.Body{Kind: &fsmpb.Body_CompleteRestoration{CompleteRestoration: complete}})
 }
 
-// stage proposes one part of a backup and waits for it. Sending parts one at a time lets other
+// stagePart proposes one part of a backup and waits for it. Sending parts one at a time lets other
 // writes get their turn.
-func (a *Archive) stage(ctx context.Context, term uint64, part *fsmpb.StageRestoration) *failure.Error {
+func (a *Archive) stagePart(ctx context.Context, term uint64, part *fsmpb.StageRestoration) *failure.Error {
 	if ctx.Err() != nil {
 		return failure.Errorf(failure.Timeout,
 			"The request timed out or was cancelled before the restore finished. Nothing was changed.")
@@ -202,9 +202,9 @@ func (a *Archive) stage(ctx context.Context, term uint64, part *fsmpb.StageResto
 	return nil
 }
 
-// complete proposes the switch to the staged parts, and returns the new state.
-func (a *Archive) complete(term uint64, parts *fsmpb.CompleteRestoration, r Restore) (*fsm.View, *failure.Error) {
-	command, err := restoration(r, parts)
+// completeRestore proposes the switch to the staged parts, and returns the new state.
+func (a *Archive) completeRestore(term uint64, parts *fsmpb.CompleteRestoration, r Restore) (*fsm.View, *failure.Error) {
+	command, err := newRestoreCommand(r, parts)
 	if err != nil {
 		return nil, failure.Errorf(failure.Unsupported, "%v", err)
 	}

@@ -45,7 +45,7 @@ func (a *Archive) OpenHistory() (err error) {
 	o := a.core.Options
 	a.Keeper, err = history.Start(audit.Options{
 		Dir: audit.Directory(o.DataDir), Node: o.ID, FileBytes: o.TrailFileBytes, TotalBytes: o.TrailTotalBytes,
-		Key: a.keys.HeldSigningKey, Removed: func(upTo uint64) {
+		Key: a.keys.SigningKeyOrNil, Removed: func(upTo uint64) {
 			a.core.Log.Warn("deleted the oldest audit entries because the audit trail reached its size limit; "+
 				"raise audit.total_bytes to keep more", "up_to_row", upTo, "total_bytes", o.TrailTotalBytes)
 		},
@@ -53,8 +53,8 @@ func (a *Archive) OpenHistory() (err error) {
 	return err
 }
 
-// KeepHistory runs the upkeep of the audit trail until the node stops.
-func (a *Archive) KeepHistory() {
+// MaintainHistory runs the upkeep of the audit trail until the node stops.
+func (a *Archive) MaintainHistory() {
 	a.Keeper.Maintain(a.core.Ctx, history.Node{
 		Log:      a.core.Log,
 		View:     a.core.View,
@@ -86,9 +86,9 @@ func (a *Archive) Reach() *Reach {
 
 // signTrail signs a checkpoint of the audit trail. It returns "" if the node has no signing key
 // yet.
-func (a *Archive) signTrail(end history.End) (string, error) {
+func (a *Archive) signTrail(end history.Checkpoint) (string, error) {
 	cluster, _ := a.core.Identity.Cluster()
-	key := a.keys.HeldSigningKey(a.core.View())
+	key := a.keys.SigningKeyOrNil(a.core.View())
 	if cluster == "" || key == nil {
 		return "", nil
 	}
@@ -101,20 +101,20 @@ func (a *Archive) signTrail(end history.End) (string, error) {
 
 // eraseLog replaces all log entries and snapshots before index with a new snapshot.
 func (a *Archive) eraseLog(index uint64) error {
-	list, err := a.core.Snapshots.List()
-	if err == nil && (len(list) == 0 || list[0].Index < index) {
+	snapshots, err := a.core.Snapshots.List()
+	if err == nil && (len(snapshots) == 0 || snapshots[0].Index < index) {
 		err = a.core.Raft.Snapshot().Error()
 	}
 	if err != nil {
 		return err
 	}
-	for _, x := range list {
-		if x.Index < index {
-			err = errors.Join(err, os.RemoveAll(filepath.Join(a.core.Options.DataDir, raftstore.SnapshotDir, x.ID)))
+	for _, snapshot := range snapshots {
+		if snapshot.Index < index {
+			err = errors.Join(err, os.RemoveAll(filepath.Join(a.core.Options.DataDir, raftstore.SnapshotDir, snapshot.ID)))
 		}
 	}
-	first, unread := a.core.Logs.FirstIndex()
-	if err = cmp.Or(err, unread); err == nil && first != 0 && first < index {
+	first, indexErr := a.core.Logs.FirstIndex()
+	if err = cmp.Or(err, indexErr); err == nil && first != 0 && first < index {
 		err = a.core.Logs.DeleteRange(first, index-1)
 	}
 	if err != nil {

@@ -13,11 +13,11 @@ import (
 )
 
 const (
-	// batchesUnderway limits how many batches of one batcher are in flight.
-	batchesUnderway = 16
-	// farAfter is how many slow batches in a row mean that the network latency is high. A single
+	// maxBatchesInFlight limits how many batches of one batcher are in flight.
+	maxBatchesInFlight = 16
+	// highLatencyAfter is how many slow batches in a row mean that the network latency is high. A single
 	// quick batch resets the count, because a busy machine also has some slow ones.
-	farAfter = 16
+	highLatencyAfter = 16
 )
 
 // Batcher collects items while earlier batches are in flight, and flushes them together as soon as
@@ -30,15 +30,15 @@ type Batcher[T any] struct {
 	queue chan T
 	// slots limits the in-flight batches that hold back the next one. underway limits all in-flight
 	// batches.
-	slots, underway chan struct{}
+	slots, inFlight chan struct{}
 	// slowAfter is how long a batch holds back the next one when the latency is high. A batch that
 	// takes longer counts as slow.
 	slowAfter time.Duration
-	// slow counts consecutive slow batches, up to farAfter.
-	slow atomic.Int32
-	// most and bytes limit the size of a batch. A single item over the limit is flushed alone.
-	most, bytes int
-	size        func(T) int
+	// slowBatches counts consecutive slow batches, up to highLatencyAfter.
+	slowBatches atomic.Int32
+	// maxItems and bytes limit the size of a batch. A single item over the limit is flushed alone.
+	maxItems, maxBytes int
+	size               func(T) int
 	// linger is how long the first item of a batch waits for others. full ends that wait.
 	linger time.Duration
 	full   chan struct{}
@@ -53,21 +53,21 @@ type Batcher[T any] struct {
 // New starts a Batcher that queues up to waiting items, and runs up to slots batches at a time
 // while they are quick. The fields of Batcher explain the other parameters.
 func New[T any](
-	waiting, slots int, slowAfter time.Duration, most, bytes int, size func(T) int, flush func([]T),
+	queueSize, slots int, slowAfter time.Duration, most, bytes int, size func(T) int, flush func([]T),
 ) *Batcher[T] {
-	return start(&Batcher[T]{slowAfter: slowAfter, most: most, bytes: bytes, size: size, flush: flush}, waiting, slots)
+	return start(&Batcher[T]{slowAfter: slowAfter, maxItems: most, maxBytes: bytes, size: size, flush: flush}, queueSize, slots)
 }
 
 // NewLingering starts a Batcher that flushes a batch when it is full, or its first item has waited
 // for linger. A batch in flight doesn't hold back the next one.
-func NewLingering[T any](waiting int, linger time.Duration, most, bytes int, size func(T) int, flush func([]T)) *Batcher[T] {
-	return start(&Batcher[T]{linger: linger, most: most, bytes: bytes, size: size, flush: flush}, waiting, batchesUnderway)
+func NewLingering[T any](queueSize int, linger time.Duration, most, bytes int, size func(T) int, flush func([]T)) *Batcher[T] {
+	return start(&Batcher[T]{linger: linger, maxItems: most, maxBytes: bytes, size: size, flush: flush}, queueSize, maxBatchesInFlight)
 }
 
-func start[T any](b *Batcher[T], waiting, slots int) *Batcher[T] {
-	b.queue = make(chan T, waiting)
+func start[T any](b *Batcher[T], queueSize, slots int) *Batcher[T] {
+	b.queue = make(chan T, queueSize)
 	b.slots = make(chan struct{}, slots)
-	b.underway = make(chan struct{}, batchesUnderway)
+	b.inFlight = make(chan struct{}, maxBatchesInFlight)
 	b.full, b.stop = make(chan struct{}, 1), make(chan struct{})
 	b.running.Add(1)
 	go b.run()
@@ -75,9 +75,9 @@ func start[T any](b *Batcher[T], waiting, slots int) *Batcher[T] {
 }
 
 // Offer queues x. It returns false if the queue is full.
-func (b *Batcher[T]) Offer(x T) bool {
+func (b *Batcher[T]) Offer(item T) bool {
 	select {
-	case b.queue <- x:
+	case b.queue <- item:
 	default:
 		return false
 	}
@@ -91,7 +91,7 @@ func (b *Batcher[T]) Offer(x T) bool {
 }
 
 // isFull reports whether the queue fills a batch whose first item has been taken.
-func (b *Batcher[T]) isFull() bool { return len(b.queue) >= min(b.most-1, cap(b.queue)) }
+func (b *Batcher[T]) isFull() bool { return len(b.queue) >= min(b.maxItems-1, cap(b.queue)) }
 
 // Waiting returns how many items are queued.
 func (b *Batcher[T]) Waiting() int { return len(b.queue) }
@@ -105,34 +105,34 @@ func (b *Batcher[T]) Close() {
 
 func (b *Batcher[T]) run() {
 	defer b.running.Done()
-	var left []T
+	var leftover []T
 	for {
-		if !b.acquire(b.underway) || !b.acquire(b.slots) {
+		if !b.acquire(b.inFlight) || !b.acquire(b.slots) {
 			return
 		}
-		if len(left) == 0 {
+		if len(leftover) == 0 {
 			select {
-			case x := <-b.queue:
-				left = append(left, x)
+			case item := <-b.queue:
+				leftover = append(leftover, item)
 			case <-b.stop:
 				return
 			}
-			if b.linger > 0 && !b.awaitOthers() {
+			if b.linger > 0 && !b.waitForMoreItems() {
 				return
 			}
 		}
 		var batch []T
-		batch, left = b.gather(left)
+		batch, leftover = b.fillBatch(leftover)
 		b.running.Add(1)
 		go func() {
 			defer b.running.Done()
-			b.deliver(batch)
+			b.flushBatch(batch)
 		}()
 	}
 }
 
-// awaitOthers lingers. It returns false if the batcher stops first.
-func (b *Batcher[T]) awaitOthers() bool {
+// waitForMoreItems lingers. It returns false if the batcher stops first.
+func (b *Batcher[T]) waitForMoreItems() bool {
 	timer := time.NewTimer(b.linger)
 	defer timer.Stop()
 	for !b.isFull() {
@@ -147,48 +147,48 @@ func (b *Batcher[T]) awaitOthers() bool {
 	return true
 }
 
-func (b *Batcher[T]) deliver(batch []T) {
+func (b *Batcher[T]) flushBatch(batch []T) {
 	began := time.Now()
 	release := sync.OnceFunc(func() { <-b.slots })
-	slow := b.slow.Load()
-	if slow == farAfter {
+	slow := b.slowBatches.Load()
+	if slow == highLatencyAfter {
 		defer time.AfterFunc(b.slowAfter, release).Stop()
 	}
 	b.flush(batch)
 	if time.Since(began) < b.slowAfter {
-		b.slow.Store(0)
-	} else if slow < farAfter {
-		b.slow.Store(slow + 1)
+		b.slowBatches.Store(0)
+	} else if slow < highLatencyAfter {
+		b.slowBatches.Store(slow + 1)
 	}
 	release()
-	<-b.underway
+	<-b.inFlight
 }
 
 // acquire takes a slot from a semaphore. It returns false if the batcher stops first.
-func (b *Batcher[T]) acquire(room chan struct{}) bool {
+func (b *Batcher[T]) acquire(semaphore chan struct{}) bool {
 	select {
-	case room <- struct{}{}:
+	case semaphore <- struct{}{}:
 		return true
 	case <-b.stop:
 		return false
 	}
 }
 
-// gather fills a batch from the queue without waiting. An item that would exceed the byte limit is
+// fillBatch fills a batch from the queue without waiting. An item that would exceed the byte limit is
 // left for the next batch.
-func (b *Batcher[T]) gather(batch []T) (full, left []T) {
-	bytes := 0
-	for _, x := range batch {
-		bytes += b.size(x)
+func (b *Batcher[T]) fillBatch(batch []T) (full, leftover []T) {
+	totalBytes := 0
+	for _, item := range batch {
+		totalBytes += b.size(item)
 	}
-	for len(batch) < b.most {
+	for len(batch) < b.maxItems {
 		select {
-		case x := <-b.queue:
-			bytes += b.size(x)
-			if bytes > b.bytes {
-				return batch, []T{x}
+		case item := <-b.queue:
+			totalBytes += b.size(item)
+			if totalBytes > b.maxBytes {
+				return batch, []T{item}
 			}
-			batch = append(batch, x)
+			batch = append(batch, item)
 		default:
 			// Yield once, so that callers woken by the previous batch can join this one. Otherwise
 			// they split into two batches.

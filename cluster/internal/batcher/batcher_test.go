@@ -96,7 +96,7 @@ func TestBatcherDoesNotWaitWhereTheWayIsLong(t *testing.T) {
 	defer goleak.VerifyNone(t)
 	got := newCollector()
 	b := New(10, 1, time.Nanosecond, 10, 100, func(int) int { return 1 }, got.flush)
-	for range farAfter {
+	for range highLatencyAfter {
 		b.Offer(0)
 		<-got.begun
 		if len(b.slots) != 1 {
@@ -104,17 +104,17 @@ func TestBatcherDoesNotWaitWhereTheWayIsLong(t *testing.T) {
 		}
 		got.goOn <- struct{}{}
 	}
-	for range batchesUnderway {
+	for range maxBatchesInFlight {
 		b.Offer(0)
 		<-got.begun // although no batch has finished
 	}
 	b.Offer(0)
-	if len(b.underway) != cap(b.underway) || len(got.begun) != 0 {
+	if len(b.inFlight) != cap(b.inFlight) || len(got.begun) != 0 {
 		t.Error("more are under way than may be")
 	}
 	got.goOn <- struct{}{}
 	<-got.begun
-	for range batchesUnderway {
+	for range maxBatchesInFlight {
 		got.goOn <- struct{}{}
 	}
 	b.Close()
@@ -125,11 +125,11 @@ func TestQuickBatchShowsThatTheWayIsShort(t *testing.T) {
 	defer goleak.VerifyNone(t)
 	done := make(chan struct{})
 	b := New(10, 1, time.Hour, 10, 100, func(int) int { return 1 }, func([]int) { done <- struct{}{} })
-	b.slow.Store(farAfter)
+	b.slowBatches.Store(highLatencyAfter)
 	b.Offer(0)
 	<-done
 	b.Close()
-	if n := b.slow.Load(); n != 0 {
+	if n := b.slowBatches.Load(); n != 0 {
 		t.Errorf("%d slow batches are remembered", n)
 	}
 }

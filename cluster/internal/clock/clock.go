@@ -61,25 +61,25 @@ func (System) Now() (wall, steady time.Time) {
 // It is safe for concurrent use.
 type Clock struct {
 	Source
-	// Doubts reports whether stamps must ignore a jump of the wall clock. It must not call the
+	// HoldsJumpBack reports whether stamps must ignore a jump of the wall clock. It must not call the
 	// clock's methods.
-	Doubts func(from, to time.Time) bool
+	HoldsJumpBack func(from, to time.Time) bool
 
-	mu      sync.Mutex
-	most    time.Duration
-	others  map[string]time.Duration // how far ahead each clock was when last compared
-	checked time.Time                // steady time of the last comparison
-	at      time.Time                // wall time of the last comparison
-	fault   *failure.Error
+	mu             sync.Mutex
+	maxSkew        time.Duration
+	offsets        map[string]time.Duration // how far ahead each clock was when last compared
+	comparedSteady time.Time                // steady time of the last comparison
+	comparedWall   time.Time                // wall time of the last comparison
+	fault          *failure.Error
 
-	// even is the smoothed time used for stamps. It had this value when the steady clock read
-	// evenAt.
-	even, evenAt time.Time
-	// unreported is the part of a jump that no entry has reported yet, in milliseconds.
-	unreported int64
-	// ran is when the process was last seen to run, by the machine's own clock. woke is the steady time at which
+	// smoothed is the smoothed time used for stamps. It had this value when the steady clock read
+	// smoothedAt.
+	smoothed, smoothedAt time.Time
+	// unreportedJumpMs is the part of a jump that no entry has reported yet, in milliseconds.
+	unreportedJumpMs int64
+	// lastPulse is when the process was last seen to run, by the machine's own clock. woke is the steady time at which
 	// it last went on after it hung.
-	ran, woke time.Time
+	lastPulse, resumedAt time.Time
 }
 
 // Slew is how many seconds the stamps take to give up one second of their lead over the wall clock.
@@ -88,64 +88,64 @@ const Slew = 2000
 
 // New returns a Clock that reads source, and may differ from other nodes by up to most.
 func New(source Source, most time.Duration) *Clock {
-	c := &Clock{Source: source, most: most, Doubts: func(_, _ time.Time) bool { return false }}
-	c.mark()
-	c.even, c.evenAt = c.Now()
+	c := &Clock{Source: source, maxSkew: most, HoldsJumpBack: func(_, _ time.Time) bool { return false }}
+	c.markCompared()
+	c.smoothed, c.smoothedAt = c.Now()
 	return c
 }
 
-// Begin makes the stamps continue from the cluster's time ms, or from the wall clock if ms is 0. If
+// ContinueFrom makes the stamps continue from the cluster's time ms, or from the wall clock if ms is 0. If
 // the wall clock is ahead of ms, the difference doesn't count against leases.
-func (c *Clock) Begin(ms int64) {
+func (c *Clock) ContinueFrom(ms int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.even, c.evenAt = c.Now()
-	c.unreported = 0
+	c.smoothed, c.smoothedAt = c.Now()
+	c.unreportedJumpMs = 0
 	if ms != 0 {
-		c.even = time.UnixMilli(ms)
+		c.smoothed = time.UnixMilli(ms)
 	}
 }
 
-// KeepUp moves the stamps forward to the cluster's time ms if they are behind it.
-func (c *Clock) KeepUp(ms int64) {
+// AdvanceTo moves the stamps forward to the cluster's time ms if they are behind it.
+func (c *Clock) AdvanceTo(ms int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if now, steady := c.Now(); c.evenly(now, steady).UnixMilli() < ms {
-		c.even, c.evenAt = time.UnixMilli(ms), steady
+	if now, steady := c.Now(); c.smoothedTime(now, steady).UnixMilli() < ms {
+		c.smoothed, c.smoothedAt = time.UnixMilli(ms), steady
 	}
 }
 
 // SetLimit changes how far this clock may differ from the others.
-func (c *Clock) SetLimit(most time.Duration) {
+func (c *Clock) SetLimit(limit time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.most = most
+	c.maxSkew = limit
 }
 
-// Agrees reports whether a node's clock was within the limit at the last comparison.
-func (c *Clock) Agrees(node string) bool {
+// AgreesWith reports whether a node's clock was within the limit at the last comparison.
+func (c *Clock) AgreesWith(node string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	d, known := c.others[node]
-	return known && d.Abs() <= c.most
+	d, known := c.offsets[node]
+	return known && d.Abs() <= c.maxSkew
 }
 
-// Compared returns the result of the last comparison.
-func (c *Clock) Compared() Status {
+// Status returns the result of the last comparison.
+func (c *Clock) Status() Status {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	s := Status{Limit: c.most, Others: maps.Clone(c.others)}
+	s := Status{Limit: c.maxSkew, Others: maps.Clone(c.offsets)}
 	if c.fault != nil {
 		s.Fault = c.fault
 	}
 	if s.Others != nil {
 		_, steady := c.Now()
-		s.Age = steady.Sub(c.checked)
+		s.Age = steady.Sub(c.comparedSteady)
 	}
 	return s
 }
 
-func (c *Clock) mark() { c.at, c.checked = c.Now() }
+func (c *Clock) markCompared() { c.comparedWall, c.comparedSteady = c.Now() }
 
 // Wall reads the wall clock.
 func (c *Clock) Wall() time.Time {
@@ -169,7 +169,7 @@ func (c *Clock) Since(t time.Time) time.Duration { return c.Steady().Sub(t) }
 // another, the stamps keep advancing at almost full speed until it catches up. Stopping them would
 // make leases last longer (rule D2). If the wall clock is ahead, the stamp follows it unless
 // c.Doubts objects, and jumped says by how much. That time doesn't count against leases.
-func (c *Clock) Stamp() (ms, jumped int64, fault *failure.Error) {
+func (c *Clock) Stamp() (ms, jumpMs int64, fault *failure.Error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.fault != nil {
@@ -177,53 +177,53 @@ func (c *Clock) Stamp() (ms, jumped int64, fault *failure.Error) {
 	}
 	now, steady := c.Now()
 	c.skipHang(steady)
-	if jump := now.Sub(c.at.Add(steady.Sub(c.checked))); jump.Abs() > c.most {
+	if jump := now.Sub(c.comparedWall.Add(steady.Sub(c.comparedSteady))); jump.Abs() > c.maxSkew {
 		return 0, 0, failure.Errorf(failure.ClockSkew,
 			"This node's clock jumped by %s, which is more than the limit of %s. "+
 				"The node accepts no writes until other nodes confirm its time.",
-			jump.Round(time.Millisecond), c.most)
+			jump.Round(time.Millisecond), c.maxSkew)
 	}
-	even := c.evenly(now, steady)
-	if c.Doubts(even, now) {
-		now = even
+	smoothed := c.smoothedTime(now, steady)
+	if c.HoldsJumpBack(smoothed, now) {
+		now = smoothed
 	}
-	if lead := now.Sub(even); lead > time.Millisecond {
-		jumped = lead.Milliseconds()
-		even = even.Add(time.Duration(jumped) * time.Millisecond)
+	if lead := now.Sub(smoothed); lead > time.Millisecond {
+		jumpMs = lead.Milliseconds()
+		smoothed = smoothed.Add(time.Duration(jumpMs) * time.Millisecond)
 	}
-	c.even, c.evenAt = even, steady
-	jumped, c.unreported = jumped+c.unreported, 0
-	return Later(now, even).UnixMilli(), jumped, nil
+	c.smoothed, c.smoothedAt = smoothed, steady
+	jumpMs, c.unreportedJumpMs = jumpMs+c.unreportedJumpMs, 0
+	return Later(now, smoothed).UnixMilli(), jumpMs, nil
 }
 
-// Retell makes the next stamp report a jump whose entry didn't reach the log.
-func (c *Clock) Retell(jumped int64) {
+// ReportJumpAgain makes the next stamp report a jump whose entry didn't reach the log.
+func (c *Clock) ReportJumpAgain(jumpMs int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.unreported += jumped
+	c.unreportedJumpMs += jumpMs
 }
 
-// Next returns the time that a stamp would have now, in milliseconds.
-func (c *Clock) Next() int64 {
+// PeekStamp returns the time that a stamp would have now, in milliseconds.
+func (c *Clock) PeekStamp() int64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	now, steady := c.Now()
-	even := c.evenly(now, steady)
-	if c.Doubts(even, now) {
-		return even.UnixMilli()
+	smoothed := c.smoothedTime(now, steady)
+	if c.HoldsJumpBack(smoothed, now) {
+		return smoothed.UnixMilli()
 	}
-	return Later(now, even).UnixMilli()
+	return Later(now, smoothed).UnixMilli()
 }
 
-// evenly advances the smoothed time by the elapsed steady time, and slews it towards the wall clock
+// smoothedTime advances the smoothed time by the elapsed steady time, and slews it towards the wall clock
 // if that is behind. The caller holds c.mu.
-func (c *Clock) evenly(now, steady time.Time) time.Time {
-	passed := steady.Sub(c.evenAt)
-	even := c.even.Add(passed)
-	if even.After(now) {
-		even = Later(now, even.Add(-passed/Slew))
+func (c *Clock) smoothedTime(now, steady time.Time) time.Time {
+	elapsed := steady.Sub(c.smoothedAt)
+	smoothed := c.smoothed.Add(elapsed)
+	if smoothed.After(now) {
+		smoothed = Later(now, smoothed.Add(-elapsed/Slew))
 	}
-	return even
+	return smoothed
 }
 
 // Compare records how far the other nodes' clocks differ from this one, and keeps the map. This
@@ -233,31 +233,31 @@ func (c *Clock) Compare(differences map[string]time.Duration) (disagree int, fau
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var worst time.Duration
-	var which string
+	var worstNode string
 	for node, d := range differences {
-		if d.Abs() > c.most {
+		if d.Abs() > c.maxSkew {
 			disagree++
 			if d.Abs() > worst.Abs() {
 				worst = d
-				which = node
+				worstNode = node
 			}
 		}
 	}
 	agree := 1 + len(differences) - disagree
 	c.fault = nil
-	c.others = differences
+	c.offsets = differences
 	if disagree >= agree {
 		c.fault = failure.Errorf(failure.ClockSkew,
 			"This node's clock disagrees with %d of the %d nodes that responded. "+
 				"The largest difference is with node %s (%s), and the limit is %s.",
-			disagree, len(differences), which, worst.Round(time.Millisecond), c.most)
+			disagree, len(differences), worstNode, worst.Round(time.Millisecond), c.maxSkew)
 	}
-	c.mark()
+	c.markCompared()
 	return disagree, c.fault
 }
 
-// Suspect returns the reason why the clock is not trusted, or nil.
-func (c *Clock) Suspect() *failure.Error {
+// Fault returns the reason why the clock is not trusted, or nil.
+func (c *Clock) Fault() *failure.Error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.fault

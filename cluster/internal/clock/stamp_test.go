@@ -57,7 +57,7 @@ func TestD2TermsRunEvenly(t *testing.T) {
 	for term := range 30 {
 		c := clocks[term%3]
 		if term > 0 {
-			c.Begin(state.wall + c.Since(applied).Milliseconds())
+			c.ContinueFrom(state.wall + c.Since(applied).Milliseconds())
 		}
 		for range 10 {
 			state.take(c)
@@ -99,10 +99,10 @@ func TestD2StampsRunOnFromTheClustersTime(t *testing.T) {
 		source := new(movedClock)
 		c := New(source, 5*time.Second)
 		state := stamped{t: t, wall: source.wall().Add(off).UnixMilli()}
-		c.Begin(state.wall)
+		c.ContinueFrom(state.wall)
 		// The first entry is lost, so the next one must report the jump.
 		_, jumped, _ := c.Stamp()
-		c.Retell(jumped)
+		c.ReportJumpAgain(jumped)
 		source.passed += time.Minute
 		state.take(c)
 		if state.lease > 60_000 || state.lease < 60_000-60_000/Slew {

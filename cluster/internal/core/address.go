@@ -24,23 +24,23 @@ func (c *Core) Locate(address string) peers.Peer {
 	id := c.nodeAt(address)
 	c.overrides.mu.Lock()
 	defer c.overrides.mu.Unlock()
-	if d, ok := c.overrides.byID[id]; ok && d.from == address {
-		address = d.to
+	if override, ok := c.overrides.byID[id]; ok && override.from == address {
+		address = override.to
 	}
 	return peers.Peer{Address: address, ID: id}
 }
 
 // UpdateOverrides rebuilds the overrides from probe replies. A member gets one if it answered only
 // at another address than its configured one.
-func (c *Core) UpdateOverrides(answers []peers.Probed) {
+func (c *Core) UpdateOverrides(probes []peers.ProbeResult) {
 	next := map[string]addressOverride{}
-	for _, m := range c.Latest() {
+	for _, m := range c.RaftServers() {
 		id := string(m.ID)
 		from, admission := SplitAdmission(m.Address)
 		known, to := c.Locate(from).Address, ""
-		for _, a := range answers {
-			if a.Reply.Node == id && a.Reply.Admission == admission && (to == "" || a.Dialled == known) {
-				to = a.Dialled
+		for _, probe := range probes {
+			if probe.Reply.Node == id && probe.Reply.Admission == admission && (to == "" || probe.Dialled == known) {
+				to = probe.Dialled
 			}
 		}
 		if to != "" && to != from {

@@ -7,13 +7,13 @@ import "sync"
 // a channel, but not while it waits for a sync.Mutex. Use sync.Mutex for all other locks. The zero
 // value is unlocked.
 type ChanMutex struct {
-	made sync.Once
-	held chan struct{}
+	create sync.Once
+	held   chan struct{}
 }
 
 // Lock implements sync.Locker.
 func (m *ChanMutex) Lock() {
-	m.made.Do(func() { m.held = make(chan struct{}, 1) })
+	m.create.Do(func() { m.held = make(chan struct{}, 1) })
 	m.held <- struct{}{}
 }
 

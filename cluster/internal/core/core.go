@@ -56,10 +56,10 @@ type Core struct {
 	// RunningRaft is the same as Raft, but safe to read from goroutines that Raft starts before
 	// that field is set.
 	RunningRaft atomic.Pointer[raft.Raft]
-	// LeadsTerm is the term that this node leads and has opened, or 0.
-	LeadsTerm atomic.Uint64
-	Stopping  atomic.Bool
-	Removed   atomic.Bool
+	// LeaderTerm is the term that this node leads and has opened, or 0.
+	LeaderTerm atomic.Uint64
+	Stopping   atomic.Bool
+	Removed    atomic.Bool
 	// Broken is set after a fatal error.
 	Broken atomic.Bool
 	// Ctx ends when the node stops; Stopped is its Done channel.
@@ -99,10 +99,10 @@ func New(o Options) *Core {
 // request shouldn't wait for another's round trip.
 const SlowBatch = 5 * time.Millisecond
 
-// Bounded limits ctx to the node's request timeout. It returns ctx itself if that has an earlier
+// WithRequestTimeout limits ctx to the node's request timeout. It returns ctx itself if that has an earlier
 // deadline.
-func (c *Core) Bounded(ctx context.Context) (context.Context, context.CancelFunc) {
-	if end, ends := ctx.Deadline(); ends && time.Until(end) <= c.Options.RequestTimeout {
+func (c *Core) WithRequestTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
+	if deadline, hasDeadline := ctx.Deadline(); hasDeadline && time.Until(deadline) <= c.Options.RequestTimeout {
 		return ctx, func() {}
 	}
 	return context.WithTimeout(ctx, c.Options.RequestTimeout)
@@ -130,13 +130,13 @@ func (c *Core) View() *fsm.View { return c.Replica.View() }
 // Pacer returns the pacer that makes long jobs yield to this node's writes.
 func (c *Core) Pacer() *pace.Pacer { return &c.Replica.Pacer }
 
-// Formed reports whether the node has a log or a snapshot of a cluster.
-func (c *Core) Formed() bool { return c.Raft.LastIndex() > 0 }
+// HasClusterData reports whether the node has a log or a snapshot of a cluster.
+func (c *Core) HasClusterData() bool { return c.Raft.LastIndex() > 0 }
 
-// Blank reports whether the node has neither a log nor a cluster. It may be a voter that lost its disk, and
+// IsBlank reports whether the node has neither a log nor a cluster. It may be a voter that lost its disk, and
 // with it its votes and acknowledged entries. A node that creates or joins a cluster is bound to that
 // cluster before it accepts its first entry.
-func (c *Core) Blank() bool {
+func (c *Core) IsBlank() bool {
 	if cluster, _ := c.Identity.Cluster(); cluster != "" {
 		return false
 	}
@@ -144,34 +144,34 @@ func (c *Core) Blank() bool {
 	return r == nil || r.LastIndex() == 0
 }
 
-// Self returns the node itself as a principal. Other nodes trust it because of its certificate.
-func (c *Core) Self() roles.Principal {
+// OwnPrincipal returns the node itself as a principal. Other nodes trust it because of its certificate.
+func (c *Core) OwnPrincipal() roles.Principal {
 	return roles.Principal{Kind: roles.ByProcess, ID: c.Options.ID, Role: roles.Root}
 }
 
-// ComeBack returns instructions for bringing back a node with unusable data.
-func (c *Core) ComeBack() string { return identity.ComeBack(c.Options.ID, c.Options.DataDir) }
+// RejoinAdvice returns instructions for bringing back a node with unusable data.
+func (c *Core) RejoinAdvice() string { return identity.RejoinAdvice(c.Options.ID, c.Options.DataDir) }
 
-// TellLeader logs and counts a change of leader.
-func (c *Core) TellLeader(id string, without time.Duration) {
+// LogLeaderChange logs and counts a change of leader.
+func (c *Core) LogLeaderChange(id string, leaderlessFor time.Duration) {
 	if id == "" {
 		c.Log.Warn("no leader is known; writes are unavailable")
 		return
 	}
-	c.Log.Info("leader elected", "leader", id, "without", without.Round(time.Millisecond))
+	c.Log.Info("leader elected", "leader", id, "without", leaderlessFor.Round(time.Millisecond))
 	if c.Metrics != nil {
 		c.Metrics.LeaderChanges.Inc()
 	}
 }
 
-// kinds describes the oneof that holds a command's kind.
-var kinds = sync.OnceValue(func() protoreflect.OneofDescriptor {
+// kindOneof describes the oneof that holds a command's kind.
+var kindOneof = sync.OnceValue(func() protoreflect.OneofDescriptor {
 	return (&fsmpb.Body{}).ProtoReflect().Descriptor().Oneofs().ByName("kind")
 })
 
 // KindOf returns the name of a command's kind, or "".
 func KindOf(body *fsmpb.Body) string {
-	if f := body.ProtoReflect().WhichOneof(kinds()); f != nil {
+	if f := body.ProtoReflect().WhichOneof(kindOneof()); f != nil {
 		return string(f.Name())
 	}
 	return ""

@@ -14,10 +14,10 @@ import (
 // MemberTimeout limits how long a change of members or leadership may take.
 const MemberTimeout = 10 * time.Second
 
-// OnLeader runs an operation on the leader. It calls here if this node leads, and there otherwise.
+// RunOnLeader runs an operation on the leader. It calls here if this node leads, and there otherwise.
 // It retries if the leader changes.
-func (c *Core) OnLeader(ctx context.Context, here func() *failure.Error,
-	there func(context.Context, clusterpb.NodeClient) (*clusterpb.Fault, error),
+func (c *Core) RunOnLeader(ctx context.Context, runLocally func() *failure.Error,
+	callLeader func(context.Context, clusterpb.NodeClient) (*clusterpb.Fault, error),
 ) error {
 	ctx, cancel := context.WithTimeout(ctx, MemberTimeout)
 	defer cancel()
@@ -25,9 +25,9 @@ func (c *Core) OnLeader(ctx context.Context, here func() *failure.Error,
 		changed := c.Leader.Changed()
 		fault := failure.Errorf(failure.NotLeader, "No leader is known.")
 		if c.Raft.State() == raft.Leader {
-			fault = here()
+			fault = runLocally()
 		} else if address := c.Leader.Address(); address != "" {
-			fault = peers.Call(ctx, c.Peers, c.Locate(address), there)
+			fault = peers.CallLeader(ctx, c.Peers, c.Locate(address), callLeader)
 		}
 		if fault == nil {
 			return nil
@@ -41,9 +41,9 @@ func (c *Core) OnLeader(ctx context.Context, here func() *failure.Error,
 	}
 }
 
-// MustLead returns a LeaderOnly error unless this node is the leader.
-func (c *Core) MustLead() *failure.Error {
-	if c.LeadsTerm.Load() != 0 {
+// CheckIsLeader returns a LeaderOnly error unless this node is the leader.
+func (c *Core) CheckIsLeader() *failure.Error {
+	if c.LeaderTerm.Load() != 0 {
 		return nil
 	}
 	return failure.Errorf(failure.LeaderOnly, "Node %s is not the leader; the leader is %q.",

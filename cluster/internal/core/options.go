@@ -133,9 +133,9 @@ func (c *Core) Safeguards() *clusterpb.Safeguards {
 	}
 	s := c.Options.Safeguards()
 	return &clusterpb.Safeguards{
-		BackupMs: msOf(s.Backup), BackupEveryMs: s.BackupEvery.Milliseconds(), BackupFault: s.BackupFault,
-		Copies: s.Copies, CopyMs: msOf(s.Copy), CopyFault: s.CopyFault,
-		RecoveryFileMs: msOf(s.RecoveryFile), RecoveryFileOutdated: s.RecoveryFileOutdated, HasAuthority: s.HasAuthority,
+		BackupMs: unixMilliOrZero(s.Backup), BackupEveryMs: s.BackupEvery.Milliseconds(), BackupFault: s.BackupFault,
+		Copies: s.Copies, CopyMs: unixMilliOrZero(s.Copy), CopyFault: s.CopyFault,
+		RecoveryFileMs: unixMilliOrZero(s.RecoveryFile), RecoveryFileOutdated: s.RecoveryFileOutdated, HasAuthority: s.HasAuthority,
 	}
 }
 
@@ -145,10 +145,10 @@ func (c *Core) CertificateEndsMs() int64 {
 	if c.Options.CertificateEnds == nil {
 		return 0
 	}
-	return msOf(c.Options.CertificateEnds())
+	return unixMilliOrZero(c.Options.CertificateEnds())
 }
 
-func msOf(t time.Time) int64 {
+func unixMilliOrZero(t time.Time) int64 {
 	if t.IsZero() {
 		return 0
 	}

@@ -15,7 +15,7 @@ func (c *Core) ProbeRequest() *clusterpb.ProbeRequest {
 		Admission:    c.Identity.Admission(),
 		Term:         c.Raft.CurrentTerm(),
 	}
-	if c.Formed() {
+	if c.HasClusterData() {
 		request.Cluster, _ = c.Identity.Cluster()
 		request.Address, request.RecoveredMs = c.Options.Advertise, c.Identity.Recovery().AtMs
 	}
@@ -23,7 +23,7 @@ func (c *Core) ProbeRequest() *clusterpb.ProbeRequest {
 }
 
 // ProbeMembers probes all other members, and returns the replies by address.
-func (c *Core) ProbeMembers(ctx context.Context, beforeTerm uint64) map[string]peers.Probed {
+func (c *Core) ProbeMembers(ctx context.Context, beforeTerm uint64) map[string]peers.ProbeResult {
 	ctx, cancel := context.WithTimeout(ctx, peers.ProbeTimeout)
 	defer cancel()
 	var addresses []string
@@ -37,12 +37,12 @@ func (c *Core) ProbeMembers(ctx context.Context, beforeTerm uint64) map[string]p
 	return c.Peers.Probe(ctx, addresses, request)
 }
 
-// Ask probes one address. It returns nil if there is no answer in time.
-func (c *Core) Ask(address string) *clusterpb.ProbeReply {
+// ProbeAddress probes one address. It returns nil if there is no answer in time.
+func (c *Core) ProbeAddress(address string) *clusterpb.ProbeReply {
 	ctx, cancel := context.WithTimeout(c.Ctx, peers.ProbeTimeout)
 	defer cancel()
 	return c.Peers.Probe(ctx, []string{address}, c.ProbeRequest())[address].Reply
 }
 
 // AnswersAs reports whether the node with this id answers at the address.
-func (c *Core) AnswersAs(address, id string) bool { return c.Ask(address).GetNode() == id }
+func (c *Core) AnswersAs(address, id string) bool { return c.ProbeAddress(address).GetNode() == id }

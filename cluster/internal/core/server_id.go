@@ -42,9 +42,9 @@ func WithoutAdmissions(servers []raft.Server) []raft.Server {
 	return servers
 }
 
-// Latest returns Raft's latest configuration, including admission numbers. It returns nil before
+// RaftServers returns Raft's latest configuration, including admission numbers. It returns nil before
 // Raft has started.
-func (c *Core) Latest() []raft.Server {
+func (c *Core) RaftServers() []raft.Server {
 	r := c.RunningRaft.Load()
 	if r == nil {
 		return nil
@@ -58,10 +58,10 @@ func (c *Core) Latest() []raft.Server {
 
 // Members returns the members in Raft's latest configuration with plain addresses, or nil before
 // Raft has started.
-func (c *Core) Members() []raft.Server { return WithoutAdmissions(c.Latest()) }
+func (c *Core) Members() []raft.Server { return WithoutAdmissions(c.RaftServers()) }
 
-// Server looks up a member by id.
-func (c *Core) Server(id string) (raft.Server, bool) {
+// FindMember looks up a member by id.
+func (c *Core) FindMember(id string) (raft.Server, bool) {
 	for _, m := range c.Members() {
 		if string(m.ID) == id {
 			return m, true
@@ -70,9 +70,9 @@ func (c *Core) Server(id string) (raft.Server, bool) {
 	return raft.Server{}, false
 }
 
-// Voter looks up a member by id, and returns an error unless it is a voter.
-func (c *Core) Voter(id string) (raft.Server, *failure.Error) {
-	m, member := c.Server(id)
+// FindVoter looks up a member by id, and returns an error unless it is a voter.
+func (c *Core) FindVoter(id string) (raft.Server, *failure.Error) {
+	m, member := c.FindMember(id)
 	switch {
 	case !member:
 		return m, failure.Errorf(failure.MemberNotFound, "No member has the id %q.", id)
@@ -84,7 +84,7 @@ func (c *Core) Voter(id string) (raft.Server, *failure.Error) {
 
 // AdmissionOf returns a member's admission number, or 0 for a founder or a non-member.
 func (c *Core) AdmissionOf(node string) uint64 {
-	for _, m := range c.Latest() {
+	for _, m := range c.RaftServers() {
 		if string(m.ID) == node {
 			_, admission := SplitAdmission(m.Address)
 			return admission

@@ -8,8 +8,8 @@ import (
 	"github.com/licet/licet/internal/system/pace"
 )
 
-// Retry is the pause before a failed duty is tried again.
-const Retry = 200 * time.Millisecond
+// RetryDelay is the pause before a failed duty is tried again.
+const RetryDelay = 200 * time.Millisecond
 
 // expiryTick is the longest pause between two checks for expiry, in case a command has brought a
 // deadline forward.
@@ -19,7 +19,7 @@ const expiryTick = 200 * time.Millisecond
 // D4).
 func ExpireWhenDue(ctx context.Context, leader Leader) {
 	logged := ""
-	for pace.Sleep(ctx, untilDue(leader)) {
+	for pace.Sleep(ctx, timeUntilNextCheck(leader)) {
 		view := leader.View()
 		if due, ok := view.NextDue(); !ok || due > leader.NowMs(view) {
 			continue
@@ -33,13 +33,13 @@ func ExpireWhenDue(ctx context.Context, leader Leader) {
 			logged = err.Error()
 			leader.Log.Warn("failed to commit expirations; will retry", "reason", err)
 		}
-		if !pace.Sleep(ctx, Retry) {
+		if !pace.Sleep(ctx, RetryDelay) {
 			return
 		}
 	}
 }
 
-func untilDue(leader Leader) time.Duration {
+func timeUntilNextCheck(leader Leader) time.Duration {
 	view := leader.View()
 	due, ok := view.NextDue()
 	if !ok {

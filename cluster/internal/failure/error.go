@@ -122,8 +122,8 @@ type Error struct {
 	// QuorumLost is set if the cluster can't elect a leader until it is recovered.
 	QuorumLost bool
 	// site and alone are set if the node has known no leader for leaderwatch.AloneAfter.
-	site  string
-	alone time.Duration
+	site        string
+	isolatedFor time.Duration
 }
 
 // Errorf returns an Error whose text is a whole sentence for the caller.
@@ -131,13 +131,13 @@ func Errorf(code Code, format string, args ...any) *Error {
 	return &Error{Kind: code, Detail: fmt.Sprintf(format, args...)}
 }
 
-// CutOff is the error of a node that has been isolated for too long to wait for an election.
-func CutOff(site string, alone time.Duration) *Error {
+// Isolated is the error of a node that has been isolated for too long to wait for an election.
+func Isolated(site string, duration time.Duration) *Error {
 	e := Errorf(NoLeader,
 		"Site %s has had no leader for %s: either a network partition has isolated it, or the cluster has lost its "+
-			"quorum.", site, alone.Truncate(time.Second))
+			"quorum.", site, duration.Truncate(time.Second))
 	e.site = site
-	e.alone = alone
+	e.isolatedFor = duration
 	e.Advice = "Try again when the network is back, or connect to another site's network. " +
 		"`licet status` shows which nodes can reach each other."
 	return e
@@ -153,7 +153,7 @@ const RecoverAdvice = "Stop a node that still has its data, and run `licet clust
 	"as described in docs/backup.md."
 
 // Alone returns the node's site and for how long it has been isolated. That is 0 for other errors.
-func (e *Error) Alone() (site string, since time.Duration) { return e.site, e.alone }
+func (e *Error) Alone() (site string, since time.Duration) { return e.site, e.isolatedFor }
 
 // Error returns a sentence that explains the failure, with the relevant numbers.
 func (e *Error) Error() string { return e.Detail }

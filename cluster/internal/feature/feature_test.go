@@ -19,8 +19,8 @@ func TestOwnFeatures(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if own := v.Of("lyon"); len(own.lacks) != 0 || own.Snapshot != fsm.SnapshotVersion {
-		t.Errorf("this build lacks %v of its own features and reads snapshots up to %d", own.lacks, own.Snapshot)
+	if own := v.Announcement("lyon"); len(own.missing) != 0 || own.Snapshot != fsm.SnapshotVersion {
+		t.Errorf("this build lacks %v of its own features and reads snapshots up to %d", own.missing, own.Snapshot)
 	}
 	hashes := map[uint32]string{}
 	for _, f := range ownFeatures() {
@@ -37,16 +37,16 @@ func TestOwnFeatures(t *testing.T) {
 			t.Errorf("%s is no feature of commands", name)
 		}
 	}
-	mute := Announcement{Kinds: []int32{2, 3, 4}}.compared()
-	if !mute.lacks["licet.fsm.v1.Body.initialise"] || mute.lacks["licet.fsm.v1.Body.expire"] ||
-		mute.lacks["licet.fsm.v1.Settings.usage_limit"] {
-		t.Errorf("of a build that knows kinds 2 to 4, and tells no fields: %v", mute.lacks)
+	mute := Announcement{Kinds: []int32{2, 3, 4}}.withMissingFeatures()
+	if !mute.missing["licet.fsm.v1.Body.initialise"] || mute.missing["licet.fsm.v1.Body.expire"] ||
+		mute.missing["licet.fsm.v1.Settings.usage_limit"] {
+		t.Errorf("of a build that knows kinds 2 to 4, and tells no fields: %v", mute.missing)
 	}
 }
 
 // This build knows every command kind that a silent voter is assumed to know.
 func TestFoundingKinds(t *testing.T) {
-	for _, kind := range foundingKinds {
+	for _, kind := range baselineKinds {
 		if !slices.Contains(fsm.Known(), kind) {
 			t.Errorf("this build does not know kind %d", kind)
 		}
@@ -78,8 +78,8 @@ func TestFeaturesAreFields(t *testing.T) {
 // During an upgrade, the gate drops optional fields that some voter doesn't know, and lets the
 // command through.
 func TestContractsAreLoadedDuringUpgrades(t *testing.T) {
-	old := unheard()
-	old.lacks = map[string]bool{
+	old := baselineAnnouncement()
+	old.missing = map[string]bool{
 		"licet.fsm.v1.PutContract.waits": true, "licet.fsm.v1.PutContract.replaces_revoked": true,
 		"licet.fsm.v1.PutContract.binding": true,
 	}
@@ -92,10 +92,10 @@ func TestContractsAreLoadedDuringUpgrades(t *testing.T) {
 		return c
 	}
 	c := command(&fsmpb.PutContract{Document: "doc", Waits: true, ReplacesRevoked: true})
-	if err := g.RefuseEncoded(c); err != nil || !slices.Equal(c.Body, command(&fsmpb.PutContract{Document: "doc"}).Body) {
+	if err := g.CheckEncoded(c); err != nil || !slices.Equal(c.Body, command(&fsmpb.PutContract{Document: "doc"}).Body) {
 		t.Errorf("%v, %x", err, c.Body)
 	}
-	if err := g.RefuseEncoded(command(&fsmpb.PutContract{Document: "doc", Binding: "b", Waits: true})); err == nil {
+	if err := g.CheckEncoded(command(&fsmpb.PutContract{Document: "doc", Binding: "b", Waits: true})); err == nil {
 		t.Error("a binding is left out, or sent to a voter that can't read it")
 	}
 }
@@ -108,14 +108,14 @@ func TestGateChecksTheRevision(t *testing.T) {
 			older.Features = append(older.Features, f.hash)
 		}
 	}
-	g := Gate{"lyon": older.compared()}
+	g := Gate{"lyon": older.withMissingFeatures()}
 	for rules, refused := range map[uint32]bool{0: false, rules.Newest - 1: false, rules.Newest: true} {
 		for _, body := range []*fsmpb.Body{
 			{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Rules: rules}}},
 			{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Rules: rules}}},
 			{Kind: &fsmpb.Body_AdoptRules{AdoptRules: &fsmpb.AdoptRules{Rules: rules}}},
 		} {
-			if fault := g.Refuse(body); (fault != nil) != refused {
+			if fault := g.Check(body); (fault != nil) != refused {
 				t.Errorf("%v: the gate says %v", body, fault)
 			}
 		}

@@ -18,7 +18,7 @@ type Gate map[string]Announcement
 func (m *Members) Gate(voters []string) Gate {
 	var g Gate
 	for _, id := range voters {
-		if a := m.Of(id); len(a.lacks) > 0 {
+		if a := m.Announcement(id); len(a.missing) > 0 {
 			if g == nil {
 				g = Gate{}
 			}
@@ -28,23 +28,23 @@ func (m *Members) Gate(voters []string) Gate {
 	return g
 }
 
-// Refuse returns an error that names the voters to upgrade before the command can be proposed, or
+// Check returns an error that names the voters to upgrade before the command can be proposed, or
 // nil.
-func (g Gate) Refuse(body *fsmpb.Body) error {
-	var behind []string
+func (g Gate) Check(body *fsmpb.Body) error {
+	var outdated []string
 	missing := ""
 	for _, id := range slices.Sorted(maps.Keys(g)) {
-		if name := unknownFeature(body, g[id].lacks); name != "" {
+		if name := unknownFeature(body, g[id].missing); name != "" {
 			missing = strings.TrimPrefix(name, "licet.fsm.v1.")
-			behind = append(behind, fmt.Sprintf("%s (version %s)", id, g[id].Version))
+			outdated = append(outdated, fmt.Sprintf("%s (version %s)", id, g[id].Version))
 		}
 	}
-	if behind == nil {
+	if outdated == nil {
 		return nil
 	}
-	return refusalf(
+	return gateErrorf(
 		"The command needs %s, which not all voting nodes support yet. Nodes to upgrade: %s. Nothing was done.",
-		missing, strings.Join(behind, ", "))
+		missing, strings.Join(outdated, ", "))
 }
 
 // dropOptionalFields clears the fields that a command can do without, so that contracts can be
@@ -58,45 +58,45 @@ func dropOptionalFields(body *fsmpb.Body) bool {
 	return true
 }
 
-// RefuseEncoded is like Refuse, for an encoded command that has already been validated. If the
+// CheckEncoded is like Refuse, for an encoded command that has already been validated. If the
 // voters lack only optional fields, it removes those from the command instead.
-func (g Gate) RefuseEncoded(c *fsmpb.Command) error {
+func (g Gate) CheckEncoded(c *fsmpb.Command) error {
 	if g == nil {
 		return nil
 	}
 	body, err := fsm.DecodeBody(c.GetBody())
 	if err != nil {
-		return refusalf("The command can't be read: %v.", err)
+		return gateErrorf("The command can't be read: %v.", err)
 	}
-	fault := g.Refuse(body)
-	if fault == nil || !dropOptionalFields(body) || g.Refuse(body) != nil {
+	fault := g.Check(body)
+	if fault == nil || !dropOptionalFields(body) || g.Check(body) != nil {
 		return fault
 	}
 	reduced, err := fsm.NewCommand(c.Actor, c.RequestId, body)
 	if err != nil {
-		return refusalf("%v", err)
+		return gateErrorf("%v", err)
 	}
 	c.Body = reduced.Body
 	return nil
 }
 
-// RefuseAll returns an error that names the voters that lack any feature of this build, or nil.
-func (g Gate) RefuseAll() error {
+// CheckAllFeatures returns an error that names the voters that lack any feature of this build, or nil.
+func (g Gate) CheckAllFeatures() error {
 	if g == nil {
 		return nil
 	}
-	var behind []string
+	var outdated []string
 	for _, id := range slices.Sorted(maps.Keys(g)) {
-		behind = append(behind, fmt.Sprintf("%s (version %s)", id, g[id].Version))
+		outdated = append(outdated, fmt.Sprintf("%s (version %s)", id, g[id].Version))
 	}
-	return refusalf(
+	return gateErrorf(
 		"Some voting nodes can't read everything that this node writes. Nodes to upgrade: %s. Nothing was done.",
-		strings.Join(behind, ", "))
+		strings.Join(outdated, ", "))
 }
 
-// refusal is the error of a Gate: whole sentences, for the user who sent the command.
-type refusal string
+// gateError is the error of a Gate: whole sentences, for the user who sent the command.
+type gateError string
 
-func (r refusal) Error() string { return string(r) }
+func (r gateError) Error() string { return string(r) }
 
-func refusalf(format string, args ...any) error { return refusal(fmt.Sprintf(format, args...)) }
+func gateErrorf(format string, args ...any) error { return gateError(fmt.Sprintf(format, args...)) }

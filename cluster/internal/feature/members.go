@@ -19,16 +19,16 @@ import (
 
 const announcedFile = "announced.json"
 
-// foundingKinds are the command kinds that every compatible version knows. A voter that has never
+// baselineKinds are the command kinds that every compatible version knows. A voter that has never
 // announced its features is assumed to know only these.
-var foundingKinds = []int32{
+var baselineKinds = []int32{
 	1, 2, 3, 4, 5, 6, 7, 8,
 	20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30,
 	40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52,
 }
 
-// FoundingSnapshot is the snapshot version that every compatible version can read.
-const FoundingSnapshot = 1
+// BaselineSnapshot is the snapshot version that every compatible version can read.
+const BaselineSnapshot = 1
 
 // Announcement lists the commands and formats that a node can read.
 type Announcement struct {
@@ -42,8 +42,8 @@ type Announcement struct {
 	Snapshot uint32 `json:"snapshot_version"`
 	// Admissions is set if the node can tell a member from an earlier one with the same id.
 	Admissions bool `json:"admissions,omitempty"`
-	// lacks holds the features of this build that the node doesn't support.
-	lacks map[string]bool
+	// missing holds the features of this build that the node doesn't support.
+	missing map[string]bool
 }
 
 // AnnouncementOf extracts a member's announcement from its probe reply.
@@ -56,8 +56,8 @@ func (a Announcement) equal(b Announcement) bool {
 		slices.Equal(a.Kinds, b.Kinds) && slices.Equal(a.Features, b.Features)
 }
 
-// Own returns this build's announcement.
-func Own(version string) Announcement {
+// OwnAnnouncement returns this build's announcement.
+func OwnAnnouncement(version string) Announcement {
 	own := Announcement{Version: version, Kinds: fsm.Known(), Snapshot: fsm.SnapshotVersion, Admissions: true}
 	for _, f := range ownFeatures() {
 		own.Features = append(own.Features, f.hash)
@@ -65,19 +65,19 @@ func Own(version string) Announcement {
 	return own
 }
 
-// unheard is the announcement assumed for a member that has never sent one.
-var unheard = sync.OnceValue(Announcement{Version: "unknown", Kinds: foundingKinds, Snapshot: FoundingSnapshot}.compared)
+// baselineAnnouncement is the announcement assumed for a member that has never sent one.
+var baselineAnnouncement = sync.OnceValue(Announcement{Version: "unknown", Kinds: baselineKinds, Snapshot: BaselineSnapshot}.withMissingFeatures)
 
-// compared returns the announcement with lacks filled in.
-func (a Announcement) compared() Announcement {
-	a.lacks = map[string]bool{}
+// withMissingFeatures returns the announcement with lacks filled in.
+func (a Announcement) withMissingFeatures() Announcement {
+	a.missing = map[string]bool{}
 	for _, f := range ownFeatures() {
 		known := len(a.Features) == 0 || slices.Contains(a.Features, f.hash)
 		if f.kind != 0 {
 			known = slices.Contains(a.Kinds, f.kind)
 		}
 		if !known {
-			a.lacks[f.name] = true
+			a.missing[f.name] = true
 		}
 	}
 	return a
@@ -93,13 +93,13 @@ type Members struct {
 	// members is replaced, never changed in place. changing is held while it is replaced and saved.
 	members  atomic.Pointer[map[string]Announcement]
 	changing sync.Mutex
-	former   atomic.Pointer[Former]
+	previous atomic.Pointer[PreviousVersion]
 }
 
 // Open reads the announcements that an earlier process saved. A damaged file counts as empty.
 func Open(dir, node, version string) (*Members, error) {
 	m := &Members{node: node, path: filepath.Join(dir, announcedFile)}
-	m.Announce(Own(version))
+	m.Announce(OwnAnnouncement(version))
 	members := map[string]Announcement{}
 	m.members.Store(&members)
 	text, err := os.ReadFile(m.path)
@@ -109,41 +109,41 @@ func Open(dir, node, version string) (*Members, error) {
 	case json.Unmarshal(text, &members) != nil:
 		clear(members)
 	}
-	m.loadFormer()
+	m.loadPreviousVersion()
 	for _, id := range slices.Sorted(maps.Keys(members)) {
-		members[id] = members[id].compared()
-		if err := m.noteFormer(members[id]); err != nil {
+		members[id] = members[id].withMissingFeatures()
+		if err := m.detectPreviousVersion(members[id]); err != nil {
 			return nil, err
 		}
 	}
 	// The node's own announcement tells the next version where it comes from.
-	if own := m.Of(node); !own.equal(members[node]) {
+	if own := m.Announcement(node); !own.equal(members[node]) {
 		members[node] = own
-		return m, save(m.path, members)
+		return m, saveJSON(m.path, members)
 	}
 	return m, nil
 }
 
 // Announce replaces what this node announces. Tests use it to play an older build.
 func (m *Members) Announce(own Announcement) {
-	own = own.compared()
+	own = own.withMissingFeatures()
 	m.own.Store(&own)
 }
 
-// Of returns a member's last announcement.
-func (m *Members) Of(id string) Announcement {
+// Announcement returns a member's last announcement.
+func (m *Members) Announcement(id string) Announcement {
 	if id == m.node {
 		return *m.own.Load()
 	}
 	if a, ok := (*m.members.Load())[id]; ok {
 		return a
 	}
-	return unheard()
+	return baselineAnnouncement()
 }
 
-// Hear records a member's announcement. If it has changed, Hear forgets former members and saves
+// Record records a member's announcement. If it has changed, Hear forgets former members and saves
 // the file before it returns.
-func (m *Members) Hear(id string, a Announcement, isMember func(string) bool) error {
+func (m *Members) Record(id string, a Announcement, isMember func(string) bool) error {
 	if before, ok := (*m.members.Load())[id]; ok && before.equal(a) {
 		return nil
 	}
@@ -151,23 +151,23 @@ func (m *Members) Hear(id string, a Announcement, isMember func(string) bool) er
 	defer m.changing.Unlock()
 	members := maps.Clone(*m.members.Load())
 	maps.DeleteFunc(members, func(id string, _ Announcement) bool { return id != m.node && !isMember(id) })
-	members[id] = a.compared()
+	members[id] = a.withMissingFeatures()
 	m.members.Store(&members)
-	return errors.Join(m.noteFormer(members[id]), save(m.path, members))
+	return errors.Join(m.detectPreviousVersion(members[id]), saveJSON(m.path, members))
 }
 
-// ReadableByAll returns an error that names the members which could not read a snapshot of this
+// CheckSnapshotFormat returns an error that names the members which could not read a snapshot of this
 // build.
-func (m *Members) ReadableByAll(members []string) error {
-	var behind []string
+func (m *Members) CheckSnapshotFormat(members []string) error {
+	var outdated []string
 	for _, id := range members {
-		if a := m.Of(id); a.Snapshot < fsm.SnapshotVersion {
-			behind = append(behind, fmt.Sprintf("%s (version %s, reads up to format %d)", id, a.Version, a.Snapshot))
+		if a := m.Announcement(id); a.Snapshot < fsm.SnapshotVersion {
+			outdated = append(outdated, fmt.Sprintf("%s (version %s, reads up to format %d)", id, a.Version, a.Snapshot))
 		}
 	}
-	if behind == nil {
+	if outdated == nil {
 		return nil
 	}
 	return fmt.Errorf("snapshots are paused until all members can read snapshot format %d; nodes to upgrade: %s",
-		fsm.SnapshotVersion, strings.Join(behind, ", "))
+		fsm.SnapshotVersion, strings.Join(outdated, ", "))
 }

@@ -14,14 +14,14 @@ import (
 func TestAnnouncementsOfReleases(t *testing.T) {
 	for release, want := range map[string]struct {
 		kinds, features int
-		former          *Former
+		former          *PreviousVersion
 	}{
-		"552d427": {68, 407, &Former{
+		"552d427": {68, 407, &PreviousVersion{
 			Announcement: Announcement{
 				Version: "b008f8e", Kinds: []int32{2, 3, 4}, Features: []uint32{2799311014, 3219990838},
 				Snapshot: 1, Admissions: true,
 			},
-			Successor: "552d427", ClosedBy: "rules 4", ClosedMs: 1772359200000,
+			UpgradedTo: "552d427", ClosedBy: "rules 4", ClosedMs: 1772359200000,
 		}},
 		// Its former.json has the format of 552d427, so there is no second copy.
 		"a773668": {kinds: 71, features: 471},
@@ -36,11 +36,11 @@ func TestAnnouncementsOfReleases(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			diff := cmp.Diff(want.former, m.Former(), cmpopts.IgnoreUnexported(Announcement{}))
+			diff := cmp.Diff(want.former, m.PreviousVersion(), cmpopts.IgnoreUnexported(Announcement{}))
 			if want.former != nil && diff != "" {
 				t.Errorf("-want +got:\n%s", diff)
 			}
-			then, now := m.Of("lyon"), m.Of("paris")
+			then, now := m.Announcement("lyon"), m.Announcement("paris")
 			if then.Version != release || len(then.Kinds) != want.kinds || len(then.Features) != want.features {
 				t.Fatalf("the release announced %+v", then)
 			}

@@ -16,9 +16,9 @@ const conflictGracePeriod = time.Minute
 // a new address before gossip noticed that it was down, and the conflict resolves itself. If it
 // persists, two nodes have the same id. It is safe for concurrent use.
 type gossipConflicts struct {
-	own string
-	log hclog.Logger
-	now func() time.Time
+	ownID string
+	log   hclog.Logger
+	now   func() time.Time
 
 	mu sync.Mutex
 	// seen holds the conflicts by node id.
@@ -32,14 +32,14 @@ type conflict struct {
 }
 
 func newGossipConflicts(own string, log hclog.Logger) *gossipConflicts {
-	return &gossipConflicts{own: own, log: log, now: time.Now, seen: map[string]conflict{}}
+	return &gossipConflicts{ownID: own, log: log, now: time.Now, seen: map[string]conflict{}}
 }
 
 var _ memberlist.ConflictDelegate = (*gossipConflicts)(nil)
 
 // NotifyConflict implements memberlist.ConflictDelegate.
 func (c *gossipConflicts) NotifyConflict(existing, other *memberlist.Node) {
-	if c.lasts(existing.Name) {
+	if c.recordConflict(existing.Name) {
 		c.log.Error("two nodes use the same node id; stop one of them",
 			"node", existing.Name, "address", existing.Address(), "other", other.Address())
 	}
@@ -50,22 +50,22 @@ func (c *gossipConflicts) NotifyConflict(existing, other *memberlist.Node) {
 func (c *gossipConflicts) ownAddressDisputed() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.now().Sub(c.seen[c.own].last) <= conflictGracePeriod
+	return c.now().Sub(c.seen[c.ownID].last) <= conflictGracePeriod
 }
 
-// lasts records a conflict. It returns true once, when the conflict has persisted for
+// recordConflict records a conflict. It returns true once, when the conflict has persisted for
 // conflictGracePeriod.
-func (c *gossipConflicts) lasts(node string) bool {
+func (c *gossipConflicts) recordConflict(node string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	is := c.seen[node]
+	state := c.seen[node]
 	now := c.now()
-	if now.Sub(is.last) > conflictGracePeriod {
-		is = conflict{began: now}
+	if now.Sub(state.last) > conflictGracePeriod {
+		state = conflict{began: now}
 	}
-	is.last = now
-	due := !is.logged && now.Sub(is.began) >= conflictGracePeriod
-	is.logged = is.logged || due
-	c.seen[node] = is
+	state.last = now
+	due := !state.logged && now.Sub(state.began) >= conflictGracePeriod
+	state.logged = state.logged || due
+	c.seen[node] = state
 	return due
 }

@@ -49,8 +49,8 @@ type Gossip struct {
 	mu sync.Mutex
 	// routes holds what is known about gossip with each member, by id.
 	routes map[string]*route
-	// asked holds the seeds that are being contacted right now.
-	asked map[string]bool
+	// joiningSeeds holds the seeds that are being contacted right now.
+	joiningSeeds map[string]bool
 }
 
 // Start starts gossiping. It encrypts with keys, unless keys is nil.
@@ -59,38 +59,38 @@ func Start(self Self, o Options, keys *Keyring, log hclog.Logger) (*Gossip, erro
 	if err != nil {
 		return nil, err
 	}
-	c := memberlist.DefaultLANConfig()
-	c.Name = self.ID
-	if c.BindAddr, c.BindPort, err = splitAddress(o.Listen); err != nil {
+	config := memberlist.DefaultLANConfig()
+	config.Name = self.ID
+	if config.BindAddr, config.BindPort, err = splitAddress(o.Listen); err != nil {
 		return nil, fmt.Errorf("gossip.listen: %w", err)
 	}
-	if c.AdvertiseAddr, c.AdvertisePort, err = splitAddress(o.Advertise); err != nil {
+	if config.AdvertiseAddr, config.AdvertisePort, err = splitAddress(o.Advertise); err != nil {
 		return nil, fmt.Errorf("gossip.advertise: %w", err)
 	}
 	if keys != nil {
-		c.Keyring = keys.list
+		config.Keyring = keys.list
 	}
 	// The messages are a few dozen bytes, and each would allocate a compressor.
-	c.EnableCompression = false
-	c.Delegate = gossipDelegate{meta}
+	config.EnableCompression = false
+	config.Delegate = gossipDelegate{meta}
 	// Let a node come back at a new address as soon as it is known to have been down.
-	c.DeadNodeReclaimTime = time.Nanosecond
+	config.DeadNodeReclaimTime = time.Nanosecond
 	conflicts := newGossipConflicts(self.ID, log)
-	c.Conflict = conflicts
+	config.Conflict = conflicts
 	alive := &gossipNodes{nodes: map[string]gossipNode{}}
-	c.Events = alive
-	c.Logger = newGossipLog(log)
-	c.TCPTimeout = streamTimeout
-	if c.Transport, err = listen(c); err != nil {
+	config.Events = alive
+	config.Logger = newGossipLog(log)
+	config.TCPTimeout = streamTimeout
+	if config.Transport, err = listen(config); err != nil {
 		return nil, fmt.Errorf("gossip: %w", err)
 	}
-	list, err := memberlist.Create(c)
+	list, err := memberlist.Create(config)
 	if err != nil {
-		return nil, fmt.Errorf("gossip: %w", errors.Join(err, c.Transport.Shutdown()))
+		return nil, fmt.Errorf("gossip: %w", errors.Join(err, config.Transport.Shutdown()))
 	}
 	return &Gossip{
 		list: list, alive: alive, seeds: o.Seeds, log: log, conflicts: conflicts,
-		address: netip.MustParseAddrPort(o.Advertise), routes: map[string]*route{}, asked: map[string]bool{},
+		address: netip.MustParseAddrPort(o.Advertise), routes: map[string]*route{}, joiningSeeds: map[string]bool{},
 	}, nil
 }
 
@@ -112,20 +112,20 @@ func (g *Gossip) Join() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for _, seed := range g.seeds {
-		if !known[seed] && !g.asked[seed] {
-			g.asked[seed] = true
-			go g.ask(seed)
+		if !known[seed] && !g.joiningSeeds[seed] {
+			g.joiningSeeds[seed] = true
+			go g.joinSeed(seed)
 		}
 	}
 }
 
-func (g *Gossip) ask(seed string) {
+func (g *Gossip) joinSeed(seed string) {
 	if _, err := g.list.Join([]string{seed}); err != nil {
 		g.log.Debug("a gossip seed is unreachable", "seed", seed, "reason", err)
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	delete(g.asked, seed)
+	delete(g.joiningSeeds, seed)
 }
 
 // Addresses returns the node-port addresses of all live nodes, including this one.

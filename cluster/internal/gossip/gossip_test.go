@@ -67,7 +67,7 @@ func TestSilentSeedsHoldUpNothing(t *testing.T) {
 	paris.mu.Lock()
 	defer paris.mu.Unlock()
 	for _, seed := range seeds {
-		if !paris.asked[seed] {
+		if !paris.joiningSeeds[seed] {
 			t.Errorf("the silent seed %s was not waited for any more before lyon was found", seed)
 		}
 	}

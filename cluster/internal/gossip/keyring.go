@@ -36,7 +36,7 @@ type Keyring struct {
 
 	// replacing is held while the file is written. Readers load the current keys without it.
 	replacing sync.Mutex
-	is        atomic.Pointer[clusterpb.Keyring]
+	current   atomic.Pointer[clusterpb.Keyring]
 }
 
 // keyringDocument is the content of gossip.keys.
@@ -49,67 +49,67 @@ type keyringDocument struct {
 
 // OpenKeyring loads the keys from the data directory. If there are none it uses first, which must
 // have 16, 24 or 32 bytes. superseded reports whether a rotation has replaced first.
-func OpenKeyring(dir string, first []byte) (k *Keyring, superseded bool, err error) {
+func OpenKeyring(dir string, initialKey []byte) (k *Keyring, superseded bool, err error) {
 	k = &Keyring{path: filepath.Join(dir, keyringFile)}
-	is := &clusterpb.Keyring{Primary: first}
+	keys := &clusterpb.Keyring{Primary: initialKey}
 	text, err := os.ReadFile(k.path)
 	if err == nil {
-		var d keyringDocument
-		if err = json.Unmarshal(text, &d); err == nil {
-			is = &clusterpb.Keyring{Generation: d.Generation, Step: d.Step, Primary: d.Primary, Other: d.Other}
-			err = checkKeyring(is)
+		var document keyringDocument
+		if err = json.Unmarshal(text, &document); err == nil {
+			keys = &clusterpb.Keyring{Generation: document.Generation, Step: document.Step, Primary: document.Primary, Other: document.Other}
+			err = checkKeyring(keys)
 		}
 		if err != nil {
 			return nil, false, fmt.Errorf(
 				"%s is damaged; delete it, and the node will get the gossip keys from the other nodes: %w", k.path, err)
 		}
-		superseded = !bytes.Equal(first, is.Primary) && !bytes.Equal(first, is.Other)
+		superseded = !bytes.Equal(initialKey, keys.Primary) && !bytes.Equal(initialKey, keys.Other)
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		return nil, false, err
 	}
-	if k.list, err = memberlist.NewKeyring(nil, is.Primary); err != nil {
+	if k.list, err = memberlist.NewKeyring(nil, keys.Primary); err != nil {
 		return nil, false, fmt.Errorf("gossip.key_file: %w", err)
 	}
-	k.is.Store(is)
-	return k, superseded, k.install(is)
+	k.current.Store(keys)
+	return k, superseded, k.install(keys)
 }
 
 // checkKeyring rejects keys that memberlist wouldn't accept, and keyrings that are not a valid
 // rotation step.
-func checkKeyring(r *clusterpb.Keyring) error {
-	if err := memberlist.ValidateKey(r.GetPrimary()); err != nil {
+func checkKeyring(keys *clusterpb.Keyring) error {
+	if err := memberlist.ValidateKey(keys.GetPrimary()); err != nil {
 		return err
 	}
-	switch one := len(r.Other) == 0; {
-	case one != (r.Step == clusterpb.KeyringStep_KEYRING_STEP_UNSPECIFIED), r.Step < 0, r.Step > clusterpb.KeyringStep_KEYRING_STEP_USED:
-		return fmt.Errorf("rotation step %d does not match the keys", r.Step)
+	switch one := len(keys.Other) == 0; {
+	case one != (keys.Step == clusterpb.KeyringStep_KEYRING_STEP_UNSPECIFIED), keys.Step < 0, keys.Step > clusterpb.KeyringStep_KEYRING_STEP_USED:
+		return fmt.Errorf("rotation step %d does not match the keys", keys.Step)
 	case one:
 		return nil
 	}
-	return memberlist.ValidateKey(r.Other)
+	return memberlist.ValidateKey(keys.Other)
 }
 
 // Current returns the current keys without blocking. The caller must not modify them.
-func (k *Keyring) Current() *clusterpb.Keyring { return k.is.Load() }
+func (k *Keyring) Current() *clusterpb.Keyring { return k.current.Load() }
 
 // Replace switches to newer keys, and saves them before it uses them. It returns false for an older
 // generation. Different keys of the same generation are accepted only if they come from the leader.
-func (k *Keyring) Replace(r *clusterpb.Keyring, leaders bool) (done bool, err error) {
-	if err := checkKeyring(r); err != nil {
+func (k *Keyring) Replace(keys *clusterpb.Keyring, fromLeader bool) (done bool, err error) {
+	if err := checkKeyring(keys); err != nil {
 		return false, err
 	}
 	k.replacing.Lock()
 	defer k.replacing.Unlock()
-	switch is := k.Current(); {
-	case r.Generation == is.Generation && sameKeys(r, is):
+	switch current := k.Current(); {
+	case keys.Generation == current.Generation && sameKeys(keys, current):
 		return true, nil
-	case r.Generation < is.Generation, r.Generation == is.Generation && !leaders:
+	case keys.Generation < current.Generation, keys.Generation == current.Generation && !fromLeader:
 		return false, nil
 	}
 	// Don't save generation 0, which comes from the configuration. A saved copy would override a
 	// corrected key file.
-	if r.Generation > 0 {
-		text, err := json.MarshalIndent(keyringDocument{r.Generation, r.Step, r.Primary, r.Other}, "", "  ")
+	if keys.Generation > 0 {
+		text, err := json.MarshalIndent(keyringDocument{keys.Generation, keys.Step, keys.Primary, keys.Other}, "", "  ")
 		if err != nil {
 			return false, err
 		}
@@ -117,19 +117,19 @@ func (k *Keyring) Replace(r *clusterpb.Keyring, leaders bool) (done bool, err er
 			return false, fmt.Errorf("can't write the gossip keys: %w", err)
 		}
 	}
-	if err := k.install(r); err != nil {
+	if err := k.install(keys); err != nil {
 		return false, err
 	}
-	k.is.Store(r)
+	k.current.Store(keys)
 	return true, nil
 }
 
 // install makes memberlist use the keys. It moves obsolete keys to the end before it removes them.
 // For any other position, RemoveKey overwrites a slice that memberlist's readers still hold.
-func (k *Keyring) install(r *clusterpb.Keyring) error {
-	wanted := [][]byte{r.Primary}
-	if len(r.Other) > 0 {
-		wanted = append(wanted, r.Other)
+func (k *Keyring) install(keys *clusterpb.Keyring) error {
+	wanted := [][]byte{keys.Primary}
+	if len(keys.Other) > 0 {
+		wanted = append(wanted, keys.Other)
 	}
 	for _, key := range slices.Backward(wanted) {
 		if err := errors.Join(k.list.AddKey(key), k.list.UseKey(key)); err != nil {
@@ -151,16 +151,16 @@ func sameKeys(a, b *clusterpb.Keyring) bool {
 // NextStep returns the rotation step after r. The steps are: accept a new key, encrypt with it, and
 // drop the old key. If every node finishes a step before any starts the next, all nodes can always
 // read each other.
-func NextStep(r *clusterpb.Keyring) *clusterpb.Keyring {
-	next := &clusterpb.Keyring{Generation: r.Generation + 1}
-	switch r.Step {
+func NextStep(current *clusterpb.Keyring) *clusterpb.Keyring {
+	next := &clusterpb.Keyring{Generation: current.Generation + 1}
+	switch current.Step {
 	case clusterpb.KeyringStep_KEYRING_STEP_INSTALLED:
-		next.Step, next.Primary, next.Other = clusterpb.KeyringStep_KEYRING_STEP_USED, r.Other, r.Primary
+		next.Step, next.Primary, next.Other = clusterpb.KeyringStep_KEYRING_STEP_USED, current.Other, current.Primary
 	case clusterpb.KeyringStep_KEYRING_STEP_USED:
-		next.Primary = r.Primary
+		next.Primary = current.Primary
 	default:
 		next.Step = clusterpb.KeyringStep_KEYRING_STEP_INSTALLED
-		next.Primary = r.Primary
+		next.Primary = current.Primary
 		next.Other = make([]byte, gossipKeyBytes)
 		rand.Read(next.Other)
 	}

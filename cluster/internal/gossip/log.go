@@ -16,8 +16,8 @@ import (
 // or read, although the other end is just as likely to be at fault. gossipLog turns the first one
 // into a warning, and repeats into debug lines. It is safe for concurrent use.
 type gossipLog struct {
-	log  hclog.Logger
-	news *repeats.Filter
+	log    hclog.Logger
+	filter *repeats.Filter
 }
 
 func newGossipLog(log hclog.Logger) *stdlog.Logger {
@@ -39,7 +39,7 @@ func (l gossipLog) Write(line []byte) (int, error) {
 	case kind == "DEBUG", strings.HasPrefix(text, "Conflicting address for "): // see gossipConflicts
 		level = hclog.Debug
 	case slices.Contains([]string{"ERR", "ERROR", "Err", "WARN"}, kind):
-		level = l.news.Level("", gossipPort().ReplaceAllString(text, ""))
+		level = l.filter.Level("", gossipPort().ReplaceAllString(text, ""))
 	}
 	l.log.Log(level, text)
 	return len(line), nil

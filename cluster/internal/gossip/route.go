@@ -16,8 +16,8 @@ const (
 	blockedAfter = 2
 	// forgetAfter is how long a route is kept after its member last responded on the node port.
 	forgetAfter = time.Minute
-	// pings is how many UDP packets a check sends before it gives up.
-	pings = 3
+	// maxPings is how many UDP packets a check sends before it gives up.
+	maxPings = 3
 )
 
 // route is the way from this node to another member's gossip port. Memberlist's own list can't tell whether it is
@@ -31,9 +31,9 @@ type route struct {
 	tcpFailures, udpFailures int
 }
 
-// Meet is called whenever a member has responded on the node port. It starts gossiping with that member, and
+// AddMember is called whenever a member has responded on the node port. It starts gossiping with that member, and
 // checks now and then that this still works. It doesn't wait.
-func (g *Gossip) Meet(id, address string) {
+func (g *Gossip) AddMember(id, address string) {
 	to, err := netip.ParseAddrPort(address)
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -47,16 +47,16 @@ func (g *Gossip) Meet(id, address string) {
 		r = &route{to: to}
 		g.routes[id] = r
 	}
-	unsure := r.tcpFailures == 1 || r.udpFailures == 1
-	if r.checking || !unsure && time.Since(r.checked) < checkEvery {
+	failedOnce := r.tcpFailures == 1 || r.udpFailures == 1
+	if r.checking || !failedOnce && time.Since(r.checked) < checkEvery {
 		return
 	}
 	r.checked = time.Now()
 	r.checking = true
-	go g.check(id, r)
+	go g.checkRoute(id, r)
 }
 
-func (g *Gossip) check(id string, r *route) {
+func (g *Gossip) checkRoute(id string, r *route) {
 	udpWorks := g.ping(id, r.to)
 	_, err := g.list.Join([]string{r.to.String()})
 	if err != nil {
@@ -70,7 +70,7 @@ func (g *Gossip) check(id string, r *route) {
 }
 
 func (g *Gossip) ping(id string, to netip.AddrPort) bool {
-	for range pings {
+	for range maxPings {
 		if _, err := g.list.Ping(id, net.UDPAddrFromAddrPort(to)); err == nil {
 			return true
 		}

@@ -25,9 +25,9 @@ func TestMeet(t *testing.T) {
 		t.Fatal(err)
 	}
 	await(t, "lyon gives up on nice", func() bool {
-		lyon.Meet("paris", paris.own())
-		lyon.Meet("nice", closed)
-		lyon.Meet("older", "")
+		lyon.AddMember("paris", paris.own())
+		lyon.AddMember("nice", closed)
+		lyon.AddMember("older", "")
 		return len(lyon.State().NoTcp) > 0 && paris.where("lyon") != ""
 	})
 	want := []string{"nice"}

@@ -32,7 +32,7 @@ func listen(c *memberlist.Config) (*limitedTransport, error) {
 		return nil, err
 	}
 	t := &limitedTransport{NetTransport: inner, streams: make(chan net.Conn), stopped: make(chan struct{})}
-	go t.admit()
+	go t.acceptStreams()
 	return t, nil
 }
 
@@ -46,8 +46,8 @@ func (t *limitedTransport) Shutdown() error {
 	return t.NetTransport.Shutdown()
 }
 
-// admit passes incoming connections on to memberlist, and closes those beyond maxStreams.
-func (t *limitedTransport) admit() {
+// acceptStreams passes incoming connections on to memberlist, and closes those beyond maxStreams.
+func (t *limitedTransport) acceptStreams() {
 	open := make(chan struct{}, maxStreams)
 	for {
 		var conn net.Conn

@@ -22,8 +22,8 @@ import (
 // comparisons records whether each other member's state matches this node's. It is safe for
 // concurrent use.
 type comparisons struct {
-	mu   sync.Mutex
-	with map[string]comparison
+	mu       sync.Mutex
+	byMember map[string]comparison
 	// fault says why this node must not serve, or is nil.
 	fault atomic.Pointer[failure.Error]
 }
@@ -36,34 +36,34 @@ type comparison struct {
 	serves bool
 }
 
-// compareWith compares a member's state with this node's, if both remember the same index.
-func (g *Guard) compareWith(r *clusterpb.ProbeReply) {
-	index := r.AppliedIndex
-	theirs := r.Digest
-	if r.EarlierDigest != "" {
-		index = r.EarlierIndex
-		theirs = r.EarlierDigest
+// compareState compares a member's state with this node's, if both remember the same index.
+func (g *Guard) compareState(reply *clusterpb.ProbeReply) {
+	index := reply.AppliedIndex
+	theirs := reply.Digest
+	if reply.EarlierDigest != "" {
+		index = reply.EarlierIndex
+		theirs = reply.EarlierDigest
 	}
 	own := g.core.Replica.Digests.At(index)
-	if own == "" || r.Node == g.core.Options.ID {
+	if own == "" || reply.Node == g.core.Options.ID {
 		return
 	}
 	c := &g.comparisons
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	servers := g.core.Latest()
+	servers := g.core.RaftServers()
 	next := map[string]comparison{}
 	for _, m := range servers {
 		id := string(m.ID)
 		_, admission := core.SplitAdmission(m.Address)
-		if id == r.Node && admission == r.Admission {
-			next[id] = comparison{admission, index, own != theirs, !r.Differs}
-		} else if last, ok := c.with[id]; ok && last.admission == admission {
+		if id == reply.Node && admission == reply.Admission {
+			next[id] = comparison{admission, index, own != theirs, !reply.Differs}
+		} else if last, ok := c.byMember[id]; ok && last.admission == admission {
 			next[id] = last
 		}
 	}
-	c.with = next
-	fault := g.oddness(servers, next)
+	c.byMember = next
+	fault := g.checkDivergence(servers, next)
 	switch before := c.fault.Swap(fault); {
 	case fault != nil && before == nil:
 		g.core.Log.Error("this node's state has diverged from the cluster's; it has stopped serving requests",
@@ -73,9 +73,9 @@ func (g *Guard) compareWith(r *clusterpb.ProbeReply) {
 	}
 }
 
-// oddness returns an error if this node's state differs from most voters. It also does so if the
+// checkDivergence returns an error if this node's state differs from most voters. It also does so if the
 // state differs from the leader's, unless most voters agree with this node.
-func (g *Guard) oddness(servers []raft.Server, with map[string]comparison) *failure.Error {
+func (g *Guard) checkDivergence(servers []raft.Server, results map[string]comparison) *failure.Error {
 	voters := 0
 	agree := 0
 	differ := 0
@@ -85,8 +85,8 @@ func (g *Guard) oddness(servers []raft.Server, with map[string]comparison) *fail
 			continue
 		}
 		voters++
-		switch c, known := with[string(m.ID)]; {
-		case c.differs:
+		switch result, known := results[string(m.ID)]; {
+		case result.differs:
 			differ = differ + 1
 			other = string(m.ID)
 		case known || string(m.ID) == g.core.Options.ID:
@@ -95,14 +95,14 @@ func (g *Guard) oddness(servers []raft.Server, with map[string]comparison) *fail
 	}
 	_, leader := g.core.Raft.LeaderWithID()
 	switch {
-	case with[string(leader)].differs && agree <= voters/2:
+	case results[string(leader)].differs && agree <= voters/2:
 		other = string(leader)
 	case differ <= voters/2:
 		return nil
 	}
 	fault := failure.Errorf(failure.NotReady, "The state of node %s has diverged from node %s at index %d.",
-		g.core.Options.ID, other, with[other].index)
-	fault.Advice = replaceOdd(g.core.Options.ID)
+		g.core.Options.ID, other, results[other].index)
+	fault.Advice = divergenceAdvice(g.core.Options.ID)
 	if g.core.View().Rules() == rules.OfYears {
 		// A replaced node would replay the log as this one did, and differ again.
 		fault.Advice = "If you are upgrading from 0.3.0, first force a recount, as docs/upgrade.md describes. " + fault.Advice
@@ -110,35 +110,35 @@ func (g *Guard) oddness(servers []raft.Server, with map[string]comparison) *fail
 	return fault
 }
 
-func replaceOdd(id string) string {
+func divergenceAdvice(id string) string {
 	return "Compare the nodes with `licet status --all`. If " + id + " is the one that differs, stop it, " +
 		"copy its data directory for a bug report, wipe the directory, start the node and run " +
 		"`licet cluster replace " + id + "`."
 }
 
 // Differs reports whether a probe reply shows that the member's data differs from the cluster's.
-func (g *Guard) Differs(r *clusterpb.ProbeReply) bool {
+func (g *Guard) Differs(reply *clusterpb.ProbeReply) bool {
 	own, _ := g.core.Identity.Cluster()
 	c := &g.comparisons
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	last := c.with[r.GetNode()]
-	seen := last.differs && r.Formed && last.admission == r.Admission && c.fault.Load() == nil
-	return seen || r.GetDiffers() || identity.OtherCluster(own, r.GetCluster())
+	last := c.byMember[reply.GetNode()]
+	seen := last.differs && reply.Formed && last.admission == reply.Admission && c.fault.Load() == nil
+	return seen || reply.GetDiffers() || identity.IsOtherCluster(own, reply.GetCluster())
 }
 
-// IsOdd reports whether this node's own state is the one that differs.
-func (g *Guard) IsOdd() bool { return g.comparisons.fault.Load() != nil }
+// HasDiverged reports whether this node's own state is the one that differs.
+func (g *Guard) HasDiverged() bool { return g.comparisons.fault.Load() != nil }
 
-// Dispute reports whether any state differs. successor is a voter that differs from this node and
+// FindDivergence reports whether any state differs. successor is a voter that differs from this node and
 // still serves, or "".
-func (g *Guard) Dispute() (disputed bool, successor string) {
+func (g *Guard) FindDivergence() (disputed bool, successor string) {
 	c := &g.comparisons
 	disputed = c.fault.Load() != nil
 	c.mu.Lock()
-	for id, last := range c.with {
+	for id, last := range c.byMember {
 		disputed = disputed || last.differs
-		if _, notVoter := g.core.Voter(id); last.differs && last.serves && notVoter == nil {
+		if _, notVoter := g.core.FindVoter(id); last.differs && last.serves && notVoter == nil {
 			successor = id
 		}
 	}
@@ -148,8 +148,8 @@ func (g *Guard) Dispute() (disputed bool, successor string) {
 
 // CompareWithLeader probes the leader, so that a node notices a different state before it reports
 // ready.
-func (g *Guard) CompareWithLeader(reign context.Context) {
-	ctx, cancel := context.WithTimeout(reign, peers.ProbeTimeout)
+func (g *Guard) CompareWithLeader(leaderCtx context.Context) {
+	ctx, cancel := context.WithTimeout(leaderCtx, peers.ProbeTimeout)
 	defer cancel()
 	if address := g.core.Leader.Address(); address != g.core.Options.Advertise {
 		g.core.Peers.Probe(ctx, []string{address}, g.core.ProbeRequest())

@@ -31,12 +31,12 @@ func TestMostVotersDecideWhoIsOdd(t *testing.T) {
 		{&clusterpb.ProbeReply{Node: "paris", AppliedIndex: 3, EarlierIndex: 2, EarlierDigest: "other"}, true},
 		{&clusterpb.ProbeReply{Node: "lyon", AppliedIndex: 2, Digest: own}, false},
 	} {
-		g.compareWith(step.reply)
-		if (g.Unfit() != nil) != step.odd {
-			t.Errorf("after reply %d (%v) the node says: %v", i, step.reply, g.Unfit())
+		g.compareState(step.reply)
+		if (g.CheckCanServe() != nil) != step.odd {
+			t.Errorf("after reply %d (%v) the node says: %v", i, step.reply, g.CheckCanServe())
 		}
 	}
-	if disputed, successor := g.Dispute(); !disputed || successor != "paris" {
+	if disputed, successor := g.FindDivergence(); !disputed || successor != "paris" {
 		t.Errorf("paris still differs, but the dispute is %v with %q", disputed, successor)
 	}
 }

@@ -7,26 +7,26 @@ import (
 	"github.com/licet/licet/cluster/internal/identity"
 )
 
-// wasLeftBehind returns an error if a probe reply shows that this node's cluster was recovered
+// checkMissedRecovery returns an error if a probe reply shows that this node's cluster was recovered
 // without it.
-func (g *Guard) wasLeftBehind(r *clusterpb.ProbeReply) error {
+func (g *Guard) checkMissedRecovery(reply *clusterpb.ProbeReply) error {
 	own := g.core.Identity.Recovery()
-	theirs := identity.RecoveryOf(r.Recovery)
+	theirs := identity.RecoveryOf(reply.Recovery)
 	switch {
-	case theirs.AtMs < own.AtMs && r.Removed && r.Leads:
-		return g.core.Identity.Yield(fmt.Errorf("node %s was recovered after it had been removed from the cluster, "+
+	case theirs.AtMs < own.AtMs && reply.Removed && reply.Leads:
+		return g.core.Identity.MarkSuperseded(fmt.Errorf("node %s was recovered after it had been removed from the cluster, "+
 			"according to leader %s; to rejoin, %s: %w",
-			g.core.Options.ID, r.Node, g.core.ComeBack(), identity.ErrNotMember))
+			g.core.Options.ID, reply.Node, g.core.RejoinAdvice(), identity.ErrNotMember))
 	case theirs.AtMs <= own.AtMs:
 		return nil
-	case g.core.Identity.Removed(r.Node):
+	case g.core.Identity.WasRemoved(reply.Node):
 		// A removed member's certificate must not be enough to stop the cluster.
 		return nil
-	case r.Member && r.CallerAdmission == g.core.Identity.Admission():
+	case reply.Member && reply.CallerAdmission == g.core.Identity.Admission():
 		// An older version admitted this node, and couldn't tell it about the recovery.
-		return g.core.Identity.Adopt(theirs)
+		return g.core.Identity.AdoptRecovery(theirs)
 	}
-	return g.core.Identity.Yield(fmt.Errorf("node %s was left behind: the cluster was recovered without it, "+
+	return g.core.Identity.MarkSuperseded(fmt.Errorf("node %s was left behind: the cluster was recovered without it, "+
 		"according to node %s, so seats could be granted twice. Keep a copy of its data, which may contain writes "+
-		"that the cluster lacks. Then %s: %w", g.core.Options.ID, r.Node, g.core.ComeBack(), identity.ErrNotMember))
+		"that the cluster lacks. Then %s: %w", g.core.Options.ID, reply.Node, g.core.RejoinAdvice(), identity.ErrNotMember))
 }

@@ -30,15 +30,15 @@ type Outsiders struct {
 	foreign sync.Map
 }
 
-// Called remembers a node to call back, unless too many are waiting.
-func (o *Outsiders) Called(node, address string) {
+// Add remembers a node to call back, unless too many are waiting.
+func (o *Outsiders) Add(node, address string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.callers == nil {
 		o.callers = map[string]string{}
 	}
-	known, again := o.callers[node]
-	if (again || len(o.callers) < maxCallers) && (address != "" || known == "") {
+	oldAddress, isKnown := o.callers[node]
+	if (isKnown || len(o.callers) < maxCallers) && (address != "" || oldAddress == "") {
 		o.callers[node] = address
 	}
 }
@@ -65,30 +65,30 @@ func (o *Outsiders) Addresses() []string {
 }
 
 func (o *Outsiders) isForeign(node string) bool {
-	_, is := o.foreign.Load(node)
-	return is
+	_, found := o.foreign.Load(node)
+	return found
 }
 
-// noteCaller remembers the sender of a probe if this node may belong to the sender's cluster.
-func (g *Guard) noteCaller(caller string, request *clusterpb.ProbeRequest) {
+// recordCaller remembers the sender of a probe if this node may belong to the sender's cluster.
+func (g *Guard) recordCaller(caller string, request *clusterpb.ProbeRequest) {
 	own, _ := g.core.Identity.Cluster()
 	switch {
 	case request.Cluster == "" && request.AppliedIndex == 0:
 		// The caller has no data.
-	case own == "", identity.OtherCluster(own, request.Cluster), request.RecoveredMs > g.core.Identity.Recovery().AtMs:
-		g.Outsiders.Called(caller, request.Address)
+	case own == "", identity.IsOtherCluster(own, request.Cluster), request.RecoveredMs > g.core.Identity.Recovery().AtMs:
+		g.Outsiders.Add(caller, request.Address)
 	}
 }
 
-// CallOutsiders probes the known addresses that belong to no member, and returns the replies. Each
+// ProbeOutsiders probes the known addresses that belong to no member, and returns the replies. Each
 // reply is also passed to Meet.
-func (g *Guard) CallOutsiders() map[string]peers.Probed {
+func (g *Guard) ProbeOutsiders() map[string]peers.ProbeResult {
 	members := g.core.MemberPeers()
-	addresses := slices.DeleteFunc(g.Known(), func(a string) bool { return members[g.core.Locate(a)] })
+	addresses := slices.DeleteFunc(g.KnownAddresses(), func(a string) bool { return members[g.core.Locate(a)] })
 	ctx, cancel := context.WithTimeout(g.core.Ctx, peers.ProbeTimeout)
 	defer cancel()
 	// A caller may use a member's address, so always call it back.
-	return g.core.Peers.ProbeBy(ctx, peers.Anybody, append(addresses, g.TakeCallers()...), g.core.ProbeRequest())
+	return g.core.Peers.ProbeBy(ctx, peers.AnyNodeAt, append(addresses, g.TakeCallers()...), g.core.ProbeRequest())
 }
 
 // TakeCallers returns the callers' addresses and forgets them. That is safe, because a cluster
@@ -101,70 +101,70 @@ func (g *Guard) TakeCallers() []string {
 	return addresses
 }
 
-// Meet handles every probe reply, and passes on those that come from this node's cluster.
-func (g *Guard) Meet(r *clusterpb.ProbeReply) {
+// HandleProbeReply handles every probe reply, and passes on those that come from this node's cluster.
+func (g *Guard) HandleProbeReply(reply *clusterpb.ProbeReply) {
 	if g.core.RunningRaft.Load() == nil {
-		return // during start-up, RefuseOlderData checks the replies
+		return // during start-up, CheckDataIsCurrent checks the replies
 	}
 	own, _ := g.core.Identity.Cluster()
-	foreign := identity.OtherCluster(own, r.Cluster)
-	if m, member := g.core.Server(r.Node); member && string(m.Address) == r.Address {
-		g.noteForeign(r, foreign)
+	foreign := identity.IsOtherCluster(own, reply.Cluster)
+	if m, member := g.core.FindMember(reply.Node); member && string(m.Address) == reply.Address {
+		g.recordForeignNode(reply, foreign)
 	}
-	if err := g.mustYield(r); err != nil {
+	if err := g.checkSuperseded(reply); err != nil {
 		g.core.Fail(err)
 		return
 	}
-	if foreign || g.core.Identity.Dropped(r.Node) && r.Recovery.GetAtMs() < g.core.Identity.Recovery().AtMs {
+	if foreign || g.core.Identity.WasDropped(reply.Node) && reply.Recovery.GetAtMs() < g.core.Identity.Recovery().AtMs {
 		return
 	}
-	g.hear(r)
-	g.compareWith(r)
+	g.recordReply(reply)
+	g.compareState(reply)
 }
 
-// noteForeign keeps Raft away from a member's address while another cluster answers there. The
+// recordForeignNode keeps Raft away from a member's address while another cluster answers there. The
 // greeting does the same, but older versions neither send nor read it.
-func (g *Guard) noteForeign(r *clusterpb.ProbeReply, foreign bool) {
+func (g *Guard) recordForeignNode(reply *clusterpb.ProbeReply, foreign bool) {
 	if !foreign {
-		g.Outsiders.foreign.Delete(r.Node)
+		g.Outsiders.foreign.Delete(reply.Node)
 		return
 	}
-	if _, known := g.Outsiders.foreign.LoadOrStore(r.Node, true); !known {
+	if _, known := g.Outsiders.foreign.LoadOrStore(reply.Node, true); !known {
 		g.core.Log.Error("ignoring a node of another cluster that responds at a member's address",
-			"node", r.Node, "address", r.Address, "its_cluster", r.Cluster)
+			"node", reply.Node, "address", reply.Address, "its_cluster", reply.Cluster)
 		g.core.Stream.Drop(g.Outsiders.isForeign)
 	}
 }
 
-// mustYield returns an error if a probe reply shows that the real cluster continues without this
+// checkSuperseded returns an error if a probe reply shows that the real cluster continues without this
 // node.
-func (g *Guard) mustYield(r *clusterpb.ProbeReply) error {
+func (g *Guard) checkSuperseded(reply *clusterpb.ProbeReply) error {
 	switch own, _ := g.core.Identity.Cluster(); {
-	case own == "" || r.Cluster == "" || !r.Formed || r.Node == g.core.Options.ID:
+	case own == "" || reply.Cluster == "" || !reply.Formed || reply.Node == g.core.Options.ID:
 		return nil
-	case r.Cluster == own:
-		return g.wasLeftBehind(r)
+	case reply.Cluster == own:
+		return g.checkMissedRecovery(reply)
 	default:
-		return g.foundedAgain(own, r)
+		return g.checkDuplicateCluster(own, reply)
 	}
 }
 
-// foundedAgain returns an error if this node created a second cluster while the first couldn't reach it.
+// checkDuplicateCluster returns an error if this node created a second cluster while the first couldn't reach it.
 // Cluster ids start with a timestamp, so the smaller id is the older cluster.
 //
 // A cluster with contracts may be the intended replacement for a lost one. It yields only to a
 // leader that still expects this node, and its directory stays usable.
-func (g *Guard) foundedAgain(own string, r *clusterpb.ProbeReply) error {
-	if r.Cluster > own || !r.Member && !r.Former {
+func (g *Guard) checkDuplicateCluster(own string, reply *clusterpb.ProbeReply) error {
+	if reply.Cluster > own || !reply.Member && !reply.Former {
 		return nil
 	}
 	err := fmt.Errorf("node %s has data of cluster %s, but node %s knows it as a member of the older cluster %s. "+
 		"To rejoin the older cluster, %s: %w",
-		g.core.Options.ID, own, r.Node, r.Cluster, g.core.ComeBack(), identity.ErrNotMember)
+		g.core.Options.ID, own, reply.Node, reply.Cluster, g.core.RejoinAdvice(), identity.ErrNotMember)
 	switch view := g.core.View(); {
 	case view.ClusterID() != "" && len(view.Contracts("", 1)) == 0:
-		return g.core.Identity.Yield(err)
-	case r.Leads && !r.Removed:
+		return g.core.Identity.MarkSuperseded(err)
+	case reply.Leads && !reply.Removed:
 		return fmt.Errorf(
 			"%w. To keep cluster %s instead, shut down the older cluster, or run `licet cluster remove %s` there",
 			err, own, g.core.Options.ID)
@@ -175,25 +175,25 @@ func (g *Guard) foundedAgain(own string, r *clusterpb.ProbeReply) error {
 // DescribeMembership notes the caller of a probe, and adds to the reply what this node knows of the
 // members and of the caller. The reply must already name this node's cluster.
 func (g *Guard) DescribeMembership(ctx context.Context, request *clusterpb.ProbeRequest, reply *clusterpb.ProbeReply, view *fsm.View) {
-	members := g.core.Latest()
-	decided := false
+	members := g.core.RaftServers()
+	committed := false
 	if len(members) > 0 {
-		decided = g.isDecided(members)
+		committed = g.isCommitted(members)
 	}
 	for _, m := range members {
 		reply.Member = reply.Member || string(m.ID) == request.Node
-		if decided {
+		if committed {
 			reply.Members = append(reply.Members, string(m.ID))
 		}
 	}
-	if decided {
+	if committed {
 		reply.MembersIndex = g.core.Identity.MembersIndex()
 	}
 	if caller, ok := transport.PeerNode(ctx); ok {
-		g.noteCaller(caller, request)
-		reply.Former, reply.Removed = g.core.Identity.Barred(caller), g.core.Identity.Removed(caller)
-		if !identity.OtherCluster(reply.Cluster, request.Cluster) {
-			g.Progress.note(caller, Reached{request.Admission, request.Term, request.AppliedIndex}, members)
+		g.recordCaller(caller, request)
+		reply.Former, reply.Removed = g.core.Identity.IsExcluded(caller), g.core.Identity.WasRemoved(caller)
+		if !identity.IsOtherCluster(reply.Cluster, request.Cluster) {
+			g.Progress.record(caller, MemberProgress{request.Admission, request.Term, request.AppliedIndex}, members)
 		}
 		seen := g.Progress.Of(caller, request.Admission)
 		reply.SeenIndex, reply.SeenTerm = seen.Index, seen.term
@@ -206,12 +206,12 @@ func (g *Guard) DescribeMembership(ctx context.Context, request *clusterpb.Probe
 	if request.AppliedIndex < view.Index() {
 		reply.EarlierIndex, reply.EarlierDigest = request.AppliedIndex, g.core.Replica.Digests.At(request.AppliedIndex)
 	}
-	reply.Leads = decided && g.core.LeadsTerm.Load() != 0
+	reply.Leads = committed && g.core.LeaderTerm.Load() != 0
 }
 
-// Known returns all known node addresses: from the configuration, from gossip, from callers, and of
+// KnownAddresses returns all known node addresses: from the configuration, from gossip, from callers, and of
 // members that a recovery left behind.
-func (g *Guard) Known() []string {
+func (g *Guard) KnownAddresses() []string {
 	list := slices.Concat(g.core.Options.Peers, g.Outsiders.Addresses(), g.core.Identity.DroppedAddresses())
 	if g.core.Gossip != nil {
 		list = append(list, g.core.Gossip.Addresses()...)

@@ -31,46 +31,46 @@ var errRolledBack = errors.New("the data directory was rolled back to an older s
 // concurrent use.
 type Progress struct {
 	mu    sync.Mutex
-	nodes map[string]Reached
+	nodes map[string]MemberProgress
 }
 
-// Reached is a node's term and applied index under one admission number.
-type Reached struct{ admission, term, Index uint64 }
+// MemberProgress is a node's term and applied index under one admission number.
+type MemberProgress struct{ admission, term, Index uint64 }
 
-// note records the progress that a node has reported, and forgets former members.
-func (p *Progress) note(node string, now Reached, members []raft.Server) {
-	is := func(id string) bool {
+// record records the progress that a node has reported, and forgets former members.
+func (p *Progress) record(node string, reported MemberProgress, members []raft.Server) {
+	isMember := func(id string) bool {
 		return slices.ContainsFunc(members, func(m raft.Server) bool { return string(m.ID) == id })
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for id := range p.nodes {
-		if !is(id) {
+		if !isMember(id) {
 			delete(p.nodes, id)
 		}
 	}
 	before := p.nodes[node]
-	if !is(node) || now.admission < before.admission {
+	if !isMember(node) || reported.admission < before.admission {
 		return
 	}
-	if now.admission == before.admission {
-		now.term = max(now.term, before.term)
-		now.Index = max(now.Index, before.Index)
+	if reported.admission == before.admission {
+		reported.term = max(reported.term, before.term)
+		reported.Index = max(reported.Index, before.Index)
 	}
 	if p.nodes == nil {
-		p.nodes = map[string]Reached{}
+		p.nodes = map[string]MemberProgress{}
 	}
-	p.nodes[node] = now
+	p.nodes[node] = reported
 }
 
 // Of returns the highest known progress of a node under an admission number, or zero.
-func (p *Progress) Of(node string, admission uint64) Reached {
+func (p *Progress) Of(node string, admission uint64) MemberProgress {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if known := p.nodes[node]; known.admission == admission {
 		return known
 	}
-	return Reached{}
+	return MemberProgress{}
 }
 
 // ProgressFile stores this node's own term and applied index, as "TERM INDEX".
@@ -83,19 +83,19 @@ const progressEvery = 5 * time.Second
 // files were lost or replaced by older ones. It needs no fsync, because a lost write only
 // understates the progress.
 func (g *Guard) WatchProgress() {
-	logged := ""
+	saved := ""
 	for pace.Beat(g.core.Ctx, progressEvery) {
 		term := g.core.Raft.CurrentTerm()
-		now := fmt.Sprintf("%d %d\n", term, g.core.View().Index())
+		text := fmt.Sprintf("%d %d\n", term, g.core.View().Index())
 		// Term 1 belongs to the creation of the cluster, which may have to begin again.
-		if now == logged || term <= 1 {
+		if text == saved || term <= 1 {
 			continue
 		}
 		path := filepath.Join(g.core.Options.DataDir, ProgressFile)
-		if err := os.WriteFile(path, []byte(now), 0o600); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			g.core.FailToWrite(err)
 		}
-		logged = now
+		saved = text
 	}
 }
 
@@ -113,22 +113,22 @@ func (g *Guard) savedProgress() (term, index uint64) {
 	return term, index
 }
 
-// RefuseOlderData runs before this node votes or acknowledges anything. It compares Raft's stored
+// CheckDataIsCurrent runs before this node votes or acknowledges anything. It compares Raft's stored
 // term and log with the node's saved progress, and with what the other nodes have seen. If the node
 // had got further, the error wraps errRolledBack. Nodes that don't answer in time are ignored.
-func (g *Guard) RefuseOlderData() error {
-	last, err := g.core.Store.LastIndex()
+func (g *Guard) CheckDataIsCurrent() error {
+	lastIndex, err := g.core.Store.LastIndex()
 	if err != nil {
 		return err
 	}
 	addresses := slices.Clone(g.core.Options.Peers)
-	list, err := g.core.Snapshots.List()
+	snapshots, err := g.core.Snapshots.List()
 	if err != nil {
 		return err
 	}
-	if len(list) > 0 {
-		last = max(last, list[0].Index)
-		for _, m := range core.WithoutAdmissions(list[0].Configuration.Servers) {
+	if len(snapshots) > 0 {
+		lastIndex = max(lastIndex, snapshots[0].Index)
+		for _, m := range core.WithoutAdmissions(snapshots[0].Configuration.Servers) {
 			addresses = append(addresses, string(m.Address))
 		}
 	}
@@ -136,34 +136,34 @@ func (g *Guard) RefuseOlderData() error {
 	if err != nil {
 		return err
 	}
-	knownTerm, known := g.savedProgress()
-	if len(list) > 0 {
-		knownTerm = max(knownTerm, list[0].Term)
+	knownTerm, knownIndex := g.savedProgress()
+	if len(snapshots) > 0 {
+		knownTerm = max(knownTerm, snapshots[0].Term)
 	}
-	if last < known || term < knownTerm {
+	if lastIndex < knownIndex || term < knownTerm {
 		return fmt.Errorf("%w: the log in %s ends at entry %d, term %d, but this node had already reached entry %d, "+
 			"term %d. Raft's files were lost or replaced by older ones; %s",
-			errRolledBack, g.core.Options.DataDir, last, term, known, knownTerm, g.core.ComeBack())
+			errRolledBack, g.core.Options.DataDir, lastIndex, term, knownIndex, knownTerm, g.core.RejoinAdvice())
 	}
-	if last == 0 {
+	if lastIndex == 0 {
 		return nil
 	}
 	slices.Sort(addresses)
-	addresses = slices.DeleteFunc(slices.Compact(addresses), func(a string) bool { return a == g.core.Options.Advertise })
+	addresses = slices.DeleteFunc(slices.Compact(addresses), func(probe string) bool { return probe == g.core.Options.Advertise })
 	ctx, cancel := context.WithTimeout(g.core.Ctx, peers.ProbeTimeout)
 	defer cancel()
 	request := &clusterpb.ProbeRequest{Node: g.core.Options.ID, Admission: g.core.Identity.Admission()}
-	for _, a := range g.core.Peers.Probe(ctx, addresses, request) {
-		if err := g.mustYield(a.Reply); err != nil {
+	for _, probe := range g.core.Peers.Probe(ctx, addresses, request) {
+		if err := g.checkSuperseded(probe.Reply); err != nil {
 			return err
 		}
-		if g.core.Identity.Dropped(a.Reply.Node) {
+		if g.core.Identity.WasDropped(probe.Reply.Node) {
 			continue // that node is on another fork of the history
 		}
-		if err := g.wasReplaced(a.Reply); err != nil {
-			return errors.Join(err, g.core.Identity.Leave())
+		if err := g.checkReplaced(probe.Reply); err != nil {
+			return errors.Join(err, g.core.Identity.MarkLeft())
 		}
-		if err := g.checkProgress(a.Reply, last, term); err != nil {
+		if err := g.checkProgress(probe.Reply, lastIndex, term); err != nil {
 			return err
 		}
 	}
@@ -172,11 +172,11 @@ func (g *Guard) RefuseOlderData() error {
 
 // checkProgress returns an error if a probe reply shows that this node was once beyond the given
 // index or term.
-func (g *Guard) checkProgress(r *clusterpb.ProbeReply, last, term uint64) error {
-	if cluster, _ := g.core.Identity.Cluster(); r.Cluster != cluster || r.SeenIndex <= last && r.SeenTerm <= term {
+func (g *Guard) checkProgress(reply *clusterpb.ProbeReply, lastIndex, term uint64) error {
+	if cluster, _ := g.core.Identity.Cluster(); reply.Cluster != cluster || reply.SeenIndex <= lastIndex && reply.SeenTerm <= term {
 		return nil
 	}
 	return fmt.Errorf("%w: the log in %s ends at entry %d, term %d, but node %s saw this node at entry %d, term %d. "+
 		"The directory was replaced by an older copy, or the disk lost synced writes; %s",
-		errRolledBack, g.core.Options.DataDir, last, term, r.Node, r.SeenIndex, r.SeenTerm, g.core.ComeBack())
+		errRolledBack, g.core.Options.DataDir, lastIndex, term, reply.Node, reply.SeenIndex, reply.SeenTerm, g.core.RejoinAdvice())
 }

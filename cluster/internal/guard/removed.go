@@ -15,31 +15,31 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// NoteMembers saves a committed configuration, and disconnects the members that it removes. A
+// RecordMembers saves a committed configuration, and disconnects the members that it removes. A
 // removed node still has a valid certificate, so it must be barred by id. Unknown ids are not
 // barred, because a lagging node may not know its leader yet. A node that skips the removal by
 // installing a snapshot doesn't learn of it.
-func (g *Guard) NoteMembers(index uint64, servers []raft.Server) {
+func (g *Guard) RecordMembers(index uint64, servers []raft.Server) {
 	g.committedServers.Store(&servers)
 	members := make([]string, len(servers))
 	for i, m := range servers {
 		members[i] = string(m.ID)
 	}
-	gone, err := g.core.Identity.Follow(index, members)
+	removed, err := g.core.Identity.SaveMembers(index, members)
 	if err != nil {
 		g.core.FailToWrite(err)
 	}
-	if len(gone) > 0 {
-		g.core.Stream.Drop(g.core.Identity.Barred)
+	if len(removed) > 0 {
+		g.core.Stream.Drop(g.core.Identity.IsExcluded)
 	}
 }
 
-// refuseBarred logs why a barred node is refused, once per node.
-func (g *Guard) refuseBarred(node string) {
-	if _, logged := g.refused.LoadOrStore(node, true); logged {
+// logRejection logs why a barred node is refused, once per node.
+func (g *Guard) logRejection(node string) {
+	if _, logged := g.loggedRejections.LoadOrStore(node, true); logged {
 		return
 	}
-	if g.core.Identity.Dropped(node) {
+	if g.core.Identity.WasDropped(node) {
 		g.core.Log.Error("a member that was dropped by a recovery is running again; "+
 			"wipe its data directory, start it and run `licet cluster replace`", "node", node)
 		return
@@ -48,21 +48,21 @@ func (g *Guard) refuseBarred(node string) {
 		"if it does not stop by itself, its certificate may have been stolen", "node", node)
 }
 
-// AdmitCalls is a gRPC interceptor that refuses barred nodes. They may still call Probe and Join,
+// AuthoriseCall is a gRPC interceptor that refuses barred nodes. They may still call Probe and Join,
 // so that they learn that they were removed, and then hand over their seats.
-func (g *Guard) AdmitCalls(ctx context.Context, request any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
+func (g *Guard) AuthoriseCall(ctx context.Context, request any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
 	caller, _ := transport.PeerNode(ctx)
-	open := info.FullMethod == clusterpb.Node_Probe_FullMethodName || info.FullMethod == clusterpb.Node_Join_FullMethodName
-	if !open && info.FullMethod != clusterpb.Node_HandOverSeats_FullMethodName && g.core.Identity.Barred(caller) {
-		g.refuseBarred(caller)
+	openToAll := info.FullMethod == clusterpb.Node_Probe_FullMethodName || info.FullMethod == clusterpb.Node_Join_FullMethodName
+	if !openToAll && info.FullMethod != clusterpb.Node_HandOverSeats_FullMethodName && g.core.Identity.IsExcluded(caller) {
+		g.logRejection(caller)
 		return nil, status.Errorf(codes.PermissionDenied,
 			"node %s is no longer a member, according to node %s; to rejoin, wipe its data directory, start it and "+
 				"run `licet cluster replace %s`", caller, g.core.Options.ID, caller)
 	}
 	own, _ := g.core.Identity.Cluster()
 	theirs := metadata.ValueFromIncomingContext(ctx, peers.ClusterHeader)
-	membersOnly := !open && info.FullMethod != clusterpb.Node_Promise_FullMethodName
-	if membersOnly && len(theirs) > 0 && identity.OtherCluster(own, theirs[0]) {
+	membersOnly := !openToAll && info.FullMethod != clusterpb.Node_Promise_FullMethodName
+	if membersOnly && len(theirs) > 0 && identity.IsOtherCluster(own, theirs[0]) {
 		return nil, status.Errorf(codes.PermissionDenied,
 			"node %s belongs to cluster %s, but node %s belongs to cluster %s",
 			caller, theirs[0], g.core.Options.ID, own)

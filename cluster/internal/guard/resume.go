@@ -17,38 +17,38 @@ import (
 // then compare their logs. Once every voter has answered, they replace their originals with all
 // their data, and elect the node with the longest log.
 
-// firstFor limits how long resumed copies wait for the node with the longest log to be elected.
-const firstFor = 30 * time.Second
+// longestLogTimeout limits how long resumed copies wait for the node with the longest log to be elected.
+const longestLogTimeout = 30 * time.Second
 
 // Resumption is the decision that some copies continue as originals.
 type Resumption struct {
 	// Copies holds the random numbers that identify the copies' processes.
 	Copies []uint64
-	// First is the voter with the longest log.
-	First string
+	// LongestLogNode is the voter with the longest log.
+	LongestLogNode string
 	// until is the steady time at which the others stop waiting for first.
 	until time.Time
 }
 
-// Resume makes this node wait for the one with the longest log, for up to firstFor.
+// Resume makes this node wait for the one with the longest log, for up to longestLogTimeout.
 func (g *Guard) Resume(r *Resumption) {
-	r.until = g.core.Clock.Steady().Add(firstFor)
+	r.until = g.core.Clock.Steady().Add(longestLogTimeout)
 	g.resumed.Store(r)
 }
 
-// waitsFor returns the only node that a resumed copy accepts Raft messages from, or "". If a copy
+// awaitedLeader returns the only node that a resumed copy accepts Raft messages from, or "". If a copy
 // is older than its original, Raft alone could elect a shorter log and truncate the longer one.
-func (g *Guard) waitsFor() string {
+func (g *Guard) awaitedLeader() string {
 	if r := g.resumed.Load(); r != nil && g.core.Clock.Steady().Before(r.until) {
-		return r.First
+		return r.LongestLogNode
 	}
 	return ""
 }
 
 // EndWaiting lets a resumed copy accept all members again, once there is a leader.
 func (g *Guard) EndWaiting() {
-	if g.waitsFor() != "" {
-		g.resumed.Store(&Resumption{Copies: g.resumed.Load().Copies, First: g.resumed.Load().First})
+	if g.awaitedLeader() != "" {
+		g.resumed.Store(&Resumption{Copies: g.resumed.Load().Copies, LongestLogNode: g.resumed.Load().LongestLogNode})
 	}
 }
 
@@ -84,11 +84,11 @@ func (g *Guard) ServeCompareLogs(ctx context.Context, request *clusterpb.Compare
 	if last := new(raft.Log); g.core.Logs.GetLog(g.core.Raft.LastIndex(), last) == nil && last.Index > end.Index {
 		end = identity.Position{Term: last.Term, Index: last.Index}
 	}
-	reply := DescribeLog(ctx, g.core.Identity, g.core.Latest(), end, request)
+	reply := DescribeLog(ctx, g.core.Identity, g.core.RaftServers(), end, request)
 	reply.Led = g.core.Leader.Address() != ""
 	if r := g.resumed.Load(); r != nil {
 		reply.Resumed = r.Copies
-		reply.First = r.First
+		reply.First = r.LongestLogNode
 	}
 	return reply, nil
 }

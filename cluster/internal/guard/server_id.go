@@ -14,9 +14,9 @@ import (
 	"github.com/licet/licet/cluster/internal/identity"
 )
 
-// isDecided reports whether servers equals the last configuration known to be committed. Raft can't
+// isCommitted reports whether servers equals the last configuration known to be committed. Raft can't
 // say: in v1.7.3, GetConfiguration always reports index 0.
-func (g *Guard) isDecided(servers []raft.Server) bool {
+func (g *Guard) isCommitted(servers []raft.Server) bool {
 	if known := g.committedServers.Load(); known != nil && slices.Equal(*known, servers) {
 		return true
 	}
@@ -30,8 +30,8 @@ func (g *Guard) isDecided(servers []raft.Server) bool {
 	return true
 }
 
-// ChangedAt returns the log index of the last committed membership change that this node knows.
-func (g *Guard) ChangedAt() uint64 {
+// LastMembershipChange returns the log index of the last committed membership change that this node knows.
+func (g *Guard) LastMembershipChange() uint64 {
 	at := g.core.Identity.MembersIndex()
 	if list, err := g.core.Snapshots.List(); err == nil && len(list) > 0 {
 		at = max(at, list[0].ConfigurationIndex)
@@ -42,7 +42,7 @@ func (g *Guard) ChangedAt() uint64 {
 // Greet converts an address from Raft's configuration to the address to dial and a greeting. The
 // greeting holds the expected admission number, this node's own, and its cluster id. Older versions
 // read only the two numbers.
-func (g *Guard) Greet(address string) (dialled, hello string) {
+func (g *Guard) Greet(address string) (dialled, greeting string) {
 	dialled, to := core.SplitAdmission(raft.ServerAddress(address))
 	cluster, _ := g.core.Identity.Cluster()
 	return dialled, strings.TrimSuffix(fmt.Sprintf("%d.%d.%s", to, g.core.Identity.Admission(), cluster), ".")
@@ -50,59 +50,59 @@ func (g *Guard) Greet(address string) (dialled, hello string) {
 
 // acceptsRaftFrom reports whether this node accepts Raft messages on a connection.
 func (g *Guard) acceptsRaftFrom(conn net.Conn) bool {
-	node, hello := nodeOf(conn)
-	var to, from uint64
-	var theirs string
+	node, greeting := identifyPeer(conn)
+	var expectedAdmission, senderAdmission uint64
+	var senderCluster string
 	// Versions without admission numbers send no greeting. They only know founders, so 0 is right.
-	_, _ = fmt.Sscanf(hello, "%d.%d.%s", &to, &from, &theirs)
+	_, _ = fmt.Sscanf(greeting, "%d.%d.%s", &expectedAdmission, &senderAdmission, &senderCluster)
 	cluster, _ := g.core.Identity.Cluster()
-	first := g.waitsFor()
-	switch own := g.core.Identity.Admission(); {
-	case g.core.Blank():
+	first := g.awaitedLeader()
+	switch ownAdmission := g.core.Identity.Admission(); {
+	case g.core.IsBlank():
 		g.core.Log.Debug("ignoring Raft messages until this node belongs to a cluster", "from", node)
-		g.Outsiders.Called(node, "")
-	case identity.OtherCluster(cluster, theirs), theirs == "" && g.Outsiders.isForeign(node):
-		g.core.Log.Debug("ignoring Raft messages from another cluster", "from", node, "its_cluster", theirs)
+		g.Outsiders.Add(node, "")
+	case identity.IsOtherCluster(cluster, senderCluster), senderCluster == "" && g.Outsiders.isForeign(node):
+		g.core.Log.Debug("ignoring Raft messages from another cluster", "from", node, "its_cluster", senderCluster)
 	case first != "" && node != first:
 		g.core.Log.Debug("ignoring Raft messages until the node with the longest log is the leader",
 			"from", node, "longest_log", first)
-	case g.core.Identity.Barred(node), from < g.core.AdmissionOf(node):
-		g.refuseBarred(node)
-	case to != own:
+	case g.core.Identity.IsExcluded(node), senderAdmission < g.core.AdmissionOf(node):
+		g.logRejection(node)
+	case expectedAdmission != ownAdmission:
 		g.core.Log.Debug("ignoring Raft messages meant for another node with this node's id",
-			"from", node, "means", to, "own", own)
+			"from", node, "means", expectedAdmission, "own", ownAdmission)
 	default:
 		return true
 	}
 	return false
 }
 
-// wasReplaced returns an error if a probe reply shows that another node has since been admitted
+// checkReplaced returns an error if a probe reply shows that another node has since been admitted
 // with this node's id.
-func (g *Guard) wasReplaced(r *clusterpb.ProbeReply) error {
+func (g *Guard) checkReplaced(reply *clusterpb.ProbeReply) error {
 	cluster, _ := g.core.Identity.Cluster()
-	if own := g.core.Identity.Admission(); cluster == "" || r.Cluster != cluster || r.CallerAdmission <= own {
+	if own := g.core.Identity.Admission(); cluster == "" || reply.Cluster != cluster || reply.CallerAdmission <= own {
 		return nil
 	}
 	return fmt.Errorf("node %s was replaced, according to node %s: a node with another data directory now has its "+
 		"id. To use this machine again, %s: %w",
-		g.core.Options.ID, r.Node, g.core.ComeBack(), identity.ErrNotMember)
+		g.core.Options.ID, reply.Node, g.core.RejoinAdvice(), identity.ErrNotMember)
 }
 
-// hearOfMembers stops this node if a probe reply shows that it was replaced or rolled back. It also
+// checkMembership stops this node if a probe reply shows that it was replaced or rolled back. It also
 // unbars former members that have been admitted again. A node that missed the admission might
 // otherwise only learn of it from the barred member itself.
-func (g *Guard) hearOfMembers(r *clusterpb.ProbeReply) {
-	if err := g.wasReplaced(r); err != nil {
-		g.core.Fail(errors.Join(err, g.core.Identity.Leave()))
+func (g *Guard) checkMembership(reply *clusterpb.ProbeReply) {
+	if err := g.checkReplaced(reply); err != nil {
+		g.core.Fail(errors.Join(err, g.core.Identity.MarkLeft()))
 		return
 	}
 	// This repeats the check from start-up, when no other node may have been reachable.
-	if err := g.checkProgress(r, max(g.core.Raft.LastIndex(), g.core.View().Index()), g.core.Raft.CurrentTerm()); err != nil {
+	if err := g.checkProgress(reply, max(g.core.Raft.LastIndex(), g.core.View().Index()), g.core.Raft.CurrentTerm()); err != nil {
 		g.core.Fail(err)
 		return
 	}
-	if err := g.core.Identity.Readmit(r.MembersIndex, r.Members); err != nil {
+	if err := g.core.Identity.ClearExclusions(reply.MembersIndex, reply.Members); err != nil {
 		g.core.FailToWrite(err)
 	}
 }

@@ -16,24 +16,24 @@ import (
 // members removed by a recovery could restart and elect a leader, and Raft would follow it.
 type guardedStream struct {
 	*transport.RaftLayer[raft.ServerAddress]
-	hears func(net.Conn) bool
-	// foreign reports whether a node of another cluster answers at a member's address.
-	foreign func(node string) bool
+	accepts func(net.Conn) bool
+	// isForeign reports whether a node of another cluster answers at a member's address.
+	isForeign func(node string) bool
 }
 
 // Dial implements raft.StreamLayer.
-func (w guardedStream) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
-	if node, _, _ := strings.Cut(string(address), "@"); w.foreign(node) {
+func (s guardedStream) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
+	if node, _, _ := strings.Cut(string(address), "@"); s.isForeign(node) {
 		return nil, fmt.Errorf("node %s belongs to another cluster", node)
 	}
-	return w.RaftLayer.Dial(address, timeout)
+	return s.RaftLayer.Dial(address, timeout)
 }
 
 // Accept implements raft.StreamLayer.
-func (w guardedStream) Accept() (net.Conn, error) {
+func (s guardedStream) Accept() (net.Conn, error) {
 	for {
-		conn, err := w.RaftLayer.Accept()
-		if err != nil || w.hears(conn) {
+		conn, err := s.RaftLayer.Accept()
+		if err != nil || s.accepts(conn) {
 			return conn, err
 		}
 		_ = conn.Close() // nothing was sent on it
@@ -45,9 +45,9 @@ func (g *Guard) Stream() raft.StreamLayer {
 	return guardedStream{g.core.Stream, g.acceptsRaftFrom, g.Outsiders.isForeign}
 }
 
-// nodeOf returns the node id from the peer's verified certificate, and the greeting that it sent as
+// identifyPeer returns the node id from the peer's verified certificate, and the greeting that it sent as
 // the TLS server name.
-func nodeOf(conn net.Conn) (id, hello string) {
+func identifyPeer(conn net.Conn) (id, greeting string) {
 	secure, ok := conn.(interface{ ConnectionState() tls.ConnectionState })
 	if !ok {
 		return "", ""

@@ -16,64 +16,64 @@ import (
 
 const erasedFile = "erased.json"
 
-// erased records which of the state's erasures have been carried out on this node's disk.
-type erased struct {
+// erasureProgress records which of the state's erasures have been carried out on this node's disk.
+type erasureProgress struct {
 	Index uint64 `json:"index"`
 	// Row is the last "forget person" row that has been applied to the files.
 	Row uint64 `json:"row"`
 }
 
-// readErased treats a damaged file as missing, because erasing twice does no harm.
-func (k *Keeper) readErased() (done erased) {
+// readErasureProgress treats a damaged file as missing, because erasing twice does no harm.
+func (k *Keeper) readErasureProgress() (done erasureProgress) {
 	text, err := os.ReadFile(filepath.Join(k.dir, erasedFile))
 	if err != nil || json.Unmarshal(text, &done) != nil {
-		return erased{}
+		return erasureProgress{}
 	}
 	return done
 }
 
-// erase removes the data that the state has erased from the audit files, the snapshots and Raft's
+// eraseFromDisk removes the data that the state has erased from the audit files, the snapshots and Raft's
 // log (rules R3, R4).
-func (k *Keeper) erase(ctx context.Context, node Node, v *fsm.View, yield func() error) error {
-	index := v.Erased()
-	key := k.key(v)
+func (k *Keeper) eraseFromDisk(ctx context.Context, node Node, view *fsm.View, yield func() error) error {
+	index := view.Erased()
+	key := k.key(view)
 	if index == 0 || index == k.Erased() || key == nil {
 		return nil
 	}
-	last, _, _ := v.Chain()
-	if err := k.newFile(ctx, last); err != nil {
+	last, _, _ := view.Chain()
+	if err := k.rotateAfter(ctx, last); err != nil {
 		return err
 	}
-	k.history.index.ForgetAskers()
-	before := k.readErased()
-	names := v.Eraser(before.Row)
-	cut, err := audit.Erase(k.dir, audit.Erasure{
-		BeforeMs: v.RetainedFrom(), Setbacks: v.ClockSetbacks(), Names: names, Key: key, Keys: v.SigningKeys(), Yield: yield,
+	k.maintenance.index.ForgetAskers()
+	before := k.readErasureProgress()
+	names := view.Eraser(before.Row)
+	lastDeleted, err := audit.Erase(k.dir, audit.Erasure{
+		BeforeMs: view.RetainedFrom(), Setbacks: view.ClockSetbacks(), Names: names, Key: key, Keys: view.SigningKeys(), Yield: yield,
 		SignCut: func(w *trail.Write) (string, error) {
-			return k.sign(End{Row: w.Seq, Index: w.Index, Chain: w.Chain, Cut: true})
+			return k.sign(Checkpoint{Row: w.Seq, Index: w.Index, Chain: w.Chain, Cut: true})
 		},
 	})
 	// Every step runs, even if an earlier one has failed.
-	sheetsErr := report.EraseSheets(k.dir, names, v.RetainedFrom(), yield)
-	indexErr := k.history.index.Trim(k.dir)
+	sheetsErr := report.EraseSheets(k.dir, names, view.RetainedFrom(), yield)
+	indexErr := k.maintenance.index.Trim(k.dir)
 	logErr := node.EraseLog(index)
 	if err := cmp.Or(err, sheetsErr, indexErr, logErr); err != nil {
 		return err
 	}
-	k.history.figures.Release()
-	if cut > 0 {
+	k.maintenance.stats.Release()
+	if lastDeleted > 0 {
 		// Saved seats may have been deleted with the rows, so force a new save.
-		k.history.broken.Store(last)
+		k.maintenance.saveNeededAt.Store(last)
 	}
-	text, err := json.Marshal(erased{index, max(before.Row, names.Last())})
+	text, err := json.Marshal(erasureProgress{index, max(before.Row, names.Last())})
 	if err == nil {
 		err = atomicfile.Write(filepath.Join(k.dir, erasedFile), text)
 	}
 	if err != nil {
 		return err
 	}
-	k.history.erased.Store(index)
+	k.maintenance.erased.Store(index)
 	node.Log.Info("erased expired history and the data of erased people from this node",
-		"index", index, "deleted_up_to_row", cut)
+		"index", index, "deleted_up_to_row", lastDeleted)
 	return nil
 }

@@ -33,15 +33,15 @@ type Keeper struct {
 	dir   string
 	fail  func(error)
 	// sign returns a signed checkpoint for the rows on disk, or "" if the node has no key yet.
-	sign func(End) (string, error)
+	sign func(Checkpoint) (string, error)
 	log  hclog.Logger
 	// key returns the signing key of a view, or nil if the node lacks it.
-	key     func(*fsm.View) ed25519.PrivateKey
-	history *history
+	key         func(*fsm.View) ed25519.PrivateKey
+	maintenance *maintenanceState
 
 	mu sync.Mutex
-	// moved is signalled whenever a field below changes.
-	moved *sync.Cond
+	// changed is signalled whenever a field below changes.
+	changed *sync.Cond
 	// pending is the newest view that the keeper has not started to write.
 	pending *fsm.View
 	// taken is the last row of the view being written. written is the last row in the files, and
@@ -51,10 +51,10 @@ type Keeper struct {
 	wanted uint64
 	// end is the last row in the files. signed is the last signed row, and since is when it was
 	// signed.
-	end    End
-	signed uint64
-	since  time.Time
-	err    error
+	end      Checkpoint
+	signed   uint64
+	signedAt time.Time
+	err      error
 
 	wake chan struct{}
 	// rotate receives requests to start a new file. Each request is a channel for the result.
@@ -63,9 +63,9 @@ type Keeper struct {
 	done   chan struct{}
 }
 
-// End describes the last row written: its number, the state's index at that point, and the chain
+// Checkpoint describes the last row written: its number, the state's index at that point, and the chain
 // hash after it.
-type End struct {
+type Checkpoint struct {
 	Row, Index uint64
 	Chain      audit.Hash
 	// Cut means that all rows up to this one have been deleted.
@@ -83,10 +83,10 @@ type trailFiles interface {
 }
 
 // Start opens the files, and starts to write and sign the rows that are handed over.
-func Start(o audit.Options, log hclog.Logger, fail func(error), sign func(End) (string, error)) (*Keeper, error) {
+func Start(o audit.Options, log hclog.Logger, fail func(error), sign func(Checkpoint) (string, error)) (*Keeper, error) {
 	if sign != nil {
 		o.Seal = func(row, index uint64, chain, kept audit.Hash) (string, error) {
-			return sign(End{Row: row, Index: index, Chain: chain, Kept: kept[:]})
+			return sign(Checkpoint{Row: row, Index: index, Chain: chain, Kept: kept[:]})
 		}
 	}
 	k, err := openKeeper(o, log, fail)
@@ -98,10 +98,10 @@ func Start(o audit.Options, log hclog.Logger, fail func(error), sign func(End) (
 }
 
 func openKeeper(o audit.Options, log hclog.Logger, fail func(error)) (*Keeper, error) {
-	h := &history{packer: audit.Packer{Options: o}}
-	h.figures = report.NewFigures(o.Dir)
-	h.figures.Outcomes, h.index.Outcomes = &h.outcomes, &h.outcomes
-	o.Broken = h.broken.Store
+	h := &maintenanceState{packer: audit.Packer{Options: o}}
+	h.stats = report.NewFigures(o.Dir)
+	h.stats.Outcomes, h.index.Outcomes = &h.outcomes, &h.outcomes
+	o.Broken = h.saveNeededAt.Store
 	files, repairs, err := audit.Open(o)
 	if err != nil {
 		return nil, fmt.Errorf("can't open the audit trail: %w", err)
@@ -116,31 +116,31 @@ func openKeeper(o audit.Options, log hclog.Logger, fail func(error)) (*Keeper, e
 			"file", r.File, "bytes", r.Cut, "reason", r.Reason, "copy", r.Aside)
 	}
 	k := &Keeper{
-		files: files, dir: o.Dir, fail: fail, log: log, key: o.Key, history: h, taken: files.Last(), written: files.Last(),
+		files: files, dir: o.Dir, fail: fail, log: log, key: o.Key, maintenance: h, taken: files.Last(), written: files.Last(),
 		rotate: make(chan chan error), wake: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{}),
 	}
-	k.moved = sync.NewCond(&k.mu)
+	k.changed = sync.NewCond(&k.mu)
 	return k, nil
 }
 
-// Keep hands a view to the keeper, with the outcomes of its last entry if they are at hand. It blocks
+// Submit hands a view to the keeper, with the outcomes of its last entry if they are at hand. It blocks
 // if only the pending view still has some unwritten rows, because replacing that view would lose them.
-func (k *Keeper) Keep(v *fsm.View, outcomes ...*fsmpb.Outcome) error {
-	k.history.outcomes.Keep(v.Index(), outcomes)
+func (k *Keeper) Submit(v *fsm.View, outcomes ...*fsmpb.Outcome) error {
+	k.maintenance.outcomes.Keep(v.Index(), outcomes)
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for k.err == nil && k.pending != nil && v.OldestWrite() > k.taken+1 {
-		k.moved.Wait()
+		k.changed.Wait()
 	}
 	if k.err != nil {
 		return k.err
 	}
 	k.pending = v
-	k.nudge()
+	k.wakeWriter()
 	return nil
 }
 
-func (k *Keeper) nudge() {
+func (k *Keeper) wakeWriter() {
 	select {
 	case k.wake <- struct{}{}:
 	default:
@@ -154,30 +154,30 @@ func (k *Keeper) run() {
 	for {
 		select {
 		case <-k.wake:
-			k.write()
-			if k.behind() {
-				k.sync()
+			k.writePending()
+			if k.isSyncWanted() {
+				k.syncFiles()
 			}
 		case done := <-k.rotate:
 			err := k.files.Rotate()
-			k.failed(err)
+			k.failOnError(err)
 			done <- err
 		case <-tick.C:
-			k.sync()
-			k.checkpoint(checkpointEvery)
+			k.syncFiles()
+			k.signCheckpoint(checkpointEvery)
 		case <-k.stop:
-			k.write()
-			k.sync()
-			k.checkpoint(0)
-			k.failed(k.files.Close())
+			k.writePending()
+			k.syncFiles()
+			k.signCheckpoint(0)
+			k.failOnError(k.files.Close())
 			return
 		}
 	}
 }
 
-// write takes the pending view and appends its new rows to the files.
-func (k *Keeper) write() {
-	v := k.take()
+// writePending takes the pending view and appends its new rows to the files.
+func (k *Keeper) writePending() {
+	v := k.takePending()
 	if v == nil {
 		return
 	}
@@ -186,17 +186,17 @@ func (k *Keeper) write() {
 		k.log.Warn("this node's audit trail has a gap because the node caught up from a snapshot; "+
 			"other nodes have the missing entries", "from", gap.From, "to", gap.To)
 	}
-	if k.failed(err) {
+	if k.failOnError(err) {
 		return
 	}
 	last, head, _ := v.Chain()
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.written, k.end = max(k.written, last), End{Row: last, Index: v.Index(), Chain: head}
-	k.moved.Broadcast()
+	k.written, k.end = max(k.written, last), Checkpoint{Row: last, Index: v.Index(), Chain: head}
+	k.changed.Broadcast()
 }
 
-func (k *Keeper) take() *fsm.View {
+func (k *Keeper) takePending() *fsm.View {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	v := k.pending
@@ -206,36 +206,36 @@ func (k *Keeper) take() *fsm.View {
 	}
 	last, _, _ := v.Chain()
 	k.taken = max(k.taken, last)
-	k.moved.Broadcast()
+	k.changed.Broadcast()
 	return v
 }
 
-// behind reports whether a caller waits for rows that are not synced yet.
-func (k *Keeper) behind() bool {
+// isSyncWanted reports whether a caller waits for rows that are not synced yet.
+func (k *Keeper) isSyncWanted() bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.wanted > k.synced
 }
 
-func (k *Keeper) sync() {
+func (k *Keeper) syncFiles() {
 	k.mu.Lock()
 	written := k.written
 	broken := k.err != nil
 	k.mu.Unlock()
-	if broken || k.failed(k.files.Sync()) {
+	if broken || k.failOnError(k.files.Sync()) {
 		return
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.synced = max(k.synced, written)
-	k.moved.Broadcast()
+	k.changed.Broadcast()
 }
 
-// checkpoint signs any new rows, unless the last checkpoint is younger than after. Call it right
+// signCheckpoint signs any new rows, unless the last checkpoint is younger than after. Call it right
 // after a sync, so that the rows are on disk.
-func (k *Keeper) checkpoint(after time.Duration) {
+func (k *Keeper) signCheckpoint(minInterval time.Duration) {
 	k.mu.Lock()
-	end, due := k.end, k.err == nil && k.end.Row > k.signed && time.Since(k.since) >= after
+	end, due := k.end, k.err == nil && k.end.Row > k.signed && time.Since(k.signedAt) >= minInterval
 	k.mu.Unlock()
 	if !due || k.sign == nil {
 		return
@@ -244,16 +244,16 @@ func (k *Keeper) checkpoint(after time.Duration) {
 	if err == nil && document != "" {
 		err = audit.AppendCheckpoint(k.dir, document)
 	}
-	if k.failed(err) || document == "" {
+	if k.failOnError(err) || document == "" {
 		return
 	}
 	k.signed = end.Row
-	k.since = time.Now()
+	k.signedAt = time.Now()
 }
 
-// failed stops the node if err is not nil, and reports whether it did. A node that can't store its
+// failOnError stops the node if err is not nil, and reports whether it did. A node that can't store its
 // audit rows must not accept more writes.
-func (k *Keeper) failed(err error) bool {
+func (k *Keeper) failOnError(err error) bool {
 	if err == nil {
 		return false
 	}
@@ -261,7 +261,7 @@ func (k *Keeper) failed(err error) bool {
 	k.mu.Lock()
 	first := k.err == nil
 	k.err = errors.Join(k.err, err)
-	k.moved.Broadcast()
+	k.changed.Broadcast()
 	k.mu.Unlock()
 	if first {
 		k.fail(err)
@@ -276,24 +276,24 @@ func (k *Keeper) AwaitSync(v *fsm.View) error {
 	defer k.mu.Unlock()
 	for k.err == nil && k.synced < last {
 		k.wanted = max(k.wanted, last)
-		k.nudge()
-		k.moved.Wait()
+		k.wakeWriter()
+		k.changed.Wait()
 	}
 	return k.err
 }
 
-// await waits until the files contain the given row, or ctx ends.
-func (k *Keeper) await(ctx context.Context, row uint64) error {
+// awaitWritten waits until the files contain the given row, or ctx ends.
+func (k *Keeper) awaitWritten(ctx context.Context, row uint64) error {
 	stop := context.AfterFunc(ctx, func() {
 		k.mu.Lock()
 		defer k.mu.Unlock()
-		k.moved.Broadcast()
+		k.changed.Broadcast()
 	})
 	defer stop()
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for k.err == nil && k.written < row && ctx.Err() == nil {
-		k.moved.Wait()
+		k.changed.Wait()
 	}
 	if k.err == nil {
 		return ctx.Err()
@@ -301,9 +301,9 @@ func (k *Keeper) await(ctx context.Context, row uint64) error {
 	return k.err
 }
 
-// newFile waits until the files contain the given row, and then starts a new file.
-func (k *Keeper) newFile(ctx context.Context, row uint64) error {
-	if err := k.await(ctx, row); err != nil {
+// rotateAfter waits until the files contain the given row, and then starts a new file.
+func (k *Keeper) rotateAfter(ctx context.Context, row uint64) error {
+	if err := k.awaitWritten(ctx, row); err != nil {
 		return err
 	}
 	done := make(chan error, 1)

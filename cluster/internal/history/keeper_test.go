@@ -65,11 +65,11 @@ func TestApplyWaitsForRowsThatWouldBeForgotten(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k, w, _ := idleKeeper(t)
 		first := w.entry(0, 20)
-		if err := k.Keep(first); err != nil {
+		if err := k.Submit(first); err != nil {
 			t.Fatal(err)
 		}
 		// A newer view that has dropped nothing replaces the pending one at once.
-		if err := k.Keep(w.entry(time.Second, 1)); err != nil {
+		if err := k.Submit(w.entry(time.Second, 1)); err != nil {
 			t.Fatal(err)
 		}
 		second := w.entry(2*time.Hour, 2)
@@ -78,7 +78,7 @@ func TestApplyWaitsForRowsThatWouldBeForgotten(t *testing.T) {
 		}
 		applied := false
 		go func() {
-			if err := k.Keep(second); err != nil {
+			if err := k.Submit(second); err != nil {
 				t.Error(err)
 			}
 			applied = true
@@ -87,12 +87,12 @@ func TestApplyWaitsForRowsThatWouldBeForgotten(t *testing.T) {
 		if applied {
 			t.Error("the entry was applied although rows would be lost")
 		}
-		k.write()
+		k.writePending()
 		synctest.Wait()
 		if !applied {
 			t.Error("the entry still waits although nothing is in its way")
 		}
-		k.write()
+		k.writePending()
 		if err := k.files.Close(); err != nil {
 			t.Fatal(err)
 		}
@@ -107,15 +107,15 @@ func TestApplyWaitsForRowsThatWouldBeForgotten(t *testing.T) {
 func TestTrailErrorsEndTheNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k, w, failed := idleKeeper(t)
-		if err := k.Keep(w.entry(0, 5)); err != nil {
+		if err := k.Submit(w.entry(0, 5)); err != nil {
 			t.Fatal(err)
 		}
-		k.write()
+		k.writePending()
 		if err := os.RemoveAll(k.dir); err != nil {
 			t.Fatal(err)
 		}
 		v := w.entry(time.Second, 200)
-		if err := k.Keep(v); err != nil {
+		if err := k.Submit(v); err != nil {
 			t.Fatal(err)
 		}
 		var mu sync.Mutex
@@ -127,14 +127,14 @@ func TestTrailErrorsEndTheNode(t *testing.T) {
 			waiting[name] = err
 		}
 		go wait("awaitSync", func() error { return k.AwaitSync(v) })
-		go wait("await", func() error { return k.await(context.Background(), 205) })
+		go wait("await", func() error { return k.awaitWritten(context.Background(), 205) })
 		late := w.entry(2*time.Hour, 1)
-		go wait("keep", func() error { return k.Keep(late) })
+		go wait("keep", func() error { return k.Submit(late) })
 		synctest.Wait()
 		if len(waiting) > 0 {
 			t.Fatalf("not waited: %v", waiting)
 		}
-		k.write()
+		k.writePending()
 		synctest.Wait()
 		for _, name := range []string{"awaitSync", "await"} {
 			if !errors.Is(waiting[name], os.ErrNotExist) {
@@ -145,7 +145,7 @@ func TestTrailErrorsEndTheNode(t *testing.T) {
 			fmt.Sprint(*failed)[:len("can't write the audit trail")] != "can't write the audit trail" {
 			t.Errorf("the node was told %v", *failed)
 		}
-		if err := k.Keep(w.entry(time.Second, 1)); !errors.Is(err, os.ErrNotExist) {
+		if err := k.Submit(w.entry(time.Second, 1)); !errors.Is(err, os.ErrNotExist) {
 			t.Errorf("the next entry: %v", err)
 		}
 	})
@@ -157,7 +157,7 @@ func TestSnapshotWaitsForTheDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k, w, _ := idleKeeper(t)
 		v := w.entry(0, 5)
-		if err := k.Keep(v); err != nil {
+		if err := k.Submit(v); err != nil {
 			t.Fatal(err)
 		}
 		synced := false
@@ -168,14 +168,14 @@ func TestSnapshotWaitsForTheDisk(t *testing.T) {
 			synced = true
 		}()
 		synctest.Wait()
-		k.write()
+		k.writePending()
 		synctest.Wait()
-		if synced || !k.behind() {
+		if synced || !k.isSyncWanted() {
 			t.Error("it was taken with rows that are only written")
 		}
-		k.sync()
+		k.syncFiles()
 		synctest.Wait()
-		if !synced || k.behind() {
+		if !synced || k.isSyncWanted() {
 			t.Error("it still waits")
 		}
 		if err := k.files.Close(); err != nil {
@@ -188,16 +188,16 @@ func TestSnapshotWaitsForTheDisk(t *testing.T) {
 func TestReadersWaitForRows(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k, w, _ := idleKeeper(t)
-		if err := k.Keep(w.entry(0, 5)); err != nil {
+		if err := k.Submit(w.entry(0, 5)); err != nil {
 			t.Fatal(err)
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if err := k.await(ctx, 5); !errors.Is(err, context.DeadlineExceeded) {
+		if err := k.awaitWritten(ctx, 5); !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("rows that nobody writes: %v", err)
 		}
-		k.write()
-		if err := k.await(t.Context(), 5); err != nil {
+		k.writePending()
+		if err := k.awaitWritten(t.Context(), 5); err != nil {
 			t.Error(err)
 		}
 		if err := k.files.Close(); err != nil {
@@ -226,20 +226,20 @@ func TestRowsAreForcedToDisk(t *testing.T) {
 	files := &watchedFiles{trailFiles: k.files}
 	k.files = files
 	v := w.entry(0, 5)
-	if err := k.Keep(v); err != nil {
+	if err := k.Submit(v); err != nil {
 		t.Fatal(err)
 	}
-	k.write()
-	k.sync()
+	k.writePending()
+	k.syncFiles()
 	if files.synced != 1 || k.synced != 5 {
 		t.Errorf("synced %d times, up to row %d", files.synced, k.synced)
 	}
 	files.sync = errors.New("the disk is gone")
-	if err := k.Keep(w.entry(time.Second, 5)); err != nil {
+	if err := k.Submit(w.entry(time.Second, 5)); err != nil {
 		t.Fatal(err)
 	}
-	k.write()
-	k.sync()
+	k.writePending()
+	k.syncFiles()
 	if !errors.Is(*failed, files.sync) || k.synced != 5 {
 		t.Errorf("the node was told %v; rows up to %d count as synced", *failed, k.synced)
 	}
@@ -253,7 +253,7 @@ func TestStopWritesWhatIsLeft(t *testing.T) {
 	for _, broken := range []error{nil, errors.New("the disk is gone")} {
 		k, w, failed := idleKeeper(t)
 		k.files = &watchedFiles{trailFiles: k.files, shut: broken}
-		if err := k.Keep(w.entry(0, 5)); err != nil {
+		if err := k.Submit(w.entry(0, 5)); err != nil {
 			t.Fatal(err)
 		}
 		// Drop the wake-up signal, so that the keeper sees the stop first.

@@ -10,47 +10,47 @@ import (
 	"github.com/licet/licet/internal/report"
 )
 
-// Rows returns up to limit audit rows that follow row number after. It reads them from the view, or
+// Entries returns up to limit audit rows that follow row number after. It reads them from the view, or
 // from this node's files if the view no longer holds them. It skips rows that are in neither.
-func (k *Keeper) Rows(ctx context.Context, v *fsm.View, after uint64, limit int) ([]*trail.Write, error) {
+func (k *Keeper) Entries(ctx context.Context, v *fsm.View, after uint64, limit int) ([]*trail.Write, error) {
 	oldest := v.OldestWrite()
 	if after+1 >= oldest {
-		return k.sealed(v, v.WritesAfter(after, limit)), nil
+		return k.signErased(v, v.WritesAfter(after, limit)), nil
 	}
-	if err := k.await(ctx, oldest-1); err != nil {
+	if err := k.awaitWritten(ctx, oldest-1); err != nil {
 		return nil, err
 	}
-	rows, err := audit.Rows(k.dir, after, limit)
+	entries, err := audit.Rows(k.dir, after, limit)
 	if err != nil {
 		return nil, fmt.Errorf("can't read the audit trail: %w", err)
 	}
 	first := oldest
-	for i, row := range rows {
+	for i, row := range entries {
 		if row.Seq >= oldest {
-			rows = rows[:i]
+			entries = entries[:i]
 			first = row.FirstSeq()
 			break
 		}
 	}
-	recent := k.sealed(v, v.WritesAfter(oldest-1, limit-len(rows)))
+	recent := k.signErased(v, v.WritesAfter(oldest-1, limit-len(entries)))
 	if first < oldest && len(recent) > 0 {
 		// The row that covers these folded rows comes from the view, so add the fold to it here.
 		_, _, before := v.Chain()
 		recent[0] = new(*recent[0])
 		recent[0].Fold = &trail.Fold{Rows: oldest - first, Before: before}
 	}
-	return append(rows, recent...), nil
+	return append(entries, recent...), nil
 }
 
-// sealed signs the rows whose names were erased. The state machine can't do that, because it has no
+// signErased signs the rows whose names were erased. The state machine can't do that, because it has no
 // private key.
-func (k *Keeper) sealed(v *fsm.View, rows []*trail.Write) []*trail.Write {
-	for i, row := range rows {
+func (k *Keeper) signErased(v *fsm.View, entries []*trail.Write) []*trail.Write {
+	for i, row := range entries {
 		if row.Erased() {
-			rows[i] = row.Sealed(k.key(v))
+			entries[i] = row.Sealed(k.key(v))
 		}
 	}
-	return rows
+	return entries
 }
 
 // Last returns the number of the last row in the files.
@@ -63,17 +63,17 @@ func (k *Keeper) Last() uint64 {
 // Dir waits until the audit files hold all rows of a view, and returns their directory.
 func (k *Keeper) Dir(ctx context.Context, v *fsm.View) (string, error) {
 	last, _, _ := v.Chain()
-	return k.dir, k.await(ctx, last)
+	return k.dir, k.awaitWritten(ctx, last)
 }
 
 // Reach returns how far back the history goes, or nil until Maintain has started.
-func (k *Keeper) Reach() *audit.Reach { return k.history.reach.Load() }
+func (k *Keeper) Reach() *audit.Reach { return k.maintenance.reach.Load() }
 
 // Index returns the index that lets a search skip audit rows.
-func (k *Keeper) Index() *audit.Index { return &k.history.index }
+func (k *Keeper) Index() *audit.Index { return &k.maintenance.index }
 
 // Figures returns the hourly figures of the trail.
-func (k *Keeper) Figures() *report.Figures { return k.history.figures }
+func (k *Keeper) Figures() *report.Figures { return k.maintenance.stats }
 
 // Erased returns the index of the last erasure completed on this node's disk, or 0.
-func (k *Keeper) Erased() uint64 { return k.history.erased.Load() }
+func (k *Keeper) Erased() uint64 { return k.maintenance.erased.Load() }

@@ -36,7 +36,7 @@ func TestRowsWhereFoldedFilesMeetTheState(t *testing.T) {
 	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 	public := key.Public().(ed25519.PublicKey)
 	k, err := Start(audit.Options{Dir: t.TempDir(), Node: "lyon", FileBytes: 1 << 20, TotalBytes: 1 << 30},
-		hclog.NewNullLogger(), func(err error) { t.Error(err) }, func(end End) (string, error) {
+		hclog.NewNullLogger(), func(err error) { t.Error(err) }, func(end Checkpoint) (string, error) {
 			return (&signed.Checkpoint{
 				Cluster: "c", Node: "lyon", Issued: time.Unix(1e9, 0).UTC(), Index: end.Index, Row: end.Row,
 				Chain: hex.EncodeToString(end.Chain[:]), Kept: hex.EncodeToString(end.Kept),
@@ -57,16 +57,16 @@ func TestRowsWhereFoldedFilesMeetTheState(t *testing.T) {
 	for _, id := range "abcdefghij" {
 		v = w.ask(time.Minute, string(id), &fsmpb.Body{Kind: &fsmpb.Body_RemoveInstance{RemoveInstance: &fsmpb.RemoveInstance{Serial: 7}}})
 	}
-	if err := errors.Join(k.Keep(v), k.newFile(t.Context(), 11)); err != nil {
+	if err := errors.Join(k.Submit(v), k.rotateAfter(t.Context(), 11)); err != nil {
 		t.Fatal(err)
 	}
 	for v.OldestWrite() < 6 {
 		v = w.entry(time.Minute, 1)
 	}
-	if err := errors.Join(k.Keep(v), k.AwaitSync(v), k.history.packer.Pack(w.now.Add(time.Hour).UnixMilli(), t.Context().Err)); err != nil {
+	if err := errors.Join(k.Submit(v), k.AwaitSync(v), k.maintenance.packer.Pack(w.now.Add(time.Hour).UnixMilli(), t.Context().Err)); err != nil {
 		t.Fatal(err)
 	}
-	rows, err := k.Rows(t.Context(), v, 0, 4)
+	rows, err := k.Entries(t.Context(), v, 0, 4)
 	if err != nil || len(rows) != 4 {
 		t.Fatal(rows, err)
 	}

@@ -51,10 +51,10 @@ func TestSheetsAreKeptAndErased(t *testing.T) {
 		}
 		v := w.state.View()
 		last, _, _ := v.Chain()
-		must(k.Keep(v))
-		must(k.await(t.Context(), last))
-		must(k.erase(t.Context(), node, v, t.Context().Err))
-		must(k.keepSheets(node, v, t.Context().Err))
+		must(k.Submit(v))
+		must(k.awaitWritten(t.Context(), last))
+		must(k.eraseFromDisk(t.Context(), node, v, t.Context().Err))
+		must(k.saveDailyRecords(node, v, t.Context().Err))
 	}
 	document, err := (&signed.Contract{
 		ID: "acme", Revision: 1, Customer: "Acme", Email: "it@example.com", Start: w.now.UTC().AddDate(0, -1, 0),

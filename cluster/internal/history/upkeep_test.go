@@ -25,12 +25,12 @@ func TestUpkeepStoresFigures(t *testing.T) {
 		var v *fsm.View
 		for range 3 {
 			v = w.entry(time.Hour, 1)
-			if err := k.Keep(v); err != nil {
+			if err := k.Submit(v); err != nil {
 				t.Fatal(err)
 			}
-			k.write()
+			k.writePending()
 		}
-		ctx, cancel := context.WithTimeout(t.Context(), 2*historyTick)
+		ctx, cancel := context.WithTimeout(t.Context(), 2*maintenanceInterval)
 		defer cancel()
 		k.Maintain(ctx, Node{Log: hclog.NewNullLogger(), View: func() *fsm.View { return v }, Stopping: func() bool { return false }})
 		if _, err := os.Stat(filepath.Join(k.dir, "figures", w.now.UTC().Format(time.DateOnly)+".zip")); err != nil {
@@ -46,19 +46,19 @@ func TestUpkeepHurriesInARush(t *testing.T) {
 		defer k.files.Close()
 		k.key = func(*fsm.View) ed25519.PrivateKey { return nil }
 		v := w.entry(time.Second, 1)
-		if err := k.Keep(v, slices.Repeat([]*fsmpb.Outcome{{}}, busyOutcomes)...); err != nil {
+		if err := k.Submit(v, slices.Repeat([]*fsmpb.Outcome{{}}, busyOutcomes)...); err != nil {
 			t.Fatal(err)
 		}
-		k.write()
-		ctx, cancel := context.WithTimeout(t.Context(), 5*historyTick+busyTick)
+		k.writePending()
+		ctx, cancel := context.WithTimeout(t.Context(), 5*maintenanceInterval+busyInterval)
 		defer cancel()
 		begun, rounds := time.Now(), map[time.Duration]int{}
 		view := func() *fsm.View {
-			rounds[time.Since(begun)/historyTick]++
+			rounds[time.Since(begun)/maintenanceInterval]++
 			return v
 		}
 		k.Maintain(ctx, Node{Log: hclog.NewNullLogger(), View: view, Stopping: func() bool { return false }})
-		if rounds[1] != int(historyTick/busyTick) || rounds[3] != 1 || rounds[4] != 1 {
+		if rounds[1] != int(maintenanceInterval/busyInterval) || rounds[3] != 1 || rounds[4] != 1 {
 			t.Errorf("rounds in each second: %v", rounds)
 		}
 	})

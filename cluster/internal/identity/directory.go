@@ -28,14 +28,14 @@ func DirectoryOf(dir string) (Directory, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return Directory{}, nil
 	}
-	var is Document
+	var doc Document
 	if err == nil {
-		err = json.Unmarshal(text, &is)
+		err = json.Unmarshal(text, &doc)
 	}
 	inode, _ := inodeOf(filepath.Join(dir, LockFile)) // a copy may lack the file
 	return Directory{
-		Node: is.Node, Cluster: is.Cluster, Left: is.Left, Copy: inode != is.Directory,
-		Unreached: is.Cluster != "" && is.Admission != 0 && is.MembersIndex == 0, Former: append(is.Removed, is.Dropped...),
+		Node: doc.Node, Cluster: doc.Cluster, Left: doc.Left, Copy: inode != doc.Directory,
+		Unreached: doc.Cluster != "" && doc.Admission != 0 && doc.MembersIndex == 0, Former: append(doc.Removed, doc.Dropped...),
 	}, err
 }
 

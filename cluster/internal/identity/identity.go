@@ -36,7 +36,7 @@ type Identity struct {
 	inode uint64
 
 	mu      sync.Mutex
-	is      Document
+	doc     Document
 	signing signingkey.Set
 }
 
@@ -55,9 +55,9 @@ type Document struct {
 	Admission uint64 `json:"admission,omitempty"`
 	// Left is set when the node left or was removed.
 	Left bool `json:"left,omitempty"`
-	// Yielded is set together with Left if the node gave way to a recovered or older cluster. It
+	// Superseded is set together with Left if the node gave way to a recovered or older cluster. It
 	// holds the reason.
-	Yielded string `json:"yielded,omitempty"`
+	Superseded string `json:"yielded,omitempty"`
 	// Recovery is the last recovery that the node's data went through.
 	Recovery Recovery `json:"recovery,omitzero"`
 	// Dropped lists the members that a recovery left behind. DroppedAt holds their addresses.
@@ -78,21 +78,21 @@ func Open(dir, node string) (*Identity, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := i.MayVote(); err != nil {
+	if err := i.CheckMayVote(); err != nil {
 		return nil, errors.Join(err, i.Close())
 	}
 	return i, nil
 }
 
-// MayVote returns an error if the directory is a copy, or its node is no longer a member.
-func (i *Identity) MayVote() error {
-	switch node := i.is.Node; {
-	case i.is.Left && i.is.Yielded != "":
-		return fmt.Errorf("%s: %w", strings.TrimSuffix(i.is.Yielded, ": "+ErrNotMember.Error()), ErrNotMember)
-	case i.is.Left:
+// CheckMayVote returns an error if the directory is a copy, or its node is no longer a member.
+func (i *Identity) CheckMayVote() error {
+	switch node := i.doc.Node; {
+	case i.doc.Left && i.doc.Superseded != "":
+		return fmt.Errorf("%s: %w", strings.TrimSuffix(i.doc.Superseded, ": "+ErrNotMember.Error()), ErrNotMember)
+	case i.doc.Left:
 		return fmt.Errorf("node %q left its cluster or was removed from it; to rejoin, %s: %w",
-			node, ComeBack(node, i.dir), ErrNotMember)
-	case i.is.Directory != i.inode:
+			node, RejoinAdvice(node, i.dir), ErrNotMember)
+	case i.doc.Directory != i.inode:
 		return fmt.Errorf("data directory %s is a copy of another one, and running both would corrupt the cluster. "+
 			"Start the node with the original directory. If the original is gone, set cluster.rejoin to true and "+
 			"start the node. If the other nodes still have a leader, also run `licet cluster replace %s`", i.dir, node)
@@ -100,12 +100,12 @@ func (i *Identity) MayVote() error {
 	return nil
 }
 
-// Claim turns a copied directory into the original. That is only safe if there is no leader that
+// MarkAsOriginal turns a copied directory into the original. That is only safe if there is no leader that
 // could remove the original instead.
-func (i *Identity) Claim() error {
+func (i *Identity) MarkAsOriginal() error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	i.is.Directory = i.inode
+	i.doc.Directory = i.inode
 	return i.save()
 }
 
@@ -147,14 +147,14 @@ func (i *Identity) load(node string) error {
 	if err != nil {
 		return err
 	}
-	if err := json.Unmarshal(text, &i.is); err != nil {
-		return fmt.Errorf("%s is damaged: %w; %s", path, err, ComeBack(node, i.dir))
+	if err := json.Unmarshal(text, &i.doc); err != nil {
+		return fmt.Errorf("%s is damaged: %w; %s", path, err, RejoinAdvice(node, i.dir))
 	}
-	if i.is.Recovery.AtMs == 0 && len(i.is.Dropped) > 0 {
-		i.is.Recovery = unrecorded
+	if i.doc.Recovery.AtMs == 0 && len(i.doc.Dropped) > 0 {
+		i.doc.Recovery = legacyRecovery
 	}
-	if i.is.Node != node {
-		return fmt.Errorf("data directory %s belongs to node %q, not to %q; correct node.id or node.data_dir", i.dir, i.is.Node, node)
+	if i.doc.Node != node {
+		return fmt.Errorf("data directory %s belongs to node %q, not to %q; correct node.id or node.data_dir", i.dir, i.doc.Node, node)
 	}
 	return i.loadSigningKeys()
 }
@@ -167,12 +167,12 @@ func (i *Identity) create(node string, inode uint64) error {
 			"data directory %s is incomplete: it has a Raft log but no %s; restore the directory or wipe it",
 			i.dir, File)
 	}
-	i.is = Document{Node: node, Directory: inode}
+	i.doc = Document{Node: node, Directory: inode}
 	return i.save()
 }
 
 func (i *Identity) save() error {
-	text, err := json.MarshalIndent(i.is, "", "  ")
+	text, err := json.MarshalIndent(i.doc, "", "  ")
 	if err != nil {
 		return err
 	}
@@ -183,7 +183,7 @@ func (i *Identity) save() error {
 func (i *Identity) Node() string {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	return i.is.Node
+	return i.doc.Node
 }
 
 // Cluster returns the cluster that the node belongs or is promised to, and the founder that got the
@@ -191,14 +191,14 @@ func (i *Identity) Node() string {
 func (i *Identity) Cluster() (id, founder string) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	return i.is.Cluster, i.is.Founder
+	return i.doc.Cluster, i.doc.Founder
 }
 
 // MembersIndex returns the log index of the last configuration known to be committed.
 func (i *Identity) MembersIndex() uint64 {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	return i.is.MembersIndex
+	return i.doc.MembersIndex
 }
 
 // Bind ties the directory to a cluster, and saves that before it returns.
@@ -208,44 +208,44 @@ func (i *Identity) Bind(cluster, founder string, admission uint64, signing signi
 	if err := i.writeSigningKeys(signing); err != nil {
 		return err
 	}
-	i.is.Cluster = cluster
-	i.is.Founder = founder
-	i.is.Admission = admission
+	i.doc.Cluster = cluster
+	i.doc.Founder = founder
+	i.doc.Admission = admission
 	return i.save()
 }
 
-// Release undoes Bind for a cluster that was never formed.
-func (i *Identity) Release(cluster string) error {
+// Unbind undoes Bind for a cluster that was never formed.
+func (i *Identity) Unbind(cluster string) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	if i.is.Cluster != cluster {
+	if i.doc.Cluster != cluster {
 		return nil
 	}
-	i.is.Cluster, i.is.Founder, i.signing = "", "", signingkey.Set{}
+	i.doc.Cluster, i.doc.Founder, i.signing = "", "", signingkey.Set{}
 	return i.save()
 }
 
-// Leave records in the directory that the node is no longer a member.
-func (i *Identity) Leave() error {
+// MarkLeft records in the directory that the node is no longer a member.
+func (i *Identity) MarkLeft() error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	i.is.Left = true
+	i.doc.Left = true
 	return i.save()
 }
 
 // HasLeft reports whether the node is no longer a member, and whether that is because it yielded.
-func (i *Identity) HasLeft() (left, yielded bool) {
+func (i *Identity) HasLeft() (left, superseded bool) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	return i.is.Left, i.is.Yielded != ""
+	return i.doc.Left, i.doc.Superseded != ""
 }
 
-// ForgetLeaving undoes Leave and Yield. The next save makes that last.
-func (i *Identity) ForgetLeaving() {
+// ClearLeft undoes Leave and Yield. The next save makes that last.
+func (i *Identity) ClearLeft() {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	i.is.Left = false
-	i.is.Yielded = ""
+	i.doc.Left = false
+	i.doc.Superseded = ""
 }
 
 // Close unlocks the directory.
@@ -264,10 +264,10 @@ func inodeOf(path string) (uint64, error) {
 // either an operator's permission or a join token.
 var ErrNotMember = errors.New("no longer a member of its cluster")
 
-// ComeBack returns instructions for bringing back a node with unusable data.
-func ComeBack(node, dir string) string {
+// RejoinAdvice returns instructions for bringing back a node with unusable data.
+func RejoinAdvice(node, dir string) string {
 	return fmt.Sprintf("wipe %s, start the node and run `licet cluster replace %s`", dir, node)
 }
 
-// OtherCluster reports whether two cluster ids are both known, and differ.
-func OtherCluster(own, other string) bool { return own != "" && other != "" && own != other }
+// IsOtherCluster reports whether two cluster ids are both known, and differ.
+func IsOtherCluster(own, other string) bool { return own != "" && other != "" && own != other }

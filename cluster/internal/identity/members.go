@@ -14,47 +14,47 @@ type Member struct {
 // maxRemoved limits how many removed members a node remembers. The oldest are forgotten first.
 const maxRemoved = 1000
 
-// Follow saves the configuration committed at index, unless a newer one is known. It returns the
+// SaveMembers saves the configuration committed at index, unless a newer one is known. It returns the
 // members that this removes.
-func (i *Identity) Follow(index uint64, members []string) (gone []string, err error) {
+func (i *Identity) SaveMembers(index uint64, members []string) (newlyRemoved []string, err error) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	if index <= i.is.MembersIndex {
+	if index <= i.doc.MembersIndex {
 		return nil, nil
 	}
-	for _, node := range i.is.Members {
+	for _, node := range i.doc.Members {
 		if !slices.Contains(members, node) {
-			gone = append(gone, node)
+			newlyRemoved = append(newlyRemoved, node)
 		}
 	}
-	known := func(node string) bool { return slices.Contains(members, node) || slices.Contains(gone, node) }
-	removed := append(slices.DeleteFunc(slices.Clone(i.is.Removed), known), gone...)
-	i.is.Removed = removed[max(0, len(removed)-maxRemoved):]
-	i.is.Dropped = slices.DeleteFunc(i.is.Dropped, func(node string) bool { return slices.Contains(members, node) })
-	maps.DeleteFunc(i.is.DroppedAt, func(node, _ string) bool { return !slices.Contains(i.is.Dropped, node) })
-	i.is.Members = members
-	i.is.MembersIndex = index
-	return gone, i.save()
+	known := func(node string) bool { return slices.Contains(members, node) || slices.Contains(newlyRemoved, node) }
+	removed := append(slices.DeleteFunc(slices.Clone(i.doc.Removed), known), newlyRemoved...)
+	i.doc.Removed = removed[max(0, len(removed)-maxRemoved):]
+	i.doc.Dropped = slices.DeleteFunc(i.doc.Dropped, func(node string) bool { return slices.Contains(members, node) })
+	maps.DeleteFunc(i.doc.DroppedAt, func(node, _ string) bool { return !slices.Contains(i.doc.Dropped, node) })
+	i.doc.Members = members
+	i.doc.MembersIndex = index
+	return newlyRemoved, i.save()
 }
 
-// Barred reports whether a node must be refused, because it was removed or was dropped by a
+// IsExcluded reports whether a node must be refused, because it was removed or was dropped by a
 // recovery.
-func (i *Identity) Barred(node string) bool {
+func (i *Identity) IsExcluded(node string) bool {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	return slices.Contains(i.is.Removed, node) || slices.Contains(i.is.Dropped, node)
+	return slices.Contains(i.doc.Removed, node) || slices.Contains(i.doc.Dropped, node)
 }
 
-// Readmit unbars the former members that appear in a newer configuration than this node's.
-func (i *Identity) Readmit(index uint64, members []string) error {
+// ClearExclusions unbars the former members that appear in a newer configuration than this node's.
+func (i *Identity) ClearExclusions(index uint64, members []string) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	member := func(node string) bool { return slices.Contains(members, node) }
-	if index <= i.is.MembersIndex || !slices.ContainsFunc(slices.Concat(i.is.Removed, i.is.Dropped), member) {
+	if index <= i.doc.MembersIndex || !slices.ContainsFunc(slices.Concat(i.doc.Removed, i.doc.Dropped), member) {
 		return nil
 	}
-	i.is.Removed = slices.DeleteFunc(i.is.Removed, member)
-	i.is.Dropped = slices.DeleteFunc(i.is.Dropped, member)
+	i.doc.Removed = slices.DeleteFunc(i.doc.Removed, member)
+	i.doc.Dropped = slices.DeleteFunc(i.doc.Dropped, member)
 	return i.save()
 }
 
@@ -63,23 +63,23 @@ func (i *Identity) Readmit(index uint64, members []string) error {
 func (i *Identity) Admission() uint64 {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	if i.is.Cluster == "" {
+	if i.doc.Cluster == "" {
 		return 0
 	}
-	return i.is.Admission
+	return i.doc.Admission
 }
 
-// Offered returns the admission number that a leader has offered, or 0.
-func (i *Identity) Offered() uint64 {
+// OfferedAdmission returns the admission number that a leader has offered, or 0.
+func (i *Identity) OfferedAdmission() uint64 {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	return i.is.Admission
+	return i.doc.Admission
 }
 
-// Offer saves an offered admission number before it is used.
-func (i *Identity) Offer(admission uint64) error {
+// SaveOfferedAdmission saves an offered admission number before it is used.
+func (i *Identity) SaveOfferedAdmission(admission uint64) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	i.is.Admission = admission
+	i.doc.Admission = admission
 	return i.save()
 }

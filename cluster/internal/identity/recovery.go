@@ -33,8 +33,8 @@ type Recovery struct {
 	End Position `json:"end"`
 }
 
-// unrecorded stands for a recovery by an older version, which only recorded the dropped members.
-var unrecorded = Recovery{AtMs: 1}
+// legacyRecovery stands for a recovery by an older version, which only recorded the dropped members.
+var legacyRecovery = Recovery{AtMs: 1}
 
 // Proto converts the recovery to its form between nodes. That is nil if there was none.
 func (r Recovery) Proto() *clusterpb.Recovery {
@@ -53,65 +53,65 @@ func RecoveryOf(r *clusterpb.Recovery) Recovery {
 func (i *Identity) Recovery() Recovery {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	return i.is.Recovery
+	return i.doc.Recovery
 }
 
-// Adopt saves a recovery that another node made.
-func (i *Identity) Adopt(r Recovery) error {
+// AdoptRecovery saves a recovery that another node made.
+func (i *Identity) AdoptRecovery(r Recovery) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	if r == i.is.Recovery {
+	if r == i.doc.Recovery {
 		return nil
 	}
-	i.is.Recovery = r
+	i.doc.Recovery = r
 	return i.save()
 }
 
-// Yield marks the directory so that the node can't start again, and returns why. Unlike a removed
+// MarkSuperseded marks the directory so that the node can't start again, and returns why. Unlike a removed
 // member's directory, it can still be recovered, in case the operator chose the wrong survivor.
-func (i *Identity) Yield(why error) error {
+func (i *Identity) MarkSuperseded(reason error) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	i.is.Left = true
-	i.is.Yielded = why.Error()
-	return errors.Join(why, i.save())
+	i.doc.Left = true
+	i.doc.Superseded = reason.Error()
+	return errors.Join(reason, i.save())
 }
 
-// Dropped reports whether a recovery removed the node.
-func (i *Identity) Dropped(node string) bool {
+// WasDropped reports whether a recovery removed the node.
+func (i *Identity) WasDropped(node string) bool {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	return slices.Contains(i.is.Dropped, node)
+	return slices.Contains(i.doc.Dropped, node)
 }
 
-// Removed reports whether a node was removed normally, and not by a recovery.
-func (i *Identity) Removed(node string) bool { return i.Barred(node) && !i.Dropped(node) }
+// WasRemoved reports whether a node was removed normally, and not by a recovery.
+func (i *Identity) WasRemoved(node string) bool { return i.IsExcluded(node) && !i.WasDropped(node) }
 
 // DroppedAddresses returns the last addresses of the members that a recovery left behind.
 func (i *Identity) DroppedAddresses() (list []string) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	for _, node := range i.is.Dropped {
-		if address := i.is.DroppedAt[node]; address != "" {
+	for _, node := range i.doc.Dropped {
+		if address := i.doc.DroppedAt[node]; address != "" {
 			list = append(list, address)
 		}
 	}
 	return list
 }
 
-// Fork saves a recovery and the members that it leaves behind.
-func (i *Identity) Fork(r Recovery, others []Member) error {
+// SaveRecovery saves a recovery and the members that it leaves behind.
+func (i *Identity) SaveRecovery(r Recovery, others []Member) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	if i.is.DroppedAt == nil {
-		i.is.DroppedAt = map[string]string{}
+	if i.doc.DroppedAt == nil {
+		i.doc.DroppedAt = map[string]string{}
 	}
 	for _, m := range others {
-		if !slices.Contains(i.is.Dropped, m.ID) {
-			i.is.Dropped = append(i.is.Dropped, m.ID)
+		if !slices.Contains(i.doc.Dropped, m.ID) {
+			i.doc.Dropped = append(i.doc.Dropped, m.ID)
 		}
-		i.is.DroppedAt[m.ID] = m.Address
+		i.doc.DroppedAt[m.ID] = m.Address
 	}
-	i.is.Recovery = r
+	i.doc.Recovery = r
 	return i.save()
 }

@@ -29,15 +29,15 @@ func (i *Identity) loadSigningKeys() error {
 }
 
 // writeSigningKeys saves the keys and then switches to them. The caller holds i.mu.
-func (i *Identity) writeSigningKeys(k signingkey.Set) error {
-	text, err := k.Encode()
+func (i *Identity) writeSigningKeys(keys signingkey.Set) error {
+	text, err := keys.Encode()
 	if err != nil {
 		return err
 	}
 	if err := atomicfile.Write(filepath.Join(i.dir, signingFile), text); err != nil {
 		return err
 	}
-	i.signing = k
+	i.signing = keys
 	return nil
 }
 
@@ -48,38 +48,38 @@ func (i *Identity) SigningKeys() signingkey.Set {
 	return i.signing
 }
 
-// KeepSigningKey saves a new private key, and drops all others except the one that is current in v.
+// SaveSigningKey saves a new private key, and drops all others except the one that is current in v.
 // It ignores a key that v lists as a former one.
-func (i *Identity) KeepSigningKey(key ed25519.PrivateKey, v *fsm.View) error {
+func (i *Identity) SaveSigningKey(key ed25519.PrivateKey, v *fsm.View) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	k, changed, err := i.signing.With(key, v)
+	keys, changed, err := i.signing.With(key, v)
 	if !changed {
 		return err
 	}
-	return i.writeSigningKeys(k)
+	return i.writeSigningKeys(keys)
 }
 
-// ForgetFormerKeys deletes obsolete private keys, once the node has the current one. Every key
+// DeleteObsoleteKeys deletes obsolete private keys, once the node has the current one. Every key
 // received before the current one is obsolete, even if its rotation never finished and the state
 // doesn't list it.
-func (i *Identity) ForgetFormerKeys(v *fsm.View) (forgotten []string, err error) {
+func (i *Identity) DeleteObsoleteKeys(v *fsm.View) (forgotten []string, err error) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	k, forgotten := i.signing.WithoutFormer(v)
+	keys, forgotten := i.signing.WithoutObsolete(v)
 	if len(forgotten) == 0 {
 		return nil, nil
 	}
-	return forgotten, i.writeSigningKeys(k)
+	return forgotten, i.writeSigningKeys(keys)
 }
 
-// KeepDerivation saves other keys for deriving handles and token secrets.
-func (i *Identity) KeepDerivation(handles, tokens []byte) error {
+// SaveDerivationKeys saves other keys for deriving handles and token secrets.
+func (i *Identity) SaveDerivationKeys(handles, tokens []byte) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	k, err := i.signing.Deriving(handles, tokens)
+	keys, err := i.signing.WithDerivation(handles, tokens)
 	if err != nil {
 		return err
 	}
-	return i.writeSigningKeys(k)
+	return i.writeSigningKeys(keys)
 }

@@ -60,7 +60,7 @@ func TestKeysBeforeTheCurrentOneAreForgotten(t *testing.T) {
 		}
 	}
 	for _, key := range []ed25519.PrivateKey{orphan, current} {
-		if err := i.KeepSigningKey(key, state.View()); err != nil {
+		if err := i.SaveSigningKey(key, state.View()); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -74,21 +74,21 @@ func TestKeysBeforeTheCurrentOneAreForgotten(t *testing.T) {
 			},
 		},
 	})
-	if forgotten, err := i.ForgetFormerKeys(state.View()); err != nil || len(forgotten) != 0 {
+	if forgotten, err := i.DeleteObsoleteKeys(state.View()); err != nil || len(forgotten) != 0 {
 		t.Errorf("it forgot %q while the first was current: %v", forgotten, err)
 	}
 	apply("operator", "rotates", &fsmpb.Body{
 		Kind: &fsmpb.Body_AddSigningKey{AddSigningKey: &fsmpb.AddSigningKey{Key: signingkey.PublicOf(current)}},
 	})
-	if forgotten, err := i.ForgetFormerKeys(state.View()); err != nil || !slices.Equal(forgotten, ids[:2]) {
+	if forgotten, err := i.DeleteObsoleteKeys(state.View()); err != nil || !slices.Equal(forgotten, ids[:2]) {
 		t.Errorf("it forgot %q, %v", forgotten, err)
 	}
 	has("when its log is applied", ids[2])
 
-	if err := i.KeepSigningKey(next, state.View()); err != nil {
+	if err := i.SaveSigningKey(next, state.View()); err != nil {
 		t.Fatal(err)
 	}
-	if forgotten, err := i.ForgetFormerKeys(state.View()); err != nil || len(forgotten) != 0 {
+	if forgotten, err := i.DeleteObsoleteKeys(state.View()); err != nil || len(forgotten) != 0 {
 		t.Errorf("it forgot %q before the next one's rotation came to its end: %v", forgotten, err)
 	}
 	has("during a rotation", ids[2:]...)

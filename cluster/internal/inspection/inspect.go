@@ -87,15 +87,15 @@ func Read(o core.Options, entries int) (i *Inspection, err error) {
 			err = fmt.Errorf("%s is damaged: %v", dir, p)
 		}
 	}()
-	lock := filepath.Join(dir, identity.LockFile)
-	if _, err := os.Stat(lock); err != nil {
+	lockPath := filepath.Join(dir, identity.LockFile)
+	if _, err := os.Stat(lockPath); err != nil {
 		return nil, fmt.Errorf("%s: %w: %w", dir, ErrNoData, err)
 	}
-	held := flock.New(lock)
-	if free, err := held.TryRLock(); err != nil || !free {
+	lock := flock.New(lockPath)
+	if locked, err := lock.TryRLock(); err != nil || !locked {
 		return nil, errors.Join(fmt.Errorf("%s: %w", dir, ErrInUse), err)
 	}
-	defer func() { err = errors.Join(err, held.Close()) }()
+	defer func() { err = errors.Join(err, lock.Close()) }()
 	i = new(Inspection)
 	if err := i.readIdentity(dir); err != nil {
 		return nil, err
@@ -107,12 +107,12 @@ func Read(o core.Options, entries int) (i *Inspection, err error) {
 	if open == nil {
 		open = func() (core.Store, error) { return raftstore.OpenReadOnly(dir) }
 	}
-	s, err := open()
+	store, err := open()
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, s.Close()) }()
-	return i, errors.Join(i.readVotes(s), i.readLog(dir, s, entries))
+	defer func() { err = errors.Join(err, store.Close()) }()
+	return i, errors.Join(i.readVotes(store), i.readLog(dir, store, entries))
 }
 
 func (i *Inspection) readIdentity(dir string) error {
@@ -120,18 +120,18 @@ func (i *Inspection) readIdentity(dir string) error {
 	if err != nil {
 		return err
 	}
-	var is identity.Document
-	if err := json.Unmarshal(text, &is); err != nil {
+	var doc identity.Document
+	if err := json.Unmarshal(text, &doc); err != nil {
 		return fmt.Errorf("%s is damaged: %w", identity.File, err)
 	}
-	i.Node = is.Node
-	i.Cluster = is.Cluster
-	i.Left = is.Left
+	i.Node = doc.Node
+	i.Cluster = doc.Cluster
+	i.Left = doc.Left
 	return nil
 }
 
-func (i *Inspection) readVotes(s raft.StableStore) error {
-	known := func(err error) error {
+func (i *Inspection) readVotes(store raft.StableStore) error {
+	ignoreMissing := func(err error) error {
 		if errors.Is(err, raftboltdb.ErrKeyNotFound) {
 			return nil
 		}
@@ -139,45 +139,45 @@ func (i *Inspection) readVotes(s raft.StableStore) error {
 	}
 	var errs [3]error
 	var candidate []byte
-	i.Term, errs[0] = s.GetUint64([]byte(core.CurrentTerm))
-	i.VotedTerm, errs[1] = s.GetUint64([]byte(core.LastVoteTerm))
-	candidate, errs[2] = s.Get([]byte("LastVoteCand"))
+	i.Term, errs[0] = store.GetUint64([]byte(core.CurrentTerm))
+	i.VotedTerm, errs[1] = store.GetUint64([]byte(core.LastVoteTerm))
+	candidate, errs[2] = store.Get([]byte("LastVoteCand"))
 	i.VotedFor = string(candidate)
-	return errors.Join(known(errs[0]), known(errs[1]), known(errs[2]))
+	return errors.Join(ignoreMissing(errs[0]), ignoreMissing(errs[1]), ignoreMissing(errs[2]))
 }
 
 // readLog rebuilds the state from the newest intact snapshot and the log, as the node would.
-func (i *Inspection) readLog(dir string, s raft.LogStore, entries int) error {
+func (i *Inspection) readLog(dir string, store raft.LogStore, entries int) error {
 	var errs [2]error
-	i.FirstIndex, errs[0] = s.FirstIndex()
-	i.LastIndex, errs[1] = s.LastIndex()
-	state, from, err := i.restored(dir)
+	i.FirstIndex, errs[0] = store.FirstIndex()
+	i.LastIndex, errs[1] = store.LastIndex()
+	state, snapshotIndex, err := i.loadSnapshot(dir)
 	if err := errors.Join(errs[0], errs[1], err); err != nil {
 		return err
 	}
-	listed := i.LastIndex - min(i.LastIndex, uint64(max(entries, 0)))
-	for index := max(min(from, listed)+1, i.FirstIndex); index <= i.LastIndex; index++ {
-		l := new(raft.Log)
-		err := s.GetLog(index, l)
-		if errors.Is(err, raft.ErrLogNotFound) && index <= from {
+	listAfter := i.LastIndex - min(i.LastIndex, uint64(max(entries, 0)))
+	for index := max(min(snapshotIndex, listAfter)+1, i.FirstIndex); index <= i.LastIndex; index++ {
+		entry := new(raft.Log)
+		err := store.GetLog(index, entry)
+		if errors.Is(err, raft.ErrLogNotFound) && index <= snapshotIndex {
 			continue
 		}
 		if err != nil {
 			return fmt.Errorf("entry %d: %w", index, err)
 		}
-		if index > from {
-			i.End = identity.Position{Term: l.Term, Index: l.Index}
-			if l.Type == raft.LogCommand {
-				if state, err = i.apply(state, l); err != nil {
+		if index > snapshotIndex {
+			i.End = identity.Position{Term: entry.Term, Index: entry.Index}
+			if entry.Type == raft.LogCommand {
+				if state, err = i.apply(state, entry); err != nil {
 					return err
 				}
 			}
-			if l.Type == raft.LogConfiguration {
-				i.setMembers(raft.DecodeConfiguration(l.Data))
+			if entry.Type == raft.LogConfiguration {
+				i.setMembers(raft.DecodeConfiguration(entry.Data))
 			}
 		}
-		if index > listed {
-			i.Entries = append(i.Entries, inspectEntry(l))
+		if index > listAfter {
+			i.Entries = append(i.Entries, inspectEntry(entry))
 		}
 	}
 	i.View = state.View()
@@ -185,17 +185,17 @@ func (i *Inspection) readLog(dir string, s raft.LogStore, entries int) error {
 }
 
 // apply returns the state after an entry, or the state before it if the entry is broken.
-func (i *Inspection) apply(state *fsm.State, l *raft.Log) (*fsm.State, error) {
+func (i *Inspection) apply(state *fsm.State, entry *raft.Log) (*fsm.State, error) {
 	before := state.View()
-	_, err := replica.ApplyEntry(state, l)
+	_, err := replica.ApplyEntry(state, entry)
 	if _, broken := errors.AsType[*replica.BrokenEntryError](err); broken {
-		i.Broken = append(i.Broken, inspectEntry(l))
+		i.Broken = append(i.Broken, inspectEntry(entry))
 		return before.Fork(), nil
 	}
 	return state, err
 }
 
-func (i *Inspection) restored(dir string) (*fsm.State, uint64, error) {
+func (i *Inspection) loadSnapshot(dir string) (*fsm.State, uint64, error) {
 	for _, f := range i.Snapshots {
 		if f.Fault != "" {
 			continue
@@ -216,19 +216,19 @@ func (i *Inspection) restored(dir string) (*fsm.State, uint64, error) {
 	return fsm.New(), 0, nil
 }
 
-func inspectEntry(l *raft.Log) Entry {
-	x := Entry{Index: l.Index, Term: l.Term, Type: l.Type.String()}
-	if l.Type != raft.LogCommand {
-		return x
+func inspectEntry(entry *raft.Log) Entry {
+	result := Entry{Index: entry.Index, Term: entry.Term, Type: entry.Type.String()}
+	if entry.Type != raft.LogCommand {
+		return result
 	}
-	e, err := fsm.DecodeEntry(l.Data)
+	decoded, err := fsm.DecodeEntry(entry.Data)
 	if err != nil {
-		x.Type += " (" + err.Error() + ")"
-		return x
+		result.Type += " (" + err.Error() + ")"
+		return result
 	}
-	x.Stamp = time.UnixMilli(e.WallMs).UTC()
-	for _, c := range e.Commands {
-		x.Commands = append(x.Commands, Command{Kind: trail.CommandName(c), Actor: c.Actor, RequestID: c.RequestId})
+	result.Stamp = time.UnixMilli(decoded.WallMs).UTC()
+	for _, c := range decoded.Commands {
+		result.Commands = append(result.Commands, Command{Kind: trail.CommandName(c), Actor: c.Actor, RequestID: c.RequestId})
 	}
-	return x
+	return result
 }

@@ -39,10 +39,10 @@ func New(core *core.Core, guard *guard.Guard) *Joiner {
 	return &Joiner{core: core, guard: guard}
 }
 
-// formEvery is the pause between two attempts to form or join a cluster.
-const formEvery = 250 * time.Millisecond
+// retryInterval is the pause between two attempts to form or join a cluster.
+const retryInterval = 250 * time.Millisecond
 
-// Form brings an empty node into a cluster, and returns when the node has a log. It joins the peers'
+// JoinOrCreate brings an empty node into a cluster, and returns when the node has a log. It joins the peers'
 // cluster if they have one. Otherwise it creates a new one once the expected number of empty nodes is
 // present.
 //
@@ -51,81 +51,81 @@ const formEvery = 250 * time.Millisecond
 // never promises, so a founder can't start afresh beside a surviving minority (hashicorp/raft
 // #122). The survivors may not be among its peers, so the founder first waits Options.FoundAfter
 // for them to call (see guard.Outsiders).
-func (j *Joiner) Form(ctx context.Context) {
-	var complete time.Time // when all expected nodes were first present
-	for logged := ""; !j.core.Formed(); {
-		founders, state := j.formOnce(ctx)
+func (j *Joiner) JoinOrCreate(ctx context.Context) {
+	var allPresentSince time.Time // when all expected nodes were first present
+	for logged := ""; !j.core.HasClusterData(); {
+		founders, state := j.tryToJoin(ctx)
 		switch {
 		case state != "" || founders == nil:
-			complete = time.Time{}
-		case complete.IsZero() && j.core.Options.FoundAfter > 0:
-			complete = j.core.Clock.Steady()
+			allPresentSince = time.Time{}
+		case allPresentSince.IsZero() && j.core.Options.FoundAfter > 0:
+			allPresentSince = j.core.Clock.Steady()
 			state = "all expected nodes are reachable and have no data; checking for an existing cluster"
-		case j.core.Clock.Since(complete) >= j.core.Options.FoundAfter:
-			state = j.foundIfLowest(ctx, founders)
+		case j.core.Clock.Since(allPresentSince) >= j.core.Options.FoundAfter:
+			state = j.createIfLowestID(ctx, founders)
 		}
 		if state != logged && state != "" {
 			j.core.Log.Info("looking for a cluster", "state", state)
 			logged = state
 		}
-		if !pace.Sleep(ctx, formEvery) {
+		if !pace.Sleep(ctx, retryInterval) {
 			return
 		}
 	}
 }
 
-// formOnce makes one attempt to join a cluster, and returns a status for the log. If there is no cluster
+// tryToJoin makes one attempt to join a cluster, and returns a status for the log. If there is no cluster
 // and one may be created, it returns the other empty nodes instead, as a non-nil slice.
-func (j *Joiner) formOnce(ctx context.Context) (founders []*clusterpb.ProbeReply, state string) {
+func (j *Joiner) tryToJoin(ctx context.Context) (founders []*clusterpb.ProbeReply, state string) {
 	if j.core.Gossip != nil {
 		j.core.Gossip.Join()
 	}
-	addresses := j.guard.Known()
-	probing, cancel := context.WithTimeout(ctx, peers.ProbeTimeout)
-	answers := j.core.Peers.Probe(probing, addresses, j.core.ProbeRequest())
+	addresses := j.guard.KnownAddresses()
+	probeCtx, cancel := context.WithTimeout(ctx, peers.ProbeTimeout)
+	answers := j.core.Peers.Probe(probeCtx, addresses, j.core.ProbeRequest())
 	cancel()
-	quiet := silent(addresses, answers)
-	j.dismissStrangers(answers)
-	fresh, formed, conflict := j.classifyPeers(answers)
+	unreachable := unansweredAddresses(addresses, answers)
+	j.dropUnrelatedCallers(answers)
+	emptyNodes, clusterNode, conflict := j.classifyPeers(answers)
 	switch {
 	case conflict != "":
 		return nil, conflict
-	case formed != nil:
-		return nil, j.join(ctx, *formed)
-	case j.calledByCluster() != "":
-		return nil, j.calledByCluster()
+	case clusterNode != nil:
+		return nil, j.join(ctx, *clusterNode)
+	case j.existingClusterMessage() != "":
+		return nil, j.existingClusterMessage()
 	case j.core.Options.Expect == 0:
 		return nil, "waiting for a cluster to join; this node won't create one, because cluster.expect is 0"
 	case j.core.Options.Nonvoter:
 		return nil, "waiting for a cluster to join; a non-voting node can't create one"
 	}
-	if len(quiet) > 0 {
+	if len(unreachable) > 0 {
 		// A silent peer may already belong to a cluster, so don't found one.
 		return nil, fmt.Sprintf("%d of %d peers are reachable; waiting for %s",
-			len(addresses)-len(quiet), len(addresses), strings.Join(quiet, ", "))
+			len(addresses)-len(unreachable), len(addresses), strings.Join(unreachable, ", "))
 	}
-	if len(fresh)+1 < j.core.Options.Expect {
-		return nil, fmt.Sprintf("%d of %d expected nodes are reachable", len(fresh)+1, j.core.Options.Expect)
+	if len(emptyNodes)+1 < j.core.Options.Expect {
+		return nil, fmt.Sprintf("%d of %d expected nodes are reachable", len(emptyNodes)+1, j.core.Options.Expect)
 	}
-	return append([]*clusterpb.ProbeReply{}, fresh...), ""
+	return append([]*clusterpb.ProbeReply{}, emptyNodes...), ""
 }
 
-// dismissStrangers forgets callers that no longer have data, or whose cluster never knew this node.
+// dropUnrelatedCallers forgets callers that no longer have data, or whose cluster never knew this node.
 // It also removes their replies, unless they are peers.
-func (j *Joiner) dismissStrangers(answers map[string]peers.Probed) {
-	for address, a := range answers {
-		if r := a.Reply; !r.Formed || !r.Member && !r.Former {
+func (j *Joiner) dropUnrelatedCallers(answers map[string]peers.ProbeResult) {
+	for address, probe := range answers {
+		if r := probe.Reply; !r.Formed || !r.Member && !r.Former {
 			j.guard.Outsiders.Forget(r.Node)
-			if !slices.Contains(j.guard.Known(), address) {
+			if !slices.Contains(j.guard.KnownAddresses(), address) {
 				delete(answers, address)
 			}
 		}
 	}
 }
 
-// calledByCluster explains that this node must not found a cluster because an existing one has
+// existingClusterMessage explains that this node must not found a cluster because an existing one has
 // called it. It returns "" if none has.
-func (j *Joiner) calledByCluster() string {
+func (j *Joiner) existingClusterMessage() string {
 	callers := j.guard.Outsiders.Names()
 	if len(callers) == 0 {
 		return ""
@@ -137,21 +137,21 @@ func (j *Joiner) calledByCluster() string {
 
 // classifyPeers splits probe replies into the empty nodes and one node that belongs to a cluster. conflict
 // describes a misconfiguration that prevents both joining and creating a cluster.
-func (j *Joiner) classifyPeers(answers map[string]peers.Probed) (fresh []*clusterpb.ProbeReply, formed *peers.Probed, conflict string) {
+func (j *Joiner) classifyPeers(answers map[string]peers.ProbeResult) (emptyNodes []*clusterpb.ProbeReply, clusterNode *peers.ProbeResult, conflict string) {
 	for _, address := range slices.Sorted(maps.Keys(answers)) {
-		a := answers[address]
-		switch r := a.Reply; {
+		probe := answers[address]
+		switch r := probe.Reply; {
 		case r.Node == j.core.Options.ID && r.Address == j.core.Options.Advertise:
 			// This is the node itself, reached through another name for its address.
 		case r.Node == j.core.Options.ID:
 			return nil, nil, fmt.Sprintf("node id %s is also used by the node at %s; each node needs its own id",
 				r.Node, address)
-		case r.Formed && formed != nil && formed.Reply.Cluster != r.Cluster:
+		case r.Formed && clusterNode != nil && clusterNode.Reply.Cluster != r.Cluster:
 			return nil, nil, fmt.Sprintf("%s belongs to cluster %s, but %s belongs to cluster %s; "+
 				"list only nodes of one cluster in cluster.peers",
-				formed.Reply.Node, formed.Reply.Cluster, r.Node, r.Cluster)
+				clusterNode.Reply.Node, clusterNode.Reply.Cluster, r.Node, r.Cluster)
 		case r.Formed:
-			formed = recoveredLast(formed, &a)
+			clusterNode = withLaterRecovery(clusterNode, &probe)
 		case r.Nonvoter || r.Expect == 0 || j.core.Options.Expect == 0:
 			// Such a node waits for a cluster and takes no part in creating it.
 		case int(r.Expect) != j.core.Options.Expect:
@@ -159,45 +159,45 @@ func (j *Joiner) classifyPeers(answers map[string]peers.Probed) (fresh []*cluste
 				"%s expects %d nodes, but this node expects %d; set cluster.expect to the same value on both",
 				r.Node, r.Expect, j.core.Options.Expect)
 		default:
-			fresh = append(fresh, r)
+			emptyNodes = append(emptyNodes, r)
 		}
 	}
-	if formed != nil {
+	if clusterNode != nil {
 		conflict = ""
 	}
-	return fresh, formed, conflict
+	return emptyNodes, clusterNode, conflict
 }
 
-// recoveredLast returns a if it belongs to a later recovery than b, and otherwise b. a may be nil.
-func recoveredLast(a, b *peers.Probed) *peers.Probed {
+// withLaterRecovery returns a if it belongs to a later recovery than b, and otherwise b. a may be nil.
+func withLaterRecovery(a, b *peers.ProbeResult) *peers.ProbeResult {
 	if a != nil && a.Reply.Recovery.GetAtMs() > b.Reply.Recovery.GetAtMs() {
 		return a
 	}
 	return b
 }
 
-// silent returns the addresses that didn't answer. If the cause is a rejected certificate, Refusals
+// unansweredAddresses returns the addresses that didn't answer. If the cause is a rejected certificate, Refusals
 // logs it.
-func silent(addresses []string, answers map[string]peers.Probed) []string {
-	return slices.DeleteFunc(slices.Clone(addresses), func(a string) bool { _, answered := answers[a]; return answered })
+func unansweredAddresses(addresses []string, answers map[string]peers.ProbeResult) []string {
+	return slices.DeleteFunc(slices.Clone(addresses), func(probe string) bool { _, answered := answers[probe]; return answered })
 }
 
-// foundIfLowest creates the cluster if this node has the lowest id among the nodes that take part.
-func (j *Joiner) foundIfLowest(ctx context.Context, fresh []*clusterpb.ProbeReply) string {
-	slices.SortFunc(fresh, func(a, b *clusterpb.ProbeReply) int { return strings.Compare(a.Node, b.Node) })
-	others := fresh[:j.core.Options.Expect-1]
+// createIfLowestID creates the cluster if this node has the lowest id among the nodes that take part.
+func (j *Joiner) createIfLowestID(ctx context.Context, emptyNodes []*clusterpb.ProbeReply) string {
+	slices.SortFunc(emptyNodes, func(probe, b *clusterpb.ProbeReply) int { return strings.Compare(probe.Node, b.Node) })
+	others := emptyNodes[:j.core.Options.Expect-1]
 	if len(others) > 0 && others[0].Node < j.core.Options.ID {
 		return "waiting for " + others[0].Node + " to create the cluster"
 	}
-	if err := j.found(ctx, others); err != nil {
+	if err := j.createCluster(ctx, others); err != nil {
 		return "can't create the cluster yet: " + err.Error()
 	}
 	return ""
 }
 
-// found collects the promises and bootstraps Raft on this node. The others then get the log from
+// createCluster collects the promises and bootstraps Raft on this node. The others then get the log from
 // it.
-func (j *Joiner) found(ctx context.Context, others []*clusterpb.ProbeReply) error {
+func (j *Joiner) createCluster(ctx context.Context, others []*clusterpb.ProbeReply) error {
 	j.forming.Lock()
 	defer j.forming.Unlock()
 	cluster, founder := j.core.Identity.Cluster()
@@ -215,8 +215,8 @@ func (j *Joiner) found(ctx context.Context, others []*clusterpb.ProbeReply) erro
 		}
 	}
 	for _, other := range others {
-		if err := j.gather(ctx, other, cluster, signing); err != nil {
-			j.release(ctx, others, cluster)
+		if err := j.requestPromise(ctx, other, cluster, signing); err != nil {
+			j.releasePromises(ctx, others, cluster)
 			return err
 		}
 	}
@@ -230,11 +230,11 @@ func (j *Joiner) found(ctx context.Context, others []*clusterpb.ProbeReply) erro
 	return j.core.Raft.BootstrapCluster(raft.Configuration{Servers: servers}).Error()
 }
 
-// ResumeFounding cleans up after a founder that died in the middle of Raft's bootstrap, between
+// ResetInterruptedBootstrap cleans up after a founder that died in the middle of Raft's bootstrap, between
 // writing the term and the first entry. Raft would treat that term as existing data and never
 // bootstrap. Only the founder can have started term 1, and a stored vote would show that the
 // bootstrap finished.
-func (j *Joiner) ResumeFounding() error {
+func (j *Joiner) ResetInterruptedBootstrap() error {
 	if _, founder := j.core.Identity.Cluster(); founder != j.core.Options.ID {
 		return nil
 	}
@@ -246,12 +246,12 @@ func (j *Joiner) ResumeFounding() error {
 	if err != nil {
 		return err
 	}
-	list, err := j.core.Snapshots.List()
+	snapshots, err := j.core.Snapshots.List()
 	if err != nil {
 		return err
 	}
 	term, err := j.core.StoredTerm(core.CurrentTerm)
-	if err != nil || term != 1 || voted != 0 || last != 0 || len(list) != 0 {
+	if err != nil || term != 1 || voted != 0 || last != 0 || len(snapshots) != 0 {
 		return err
 	}
 	j.core.Log.Info("creating the cluster was interrupted; starting again")
@@ -262,24 +262,24 @@ func (j *Joiner) ResumeFounding() error {
 // the founder's directory, so that the replacement for a lost cluster can keep its key.
 func newCluster(given signingkey.Set) (id string, signing signingkey.Set, err error) {
 	var key ed25519.PrivateKey
-	if have := given.Private; have != nil {
-		key = have[len(have)-1]
+	if existing := given.Private; existing != nil {
+		key = existing[len(existing)-1]
 	} else if _, key, err = ed25519.GenerateKey(rand.Reader); err != nil {
 		return "", signing, err
 	}
 	if signing, err = signingkey.New(key, nil); err != nil {
 		return "", signing, err
 	}
-	made, err := ulid.New(ulid.Now(), rand.Reader)
-	return made.String(), signing, err
+	clusterID, err := ulid.New(ulid.Now(), rand.Reader)
+	return clusterID.String(), signing, err
 }
 
-func (j *Joiner) gather(ctx context.Context, other *clusterpb.ProbeReply, cluster string, signing signingkey.Set) error {
+func (j *Joiner) requestPromise(ctx context.Context, other *clusterpb.ProbeReply, cluster string, signing signingkey.Set) error {
 	key, err := signed.EncodePrivateKey(signing.Private[0])
 	if err != nil {
 		return err
 	}
-	client, err := j.core.Peers.At(other.Address)
+	client, err := j.core.Peers.ClientAt(other.Address)
 	if err != nil {
 		return err
 	}
@@ -295,15 +295,15 @@ func (j *Joiner) gather(ctx context.Context, other *clusterpb.ProbeReply, cluste
 	return nil
 }
 
-// release withdraws the promises after a failed attempt to found a cluster. If a node can't be
+// releasePromises withdraws the promises after a failed attempt to found a cluster. If a node can't be
 // reached, its promise stays for this founder's next attempt.
-func (j *Joiner) release(ctx context.Context, others []*clusterpb.ProbeReply, cluster string) {
-	if err := j.core.Identity.Release(cluster); err != nil {
+func (j *Joiner) releasePromises(ctx context.Context, others []*clusterpb.ProbeReply, cluster string) {
+	if err := j.core.Identity.Unbind(cluster); err != nil {
 		j.core.Log.Error("failed to cancel the attempt to create a cluster", "reason", err)
 		return
 	}
 	for _, other := range others {
-		client, err := j.core.Peers.At(other.Address)
+		client, err := j.core.Peers.ClientAt(other.Address)
 		if err != nil {
 			continue
 		}
@@ -328,7 +328,7 @@ func (j *Joiner) ServePromise(ctx context.Context, request *clusterpb.PromiseReq
 	}
 	cluster, founder := j.core.Identity.Cluster()
 	switch {
-	case j.core.Formed():
+	case j.core.HasClusterData():
 		return &clusterpb.PromiseReply{Reason: fmt.Sprintf("node %s already has data of cluster %s",
 			j.core.Options.ID, cluster)}, nil
 	case j.core.Options.Expect == 0:
@@ -338,9 +338,9 @@ func (j *Joiner) ServePromise(ctx context.Context, request *clusterpb.PromiseReq
 		return &clusterpb.PromiseReply{Reason: fmt.Sprintf(
 			"node %s has already agreed to join the cluster that %s is creating", j.core.Options.ID, founder)}, nil
 	case request.Release:
-		return &clusterpb.PromiseReply{}, j.core.Identity.Release(request.Cluster)
-	case j.calledByCluster() != "":
-		return &clusterpb.PromiseReply{Reason: j.calledByCluster()}, nil
+		return &clusterpb.PromiseReply{}, j.core.Identity.Unbind(request.Cluster)
+	case j.existingClusterMessage() != "":
+		return &clusterpb.PromiseReply{Reason: j.existingClusterMessage()}, nil
 	}
 	key, err := signed.ParsePrivateKey(request.SigningKey)
 	if err != nil {

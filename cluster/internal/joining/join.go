@@ -14,16 +14,16 @@ import (
 )
 
 // join asks a cluster's leader to admit this node, and returns a status for the log.
-func (j *Joiner) join(ctx context.Context, a peers.Probed) string {
-	if bound := j.boundTo(a); bound != "" {
+func (j *Joiner) join(ctx context.Context, probe peers.ProbeResult) string {
+	if bound := j.alreadyBoundMessage(probe); bound != "" {
 		return bound
 	}
-	if a.Reply.LeaderAddress == "" {
-		return j.noteLeaderless(a.Reply)
+	if probe.Reply.LeaderAddress == "" {
+		return j.recordNoLeader(probe.Reply)
 	}
 	ctx, cancel := context.WithTimeout(ctx, core.MemberTimeout)
 	defer cancel()
-	client, err := j.core.Peers.At(a.Reply.LeaderAddress)
+	client, err := j.core.Peers.ClientAt(probe.Reply.LeaderAddress)
 	if err != nil {
 		return err.Error()
 	}
@@ -35,19 +35,19 @@ func (j *Joiner) join(ctx context.Context, a peers.Probed) string {
 	switch {
 	case fault == nil:
 	case fault.Kind == failure.NotLeader, fault.Kind == failure.NumberOffered:
-		return "looking for the leader of cluster " + a.Reply.Cluster
+		return "looking for the leader of cluster " + probe.Reply.Cluster
 	case reply.Lost:
-		fault = j.guard.NoteLost(fault, "Add the node again as a new member")
+		fault = j.guard.RecordDataLoss(fault, "Add the node again as a new member")
 		fallthrough
 	default:
 		return "joining: " + fault.Error() + " " + fault.Next()
 	}
-	j.guard.ForgetLost()
-	keys, err := keysGiven(reply)
+	j.guard.ClearDataLoss()
+	keys, err := signingKeysOf(reply)
 	if err != nil {
 		return "joining: " + err.Error()
 	}
-	if err = j.core.Identity.Adopt(identity.RecoveryOf(reply.Recovery)); err == nil {
+	if err = j.core.Identity.AdoptRecovery(identity.RecoveryOf(reply.Recovery)); err == nil {
 		err = j.core.Identity.Bind(reply.Cluster, "", reply.Admission, keys)
 	}
 	if err != nil {
@@ -57,15 +57,15 @@ func (j *Joiner) join(ctx context.Context, a peers.Probed) string {
 	return "joined cluster " + reply.Cluster
 }
 
-// noteLeaderless records why a cluster without a leader can't admit this node, and returns a status for the log.
-func (j *Joiner) noteLeaderless(r *clusterpb.ProbeReply) string {
+// recordNoLeader records why a cluster without a leader can't admit this node, and returns a status for the log.
+func (j *Joiner) recordNoLeader(r *clusterpb.ProbeReply) string {
 	if r.Member && r.QuorumLost != "" {
-		j.guard.NoteQuorumLost(r.QuorumLost)
+		j.guard.RecordQuorumLoss(r.QuorumLost)
 		return r.QuorumLost + " " + failure.RecoverAdvice
 	}
 	if r.Member {
 		// The result is the error that later requests get, and not a failure of this call.
-		_ = j.guard.NoteLost(failure.Errorf(failure.NotReady,
+		_ = j.guard.RecordDataLoss(failure.Errorf(failure.NotReady,
 			"Node %s is a member of this cluster but has lost its data, and the cluster currently has no leader.",
 			j.core.Options.ID),
 			"Start the other nodes, then add this node again")
@@ -73,24 +73,24 @@ func (j *Joiner) noteLeaderless(r *clusterpb.ProbeReply) string {
 	return fmt.Sprintf("cluster %s currently has no leader", r.Cluster)
 }
 
-// boundTo explains why a node that already belongs or is promised to a cluster must not ask to
+// alreadyBoundMessage explains why a node that already belongs or is promised to a cluster must not ask to
 // join. It returns "" if the node is free.
-func (j *Joiner) boundTo(a peers.Probed) string {
+func (j *Joiner) alreadyBoundMessage(probe peers.ProbeResult) string {
 	switch cluster, founder := j.core.Identity.Cluster(); {
 	case cluster == "":
 		return ""
-	case cluster != a.Reply.Cluster:
+	case cluster != probe.Reply.Cluster:
 		return fmt.Sprintf("this node has already agreed to join cluster %s, but %s belongs to cluster %s; "+
-			"to join the latter, wipe this node's data directory", cluster, a.Reply.Node, a.Reply.Cluster)
+			"to join the latter, wipe this node's data directory", cluster, probe.Reply.Node, probe.Reply.Cluster)
 	case founder == j.core.Options.ID:
-		return fmt.Sprintf("this node created cluster %s, but no longer has its data; %s", cluster, j.core.ComeBack())
+		return fmt.Sprintf("this node created cluster %s, but no longer has its data; %s", cluster, j.core.RejoinAdvice())
 	default:
 		return "waiting for the log of cluster " + cluster
 	}
 }
 
-// keysGiven returns the cluster's signing keys from a successful join reply.
-func keysGiven(reply *clusterpb.JoinReply) (signingkey.Set, error) {
+// signingKeysOf returns the cluster's signing keys from a successful join reply.
+func signingKeysOf(reply *clusterpb.JoinReply) (signingkey.Set, error) {
 	key, err := signed.ParsePrivateKey(reply.SigningKey)
 	if err != nil {
 		return signingkey.Set{}, err
@@ -101,23 +101,23 @@ func keysGiven(reply *clusterpb.JoinReply) (signingkey.Set, error) {
 // askToJoin sends a join request. If the leader offers an admission number, it saves the number and
 // asks again.
 func (j *Joiner) askToJoin(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.JoinReply, error) {
-	ask := func() (*clusterpb.JoinReply, error) {
+	sendRequest := func() (*clusterpb.JoinReply, error) {
 		return leader.Join(ctx, &clusterpb.JoinRequest{
 			Node:       j.core.Options.ID,
 			Address:    j.core.Options.Advertise,
 			Token:      j.core.Options.JoinToken,
-			Admission:  j.core.Identity.Offered(),
+			Admission:  j.core.Identity.OfferedAdmission(),
 			Admissions: true,
 		})
 	}
-	reply, err := ask()
+	reply, err := sendRequest()
 	if err != nil || reply.GetFault().GetCode() != string(failure.NumberOffered) {
 		return reply, err
 	}
-	if err := j.core.Identity.Offer(reply.Admission); err != nil {
+	if err := j.core.Identity.SaveOfferedAdmission(reply.Admission); err != nil {
 		return nil, err
 	}
-	return ask()
+	return sendRequest()
 }
 
 // JoinAgain repeats the join for a node that has log entries but no cluster id. That happens if the
@@ -128,10 +128,10 @@ func (j *Joiner) JoinAgain() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(j.core.Ctx, peers.ProbeTimeout)
-	answers := j.core.Peers.Probe(ctx, j.guard.Known(), j.core.ProbeRequest())
+	answers := j.core.Peers.Probe(ctx, j.guard.KnownAddresses(), j.core.ProbeRequest())
 	cancel()
-	if _, formed, conflict := j.classifyPeers(answers); formed != nil && conflict == "" {
+	if _, clusterNode, conflict := j.classifyPeers(answers); clusterNode != nil && conflict == "" {
 		j.core.Log.Info("joining again, because the leader that added this node did not respond",
-			"state", j.join(j.core.Ctx, *formed))
+			"state", j.join(j.core.Ctx, *clusterNode))
 	}
 }

@@ -26,8 +26,8 @@ import (
 	"github.com/licet/licet/internal/system/pace"
 )
 
-// rejoinWithin is how long a rejoining node looks for the others before it gives up.
-const rejoinWithin = 15 * time.Second
+// rejoinTimeout is how long a rejoining node looks for the others before it gives up.
+const rejoinTimeout = 15 * time.Second
 
 // Rejoin prepares a directory that must not vote as it is: a copy, or that of a former member. A
 // copy may be older than its original, and the original may start again. So the cluster must first
@@ -35,8 +35,8 @@ const rejoinWithin = 15 * time.Second
 // trail stays. If most voters are copies, they keep their logs instead (see resume.go).
 func (j *Joiner) Rejoin() (err error) {
 	o := j.core.Options
-	is, unread := identity.DirectoryOf(o.DataDir)
-	if unread != nil || !is.Copy && !is.Left {
+	directory, readErr := identity.DirectoryOf(o.DataDir)
+	if readErr != nil || !directory.Copy && !directory.Left {
 		return nil // Open reports any problem
 	}
 	log := inspectCopy(o)
@@ -47,22 +47,22 @@ func (j *Joiner) Rejoin() (err error) {
 	defer func() { err = errors.Join(err, own.Close()) }()
 	isOtherVoter := func(m identity.Member) bool { return m.Voter && m.ID != o.ID }
 	needsOthers := len(log.Members) == 0 || slices.ContainsFunc(log.Members, isOtherVoter)
-	if !is.Left && (is.Cluster == "" || !needsOthers) {
-		return own.Claim()
+	if !directory.Left && (directory.Cluster == "" || !needsOthers) {
+		return own.MarkAsOriginal()
 	}
-	resumed, err := j.resumeOrResign(own, log)
+	resumed, err := j.resumeOrLeave(own, log)
 	if err != nil {
 		return fmt.Errorf("node %s can't rejoin, and %s is unchanged: %w", o.ID, o.DataDir, err)
 	}
 	if resumed != nil {
 		j.core.Log.Info("most voting nodes were moved; continuing with their existing data",
-			"longest_log", resumed.First)
+			"longest_log", resumed.LongestLogNode)
 		j.guard.Resume(resumed)
-		return own.Claim()
+		return own.MarkAsOriginal()
 	}
-	j.core.Log.Info("rejoining as a new member; the audit trail is kept", "copy", is.Copy)
+	j.core.Log.Info("rejoining as a new member; the audit trail is kept", "copy", directory.Copy)
 	// Delete the identity last, so that an interrupted start repeats this step.
-	err = own.Leave()
+	err = own.MarkLeft()
 	files := []string{
 		raftstore.File, raftstore.SnapshotDir, guard.ProgressFile, timekeeper.ContactFile, anchor.File, identity.File,
 	}
@@ -74,8 +74,8 @@ func (j *Joiner) Rejoin() (err error) {
 	return err
 }
 
-// unreadable stands for the end of a log that exists but can't be read.
-var unreadable = identity.Position{Index: 1}
+// unreadableLogEnd stands for the end of a log that exists but can't be read.
+var unreadableLogEnd = identity.Position{Index: 1}
 
 // inspectCopy reads a copy's log. If that fails, the result has no members.
 func inspectCopy(o core.Options) *inspection.Inspection {
@@ -90,13 +90,13 @@ func inspectCopy(o core.Options) *inspection.Inspection {
 	if _, err := os.Stat(filepath.Join(o.DataDir, raftstore.File)); errors.Is(err, fs.ErrNotExist) {
 		return new(inspection.Inspection)
 	}
-	return &inspection.Inspection{End: unreadable}
+	return &inspection.Inspection{End: unreadableLogEnd}
 }
 
-// resumeOrResign returns a resumption if the copy may keep its data. Otherwise it returns nil once
+// resumeOrLeave returns a resumption if the copy may keep its data. Otherwise it returns nil once
 // the cluster has removed the member that this directory belongs to.
-func (j *Joiner) resumeOrResign(own *identity.Identity, log *inspection.Inspection) (resumed *guard.Resumption, err error) {
-	others := peers.New(j.core.Options.Certificates, j.core.Refusals, peers.Anybody, j.core.Clock.Steady)
+func (j *Joiner) resumeOrLeave(own *identity.Identity, log *inspection.Inspection) (resumed *guard.Resumption, err error) {
+	others := peers.New(j.core.Options.Certificates, j.core.Refusals, peers.AnyNodeAt, j.core.Clock.Steady)
 	others.Dial = j.core.Options.Dial
 	defer func() { err = errors.Join(err, others.Close()) }()
 	addresses := slices.Clone(j.core.Options.Peers)
@@ -104,27 +104,27 @@ func (j *Joiner) resumeOrResign(own *identity.Identity, log *inspection.Inspecti
 		addresses = append(addresses, m.Address)
 	}
 	slices.Sort(addresses)
-	addresses = slices.DeleteFunc(slices.Compact(addresses), func(a string) bool { return a == j.core.Options.Advertise })
+	addresses = slices.DeleteFunc(slices.Compact(addresses), func(probe string) bool { return probe == j.core.Options.Advertise })
 	number := rand.Uint64() | 1 //nolint:gosec // G404: it is no secret
-	waiting := &waitingCopy{own: own, log: log, number: number, address: j.core.Options.Advertise}
+	waiting := &waitingCopy{identity: own, log: log, number: number, address: j.core.Options.Advertise}
 	left, _ := own.HasLeft()
 	mayResume := !left && len(log.Members) > 0
 	if mayResume {
 		stop := waiting.serve(j.core.Options.Port)
 		defer stop()
 	}
-	ctx, cancel := context.WithTimeout(j.core.Ctx, rejoinWithin)
+	ctx, cancel := context.WithTimeout(j.core.Ctx, rejoinTimeout)
 	defer cancel()
 	var missing []string
-	var refused error
-	for pace.Sleep(ctx, formEvery) {
+	var lastErr error
+	for pace.Sleep(ctx, retryInterval) {
 		leader, err := j.findLeader(others, own, &addresses)
 		if err != nil {
 			return nil, err
 		}
 		if mayResume {
-			asking, done := context.WithTimeout(j.core.Ctx, peers.ProbeTimeout)
-			resumed, missing = waiting.decide(waiting.ask(asking, others, addresses))
+			compareCtx, done := context.WithTimeout(j.core.Ctx, peers.ProbeTimeout)
+			resumed, missing = waiting.decideResumption(waiting.compareWithOthers(compareCtx, others, addresses))
 			done()
 		}
 		if resumed != nil {
@@ -133,18 +133,18 @@ func (j *Joiner) resumeOrResign(own *identity.Identity, log *inspection.Inspecti
 		if leader == nil {
 			continue
 		}
-		refused = j.mayGiveUp(own, log.End, leader)
-		if refused == nil {
-			refused = j.resignAt(ctx, others, leader, own.Admission())
+		lastErr = j.checkLogCanBeDeleted(own, log.End, leader)
+		if lastErr == nil {
+			lastErr = j.requestOwnRemoval(ctx, others, leader, own.Admission())
 		}
-		if refused == nil || errors.Is(refused, identity.ErrNotMember) {
-			return nil, refused
+		if lastErr == nil || errors.Is(lastErr, identity.ErrNotMember) {
+			return nil, lastErr
 		}
 	}
-	return nil, cmp.Or(refused, noLeaderFor(missing))
+	return nil, cmp.Or(lastErr, noLeaderError(missing))
 }
 
-func noLeaderFor(missing []string) error {
+func noLeaderError(missing []string) error {
 	if len(missing) == 0 {
 		return errors.New("the other nodes have no leader; start them")
 	}
@@ -152,7 +152,7 @@ func noLeaderFor(missing []string) error {
 		"If most data directories were moved, start all voting nodes within %s, with cluster.rejoin set on each "+
 		"moved node. If a voting node is permanently lost, run `licet cluster recover` on the node with the longest "+
 		"log",
-		strings.Join(missing, ", "), rejoinWithin)
+		strings.Join(missing, ", "), rejoinTimeout)
 }
 
 // findLeader returns the leader's probe reply, or nil. It adds the leader addresses that other
@@ -162,12 +162,12 @@ func (j *Joiner) findLeader(others *peers.Pool, own *identity.Identity, addresse
 	defer cancel()
 	cluster, _ := own.Cluster()
 	latest := own.Recovery().AtMs
-	for _, a := range others.Probe(ctx, *addresses, &clusterpb.ProbeRequest{Node: j.core.Options.ID, Admission: own.Admission()}) {
-		switch r := a.Reply; {
+	for _, probe := range others.Probe(ctx, *addresses, &clusterpb.ProbeRequest{Node: j.core.Options.ID, Admission: own.Admission()}) {
+		switch r := probe.Reply; {
 		case r.Cluster != cluster:
 		case r.Node == j.core.Options.ID:
-			return nil, fmt.Errorf("the original node is still running at %s; stop it first", a.Address)
-		case r.Recovery.GetAtMs() < latest && own.Dropped(r.Node):
+			return nil, fmt.Errorf("the original node is still running at %s; stop it first", probe.Address)
+		case r.Recovery.GetAtMs() < latest && own.WasDropped(r.Node):
 			// Ignore a node that a recovery left behind.
 		case r.Leads:
 			leader = r
@@ -179,26 +179,26 @@ func (j *Joiner) findLeader(others *peers.Pool, own *identity.Identity, addresse
 	return leader, nil
 }
 
-// mayGiveUp returns an error if deleting this node's log could lose writes or lead to a second
+// checkLogCanBeDeleted returns an error if deleting this node's log could lose writes or lead to a second
 // cluster. An elected leader has every acknowledged write, but a recovered one may not.
-func (j *Joiner) mayGiveUp(own *identity.Identity, end identity.Position, leader *clusterpb.ProbeReply) error {
+func (j *Joiner) checkLogCanBeDeleted(own *identity.Identity, end identity.Position, leader *clusterpb.ProbeReply) error {
 	const choose = "To keep this node's log, stop the cluster and run `licet cluster recover` here. To discard it"
 	ours := own.Recovery()
 	theirs := identity.RecoveryOf(leader.Recovery)
 	forked := theirs.AtMs > ours.AtMs && !(leader.Member && leader.CallerAdmission == own.Admission())
 	switch {
-	case forked && (theirs.AfterMs != ours.AtMs || theirs.End.Index == 0 || end == unreadable) && end.Index != 0:
+	case forked && (theirs.AfterMs != ours.AtMs || theirs.End.Index == 0 || end == unreadableLogEnd) && end.Index != 0:
 		return fmt.Errorf("the cluster was recovered from a log that can't be compared with this node's log, which "+
-			"may contain additional writes. %s, %s: %w", choose, j.core.ComeBack(), identity.ErrNotMember)
+			"may contain additional writes. %s, %s: %w", choose, j.core.RejoinAdvice(), identity.ErrNotMember)
 	case forked && end.Compare(theirs.End) > 0:
 		return fmt.Errorf(
 			"this node's log is ahead of the cluster's: it ends at %s, but the recovered log ended at %s. %s, %s: %w",
-			end, theirs.End, choose, j.core.ComeBack(), identity.ErrNotMember)
+			end, theirs.End, choose, j.core.RejoinAdvice(), identity.ErrNotMember)
 	case !forked && end.Compare(identity.Position{Term: leader.LastTerm, Index: leader.LastIndex}) > 0:
 		// That leader may be out of date, so this error lets the node ask again.
 		return fmt.Errorf(
 			"this node's log is ahead of the cluster's: it ends at %s, but leader %s is in term %d at entry %d. "+
-				"%s, %s", end, leader.Node, leader.LastTerm, leader.LastIndex, choose, j.core.ComeBack())
+				"%s, %s", end, leader.Node, leader.LastTerm, leader.LastIndex, choose, j.core.RejoinAdvice())
 	}
 	if j.core.Options.Expect == 1 {
 		return errors.New("with cluster.expect set to 1, the node could create a second cluster; " +
@@ -207,7 +207,7 @@ func (j *Joiner) mayGiveUp(own *identity.Identity, end identity.Position, leader
 	return nil
 }
 
-func (j *Joiner) resignAt(ctx context.Context, others *peers.Pool, leader *clusterpb.ProbeReply, admission uint64) error {
+func (j *Joiner) requestOwnRemoval(ctx context.Context, others *peers.Pool, leader *clusterpb.ProbeReply, admission uint64) error {
 	switch {
 	case !leader.Member:
 		return nil
@@ -222,12 +222,12 @@ func (j *Joiner) resignAt(ctx context.Context, others *peers.Pool, leader *clust
 	remove := func(ctx context.Context, c clusterpb.NodeClient) (*clusterpb.Fault, error) {
 		reply, err := c.Remove(ctx, &clusterpb.RemoveRequest{
 			Node:      j.core.Options.ID,
-			Actor:     j.core.Self().Actor(),
-			Principal: rights.PrincipalProto(j.core.Self()),
+			Actor:     j.core.OwnPrincipal().Actor(),
+			Principal: rights.PrincipalProto(j.core.OwnPrincipal()),
 		})
 		return reply.GetFault(), err
 	}
-	fault := peers.Call(ctx, others, peers.Peer{Address: leader.Address, ID: leader.Node}, remove)
+	fault := peers.CallLeader(ctx, others, peers.Peer{Address: leader.Address, ID: leader.Node}, remove)
 	if fault != nil {
 		return fault
 	}

@@ -21,8 +21,8 @@ import (
 // running nodes consider it down.
 type waitingCopy struct {
 	clusterpb.UnimplementedNodeServer
-	own *identity.Identity
-	log *inspection.Inspection
+	identity *identity.Identity
+	log      *inspection.Inspection
 	// number distinguishes this process from others with the same node id.
 	number uint64
 	// address is this copy's address. callers holds the other copies, which may have new addresses.
@@ -33,9 +33,9 @@ type waitingCopy struct {
 // CompareLogs implements clusterpb.NodeServer.
 func (c *waitingCopy) CompareLogs(ctx context.Context, request *clusterpb.CompareLogsRequest) (*clusterpb.CompareLogsReply, error) {
 	if caller, ok := transport.PeerNode(ctx); ok {
-		c.callers.Called(caller, request.Address)
+		c.callers.Add(caller, request.Address)
 	}
-	reply := guard.DescribeLog(ctx, c.own, c.log.Servers, c.log.End, request)
+	reply := guard.DescribeLog(ctx, c.identity, c.log.Servers, c.log.End, request)
 	reply.Copy = c.number
 	return reply, nil
 }
@@ -52,24 +52,24 @@ func (c *waitingCopy) serve(port *transport.Port) (stop func()) {
 	}
 }
 
-// ask returns the replies of the nodes with the same cluster and history as this copy, including
+// compareWithOthers returns the replies of the nodes with the same cluster and history as this copy, including
 // its own.
-func (c *waitingCopy) ask(ctx context.Context, others *peers.Pool, addresses []string) map[string]*clusterpb.CompareLogsReply {
+func (c *waitingCopy) compareWithOthers(ctx context.Context, others *peers.Pool, addresses []string) map[string]*clusterpb.CompareLogsReply {
 	addresses = append(c.callers.Addresses(), addresses...)
 	slices.Sort(addresses)
 	addresses = slices.Compact(addresses)
-	request := &clusterpb.CompareLogsRequest{Admission: c.own.Admission(), Address: c.address}
+	request := &clusterpb.CompareLogsRequest{Admission: c.identity.Admission(), Address: c.address}
 	replies := make([]*clusterpb.CompareLogsReply, len(addresses))
-	var asking sync.WaitGroup
+	var calls sync.WaitGroup
 	for i, address := range addresses {
-		asking.Go(func() {
-			if client, err := others.At(address); err == nil {
+		calls.Go(func() {
+			if client, err := others.ClientAt(address); err == nil {
 				replies[i], _ = client.CompareLogs(ctx, request) // decide reports the silent nodes
 			}
 		})
 	}
-	asking.Wait()
-	self := guard.DescribeLog(ctx, c.own, nil, c.log.End, request)
+	calls.Wait()
+	self := guard.DescribeLog(ctx, c.identity, nil, c.log.End, request)
 	self.Copy = c.number
 	self.Member = true
 	answers := map[string]*clusterpb.CompareLogsReply{}
@@ -81,29 +81,29 @@ func (c *waitingCopy) ask(ctx context.Context, others *peers.Pool, addresses []s
 	return answers
 }
 
-// decide returns a resumption if this copy may continue as the original. Otherwise it returns the
+// decideResumption returns a resumption if this copy may continue as the original. Otherwise it returns the
 // voters that haven't answered, if any.
-func (c *waitingCopy) decide(answers map[string]*clusterpb.CompareLogsReply) (decided *guard.Resumption, missing []string) {
-	if answers[c.own.Node()].GetCopy() != c.number {
-		return nil, []string{c.own.Node() + " (it is running twice)"}
+func (c *waitingCopy) decideResumption(answers map[string]*clusterpb.CompareLogsReply) (resumption *guard.Resumption, missing []string) {
+	if answers[c.identity.Node()].GetCopy() != c.number {
+		return nil, []string{c.identity.Node() + " (it is running twice)"}
 	}
-	led := false
+	hasLeader := false
 	for _, r := range answers {
 		if slices.Contains(r.Resumed, c.number) {
-			return &guard.Resumption{Copies: r.Resumed, First: r.First}, nil
+			return &guard.Resumption{Copies: r.Resumed, LongestLogNode: r.First}, nil
 		}
-		led = led || r.Led
+		hasLeader = hasLeader || r.Led
 	}
-	if led {
+	if hasLeader {
 		return nil, nil
 	}
-	return c.count(answers)
+	return c.decideWithoutLeader(answers)
 }
 
-// count makes the decision when no leader is known. The copies continue if all voters have
+// decideWithoutLeader makes the decision when no leader is known. The copies continue if all voters have
 // answered, and the originals among them are not a majority.
-func (c *waitingCopy) count(answers map[string]*clusterpb.CompareLogsReply) (decided *guard.Resumption, missing []string) {
-	decided = new(guard.Resumption)
+func (c *waitingCopy) decideWithoutLeader(answers map[string]*clusterpb.CompareLogsReply) (resumption *guard.Resumption, missing []string) {
+	resumption = new(guard.Resumption)
 	voters := 0
 	originals := 0
 	longest := identity.Position{}
@@ -113,7 +113,7 @@ func (c *waitingCopy) count(answers map[string]*clusterpb.CompareLogsReply) (dec
 		r := answers[id]
 		present := r.GetMember() && r.Admission == admission
 		if present && r.Copy != 0 {
-			decided.Copies = append(decided.Copies, r.Copy)
+			resumption.Copies = append(resumption.Copies, r.Copy)
 		}
 		if m.Suffrage != raft.Voter {
 			continue
@@ -128,11 +128,11 @@ func (c *waitingCopy) count(answers map[string]*clusterpb.CompareLogsReply) (dec
 		}
 		if end := (identity.Position{Term: r.Term, Index: r.Index}); end.Compare(longest) > 0 {
 			longest = end
-			decided.First = id
+			resumption.LongestLogNode = id
 		}
 	}
 	if len(missing) > 0 || originals > voters/2 || voters == 0 {
 		return nil, missing
 	}
-	return decided, nil
+	return resumption, nil
 }

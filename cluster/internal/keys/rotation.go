@@ -17,8 +17,8 @@ import (
 // rotator returns the interface to this node that key rotations use. The caller holds ks.rotating.
 func (ks *Keys) rotator() rotation.Leader {
 	return rotation.Leader{
-		ID: ks.core.Options.ID, Log: ks.core.Log, Repeats: ks.core.Refusals.News, Members: ks.core.Members, Client: ks.core.Peers.At,
-		Keyring: ks.Keyring, SigningKeys: ks.core.Identity.SigningKeys, KeepSigningKey: ks.core.Identity.KeepSigningKey,
+		ID: ks.core.Options.ID, Log: ks.core.Log, LogFilter: ks.core.Refusals.Filter, Members: ks.core.Members, Client: ks.core.Peers.ClientAt,
+		Keyring: ks.Keyring, SigningKeys: ks.core.Identity.SigningKeys, SaveSigningKey: ks.core.Identity.SaveSigningKey,
 	}
 }
 
@@ -29,18 +29,18 @@ func rotationFault(e *rotation.Error) *failure.Error {
 	return &failure.Error{Kind: failure.Code(e.Code), Detail: e.Detail}
 }
 
-// SpreadKeys brings the keys of all members up to date, unless a rotation is under way.
-func (ks *Keys) SpreadKeys(ctx context.Context, answers map[string]peers.Probed) {
+// SyncKeys brings the keys of all members up to date, unless a rotation is under way.
+func (ks *Keys) SyncKeys(ctx context.Context, answers map[string]peers.ProbeResult) {
 	if !ks.rotating.TryLock() {
 		return
 	}
 	defer ks.rotating.Unlock()
 	replies := make(map[string]*clusterpb.ProbeReply, len(answers))
-	for address, a := range answers {
-		replies[address] = a.Reply
+	for address, probe := range answers {
+		replies[address] = probe.Reply
 	}
-	ks.rotator().SpreadGossipKey(ctx, replies)
-	ks.rotator().SpreadSigningKey(ctx, replies, ks.core.View())
+	ks.rotator().SyncGossipKey(ctx, replies)
+	ks.rotator().SyncSigningKey(ctx, replies, ks.core.View())
 }
 
 // ShareSigningKey stores a private key on all reachable members. The caller holds ks.rotating.
@@ -51,14 +51,14 @@ func (ks *Keys) ShareSigningKey(
 	return reached, missed, rotationFault(fault)
 }
 
-// TakeSigningKey distributes the backup's private key to the members, so that the cluster can sign
+// ImportBackupKey distributes the backup's private key to the members, so that the cluster can sign
 // with it. It returns nil if the backup has no key, or if the cluster already knows that key.
-func (ks *Keys) TakeSigningKey(ctx context.Context, b *backup.Backup, present *fsm.View) (ed25519.PublicKey, *failure.Error) {
+func (ks *Keys) ImportBackupKey(ctx context.Context, b *backup.Backup, view *fsm.View) (ed25519.PublicKey, *failure.Error) {
 	if b.SigningKey == nil {
 		return nil, nil
 	}
 	public := signingkey.PublicOf(b.SigningKey)
-	for _, known := range slices.Concat(present.SigningKeys(), present.RetiredKeys()) {
+	for _, known := range slices.Concat(view.SigningKeys(), view.RetiredKeys()) {
 		if public.Equal(known) {
 			return nil, nil
 		}

@@ -29,7 +29,7 @@ type GossipKey struct {
 // GossipKeys asks all members which gossip keys they have. Errors are *Error. It is safe for
 // concurrent use.
 func (ks *Keys) GossipKeys(ctx context.Context) ([]MemberKeys, error) {
-	if !ks.core.Formed() {
+	if !ks.core.HasClusterData() {
 		return nil, failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", ks.core.Options.ID)
 	}
 	own := ks.KeyringState()
@@ -37,16 +37,16 @@ func (ks *Keys) GossipKeys(ctx context.Context) ([]MemberKeys, error) {
 	var list []MemberKeys
 	for _, m := range ks.core.Members() {
 		keys := MemberKeys{ID: string(m.ID)}
-		a := answers[string(m.Address)]
-		state := a.Reply.GetKeyring()
+		probe := answers[string(m.Address)]
+		state := probe.Reply.GetKeyring()
 		if string(m.ID) == ks.core.Options.ID {
 			state = own
 		}
-		keys.Answered = string(m.ID) == ks.core.Options.ID || a.Reply != nil
+		keys.Answered = string(m.ID) == ks.core.Options.ID || probe.Reply != nil
 		keys.Generation, keys.Key, keys.Other = state.GetGeneration(), state.GetPrimary(), state.GetOther()
 		list = append(list, keys)
 	}
-	slices.SortFunc(list, func(a, b MemberKeys) int { return strings.Compare(a.ID, b.ID) })
+	slices.SortFunc(list, func(probe, b MemberKeys) int { return strings.Compare(probe.ID, b.ID) })
 	return list, nil
 }
 
@@ -67,17 +67,17 @@ type MemberKeys struct {
 //
 // Errors are *Error. RotationIncomplete means that a reachable member couldn't take a step. Gossip
 // keeps working then, and a retry is safe. RotateGossipKey is safe for concurrent use.
-func (ks *Keys) RotateGossipKey(ctx context.Context, who roles.Principal) (GossipKey, error) {
+func (ks *Keys) RotateGossipKey(ctx context.Context, principal roles.Principal) (GossipKey, error) {
 	var reply *clusterpb.RotateKeyringReply
-	err := ks.core.OnLeader(ctx,
+	err := ks.core.RunOnLeader(ctx,
 		func() *failure.Error {
 			var fault *failure.Error
-			reply, fault = ks.RotateFor(ctx, who)
+			reply, fault = ks.RotateGossipKeyAsLeader(ctx, principal)
 			return fault
 		},
 		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
 			var err error
-			reply, err = leader.RotateKeyring(ctx, &clusterpb.RotateKeyringRequest{Principal: rights.PrincipalProto(who)})
+			reply, err = leader.RotateKeyring(ctx, &clusterpb.RotateKeyringRequest{Principal: rights.PrincipalProto(principal)})
 			return reply.GetFault(), err
 		})
 	if err != nil {
@@ -98,10 +98,10 @@ func (ks *Keys) RotateGossipKey(ctx context.Context, who roles.Principal) (Gossi
 // OpenKeyring reads the gossip keys, if gossip is encrypted.
 func (ks *Keys) OpenKeyring() error {
 	o := ks.core.Options
-	if first := o.Gossip.Key; first != nil {
-		keys, superseded, err := gossip.OpenKeyring(o.DataDir, first)
+	if initialKey := o.Gossip.Key; initialKey != nil {
+		keys, superseded, err := gossip.OpenKeyring(o.DataDir, initialKey)
 		if err != nil {
-			return raftstore.Advise(err)
+			return raftstore.WithRemedy(err)
 		}
 		if superseded {
 			ks.core.Log.Info("gossip.key_file is no longer used, because the gossip key was rotated",
@@ -120,9 +120,9 @@ func (ks *Keys) KeyringState() *clusterpb.KeyringState {
 	return gossip.Describe(ks.Keyring.Current())
 }
 
-// RotateFor rotates the gossip key on the leader. Only one rotation runs at a time.
-func (ks *Keys) RotateFor(ctx context.Context, who roles.Principal) (*clusterpb.RotateKeyringReply, *failure.Error) {
-	if err := ks.rights.MayAdminister(who); err != nil {
+// RotateGossipKeyAsLeader rotates the gossip key on the leader. Only one rotation runs at a time.
+func (ks *Keys) RotateGossipKeyAsLeader(ctx context.Context, principal roles.Principal) (*clusterpb.RotateKeyringReply, *failure.Error) {
+	if err := ks.rights.MayAdminister(principal); err != nil {
 		return nil, err
 	}
 	if ks.Keyring == nil {
@@ -135,13 +135,13 @@ func (ks *Keys) RotateFor(ctx context.Context, who roles.Principal) (*clusterpb.
 	if err := ks.core.Raft.VerifyLeader().Error(); err != nil {
 		return nil, failure.FromRaft(err)
 	}
-	reply, fault := ks.rotator().RotateGossipKey(ctx, who.Actor())
+	reply, fault := ks.rotator().RotateGossipKey(ctx, principal.Actor())
 	return reply, rotationFault(fault)
 }
 
 // ServeGetKeyring answers another node's call.
 func (ks *Keys) ServeGetKeyring(ctx context.Context, _ *clusterpb.GetKeyringRequest) (*clusterpb.GetKeyringReply, error) {
-	if fault := ks.keyringFault(ctx); fault != nil {
+	if fault := ks.checkKeyringAccess(ctx); fault != nil {
 		return &clusterpb.GetKeyringReply{Fault: fault.Proto()}, nil
 	}
 	return &clusterpb.GetKeyringReply{Keyring: ks.Keyring.Current()}, nil
@@ -149,7 +149,7 @@ func (ks *Keys) ServeGetKeyring(ctx context.Context, _ *clusterpb.GetKeyringRequ
 
 // ServePutKeyring answers another node's call.
 func (ks *Keys) ServePutKeyring(ctx context.Context, request *clusterpb.PutKeyringRequest) (*clusterpb.PutKeyringReply, error) {
-	fault := ks.keyringFault(ctx)
+	fault := ks.checkKeyringAccess(ctx)
 	if fault == nil {
 		caller, _ := transport.PeerNode(ctx)
 		before := ks.KeyringState()
@@ -169,8 +169,8 @@ func (ks *Keys) ServePutKeyring(ctx context.Context, request *clusterpb.PutKeyri
 	return &clusterpb.PutKeyringReply{Fault: fault.Proto()}, nil
 }
 
-func (ks *Keys) keyringFault(ctx context.Context) *failure.Error {
-	if fault := ks.guard.MemberFault(ctx); fault != nil {
+func (ks *Keys) checkKeyringAccess(ctx context.Context) *failure.Error {
+	if fault := ks.guard.CheckCallerIsMember(ctx); fault != nil {
 		return fault
 	}
 	if ks.Keyring == nil {

@@ -40,10 +40,10 @@ type SigningKeyRotation struct {
 // a retry is safe. RotateSigningKey is safe for concurrent use.
 func (ks *Keys) RotateSigningKey(ctx context.Context, p roles.Principal, requestID string) (SigningKeyRotation, error) {
 	var reply *clusterpb.RotateSigningKeyReply
-	err := ks.core.OnLeader(ctx,
+	err := ks.core.RunOnLeader(ctx,
 		func() *failure.Error {
 			var fault *failure.Error
-			reply, fault = ks.RotateSigningHere(ctx, p, requestID)
+			reply, fault = ks.RotateSigningKeyAsLeader(ctx, p, requestID)
 			return fault
 		},
 		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
@@ -74,35 +74,35 @@ type SigningKeyHolder struct {
 // SigningKeyHolders asks all members which private signing keys they have, and sorts them by member
 // id. Errors are *Error. It is safe for concurrent use.
 func (ks *Keys) SigningKeyHolders(ctx context.Context) ([]SigningKeyHolder, error) {
-	if !ks.core.Formed() {
+	if !ks.core.HasClusterData() {
 		return nil, failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", ks.core.Options.ID)
 	}
 	answers := ks.core.ProbeMembers(ctx, 0)
 	var list []SigningKeyHolder
 	for _, m := range ks.core.Members() {
 		holder := SigningKeyHolder{ID: string(m.ID)}
-		if a, ok := answers[string(m.Address)]; ok {
+		if probe, ok := answers[string(m.Address)]; ok {
 			holder.Answered = true
-			holder.Keys = a.Reply.SigningKeys
+			holder.Keys = probe.Reply.SigningKeys
 		}
 		if holder.ID == ks.core.Options.ID {
 			holder.Answered, holder.Keys = true, ks.core.Identity.SigningKeys().IDs()
 		}
 		list = append(list, holder)
 	}
-	slices.SortFunc(list, func(a, b SigningKeyHolder) int { return strings.Compare(a.ID, b.ID) })
+	slices.SortFunc(list, func(probe, b SigningKeyHolder) int { return strings.Compare(probe.ID, b.ID) })
 	return list, nil
 }
 
-// RotateSigningHere rotates the signing key on the leader, one rotation at a time. The members save
+// RotateSigningKeyAsLeader rotates the signing key on the leader, one rotation at a time. The members save
 // the private key before the public key goes into the state. If the leader dies in between, that
 // key is never used, and the next rotation creates another.
-func (ks *Keys) RotateSigningHere(
-	ctx context.Context, who roles.Principal, requestID string,
+func (ks *Keys) RotateSigningKeyAsLeader(
+	ctx context.Context, principal roles.Principal, requestID string,
 ) (*clusterpb.RotateSigningKeyReply, *failure.Error) {
 	ks.rotating.Lock()
 	defer ks.rotating.Unlock()
-	term := ks.core.LeadsTerm.Load()
+	term := ks.core.LeaderTerm.Load()
 	if term == 0 {
 		return nil, failure.Errorf(failure.NotLeader, "Node %s is not the leader.", ks.core.Options.ID)
 	}
@@ -114,7 +114,7 @@ func (ks *Keys) RotateSigningHere(
 	if err != nil {
 		return nil, failure.Errorf(failure.StorageFailed, "Failed to generate a key: %v.", err)
 	}
-	command, fault := ks.signingKeyCommand(key, who, requestID)
+	command, fault := ks.signingKeyCommand(key, principal, requestID)
 	if fault != nil {
 		return nil, fault
 	}
@@ -128,37 +128,37 @@ func (ks *Keys) RotateSigningHere(
 		return nil, fault
 	}
 	if r := done.Outcomes[0].Refusal; r != nil {
-		return nil, refusedHere(r)
+		return nil, rejectedKeyError(r)
 	}
 	reply := &clusterpb.RotateSigningKeyReply{Key: signed.KeyID(signingkey.PublicOf(key)), Reached: reached, Missed: missed}
-	ks.core.Log.Info("signing key rotated", "key", reply.Key, "nodes", reached, "missed", len(missed), "by", who.Actor())
+	ks.core.Log.Info("signing key rotated", "key", reply.Key, "nodes", reached, "missed", len(missed), "by", principal.Actor())
 	return reply, nil
 }
 
 // signingKeyCommand builds the command that adds a signing key. It checks the feature gate and the
 // caller's rights, and does a dry run.
-func (ks *Keys) signingKeyCommand(key ed25519.PrivateKey, who roles.Principal, requestID string) (*fsmpb.Command, *failure.Error) {
+func (ks *Keys) signingKeyCommand(key ed25519.PrivateKey, principal roles.Principal, requestID string) (*fsmpb.Command, *failure.Error) {
 	add := &fsmpb.AddSigningKey{Key: signingkey.PublicOf(key)}
 	body := &fsmpb.Body{Kind: &fsmpb.Body_AddSigningKey{AddSigningKey: add}}
-	if current := ks.HeldSigningKey(ks.core.View()); current != nil {
+	if current := ks.SigningKeyOrNil(ks.core.View()); current != nil {
 		var err error
 		if add.Successor, err = (&signed.Successor{Key: hex.EncodeToString(add.Key)}).Sign(current); err != nil {
 			return nil, failure.Errorf(failure.StorageFailed, "%v.", err)
 		}
-		if ks.upgrade.Gate().Refuse(body) != nil {
+		if ks.upgrade.Gate().Check(body) != nil {
 			// Older versions can't read the successor statement. They don't need it, because they
 			// have no cluster-bound contracts.
 			add.Successor = ""
 		}
 	}
-	if fault := ks.upgrade.Gate().Refuse(body); fault != nil {
+	if fault := ks.upgrade.Gate().Check(body); fault != nil {
 		return nil, fault
 	}
-	command, err := fsm.NewCommand(who.Actor(), requestID, body)
+	command, err := fsm.NewCommand(principal.Actor(), requestID, body)
 	if err != nil {
 		return nil, failure.Errorf(failure.Unsupported, "%v", err)
 	}
-	if fault := ks.writer.Judge(who, command, body); fault != nil {
+	if fault := ks.writer.Authorise(principal, command, body); fault != nil {
 		return nil, fault
 	}
 	o, err := ks.core.View().DryRun(command, ks.core.Clock.Wall().UnixMilli())
@@ -166,39 +166,39 @@ func (ks *Keys) signingKeyCommand(key ed25519.PrivateKey, who roles.Principal, r
 		return nil, failure.Errorf(failure.Unsupported, "%v", err)
 	}
 	if o.Refusal != nil {
-		return nil, refusedHere(o.Refusal)
+		return nil, rejectedKeyError(o.Refusal)
 	}
 	return command, nil
 }
 
-// refusedHere converts the state machine's refusal of a new signing key to an *Error.
-func refusedHere(r *fsmpb.Refusal) *failure.Error {
+// rejectedKeyError converts the state machine's refusal of a new signing key to an *Error.
+func rejectedKeyError(r *fsmpb.Refusal) *failure.Error {
 	if refusals.Code(r.Code) == refusals.SigningKeyLimitReached {
 		return failure.Errorf(failure.SigningKeyLimitReached, "%s", refusals.Detail(r))
 	}
 	return failure.Errorf(failure.RotationIncomplete, "The signing key was not rotated: %s", refusals.Detail(r))
 }
 
-// forgetEvery is how often a node checks for obsolete private keys.
-const forgetEvery = time.Second
+// keyCleanupInterval is how often a node checks for obsolete private keys.
+const keyCleanupInterval = time.Second
 
 // WatchSigningKeys deletes the private keys that the cluster no longer signs with.
 func (ks *Keys) WatchSigningKeys() {
-	for pace.Beat(ks.core.Ctx, forgetEvery) {
-		forgotten, err := ks.core.Identity.ForgetFormerKeys(ks.core.View())
+	for pace.Beat(ks.core.Ctx, keyCleanupInterval) {
+		deleted, err := ks.core.Identity.DeleteObsoleteKeys(ks.core.View())
 		if err != nil {
 			ks.core.FailToWrite(err)
 			return
 		}
-		if len(forgotten) > 0 {
-			ks.core.Log.Info("deleted previous signing keys", "keys", forgotten)
+		if len(deleted) > 0 {
+			ks.core.Log.Info("deleted previous signing keys", "keys", deleted)
 		}
 	}
 }
 
 // ServeGetSigningKey answers another node's call.
 func (ks *Keys) ServeGetSigningKey(ctx context.Context, request *clusterpb.GetSigningKeyRequest) (*clusterpb.GetSigningKeyReply, error) {
-	if fault := ks.guard.MemberFault(ctx); fault != nil {
+	if fault := ks.guard.CheckCallerIsMember(ctx); fault != nil {
 		return &clusterpb.GetSigningKeyReply{Fault: fault.Proto()}, nil
 	}
 	for _, key := range ks.core.Identity.SigningKeys().Private {
@@ -213,11 +213,11 @@ func (ks *Keys) ServeGetSigningKey(ctx context.Context, request *clusterpb.GetSi
 
 // ServePutSigningKey answers another node's call.
 func (ks *Keys) ServePutSigningKey(ctx context.Context, request *clusterpb.PutSigningKeyRequest) (*clusterpb.PutSigningKeyReply, error) {
-	fault := ks.guard.MemberFault(ctx)
+	fault := ks.guard.CheckCallerIsMember(ctx)
 	if fault == nil {
 		key, err := signed.ParsePrivateKey(request.SigningKey)
 		if err == nil {
-			err = ks.core.Identity.KeepSigningKey(key, ks.core.View())
+			err = ks.core.Identity.SaveSigningKey(key, ks.core.View())
 		}
 		if err != nil {
 			fault = failure.Errorf(failure.RotationIncomplete, "%v.", err)

@@ -12,7 +12,7 @@ import (
 
 // ServePutSecrets answers another node's call.
 func (ks *Keys) ServePutSecrets(ctx context.Context, request *clusterpb.PutSecretsRequest) (*clusterpb.PutSecretsReply, error) {
-	if fault := ks.guard.MemberFault(ctx); fault != nil {
+	if fault := ks.guard.CheckCallerIsMember(ctx); fault != nil {
 		return nil, fault
 	}
 	files := ks.core.Options.Files
@@ -27,7 +27,7 @@ func (ks *Keys) ServePutSecrets(ctx context.Context, request *clusterpb.PutSecre
 		ks.core.Log.Warn("secrets replaced", "settings", slices.Sorted(maps.Keys(request.Files)), "from", caller)
 	}
 	if len(request.HandleKey)+len(request.TokenKey) > 0 {
-		if err := ks.core.Identity.KeepDerivation(request.HandleKey, request.TokenKey); err != nil {
+		if err := ks.core.Identity.SaveDerivationKeys(request.HandleKey, request.TokenKey); err != nil {
 			return nil, err
 		}
 		ks.core.Log.Warn("derivation keys replaced",

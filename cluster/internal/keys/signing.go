@@ -44,7 +44,7 @@ func New(core *core.Core, upgrade *upgrade.Upgrade, guard *guard.Guard, rights *
 func (ks *Keys) Handle(actor, requestID string, item int) (string, error) {
 	handle, ok := ks.core.Identity.SigningKeys().Handle(actor, requestID, item)
 	if !ok {
-		return "", ks.keyless()
+		return "", ks.missingKeyError()
 	}
 	return handle, nil
 }
@@ -82,15 +82,15 @@ func (ks *Keys) SignLicenseKey(k *signed.LicenseKey) (string, error) {
 func (ks *Keys) TokenSecret(actor, requestID string) ([]byte, error) {
 	secret, ok := ks.core.Identity.SigningKeys().TokenSecret(actor, requestID)
 	if !ok {
-		return nil, ks.keyless()
+		return nil, ks.missingKeyError()
 	}
 	return secret, nil
 }
 
-// keyless explains why the node can't sign: it has lost its data, or hasn't received the key from
+// missingKeyError explains why the node can't sign: it has lost its data, or hasn't received the key from
 // the leader yet.
-func (ks *Keys) keyless() *failure.Error {
-	if err := ks.guard.LostData(); err != nil {
+func (ks *Keys) missingKeyError() *failure.Error {
+	if err := ks.guard.DataLossError(); err != nil {
 		return err
 	}
 	return failure.Errorf(failure.NotReady, "Node %s does not have the cluster's signing key yet.", ks.core.Options.ID)
@@ -99,17 +99,17 @@ func (ks *Keys) keyless() *failure.Error {
 // SigningKey returns the private key that is current in v. A node that missed a rotation returns an
 // error until the leader has sent it the key.
 func (ks *Keys) SigningKey(v *fsm.View) (ed25519.PrivateKey, *failure.Error) {
-	if key := ks.HeldSigningKey(v); key != nil {
+	if key := ks.SigningKeyOrNil(v); key != nil {
 		return key, nil
 	}
-	return nil, ks.keyless()
+	return nil, ks.missingKeyError()
 }
 
-// HeldSigningKey is like SigningKey, but returns nil if the node doesn't have the key.
-func (ks *Keys) HeldSigningKey(v *fsm.View) ed25519.PrivateKey {
+// SigningKeyOrNil is like SigningKey, but returns nil if the node doesn't have the key.
+func (ks *Keys) SigningKeyOrNil(v *fsm.View) ed25519.PrivateKey {
 	current := v.SigningKeys()
 	if len(current) == 0 {
 		return nil
 	}
-	return ks.core.Identity.SigningKeys().Of(current[0])
+	return ks.core.Identity.SigningKeys().PrivateKeyFor(current[0])
 }

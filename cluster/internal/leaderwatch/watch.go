@@ -12,9 +12,9 @@ import (
 	"github.com/licet/licet/cluster/internal/links"
 )
 
-// leaderTick is how often a request that waits for a leader tries again. It covers changes that
+// retryInterval is how often a request that waits for a leader tries again. It covers changes that
 // Raft doesn't announce, such as a known leader becoming ready to serve.
-const leaderTick = 50 * time.Millisecond
+const retryInterval = 50 * time.Millisecond
 
 // Watch tracks the current leader. It is safe for concurrent use.
 type Watch struct {
@@ -30,28 +30,28 @@ type Watch struct {
 	// there is no leader now.
 	onChange func(id string, without time.Duration)
 
-	mu      sync.Mutex
-	current string
-	id      string
-	since   time.Time // start of the current outage, or zero
-	lost    time.Time // start of the previous outage
-	changed time.Time // when the leader last changed
-	has     bool      // the node has caught up with the current leader
-	change  chan struct{}
-	// present is cancelled, by calling end, when the leader changes.
-	present context.Context
-	end     context.CancelFunc
+	mu          sync.Mutex
+	address     string
+	id          string
+	outageStart time.Time // start of the current outage, or zero
+	lostAt      time.Time // start of the previous outage
+	changedAt   time.Time // when the leader last changed
+	caughtUp    bool      // the node has caught up with the current leader
+	change      chan struct{}
+	// leaderCtx is cancelled, by calling end, when the leader changes.
+	leaderCtx       context.Context
+	cancelLeaderCtx context.CancelFunc
 }
 
 // New returns a watch whose leader contexts are derived from ctx.
 func New(ctx context.Context, r *raft.Raft, maxWait time.Duration, onChange func(string, time.Duration)) *Watch {
-	w := &Watch{raft: r, maxWait: maxWait, onChange: onChange, since: time.Now(), change: make(chan struct{})}
-	w.present, w.end = context.WithCancel(ctx)
+	w := &Watch{raft: r, maxWait: maxWait, onChange: onChange, outageStart: time.Now(), change: make(chan struct{})}
+	w.leaderCtx, w.cancelLeaderCtx = context.WithCancel(ctx)
 	return w
 }
 
-// Follow keeps the watch up to date until ctx ends.
-func (w *Watch) Follow(ctx context.Context) {
+// Run keeps the watch up to date until ctx ends.
+func (w *Watch) Run(ctx context.Context) {
 	events := make(chan raft.Observation, 16)
 	observer := raft.NewObserver(events, false, func(o *raft.Observation) bool {
 		_, ok := o.Data.(raft.LeaderObservation)
@@ -72,44 +72,44 @@ func (w *Watch) Follow(ctx context.Context) {
 }
 
 func (w *Watch) refresh(ctx context.Context) {
-	if id, without, other := w.update(ctx); other {
-		w.onChange(id, without)
+	if id, outage, changed := w.update(ctx); changed {
+		w.onChange(id, outage)
 	}
 }
 
 // update reads the current leader from Raft. other reports whether the leader has changed or was
 // lost.
-func (w *Watch) update(ctx context.Context) (leader string, without time.Duration, other bool) {
+func (w *Watch) update(ctx context.Context) (leader string, outage time.Duration, changed bool) {
 	address, id := w.raft.LeaderWithID()
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if string(address) == w.current && string(id) == w.id {
+	if string(address) == w.address && string(id) == w.id {
 		return "", 0, false
 	}
-	without = w.without()
-	other = string(id) != w.id
-	w.current, w.id = string(address), string(id)
-	w.has = false
-	w.changed = time.Now()
-	if !w.since.IsZero() {
-		w.lost = w.since
+	outage = w.leaderlessFor()
+	changed = string(id) != w.id
+	w.address, w.id = string(address), string(id)
+	w.caughtUp = false
+	w.changedAt = time.Now()
+	if !w.outageStart.IsZero() {
+		w.lostAt = w.outageStart
 	}
-	w.since = time.Time{}
-	if w.current == "" {
-		w.since = time.Now()
+	w.outageStart = time.Time{}
+	if w.address == "" {
+		w.outageStart = time.Now()
 	}
-	w.end()
-	w.present, w.end = context.WithCancel(ctx)
+	w.cancelLeaderCtx()
+	w.leaderCtx, w.cancelLeaderCtx = context.WithCancel(ctx)
 	w.wakeLocked()
-	return w.id, without, other
+	return w.id, outage, changed
 }
 
-// without returns how long there has been no leader. The caller holds w.mu.
-func (w *Watch) without() time.Duration {
-	if w.since.IsZero() {
+// leaderlessFor returns how long there has been no leader. The caller holds w.mu.
+func (w *Watch) leaderlessFor() time.Duration {
+	if w.outageStart.IsZero() {
 		return 0
 	}
-	return time.Since(w.since)
+	return time.Since(w.outageStart)
 }
 
 // Outage returns how long there has been no leader that this node can call. Over a one-way link, a node hears from
@@ -117,11 +117,11 @@ func (w *Watch) without() time.Duration {
 func (w *Watch) Outage() time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.current == "" {
-		return w.without()
+	if w.address == "" {
+		return w.leaderlessFor()
 	}
 	// Probes that failed before the leader was heard from may only mean that it was down.
-	if failing := min(w.Links.FailingFor(w.id), time.Since(w.changed)); failing >= links.BrokenAfter {
+	if failing := min(w.Links.FailingFor(w.id), time.Since(w.changedAt)); failing >= links.BrokenAfter {
 		return failing
 	}
 	return 0
@@ -143,7 +143,7 @@ func (w *Watch) wakeLocked() {
 func (w *Watch) Address() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.current
+	return w.address
 }
 
 // Context returns a context for calls to the leader. It ends when the leader changes, because
@@ -151,29 +151,29 @@ func (w *Watch) Address() string {
 func (w *Watch) Context() context.Context {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.present
+	return w.leaderCtx
 }
 
-// Followed records that the node has caught up, unless the leader has changed since the context was
+// MarkCaughtUp records that the node has caught up, unless the leader has changed since the context was
 // obtained.
-func (w *Watch) Followed(reign context.Context) {
+func (w *Watch) MarkCaughtUp(leaderCtx context.Context) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.has = w.has || w.present == reign
+	w.caughtUp = w.caughtUp || w.leaderCtx == leaderCtx
 }
 
-// IsFollowed reports whether the node has caught up with the current leader.
-func (w *Watch) IsFollowed() bool {
+// IsCaughtUp reports whether the node has caught up with the current leader.
+func (w *Watch) IsCaughtUp() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.has
+	return w.caughtUp
 }
 
 // LostAt returns when the node last lost its leader.
 func (w *Watch) LostAt() time.Time {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.lost
+	return w.lostAt
 }
 
 // ID returns the leader's id, or "" if there is no known leader.
@@ -193,17 +193,17 @@ func (w *Watch) Changed() <-chan struct{} {
 // Wait blocks until another attempt is worthwhile. It returns an error if ctx ends, or if there has
 // been no leader for longer than an election takes.
 func (w *Watch) Wait(ctx context.Context, changed <-chan struct{}) *failure.Error {
-	gone := w.Outage()
-	if gone >= AloneAfter && w.raft.LastIndex() > 0 {
-		return failure.CutOff(w.Site, gone)
+	outage := w.Outage()
+	if outage >= IsolatedAfter && w.raft.LastIndex() > 0 {
+		return failure.Isolated(w.Site, outage)
 	}
-	if gone > w.maxWait {
+	if outage > w.maxWait {
 		return failure.Errorf(failure.NoLeader,
 			"This node has had no leader for %s: either a network partition has isolated it, or the cluster has lost "+
 				"its quorum.",
-			gone.Round(100*time.Millisecond))
+			outage.Round(100*time.Millisecond))
 	}
-	tick := time.NewTimer(leaderTick)
+	tick := time.NewTimer(retryInterval)
 	defer tick.Stop()
 	select {
 	case <-changed:
@@ -216,5 +216,5 @@ func (w *Watch) Wait(ctx context.Context, changed <-chan struct{}) *failure.Erro
 	return nil
 }
 
-// AloneAfter is how long a node must have been without a leader before it reports that it is isolated.
-const AloneAfter = 10 * time.Second
+// IsolatedAfter is how long a node must have been without a leader before it reports that it is isolated.
+const IsolatedAfter = 10 * time.Second

@@ -73,8 +73,8 @@ func (t *Table) Record(id string, reached bool) {
 	t.probed[id] = f
 }
 
-// Keep forgets all nodes except these.
-func (t *Table) Keep(ids []string) {
+// KeepOnly forgets all nodes except these.
+func (t *Table) KeepOnly(ids []string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	maps.DeleteFunc(t.probed, func(id string, _ failures) bool { return !slices.Contains(ids, id) })
@@ -126,5 +126,7 @@ func (r Rows) Works(from, to string) bool {
 // Broken reports whether one member is known not to reach another.
 func (r Rows) Broken(from, to string) bool { return slices.Contains(r[from].GetUnreachable(), to) }
 
-// Reports says whether a member has recently reported its links, which shows that it is running.
-func (r Rows) Reports(id string) bool { return len(r[id].GetReaches())+len(r[id].GetUnreachable()) > 0 }
+// HasReported says whether a member has recently reported its links, which shows that it is running.
+func (r Rows) HasReported(id string) bool {
+	return len(r[id].GetReaches())+len(r[id].GetUnreachable()) > 0
+}

@@ -27,7 +27,7 @@ func TestRowExpiresAlthoughOthersRelayIt(t *testing.T) {
 		probe(b, a)
 		probe(a, b)
 	}
-	if rows := a.Rows(); rows.Reports("c") || rows["c"].Site != "site-c" {
+	if rows := a.Rows(); rows.HasReported("c") || rows["c"].Site != "site-c" {
 		t.Errorf("got %v, want only the site of c", rows)
 	}
 }
@@ -36,7 +36,7 @@ func TestOlderReleaseHasUnknownLinks(t *testing.T) {
 	a := New("a", "", "", time.Now)
 	a.Record("old", true)
 	a.Merge(&clusterpb.ProbeReply{Node: "old", Site: "lyon"}, time.Now())
-	if rows := a.Rows(); !rows.Works("a", "old") || rows.Reports("old") || rows["old"].Site != "lyon" {
+	if rows := a.Rows(); !rows.Works("a", "old") || rows.HasReported("old") || rows["old"].Site != "lyon" {
 		t.Errorf("got %v, want a link to the old node, and only its site", rows)
 	}
 }

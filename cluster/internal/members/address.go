@@ -18,38 +18,38 @@ func (mgr *Manager) Move(request *clusterpb.JoinRequest) *failure.Error {
 	if mgr.core.Raft.State() != raft.Leader {
 		return failure.Errorf(failure.NotLeader, "Node %s is not the leader.", mgr.core.Options.ID)
 	}
-	if mgr.core.Identity.Barred(request.Node) {
+	if mgr.core.Identity.IsExcluded(request.Node) {
 		return failure.Errorf(failure.MemberRefused, "Node %s was removed from the cluster.", request.Node)
 	}
 	if own, _ := mgr.core.Identity.Cluster(); own != request.Cluster {
 		return failure.Errorf(failure.MemberRefused, "Node %s has data of cluster %s, but this is cluster %s.",
 			request.Node, request.Cluster, own)
 	}
-	old, _ := mgr.core.Server(request.Node)
+	old, _ := mgr.core.FindMember(request.Node)
 	if string(old.Address) == request.Address {
 		return nil
 	}
-	if request.Node != mgr.core.Options.ID && mgr.hasTwin(string(old.Address), request) {
+	if request.Node != mgr.core.Options.ID && mgr.hasDuplicateAt(string(old.Address), request) {
 		return failure.Errorf(failure.MemberRefused, "Node %s is still running at %s; stop it there first.",
 			request.Node, old.Address)
 	}
 	mgr.changing.Lock()
 	defer mgr.changing.Unlock()
-	m, member := mgr.core.Server(request.Node)
+	m, member := mgr.core.FindMember(request.Node)
 	if !member {
 		return failure.Errorf(failure.MemberNotFound, "No member has the id %q.", request.Node)
 	}
 	if mgr.core.AdmissionOf(request.Node) != request.Admission {
 		return failure.Errorf(failure.MemberRefused, "Another node has since joined as %s.", request.Node)
 	}
-	if err := mgr.vacate(request); err != nil {
+	if err := mgr.freeAddress(request); err != nil {
 		return err
 	}
-	if err := mgr.readdress(m, request.Address); err != nil {
+	if err := mgr.setAddress(m, request.Address); err != nil {
 		return err
 	}
 	mgr.core.Log.Info("member moved",
-		"node", m.ID, "address", request.Address, "old", m.Address, "by", NodeItself(request.Node))
+		"node", m.ID, "address", request.Address, "old", m.Address, "by", NodeActor(request.Node))
 	return nil
 }
 
@@ -63,25 +63,25 @@ func (mgr *Manager) checkAddress(request *clusterpb.JoinRequest) *failure.Error 
 	return nil
 }
 
-// readdress changes a member's address in Raft's configuration. The caller holds mgr.changing.
-func (mgr *Manager) readdress(m raft.Server, address string) *failure.Error {
+// setAddress changes a member's address in Raft's configuration. The caller holds mgr.changing.
+func (mgr *Manager) setAddress(m raft.Server, address string) *failure.Error {
 	change := mgr.core.Raft.AddVoter
 	if m.Suffrage != raft.Voter {
 		change = mgr.core.Raft.AddNonvoter
 	}
-	id, place := core.RaftServer(string(m.ID), address, mgr.core.AdmissionOf(string(m.ID)))
-	if err := change(id, place, 0, core.MemberTimeout).Error(); err != nil {
+	id, raftAddress := core.RaftServer(string(m.ID), address, mgr.core.AdmissionOf(string(m.ID)))
+	if err := change(id, raftAddress, 0, core.MemberTimeout).Error(); err != nil {
 		return failure.FromRaft(err)
 	}
 	return nil
 }
 
-// vacate frees an address for the node that now answers there. Containers swap addresses, and Raft
+// freeAddress frees an address for the node that now answers there. Containers swap addresses, and Raft
 // allows no duplicates. The previous owner gets a dummy address until it announces its new one. The
 // caller holds mgr.changing.
-func (mgr *Manager) vacate(request *clusterpb.JoinRequest) *failure.Error {
+func (mgr *Manager) freeAddress(request *clusterpb.JoinRequest) *failure.Error {
 	former := mgr.core.Locate(request.Address)
-	m, taken := mgr.core.Server(former.ID)
+	m, taken := mgr.core.FindMember(former.ID)
 	if !taken || former.ID == request.Node {
 		return nil
 	}
@@ -91,7 +91,7 @@ func (mgr *Manager) vacate(request *clusterpb.JoinRequest) *failure.Error {
 	if mgr.core.Peers.ProbeOne(ctx, moved, mgr.core.ProbeRequest()).Err != nil {
 		return mgr.checkAddress(request)
 	}
-	nowhere := former.ID + ":moved"
-	mgr.core.Redirect(former.ID, nowhere, former.Address)
-	return mgr.readdress(m, nowhere)
+	placeholder := former.ID + ":moved"
+	mgr.core.Redirect(former.ID, placeholder, former.Address)
+	return mgr.setAddress(m, placeholder)
 }

@@ -33,7 +33,7 @@ type Manager struct {
 
 	Pilot *pilot.Pilot
 	// rounds passes each round of probe replies to the leader's term.
-	rounds chan map[string]peers.Probed
+	rounds chan map[string]peers.ProbeResult
 	// changing is held while the leader changes Raft's configuration.
 	changing core.ChanMutex
 	// replacing holds the nodes that operators have allowed to rejoin.
@@ -50,10 +50,10 @@ func New(
 // Remove asks the leader to remove a member. The leader refuses if the remaining healthy voters
 // would not be a majority. It checks the caller's rights and logs who asked. Errors are *Error.
 // Remove is safe for concurrent use.
-func (mgr *Manager) Remove(ctx context.Context, id string, who roles.Principal) error {
-	return mgr.core.OnLeader(ctx, func() *failure.Error { return mgr.RemoveFor(who, id) },
+func (mgr *Manager) Remove(ctx context.Context, id string, principal roles.Principal) error {
+	return mgr.core.RunOnLeader(ctx, func() *failure.Error { return mgr.ServeRemove(principal, id) },
 		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
-			reply, err := leader.Remove(ctx, &clusterpb.RemoveRequest{Node: id, Actor: who.Actor(), Principal: rights.PrincipalProto(who)})
+			reply, err := leader.Remove(ctx, &clusterpb.RemoveRequest{Node: id, Actor: principal.Actor(), Principal: rights.PrincipalProto(principal)})
 			return reply.GetFault(), err
 		})
 }
@@ -61,48 +61,48 @@ func (mgr *Manager) Remove(ctx context.Context, id string, who roles.Principal) 
 // Leave removes this node from the cluster, and marks its data directory so that it can't rejoin by
 // mistake. The caller then stops the node. The leader checks the caller's rights and logs who
 // asked. Errors are *Error.
-func (mgr *Manager) Leave(ctx context.Context, who roles.Principal) error {
+func (mgr *Manager) Leave(ctx context.Context, principal roles.Principal) error {
 	if len(mgr.core.Members()) < 2 {
 		return failure.Errorf(failure.MemberRefused,
 			"Node %s is the last member, and removing it would destroy the cluster. Stop the node instead.",
 			mgr.core.Options.ID)
 	}
 	if mgr.core.Raft.State() == raft.Leader {
-		if err := mgr.rights.MayAdminister(who); err != nil {
+		if err := mgr.rights.MayAdminister(principal); err != nil {
 			return err
 		}
-		if err := mgr.TransferHere("", Handover{who.Actor(), "it is leaving the cluster"}); err != nil {
+		if err := mgr.TransferAsLeader("", Handover{principal.Actor(), "it is leaving the cluster"}); err != nil {
 			return err
 		}
 	}
-	if err := mgr.Remove(ctx, mgr.core.Options.ID, who); err != nil {
+	if err := mgr.Remove(ctx, mgr.core.Options.ID, principal); err != nil {
 		return err
 	}
 	mgr.core.Removed.Store(true)
-	if err := mgr.core.Identity.Leave(); err != nil {
+	if err := mgr.core.Identity.MarkLeft(); err != nil {
 		return fmt.Errorf("node %s left the cluster, but failed to record that in its data directory: %w",
 			mgr.core.Options.ID, err)
 	}
 	return nil
 }
 
-// RemoveFor checks the principal's rights and calls removeHere.
-func (mgr *Manager) RemoveFor(who roles.Principal, id string) *failure.Error {
-	if err := mgr.rights.MayAdminister(who); err != nil {
+// ServeRemove checks the principal's rights and calls removeAsLeader.
+func (mgr *Manager) ServeRemove(principal roles.Principal, id string) *failure.Error {
+	if err := mgr.rights.MayAdminister(principal); err != nil {
 		return err
 	}
-	return mgr.removeHere(id, who.Actor())
+	return mgr.removeAsLeader(id, principal.Actor())
 }
 
-// removeHere removes a member, on the leader. The leader refuses to remove itself. It must hand
+// removeAsLeader removes a member, on the leader. The leader refuses to remove itself. It must hand
 // over leadership first, so that there is a leader to answer.
-func (mgr *Manager) removeHere(id, by string) *failure.Error {
+func (mgr *Manager) removeAsLeader(id, actor string) *failure.Error {
 	if mgr.core.Raft.State() != raft.Leader {
 		return failure.Errorf(failure.NotLeader, "Node %s is not the leader.", mgr.core.Options.ID)
 	}
 	mgr.changing.Lock()
 	defer mgr.changing.Unlock()
-	servers := mgr.core.Latest()
+	servers := mgr.core.RaftServers()
 	i := slices.IndexFunc(servers, func(m raft.Server) bool { return string(m.ID) == id })
 	switch {
 	case i < 0:
@@ -111,11 +111,11 @@ func (mgr *Manager) removeHere(id, by string) *failure.Error {
 		return failure.Errorf(failure.MemberRefused,
 			"Node %s is the leader. Run `licet cluster transfer` first, or run `licet cluster leave` on that node.", id)
 	}
-	return mgr.removeMember(servers[i], by)
+	return mgr.removeMember(servers[i], actor)
 }
 
 // removeMember removes a server from Raft's configuration. The caller holds mgr.changing.
-func (mgr *Manager) removeMember(m raft.Server, by string) *failure.Error {
+func (mgr *Manager) removeMember(m raft.Server, actor string) *failure.Error {
 	if m.Suffrage == raft.Voter {
 		if err := mgr.checkQuorumWithout(string(m.ID)); err != nil {
 			return err
@@ -124,7 +124,7 @@ func (mgr *Manager) removeMember(m raft.Server, by string) *failure.Error {
 	if err := mgr.core.Raft.RemoveServer(m.ID, 0, core.MemberTimeout).Error(); err != nil {
 		return failure.FromRaft(err)
 	}
-	mgr.core.Log.Info("member removed", "node", m.ID, "voter", m.Suffrage == raft.Voter, "by", by)
+	mgr.core.Log.Info("member removed", "node", m.ID, "voter", m.Suffrage == raft.Voter, "by", actor)
 	return nil
 }
 
@@ -132,33 +132,33 @@ func (mgr *Manager) removeMember(m raft.Server, by string) *failure.Error {
 // would not be a majority. Neither the removal nor any later write could be committed then. It
 // retries briefly, because voters may not know the leader yet just after an election.
 func (mgr *Manager) checkQuorumWithout(id string) *failure.Error {
-	const looks = 10
-	for look := 1; ; look++ {
-		voters, well := mgr.votersBut(id)
-		need := voters/2 + 1
-		if well >= need {
+	const maxAttempts = 10
+	for attempt := 1; ; attempt++ {
+		voters, healthy := mgr.countVotersExcept(id)
+		quorum := voters/2 + 1
+		if healthy >= quorum {
 			return nil
 		}
-		if look == looks || !pace.Sleep(mgr.core.Ctx, mgr.core.Options.HeartbeatTimeout/looks) {
+		if attempt == maxAttempts || !pace.Sleep(mgr.core.Ctx, mgr.core.Options.HeartbeatTimeout/maxAttempts) {
 			return failure.Errorf(failure.MemberRefused,
 				"Removing %s would lose the quorum: of the %d remaining voting nodes, %d are healthy and %d are "+
-					"needed. Bring another node up first.", id, voters, well, need)
+					"needed. Bring another node up first.", id, voters, healthy, quorum)
 		}
 	}
 }
 
-// votersBut counts the voters other than id, and how many of those follow this leader.
-func (mgr *Manager) votersBut(id string) (voters, well int) {
+// countVotersExcept counts the voters other than id, and how many of those follow this leader.
+func (mgr *Manager) countVotersExcept(id string) (voters, healthy int) {
 	answers := mgr.core.ProbeMembers(mgr.core.Ctx, 0)
 	for _, m := range mgr.core.Members() {
 		if m.Suffrage != raft.Voter || string(m.ID) == id {
 			continue
 		}
 		voters++
-		a, ok := answers[string(m.Address)]
-		if string(m.ID) == mgr.core.Options.ID || ok && a.Reply.LeaderAddress == mgr.core.Options.Advertise {
-			well++
+		probe, ok := answers[string(m.Address)]
+		if string(m.ID) == mgr.core.Options.ID || ok && probe.Reply.LeaderAddress == mgr.core.Options.Advertise {
+			healthy++
 		}
 	}
-	return voters, well
+	return voters, healthy
 }

@@ -10,19 +10,19 @@ import (
 )
 
 const (
-	// spaceEvery is how often the free disk space is checked.
-	spaceEvery = time.Second
+	// diskCheckInterval is how often the free disk space is checked.
+	diskCheckInterval = time.Second
 	// minSpace is the free space below which a disk counts as almost full. It covers a few minutes
 	// of writes and a snapshot of a medium-sized state.
 	minSpace = 64 << 20
 )
 
-// WatchSpace transfers leadership when the disk is almost full, before it fills up and stops the
+// WatchDiskSpace transfers leadership when the disk is almost full, before it fills up and stops the
 // node. It does so once per shortage, so that nodes with full disks don't pass leadership round for
 // ever.
-func (mgr *Manager) WatchSpace() {
-	low, gave := false, false
-	for pace.Beat(mgr.core.Ctx, spaceEvery) {
+func (mgr *Manager) WatchDiskSpace() {
+	low, transferred := false, false
+	for pace.Beat(mgr.core.Ctx, diskCheckInterval) {
 		free, err := mgr.core.Options.FreeSpace(mgr.core.Options.DataDir)
 		switch {
 		case err != nil:
@@ -35,13 +35,13 @@ func (mgr *Manager) WatchSpace() {
 			mgr.core.Log.Info("the disk has enough free space again", "free_bytes", free)
 		}
 		low = free < minSpace
-		gave = gave && low
-		if gave || !low || mgr.core.Raft.State() != raft.Leader {
+		transferred = transferred && low
+		if transferred || !low || mgr.core.Raft.State() != raft.Leader {
 			continue
 		}
-		gave = true
-		why := Handover{NodeItself(mgr.core.Options.ID), "its disk is almost full"}
-		if err := mgr.TransferHere("", why); err != nil {
+		transferred = true
+		handover := Handover{NodeActor(mgr.core.Options.ID), "its disk is almost full"}
+		if err := mgr.TransferAsLeader("", handover); err != nil {
 			mgr.core.Log.Warn("failed to transfer leadership", "reason", err)
 		}
 	}

@@ -17,10 +17,10 @@ import (
 // Transfer hands leadership to a voter. If id is empty, it picks the most up-to-date voter at the
 // most preferred site (see Policy). The leader checks the caller's rights and logs who asked.
 // Errors are *Error. Transfer is safe for concurrent use.
-func (mgr *Manager) Transfer(ctx context.Context, id string, who roles.Principal) error {
-	return mgr.core.OnLeader(ctx, func() *failure.Error { return mgr.TransferFor(who, id) },
+func (mgr *Manager) Transfer(ctx context.Context, id string, principal roles.Principal) error {
+	return mgr.core.RunOnLeader(ctx, func() *failure.Error { return mgr.ServeTransfer(principal, id) },
 		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
-			request := &clusterpb.TransferRequest{Node: id, Actor: who.Actor(), Principal: rights.PrincipalProto(who)}
+			request := &clusterpb.TransferRequest{Node: id, Actor: principal.Actor(), Principal: rights.PrincipalProto(principal)}
 			reply, err := leader.Transfer(ctx, request)
 			return reply.GetFault(), err
 		})
@@ -29,17 +29,17 @@ func (mgr *Manager) Transfer(ctx context.Context, id string, who roles.Principal
 // Handover records who requested a leadership transfer, and why.
 type Handover struct{ By, Reason string }
 
-// TransferFor checks the principal's rights and calls TransferHere.
-func (mgr *Manager) TransferFor(who roles.Principal, id string) *failure.Error {
-	if err := mgr.rights.MayAdminister(who); err != nil {
+// ServeTransfer checks the principal's rights and calls TransferAsLeader.
+func (mgr *Manager) ServeTransfer(principal roles.Principal, id string) *failure.Error {
+	if err := mgr.rights.MayAdminister(principal); err != nil {
 		return err
 	}
-	return mgr.TransferHere(id, Handover{who.Actor(), "requested"})
+	return mgr.TransferAsLeader(id, Handover{principal.Actor(), "requested"})
 }
 
-// TransferHere hands leadership to a voter, or to the best one if id is empty. This node must be
+// TransferAsLeader hands leadership to a voter, or to the best one if id is empty. This node must be
 // the leader.
-func (mgr *Manager) TransferHere(id string, why Handover) *failure.Error {
+func (mgr *Manager) TransferAsLeader(id string, handover Handover) *failure.Error {
 	if mgr.core.Raft.State() != raft.Leader {
 		return failure.Errorf(failure.NotLeader, "Node %s is not the leader.", mgr.core.Options.ID)
 	}
@@ -48,39 +48,39 @@ func (mgr *Manager) TransferHere(id string, why Handover) *failure.Error {
 	}
 	to := id
 	var err error
-	target, fault := mgr.core.Voter(id)
+	target, fault := mgr.core.FindVoter(id)
 	switch {
 	case id != "" && fault != nil:
 		return fault
 	case id != "":
-		err = mgr.AwaitTransfer(mgr.handTo(target.ID))
+		err = mgr.AwaitTransfer(mgr.startTransfer(target.ID))
 	default:
-		to, err = mgr.handToBest()
+		to, err = mgr.transferToBest()
 	}
 	if err != nil {
 		return failure.Errorf(failure.MemberRefused, "Failed to transfer leadership: %v.", err)
 	}
-	mgr.noteHandover(to, why)
+	mgr.logHandover(to, handover)
 	return nil
 }
 
-// noteHandover logs a leadership transfer on the former leader.
-func (mgr *Manager) noteHandover(to string, why Handover) {
+// logHandover logs a leadership transfer on the former leader.
+func (mgr *Manager) logHandover(to string, handover Handover) {
 	if to == "" {
 		to = "the most up-to-date node"
 	}
-	mgr.core.Log.Info("leadership transferred", "to", to, "by", why.By, "reason", why.Reason)
+	mgr.core.Log.Info("leadership transferred", "to", to, "by", handover.By, "reason", handover.Reason)
 }
 
-// NodeItself returns the actor name for something that a node does on its own initiative.
-func NodeItself(id string) string { return "node " + id }
+// NodeActor returns the actor name for something that a node does on its own initiative.
+func NodeActor(id string) string { return "node " + id }
 
-// handToBest transfers leadership to the pilot's successor, and returns its id. If there is none or
+// transferToBest transfers leadership to the pilot's successor, and returns its id. If there is none or
 // the transfer fails, it lets Raft choose and returns "". That is only a fallback, because in an
 // idle cluster Raft may pick a node that is down.
-func (mgr *Manager) handToBest() (to string, err error) {
+func (mgr *Manager) transferToBest() (to string, err error) {
 	if s, ok := mgr.Pilot.Successor(); ok {
-		if err := mgr.AwaitTransfer(mgr.handTo(s.ID)); err == nil {
+		if err := mgr.AwaitTransfer(mgr.startTransfer(s.ID)); err == nil {
 			return string(s.ID), nil
 		}
 	}
@@ -90,42 +90,42 @@ func (mgr *Manager) handToBest() (to string, err error) {
 // AwaitTransfer waits for a leadership transfer, or until the node stops. Raft v1.7.3 may never
 // resolve the future if it is shutting down.
 func (mgr *Manager) AwaitTransfer(change raft.Future) error {
-	mayRest := mgr.core.Transport.StayAwake()
-	defer mayRest()
+	allowPauses := mgr.core.Transport.PreventPauses()
+	defer allowPauses()
 	return mgr.core.Await(change)
 }
 
-// knownFuture is a Raft future whose result is already known.
-type knownFuture struct{ err error }
+// resolvedFuture is a Raft future whose result is already known.
+type resolvedFuture struct{ err error }
 
-func (f knownFuture) Error() error { return f.err }
+func (f resolvedFuture) Error() error { return f.err }
 
-func (knownFuture) Index() uint64 { return 0 }
+func (resolvedFuture) Index() uint64 { return 0 }
 
-// handTo starts a leadership transfer to a member.
-func (mgr *Manager) handTo(node raft.ServerID) raft.Future {
-	for _, m := range mgr.core.Latest() {
+// startTransfer starts a leadership transfer to a member.
+func (mgr *Manager) startTransfer(node raft.ServerID) raft.Future {
+	for _, m := range mgr.core.RaftServers() {
 		if m.ID == node {
 			return mgr.core.Raft.LeadershipTransferToServer(m.ID, m.Address)
 		}
 	}
-	return knownFuture{errors.New("it is no longer a member")}
+	return resolvedFuture{errors.New("it is no longer a member")}
 }
 
 // CheckClock compares this node's clock with the probe replies, and reports whether it is trusted.
 // A leader hands over leadership if most nodes disagree with it.
-func (mgr *Manager) CheckClock(answers map[string]peers.Probed) bool {
+func (mgr *Manager) CheckClock(answers map[string]peers.ProbeResult) bool {
 	differences := make(map[string]time.Duration, len(answers))
-	for _, a := range answers {
+	for _, probe := range answers {
 		// Skip slow replies, because it is unclear when their clock was read.
-		if a.Replied.Sub(a.Asked) <= peers.ProbeTimeout {
-			differences[a.Reply.Node] = a.Difference(mgr.core.Clock)
+		if probe.RepliedAt.Sub(probe.SentAt) <= peers.ProbeTimeout {
+			differences[probe.Reply.Node] = probe.ClockOffset(mgr.core.Clock)
 		}
 	}
 	if len(differences) == 0 && len(mgr.core.Members()) > 1 {
-		return mgr.core.Clock.Suspect() == nil
+		return mgr.core.Clock.Fault() == nil
 	}
-	before := mgr.core.Clock.Suspect()
+	before := mgr.core.Clock.Fault()
 	disagree, fault := mgr.core.Clock.Compare(differences)
 	switch {
 	case fault == nil && before != nil:
@@ -140,25 +140,25 @@ func (mgr *Manager) CheckClock(answers map[string]peers.Probed) bool {
 		if err := mgr.AwaitTransfer(mgr.core.Raft.LeadershipTransfer()); err != nil {
 			mgr.core.Log.Warn("failed to transfer leadership", "reason", err)
 		} else {
-			mgr.noteHandover("", Handover{NodeItself(mgr.core.Options.ID), "its clock is not trusted"})
+			mgr.logHandover("", Handover{NodeActor(mgr.core.Options.ID), "its clock is not trusted"})
 		}
 	}
 	return false
 }
 
-// SettleDifference probes all members while any state differs, to find out which node is wrong. If
+// ResolveDivergence probes all members while any state differs, to find out which node is wrong. If
 // that is this leader, it hands over to a voter that still serves.
-func (mgr *Manager) SettleDifference() {
-	disputed, successor := mgr.guard.Dispute()
-	if mgr.guard.IsOdd() && successor != "" && mgr.core.Raft.State() == raft.Leader {
-		if err := mgr.TransferHere(successor, Handover{
-			NodeItself(mgr.core.Options.ID),
+func (mgr *Manager) ResolveDivergence() {
+	diverged, successor := mgr.guard.FindDivergence()
+	if mgr.guard.HasDiverged() && successor != "" && mgr.core.Raft.State() == raft.Leader {
+		if err := mgr.TransferAsLeader(successor, Handover{
+			NodeActor(mgr.core.Options.ID),
 			"its state has diverged",
 		}); err != nil {
 			mgr.core.Log.Warn("failed to transfer leadership", "reason", err)
 		}
 	}
-	if disputed {
+	if diverged {
 		mgr.core.ProbeMembers(mgr.core.Ctx, 0)
 	}
 }

@@ -17,9 +17,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// replaceTime is how long the leader waits for a replacement node to join. After that, the operator
+// replaceTimeout is how long the leader waits for a replacement node to join. After that, the operator
 // must ask again.
-const replaceTime = 30 * time.Second
+const replaceTimeout = 30 * time.Second
 
 // replacements holds the node ids that operators have allowed to rejoin after data loss or removal.
 // The leader keeps them only for its term. It is safe for concurrent use.
@@ -30,25 +30,25 @@ type replacements struct {
 
 // replacement records who allowed a node to rejoin, and until when.
 type replacement struct {
-	by    string
+	actor string
 	until time.Time
 }
 
-func (r *replacements) want(node string, by replacement) {
+func (r *replacements) allow(node string, permission replacement) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.nodes == nil {
 		r.nodes = map[string]replacement{}
 	}
-	r.nodes[node] = by
+	r.nodes[node] = permission
 }
 
-// wanted returns who allowed the node to rejoin, or "" if there is no permission at that time.
-func (r *replacements) wanted(node string, at time.Time) (by string) {
+// allowedBy returns who allowed the node to rejoin, or "" if there is no permission at that time.
+func (r *replacements) allowedBy(node string, at time.Time) (actor string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if wish := r.nodes[node]; at.Before(wish.until) {
-		return wish.by
+	if permission := r.nodes[node]; at.Before(permission.until) {
+		return permission.actor
 	}
 	return ""
 }
@@ -60,53 +60,53 @@ func (r *replacements) forget(node string) {
 	delete(r.nodes, node)
 }
 
-// begin drops all permissions from earlier terms.
-func (r *replacements) begin() {
+// reset drops all permissions from earlier terms.
+func (r *replacements) reset() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	clear(r.nodes)
 }
 
 // ForgetReplacements drops the permissions to rejoin from earlier terms.
-func (mgr *Manager) ForgetReplacements() { mgr.replacing.begin() }
+func (mgr *Manager) ForgetReplacements() { mgr.replacing.reset() }
 
 // Replace lets an empty node join with the id of a current or former member, within the next 30
 // seconds. The leader checks the caller's rights. Errors are *Error. It is safe for concurrent use.
-func (mgr *Manager) Replace(ctx context.Context, id string, who roles.Principal) error {
-	return mgr.core.OnLeader(ctx, func() *failure.Error { return mgr.ReplaceFor(who, id) },
+func (mgr *Manager) Replace(ctx context.Context, id string, principal roles.Principal) error {
+	return mgr.core.RunOnLeader(ctx, func() *failure.Error { return mgr.ServeReplace(principal, id) },
 		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
-			reply, err := leader.Replace(ctx, &clusterpb.ReplaceRequest{Node: id, Principal: rights.PrincipalProto(who)})
+			reply, err := leader.Replace(ctx, &clusterpb.ReplaceRequest{Node: id, Principal: rights.PrincipalProto(principal)})
 			return reply.GetFault(), err
 		})
 }
 
-// ReplaceFor is the leader's side of Replace.
-func (mgr *Manager) ReplaceFor(who roles.Principal, id string) *failure.Error {
-	if err := mgr.rights.MayAdminister(who); err != nil {
+// ServeReplace is the leader's side of Replace.
+func (mgr *Manager) ServeReplace(principal roles.Principal, id string) *failure.Error {
+	if err := mgr.rights.MayAdminister(principal); err != nil {
 		return err
 	}
-	if mgr.core.LeadsTerm.Load() == 0 {
+	if mgr.core.LeaderTerm.Load() == 0 {
 		return failure.Errorf(failure.NotLeader, "Node %s is not the leader.", mgr.core.Options.ID)
 	}
-	m, member := mgr.core.Server(id)
+	m, member := mgr.core.FindMember(id)
 	switch {
 	case id == mgr.core.Options.ID:
 		return failure.Errorf(failure.MemberRefused,
 			"Node %s is the leader, so it still has its data and doesn't need replacing.", id)
-	case !member && !mgr.core.Identity.Barred(id):
+	case !member && !mgr.core.Identity.IsExcluded(id):
 		return failure.Errorf(failure.MemberNotFound,
 			"No member has the id %q, and node %s knows of no former member with that id.", id, mgr.core.Options.ID)
 	}
 	if err := mgr.checkAdmissions(id); err != nil {
 		return err
 	}
-	if member && mgr.guard.Differs(mgr.core.Ask(string(m.Address))) {
+	if member && mgr.guard.Differs(mgr.core.ProbeAddress(string(m.Address))) {
 		return failure.Errorf(failure.MemberRefused,
 			"Node %s is running with data that differs from the cluster's. "+
 				"Stop it, keep a copy of its data directory, wipe the directory, start the node and try again.", id)
 	}
 	if !member || m.Suffrage == raft.Voter { // a non-voter may rejoin without permission
-		mgr.replacing.want(id, replacement{by: who.Actor(), until: mgr.core.Clock.Steady().Add(replaceTime)})
+		mgr.replacing.allow(id, replacement{actor: principal.Actor(), until: mgr.core.Clock.Steady().Add(replaceTimeout)})
 	}
 	return nil
 }
@@ -114,30 +114,30 @@ func (mgr *Manager) ReplaceFor(who roles.Principal, id string) *failure.Error {
 // checkAdmissions refuses to reuse a node id while some voter can't tell the new node from the old
 // one.
 func (mgr *Manager) checkAdmissions(id string) *failure.Error {
-	if behind := mgr.upgrade.VotersWithoutAdmissions(id); len(behind) > 0 {
+	if outdated := mgr.upgrade.VotersWithoutAdmissions(id); len(outdated) > 0 {
 		return failure.Errorf(failure.MemberRefused,
 			"Node %s can't rejoin under the same id until all voting nodes can distinguish it from the old node. "+
-				"Nodes to upgrade: %s.", id, strings.Join(behind, ", "))
+				"Nodes to upgrade: %s.", id, strings.Join(outdated, ", "))
 	}
 	return nil
 }
 
-// wanted reports whether a node may rejoin with its old id, and on whose authority. It may if an
+// mayReuseID reports whether a node may rejoin with its old id, and on whose authority. It may if an
 // operator allowed it, if the policy allows rejoining without a token, or if it has a valid join
 // token.
-func (mgr *Manager) wanted(request *clusterpb.JoinRequest) (by string, ok bool) {
-	if by := mgr.replacing.wanted(request.Node, mgr.core.Clock.Steady()); by != "" {
-		return by, true
+func (mgr *Manager) mayReuseID(request *clusterpb.JoinRequest) (actor string, ok bool) {
+	if actor := mgr.replacing.allowedBy(request.Node, mgr.core.Clock.Steady()); actor != "" {
+		return actor, true
 	}
 	if p := mgr.core.Policy.Load(); p.Rejoin && !p.RequireJoinToken {
-		return NodeItself(request.Node), true
+		return NodeActor(request.Node), true
 	}
-	return NodeItself(request.Node), request.Token != "" && mgr.verifyJoinToken(request) == nil
+	return NodeActor(request.Node), request.Token != "" && mgr.verifyJoinToken(request) == nil
 }
 
-// Admit adds a node as a non-voter. Autopilot promotes it once it has caught up. A voter that has
+// ServeJoin adds a node as a non-voter. Autopilot promotes it once it has caught up. A voter that has
 // lost its data is removed first, because no majority may rely on it.
-func (mgr *Manager) Admit(ctx context.Context, request *clusterpb.JoinRequest) (*clusterpb.JoinReply, error) {
+func (mgr *Manager) ServeJoin(ctx context.Context, request *clusterpb.JoinRequest) (*clusterpb.JoinReply, error) {
 	refuse := func(e *failure.Error) (*clusterpb.JoinReply, error) {
 		return &clusterpb.JoinReply{Fault: e.Proto()}, nil
 	}
@@ -147,8 +147,8 @@ func (mgr *Manager) Admit(ctx context.Context, request *clusterpb.JoinRequest) (
 	if request.Cluster != "" {
 		return refuse(mgr.Move(request))
 	}
-	m, member := mgr.core.Server(request.Node)
-	if member && string(m.Address) != request.Address && mgr.hasTwin(string(m.Address), request) {
+	m, member := mgr.core.FindMember(request.Node)
+	if member && string(m.Address) != request.Address && mgr.hasDuplicateAt(string(m.Address), request) {
 		return refuse(failure.Errorf(failure.MemberRefused,
 			"Node id %s belongs to the member running at %s; each node needs its own id.", request.Node, m.Address))
 	}
@@ -166,7 +166,7 @@ func (mgr *Manager) Admit(ctx context.Context, request *clusterpb.JoinRequest) (
 	if ctx.Err() != nil {
 		return nil, ctx.Err() // the caller gave up and will ask again
 	}
-	number, fault := mgr.takeIn(request)
+	number, fault := mgr.addOrReplaceMember(request)
 	if fault != nil {
 		return &clusterpb.JoinReply{Fault: fault.Proto(), Admission: number, Lost: fault.Lost}, nil
 	}
@@ -179,25 +179,25 @@ func (mgr *Manager) Admit(ctx context.Context, request *clusterpb.JoinRequest) (
 	}, nil
 }
 
-// takeIn admits a node and returns its admission number. With NumberOffered, it returns the number
+// addOrReplaceMember admits a node and returns its admission number. With NumberOffered, it returns the number
 // to ask again with. The caller holds mgr.changing, so this leader's own membership changes are
 // applied. Earlier leaders' changes are applied once the term is open.
-func (mgr *Manager) takeIn(request *clusterpb.JoinRequest) (number uint64, fault *failure.Error) {
-	term := mgr.core.LeadsTerm.Load()
+func (mgr *Manager) addOrReplaceMember(request *clusterpb.JoinRequest) (number uint64, fault *failure.Error) {
+	term := mgr.core.LeaderTerm.Load()
 	if term == 0 {
 		return 0, failure.Errorf(failure.NotLeader, "Node %s is not the leader.", mgr.core.Options.ID)
 	}
-	servers := mgr.core.Latest()
+	servers := mgr.core.RaftServers()
 	i := slices.IndexFunc(servers, func(m raft.Server) bool { return string(m.ID) == request.Node })
 	var address string
 	if i >= 0 {
 		address, number = core.SplitAdmission(servers[i].Address)
 	}
-	again := i >= 0 && servers[i].Suffrage != raft.Voter && address == request.Address
-	if again && number != 0 && number == request.Admission {
+	isRetry := i >= 0 && servers[i].Suffrage != raft.Voter && address == request.Address
+	if isRetry && number != 0 && number == request.Admission {
 		return number, nil // a retry after a lost reply
 	}
-	by, fault := mgr.mayJoin(request, i >= 0, again)
+	actor, fault := mgr.authoriseJoin(request, i >= 0, isRetry)
 	if fault != nil {
 		return 0, fault
 	}
@@ -206,14 +206,14 @@ func (mgr *Manager) takeIn(request *clusterpb.JoinRequest) (number uint64, fault
 		return number, fault
 	}
 	if i >= 0 && servers[i].Suffrage == raft.Voter {
-		if fault := mgr.removeMember(servers[i], by); fault != nil {
+		if fault := mgr.removeMember(servers[i], actor); fault != nil {
 			return 0, fault
 		}
 	}
-	if mgr.core.LeadsTerm.Load() != term {
+	if mgr.core.LeaderTerm.Load() != term {
 		return 0, failure.Errorf(failure.NotLeader, "Node %s is no longer the leader.", mgr.core.Options.ID)
 	}
-	if fault := mgr.addMember(request, number, by); fault != nil {
+	if fault := mgr.addMember(request, number, actor); fault != nil {
 		return 0, fault
 	}
 	return number, nil
@@ -227,28 +227,28 @@ func (mgr *Manager) newAdmission(request *clusterpb.JoinRequest) (uint64, *failu
 	}
 	// Every earlier admission number is below the log index of its own entry, so a number at or
 	// above the last membership change is unused.
-	if last := mgr.core.Raft.LastIndex(); request.Admission < mgr.guard.ChangedAt() || request.Admission > last {
+	if last := mgr.core.Raft.LastIndex(); request.Admission < mgr.guard.LastMembershipChange() || request.Admission > last {
 		return last, failure.Errorf(failure.NumberOffered, "Admission %d is offered.", last)
 	}
 	return request.Admission, nil
 }
 
-func (mgr *Manager) addMember(request *clusterpb.JoinRequest, number uint64, by string) *failure.Error {
-	id, place := core.RaftServer(request.Node, request.Address, number)
+func (mgr *Manager) addMember(request *clusterpb.JoinRequest, number uint64, actor string) *failure.Error {
+	id, raftAddress := core.RaftServer(request.Node, request.Address, number)
 	// gofail: var beforeAdmission struct{}
-	if err := mgr.core.Raft.AddNonvoter(id, place, 0, core.MemberTimeout).Error(); err != nil {
+	if err := mgr.core.Raft.AddNonvoter(id, raftAddress, 0, core.MemberTimeout).Error(); err != nil {
 		return failure.FromRaft(err)
 	}
 	// gofail: var afterAdmission struct{}
 	mgr.replacing.forget(request.Node)
-	mgr.core.Log.Info("node added as non-voter", "node", request.Node, "address", request.Address, "by", by)
+	mgr.core.Log.Info("node added as non-voter", "node", request.Node, "address", request.Address, "by", actor)
 	return nil
 }
 
-// mayJoin checks whether a node may join, and returns on whose authority. It logs a missing or
+// authoriseJoin checks whether a node may join, and returns on whose authority. It logs a missing or
 // invalid token. again is set for a non-voter that repeats its request.
-func (mgr *Manager) mayJoin(request *clusterpb.JoinRequest, member, again bool) (by string, fault *failure.Error) {
-	by, fault = mgr.checkJoin(request, member, again)
+func (mgr *Manager) authoriseJoin(request *clusterpb.JoinRequest, member, isRetry bool) (actor string, fault *failure.Error) {
+	actor, fault = mgr.checkJoin(request, member, isRetry)
 	if fault == nil {
 		fault = mgr.checkAddress(request)
 	}
@@ -256,24 +256,24 @@ func (mgr *Manager) mayJoin(request *clusterpb.JoinRequest, member, again bool) 
 		mgr.core.Log.Warn("rejected a node's request to join",
 			"node", request.Node, "address", request.Address, "reason", fault)
 	}
-	return by, fault
+	return actor, fault
 }
 
-func (mgr *Manager) checkJoin(request *clusterpb.JoinRequest, member, again bool) (by string, fault *failure.Error) {
-	former := mgr.core.Identity.Barred(request.Node)
+func (mgr *Manager) checkJoin(request *clusterpb.JoinRequest, member, isRetry bool) (actor string, fault *failure.Error) {
+	former := mgr.core.Identity.IsExcluded(request.Node)
 	switch {
-	case again:
-		return NodeItself(request.Node), nil
+	case isRetry:
+		return NodeActor(request.Node), nil
 	case !member && !former:
-		return NodeItself(request.Node), mgr.checkJoinToken(request)
+		return NodeActor(request.Node), mgr.checkJoinToken(request)
 	}
-	by, wanted := mgr.wanted(request)
+	actor, allowed := mgr.mayReuseID(request)
 	switch {
-	case wanted && !request.Admissions:
+	case allowed && !request.Admissions:
 		return "", failure.Errorf(failure.MemberRefused,
 			"Node %s can't rejoin under the same id with its version of licet; upgrade the node.", request.Node)
-	case wanted:
-		return by, mgr.checkAdmissions(request.Node)
+	case allowed:
+		return actor, mgr.checkAdmissions(request.Node)
 	}
 	fault = failure.Errorf(failure.MemberRefused, "Node %s is a member of this cluster, but has lost its data.",
 		request.Node)
@@ -284,8 +284,8 @@ func (mgr *Manager) checkJoin(request *clusterpb.JoinRequest, member, again bool
 	return "", fault
 }
 
-// hasTwin reports whether a second process with the requester's id answers at the address.
-func (mgr *Manager) hasTwin(address string, request *clusterpb.JoinRequest) bool {
-	r := mgr.core.Ask(address)
+// hasDuplicateAt reports whether a second process with the requester's id answers at the address.
+func (mgr *Manager) hasDuplicateAt(address string, request *clusterpb.JoinRequest) bool {
+	r := mgr.core.ProbeAddress(address)
 	return r.GetNode() == request.Node && r.GetAddress() != request.Address
 }

@@ -12,20 +12,20 @@ import (
 // works for replacing a member that has lost its data. The token is signed with the cluster's key
 // and not stored. The node still needs its certificate. Errors are *Error. It is safe for
 // concurrent use.
-func (mgr *Manager) SignJoinToken(node string, lasts time.Duration) (token string, expiry time.Time, err error) {
+func (mgr *Manager) SignJoinToken(node string, lifetime time.Duration) (token string, expiry time.Time, err error) {
 	v := mgr.core.View()
 	signing, fault := mgr.keys.SigningKey(v)
 	if fault != nil {
 		return "", time.Time{}, fault
 	}
-	m, member := mgr.core.Server(node)
-	if member && (node == mgr.core.Options.ID || mgr.core.Ask(string(m.Address)).GetFormed()) {
+	m, member := mgr.core.FindMember(node)
+	if member && (node == mgr.core.Options.ID || mgr.core.ProbeAddress(string(m.Address)).GetFormed()) {
 		return "", time.Time{}, failure.Errorf(failure.MemberRefused,
 			"Node %s is already a member and still has its data, so it needs no join token.", node)
 	}
-	expiry = mgr.core.Clock.Wall().Add(lasts).UTC().Truncate(time.Second)
-	j := &signed.JoinToken{Cluster: v.ClusterID(), Node: node, Expiry: expiry}
-	if token, err = j.Sign(signing); err != nil {
+	expiry = mgr.core.Clock.Wall().Add(lifetime).UTC().Truncate(time.Second)
+	claims := &signed.JoinToken{Cluster: v.ClusterID(), Node: node, Expiry: expiry}
+	if token, err = claims.Sign(signing); err != nil {
 		return "", time.Time{}, err
 	}
 	mgr.core.Log.Info("join token issued", "for", node, "expiry", expiry)
@@ -46,19 +46,19 @@ func (mgr *Manager) verifyJoinToken(r *clusterpb.JoinRequest) *failure.Error {
 	if r.Token == "" {
 		return failure.Errorf(failure.JoinRefused, "Node %s has no join token, and this cluster requires one.", r.Node)
 	}
-	j, err := signed.VerifyJoinToken(r.Token, mgr.core.View().SigningKeys())
+	claims, err := signed.VerifyJoinToken(r.Token, mgr.core.View().SigningKeys())
 	if err != nil {
 		return failure.Errorf(failure.JoinRefused, "The join token of node %s was not issued by this cluster.", r.Node)
 	}
 	cluster, _ := mgr.core.Identity.Cluster()
 	switch {
-	case j.Cluster != cluster:
-		return failure.Errorf(failure.JoinRefused, "The join token of node %s is for cluster %s.", r.Node, j.Cluster)
-	case j.Node != r.Node:
+	case claims.Cluster != cluster:
+		return failure.Errorf(failure.JoinRefused, "The join token of node %s is for cluster %s.", r.Node, claims.Cluster)
+	case claims.Node != r.Node:
 		return failure.Errorf(failure.JoinRefused, "Node %s presented a join token that is for node %s.",
-			r.Node, j.Node)
+			r.Node, claims.Node)
 	}
-	if late := mgr.core.Clock.Wall().Sub(j.Expiry); late >= 0 {
+	if late := mgr.core.Clock.Wall().Sub(claims.Expiry); late >= 0 {
 		return failure.Errorf(failure.JoinRefused, "The join token of node %s expired %s ago.",
 			r.Node, late.Round(time.Second))
 	}

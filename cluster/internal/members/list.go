@@ -50,25 +50,25 @@ type Member struct {
 	HealthyElsewhere bool
 }
 
-// takeUpkeep fills in what a member says about its certificates, backups and last upgrade.
-func (m *Member) takeUpkeep(r *clusterpb.ProbeReply) {
-	m.CertificateEnds = timeAt(r.CertificateEndsMs)
+// setMaintenanceStatus fills in what a member says about its certificates, backups and last upgrade.
+func (m *Member) setMaintenanceStatus(r *clusterpb.ProbeReply) {
+	m.CertificateEnds = timeOrZero(r.CertificateEndsMs)
 	if s := r.Safeguards; s != nil {
 		m.Safeguards = &core.Safeguards{
-			Backup: timeAt(s.BackupMs), BackupEvery: time.Duration(s.BackupEveryMs) * time.Millisecond, BackupFault: s.BackupFault,
-			Copies: s.Copies, Copy: timeAt(s.CopyMs), CopyFault: s.CopyFault,
-			RecoveryFile: timeAt(s.RecoveryFileMs), RecoveryFileOutdated: s.RecoveryFileOutdated, HasAuthority: s.HasAuthority,
+			Backup: timeOrZero(s.BackupMs), BackupEvery: time.Duration(s.BackupEveryMs) * time.Millisecond, BackupFault: s.BackupFault,
+			Copies: s.Copies, Copy: timeOrZero(s.CopyMs), CopyFault: s.CopyFault,
+			RecoveryFile: timeOrZero(s.RecoveryFileMs), RecoveryFileOutdated: s.RecoveryFileOutdated, HasAuthority: s.HasAuthority,
 		}
 	}
 	if x := r.Rollback; x != nil {
-		m.Rollback = &Rollback{Version: x.Version, ClosedBy: upgrade.Reword(x.ClosedBy), Closed: timeAt(x.ClosedMs)}
+		m.Rollback = &Rollback{Version: x.Version, ClosedBy: upgrade.DisplayReason(x.ClosedBy), Closed: timeOrZero(x.ClosedMs)}
 	}
 }
 
 // Members lists the members, and probes each for its status. Errors are *Error. It is safe for
 // concurrent use.
 func (mgr *Manager) Members(ctx context.Context) ([]Member, error) {
-	if !mgr.core.Formed() {
+	if !mgr.core.HasClusterData() {
 		return nil, failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", mgr.core.Options.ID)
 	}
 	servers := mgr.core.Members()
@@ -89,22 +89,22 @@ func (mgr *Manager) Members(ctx context.Context) ([]Member, error) {
 		id := string(m.ID)
 		list[i].Site = rows[id].GetSite()
 		list[i].HealthyElsewhere = rows.Broken(mgr.core.Options.ID, id) && rows[id].GetHealthy()
-		if rows.Reports(id) {
+		if rows.HasReported(id) {
 			list[i].Links = rows[id]
 		}
-		if a, ok := answers[string(m.Address)]; ok {
-			list[i].Reachable, list[i].Replica, list[i].Differs = true, a.Reply.Nonvoter, mgr.guard.Differs(a.Reply)
-			list[i].HTTPAddress = a.Reply.HttpAddress
-			list[i].Site = a.Reply.Site
-			list[i].Version = a.Reply.Version
-			list[i].LastIndex = a.Reply.LastIndex
-			list[i].AppliedIndex = a.Reply.AppliedIndex
-			list[i].Digest = a.Reply.Digest
-			list[i].Contact = time.Duration(a.Reply.ContactMs) * time.Millisecond
-			list[i].ClockDifference = a.Difference(mgr.core.Clock)
-			list[i].Miscounted = a.Reply.Miscounted
-			list[i].Gossip = a.Reply.Gossip
-			list[i].takeUpkeep(a.Reply)
+		if probe, ok := answers[string(m.Address)]; ok {
+			list[i].Reachable, list[i].Replica, list[i].Differs = true, probe.Reply.Nonvoter, mgr.guard.Differs(probe.Reply)
+			list[i].HTTPAddress = probe.Reply.HttpAddress
+			list[i].Site = probe.Reply.Site
+			list[i].Version = probe.Reply.Version
+			list[i].LastIndex = probe.Reply.LastIndex
+			list[i].AppliedIndex = probe.Reply.AppliedIndex
+			list[i].Digest = probe.Reply.Digest
+			list[i].Contact = time.Duration(probe.Reply.ContactMs) * time.Millisecond
+			list[i].ClockDifference = probe.ClockOffset(mgr.core.Clock)
+			list[i].Miscounted = probe.Reply.Miscounted
+			list[i].Gossip = probe.Reply.Gossip
+			list[i].setMaintenanceStatus(probe.Reply)
 		}
 	}
 	return list, nil
@@ -118,7 +118,7 @@ type Rollback struct {
 	Closed   time.Time
 }
 
-func timeAt(ms int64) time.Time {
+func timeOrZero(ms int64) time.Time {
 	if ms == 0 {
 		return time.Time{}
 	}

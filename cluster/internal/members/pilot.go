@@ -11,12 +11,12 @@ import (
 
 // ConnectPilot connects a pilot to the node, once Raft runs.
 func (mgr *Manager) ConnectPilot() {
-	mgr.rounds = make(chan map[string]peers.Probed, 1)
+	mgr.rounds = make(chan map[string]peers.ProbeResult, 1)
 	mgr.Pilot = pilot.New(pilot.Node{
 		ID: mgr.core.Options.ID, Site: mgr.core.Options.Site, HeartbeatTimeout: mgr.core.Options.HeartbeatTimeout,
 		Raft: mgr.core.Raft, Log: mgr.core.Log, Changing: &mgr.changing, Members: mgr.core.Members,
 		Steady:      mgr.core.Clock.Steady,
-		ClockAgrees: mgr.core.Clock.Agrees,
+		ClockAgrees: mgr.core.Clock.AgreesWith,
 		Probe:       mgr.probeRound,
 		AnswersAs:   mgr.core.AnswersAs,
 		Policy: func() pilot.Policy {
@@ -27,7 +27,7 @@ func (mgr *Manager) ConnectPilot() {
 			}
 		},
 		Remove: func(id string) error {
-			if fault := mgr.removeHere(id, pilot.Actor); fault != nil {
+			if fault := mgr.removeAsLeader(id, pilot.Actor); fault != nil {
 				return fault
 			}
 			return nil
@@ -35,7 +35,7 @@ func (mgr *Manager) ConnectPilot() {
 		HandOver: func(id raft.ServerID, address raft.ServerAddress) error {
 			err := mgr.AwaitTransfer(mgr.core.Raft.LeadershipTransferToServer(id, address))
 			if err == nil {
-				mgr.noteHandover(string(id), Handover{pilot.Actor, "its site is preferred"})
+				mgr.logHandover(string(id), Handover{pilot.Actor, "its site is preferred"})
 			}
 			return err
 		},
@@ -49,11 +49,11 @@ func (mgr *Manager) probeRound(ctx context.Context) (list []pilot.Answer) {
 	case mgr.rounds <- answers:
 	default: // the leader's term is still busy with the previous round
 	}
-	for _, a := range answers {
-		list = append(list, pilot.Answer{Reply: a.Reply, At: a.Replied})
+	for _, probe := range answers {
+		list = append(list, pilot.Answer{Reply: probe.Reply, At: probe.RepliedAt})
 	}
 	return list
 }
 
 // ProbeRounds returns the channel that gets the replies of each round.
-func (mgr *Manager) ProbeRounds() <-chan map[string]peers.Probed { return mgr.rounds }
+func (mgr *Manager) ProbeRounds() <-chan map[string]peers.ProbeResult { return mgr.rounds }

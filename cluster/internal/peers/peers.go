@@ -23,8 +23,8 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// MaxFrame is the maximum size of a message between nodes, in bytes.
-const MaxFrame = 16 << 20
+// MaxMessageBytes is the maximum size of a message between nodes, in bytes.
+const MaxMessageBytes = 16 << 20
 
 // ClusterHeader carries the caller's cluster id in each call, so that other clusters can refuse the
 // call.
@@ -40,8 +40,8 @@ type Pool struct {
 	locate func(address string) Peer
 	// steady reads the steady clock.
 	steady func() time.Time
-	// Heard is called with the expected id and the result of each probe. Set it before the first probe.
-	Heard func(id string, result Probed)
+	// OnProbe is called with the expected id and the result of each probe. Set it before the first probe.
+	OnProbe func(id string, result ProbeResult)
 	// Identity belongs to the calling node, and is nil if no node is running. Set it before the
 	// first call.
 	Identity *identity.Identity
@@ -53,8 +53,8 @@ type Pool struct {
 // Peer is an address to dial, and the id of the node expected there, if known.
 type Peer struct{ Address, ID string }
 
-// Anybody returns a peer that accepts any node at the address.
-func Anybody(address string) Peer { return Peer{Address: address} }
+// AnyNodeAt returns a peer that accepts any node at the address.
+func AnyNodeAt(address string) Peer { return Peer{Address: address} }
 
 // New returns a Pool without connections. locate says whom to dial for an address, and steady reads
 // the steady clock.
@@ -62,10 +62,12 @@ func New(certificates *transport.Certificates, refusals *Refusals, locate func(s
 	return &Pool{certificates: certificates, refusals: refusals, locate: locate, steady: steady, conns: map[Peer]*grpc.ClientConn{}}
 }
 
-// At returns a client for the node that is expected at an address.
-func (p *Pool) At(address string) (clusterpb.NodeClient, error) { return p.to(p.locate(address)) }
+// ClientAt returns a client for the node that is expected at an address.
+func (p *Pool) ClientAt(address string) (clusterpb.NodeClient, error) {
+	return p.clientFor(p.locate(address))
+}
 
-func (p *Pool) to(key Peer) (clusterpb.NodeClient, error) {
+func (p *Pool) clientFor(key Peer) (clusterpb.NodeClient, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	conn := p.conns[key]
@@ -77,10 +79,10 @@ func (p *Pool) to(key Peer) (clusterpb.NodeClient, error) {
 				MinConnectTimeout: 2 * time.Second,
 			}),
 			grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 2 * time.Second}),
-			grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(MaxFrame), grpc.MaxCallSendMsgSize(MaxFrame)),
+			grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(MaxMessageBytes), grpc.MaxCallSendMsgSize(MaxMessageBytes)),
 		}
 		if p.Identity != nil {
-			options = append(options, grpc.WithUnaryInterceptor(p.nameCluster))
+			options = append(options, grpc.WithUnaryInterceptor(p.addClusterHeader))
 		}
 		if p.Dial != nil {
 			options = append(options, grpc.WithContextDialer(p.Dial))
@@ -94,8 +96,8 @@ func (p *Pool) to(key Peer) (clusterpb.NodeClient, error) {
 	return clusterpb.NewNodeClient(conn), nil
 }
 
-// nameCluster adds ClusterHeader to a call.
-func (p *Pool) nameCluster(
+// addClusterHeader adds ClusterHeader to a call.
+func (p *Pool) addClusterHeader(
 	ctx context.Context,
 	method string,
 	request, reply any,
@@ -107,18 +109,18 @@ func (p *Pool) nameCluster(
 	return invoke(metadata.AppendToOutgoingContext(ctx, ClusterHeader, cluster), method, request, reply, conn, options...)
 }
 
-// Keep closes all connections except those to members.
-func (p *Pool) Keep(members map[Peer]bool) error {
+// KeepOnly closes all connections except those to members.
+func (p *Pool) KeepOnly(members map[Peer]bool) error {
 	var errs []error
-	for _, conn := range p.drop(members) {
+	for _, conn := range p.removeAllExcept(members) {
 		// Close can block for seconds on a broken link, so it runs outside the lock.
 		errs = append(errs, conn.Close())
 	}
 	return errors.Join(errs...)
 }
 
-// drop removes and returns all connections except those to members.
-func (p *Pool) drop(members map[Peer]bool) (dropped []*grpc.ClientConn) {
+// removeAllExcept removes and returns all connections except those to members.
+func (p *Pool) removeAllExcept(members map[Peer]bool) (dropped []*grpc.ClientConn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for key, conn := range p.conns {
@@ -131,18 +133,18 @@ func (p *Pool) drop(members map[Peer]bool) (dropped []*grpc.ClientConn) {
 }
 
 // Close closes all connections.
-func (p *Pool) Close() error { return p.Keep(nil) }
+func (p *Pool) Close() error { return p.KeepOnly(nil) }
 
 // Probe probes all addresses in parallel, and returns the replies that arrive in time.
-func (p *Pool) Probe(ctx context.Context, addresses []string, request *clusterpb.ProbeRequest) map[string]Probed {
+func (p *Pool) Probe(ctx context.Context, addresses []string, request *clusterpb.ProbeRequest) map[string]ProbeResult {
 	return p.ProbeBy(ctx, p.locate, addresses, request)
 }
 
 // ProbeBy is like Probe, but locate says whom to dial for each address.
 func (p *Pool) ProbeBy(
 	ctx context.Context, locate func(string) Peer, addresses []string, request *clusterpb.ProbeRequest,
-) map[string]Probed {
-	results := make(chan Probed, len(addresses))
+) map[string]ProbeResult {
+	results := make(chan ProbeResult, len(addresses))
 	for _, address := range addresses {
 		go func() {
 			r := p.ProbeOne(ctx, locate(address), request)
@@ -150,7 +152,7 @@ func (p *Pool) ProbeBy(
 			results <- r
 		}()
 	}
-	answers := make(map[string]Probed, len(addresses))
+	answers := make(map[string]ProbeResult, len(addresses))
 	for range addresses {
 		if r := <-results; r.Err == nil {
 			answers[r.Address] = r
@@ -159,59 +161,59 @@ func (p *Pool) ProbeBy(
 	return answers
 }
 
-// Probed is the reply or error from one probe, with its timing.
-type Probed struct {
+// ProbeResult is the reply or error from one probe, with its timing.
+type ProbeResult struct {
 	// Address is the requested address. Dialled is the one actually used, after any override.
 	Address, Dialled string
 	Reply            *clusterpb.ProbeReply
 	Err              error
-	// Asked and Replied are readings of the steady clock.
-	Asked, Replied time.Time
+	// SentAt and Replied are readings of the steady clock.
+	SentAt, RepliedAt time.Time
 }
 
 // ProbeOne probes one peer. A reply that doesn't match the peer's certificate counts as an error.
-func (p *Pool) ProbeOne(ctx context.Context, to Peer, request *clusterpb.ProbeRequest) Probed {
-	result := Probed{Address: to.Address, Dialled: to.Address, Asked: p.steady()}
-	client, err := p.to(to)
+func (p *Pool) ProbeOne(ctx context.Context, peer Peer, request *clusterpb.ProbeRequest) ProbeResult {
+	result := ProbeResult{Address: peer.Address, Dialled: peer.Address, SentAt: p.steady()}
+	client, err := p.clientFor(peer)
 	if err != nil {
 		result.Err = err
 		return result
 	}
-	var other grpcpeer.Peer
-	result.Reply, result.Err = client.Probe(ctx, request, grpc.Peer(&other))
-	result.Replied = p.steady()
+	var remote grpcpeer.Peer
+	result.Reply, result.Err = client.Probe(ctx, request, grpc.Peer(&remote))
+	result.RepliedAt = p.steady()
 	if result.Err == nil {
-		result.Err = transport.CheckPeer(&other, result.Reply.Node, result.Reply.Site)
+		result.Err = transport.CheckPeer(&remote, result.Reply.Node, result.Reply.Site)
 		if result.Err != nil {
-			p.refusals.AddOutgoing(to.Address, result.Err)
+			p.refusals.AddOutgoing(peer.Address, result.Err)
 		}
 	}
-	if p.Heard != nil {
-		p.Heard(to.ID, result)
+	if p.OnProbe != nil {
+		p.OnProbe(peer.ID, result)
 	}
 	return result
 }
 
-// Difference returns how far the other node's clock is ahead, assuming that it was read halfway
+// ClockOffset returns how far the other node's clock is ahead, assuming that it was read halfway
 // through the call.
-func (a Probed) Difference(own clock.Source) time.Duration {
+func (r ProbeResult) ClockOffset(own clock.Source) time.Duration {
 	wall, steady := own.Now()
-	mine := wall.Add(-steady.Sub(a.Asked)).Add(a.Replied.Sub(a.Asked) / 2)
-	return time.UnixMilli(a.Reply.WallMs).Sub(mine)
+	ownTime := wall.Add(-steady.Sub(r.SentAt)).Add(r.RepliedAt.Sub(r.SentAt) / 2)
+	return time.UnixMilli(r.Reply.WallMs).Sub(ownTime)
 }
 
 // ProbeTimeout limits how long a probe of the members may take.
 const ProbeTimeout = 500 * time.Millisecond
 
-// Call makes one call to the leader. The error is OutcomeUnknown if the leader doesn't answer.
-func Call(ctx context.Context, p *Pool, leader Peer,
-	there func(context.Context, clusterpb.NodeClient) (*clusterpb.Fault, error),
+// CallLeader makes one call to the leader. The error is OutcomeUnknown if the leader doesn't answer.
+func CallLeader(ctx context.Context, p *Pool, leader Peer,
+	call func(context.Context, clusterpb.NodeClient) (*clusterpb.Fault, error),
 ) *failure.Error {
-	client, err := p.to(leader)
+	client, err := p.clientFor(leader)
 	if err != nil {
 		return failure.Errorf(failure.NotLeader, "The leader can't be reached: %v.", err)
 	}
-	fault, err := there(ctx, client)
+	fault, err := call(ctx, client)
 	if status.Code(err) == codes.Unimplemented {
 		return failure.Errorf(failure.Unsupported, "The leader runs a version that can't do this yet.")
 	}

@@ -66,7 +66,7 @@ func TestProbesBelieveCertificatesOnly(t *testing.T) {
 	go func() { _ = server.Serve(port.RPC()) }()
 	defer server.Stop()
 	var log bytes.Buffer
-	p := New(load("paris", ""), NewRefusals(hclog.New(&hclog.LoggerOptions{Output: &log, DisableTime: true})), Anybody, time.Now)
+	p := New(load("paris", ""), NewRefusals(hclog.New(&hclog.LoggerOptions{Output: &log, DisableTime: true})), AnyNodeAt, time.Now)
 	defer func() { _ = p.Close() }()
 	address := port.Addr().String()
 	for _, test := range []struct{ node, site, want string }{

@@ -14,13 +14,13 @@ import (
 // second, so each host gets one warning. It gets another if the reason changes or it has stayed
 // away for a minute. Refusals is safe for concurrent use.
 type Refusals struct {
-	log  hclog.Logger
-	News *repeats.Filter
+	log    hclog.Logger
+	Filter *repeats.Filter
 }
 
 // NewRefusals returns a Refusals that writes to log.
 func NewRefusals(log hclog.Logger) *Refusals {
-	return &Refusals{log: log, News: repeats.NewFilter(time.Now)}
+	return &Refusals{log: log, Filter: repeats.NewFilter(time.Now)}
 }
 
 // Add logs a refused incoming connection. Use it as transport.Options.Rejected.
@@ -29,7 +29,7 @@ func (r *Refusals) Add(remote net.Addr, err error) {
 	if address, ok := remote.(*net.TCPAddr); ok {
 		host = address.IP.String()
 	}
-	level := r.News.Level(host, err.Error())
+	level := r.Filter.Level(host, err.Error())
 	if remote != nil && errors.Is(err, net.ErrClosed) {
 		// The node is stopping, so this is not a real refusal.
 		level = hclog.Debug
@@ -40,5 +40,5 @@ func (r *Refusals) Add(remote net.Addr, err error) {
 // AddOutgoing logs an outgoing connection that failed because one end didn't accept the other as a
 // node of its cluster. Use it as a transport.Refused.
 func (r *Refusals) AddOutgoing(address string, err error) {
-	r.log.Log(r.News.Level(address, err.Error()), "can't connect to node", "address", address, "reason", err)
+	r.log.Log(r.Filter.Level(address, err.Error()), "can't connect to node", "address", address, "reason", err)
 }

@@ -15,18 +15,18 @@ type guardedRaft struct {
 	node Node
 }
 
-var errNoNonvoter = errors.New("it is no longer a non-voter of this cluster")
+var errNotNonvoter = errors.New("it is no longer a non-voter of this cluster")
 
 // AddVoter implements autopilot.Raft. It uses the member's current address, and returns when the
 // change is committed.
 func (g guardedRaft) AddVoter(id raft.ServerID, _ raft.ServerAddress, previous uint64, timeout time.Duration) raft.IndexFuture {
 	g.node.Changing.Lock()
 	defer g.node.Changing.Unlock()
-	now := g.GetConfiguration()
-	if err := now.Error(); err != nil {
-		return knownFuture{err}
+	current := g.GetConfiguration()
+	if err := current.Error(); err != nil {
+		return resolvedFuture{err}
 	}
-	for _, m := range now.Configuration().Servers {
+	for _, m := range current.Configuration().Servers {
 		if m.ID == id && m.Suffrage == raft.Nonvoter {
 			change := g.Raft.AddVoter(id, m.Address, previous, timeout)
 			// Wait under the lock, so that nobody removes the node meanwhile. The caller gets any
@@ -37,16 +37,16 @@ func (g guardedRaft) AddVoter(id raft.ServerID, _ raft.ServerAddress, previous u
 			return change
 		}
 	}
-	return knownFuture{errNoNonvoter}
+	return resolvedFuture{errNotNonvoter}
 }
 
 // LeadershipTransferToServer implements autopilot.Raft.
 func (g guardedRaft) LeadershipTransferToServer(id raft.ServerID, address raft.ServerAddress) raft.Future {
-	return knownFuture{g.node.HandOver(id, address)}
+	return resolvedFuture{g.node.HandOver(id, address)}
 }
 
-// knownFuture is a Raft future whose result is already known.
-type knownFuture struct{ err error }
+// resolvedFuture is a Raft future whose result is already known.
+type resolvedFuture struct{ err error }
 
-func (f knownFuture) Error() error { return f.err }
-func (knownFuture) Index() uint64  { return 0 }
+func (f resolvedFuture) Error() error { return f.err }
+func (resolvedFuture) Index() uint64  { return 0 }

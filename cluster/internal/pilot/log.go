@@ -26,7 +26,7 @@ func (l pilotLog) Error(message string, args ...any) {
 	if slices.ContainsFunc(args, func(value any) bool {
 		err, _ := value.(error)
 		// Autopilot doesn't wrap the error, so match its text.
-		return errors.Is(err, context.Canceled) || err != nil && strings.Contains(err.Error(), errNoNonvoter.Error())
+		return errors.Is(err, context.Canceled) || err != nil && strings.Contains(err.Error(), errNotNonvoter.Error())
 	}) {
 		level = hclog.Debug
 	}

@@ -66,10 +66,10 @@ type Pilot struct {
 	autopilot *autopilot.Autopilot
 
 	mu sync.Mutex
-	// begun is when the node became leader, on the steady clock.
-	begun time.Time
-	// heard holds each member's latest reply.
-	heard map[raft.ServerID]Answer
+	// leaderSince is when the node became leader, on the steady clock.
+	leaderSince time.Time
+	// lastReplies holds each member's latest reply.
+	lastReplies map[raft.ServerID]Answer
 }
 
 var _ autopilot.ApplicationIntegration = (*Pilot)(nil)
@@ -88,8 +88,8 @@ func New(n Node) *Pilot {
 // Start discards the replies from earlier terms, and manages the members until Stop.
 func (p *Pilot) Start(ctx context.Context) {
 	p.mu.Lock()
-	p.begun = p.node.Steady()
-	p.heard = map[raft.ServerID]Answer{}
+	p.leaderSince = p.node.Steady()
+	p.lastReplies = map[raft.ServerID]Answer{}
 	p.mu.Unlock()
 	p.autopilot.Start(ctx)
 }
@@ -97,29 +97,29 @@ func (p *Pilot) Start(ctx context.Context) {
 // Stop returns when the pilot has stopped.
 func (p *Pilot) Stop() { <-p.autopilot.Stop() }
 
-func (p *Pilot) note(answers []Answer) {
+func (p *Pilot) recordReplies(answers []Answer) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, a := range answers {
-		p.heard[raft.ServerID(a.Reply.Node)] = a
+		p.lastReplies[raft.ServerID(a.Reply.Node)] = a
 	}
 }
 
-// Said returns a member's latest reply, or nil, and how long the member has been silent.
-func (p *Pilot) Said(id raft.ServerID) (*clusterpb.ProbeReply, time.Duration) {
+// LastReply returns a member's latest reply, or nil, and how long the member has been silent.
+func (p *Pilot) LastReply(id raft.ServerID) (*clusterpb.ProbeReply, time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	a, ok := p.heard[id]
+	a, ok := p.lastReplies[id]
 	if !ok {
-		return nil, p.node.Steady().Sub(p.begun)
+		return nil, p.node.Steady().Sub(p.leaderSince)
 	}
 	return a.Reply, p.node.Steady().Sub(a.At)
 }
 
-func (p *Pilot) leading() time.Duration {
+func (p *Pilot) timeAsLeader() time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.node.Steady().Sub(p.begun)
+	return p.node.Steady().Sub(p.leaderSince)
 }
 
 // AutopilotConfig implements autopilot.ApplicationIntegration.
@@ -140,14 +140,14 @@ func (p *Pilot) NotifyState(*autopilot.State) {}
 // KnownServers implements autopilot.ApplicationIntegration. It returns the members in Raft's
 // configuration.
 func (p *Pilot) KnownServers() map[raft.ServerID]*autopilot.Server {
-	after := p.node.Policy().RemoveDeadAfter
+	removeAfter := p.node.Policy().RemoveDeadAfter
 	known := map[raft.ServerID]*autopilot.Server{}
 	for _, m := range p.node.Members() {
 		self := string(m.ID) == p.node.ID
-		reply, silent := p.Said(m.ID)
+		reply, silence := p.LastReply(m.ID)
 		status := autopilot.NodeAlive
 		kind := autopilot.NodeVoter
-		if after > 0 && silent > after && !self {
+		if removeAfter > 0 && silence > removeAfter && !self {
 			status = autopilot.NodeFailed
 		}
 		if reply.GetNonvoter() && m.Suffrage != raft.Voter {
@@ -171,7 +171,7 @@ func (p *Pilot) FetchServerStats(
 		raft.ServerID(n.ID): {LastTerm: n.Raft.CurrentTerm(), LastIndex: n.Raft.LastIndex()},
 	}
 	answers := n.Probe(ctx)
-	p.note(answers)
+	p.recordReplies(answers)
 	for _, a := range answers {
 		id := raft.ServerID(a.Reply.Node)
 		if _, ok := servers[id]; !ok || a.Reply.ContactMs < 0 {
@@ -189,11 +189,11 @@ func (p *Pilot) FetchServerStats(
 // removal by an operator. It probes the member once more first, because all members look silent to
 // a leader that was suspended.
 func (p *Pilot) RemoveFailedServer(s *autopilot.Server) {
-	_, silent := p.Said(s.ID)
+	_, silence := p.LastReply(s.ID)
 	if p.node.AnswersAs(string(s.Address), string(s.ID)) {
 		return
 	}
-	p.node.Log.Warn("removing an unreachable member", "node", s.ID, "silent", silent.Round(time.Second))
+	p.node.Log.Warn("removing an unreachable member", "node", s.ID, "silent", silence.Round(time.Second))
 	if err := p.node.Remove(string(s.ID)); err != nil {
 		p.node.Log.Warn("failed to remove the unreachable member", "node", s.ID, "reason", err)
 	}

@@ -25,7 +25,7 @@ func TestPromotionOfWhoIsGone(t *testing.T) {
 	}
 	g := guardedRaft{r, Node{Log: hclog.NewNullLogger(), Changing: new(sync.Mutex)}}
 	for _, id := range []raft.ServerID{"quimper", loneID} {
-		if err := g.AddVoter(id, "nowhere", 0, 0).Error(); !errors.Is(err, errNoNonvoter) {
+		if err := g.AddVoter(id, "nowhere", 0, 0).Error(); !errors.Is(err, errNotNonvoter) {
 			t.Errorf("the promotion of %s: %v", id, err)
 		}
 	}
@@ -84,8 +84,8 @@ func TestPreferredSite(t *testing.T) {
 			lyon := &clusterpb.ProbeReply{Site: "lyon", PreferredSites: c.order}
 			p := promoter{
 				pilot: &Pilot{
-					node: n, begun: c.led,
-					heard: map[raft.ServerID]Answer{"paris": {Reply: paris}, "lyon": {Reply: lyon}},
+					node: n, leaderSince: c.led,
+					lastReplies: map[raft.ServerID]Answer{"paris": {Reply: paris}, "lyon": {Reply: lyon}},
 				},
 			}
 			server := func(id raft.ServerID, healthy bool, since time.Time, state autopilot.RaftState) *autopilot.ServerState {
@@ -94,7 +94,7 @@ func TestPreferredSite(t *testing.T) {
 					Health: autopilot.ServerHealth{Healthy: healthy, StableSince: since},
 				}
 			}
-			got := p.better(&autopilot.State{Servers: map[raft.ServerID]*autopilot.ServerState{
+			got := p.preferredLeader(&autopilot.State{Servers: map[raft.ServerID]*autopilot.ServerState{
 				"bordeaux": server("bordeaux", true, long, autopilot.RaftLeader),
 				"lyon":     server("lyon", false, long, autopilot.RaftVoter),
 				"paris":    server("paris", c.healthy, c.since, c.state),

@@ -31,35 +31,35 @@ func (*promoter) GetNodeTypes(_ *autopilot.Config, s *autopilot.State) map[raft.
 func (p *promoter) CalculatePromotionsAndDemotions(c *autopilot.Config, s *autopilot.State) autopilot.RaftChanges {
 	changes := p.StablePromoter.CalculatePromotionsAndDemotions(c, s)
 	changes.Promotions = slices.DeleteFunc(changes.Promotions, func(id raft.ServerID) bool {
-		reply, _ := p.pilot.Said(id)
+		reply, _ := p.pilot.LastReply(id)
 		return reply == nil || reply.Nonvoter || reply.Cluster == ""
 	})
-	changes.Leader = p.better(s)
+	changes.Leader = p.preferredLeader(s)
 	return changes
 }
 
-// better returns the voter that should lead instead of this node, or "". The voter must have been
+// preferredLeader returns the voter that should lead instead of this node, or "". The voter must have been
 // healthy for PreferredAfter, have a correct clock (D3), and prefer the same sites. This keeps
 // leadership from bouncing, even between nodes with different configurations.
-func (p *promoter) better(s *autopilot.State) raft.ServerID {
+func (p *promoter) preferredLeader(s *autopilot.State) raft.ServerID {
 	n := p.pilot.node
 	policy := p.pilot.node.Policy()
 	order := policy.PreferredSites
-	if len(order) == 0 || p.pilot.leading() < policy.PreferredAfter {
+	if len(order) == 0 || p.pilot.timeAsLeader() < policy.PreferredAfter {
 		return ""
 	}
-	best := preference(order, n.Site)
+	bestRank := siteRank(order, n.Site)
 	found := raft.ServerID("")
 	now := time.Now()
 	for _, id := range slices.SortedFunc(maps.Keys(s.Servers), cmp.Compare[raft.ServerID]) {
 		server := s.Servers[id]
-		reply, _ := p.pilot.Said(id)
+		reply, _ := p.pilot.LastReply(id)
 		if server.State != autopilot.RaftVoter || !server.Health.IsStable(now, policy.PreferredAfter) || reply == nil {
 			continue
 		}
-		at := preference(order, reply.Site)
-		if at < best && slices.Equal(reply.PreferredSites, order) && n.ClockAgrees(string(id)) {
-			best = at
+		rank := siteRank(order, reply.Site)
+		if rank < bestRank && slices.Equal(reply.PreferredSites, order) && n.ClockAgrees(string(id)) {
+			bestRank = rank
 			found = id
 		}
 	}
@@ -71,26 +71,26 @@ func (p *promoter) better(s *autopilot.State) raft.ServerID {
 func (p *Pilot) Successor() (best raft.Server, found bool) {
 	n := p.node
 	order := n.Policy().PreferredSites
-	var place int
-	var last uint64
+	var bestRank int
+	var bestIndex uint64
 	for _, m := range n.Members() {
-		reply, silent := p.Said(m.ID)
-		if m.Suffrage != raft.Voter || string(m.ID) == n.ID || reply == nil || silent > 3*autopilotEvery || !n.ClockAgrees(string(m.ID)) {
+		reply, silence := p.LastReply(m.ID)
+		if m.Suffrage != raft.Voter || string(m.ID) == n.ID || reply == nil || silence > 3*autopilotEvery || !n.ClockAgrees(string(m.ID)) {
 			continue
 		}
-		at := preference(order, reply.Site)
-		if !found || at < place || at == place && reply.LastIndex > last {
+		rank := siteRank(order, reply.Site)
+		if !found || rank < bestRank || rank == bestRank && reply.LastIndex > bestIndex {
 			best = m
-			place = at
-			last = reply.LastIndex
+			bestRank = rank
+			bestIndex = reply.LastIndex
 			found = true
 		}
 	}
 	return best, found
 }
 
-// preference returns a site's rank in order. Lower is better, and unlisted sites come last.
-func preference(order []string, site string) int {
+// siteRank returns a site's rank in order. Lower is better, and unlisted sites come last.
+func siteRank(order []string, site string) int {
 	for i, s := range order {
 		if s == site {
 			return i

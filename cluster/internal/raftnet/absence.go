@@ -12,8 +12,8 @@ import (
 // absenceEvery is how often a held message checks whether its follower still needs it.
 const absenceEvery = time.Second
 
-// errAway is returned for a message that was held for an absent follower and not sent.
-var errAway = errors.New("the follower was unreachable")
+// errFollowerAbsent is returned for a message that was held for an absent follower and not sent.
+var errFollowerAbsent = errors.New("the follower was unreachable")
 
 // absences tracks unreachable followers, from a failed message until the next successful heartbeat.
 // It is safe for concurrent use.
@@ -23,8 +23,8 @@ var errAway = errors.New("the follower was unreachable")
 // heartbeats are sent to an absent follower, at most half a heartbeat timeout apart. The next
 // message waits until one of them gets through.
 type absences struct {
-	mu sync.Mutex
-	of map[raft.ServerAddress]absence
+	mu         sync.Mutex
+	byFollower map[raft.ServerAddress]absence
 }
 
 // absence is one follower's absence during a term. back is closed when it ends.
@@ -37,12 +37,12 @@ type absence struct {
 func (a *absences) begin(follower raft.ServerAddress, term uint64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.of == nil {
-		a.of = map[raft.ServerAddress]absence{}
+	if a.byFollower == nil {
+		a.byFollower = map[raft.ServerAddress]absence{}
 	}
-	if a.of[follower].term != term {
+	if a.byFollower[follower].term != term {
 		a.endLocked(follower)
-		a.of[follower] = absence{term, make(chan struct{})}
+		a.byFollower[follower] = absence{term, make(chan struct{})}
 	}
 }
 
@@ -54,26 +54,26 @@ func (a *absences) end(follower raft.ServerAddress) {
 }
 
 func (a *absences) endLocked(follower raft.ServerAddress) {
-	if absent, is := a.of[follower]; is {
+	if absent, found := a.byFollower[follower]; found {
 		close(absent.back)
-		delete(a.of, follower)
+		delete(a.byFollower, follower)
 	}
 }
 
-// since returns a channel that is closed when the follower is back, or nil if it is not absent in
+// returnSignal returns a channel that is closed when the follower is back, or nil if it is not absent in
 // this term.
-func (a *absences) since(follower raft.ServerAddress, term uint64) <-chan struct{} {
+func (a *absences) returnSignal(follower raft.ServerAddress, term uint64) <-chan struct{} {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if absent, is := a.of[follower]; is && absent.term == term {
+	if absent, found := a.byFollower[follower]; found && absent.term == term {
 		return absent.back
 	}
 	return nil
 }
 
-// replicates reports whether this node still leads the term, and still has the follower at that
+// isReplicatingTo reports whether this node still leads the term, and still has the follower at that
 // address.
-func (t Transport) replicates(id raft.ServerID, address raft.ServerAddress, term uint64) bool {
+func (t Transport) isReplicatingTo(id raft.ServerID, address raft.ServerAddress, term uint64) bool {
 	if r := t.running.Load(); r == nil || r.State() != raft.Leader || r.CurrentTerm() != term {
 		return false
 	}

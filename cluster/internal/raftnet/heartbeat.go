@@ -11,12 +11,12 @@ import (
 // the term and role on the connection's goroutine while Raft's main loop may be voting or leading.
 // The term can then go back, and an acknowledged write can be lost (hashicorp/raft #695).
 func (t Transport) SetHeartbeatHandler(func(raft.RPC)) {
-	t.NetworkTransport.SetHeartbeatHandler(t.heartbeat)
+	t.NetworkTransport.SetHeartbeatHandler(t.handleHeartbeat)
 }
 
-// heartbeat passes a heartbeat to Raft's main loop. It answers a heartbeat for the current term at
+// handleHeartbeat passes a heartbeat to Raft's main loop. It answers a heartbeat for the current term at
 // once, as Raft would, so that a follower with a slow disk doesn't cost the leader its majority.
-func (t Transport) heartbeat(message raft.RPC) {
+func (t Transport) handleHeartbeat(message raft.RPC) {
 	defer gometrics.MeasureSince([]string{"raft", "rpc", "processHeartbeat"}, time.Now())
 	args, ok := message.Command.(*raft.AppendEntriesRequest)
 	if !ok || args.Term != t.currentTerm() {

@@ -50,7 +50,7 @@ func (s stalling) SetUint64(key []byte, value uint64) error {
 func loneVoter(t *testing.T, disk stalling, other raft.Server) (*raft.Raft, *raft.NetworkTransport) {
 	t.Helper()
 	wire := raft.NewNetworkTransportWithLogger(loop{make(chan net.Conn)}, 0, time.Minute, hclog.NewNullLogger())
-	trans := wrap(wire, Options{Logs: disk, To: plainAddress})
+	trans := wrap(wire, Options{Logs: disk, DialAddress: plainAddress})
 	snapshots := raft.NewInmemSnapshotStore()
 	c := raft.DefaultConfig()
 	c.LocalID, c.Logger, c.HeartbeatTimeout, c.ElectionTimeout = "voter", hclog.NewNullLogger(), time.Hour, time.Hour

@@ -20,15 +20,15 @@ import (
 // messages pass unchanged. It is safe for concurrent use.
 type peerLog struct {
 	hclog.Logger
-	// news detects repeats, per message and peer.
-	news *repeats.Filter
+	// filter detects repeats, per message and peer.
+	filter *repeats.Filter
 }
 
 // NewLogger returns the logger to give to Raft. It reports a recurring failure only once.
 func NewLogger(log hclog.Logger) hclog.Logger { return newPeerLog(newRoundLog(log)) }
 
 func newPeerLog(log hclog.Logger) *peerLog {
-	return &peerLog{Logger: log, news: repeats.NewFilter(time.Now)}
+	return &peerLog{Logger: log, filter: repeats.NewFilter(time.Now)}
 }
 
 // Error implements hclog.Logger.
@@ -43,18 +43,18 @@ func (l *peerLog) Error(message string, args ...any) {
 		l.Info(message, args...)
 	case message == "failed to decode incoming command", message == "failed to flush response":
 		// The other end has disconnected.
-		l.Log(l.news.Level(message, reason), message, args...)
+		l.Log(l.filter.Level(message, reason), message, args...)
 	case peer == "" || reason == "":
 		l.Logger.Error(message, args...)
-	case refusedFor(args), reason == errAway.Error():
+	case isCertificateError(args), reason == errFollowerAbsent.Error():
 		l.Debug(message, args...)
 	default:
-		l.Log(l.news.Level(message+" "+peer, reason), message, args...)
+		l.Log(l.filter.Level(message+" "+peer, reason), message, args...)
 	}
 }
 
-// refusedFor reports whether a log line is about a certificate that either end rejected.
-func refusedFor(args []any) bool {
+// isCertificateError reports whether a log line is about a certificate that either end rejected.
+func isCertificateError(args []any) bool {
 	return slices.ContainsFunc(args, func(value any) bool {
 		err, _ := value.(error)
 		var certificate *transport.CertificateError

@@ -25,7 +25,7 @@ func TestPeerLog(t *testing.T) {
 	var out bytes.Buffer
 	now := time.Now()
 	l := newPeerLog(hclog.New(&hclog.LoggerOptions{Level: hclog.Info, Output: &out, DisableTime: true}))
-	l.news = repeats.NewFilter(func() time.Time { return now })
+	l.filter = repeats.NewFilter(func() time.Time { return now })
 	for _, c := range []struct {
 		name    string
 		message string

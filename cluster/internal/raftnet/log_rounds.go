@@ -10,15 +10,15 @@ import (
 	"github.com/licet/licet/cluster/internal/repeats"
 )
 
-// rounds lists the messages that Raft logs for each election round and each check of a peer. A node
+// electionMessages lists the messages that Raft logs for each election round and each check of a peer. A node
 // without a majority logs them about twice a second.
-var rounds = []string{
+var electionMessages = []string{
 	"Election timeout reached, restarting election", "entering candidate state", "pre-vote campaign failed, waiting for election timeout",
 	"pre-vote received from unknown sender", "failed to contact",
 }
 
-// repeated lists the messages that Raft logs for each connection to a follower.
-var repeated = []string{"pipelining replication", "aborting pipeline replication"}
+// pipelineMessages lists the messages that Raft logs for each connection to a follower.
+var pipelineMessages = []string{"pipelining replication", "aborting pipeline replication"}
 
 // roundLog logs the first of each message in rounds normally, and repeats at debug level. The node
 // itself reports a missing leader or an unreachable member. It is safe for concurrent use.
@@ -31,7 +31,7 @@ type roundLog struct {
 }
 
 func newRoundLog(log hclog.Logger) *roundLog {
-	return &roundLog{Logger: log, now: time.Now, lastSeen: make(map[string]time.Time, len(rounds))}
+	return &roundLog{Logger: log, now: time.Now, lastSeen: make(map[string]time.Time, len(electionMessages))}
 }
 
 // Warn implements hclog.Logger.
@@ -47,10 +47,10 @@ func (l *roundLog) Info(message string, args ...any) {
 // level lowers a message to debug level if it is in repeated, or is in rounds and was seen within
 // repeats.Window.
 func (l *roundLog) level(level hclog.Level, message string) hclog.Level {
-	if slices.Contains(repeated, message) {
+	if slices.Contains(pipelineMessages, message) {
 		return hclog.Debug
 	}
-	if !slices.Contains(rounds, message) {
+	if !slices.Contains(electionMessages, message) {
 		return level
 	}
 	l.mu.Lock()

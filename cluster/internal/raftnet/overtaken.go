@@ -29,9 +29,9 @@ func (t Transport) skipApplied(args *raft.AppendEntriesRequest) {
 	args.PrevLogEntry, args.PrevLogTerm = 0, 0
 }
 
-// answerApplied acknowledges a snapshot with nothing new without installing it, and reports whether
+// skipAppliedSnapshot acknowledges a snapshot with nothing new without installing it, and reports whether
 // it did. Raft would go back to that snapshot, and panic if the entries after it have been erased.
-func (t Transport) answerApplied(message raft.RPC, args *raft.InstallSnapshotRequest) bool {
+func (t Transport) skipAppliedSnapshot(message raft.RPC, args *raft.InstallSnapshotRequest) bool {
 	if args.Term != t.currentTerm() || args.LastLogIndex > t.appliedByRaft() {
 		return false
 	}

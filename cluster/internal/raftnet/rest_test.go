@@ -21,32 +21,32 @@ func TestRest(t *testing.T) {
 	}{
 		"a quiet second":         {20, func(Transport) {}, time.Second, true},
 		"a late heartbeat":       {3, func(Transport) {}, 3*beat + 100*time.Millisecond, true},
-		"a heartbeat that fails": {3, func(to Transport) { to.lull.beat("lyon", false); to.lull.beat("lyon", true) }, 3 * beat, true},
-		"another's that fails":   {3, func(to Transport) { to.lull.beat("paris", false) }, 3*beat + 100*time.Millisecond, true},
+		"a heartbeat that fails": {3, func(to Transport) { to.idle.recordHeartbeat("lyon", false); to.idle.recordHeartbeat("lyon", true) }, 3 * beat, true},
+		"another's that fails":   {3, func(to Transport) { to.idle.recordHeartbeat("paris", false) }, 3*beat + 100*time.Millisecond, true},
 		"an entry":               {3, store, 3 * beat, false},
-		"a transfer":             {3, func(to Transport) { to.StayAwake() }, 3 * beat, false},
+		"a transfer":             {3, func(to Transport) { to.PreventPauses() }, 3 * beat, false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			to := Transport{
 				options: Options{Logs: raft.NewInmemStore()},
-				lull:    &lull{late: 100 * time.Millisecond, last: 7, sleepers: map[*sleeper]raft.ServerID{}},
+				idle:    &idleState{heartbeatDeadline: 100 * time.Millisecond, lastIndex: 7, pauses: map[*pause]raft.ServerID{}},
 			}
 			done := make(chan struct{})
 			go func() {
 				defer close(done)
 				for range x.beats {
 					<-time.After(beat)
-					to.lull.beat("lyon", true)
+					to.idle.recordHeartbeat("lyon", true)
 				}
 				x.then(to)
 			}()
 			began := time.Now()
-			if due := to.lull.rest("lyon", 7); due != x.due || time.Since(began) != x.lasts {
+			if due := to.idle.pauseWhileIdle("lyon", 7); due != x.due || time.Since(began) != x.lasts {
 				t.Errorf("%s: the rest took %s, and a notice is due: %v", name, time.Since(began), due)
 			}
 			<-done
 			began = time.Now()
-			to.lull.rest("lyon", 7)
+			to.idle.pauseWhileIdle("lyon", 7)
 			if time.Since(began) > 0 != x.due {
 				t.Errorf("%s: the next rest took %s", name, time.Since(began))
 			}

@@ -17,10 +17,10 @@ const Timeout = 2 * time.Second
 // a long heartbeat timeout use a longer one.
 const CommitTimeout = 10 * time.Millisecond
 
-// appendsUnderway is how many messages a leader may have in flight to one follower. While there are
+// maxAppendsInFlight is how many messages a leader may have in flight to one follower. While there are
 // writes, Raft sends the commit index every 10 to 20 ms, and an entry must not wait for the
 // answers: with a round trip of 200 ms, 20 are in flight.
-const appendsUnderway = 32
+const maxAppendsInFlight = 32
 
 // messageBytes roughly bounds the entries of one message. Raft would send 64 at a time, of up to a
 // megabyte each. A message must arrive within Timeout, which this size does at 5 Mbit/s.
@@ -42,7 +42,7 @@ type Transport struct {
 	// running is nil until Attach.
 	running  *atomic.Pointer[raft.Raft]
 	absences *absences
-	lull     *lull
+	idle     *idleState
 	// received passes incoming messages to Raft. lastAppend describes the latest append.
 	received   chan raft.RPC
 	lastAppend *atomic.Pointer[Append]
@@ -61,17 +61,17 @@ type Options struct {
 	Stopped <-chan struct{}
 	// Logs is Raft's log.
 	Logs raft.LogStore
-	// To returns the address to dial for a member. Raft pools connections by address, so the
+	// DialAddress returns the address to dial for a member. Raft pools connections by address, so the
 	// address must include the member's id. Otherwise a node that gave its address to another would
 	// keep answering for it, and count twice.
-	To func(id raft.ServerID, address raft.ServerAddress) raft.ServerAddress
+	DialAddress func(id raft.ServerID, address raft.ServerAddress) raft.ServerAddress
 }
 
 // New returns a Transport over a stream layer. Call Attach once Raft runs on it.
 func New(stream raft.StreamLayer, log hclog.Logger, o Options) Transport {
 	return wrap(raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream: stream, MaxPool: 3, Timeout: Timeout, Logger: log, MsgpackUseNewTimeFormat: true,
-		MaxRPCsInFlight: appendsUnderway,
+		MaxRPCsInFlight: maxAppendsInFlight,
 	}), o)
 }
 
@@ -79,7 +79,7 @@ func wrap(network *raft.NetworkTransport, o Options) Transport {
 	t := Transport{
 		NetworkTransport: network, options: o, running: new(atomic.Pointer[raft.Raft]), absences: new(absences),
 		received: make(chan raft.RPC), lastAppend: new(atomic.Pointer[Append]), heartbeats: make(chan raft.RPC, 1),
-		lull: &lull{late: 2 * o.Repeat, stopped: o.Stopped, sleepers: map[*sleeper]raft.ServerID{}},
+		idle: &idleState{heartbeatDeadline: 2 * o.Repeat, stopped: o.Stopped, pauses: map[*pause]raft.ServerID{}},
 	}
 	t.ctx, t.cancel = context.WithCancel(context.Background())
 	go t.receive()
@@ -128,13 +128,13 @@ func (t Transport) receive() {
 				})
 				t.skipApplied(args)
 			case *raft.InstallSnapshotRequest:
-				if t.answerApplied(message, args) {
+				if t.skipAppliedSnapshot(message, args) {
 					continue
 				}
 			case *raft.RequestVoteRequest:
-				args.ID = t.candidate(args.ID)
+				args.ID = t.candidateID(args.ID)
 			case *raft.RequestPreVoteRequest:
-				args.ID = t.candidate(args.ID)
+				args.ID = t.candidateID(args.ID)
 			}
 			t.deliver(message)
 		case message := <-t.heartbeats:
@@ -166,19 +166,21 @@ func (t Transport) Close() error {
 func (t Transport) AppendEntries(
 	id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse,
 ) error {
-	send := func() error { return t.NetworkTransport.AppendEntries(id, t.options.To(id, target), args, resp) }
+	send := func() error {
+		return t.NetworkTransport.AppendEntries(id, t.options.DialAddress(id, target), args, resp)
+	}
 	if args.PrevLogEntry == 0 && args.LeaderCommitIndex == 0 && len(args.Entries) == 0 {
 		// This is a heartbeat. Raft sends them for as long as replication rests, also after its term.
-		t.lull.beat(id, t.replicates(id, target, args.Term))
+		t.idle.recordHeartbeat(id, t.isReplicatingTo(id, target, args.Term))
 		err := send()
 		if err == nil {
-			t.absences.end(t.options.To(id, target))
+			t.absences.end(t.options.DialAddress(id, target))
 		} else {
-			t.lull.beat(id, false)
+			t.idle.recordHeartbeat(id, false)
 		}
 		return err
 	}
-	fit(args)
+	trimToSizeLimit(args)
 	return t.replicate(id, target, args.Term, send)
 }
 
@@ -186,21 +188,21 @@ func (t Transport) AppendEntries(
 func (t Transport) RequestVote(
 	id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse,
 ) error {
-	return t.NetworkTransport.RequestVote(id, t.options.To(id, target), args, resp)
+	return t.NetworkTransport.RequestVote(id, t.options.DialAddress(id, target), args, resp)
 }
 
 // RequestPreVote implements raft.WithPreVote.
 func (t Transport) RequestPreVote(
 	id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse,
 ) error {
-	return t.NetworkTransport.RequestPreVote(id, t.options.To(id, target), args, resp)
+	return t.NetworkTransport.RequestPreVote(id, t.options.DialAddress(id, target), args, resp)
 }
 
 // TimeoutNow implements raft.Transport.
 func (t Transport) TimeoutNow(
 	id raft.ServerID, target raft.ServerAddress, args *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse,
 ) error {
-	return t.NetworkTransport.TimeoutNow(id, t.options.To(id, target), args, resp)
+	return t.NetworkTransport.TimeoutNow(id, t.options.DialAddress(id, target), args, resp)
 }
 
 // InstallSnapshot implements raft.Transport.
@@ -212,51 +214,51 @@ func (t Transport) InstallSnapshot(
 	data io.Reader,
 ) error {
 	return t.replicate(id, target, args.Term, func() error {
-		return t.NetworkTransport.InstallSnapshot(id, t.options.To(id, target), args, resp, data)
+		return t.NetworkTransport.InstallSnapshot(id, t.options.DialAddress(id, target), args, resp, data)
 	})
 }
 
 // replicate sends a message, and marks the follower as absent if that fails. If the follower is
-// already absent, it waits for its return and then returns errAway, so that Raft retries with
+// already absent, it waits for its return and then returns errFollowerAbsent, so that Raft retries with
 // current data.
 func (t Transport) replicate(id raft.ServerID, target raft.ServerAddress, term uint64, send func() error) error {
-	if back := t.absences.since(t.options.To(id, target), term); back != nil {
-		t.await(back, id, target, term)
-		return errAway
+	if back := t.absences.returnSignal(t.options.DialAddress(id, target), term); back != nil {
+		t.awaitReturn(back, id, target, term)
+		return errFollowerAbsent
 	}
 	err := send()
 	if err != nil {
-		t.absences.begin(t.options.To(id, target), term)
+		t.absences.begin(t.options.DialAddress(id, target), term)
 	}
 	return err
 }
 
-// await returns when the follower is back, or when this node no longer replicates to it.
-func (t Transport) await(back <-chan struct{}, id raft.ServerID, target raft.ServerAddress, term uint64) {
-	look := time.NewTicker(absenceEvery)
-	defer look.Stop()
+// awaitReturn returns when the follower is back, or when this node no longer replicates to it.
+func (t Transport) awaitReturn(back <-chan struct{}, id raft.ServerID, target raft.ServerAddress, term uint64) {
+	ticker := time.NewTicker(absenceEvery)
+	defer ticker.Stop()
 	for {
 		select {
 		case <-back:
 			return
 		case <-t.options.Stopped:
 			return
-		case <-look.C:
-			if !t.replicates(id, target, term) {
-				t.absences.end(t.options.To(id, target))
+		case <-ticker.C:
+			if !t.isReplicatingTo(id, target, term) {
+				t.absences.end(t.options.DialAddress(id, target))
 				return
 			}
 		}
 	}
 }
 
-// fit drops the entries of a message that exceed messageBytes. Raft continues after the last one
+// trimToSizeLimit drops the entries of a message that exceed messageBytes. Raft continues after the last one
 // that was sent.
-func fit(args *raft.AppendEntriesRequest) {
-	sum := 0
+func trimToSizeLimit(args *raft.AppendEntriesRequest) {
+	size := 0
 	for i, e := range args.Entries {
-		sum += len(e.Data)
-		if sum > messageBytes && i > 0 {
+		size += len(e.Data)
+		if size > messageBytes && i > 0 {
 			clear(args.Entries[i:]) // frees them while the message waits for its follower
 			args.Entries = args.Entries[:i]
 			return
@@ -266,42 +268,42 @@ func fit(args *raft.AppendEntriesRequest) {
 
 // AppendEntriesPipeline implements raft.Transport.
 func (t Transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAddress) (raft.AppendPipeline, error) {
-	p, err := t.NetworkTransport.AppendEntriesPipeline(id, t.options.To(id, target))
+	p, err := t.NetworkTransport.AppendEntriesPipeline(id, t.options.DialAddress(id, target))
 	if err != nil {
 		return nil, err
 	}
-	return &pipeline{AppendPipeline: p, repeat: t.options.Repeat, rest: func(index uint64) bool { return t.lull.rest(id, index) }}, nil
+	return &pipeline{AppendPipeline: p, repeat: t.options.Repeat, pauseWhileIdle: func(index uint64) bool { return t.idle.pauseWhileIdle(id, index) }}, nil
 }
 
-// notice is the content of an append without entries: the end of the follower's log, and the commit
+// commitUpdate is the content of an append without entries: the end of the follower's log, and the commit
 // index.
-type notice struct{ term, previous, previousTerm, committed uint64 }
+type commitUpdate struct{ term, previous, previousTerm, committed uint64 }
 
 // pipeline closes itself when it has been full for Timeout; Raft then continues without a pipeline.
 // Raft calls it from one goroutine.
 type pipeline struct {
 	raft.AppendPipeline
 	repeat time.Duration
-	// rest is lull.rest for this follower.
-	rest func(index uint64) bool
+	// pauseWhileIdle is lull.rest for this follower.
+	pauseWhileIdle func(index uint64) bool
 	// lastSent is the last notice, and at is when it was sent. asked is when Raft last tried to send
 	// anything.
-	lastSent  notice
-	at, asked time.Time
+	lastSent            commitUpdate
+	sentAt, attemptedAt time.Time
 }
 
 // AppendEntries implements raft.AppendPipeline. It returns no future for a notice that it skips;
 // Raft ignores the result.
 func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
 	if p.canSkip(args) {
-		if args.LeaderCommitIndex != args.PrevLogEntry || !p.rest(args.PrevLogEntry) {
+		if args.LeaderCommitIndex != args.PrevLogEntry || !p.pauseWhileIdle(args.PrevLogEntry) {
 			return nil, nil //nolint:nilnil // see above
 		}
-		p.at = time.Now()
+		p.sentAt = time.Now()
 	}
-	fit(args)
-	late := time.AfterFunc(Timeout, func() { _ = p.Close() }) // nobody needs the error
-	defer late.Stop()
+	trimToSizeLimit(args)
+	timeout := time.AfterFunc(Timeout, func() { _ = p.Close() }) // nobody needs the error
+	defer timeout.Stop()
 	return p.AppendPipeline.AppendEntries(args, resp)
 }
 
@@ -311,15 +313,15 @@ func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.App
 // then waiting for an answer during a leadership transfer, and only a full pipeline keeps it from
 // spinning.
 func (p *pipeline) canSkip(args *raft.AppendEntriesRequest) bool {
-	next := notice{args.Term, args.PrevLogEntry, args.PrevLogTerm, args.LeaderCommitIndex}
+	next := commitUpdate{args.Term, args.PrevLogEntry, args.PrevLogTerm, args.LeaderCommitIndex}
 	now := time.Now()
-	spins := now.Sub(p.asked) < CommitTimeout/2
-	p.asked = now
-	if len(args.Entries) == 0 && next == p.lastSent && now.Sub(p.at) < p.repeat && !spins {
+	spins := now.Sub(p.attemptedAt) < CommitTimeout/2
+	p.attemptedAt = now
+	if len(args.Entries) == 0 && next == p.lastSent && now.Sub(p.sentAt) < p.repeat && !spins {
 		return true
 	}
 	p.lastSent = next
-	p.at = now
+	p.sentAt = now
 	return false
 }
 

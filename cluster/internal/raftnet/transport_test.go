@@ -38,7 +38,7 @@ func plainRaft(t *testing.T, id string) (*raft.Raft, *refusing, raft.Server) {
 	c := raft.DefaultConfig()
 	c.LocalID, c.Logger, c.CommitTimeout = raft.ServerID(id), config.Logger, time.Millisecond
 	logs := &refusing{InmemStore: raft.NewInmemStore()}
-	trans := wrap(tcp, Options{Repeat: c.HeartbeatTimeout / 10, Stopped: t.Context().Done(), Logs: logs, To: plainAddress})
+	trans := wrap(tcp, Options{Repeat: c.HeartbeatTimeout / 10, Stopped: t.Context().Done(), Logs: logs, DialAddress: plainAddress})
 	r, err := raft.NewRaft(c, nowhere{}, trans.Logs(), logs, raft.NewInmemSnapshotStore(), trans)
 	if err != nil {
 		t.Fatal(err)
@@ -121,7 +121,7 @@ func (s *sink) AppendEntries(*raft.AppendEntriesRequest, *raft.AppendEntriesResp
 func TestNoticesThatSayNothingNew(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		to := &sink{}
-		p := &pipeline{AppendPipeline: to, repeat: 50 * time.Millisecond, rest: func(uint64) bool { return false }}
+		p := &pipeline{AppendPipeline: to, repeat: 50 * time.Millisecond, pauseWhileIdle: func(uint64) bool { return false }}
 		entry := []*raft.Log{{Index: 8, Term: 2}}
 		for _, step := range []struct {
 			what  string

@@ -106,10 +106,10 @@ func (f *boltFile) StoreLog(l *raft.Log) error {
 	return f.db.StoreLog(l)
 }
 
-func (f *boltFile) StoreLogs(ls []*raft.Log) error {
+func (f *boltFile) StoreLogs(entries []*raft.Log) error {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
-	return f.db.StoreLogs(ls)
+	return f.db.StoreLogs(entries)
 }
 
 func (f *boltFile) DeleteRange(from, to uint64) error {

@@ -11,11 +11,11 @@ import (
 var errDamaged = errors.New("it is damaged")
 
 const (
-	makeRoom  = "the disk is full: free up space, then start the node again"
-	mendMount = "the data directory is not writable: check the disk, its mount and the permissions, then start the " +
+	adviceDiskFull    = "the disk is full: free up space, then start the node again"
+	adviceNotWritable = "the data directory is not writable: check the disk, its mount and the permissions, then start the " +
 		"node again"
-	raise   = "the node has run out of open files or memory: raise its limits, then start the node again"
-	replace = "wipe the data directory (and replace the disk if it is faulty), start the node and run " +
+	adviceRaiseLimits = "the node has run out of open files or memory: raise its limits, then start the node again"
+	adviceReplaceNode = "wipe the data directory (and replace the disk if it is faulty), start the node and run " +
 		"`licet cluster replace` with its id"
 )
 
@@ -25,15 +25,15 @@ var remedies = []struct {
 	cause  syscall.Errno
 	advice string
 }{
-	{syscall.EIO, replace},
-	{syscall.ENOSPC, makeRoom},
-	{syscall.EDQUOT, makeRoom},
-	{syscall.EROFS, mendMount},
-	{syscall.EACCES, mendMount},
-	{syscall.EPERM, mendMount},
-	{syscall.EMFILE, raise},
-	{syscall.ENFILE, raise},
-	{syscall.ENOMEM, raise},
+	{syscall.EIO, adviceReplaceNode},
+	{syscall.ENOSPC, adviceDiskFull},
+	{syscall.EDQUOT, adviceDiskFull},
+	{syscall.EROFS, adviceNotWritable},
+	{syscall.EACCES, adviceNotWritable},
+	{syscall.EPERM, adviceNotWritable},
+	{syscall.EMFILE, adviceRaiseLimits},
+	{syscall.ENFILE, adviceRaiseLimits},
+	{syscall.ENOMEM, adviceRaiseLimits},
 }
 
 // remedyOf returns the advice for the system's error in err, or "". It compares texts, because Raft
@@ -53,11 +53,11 @@ func Remedy(err error) string {
 	if advice := remedyOf(err); advice != "" {
 		return advice
 	}
-	return replace
+	return adviceReplaceNode
 }
 
-// Advise adds the remedy to an error of the disk that lacks it. It returns other errors as they are.
-func Advise(err error) error {
+// WithRemedy adds the remedy to an error of the disk that lacks it. It returns other errors as they are.
+func WithRemedy(err error) error {
 	if err == nil {
 		return nil
 	}

@@ -42,13 +42,13 @@ func OpenReadOnly(dir string) (Database, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open %s: %w", path, err)
 	}
-	return checked{s}, nil
+	return verifyingDatabase{s}, nil
 }
 
-// checked verifies the checksums of the entries that it reads.
-type checked struct{ Database }
+// verifyingDatabase verifies the checksums of the entries that it reads.
+type verifyingDatabase struct{ Database }
 
-func (c checked) GetLog(index uint64, l *raft.Log) error {
+func (c verifyingDatabase) GetLog(index uint64, l *raft.Log) error {
 	if err := c.Database.GetLog(index, l); err != nil {
 		return err
 	}

@@ -61,10 +61,10 @@ func OpenSnapshots(dir string, log hclog.Logger, fail func(error)) (*Snapshots, 
 	return &Snapshots{FileSnapshotStore: files, fail: fail}, nil
 }
 
-func (s *Snapshots) watch(what string, err error) error {
+func (s *Snapshots) failOnError(action string, err error) error {
 	// A missing snapshot is not a fault: a newer one has replaced it.
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		s.fail(fmt.Errorf("a snapshot could not be %s: %w; %s", what, err, Remedy(err)))
+		s.fail(fmt.Errorf("a snapshot could not be %s: %w; %s", action, err, Remedy(err)))
 	}
 	return err
 }
@@ -81,7 +81,7 @@ func (s *Snapshots) Create(
 	sink, err := s.FileSnapshotStore.Create(version, index, term, c, at, t)
 	s.createdMs.Store(time.Now().UnixMilli())
 	if err != nil {
-		return nil, s.watch("created", err)
+		return nil, s.failOnError("created", err)
 	}
 	return watchedSink{sink, s, index, term}, nil
 }
@@ -89,7 +89,7 @@ func (s *Snapshots) Create(
 // Open implements raft.SnapshotStore.
 func (s *Snapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	meta, source, err := s.FileSnapshotStore.Open(id)
-	return meta, source, s.watch("read", err)
+	return meta, source, s.failOnError("read", err)
 }
 
 type watchedSink struct {
@@ -100,12 +100,12 @@ type watchedSink struct {
 
 func (s watchedSink) Write(b []byte) (int, error) {
 	n, err := s.SnapshotSink.Write(b)
-	return n, s.store.watch("written", err)
+	return n, s.store.failOnError("written", err)
 }
 
 func (s watchedSink) Close() error {
 	// gofail: var beforeSnapshotDurable struct{}
-	if err := s.store.watch("written", s.SnapshotSink.Close()); err != nil {
+	if err := s.store.failOnError("written", s.SnapshotSink.Close()); err != nil {
 		return err
 	}
 	// gofail: var afterSnapshotDurable struct{}

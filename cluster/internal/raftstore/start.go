@@ -21,7 +21,7 @@ type Storage struct {
 // Prepare puts a cache in front of the log, and keeps the log consistent with the snapshots.
 func Prepare(store Store, snapshots *Snapshots) (*Storage, error) {
 	disk := raftStore{store, new(atomic.Bool)}
-	logs, err := raft.NewLogCache(logCache, disk)
+	logs, err := raft.NewLogCache(logCacheSize, disk)
 	if err != nil {
 		return nil, err
 	}
@@ -42,10 +42,10 @@ func (s *Storage) NewRaft(c *raft.Config, machine raft.FSM, trans raft.Transport
 	return r, err
 }
 
-// logCache is how many recent entries are cached for followers that lag a little. It equals the
+// logCacheSize is how many recent entries are cached for followers that lag a little. It equals the
 // number that Raft sends at once. An entry can be as large as cluster.Options.BatchBytes, so a
 // larger cache could take hundreds of megabytes.
-const logCache = 64
+const logCacheSize = 64
 
 // raftStore is the Store as Raft sees it. Raft panics after certain disk errors, while the node is
 // already stopping for the same reason. raftStore ends the calling goroutine instead, so that the
@@ -57,15 +57,17 @@ type raftStore struct {
 	running *atomic.Bool
 }
 
-func (s raftStore) end(err error) error {
+func (s raftStore) exitOnError(err error) error {
 	if err != nil && !errors.Is(err, raft.ErrLogNotFound) && s.running.Load() {
 		runtime.Goexit()
 	}
 	return err
 }
 
-func (s raftStore) GetLog(index uint64, l *raft.Log) error { return s.end(s.Store.GetLog(index, l)) }
+func (s raftStore) GetLog(index uint64, l *raft.Log) error {
+	return s.exitOnError(s.Store.GetLog(index, l))
+}
 
 func (s raftStore) SetUint64(key []byte, value uint64) error {
-	return s.end(s.Store.SetUint64(key, value))
+	return s.exitOnError(s.Store.SetUint64(key, value))
 }

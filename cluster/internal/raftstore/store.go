@@ -26,8 +26,8 @@ const (
 // for longer would block all writes in the cluster.
 const diskTimeout = 15 * time.Second
 
-// sumVersion is the first byte of an entry's checksum, and identifies its format.
-const sumVersion = 1
+// checksumVersion is the first byte of an entry's checksum, and identifies its format.
+const checksumVersion = 1
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
@@ -94,7 +94,7 @@ func (s Store) Close() error {
 // Rewrite copies the database into a new file, so that deleted entries leave the disk.
 func (s Store) Rewrite() error {
 	if file, ok := s.bolt.(*boltFile); ok {
-		return s.do("rewrite its file", file.rewrite)
+		return s.runOperation("rewrite its file", file.rewrite)
 	}
 	return nil
 }
@@ -119,7 +119,7 @@ func checkLength(path string) error {
 	if err != nil {
 		return err
 	}
-	var newest, need uint64
+	var newestTx, wantedSize uint64
 	pageSize := uint64(os.Getpagesize()) //nolint:gosec // G115: sizes of files and disks are below 2^63
 	for page := range uint64(2) {
 		meta := make([]byte, header+length)
@@ -131,24 +131,24 @@ func checkLength(path string) error {
 			continue
 		}
 		pageSize = uint64(binary.NativeEndian.Uint32(meta[8:]))
-		if tx := binary.NativeEndian.Uint64(meta[48:]); tx >= newest {
-			newest = tx
-			need = binary.NativeEndian.Uint64(meta[40:]) * pageSize
+		if tx := binary.NativeEndian.Uint64(meta[48:]); tx >= newestTx {
+			newestTx = tx
+			wantedSize = binary.NativeEndian.Uint64(meta[40:]) * pageSize
 		}
 	}
-	if size := uint64(info.Size()); size < need { //nolint:gosec // G115: sizes of files and disks are below 2^63
-		return fmt.Errorf("it is truncated to %d of %d bytes", size, need)
+	if size := uint64(info.Size()); size < wantedSize { //nolint:gosec // G115: sizes of files and disks are below 2^63
+		return fmt.Errorf("it is truncated to %d of %d bytes", size, wantedSize)
 	}
 	return nil
 }
 
-// do runs a database operation. It stops the node on an error, on a panic from a damaged page, or
+// runOperation runs a database operation. It stops the node on an error, on a panic from a damaged page, or
 // if the disk hangs. A node with a hung disk would otherwise stay leader, because heartbeats need
 // no disk (hashicorp/raft #503).
-func (s Store) do(what string, operation func() error) (err error) {
+func (s Store) runOperation(action string, operation func() error) (err error) {
 	hung := time.AfterFunc(diskTimeout, func() {
 		s.fail(fmt.Errorf("the disk did not %s within %s; check the disk, then start the node again",
-			what, diskTimeout))
+			action, diskTimeout))
 	})
 	defer func() {
 		hung.Stop()
@@ -156,7 +156,7 @@ func (s Store) do(what string, operation func() error) (err error) {
 			err = fmt.Errorf("%w: %v", errDamaged, p)
 		}
 		if err != nil && !errors.Is(err, raft.ErrLogNotFound) && !errors.Is(err, raftboltdb.ErrKeyNotFound) {
-			s.fail(fmt.Errorf("the Raft store failed to %s: %w; %s", what, err, Remedy(err)))
+			s.fail(fmt.Errorf("the Raft store failed to %s: %w; %s", action, err, Remedy(err)))
 		}
 	}()
 	return operation()
@@ -164,19 +164,19 @@ func (s Store) do(what string, operation func() error) (err error) {
 
 // FirstIndex implements raft.LogStore.
 func (s Store) FirstIndex() (n uint64, err error) {
-	err = s.do("read its first index", func() (err error) { n, err = s.bolt.FirstIndex(); return err })
+	err = s.runOperation("read its first index", func() (err error) { n, err = s.bolt.FirstIndex(); return err })
 	return n, err
 }
 
 // LastIndex implements raft.LogStore.
 func (s Store) LastIndex() (n uint64, err error) {
-	err = s.do("read its last index", func() (err error) { n, err = s.bolt.LastIndex(); return err })
+	err = s.runOperation("read its last index", func() (err error) { n, err = s.bolt.LastIndex(); return err })
 	return n, err
 }
 
 // GetLog implements raft.LogStore.
 func (s Store) GetLog(index uint64, l *raft.Log) error {
-	return s.do("read an entry", func() error {
+	return s.runOperation("read an entry", func() error {
 		if err := s.bolt.GetLog(index, l); err != nil {
 			return err
 		}
@@ -188,13 +188,13 @@ func (s Store) GetLog(index uint64, l *raft.Log) error {
 func (s Store) StoreLog(l *raft.Log) error { return s.StoreLogs([]*raft.Log{l}) }
 
 // StoreLogs implements raft.LogStore.
-func (s Store) StoreLogs(ls []*raft.Log) error {
-	summed := make([]*raft.Log, len(ls))
-	for i, l := range ls {
-		summed[i] = withSum(l)
+func (s Store) StoreLogs(entries []*raft.Log) error {
+	summed := make([]*raft.Log, len(entries))
+	for i, l := range entries {
+		summed[i] = withChecksum(l)
 	}
 	// gofail: var beforeStore struct{}
-	err := s.do("write entries", func() error {
+	err := s.runOperation("write entries", func() error {
 		// gofail: var storeFails string
 		// return errors.New(storeFails)
 		return s.bolt.StoreLogs(summed)
@@ -203,28 +203,28 @@ func (s Store) StoreLogs(ls []*raft.Log) error {
 	return err
 }
 
-// withSum returns a copy of an entry with a checksum in Extensions, which Raft stores and sends
+// withChecksum returns a copy of an entry with a checksum in Extensions, which Raft stores and sends
 // with the entry. bbolt only checksums its meta pages, and a flipped bit could turn an entry into a
 // different command.
-func withSum(l *raft.Log) *raft.Log {
+func withChecksum(l *raft.Log) *raft.Log {
 	c := *l
-	c.Extensions = entrySum(l)
+	c.Extensions = entryChecksum(l)
 	return &c
 }
 
-// entrySum returns the checksum of an entry's index, term, type and data.
-func entrySum(l *raft.Log) []byte {
+// entryChecksum returns the checksum of an entry's index, term, type and data.
+func entryChecksum(l *raft.Log) []byte {
 	var head [17]byte
 	binary.BigEndian.PutUint64(head[:], l.Index)
 	binary.BigEndian.PutUint64(head[8:], l.Term)
 	head[16] = byte(l.Type)
 	sum := crc32.Update(crc32.Checksum(head[:], castagnoli), castagnoli, l.Data)
-	return binary.BigEndian.AppendUint32([]byte{sumVersion}, sum)
+	return binary.BigEndian.AppendUint32([]byte{checksumVersion}, sum)
 }
 
 // checkEntry verifies an entry's index and checksum. Entries from older versions have no checksum.
 func checkEntry(index uint64, l *raft.Log) error {
-	if l.Index != index || len(l.Extensions) > 0 && !bytes.Equal(l.Extensions, entrySum(l)) {
+	if l.Index != index || len(l.Extensions) > 0 && !bytes.Equal(l.Extensions, entryChecksum(l)) {
 		return fmt.Errorf("%w: entry %d differs from what was written", errDamaged, index)
 	}
 	return nil
@@ -241,19 +241,19 @@ func (s Store) DeleteRange(from, to uint64) error {
 	if err != nil {
 		return err
 	}
-	for _, part := range deletions(from, to, first, last) {
+	for _, part := range splitDeletion(from, to, first, last) {
 		// gofail: var beforeDelete struct{}
-		if err := s.do("delete entries", func() error { return s.bolt.DeleteRange(part[0], part[1]) }); err != nil {
+		if err := s.runOperation("delete entries", func() error { return s.bolt.DeleteRange(part[0], part[1]) }); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// deletions splits a range into parts to delete, each given by its first and last index. Only the
+// splitDeletion splits a range into parts to delete, each given by its first and last index. Only the
 // start of the log is deleted in parts. Other ranges go in one piece, because a crash in between
 // would leave a gap in the log.
-func deletions(from, to, first, last uint64) (parts [][2]uint64) {
+func splitDeletion(from, to, first, last uint64) (parts [][2]uint64) {
 	if from <= first && to < last {
 		for ; from+deleteAtOnce <= to; from += deleteAtOnce {
 			parts = append(parts, [2]uint64{from, from + deleteAtOnce - 1})
@@ -265,27 +265,27 @@ func deletions(from, to, first, last uint64) (parts [][2]uint64) {
 // Set implements raft.StableStore.
 func (s Store) Set(key, value []byte) error {
 	// gofail: var beforeVote struct{}
-	err := s.do("write a vote", func() error { return s.bolt.Set(key, value) })
+	err := s.runOperation("write a vote", func() error { return s.bolt.Set(key, value) })
 	// gofail: var afterVote struct{}
 	return err
 }
 
 // Get implements raft.StableStore.
 func (s Store) Get(key []byte) (value []byte, err error) {
-	err = s.do("read a vote", func() (err error) { value, err = s.bolt.Get(key); return err })
+	err = s.runOperation("read a vote", func() (err error) { value, err = s.bolt.Get(key); return err })
 	return value, err
 }
 
 // SetUint64 implements raft.StableStore.
 func (s Store) SetUint64(key []byte, value uint64) error {
 	// gofail: var beforeTerm struct{}
-	err := s.do("write a term", func() error { return s.bolt.SetUint64(key, value) })
+	err := s.runOperation("write a term", func() error { return s.bolt.SetUint64(key, value) })
 	// gofail: var afterTerm struct{}
 	return err
 }
 
 // GetUint64 implements raft.StableStore.
 func (s Store) GetUint64(key []byte) (value uint64, err error) {
-	err = s.do("read a term", func() (err error) { value, err = s.bolt.GetUint64(key); return err })
+	err = s.runOperation("read a term", func() (err error) { value, err = s.bolt.GetUint64(key); return err })
 	return value, err
 }

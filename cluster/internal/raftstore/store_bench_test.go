@@ -20,7 +20,7 @@ func BenchmarkAppend(b *testing.B) {
 	}{
 		{"alone", func(b *testing.B, _ Store) { <-time.After(time.Second) }},
 		{"snapshot-synced-at-its-end", func(b *testing.B, _ Store) { writeSnapshot(b, 1<<40) }},
-		{"snapshot-synced-steadily", func(b *testing.B, _ Store) { writeSnapshot(b, steadyBytes) }},
+		{"snapshot-synced-steadily", func(b *testing.B, _ Store) { writeSnapshot(b, bytesPerSync) }},
 		{"compaction-at-once", func(b *testing.B, s Store) { succeed(b, s.bolt.DeleteRange(1, compacted)) }},
 		{"compaction-in-parts", func(b *testing.B, s Store) { succeed(b, s.DeleteRange(1, compacted)) }},
 	} {

@@ -106,7 +106,7 @@ func TestLostPageIsAnError(t *testing.T) {
 		}
 		// A page that is not in use does no harm.
 		s, err := Open(dir, func(error) {})
-		if err = errors.Join(err, s.Close()); errors.Is(err, errDamaged) && strings.Contains(err.Error(), replace) {
+		if err = errors.Join(err, s.Close()); errors.Is(err, errDamaged) && strings.Contains(err.Error(), adviceReplaceNode) {
 			refused++
 		} else if err != nil {
 			t.Errorf("without page %d: %v", page, err)
@@ -133,7 +133,7 @@ func TestDeletions(t *testing.T) {
 		{"the middle", 5, 2 * n, 1, 3 * n, [][2]uint64{{5, 2 * n}}},
 		{"all", 1, 3 * n, 1, 3 * n, [][2]uint64{{1, 3 * n}}},
 	} {
-		if got := deletions(c.from, c.to, c.first, c.last); !slices.Equal(got, c.want) {
+		if got := splitDeletion(c.from, c.to, c.first, c.last); !slices.Equal(got, c.want) {
 			t.Errorf("%s: %v instead of %v", c.name, got, c.want)
 		}
 	}
@@ -191,13 +191,13 @@ func TestSnapshotIsWrittenSteadily(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, err := NewSteadySink(sink, filepath.Join(dir, "snapshots"))
+	s, err := NewSyncingSink(sink, filepath.Join(dir, "snapshots"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	file := &counted{File: s.file.(*os.File)}
 	s.file = file
-	want := bytes.Repeat([]byte("0123456789abcdef"), 5*steadyBytes/32)
+	want := bytes.Repeat([]byte("0123456789abcdef"), 5*bytesPerSync/32)
 	for part := range slices.Chunk(want, 4096) {
 		if n, err := s.Write(part); n != len(part) || err != nil {
 			t.Fatal(n, err)

@@ -15,8 +15,8 @@ var errDivergent = errors.New("the log had uncommitted entries that conflict wit
 // each new one.
 func (s *Snapshots) truncateAtSnapshots(logs raft.LogStore) error {
 	s.persisted = func(index, term uint64) error {
-		cut, err := truncateConflicts(logs, index, term)
-		if err == nil && cut {
+		needsRestart, err := truncateConflicts(logs, index, term)
+		if err == nil && needsRestart {
 			err = errDivergent
 		}
 		if err != nil {
@@ -40,7 +40,7 @@ func (s *Snapshots) truncateAtSnapshots(logs raft.LogStore) error {
 //
 // cut reports whether the removed entries reached the snapshot's end. A running Raft remembers the
 // old end of its log, so it must be restarted in that case.
-func truncateConflicts(logs raft.LogStore, index, term uint64) (cut bool, err error) {
+func truncateConflicts(logs raft.LogStore, index, term uint64) (needsRestart bool, err error) {
 	first, err := logs.FirstIndex()
 	last, err2 := logs.LastIndex()
 	if err = errors.Join(err, err2); err != nil || last == 0 || first > index {
@@ -58,10 +58,10 @@ func truncateConflicts(logs raft.LogStore, index, term uint64) (cut bool, err er
 		return false, nil
 	default:
 		to = last
-		cut = true
+		needsRestart = true
 	}
 	if err := logs.DeleteRange(first, to); err != nil {
 		return false, fmt.Errorf("drop entries %d to %d: %w", first, to, err)
 	}
-	return cut, nil
+	return needsRestart, nil
 }

@@ -23,8 +23,8 @@ import (
 //
 // Raft's VerifyLeader is not enough. It accepts answers to messages from before the call, and a
 // voter may have elected another leader since, for example in a leadership transfer.
-func (rd *Reader) ConfirmLeadership(ctx context.Context, term uint64, asking string, at uint64) *failure.Error {
-	missing, places := rd.VotersToAsk(asking, at == term)
+func (rd *Reader) ConfirmLeadership(ctx context.Context, term uint64, caller string, callerTerm uint64) *failure.Error {
+	missing, voterAddresses := rd.VotersToAsk(caller, callerTerm == term)
 	if missing <= 0 {
 		return nil
 	}
@@ -32,42 +32,42 @@ func (rd *Reader) ConfirmLeadership(ctx context.Context, term uint64, asking str
 	defer cancel()
 	stop := context.AfterFunc(rd.core.Leader.Context(), cancel)
 	defer stop()
-	answers := make(chan termReply, len(places))
-	ask := func(places []raft.ServerAddress) {
-		for _, place := range places {
-			go func() { answers <- rd.askTerm(ctx, place) }()
+	answers := make(chan termReply, len(voterAddresses))
+	requestTerms := func(voterAddresses []raft.ServerAddress) {
+		for _, voter := range voterAddresses {
+			go func() { answers <- rd.requestTerm(ctx, voter) }()
 		}
 	}
 	// Asking costs as much as a dozen reads, so the others are asked only if the first ones are slow
 	// or fail.
-	first := min(missing, len(places))
-	askOthers := sync.OnceFunc(func() { ask(places[first:]) })
+	first := min(missing, len(voterAddresses))
+	askOthers := sync.OnceFunc(func() { requestTerms(voterAddresses[first:]) })
 	defer time.AfterFunc(core.SlowBatch, askOthers).Stop()
-	ask(places[:first])
+	requestTerms(voterAddresses[:first])
 	fault := failure.Errorf(failure.NotLeader,
 		"This node can't reach the voting nodes to confirm that it is still the leader.")
-	for range places {
-		a := <-answers
+	for range voterAddresses {
+		reply := <-answers
 		switch {
-		case status.Code(a.err) == codes.Unimplemented:
+		case status.Code(reply.err) == codes.Unimplemented:
 			// The voter runs an older version without Vouch, so fall back to Raft's check.
 			if err := rd.core.Raft.VerifyLeader().Error(); err != nil {
 				return failure.Errorf(failure.NotLeader, "This node is no longer the leader: %v.", err)
 			}
 			return nil
-		case a.err != nil:
+		case reply.err != nil:
 			askOthers()
 			fault = failure.Errorf(failure.NotLeader,
 				"The voting nodes did not confirm that this node is still the leader: %s.",
-				status.Convert(a.err).Message())
-		case a.term > term:
+				status.Convert(reply.err).Message())
+		case reply.term > term:
 			return failure.Errorf(failure.NotLeader,
-				"This node is no longer the leader: term %d has superseded its term %d.", a.term, term)
+				"This node is no longer the leader: term %d has superseded its term %d.", reply.term, term)
 		default:
 			missing--
 		}
 		if missing == 0 {
-			rd.lastVouched.Store(&a.place)
+			rd.lastConfirmer.Store(&reply.voter)
 			return nil
 		}
 	}
@@ -77,49 +77,49 @@ func (rd *Reader) ConfirmLeadership(ctx context.Context, term uint64, asking str
 // VotersToAsk returns how many confirmations the leader still needs, and the addresses of the
 // voters that can give them, first the one that vouched last. The asking node counts as one
 // confirmation if it is in the leader's term.
-func (rd *Reader) VotersToAsk(asking string, agrees bool) (missing int, places []raft.ServerAddress) {
-	voters, sure := 0, 0
-	for _, m := range rd.core.Latest() {
+func (rd *Reader) VotersToAsk(caller string, sameTerm bool) (missing int, voterAddresses []raft.ServerAddress) {
+	voters, confirmed := 0, 0
+	for _, m := range rd.core.RaftServers() {
 		switch id := string(m.ID); {
 		case m.Suffrage != raft.Voter:
 			continue
-		case id == rd.core.Options.ID || id == asking && agrees:
-			sure++
+		case id == rd.core.Options.ID || id == caller && sameTerm:
+			confirmed++
 		default:
-			places = append(places, m.Address)
+			voterAddresses = append(voterAddresses, m.Address)
 		}
 		voters++
 	}
-	if last := rd.lastVouched.Load(); last != nil {
-		if i := slices.Index(places, *last); i > 0 {
-			places[0], places[i] = places[i], places[0]
+	if last := rd.lastConfirmer.Load(); last != nil {
+		if i := slices.Index(voterAddresses, *last); i > 0 {
+			voterAddresses[0], voterAddresses[i] = voterAddresses[i], voterAddresses[0]
 		}
 	}
-	return voters/2 + 1 - sure, places
+	return voters/2 + 1 - confirmed, voterAddresses
 }
 
 // termReply is a voter's term, or the error that kept it from answering.
 type termReply struct {
-	place raft.ServerAddress
+	voter raft.ServerAddress
 	term  uint64
 	err   error
 }
 
-func (rd *Reader) askTerm(ctx context.Context, place raft.ServerAddress) termReply {
-	address, admission := core.SplitAdmission(place)
-	client, err := rd.core.Peers.At(address)
+func (rd *Reader) requestTerm(ctx context.Context, voter raft.ServerAddress) termReply {
+	address, admission := core.SplitAdmission(voter)
+	client, err := rd.core.Peers.ClientAt(address)
 	if err != nil {
 		return termReply{err: err}
 	}
 	reply, err := client.Vouch(ctx, &clusterpb.VouchRequest{Admission: admission})
-	return termReply{place, reply.GetTerm(), err}
+	return termReply{voter, reply.GetTerm(), err}
 }
 
 // ServeVouch answers another node's call. It returns this node's term. A node that lost its data
 // refuses, because it has forgotten in which terms it voted. A node with another admission number
 // also refuses.
 func (rd *Reader) ServeVouch(_ context.Context, request *clusterpb.VouchRequest) (*clusterpb.VouchReply, error) {
-	if rd.core.Blank() || request.Admission != rd.core.Identity.Admission() {
+	if rd.core.IsBlank() || request.Admission != rd.core.Identity.Admission() {
 		return nil, status.Errorf(codes.FailedPrecondition, "node %s is not the voting member with that id",
 			rd.core.Options.ID)
 	}

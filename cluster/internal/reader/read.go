@@ -25,9 +25,9 @@ type Reader struct {
 	core  *core.Core
 	guard *guard.Guard
 
-	readers *batcher.Batcher[*waitingRead]
-	// lastVouched is the voter whose answer completed the last check of leadership.
-	lastVouched atomic.Pointer[raft.ServerAddress]
+	queue *batcher.Batcher[*waitingRead]
+	// lastConfirmer is the voter whose answer completed the last check of leadership.
+	lastConfirmer atomic.Pointer[raft.ServerAddress]
 }
 
 // New returns a Reader. It takes reads between Start and Stop.
@@ -35,25 +35,25 @@ func New(core *core.Core, guard *guard.Guard) *Reader {
 	return &Reader{core: core, guard: guard}
 }
 
-// proofsUnderway limits concurrent leadership checks for reads.
-const proofsUnderway = 2
+// maxChecksInFlight limits concurrent leadership checks for reads.
+const maxChecksInFlight = 2
 
 // Start opens the queue for reads.
 func (rd *Reader) Start() {
 	o := rd.core.Options
 	size := func(*waitingRead) int { return 1 }
-	rd.readers = batcher.New(o.Queue, proofsUnderway, core.SlowBatch, o.Queue, o.Queue, size, rd.prove)
+	rd.queue = batcher.New(o.Queue, maxChecksInFlight, core.SlowBatch, o.Queue, o.Queue, size, rd.serveBatch)
 }
 
 // Stop closes the queue, if it was opened.
 func (rd *Reader) Stop() {
-	if rd.readers != nil {
-		rd.readers.Close()
+	if rd.queue != nil {
+		rd.queue.Close()
 	}
 }
 
 // Waiting returns how many reads wait for the leader's confirmation.
-func (rd *Reader) Waiting() int { return rd.readers.Waiting() }
+func (rd *Reader) Waiting() int { return rd.queue.Waiting() }
 
 // Read says how up to date a view must be.
 type Read struct {
@@ -73,9 +73,9 @@ type Read struct {
 // Errors are *Error: NoLeader, NotReady, IndexTimeout, Timeout, Overloaded or ShuttingDown. Read is
 // safe for concurrent use.
 func (rd *Reader) Read(ctx context.Context, r Read) (*fsm.View, time.Duration, error) {
-	ctx, cancel := rd.core.Bounded(ctx)
+	ctx, cancel := rd.core.WithRequestTimeout(ctx)
 	defer cancel()
-	if err := rd.guard.Unfit(); err != nil {
+	if err := rd.guard.CheckCanServe(); err != nil {
 		return nil, 0, err
 	}
 	if !r.Stale {
@@ -98,7 +98,7 @@ func (rd *Reader) Read(ctx context.Context, r Read) (*fsm.View, time.Duration, e
 
 // Age returns the time since the node last heard from a leader.
 func (rd *Reader) Age(v *fsm.View) time.Duration {
-	if rd.core.LeadsTerm.Load() != 0 {
+	if rd.core.LeaderTerm.Load() != 0 {
 		return 0
 	}
 	if heard := rd.core.Raft.LastContact(); !heard.IsZero() {
@@ -126,7 +126,7 @@ func (rd *Reader) readIndex(ctx context.Context) (uint64, error) {
 	for {
 		changed := rd.core.Leader.Changed()
 		r := &waitingRead{ctx: ctx, done: make(chan readAnswer, 1)}
-		if !rd.readers.Offer(r) {
+		if !rd.queue.Offer(r) {
 			return 0, failure.Errorf(failure.Overloaded, "%d reads are waiting, which is the maximum.", rd.core.Options.Queue)
 		}
 		select {
@@ -148,14 +148,14 @@ func (rd *Reader) readIndex(ctx context.Context) (uint64, error) {
 	}
 }
 
-// prove is the batcher's flush function for reads. It gets one read index for the whole batch.
-func (rd *Reader) prove(batch []*waitingRead) {
-	var last time.Time
+// serveBatch is the batcher's flush function for reads. It gets one read index for the whole batch.
+func (rd *Reader) serveBatch(batch []*waitingRead) {
+	var latestDeadline time.Time
 	for _, r := range batch {
 		deadline, _ := r.ctx.Deadline()
-		last = clock.Later(last, deadline)
+		latestDeadline = clock.Later(latestDeadline, deadline)
 	}
-	ctx, cancel := context.WithDeadline(rd.core.Leader.Context(), last)
+	ctx, cancel := context.WithDeadline(rd.core.Leader.Context(), latestDeadline)
 	defer cancel()
 	began := time.Now()
 	index, err := rd.confirmedIndex(ctx)
@@ -166,14 +166,14 @@ func (rd *Reader) prove(batch []*waitingRead) {
 }
 
 func (rd *Reader) confirmedIndex(ctx context.Context) (uint64, *failure.Error) {
-	if rd.core.LeadsTerm.Load() != 0 {
+	if rd.core.LeaderTerm.Load() != 0 {
 		return rd.leaderIndex(ctx, "", 0)
 	}
 	address := rd.core.Leader.Address()
 	if address == "" || address == rd.core.Options.Advertise {
 		return 0, failure.Errorf(failure.NotLeader, "No leader is known.")
 	}
-	client, err := rd.core.Peers.At(address)
+	client, err := rd.core.Peers.ClientAt(address)
 	if err != nil {
 		return 0, failure.Errorf(failure.NotLeader, "The leader can't be reached: %v.", err)
 	}
@@ -190,28 +190,28 @@ func (rd *Reader) confirmedIndex(ctx context.Context) (uint64, *failure.Error) {
 // index covers every acknowledged write: those of this term were committed before they were
 // acknowledged, and earlier ones before the term was opened (see package term). asking and at are the id
 // and term of the node that wants the read, if any.
-func (rd *Reader) leaderIndex(ctx context.Context, asking string, at uint64) (uint64, *failure.Error) {
-	term := rd.core.LeadsTerm.Load()
-	index := rd.committed()
+func (rd *Reader) leaderIndex(ctx context.Context, caller string, callerTerm uint64) (uint64, *failure.Error) {
+	term := rd.core.LeaderTerm.Load()
+	index := rd.lastCommittedCommand()
 	// gofail: var beforeProof struct{}
-	if err := rd.ConfirmLeadership(ctx, term, asking, at); err != nil {
+	if err := rd.ConfirmLeadership(ctx, term, caller, callerTerm); err != nil {
 		return 0, err
 	}
 	// gofail: var afterProof struct{}
 
 	// The confirmed term must be the opened one. A node that lost leadership and was re-elected may
 	// not have applied the writes in between.
-	if term == 0 || rd.core.Raft.CurrentTerm() != term || rd.core.LeadsTerm.Load() != term {
+	if term == 0 || rd.core.Raft.CurrentTerm() != term || rd.core.LeaderTerm.Load() != term {
 		return 0, failure.Errorf(failure.NotLeader, "This node is not the leader.")
 	}
 	return index, nil
 }
 
-// committed returns the index of the last committed entry with commands. The leader's applied index
+// lastCommittedCommand returns the index of the last committed entry with commands. The leader's applied index
 // is not enough: another node may already have applied the entry and served reads from it, and a
 // later read must not see less. Raft's own entries are skipped, because the state never reaches
 // their index.
-func (rd *Reader) committed() uint64 {
+func (rd *Reader) lastCommittedCommand() uint64 {
 	applied := rd.core.View().Index()
 	for index := rd.core.Raft.CommitIndex(); index > applied; index-- {
 		var entry raft.Log
@@ -224,10 +224,10 @@ func (rd *Reader) committed() uint64 {
 
 // ServeReadIndex answers another node's call.
 func (rd *Reader) ServeReadIndex(ctx context.Context, request *clusterpb.ReadIndexRequest) (*clusterpb.ReadIndexReply, error) {
-	asking, _ := transport.PeerNode(ctx)
-	if rd.core.AdmissionOf(asking) != request.Admission {
-		asking = "" // the caller is not the current voter with this id
+	caller, _ := transport.PeerNode(ctx)
+	if rd.core.AdmissionOf(caller) != request.Admission {
+		caller = "" // the caller is not the current voter with this id
 	}
-	index, err := rd.leaderIndex(ctx, asking, request.Term)
+	index, err := rd.leaderIndex(ctx, caller, request.Term)
 	return &clusterpb.ReadIndexReply{Index: index, Fault: err.Proto()}, nil
 }

@@ -21,25 +21,25 @@ import (
 )
 
 const (
-	// A check reads the whole state. The pause after it is restFactor times as long as it took, within
+	// A check reads the whole state. The pause after it is pauseFactor times as long as it took, within
 	// these bounds.
-	minRest, maxRest = 10 * time.Second, time.Hour
-	restFactor       = 1000
-	// maxHold is how long wrong counts hold snapshots back. The log grows meanwhile.
-	maxHold = time.Hour
+	minPause, maxPause = 10 * time.Second, time.Hour
+	pauseFactor        = 1000
+	// maxSnapshotDelay is how long wrong counts hold snapshots back. The log grows meanwhile.
+	maxSnapshotDelay = time.Hour
 )
 
 // Checker checks one node's state, and remembers what it has found. It is safe for concurrent use.
 type Checker struct {
 	Log   hclog.Logger
 	Pacer *pace.Pacer
-	// Found is called whenever a check finds new wrong counts.
-	Found func()
+	// OnMiscount is called whenever a check finds new wrong counts.
+	OnMiscount func()
 
 	mu   sync.Mutex
 	last checkResult
-	// next is when the pause after the last check ends.
-	next time.Time
+	// nextCheck is when the pause after the last check ends.
+	nextCheck time.Time
 	// heldSince is when the first snapshot in a row was held back, or zero.
 	heldSince time.Time
 }
@@ -48,7 +48,7 @@ type Checker struct {
 type checkResult struct {
 	// index and countedAt are those of the view that was checked.
 	index, countedAt uint64
-	wrong            []string
+	wrongCounts      []string
 }
 
 // Watch checks the state from time to time, until ctx ends. current returns nil while the node has
@@ -64,7 +64,7 @@ func (c *Checker) Watch(ctx context.Context, current func() *fsm.View) {
 // CheckIfDue checks a view, unless it is no newer than the last one or the pause has not ended.
 func (c *Checker) CheckIfDue(ctx context.Context, v *fsm.View) {
 	c.mu.Lock()
-	due := v.Index() > c.last.index && !time.Now().Before(c.next)
+	due := v.Index() > c.last.index && !time.Now().Before(c.nextCheck)
 	c.mu.Unlock()
 	if !due {
 		return
@@ -77,21 +77,21 @@ func (c *Checker) CheckIfDue(ctx context.Context, v *fsm.View) {
 
 func (c *Checker) check(ctx context.Context, v *fsm.View) ([]string, error) {
 	began := time.Now()
-	wrong, err := miscounted(v, c.Pacer.Job(ctx))
+	wrongCounts, err := findWrongCounts(v, c.Pacer.Job(ctx))
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
-	if c.note(checkResult{v.Index(), v.CountedAt(), wrong}, time.Since(began)) {
-		c.Found()
+	if c.recordResult(checkResult{v.Index(), v.CountedAt(), wrongCounts}, time.Since(began)) {
+		c.OnMiscount()
 		c.Log.Warn("this node's counts don't match its data; the cluster will recount as soon as no node runs an "+
 			"older version",
-			"counts", strings.Join(wrong, ", "), "index", v.Index())
+			"counts", strings.Join(wrongCounts, ", "), "index", v.Index())
 	}
-	return wrong, err
+	return wrongCounts, err
 }
 
-// miscounted turns a panic into an error. The check looks for bugs, and all nodes would hit the same.
-func miscounted(v *fsm.View, yield func() error) (wrong []string, err error) {
+// findWrongCounts turns a panic into an error. The check looks for bugs, and all nodes would hit the same.
+func findWrongCounts(v *fsm.View, yield func() error) (wrongCounts []string, err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("rebuild the state from its rows: %v\n%s", p, debug.Stack())
@@ -100,42 +100,42 @@ func miscounted(v *fsm.View, yield func() error) (wrong []string, err error) {
 	return v.Miscounted(yield)
 }
 
-// note keeps the result for the newest view, and reports whether it has wrong counts that are new.
-func (c *Checker) note(f checkResult, took time.Duration) (news bool) {
+// recordResult keeps the result for the newest view, and reports whether it has wrong counts that are new.
+func (c *Checker) recordResult(result checkResult, duration time.Duration) (isNew bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.next = time.Now().Add(min(max(restFactor*took, minRest), maxRest))
-	if f.index < c.last.index {
+	c.nextCheck = time.Now().Add(min(max(pauseFactor*duration, minPause), maxPause))
+	if result.index < c.last.index {
 		return false
 	}
-	news = len(f.wrong) > 0 && (f.countedAt != c.last.countedAt || !slices.Equal(f.wrong, c.last.wrong))
-	c.last = f
-	return news
+	isNew = len(result.wrongCounts) > 0 && (result.countedAt != c.last.countedAt || !slices.Equal(result.wrongCounts, c.last.wrongCounts))
+	c.last = result
+	return isNew
 }
 
-// Wrong returns the names of the counts that were found wrong, unless v has been counted anew since.
-func (c *Checker) Wrong(v *fsm.View) []string {
+// WrongCounts returns the names of the counts that were found wrong, unless v has been counted anew since.
+func (c *Checker) WrongCounts(v *fsm.View) []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.last.countedAt != v.CountedAt() {
 		return nil
 	}
-	return c.last.wrong
+	return c.last.wrongCounts
 }
 
 // AllowSnapshot returns an error if a view has wrong counts. A node that started from its snapshot
 // would have the right ones, and decide differently from its peers. From an earlier snapshot and the
 // log it gets the same as they have.
 func (c *Checker) AllowSnapshot(v *fsm.View) error {
-	wrong, err := c.check(context.Background(), v)
-	if len(wrong) > 0 {
+	wrongCounts, err := c.check(context.Background(), v)
+	if len(wrongCounts) > 0 {
 		err = fmt.Errorf("snapshots are paused until the cluster has recounted; these counts are wrong: %s",
-			strings.Join(wrong, ", "))
+			strings.Join(wrongCounts, ", "))
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch {
-	case err == nil, !c.heldSince.IsZero() && time.Since(c.heldSince) >= maxHold:
+	case err == nil, !c.heldSince.IsZero() && time.Since(c.heldSince) >= maxSnapshotDelay:
 		c.heldSince = time.Time{}
 		return nil
 	case c.heldSince.IsZero():

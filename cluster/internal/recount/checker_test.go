@@ -45,7 +45,7 @@ func TestWatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var current atomic.Pointer[fsm.View]
 		var told atomic.Int64
-		c := &Checker{Log: hclog.NewNullLogger(), Found: func() { told.Add(1) }}
+		c := &Checker{Log: hclog.NewNullLogger(), OnMiscount: func() { told.Add(1) }}
 		go c.Watch(t.Context(), current.Load)
 		for _, step := range []struct {
 			view  *fsm.View
@@ -54,15 +54,15 @@ func TestWatch(t *testing.T) {
 			told  int64
 		}{
 			{right, time.Second, "", 0},
-			{wrong, minRest - time.Second, "", 0},
+			{wrong, minPause - time.Second, "", 0},
 			{wrong, time.Second, "tallies", 1},
-			{stillWrong, minRest, "tallies", 1},
+			{stillWrong, minPause, "tallies", 1},
 			{mended, 0, "", 1},
 		} {
 			current.Store(step.view)
 			<-time.After(step.after)
 			synctest.Wait()
-			if got := strings.Join(c.Wrong(step.view), " "); got != step.want || told.Load() != step.told {
+			if got := strings.Join(c.WrongCounts(step.view), " "); got != step.want || told.Load() != step.told {
 				t.Fatalf("at index %d it has found %q, and told of it %d times", step.view.Index(), got, told.Load())
 			}
 		}
@@ -73,15 +73,15 @@ func TestWatch(t *testing.T) {
 func TestSnapshotsWaitForAnHour(t *testing.T) {
 	right, wrong, _, mended := goldenViews(t)
 	synctest.Test(t, func(t *testing.T) {
-		c := &Checker{Log: hclog.NewNullLogger(), Found: func() {}}
+		c := &Checker{Log: hclog.NewNullLogger(), OnMiscount: func() {}}
 		for i, step := range []struct {
 			view    *fsm.View
 			after   time.Duration
 			allowed bool
 		}{
 			{right, 0, true},
-			{wrong, maxHold, false},
-			{wrong, maxHold - time.Second, false},
+			{wrong, maxSnapshotDelay, false},
+			{wrong, maxSnapshotDelay - time.Second, false},
 			{wrong, time.Second, true},
 			{wrong, 0, false},
 			{mended, 0, true},
@@ -100,9 +100,9 @@ func TestPauseGrowsWithTheCheck(t *testing.T) {
 			time.Millisecond: 10 * time.Second, time.Second: 1000 * time.Second, time.Minute: time.Hour,
 		} {
 			var c Checker
-			c.note(checkResult{}, took)
-			if time.Until(c.next) != want {
-				t.Errorf("after a check of %s it pauses for %s", took, time.Until(c.next))
+			c.recordResult(checkResult{}, took)
+			if time.Until(c.nextCheck) != want {
+				t.Errorf("after a check of %s it pauses for %s", took, time.Until(c.nextCheck))
 			}
 		}
 	})

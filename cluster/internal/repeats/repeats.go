@@ -38,16 +38,16 @@ func NewFilter(now func() time.Time) *Filter {
 
 // Level records a failure. It returns hclog.Warn if the failure is new, and hclog.Debug for a
 // repeat.
-func (f *Filter) Level(about, reason string) hclog.Level {
+func (f *Filter) Level(subject, reason string) hclog.Level {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	what := [2]string{about, currentTime().ReplaceAllString(reason, "")}
-	last, known := f.lastSeen[what]
+	key := [2]string{subject, currentTime().ReplaceAllString(reason, "")}
+	last, known := f.lastSeen[key]
 	now := f.now()
 	if len(f.lastSeen) == Capacity && !known {
 		clear(f.lastSeen)
 	}
-	f.lastSeen[what] = now
+	f.lastSeen[key] = now
 	if known && now.Sub(last) <= Window {
 		return hclog.Debug
 	}

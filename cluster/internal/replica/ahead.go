@@ -24,7 +24,7 @@ func (r *Replica) ApplyAhead(logs raft.LogStore, term, index uint64) {
 			return
 		case entry.Type == raft.LogCommand:
 			r.apply(entry)
-			r.ahead = next
+			r.appliedAhead = next
 		}
 	}
 }

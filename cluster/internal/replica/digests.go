@@ -17,11 +17,11 @@ type Digests struct {
 	ring [keptDigests]indexedDigest
 }
 
-func (d *Digests) note(v *fsm.View) {
-	now := indexedDigest{v.Index(), v.Digest()}
+func (d *Digests) record(v *fsm.View) {
+	latest := indexedDigest{v.Index(), v.Digest()}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.ring[now.index%keptDigests] = now
+	d.ring[latest.index%keptDigests] = latest
 }
 
 // At returns the digest after an entry in hex, or "" if it is no longer known.

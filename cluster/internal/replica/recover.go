@@ -7,24 +7,24 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// recovering is a replica whose snapshot skips the ids that other nodes may have issued.
-type recovering struct {
+// recoveryReplica is a replica whose snapshot skips the ids that other nodes may have issued.
+type recoveryReplica struct {
 	*Replica
-	wall   func() time.Time
-	broken func(index uint64) bool
+	wall     func() time.Time
+	isBroken func(index uint64) bool
 }
 
 // Apply implements raft.FSM. It skips broken entries, which is safe because no node of this version
 // has acknowledged their commands.
-func (r recovering) Apply(l *raft.Log) any {
-	if r.broken(l.Index) {
+func (r recoveryReplica) Apply(l *raft.Log) any {
+	if r.isBroken(l.Index) {
 		return nil
 	}
 	return r.Replica.Apply(l)
 }
 
 // Snapshot implements raft.FSM.
-func (r recovering) Snapshot() (raft.FSMSnapshot, error) {
+func (r recoveryReplica) Snapshot() (raft.FSMSnapshot, error) {
 	if r.failed != nil {
 		return nil, r.failed
 	}
@@ -40,5 +40,5 @@ func (r recovering) Snapshot() (raft.FSMSnapshot, error) {
 
 // ForRecovery returns the replica as a recovery needs it. broken says which entries to leave out.
 func (r *Replica) ForRecovery(wall func() time.Time, broken func(index uint64) bool) raft.FSM {
-	return recovering{r, wall, broken}
+	return recoveryReplica{r, wall, broken}
 }

@@ -29,8 +29,8 @@ import (
 type Replica struct {
 	// applying guards state, failed and ahead.
 	applying sync.Mutex
-	// ahead is the last entry that ApplyAhead has applied, until Raft has come as far.
-	ahead uint64
+	// appliedAhead is the last entry that ApplyAhead has applied, until Raft has come as far.
+	appliedAhead uint64
 	// StartedFrom is the index of the snapshot that the process started from.
 	StartedFrom uint64
 
@@ -49,13 +49,13 @@ type Replica struct {
 	SnapshotDir string
 	// Metrics may be nil in tests.
 	Metrics *metrics.Metrics
-	// Readable returns an error if some member couldn't read this build's snapshots. It may be nil
+	// CheckSnapshotFormat returns an error if some member couldn't read this build's snapshots. It may be nil
 	// in tests.
-	Readable func() error
+	CheckSnapshotFormat func() error
 	// Counts checks the derived data. It may be nil in tests.
 	Counts *recount.Checker
-	// Members is called with each committed configuration. It may be nil in tests.
-	Members func(index uint64, servers []raft.Server)
+	// OnConfiguration is called with each committed configuration. It may be nil in tests.
+	OnConfiguration func(index uint64, servers []raft.Server)
 
 	// Digests holds the recent digests, for comparison with other nodes.
 	Digests Digests
@@ -89,11 +89,11 @@ type Applied struct {
 func (r *Replica) Apply(l *raft.Log) any {
 	r.applying.Lock()
 	defer r.applying.Unlock()
-	if l.Index > r.ahead {
+	if l.Index > r.appliedAhead {
 		return r.apply(l)
 	}
-	if l.Index == r.ahead {
-		r.ahead = 0
+	if l.Index == r.appliedAhead {
+		r.appliedAhead = 0
 	}
 	return r.failed
 }
@@ -125,8 +125,8 @@ func (r *Replica) apply(l *raft.Log) any {
 
 // StoreConfiguration implements raft.ConfigurationStore.
 func (r *Replica) StoreConfiguration(index uint64, configuration raft.Configuration) {
-	if r.Members != nil {
-		r.Members(index, configuration.Servers)
+	if r.OnConfiguration != nil {
+		r.OnConfiguration(index, configuration.Servers)
 	}
 }
 
@@ -149,11 +149,11 @@ func (r *Replica) publish(outcomes []*fsmpb.Outcome) error {
 	r.applied.Store(&now)
 	view := r.state.View()
 	if r.Trail != nil {
-		if err := r.Trail.Keep(view, outcomes...); err != nil {
+		if err := r.Trail.Submit(view, outcomes...); err != nil {
 			return err
 		}
 	}
-	r.Digests.note(view)
+	r.Digests.record(view)
 	r.view.Store(view)
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -200,13 +200,13 @@ func (r *Replica) Snapshot() (raft.FSMSnapshot, error) {
 	if r.failed != nil {
 		return nil, r.failed
 	}
-	if r.ahead != 0 {
+	if r.appliedAhead != 0 {
 		// Raft would label the snapshot with an earlier index.
 		return nil, raft.ErrNothingNewToSnapshot
 	}
 	// gofail: var snapshotBegun struct{}
-	if r.Readable != nil {
-		if err := r.Readable(); err != nil {
+	if r.CheckSnapshotFormat != nil {
+		if err := r.CheckSnapshotFormat(); err != nil {
 			return nil, err
 		}
 	}
@@ -226,7 +226,7 @@ func (r *Replica) Restore(source io.ReadCloser) error {
 	r.applying.Lock()
 	defer r.applying.Unlock()
 	r.state = state
-	r.ahead = 0
+	r.appliedAhead = 0
 	// gofail: var afterRestore struct{}
 	return r.publish(nil)
 }
@@ -268,9 +268,9 @@ func (s snapshot) write(sink raft.SnapshotSink) error {
 	}
 	// gofail: var snapshotFails string
 	// return errors.Join(errors.New(snapshotFails), sink.Cancel())
-	steady, err := raftstore.NewSteadySink(sink, s.dir)
+	syncing, err := raftstore.NewSyncingSink(sink, s.dir)
 	if err == nil {
-		err = errors.Join(s.view.Snapshot(s.pacer.Writer(steady)), steady.Release())
+		err = errors.Join(s.view.Snapshot(s.pacer.Writer(syncing)), syncing.Release())
 	}
 	if err != nil {
 		return errors.Join(err, sink.Cancel())

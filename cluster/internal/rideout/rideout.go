@@ -22,148 +22,148 @@ import (
 	"github.com/licet/licet/internal/system/pace"
 )
 
-// Rideout is the part of a node that connects its anchor to the cluster. It is safe for concurrent
+// Extender is the part of a node that connects its anchor to the cluster. It is safe for concurrent
 // use.
-type Rideout struct {
+type Extender struct {
 	core       *core.Core
 	timekeeper *timekeeper.Timekeeper
 	guard      *guard.Guard
 
-	// Anchor extends leases while the node is isolated.
-	Anchor *anchor.Anchor
+	// HomeNode extends leases while the node is isolated.
+	HomeNode *anchor.HomeNode
 }
 
-// New returns a Rideout. Call OpenAnchor before anything else.
-func New(core *core.Core, timekeeper *timekeeper.Timekeeper, guard *guard.Guard) *Rideout {
-	return &Rideout{core: core, timekeeper: timekeeper, guard: guard}
+// New returns a Rideout. Call Open before anything else.
+func New(core *core.Core, timekeeper *timekeeper.Timekeeper, guard *guard.Guard) *Extender {
+	return &Extender{core: core, timekeeper: timekeeper, guard: guard}
 }
 
-// Name returns the name under which this node anchors leases, for fsmpb.Command (rule S1).
-func (r *Rideout) Name() string {
-	return seats.AnchorName(r.core.Options.Site, r.core.Options.ID, r.core.Identity.Admission())
+// HomeNodeName returns the name under which this node anchors leases, for fsmpb.Command (rule S1).
+func (e *Extender) HomeNodeName() string {
+	return seats.AnchorName(e.core.Options.Site, e.core.Options.ID, e.core.Identity.Admission())
 }
 
-// isAnchor reports whether a name stands for this node. Its site may have been renamed since.
-func (r *Rideout) isAnchor(name string) bool {
+// isThisNode reports whether a name stands for this node. Its site may have been renamed since.
+func (e *Extender) isThisNode(name string) bool {
 	_, node, admission := seats.SplitAnchor(name)
-	_, id, own := seats.SplitAnchor(r.Name())
+	_, id, own := seats.SplitAnchor(e.HomeNodeName())
 	return node == id && admission == own
 }
 
 // Extend answers a renewal that could not be committed, from this node's own state (rule S2). It
 // returns nil if the node may not extend the lease. The outcome has no index, because no entry
 // decided it. Extend is safe for concurrent use.
-func (r *Rideout) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
-	if r.guard.Unfit() != nil || r.core.Stopping.Load() || r.core.Broken.Load() || r.core.Removed.Load() {
+func (e *Extender) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
+	if e.guard.CheckCanServe() != nil || e.core.Stopping.Load() || e.core.Broken.Load() || e.core.Removed.Load() {
 		return nil
 	}
-	r.applyKnown()
-	first := !r.Anchor.Extending()
-	o, err := r.Anchor.Extend(renewal, r.Name())
-	if r.anchorFailed(err) {
+	e.applyCommitted()
+	first := !e.HomeNode.IsExtending()
+	outcome, err := e.HomeNode.Extend(renewal, e.HomeNodeName())
+	if e.failOnError(err) {
 		return nil
 	}
-	if o.GetLease() != nil {
-		r.core.Metrics.Extensions.Inc()
+	if outcome.GetLease() != nil {
+		e.core.Metrics.Extensions.Inc()
 		if first {
-			r.core.Log.Warn(
+			e.core.Log.Warn(
 				"can't commit renewals; this node is extending its own leases locally for the partition grace period")
 		}
 	}
-	return o
+	return outcome
 }
 
-// OpenAnchor reads what the node has promised. Raft applies nothing after a restart until there is a
+// Open reads what the node has promised. Raft applies nothing after a restart until there is a
 // leader, so the node applies by itself what it knew to be committed.
-func (r *Rideout) OpenAnchor() (err error) {
-	r.Anchor, err = anchor.Open(r.core.Options.DataDir, anchor.Node{
-		Now: r.core.Clock.Now, Applied: r.core.Replica.LastApplied, Skew: func() time.Duration { return r.core.Clock.Compared().Limit },
+func (e *Extender) Open() (err error) {
+	e.HomeNode, err = anchor.Open(e.core.Options.DataDir, anchor.Options{
+		Now: e.core.Clock.Now, Applied: e.core.Replica.LastApplied, Skew: func() time.Duration { return e.core.Clock.Status().Limit },
 	})
 	if err == nil {
-		r.applyKnown()
+		e.applyCommitted()
 	}
 	return err
 }
 
-func (r *Rideout) applyKnown() {
-	for _, e := range r.Anchor.Committed() {
-		r.core.Replica.ApplyAhead(r.core.Logs, e.Term, e.Index)
+func (e *Extender) applyCommitted() {
+	for _, entry := range e.HomeNode.CommittedEntries() {
+		e.core.Replica.ApplyAhead(e.core.Logs, entry.Term, entry.Index)
 	}
 }
 
-// WatchAnchor saves what the node needs to go on extending leases after a restart.
-func (r *Rideout) WatchAnchor() {
-	for pace.Beat(r.core.Ctx, timekeeper.ContactEvery) {
-		if r.core.Leader.Address() == "" {
-			r.applyKnown()
+// SavePeriodically saves what the node needs to go on extending leases after a restart.
+func (e *Extender) SavePeriodically() {
+	for pace.Beat(e.core.Ctx, timekeeper.ContactEvery) {
+		if e.core.Leader.Address() == "" {
+			e.applyCommitted()
 		}
-		r.anchorFailed(r.Anchor.Save(false))
+		e.failOnError(e.HomeNode.Save(false))
 	}
-	r.anchorFailed(r.Anchor.Save(true))
+	e.failOnError(e.HomeNode.Save(true))
 }
 
-// anchorFailed stops the node if its promises can't be written.
-func (r *Rideout) anchorFailed(err error) bool {
-	if err != nil && r.core.Ctx.Err() == nil {
-		r.core.FailToWrite(err)
+// failOnError stops the node if its promises can't be written.
+func (e *Extender) failOnError(err error) bool {
+	if err != nil && e.core.Ctx.Err() == nil {
+		e.core.FailToWrite(err)
 	}
 	return err != nil
 }
 
 // ServeConfirm answers another node's call.
-func (r *Rideout) ServeConfirm(ctx context.Context, request *clusterpb.ConfirmRequest) (*clusterpb.ConfirmReply, error) {
-	if fault := r.guard.MemberFault(ctx); fault != nil {
+func (e *Extender) ServeConfirm(ctx context.Context, request *clusterpb.ConfirmRequest) (*clusterpb.ConfirmReply, error) {
+	if fault := e.guard.CheckCallerIsMember(ctx); fault != nil {
 		return nil, fault
 	}
-	confirmed, err := r.confirmHere(ctx, request.GetAsked())
+	confirmed, err := e.confirmLocally(ctx, request.GetAsked())
 	return &clusterpb.ConfirmReply{Confirmed: confirmed}, err
 }
 
-// confirmHere gives up as much of what the leader asks as this node's extensions allow (rule S3).
-func (r *Rideout) confirmHere(ctx context.Context, asked *fsmpb.Confirmation) (*fsmpb.Confirmation, error) {
-	if !r.isAnchor(asked.GetNode()) || r.core.Blank() {
-		return nil, fmt.Errorf("node %s is not the home node %q", r.core.Options.ID, asked.GetNode())
+// confirmLocally gives up as much of what the leader asks as this node's extensions allow (rule S3).
+func (e *Extender) confirmLocally(ctx context.Context, request *fsmpb.Confirmation) (*fsmpb.Confirmation, error) {
+	if !e.isThisNode(request.GetNode()) || e.core.IsBlank() {
+		return nil, fmt.Errorf("node %s is not the home node %q", e.core.Options.ID, request.GetNode())
 	}
-	if _, err := r.core.Replica.Wait(ctx, asked.Index); err != nil {
+	if _, err := e.core.Replica.Wait(ctx, request.Index); err != nil {
 		return nil, err
 	}
-	confirmed, err := r.Anchor.Confirm(asked)
-	r.anchorFailed(err)
+	confirmed, err := e.HomeNode.Confirm(request)
+	e.failOnError(err)
 	return confirmed, err
 }
 
-// AskAnchor asks the node behind an anchor's name to confirm.
-func (r *Rideout) AskAnchor(ctx context.Context, asked *fsmpb.Confirmation) (*fsmpb.Confirmation, error) {
-	_, id, _ := seats.SplitAnchor(asked.Node)
-	if id == r.core.Options.ID {
-		return r.confirmHere(ctx, asked)
+// RequestConfirmation asks the node behind an anchor's name to confirm.
+func (e *Extender) RequestConfirmation(ctx context.Context, request *fsmpb.Confirmation) (*fsmpb.Confirmation, error) {
+	_, id, _ := seats.SplitAnchor(request.Node)
+	if id == e.core.Options.ID {
+		return e.confirmLocally(ctx, request)
 	}
-	member, ok := r.core.Server(id)
+	member, ok := e.core.FindMember(id)
 	if !ok {
 		return nil, fmt.Errorf("node %s is not a member", id)
 	}
-	client, err := r.core.Peers.At(string(member.Address))
+	client, err := e.core.Peers.ClientAt(string(member.Address))
 	if err != nil {
 		return nil, err
 	}
-	reply, err := client.Confirm(ctx, &clusterpb.ConfirmRequest{Asked: asked})
+	reply, err := client.Confirm(ctx, &clusterpb.ConfirmRequest{Asked: request})
 	return reply.GetConfirmed(), err
 }
 
-// Answers reports whether the node behind an anchor's name responds, to this node or to another one. It is asked
+// IsReachable reports whether the node behind an anchor's name responds, to this node or to another one. It is asked
 // to confirm nothing.
-func (r *Rideout) Answers(ctx context.Context, anchor string) bool {
+func (e *Extender) IsReachable(ctx context.Context, name string) bool {
 	ctx, cancel := context.WithTimeout(ctx, peers.ProbeTimeout)
 	defer cancel()
-	_, err := r.AskAnchor(ctx, &fsmpb.Confirmation{Node: anchor})
-	_, id, _ := seats.SplitAnchor(anchor)
-	return err == nil || r.core.Links.Rows().Broken(r.core.Options.ID, id) && r.isRunning(anchor)
+	_, err := e.RequestConfirmation(ctx, &fsmpb.Confirmation{Node: name})
+	_, id, _ := seats.SplitAnchor(name)
+	return err == nil || e.core.Links.Rows().Broken(e.core.Options.ID, id) && e.isRunning(name)
 }
 
-// Alone returns for how long the node has reached no leader, or 0 if that is less than AloneAfter.
-func (r *Rideout) Alone() time.Duration {
-	if gone := r.core.Leader.Outage(); gone >= leaderwatch.AloneAfter && r.core.Formed() {
-		return gone
+// IsolatedFor returns for how long the node has reached no leader, or 0 if that is less than AloneAfter.
+func (e *Extender) IsolatedFor() time.Duration {
+	if outage := e.core.Leader.Outage(); outage >= leaderwatch.IsolatedAfter && e.core.HasClusterData() {
+		return outage
 	}
 	return 0
 }
@@ -179,45 +179,45 @@ type Site struct {
 	FirstLossMs int64
 }
 
-// Riding returns the sites whose seats are in the partition grace period, as far as this node knows. here
+// SitesInGracePeriod returns the sites whose seats are in the partition grace period, as far as this node knows. here
 // is true if this node is isolated itself, and then it knows only the leases whose home node it is. Riding
 // is safe for concurrent use.
-func (r *Rideout) Riding() (sites []Site, here bool) {
+func (e *Extender) SitesInGracePeriod() (sites []Site, selfIsolated bool) {
 	var leaseMs int64
-	var cut func(name string, overdue bool) bool
-	here = r.Alone() > 0 || r.Anchor.Extending() && !r.core.Links.Rows().Works(r.core.Options.ID, r.core.Leader.ID())
+	var inGracePeriod func(name string, overdue bool) bool
+	selfIsolated = e.IsolatedFor() > 0 || e.HomeNode.IsExtending() && !e.core.Links.Rows().Works(e.core.Options.ID, e.core.Leader.ID())
 	switch {
-	case here:
-		leaseMs = r.Anchor.LeaseMs()
-		cut = func(name string, _ bool) bool { return r.isAnchor(name) }
-	case r.core.Leader.Address() == "":
+	case selfIsolated:
+		leaseMs = e.HomeNode.MaxLeaseClockMs()
+		inGracePeriod = func(name string, _ bool) bool { return e.isThisNode(name) }
+	case e.core.Leader.Address() == "":
 		return nil, false
 	default:
-		leaseMs = r.timekeeper.LeaseNowMs()
-		cut = r.isIsolated
+		leaseMs = e.timekeeper.LeaseNowMs()
+		inGracePeriod = e.isIsolated
 	}
-	view := r.core.View()
+	view := e.core.View()
 	isolated := map[string][]string{}
 	list := view.IsolatedSites(leaseMs, func(name string, overdue bool) bool {
-		if !cut(name, overdue) {
+		if !inGracePeriod(name, overdue) {
 			return false
 		}
-		if here || r.isMember(name) {
+		if selfIsolated || e.isMember(name) {
 			site, _, _ := seats.SplitAnchor(name)
 			isolated[site] = append(isolated[site], name)
 		}
 		return true
 	})
-	for _, x := range list {
-		anchors := isolated[x.Site]
-		running := slices.ContainsFunc(anchors, r.isRunning)
-		sites = append(sites, Site{x, len(anchors) == 0, running, firstLossMs(view, anchors, leaseMs)})
+	for _, counts := range list {
+		homeNodes := isolated[counts.Site]
+		running := slices.ContainsFunc(homeNodes, e.isRunning)
+		sites = append(sites, Site{counts, len(homeNodes) == 0, running, firstLossMs(view, homeNodes, leaseMs)})
 	}
-	return sites, here
+	return sites, selfIsolated
 }
 
-func firstLossMs(view *fsm.View, anchors []string, leaseMs int64) (first int64) {
-	for _, name := range anchors {
+func firstLossMs(view *fsm.View, homeNodes []string, leaseMs int64) (first int64) {
+	for _, name := range homeNodes {
 		ms := view.FirstLossMs(name, leaseMs)
 		if first == 0 || ms != 0 && ms < first {
 			first = ms
@@ -228,29 +228,29 @@ func firstLossMs(view *fsm.View, anchors []string, leaseMs int64) (first int64) 
 
 // isIsolated reports whether a home node is gone, or has lost its link with the leader. An overdue confirmation
 // doesn't show that by itself, because a node that is back still waits for its extensions to expire.
-func (r *Rideout) isIsolated(name string, overdue bool) bool {
+func (e *Extender) isIsolated(name string, overdue bool) bool {
 	_, id, _ := seats.SplitAnchor(name)
-	if !r.isMember(name) {
-		_, replaced := r.core.Server(id)
+	if !e.isMember(name) {
+		_, replaced := e.core.FindMember(id)
 		return overdue || !replaced
 	}
-	rows := r.core.Links.Rows()
-	from := r.core.Leader.ID()
-	if !rows.Reports(from) {
-		from = r.core.Options.ID // the leader runs an older release
+	rows := e.core.Links.Rows()
+	from := e.core.Leader.ID()
+	if !rows.HasReported(from) {
+		from = e.core.Options.ID // the leader runs an older release
 	}
 	return rows.Broken(from, id) || rows.Broken(id, from) || overdue && !rows.Works(from, id)
 }
 
 // isRunning reports whether the table of links has recent news from a home node.
-func (r *Rideout) isRunning(name string) bool {
+func (e *Extender) isRunning(name string) bool {
 	_, id, _ := seats.SplitAnchor(name)
-	return r.isMember(name) && r.core.Links.Rows().Reports(id)
+	return e.isMember(name) && e.core.Links.Rows().HasReported(id)
 }
 
 // isMember reports whether an anchor's name stands for a current member, and not for its predecessor.
-func (r *Rideout) isMember(name string) bool {
+func (e *Extender) isMember(name string) bool {
 	_, id, admission := seats.SplitAnchor(name)
-	_, member := r.core.Server(id)
-	return member && admission == strconv.FormatUint(r.core.AdmissionOf(id), 10)
+	_, member := e.core.FindMember(id)
+	return member && admission == strconv.FormatUint(e.core.AdmissionOf(id), 10)
 }

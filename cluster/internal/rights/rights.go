@@ -24,22 +24,22 @@ func New(core *core.Core, timekeeper *timekeeper.Timekeeper) *Checker {
 	return &Checker{core: core, timekeeper: timekeeper}
 }
 
-// FormerOperator is the only actor in old versions, which forward commands without a principal.
-const FormerOperator = "operator"
+// LegacyOperator is the only actor in old versions, which forward commands without a principal.
+const LegacyOperator = "operator"
 
 // PrincipalProto converts a principal to its form between nodes.
 func PrincipalProto(p roles.Principal) *clusterpb.Principal {
 	return &clusterpb.Principal{Kind: string(p.Kind), Id: p.ID, Role: string(p.Role), Scope: p.Scope.Proto()}
 }
 
-// SentBy returns the principal that another node authenticated. Old versions send none, and only
-// know FormerOperator. Any other actor without a principal gets no rights.
-func SentBy(actor string, p *clusterpb.Principal) roles.Principal {
+// ForwardedPrincipal returns the principal that another node authenticated. Old versions send none, and only
+// know LegacyOperator. Any other actor without a principal gets no rights.
+func ForwardedPrincipal(actor string, p *clusterpb.Principal) roles.Principal {
 	if p == nil {
-		if actor != FormerOperator {
+		if actor != LegacyOperator {
 			return roles.Principal{}
 		}
-		return roles.Principal{Kind: roles.ByFile, ID: FormerOperator, Role: roles.Root}
+		return roles.Principal{Kind: roles.ByFile, ID: LegacyOperator, Role: roles.Root}
 	}
 	return PrincipalFrom(p)
 }
@@ -55,50 +55,50 @@ func PrincipalFrom(p *clusterpb.Principal) roles.Principal {
 // VerifiedPrincipal is the leader's own check of a principal that this or another node
 // authenticated. For an API token, it takes the role and scope from the leader's state and ignores
 // the sender's. It refuses revoked or expired tokens, and unknown kinds of authentication.
-func (c *Checker) VerifiedPrincipal(who roles.Principal) (roles.Principal, *failure.Error) {
-	switch who.Kind {
+func (c *Checker) VerifiedPrincipal(principal roles.Principal) (roles.Principal, *failure.Error) {
+	switch principal.Kind {
 	case roles.ByProcess, roles.ByFile:
-		return who, nil
+		return principal, nil
 	case roles.ByToken:
-		if who.Role == roles.Root {
-			return who, ForbiddenTo(who, "no token has that role")
+		if principal.Role == roles.Root {
+			return principal, ForbiddenError(principal, "no token has that role")
 		}
-		id, err := strconv.ParseUint(who.ID, 10, 64)
+		id, err := strconv.ParseUint(principal.ID, 10, 64)
 		token := c.core.View().Token(id)
 		if err != nil || token == nil || token.Expired(c.timekeeper.Wall().UnixMilli()) {
-			return who, ForbiddenTo(who, "its token was revoked or has expired")
+			return principal, ForbiddenError(principal, "its token was revoked or has expired")
 		}
 		return token.Principal(), nil
 	case roles.ByLicenseKey:
-		return roles.LicenseeOf(who.Scope.Instance), nil
+		return roles.LicenseeOf(principal.Scope.Instance), nil
 	case roles.ByCertificate, roles.ByIssuer:
-		if err := who.Check(); err != nil {
-			return who, ForbiddenTo(who, err.Error())
+		if err := principal.Check(); err != nil {
+			return principal, ForbiddenError(principal, err.Error())
 		}
-		return who, nil
+		return principal, nil
 	}
-	return who, ForbiddenTo(who, "this node can't verify the caller")
+	return principal, ForbiddenError(principal, "this node can't verify the caller")
 }
 
 // MayAdminister authorises the operations that are not commands: changes of members, leadership and
 // gossip keys. It fails if this node is not the leader.
-func (c *Checker) MayAdminister(who roles.Principal) *failure.Error {
+func (c *Checker) MayAdminister(principal roles.Principal) *failure.Error {
 	if c.core.Raft.State() != raft.Leader {
 		return failure.Errorf(failure.NotLeader, "Node %s is not the leader.", c.core.Options.ID)
 	}
-	is, fault := c.VerifiedPrincipal(who)
-	if fault == nil && is.WhyNot(roles.MayAdminister) != "" {
-		fault = ForbiddenTo(is, `it lacks the permission "`+string(roles.MayAdminister)+`"`)
+	verified, fault := c.VerifiedPrincipal(principal)
+	if fault == nil && verified.WhyNot(roles.MayAdminister) != "" {
+		fault = ForbiddenError(verified, `it lacks the permission "`+string(roles.MayAdminister)+`"`)
 	}
-	if fault != nil && c.core.LeadsTerm.Load() == 0 {
+	if fault != nil && c.core.LeaderTerm.Load() == 0 {
 		// A new leader may not have applied the caller's token yet, so let the caller retry.
 		return failure.Errorf(failure.NotLeader, "Node %s is not ready to act as the leader yet.", c.core.Options.ID)
 	}
 	return fault
 }
 
-// ForbiddenTo returns the error for a principal that may not do something.
-func ForbiddenTo(p roles.Principal, reason string) *failure.Error {
+// ForbiddenError returns the error for a principal that may not do something.
+func ForbiddenError(p roles.Principal, reason string) *failure.Error {
 	if p.Role == "" {
 		return failure.Errorf(failure.Forbidden, "The caller may not do this (%s).", reason)
 	}

@@ -13,7 +13,7 @@ import (
 // Only the leader judges, and it refuses for good only once it has applied all earlier entries.
 func TestWhoMayAdminister(t *testing.T) {
 	leader, follower := coretest.New(t), coretest.New(t, coretest.Voter("lyon"))
-	operator := rights.SentBy(rights.FormerOperator, nil)
+	operator := rights.ForwardedPrincipal(rights.LegacyOperator, nil)
 	if fault := rights.New(follower, nil).MayAdminister(operator); fault == nil || fault.Kind != failure.NotLeader {
 		t.Errorf("a follower says: %v", fault)
 	}
@@ -24,13 +24,13 @@ func TestWhoMayAdminister(t *testing.T) {
 	for name, who := range map[string]roles.Principal{
 		"a token that the state lacks":    {Kind: roles.ByToken, ID: "1", Role: roles.Operator},
 		"a license key that claims a lot": {Kind: roles.ByLicenseKey, ID: "1", Role: roles.Root},
-		"another actor of an old version": rights.SentBy("ann", nil),
+		"another actor of an old version": rights.ForwardedPrincipal("ann", nil),
 	} {
-		leader.LeadsTerm.Store(0)
+		leader.LeaderTerm.Store(0)
 		if fault := checker.MayAdminister(who); fault == nil || fault.Kind != failure.NotLeader {
 			t.Errorf("%s, before the term is open: %v", name, fault)
 		}
-		leader.LeadsTerm.Store(leader.Raft.CurrentTerm())
+		leader.LeaderTerm.Store(leader.Raft.CurrentTerm())
 		if fault := checker.MayAdminister(who); fault == nil || fault.Kind != failure.Forbidden {
 			t.Errorf("%s: %v", name, fault)
 		}

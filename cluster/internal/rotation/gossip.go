@@ -16,64 +16,64 @@ import (
 
 // RotateGossipKey takes all members that answer through the remaining steps of a rotation, and
 // logs who asked for it.
-func (l Leader) RotateGossipKey(ctx context.Context, by string) (*clusterpb.RotateKeyringReply, *Error) {
+func (l Leader) RotateGossipKey(ctx context.Context, actor string) (*clusterpb.RotateKeyringReply, *Error) {
 	others, missed, fault := l.gatherKeyrings(ctx)
 	if fault == nil {
-		fault = l.checkMajority("gossip", others)
+		fault = l.checkQuorum("gossip", others)
 	}
 	if fault != nil {
 		return nil, fault
 	}
 	for step, done := l.Keyring.Current(), false; !done; done = step.Step == clusterpb.KeyringStep_KEYRING_STEP_UNSPECIFIED {
 		step = gossip.NextStep(step)
-		if fault := l.takeStep(ctx, step, others); fault != nil {
+		if fault := l.applyStep(ctx, step, others); fault != nil {
 			l.Log.Warn("rotation of the gossip key stopped", "generation", step.Generation, "reason", fault)
 			return nil, fault
 		}
 	}
 	reply := &clusterpb.RotateKeyringReply{Keyring: l.keyringState(), Reached: []string{l.ID}, Missed: missed}
-	var late []string
+	var missedIDs []string
 	for _, m := range others {
 		reply.Reached = append(reply.Reached, string(m.ID))
 	}
 	for _, m := range missed {
-		late = append(late, m.Node)
+		missedIDs = append(missedIDs, m.Node)
 	}
 	slices.Sort(reply.Reached)
 	l.Log.Info("gossip key rotated",
 		"key", reply.Keyring.Primary, "generation", reply.Keyring.Generation,
-		"nodes", reply.Reached, "missed", late, "by", by)
+		"nodes", reply.Reached, "missed", missedIDs, "by", actor)
 	return reply, nil
 }
 
 // gatherKeyrings adopts the newest keys that any member has, and returns which members answered. It fails
 // if a member's version can't rotate keys, because a rotation would isolate that member.
 func (l Leader) gatherKeyrings(ctx context.Context) (others []raft.Server, missed []*clusterpb.MissedNode, fault *Error) {
-	for _, r := range askMembers(ctx, l, func(ctx context.Context, node clusterpb.NodeClient) (*clusterpb.Keyring, error) {
+	for _, result := range callMembers(ctx, l, func(ctx context.Context, node clusterpb.NodeClient) (*clusterpb.Keyring, error) {
 		reply, err := node.GetKeyring(ctx, &clusterpb.GetKeyringRequest{})
 		if fault := fromFault(reply.GetFault()); fault != nil {
 			err = fault
 		}
 		return reply.GetKeyring(), err
 	}) {
-		if status.Code(r.err) == codes.Unimplemented {
-			return nil, nil, errorf(Unsupported, "Node %s runs a version that can't rotate gossip keys.", r.member.ID)
+		if status.Code(result.err) == codes.Unimplemented {
+			return nil, nil, errorf(Unsupported, "Node %s runs a version that can't rotate gossip keys.", result.member.ID)
 		}
-		if r.err == nil {
-			_, r.err = l.Keyring.Replace(r.reply, false)
+		if result.err == nil {
+			_, result.err = l.Keyring.Replace(result.reply, false)
 		}
-		if r.err != nil {
-			missed = append(missed, &clusterpb.MissedNode{Node: string(r.member.ID), Reason: r.reason()})
+		if result.err != nil {
+			missed = append(missed, &clusterpb.MissedNode{Node: string(result.member.ID), Reason: result.reason()})
 			continue
 		}
-		others = append(others, r.member)
+		others = append(others, result.member)
 	}
 	return others, missed, nil
 }
 
-// takeStep applies one rotation step to this node and then to the other members. It must succeed on
+// applyStep applies one rotation step to this node and then to the other members. It must succeed on
 // every member in others.
-func (l Leader) takeStep(ctx context.Context, step *clusterpb.Keyring, others []raft.Server) *Error {
+func (l Leader) applyStep(ctx context.Context, step *clusterpb.Keyring, others []raft.Server) *Error {
 	switch done, err := l.Keyring.Replace(step, true); {
 	case err != nil:
 		return errorf(Incomplete, "The gossip key was not rotated: node %s failed to install key generation %d: %v.",
@@ -83,11 +83,11 @@ func (l Leader) takeStep(ctx context.Context, step *clusterpb.Keyring, others []
 			l.Keyring.Current().Generation)
 	}
 	var failed []string
-	for _, r := range askMembers(ctx, l, func(ctx context.Context, node clusterpb.NodeClient) (*clusterpb.Keyring, error) {
+	for _, result := range callMembers(ctx, l, func(ctx context.Context, node clusterpb.NodeClient) (*clusterpb.Keyring, error) {
 		return nil, putKeyring(ctx, node, step)
 	}) {
-		if r.err != nil && slices.ContainsFunc(others, func(m raft.Server) bool { return m.ID == r.member.ID }) {
-			failed = append(failed, fmt.Sprintf("%s (%s)", r.member.ID, r.reason()))
+		if result.err != nil && slices.ContainsFunc(others, func(m raft.Server) bool { return m.ID == result.member.ID }) {
+			failed = append(failed, fmt.Sprintf("%s (%s)", result.member.ID, result.reason()))
 		}
 	}
 	if len(failed) > 0 {
@@ -106,16 +106,16 @@ func putKeyring(ctx context.Context, node clusterpb.NodeClient, step *clusterpb.
 	return err
 }
 
-// SpreadGossipKey runs on the leader. It sends the current keys to members that missed a rotation,
+// SyncGossipKey runs on the leader. It sends the current keys to members that missed a rotation,
 // or fetches them if the leader missed it.
-func (l Leader) SpreadGossipKey(ctx context.Context, answers map[string]*clusterpb.ProbeReply) {
+func (l Leader) SyncGossipKey(ctx context.Context, answers map[string]*clusterpb.ProbeReply) {
 	if l.Keyring == nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, keyringTimeout)
+	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	for address, a := range answers {
-		own, theirs := l.keyringState(), a.Keyring
+	for address, reply := range answers {
+		own, theirs := l.keyringState(), reply.Keyring
 		if theirs == nil || theirs.Generation == own.Generation && theirs.Primary == own.Primary && theirs.Other == own.Other {
 			continue
 		}
@@ -129,10 +129,10 @@ func (l Leader) SpreadGossipKey(ctx context.Context, answers map[string]*cluster
 		}
 		if err != nil {
 			reason := status.Convert(err).Message()
-			l.Log.Log(l.Repeats.Level(a.Node, reason), "gossip keys could not be synchronised", "node", a.Node, "reason", reason)
+			l.Log.Log(l.LogFilter.Level(reply.Node, reason), "gossip keys could not be synchronised", "node", reply.Node, "reason", reason)
 			continue
 		}
-		l.Log.Info("gossip keys synchronised", "node", a.Node, "key", l.keyringState().Primary, "generation", l.keyringState().Generation)
+		l.Log.Info("gossip keys synchronised", "node", reply.Node, "key", l.keyringState().Primary, "generation", l.keyringState().Generation)
 	}
 }
 

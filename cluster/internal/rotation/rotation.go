@@ -19,23 +19,23 @@ import (
 	"github.com/licet/licet/fsm"
 )
 
-// keyringTimeout limits one rotation step on one node, including its write to disk.
-const keyringTimeout = 2 * time.Second
+// stepTimeout limits one rotation step on one node, including its write to disk.
+const stepTimeout = 2 * time.Second
 
 // Leader is what a rotation needs from the leading node. Its methods must not run concurrently.
 type Leader struct {
 	ID  string
 	Log hclog.Logger
-	// Repeats keeps a failure that recurs from filling the log.
-	Repeats *repeats.Filter
+	// LogFilter keeps a failure that recurs from filling the log.
+	LogFilter *repeats.Filter
 	// Members lists all members, and Client connects to one.
 	Members func() []raft.Server
 	Client  func(address string) (clusterpb.NodeClient, error)
 	// Keyring has the node's gossip keys. It is nil if gossip is not encrypted.
 	Keyring *gossip.Keyring
-	// SigningKeys returns the node's private keys, and KeepSigningKey adds one on disk.
+	// SigningKeys returns the node's private keys, and SaveSigningKey adds one on disk.
 	SigningKeys    func() signingkey.Set
-	KeepSigningKey func(ed25519.PrivateKey, *fsm.View) error
+	SaveSigningKey func(ed25519.PrivateKey, *fsm.View) error
 }
 
 // Error says why a rotation stopped. Code is one of package cluster's codes.
@@ -61,9 +61,9 @@ func fromFault(f *clusterpb.Fault) *Error {
 	return &Error{Code: f.Code, Detail: f.Detail}
 }
 
-// checkMajority refuses a key rotation unless a majority of the voters has answered.
-func (l Leader) checkMajority(key string, others []raft.Server) *Error {
-	voters := func(list []raft.Server) (count int) {
+// checkQuorum refuses a key rotation unless a majority of the voters has answered.
+func (l Leader) checkQuorum(keyKind string, others []raft.Server) *Error {
+	countVoters := func(list []raft.Server) (count int) {
 		for _, m := range list {
 			if m.Suffrage == raft.Voter {
 				count++
@@ -71,39 +71,39 @@ func (l Leader) checkMajority(key string, others []raft.Server) *Error {
 		}
 		return count
 	}
-	if answering, all := 1+voters(others), voters(l.Members()); answering <= all/2 {
+	if answering, all := 1+countVoters(others), countVoters(l.Members()); answering <= all/2 {
 		return errorf(Incomplete, "The %s key was not rotated: only %d of %d voting nodes are reachable.",
-			key, answering, all)
+			keyKind, answering, all)
 	}
 	return nil
 }
 
-// asked is one member's reply or error.
-type asked[T any] struct {
+// memberResult is one member's reply or error.
+type memberResult[T any] struct {
 	member raft.Server
 	reply  T
 	err    error
 }
 
-func (a asked[T]) reason() string { return status.Convert(a.err).Message() }
+func (a memberResult[T]) reason() string { return status.Convert(a.err).Message() }
 
-// askMembers calls ask on all other members in parallel, and waits at most keyringTimeout.
-func askMembers[T any](ctx context.Context, l Leader, ask func(context.Context, clusterpb.NodeClient) (T, error)) []asked[T] {
-	ctx, cancel := context.WithTimeout(ctx, keyringTimeout)
+// callMembers calls ask on all other members in parallel, and waits at most stepTimeout.
+func callMembers[T any](ctx context.Context, l Leader, call func(context.Context, clusterpb.NodeClient) (T, error)) []memberResult[T] {
+	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	members := slices.DeleteFunc(slices.Clone(l.Members()), func(m raft.Server) bool { return string(m.ID) == l.ID })
-	all := make([]asked[T], len(members))
+	results := make([]memberResult[T], len(members))
 	var done sync.WaitGroup
 	for i, m := range members {
-		all[i].member = m
+		results[i].member = m
 		done.Go(func() {
 			client, err := l.Client(string(m.Address))
 			if err == nil {
-				all[i].reply, err = ask(ctx, client)
+				results[i].reply, err = call(ctx, client)
 			}
-			all[i].err = err
+			results[i].err = err
 		})
 	}
 	done.Wait()
-	return all
+	return results
 }

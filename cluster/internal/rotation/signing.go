@@ -21,7 +21,7 @@ import (
 func (l Leader) ShareSigningKey(
 	ctx context.Context, key ed25519.PrivateKey, v *fsm.View,
 ) (reached []string, missed []*clusterpb.MissedNode, fault *Error) {
-	if err := l.KeepSigningKey(key, v); err != nil {
+	if err := l.SaveSigningKey(key, v); err != nil {
 		return nil, nil, errorf(Incomplete, "The signing key was not rotated: node %s failed to store the new key: %v.",
 			l.ID, err)
 	}
@@ -32,19 +32,19 @@ func (l Leader) ShareSigningKey(
 	var others []raft.Server
 	var failed []string
 	reached = []string{l.ID}
-	for _, r := range askMembers(ctx, l, func(ctx context.Context, node clusterpb.NodeClient) (struct{}, error) {
+	for _, result := range callMembers(ctx, l, func(ctx context.Context, node clusterpb.NodeClient) (struct{}, error) {
 		return struct{}{}, putSigningKey(ctx, node, text)
 	}) {
-		switch _, refused := r.err.(*Error); { //nolint:errorlint // It is not wrapped.
-		case status.Code(r.err) == codes.Unimplemented:
-			return nil, nil, errorf(Unsupported, "Node %s runs a version that can't rotate signing keys.", r.member.ID)
+		switch _, refused := result.err.(*Error); { //nolint:errorlint // It is not wrapped.
+		case status.Code(result.err) == codes.Unimplemented:
+			return nil, nil, errorf(Unsupported, "Node %s runs a version that can't rotate signing keys.", result.member.ID)
 		case refused:
-			failed = append(failed, fmt.Sprintf("%s (%s)", r.member.ID, r.reason()))
-		case r.err != nil:
-			missed = append(missed, &clusterpb.MissedNode{Node: string(r.member.ID), Reason: r.reason()})
+			failed = append(failed, fmt.Sprintf("%s (%s)", result.member.ID, result.reason()))
+		case result.err != nil:
+			missed = append(missed, &clusterpb.MissedNode{Node: string(result.member.ID), Reason: result.reason()})
 		default:
-			others = append(others, r.member)
-			reached = append(reached, string(r.member.ID))
+			others = append(others, result.member)
+			reached = append(reached, string(result.member.ID))
 		}
 	}
 	if len(failed) > 0 {
@@ -52,7 +52,7 @@ func (l Leader) ShareSigningKey(
 			strings.Join(failed, ", "))
 	}
 	slices.Sort(reached)
-	return reached, missed, l.checkMajority("signing", others)
+	return reached, missed, l.checkQuorum("signing", others)
 }
 
 func putSigningKey(ctx context.Context, node clusterpb.NodeClient, key []byte) error {
@@ -63,39 +63,39 @@ func putSigningKey(ctx context.Context, node clusterpb.NodeClient, key []byte) e
 	return err
 }
 
-// SpreadSigningKey runs on the leader. It sends the current key to members that lack it, or fetches
+// SyncSigningKey runs on the leader. It sends the current key to members that lack it, or fetches
 // it from a member if the leader lacks it.
-func (l Leader) SpreadSigningKey(ctx context.Context, answers map[string]*clusterpb.ProbeReply, v *fsm.View) {
+func (l Leader) SyncSigningKey(ctx context.Context, answers map[string]*clusterpb.ProbeReply, v *fsm.View) {
 	if len(v.SigningKeys()) == 0 {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, keyringTimeout)
+	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	current := v.SigningKeys()[0]
 	id := signed.KeyID(current)
-	own := l.SigningKeys().Of(current)
-	for address, a := range answers {
-		has := slices.Contains(a.SigningKeys, id)
+	own := l.SigningKeys().PrivateKeyFor(current)
+	for address, reply := range answers {
+		memberHasKey := slices.Contains(reply.SigningKeys, id)
 		// Versions that can't rotate keys report none.
-		if len(a.SigningKeys) == 0 || has == (own != nil) {
+		if len(reply.SigningKeys) == 0 || memberHasKey == (own != nil) {
 			continue
 		}
 		client, err := l.Client(address)
 		if err == nil {
-			err = l.syncSigningKey(ctx, client, own, id, v)
+			err = l.exchangeSigningKey(ctx, client, own, id, v)
 		}
 		if err != nil {
 			reason := status.Convert(err).Message()
-			l.Log.Log(l.Repeats.Level(a.Node, reason), "signing keys could not be synchronised", "node", a.Node, "reason", reason)
+			l.Log.Log(l.LogFilter.Level(reply.Node, reason), "signing keys could not be synchronised", "node", reply.Node, "reason", reason)
 			continue
 		}
-		own = l.SigningKeys().Of(current)
-		l.Log.Info("signing keys synchronised", "node", a.Node, "key", id)
+		own = l.SigningKeys().PrivateKeyFor(current)
+		l.Log.Info("signing keys synchronised", "node", reply.Node, "key", id)
 	}
 }
 
-// syncSigningKey sends own to a member. If own is nil, it fetches the key from that member instead.
-func (l Leader) syncSigningKey(ctx context.Context, node clusterpb.NodeClient, own ed25519.PrivateKey, id string, v *fsm.View) error {
+// exchangeSigningKey sends own to a member. If own is nil, it fetches the key from that member instead.
+func (l Leader) exchangeSigningKey(ctx context.Context, node clusterpb.NodeClient, own ed25519.PrivateKey, id string, v *fsm.View) error {
 	if own != nil {
 		text, err := signed.EncodePrivateKey(own)
 		if err != nil {
@@ -114,5 +114,5 @@ func (l Leader) syncSigningKey(ctx context.Context, node clusterpb.NodeClient, o
 	if err != nil {
 		return err
 	}
-	return l.KeepSigningKey(key, v)
+	return l.SaveSigningKey(key, v)
 }

@@ -31,10 +31,10 @@ func (d *derivation) handles() []byte { return d[:sha256.Size] }
 
 func (d *derivation) tokens() []byte { return d[sha256.Size:] }
 
-func deriveFrom(founding ed25519.PrivateKey) (*derivation, error) {
+func deriveFrom(firstKey ed25519.PrivateKey) (*derivation, error) {
 	d := new(derivation)
 	for i, info := range []string{handleInfo, tokenInfo} {
-		key, err := hkdf.Key(sha256.New, founding.Seed(), nil, info, sha256.Size)
+		key, err := hkdf.Key(sha256.New, firstKey.Seed(), nil, info, sha256.Size)
 		if err != nil {
 			return nil, err
 		}
@@ -45,10 +45,10 @@ func deriveFrom(founding ed25519.PrivateKey) (*derivation, error) {
 
 // Handle derives the secret handle of one item of a request. ok is false if the set is empty.
 func (k Set) Handle(actor, requestID string, item int) (handle string, ok bool) {
-	if k.derives == nil {
+	if k.derivation == nil {
 		return "", false
 	}
-	mac := hmac.New(sha256.New, k.derives.handles())
+	mac := hmac.New(sha256.New, k.derivation.handles())
 	mac.Write([]byte(actor + "\x00" + requestID + "\x00" + strconv.Itoa(item)))
 	return base64.RawURLEncoding.EncodeToString(mac.Sum(nil)[:handleBytes]), true
 }
@@ -56,25 +56,25 @@ func (k Set) Handle(actor, requestID string, item int) (handle string, ok bool) 
 // TokenSecret derives the secret of the token that a request makes. ok is false if the set is
 // empty.
 func (k Set) TokenSecret(actor, requestID string) (secret []byte, ok bool) {
-	if k.derives == nil {
+	if k.derivation == nil {
 		return nil, false
 	}
-	mac := hmac.New(sha256.New, k.derives.tokens())
+	mac := hmac.New(sha256.New, k.derivation.tokens())
 	mac.Write([]byte(actor + "\x00" + requestID))
 	return mac.Sum(nil), true
 }
 
 // Derivation returns the derivation keys that a joining node passes to New. The set must not be
 // empty.
-func (k Set) Derivation() []byte { return k.derives[:] }
+func (k Set) Derivation() []byte { return k.derivation[:] }
 
-// Deriving returns the set with other keys for handles and for tokens. An empty one stays as it is.
-func (k Set) Deriving(handles, tokens []byte) (Set, error) {
-	if k.derives == nil {
+// WithDerivation returns the set with other keys for handles and for tokens. An empty one stays as it is.
+func (k Set) WithDerivation(handles, tokens []byte) (Set, error) {
+	if k.derivation == nil {
 		return k, errors.New("the node does not belong to a cluster yet")
 	}
-	k.derives = new(*k.derives)
-	copy(k.derives.handles(), handles)
-	copy(k.derives.tokens(), tokens)
+	k.derivation = new(*k.derivation)
+	copy(k.derivation.handles(), handles)
+	copy(k.derivation.tokens(), tokens)
 	return k, nil
 }

@@ -21,28 +21,28 @@ const derivationBlock = "LICET DERIVATION KEY"
 type Set struct {
 	// Private holds the current key and possibly the next one, oldest first.
 	Private []ed25519.PrivateKey
-	// derives is nil if there is no key.
-	derives *derivation
+	// derivation is nil if there is no key.
+	derivation *derivation
 }
 
 // New returns a set with one key. If derives is empty, the key is taken to be the cluster's first,
 // and the derivation is computed from it.
-func New(key ed25519.PrivateKey, derives []byte) (Set, error) {
+func New(key ed25519.PrivateKey, derivationKeys []byte) (Set, error) {
 	k := Set{Private: []ed25519.PrivateKey{key}}
 	var err error
 	switch {
-	case len(derives) == len(derivation{}):
-		k.derives = (*derivation)(derives)
-	case len(derives) != 0:
-		err = fmt.Errorf("the derivation keys have %d bytes instead of %d", len(derives), len(derivation{}))
+	case len(derivationKeys) == len(derivation{}):
+		k.derivation = (*derivation)(derivationKeys)
+	case len(derivationKeys) != 0:
+		err = fmt.Errorf("the derivation keys have %d bytes instead of %d", len(derivationKeys), len(derivation{}))
 	default:
-		k.derives, err = deriveFrom(key)
+		k.derivation, err = deriveFrom(key)
 	}
 	return k, err
 }
 
-// Of returns the private key for a public key, or nil if the set doesn't have it.
-func (k Set) Of(public ed25519.PublicKey) ed25519.PrivateKey {
+// PrivateKeyFor returns the private key for a public key, or nil if the set doesn't have it.
+func (k Set) PrivateKeyFor(public ed25519.PublicKey) ed25519.PrivateKey {
 	for _, key := range k.Private {
 		if public.Equal(PublicOf(key)) {
 			return key
@@ -70,11 +70,11 @@ func (k Set) Encode() ([]byte, error) {
 		}
 		text = append(text, block...)
 	}
-	founding, err := deriveFrom(k.Private[0])
-	if err != nil || len(k.Private) == 1 && *k.derives == *founding {
+	defaultDerivation, err := deriveFrom(k.Private[0])
+	if err != nil || len(k.Private) == 1 && *k.derivation == *defaultDerivation {
 		return text, err
 	}
-	return append(text, pem.EncodeToMemory(&pem.Block{Type: derivationBlock, Bytes: k.derives[:]})...), nil
+	return append(text, pem.EncodeToMemory(&pem.Block{Type: derivationBlock, Bytes: k.derivation[:]})...), nil
 }
 
 // Decode is the reverse of Encode. Its errors never quote the input.
@@ -82,7 +82,7 @@ func Decode(text []byte) (Set, error) {
 	var k Set
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		if block.Type == derivationBlock && len(block.Bytes) == len(derivation{}) {
-			k.derives = (*derivation)(block.Bytes)
+			k.derivation = (*derivation)(block.Bytes)
 			continue
 		}
 		key, err := signed.ParsePrivateKey(pem.EncodeToMemory(block))
@@ -95,8 +95,8 @@ func Decode(text []byte) (Set, error) {
 		return k, errors.New("no private key found")
 	}
 	var err error
-	if k.derives == nil {
-		k.derives, err = deriveFrom(k.Private[0])
+	if k.derivation == nil {
+		k.derivation, err = deriveFrom(k.Private[0])
 	}
 	return k, err
 }
@@ -104,45 +104,45 @@ func Decode(text []byte) (Set, error) {
 // With returns a set with the new key and the key that is current in v. It reports no change if the
 // set already has the key, or v lists it as a former one.
 func (k Set) With(key ed25519.PrivateKey, v *fsm.View) (next Set, changed bool, err error) {
-	if k.Of(PublicOf(key)) != nil || isFormer(PublicOf(key), v) {
+	if k.PrivateKeyFor(PublicOf(key)) != nil || isFormer(PublicOf(key), v) {
 		return k, false, nil
 	}
 	if len(k.Private) == 0 {
 		return k, false, errors.New("the node does not belong to a cluster yet; it gets its keys when it joins")
 	}
 	current := v.SigningKeys()
-	next = Set{derives: k.derives}
-	for _, have := range k.Private {
-		if len(current) == 0 || current[0].Equal(PublicOf(have)) {
-			next.Private = append(next.Private, have)
+	next = Set{derivation: k.derivation}
+	for _, held := range k.Private {
+		if len(current) == 0 || current[0].Equal(PublicOf(held)) {
+			next.Private = append(next.Private, held)
 		}
 	}
 	next.Private = append(next.Private, key)
 	return next, true, nil
 }
 
-// WithoutFormer returns the set without its obsolete keys, and the ids of those keys. It drops
+// WithoutObsolete returns the set without its obsolete keys, and the ids of those keys. It drops
 // nothing until the set has the current key.
-func (k Set) WithoutFormer(v *fsm.View) (next Set, forgotten []string) {
+func (k Set) WithoutObsolete(v *fsm.View) (next Set, removed []string) {
 	current := v.SigningKeys()
-	if len(k.Private) < 2 || len(current) == 0 || k.Of(current[0]) == nil {
+	if len(k.Private) < 2 || len(current) == 0 || k.PrivateKeyFor(current[0]) == nil {
 		return k, nil
 	}
-	next = Set{derives: k.derives}
-	for _, have := range k.Private {
-		if len(next.Private) == 0 && !current[0].Equal(PublicOf(have)) || isFormer(PublicOf(have), v) {
-			forgotten = append(forgotten, signed.KeyID(PublicOf(have)))
+	next = Set{derivation: k.derivation}
+	for _, held := range k.Private {
+		if len(next.Private) == 0 && !current[0].Equal(PublicOf(held)) || isFormer(PublicOf(held), v) {
+			removed = append(removed, signed.KeyID(PublicOf(held)))
 		} else {
-			next.Private = append(next.Private, have)
+			next.Private = append(next.Private, held)
 		}
 	}
-	return next, forgotten
+	return next, removed
 }
 
 // isFormer reports whether a key was once the cluster's signing key but no longer is.
 func isFormer(key ed25519.PublicKey, v *fsm.View) bool {
-	is := func(k ed25519.PublicKey) bool { return bytes.Equal(k, key) }
-	return slices.IndexFunc(v.SigningKeys(), is) > 0 || slices.ContainsFunc(v.RetiredKeys(), is)
+	matches := func(k ed25519.PublicKey) bool { return bytes.Equal(k, key) }
+	return slices.IndexFunc(v.SigningKeys(), matches) > 0 || slices.ContainsFunc(v.RetiredKeys(), matches)
 }
 
 // PublicOf returns the public half of a key.

@@ -18,66 +18,66 @@ const maxDenials = 10_000
 // grant is a standby seat that a caller has got.
 type grant struct {
 	*fsmpb.OutageRequest
-	request, handle string
+	requestKey, handle string
 }
 
 // Grant answers a checkout at an isolated node. origin has the caller, the request id and what the node observed. The
 // outcome has a lease or a denial, whose code is seats.SiteIsolated if no standby seat suits. It is nil if the
 // request's pools keep no standby seats at this site.
-func (k *Keeper) Grant(origin *fsmpb.Command, cmd *fsmpb.Checkout) (o *fsmpb.Outcome, handle string) {
+func (k *Keeper) Grant(origin *fsmpb.Command, cmd *fsmpb.Checkout) (outcome *fsmpb.Outcome, handle string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	v := k.core.View()
-	start := seats.LocalStart{Ask: cmd, Origin: origin, Extend: k.rideout.Extend}
-	request := fmt.Sprintf("%q", []string{origin.Actor, origin.RequestId, cmd.User, cmd.Client})
+	view := k.core.View()
+	start := seats.LocalStart{Ask: cmd, Origin: origin, Extend: k.grace.Extend}
+	requestKey := fmt.Sprintf("%q", []string{origin.Actor, origin.RequestId, cmd.User, cmd.Client})
 	var granted []*fsmpb.OutageRequest
-	for _, x := range k.grants {
-		if x.request == request {
-			start.Lease = x.Lease
-			start.Holder = x.Ask.Holder
-			return v.StartLocally(start), x.handle
+	for _, earlier := range k.grants {
+		if earlier.requestKey == requestKey {
+			start.Lease = earlier.Lease
+			start.Holder = earlier.Ask.Holder
+			return view.StartLocally(start), earlier.handle
 		}
-		granted = append(granted, x.OutageRequest)
+		granted = append(granted, earlier.OutageRequest)
 	}
-	asks, refusal := v.StandbyRequests(k.rideout.Name(), origin, cmd, granted)
+	checkouts, refusal := view.StandbyRequests(k.grace.HomeNodeName(), origin, cmd, granted)
 	if refusal != nil {
 		return &fsmpb.Outcome{Refusal: refusal}, ""
 	}
-	if len(asks) == 0 {
+	if len(checkouts) == 0 {
 		return nil, ""
 	}
-	for _, ask := range asks {
-		if o, handle := k.giveAway(v, start, ask, request); o != nil {
-			return o, handle
+	for _, checkout := range checkouts {
+		if outcome, handle := k.grantUnusedSeat(view, start, checkout, requestKey); outcome != nil {
+			return outcome, handle
 		}
 	}
-	k.noteDenial(asks[0], request)
+	k.recordDenial(checkouts[0], requestKey)
 	return &fsmpb.Outcome{Refusal: refusals.New(seats.SiteIsolated)}, ""
 }
 
-// giveAway serves a request with an unused seat of its pool, or returns nil.
-func (k *Keeper) giveAway(v *fsm.View, start seats.LocalStart, ask *fsmpb.Checkout, request string) (
-	o *fsmpb.Outcome, handle string,
+// grantUnusedSeat serves a request with an unused seat of its pool, or returns nil.
+func (k *Keeper) grantUnusedSeat(view *fsm.View, start seats.LocalStart, checkout *fsmpb.Checkout, requestKey string) (
+	outcome *fsmpb.Outcome, handle string,
 ) {
-	leases := byHolder(v.StandbyAt(k.rideout.Name()))
-	for i, x := range k.unused {
-		l := leases[string(x.Holder)]
-		if l == nil || l.Pool != ask.Pool || l.Product != ask.Product {
+	leases := byHolder(view.StandbyAt(k.grace.HomeNodeName()))
+	for i, spare := range k.unused {
+		lease := leases[string(spare.Holder)]
+		if lease == nil || lease.Pool != checkout.Pool || lease.Product != checkout.Product {
 			continue
 		}
-		start.Lease = l.ID
-		start.Holder = x.Holder
-		if o := v.StartLocally(start); o.GetLease() != nil {
+		start.Lease = lease.ID
+		start.Holder = spare.Holder
+		if outcome := view.StartLocally(start); outcome.GetLease() != nil {
 			k.unused = slices.Delete(k.unused, i, i+1)
 			now := k.timekeeper.Wall().UnixMilli()
-			o.GetLease().Lease.SinceMs = now
-			ask.Holder = x.Holder
-			entry := &fsmpb.OutageRequest{Ask: ask, Actor: start.Origin.Actor, Lease: l.ID, AtMs: now}
-			entry.Charge = l.Held.Charge
-			k.log = append(k.log, entry)
-			k.grants = append(k.grants, grant{entry, request, x.handle})
-			k.core.Log.Info("granted a standby seat", "pool", l.Pool, "product", l.Product, "lease", l.ID)
-			return o, x.handle
+			outcome.GetLease().Lease.SinceMs = now
+			checkout.Holder = spare.Holder
+			entry := &fsmpb.OutageRequest{Ask: checkout, Actor: start.Origin.Actor, Lease: lease.ID, AtMs: now}
+			entry.Charge = lease.Held.Charge
+			k.unreported = append(k.unreported, entry)
+			k.grants = append(k.grants, grant{entry, requestKey, spare.handle})
+			k.core.Log.Info("granted a standby seat", "pool", lease.Pool, "product", lease.Product, "lease", lease.ID)
+			return outcome, spare.handle
 		}
 	}
 	return nil, ""
@@ -87,50 +87,50 @@ func (k *Keeper) giveAway(v *fsm.View, start seats.LocalStart, ask *fsmpb.Checko
 func (k *Keeper) Granted() (leases []uint64) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	for _, x := range k.grants {
-		leases = append(leases, x.Lease)
+	for _, earlier := range k.grants {
+		leases = append(leases, earlier.Lease)
 	}
 	return leases
 }
 
-// noteDenial remembers a denied request once, however often it is retried.
-func (k *Keeper) noteDenial(ask *fsmpb.Checkout, request string) {
-	if ask.Queue {
+// recordDenial remembers a denied request once, however often it is retried.
+func (k *Keeper) recordDenial(checkout *fsmpb.Checkout, requestKey string) {
+	if checkout.Queue {
 		// A waiting program may use a new request id for each attempt.
-		request = fmt.Sprintf("%q", []string{ask.Pool, ask.Product, ask.User, ask.Client, ask.Job})
+		requestKey = fmt.Sprintf("%q", []string{checkout.Pool, checkout.Product, checkout.User, checkout.Client, checkout.Job})
 	}
-	if !k.denied[request] && len(k.denied) < maxDenials {
-		k.denied[request] = true
-		ask.Groups, ask.VouchedGroups = nil, nil
-		k.log = append(k.log, &fsmpb.OutageRequest{Ask: ask, AtMs: k.timekeeper.Wall().UnixMilli()})
+	if !k.denied[requestKey] && len(k.denied) < maxDenials {
+		k.denied[requestKey] = true
+		checkout.Groups, checkout.VouchedGroups = nil, nil
+		k.unreported = append(k.unreported, &fsmpb.OutageRequest{Ask: checkout, AtMs: k.timekeeper.Wall().UnixMilli()})
 	}
 }
 
 // Extend is rideout.Rideout.Extend. It also notes until when a standby seat was in use.
 func (k *Keeper) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
-	o := k.rideout.Extend(renewal)
+	outcome := k.grace.Extend(renewal)
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	for _, x := range k.grants {
-		if x.Lease == o.GetLease().GetLease().GetId() {
-			x.HeardMs = k.timekeeper.Wall().UnixMilli()
+	for _, earlier := range k.grants {
+		if earlier.Lease == outcome.GetLease().GetLease().GetId() {
+			earlier.HeardMs = k.timekeeper.Wall().UnixMilli()
 		}
 	}
-	return o
+	return outcome
 }
 
 // reportOutage tells the cluster of all requests in the log. The caller holds k.updating.
 func (k *Keeper) reportOutage(ctx context.Context) error {
 	for {
-		if err := k.prepareReport(); err != nil || k.report == nil {
+		if err := k.prepareReport(); err != nil || k.pendingReport == nil {
 			return err
 		}
-		o, err := k.writer.Propose(ctx, k.report)
+		outcome, err := k.writer.Propose(ctx, k.pendingReport)
 		if err != nil {
 			return err
 		}
-		k.index = max(k.index, o.Index)
-		k.report = nil
+		k.lastIndex = max(k.lastIndex, outcome.Index)
+		k.pendingReport = nil
 	}
 }
 
@@ -138,21 +138,21 @@ func (k *Keeper) reportOutage(ctx context.Context) error {
 func (k *Keeper) prepareReport() (err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if k.report != nil {
+	if k.pendingReport != nil {
 		return nil
 	}
-	if len(k.log) == 0 {
-		k.log = nil
+	if len(k.unreported) == 0 {
+		k.unreported = nil
 		k.grants = nil
 		clear(k.denied)
 		return nil
 	}
 	cmd := new(fsmpb.ReportOutage)
-	for len(k.log) > 0 && len(cmd.Requests) < seats.MaxOutageRequests && cmd.SizeVT() < fsm.MaxBody/4 {
-		cmd.Requests = append(cmd.Requests, k.log[0])
-		k.log = k.log[1:]
+	for len(k.unreported) > 0 && len(cmd.Requests) < seats.MaxOutageRequests && cmd.SizeVT() < fsm.MaxBody/4 {
+		cmd.Requests = append(cmd.Requests, k.unreported[0])
+		k.unreported = k.unreported[1:]
 	}
 	body := &fsmpb.Body{Kind: &fsmpb.Body_ReportOutage{ReportOutage: cmd}}
-	k.report, err = fsm.NewCommand(k.core.Self().Actor(), rand.Text(), body)
+	k.pendingReport, err = fsm.NewCommand(k.core.OwnPrincipal().Actor(), rand.Text(), body)
 	return err
 }

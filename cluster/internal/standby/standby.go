@@ -24,9 +24,9 @@ import (
 
 const (
 	// The keeper looks for recalls every tick, and compares its seats with the pools' settings every planEvery.
-	tick, planEvery = 100 * time.Millisecond, 500 * time.Millisecond
-	renewEvery      = seats.StandbyMs * time.Millisecond / 3
-	commitTimeout   = 2 * time.Second
+	recallCheckEvery, planEvery = 100 * time.Millisecond, 500 * time.Millisecond
+	renewEvery                  = seats.StandbyMs * time.Millisecond / 3
+	commitTimeout               = 2 * time.Second
 	// handleLength is that of all ordinary handles.
 	handleLength = 32
 )
@@ -41,33 +41,33 @@ type seat struct {
 type Keeper struct {
 	core       *core.Core
 	timekeeper *timekeeper.Timekeeper
-	rideout    *rideout.Rideout
+	grace      *rideout.Extender
 	writer     *writer.Writer
 
 	// updating is held during a whole update, and guards the fields up to mu.
-	updating         core.ChanMutex
-	planned, renewed time.Time
-	// index is that of the last command. Plans need a view that includes it.
-	index uint64
+	updating             core.ChanMutex
+	plannedAt, renewedAt time.Time
+	// lastIndex is that of the last command. Plans need a view that includes it.
+	lastIndex uint64
 	// sawSpare is true if the last plan found seats to take.
 	sawSpare, closed bool
 	// releasing has the hashes of destroyed handles, until the cluster has released their leases.
 	releasing [][]byte
-	// report is a part of the log that is on its way to the cluster.
-	report *fsmpb.Command
+	// pendingReport is a part of the log that is on its way to the cluster.
+	pendingReport *fsmpb.Command
 
 	// mu is never held while the keeper waits for the cluster.
 	mu     sync.Mutex
 	unused []seat
-	// log has the requests that the cluster doesn't know of yet. grants and denied index them.
-	log    []*fsmpb.OutageRequest
-	grants []grant
-	denied map[string]bool
+	// unreported has the requests that the cluster doesn't know of yet. grants and denied index them.
+	unreported []*fsmpb.OutageRequest
+	grants     []grant
+	denied     map[string]bool
 }
 
 // New returns a Keeper without seats.
-func New(core *core.Core, timekeeper *timekeeper.Timekeeper, rideout *rideout.Rideout, writer *writer.Writer) *Keeper {
-	k := &Keeper{core: core, timekeeper: timekeeper, rideout: rideout, writer: writer, denied: map[string]bool{}}
+func New(core *core.Core, timekeeper *timekeeper.Timekeeper, rideout *rideout.Extender, writer *writer.Writer) *Keeper {
+	k := &Keeper{core: core, timekeeper: timekeeper, grace: rideout, writer: writer, denied: map[string]bool{}}
 	k.loadUnreleased()
 	return k
 }
@@ -78,7 +78,7 @@ func (k *Keeper) Run() {
 		k.update(false)
 		pause = planEvery
 		if k.core.View().StandbyCount() > 0 {
-			pause = tick
+			pause = recallCheckEvery
 		}
 	}
 }
@@ -99,25 +99,25 @@ func (k *Keeper) update(closing bool) {
 	ctx, cancel := context.WithTimeout(k.core.Ctx, commitTimeout)
 	defer cancel()
 	err := k.reportOutage(ctx)
-	if v := k.core.View(); err == nil && (v.WantsStandby() || v.StandbyCount() > 0) {
-		err = k.keep(ctx)
+	if view := k.core.View(); err == nil && (view.WantsStandby() || view.StandbyCount() > 0) {
+		err = k.commitSeats(ctx)
 	}
 	if err != nil {
 		k.core.Log.Debug("failed to update the standby seats; will retry", "reason", err)
 	}
 }
 
-// keep commits the node's seats if they have changed, or are due for renewal.
-func (k *Keeper) keep(ctx context.Context) error {
-	v, err := k.core.Replica.Wait(ctx, k.index)
+// commitSeats commits the node's seats if they have changed, or are due for renewal.
+func (k *Keeper) commitSeats(ctx context.Context) error {
+	view, err := k.core.Replica.Wait(ctx, k.lastIndex)
 	if err != nil {
 		return err
 	}
-	recalled := func(l *seats.Lease) bool { return l.Standby().RecalledMs != 0 && !l.Standby().Abandoned }
-	if !k.closed && time.Since(k.planned) < planEvery && !slices.ContainsFunc(v.StandbyAt(k.rideout.Name()), recalled) {
+	recalled := func(lease *seats.Lease) bool { return lease.Standby().RecalledMs != 0 && !lease.Standby().Abandoned }
+	if !k.closed && time.Since(k.plannedAt) < planEvery && !slices.ContainsFunc(view.StandbyAt(k.grace.HomeNodeName()), recalled) {
 		return nil
 	}
-	cmd := k.plan(v)
+	cmd := k.planSeats(view)
 	if cmd == nil {
 		return nil
 	}
@@ -125,22 +125,22 @@ func (k *Keeper) keep(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c.Anchor = k.rideout.Name()
-	o, err := k.writer.Propose(ctx, c)
+	c.Anchor = k.grace.HomeNodeName()
+	outcome, err := k.writer.Propose(ctx, c)
 	if err == nil {
-		k.index = o.Index
-		k.renewed = time.Now()
+		k.lastIndex = outcome.Index
+		k.renewedAt = time.Now()
 		k.releasing = nil
 	}
 	return err
 }
 
-// plan destroys the handles of surplus seats, and creates those of new ones. It returns nil if no command is needed.
-func (k *Keeper) plan(v *fsm.View) *fsmpb.KeepStandby {
-	keep, take := v.PlanStandby(k.rideout.Name(), k.timekeeper.NowMs(v))
+// planSeats destroys the handles of surplus seats, and creates those of new ones. It returns nil if no command is needed.
+func (k *Keeper) planSeats(view *fsm.View) *fsmpb.KeepStandby {
+	keep, take := view.PlanStandby(k.grace.HomeNodeName(), k.timekeeper.NowMs(view))
 	// A seat that has just come free may have been recalled for a request, so leave that time to take it.
-	mayTake := k.sawSpare && time.Since(k.planned) >= planEvery && !k.closed && len(k.releasing) == 0
-	k.planned = time.Now()
+	mayTake := k.sawSpare && time.Since(k.plannedAt) >= planEvery && !k.closed && len(k.releasing) == 0
+	k.plannedAt = time.Now()
 	k.sawSpare = len(take) > 0
 	if !mayTake {
 		take = nil
@@ -148,39 +148,39 @@ func (k *Keeper) plan(v *fsm.View) *fsmpb.KeepStandby {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	leases := byHolder(keep)
-	k.unused = slices.DeleteFunc(k.unused, func(x seat) bool {
-		surplus := k.closed || leases[string(x.Holder)] == nil
+	k.unused = slices.DeleteFunc(k.unused, func(spare seat) bool {
+		surplus := k.closed || leases[string(spare.Holder)] == nil
 		if surplus {
-			k.releasing = append(k.releasing, x.Holder)
+			k.releasing = append(k.releasing, spare.Holder)
 		}
 		return surplus
 	})
 	changed := len(take)+len(k.releasing) > 0 || len(keep) != len(k.unused)
-	if !changed && (len(keep) == 0 || time.Since(k.renewed) < renewEvery) {
+	if !changed && (len(keep) == 0 || time.Since(k.renewedAt) < renewEvery) {
 		return nil
 	}
-	return k.command(take)
+	return k.buildCommand(take)
 }
 
-// command adds new seats to the unused ones, and lists them all. The caller holds k.mu.
-func (k *Keeper) command(take []*fsmpb.StandbySeat) *fsmpb.KeepStandby {
-	for _, x := range take {
+// buildCommand adds new seats to the unused ones, and lists them all. The caller holds k.mu.
+func (k *Keeper) buildCommand(take []*fsmpb.StandbySeat) *fsmpb.KeepStandby {
+	for _, spare := range take {
 		handle := (rand.Text() + rand.Text())[:handleLength]
 		sum := sha256.Sum256([]byte(handle))
-		x.Holder = sum[:seats.HolderSize]
-		k.unused = append(k.unused, seat{x, handle})
+		spare.Holder = sum[:seats.HolderSize]
+		k.unused = append(k.unused, seat{spare, handle})
 	}
 	cmd := &fsmpb.KeepStandby{Release: k.releasing}
-	for _, x := range k.unused {
-		cmd.Keep = append(cmd.Keep, x.StandbySeat)
+	for _, spare := range k.unused {
+		cmd.Keep = append(cmd.Keep, spare.StandbySeat)
 	}
 	return cmd
 }
 
 func byHolder(list []*seats.Lease) map[string]*seats.Lease {
 	leases := map[string]*seats.Lease{}
-	for _, l := range list {
-		leases[string(l.Holder[:])] = l
+	for _, lease := range list {
+		leases[string(lease.Holder[:])] = lease
 	}
 	return leases
 }

@@ -22,8 +22,8 @@ func (k *Keeper) saveUnreleased() {
 	k.updating.Lock()
 	defer k.updating.Unlock()
 	k.mu.Lock()
-	for _, x := range k.unused {
-		k.releasing = append(k.releasing, x.Holder)
+	for _, spare := range k.unused {
+		k.releasing = append(k.releasing, spare.Holder)
 	}
 	k.unused = nil
 	k.mu.Unlock()

@@ -21,11 +21,11 @@ func TestEventsAreToldOnce(t *testing.T) {
 	}
 	var before []Peer
 	for _, seen := range [][]Peer{back, back, lyon, lyon, lyon, back, back} {
-		ld.tellPeers(before, seen)
+		ld.logPeerChanges(before, seen)
 		before = seen
 	}
 	for _, id := range []string{"lyon", "", "paris"} {
-		ld.core.TellLeader(id, 1500*time.Millisecond)
+		ld.core.LogLeaderChange(id, 1500*time.Millisecond)
 	}
 	want := []string{
 		"[WARN]  a member is unreachable: member=lyon", "[INFO]  a member is reachable again: member=lyon",

@@ -16,23 +16,23 @@ import (
 // lostAfter is how long a member must be silent before a notice reports it.
 const lostAfter = 5 * time.Minute
 
-// deliverNotices delivers notices until ctx ends. It returns at once if Options.Deliver is nil.
-func (ld *Leader) deliverNotices(ctx context.Context, term uint64) {
+// deliverNotifications delivers notices until ctx ends. It returns at once if Options.Deliver is nil.
+func (ld *Leader) deliverNotifications(ctx context.Context, term uint64) {
 	if ld.core.Options.Deliver == nil {
 		return
 	}
-	duty.DeliverNotices(ctx, ld.asLeader(term), duty.Post{
-		LostOrBack: ld.lostOrBack, Certificates: ld.endingCertificates,
+	duty.DeliverNotifications(ctx, ld.taskLeader(term), duty.Notifier{
+		MemberChanges: ld.memberChanges, ExpiringCertificates: ld.expiringCertificates,
 		Deliver: func(ctx context.Context, v *fsm.View, l *notices.Letter) notices.Attempt {
-			return ld.core.Options.Deliver(ctx, l, ld.keys.HeldSigningKey(v))
+			return ld.core.Options.Deliver(ctx, l, ld.keys.SigningKeyOrNil(v))
 		},
 	})
 }
 
-// lostOrBack lists the members that have newly gone silent, and the lost ones that are back or were
+// memberChanges lists the members that have newly gone silent, and the lost ones that are back or were
 // removed. It probes a silent member once more first, because all members look silent to a leader
 // whose machine was suspended.
-func (ld *Leader) lostOrBack(view *fsm.View) (list []*fsmpb.NodeSubject) {
+func (ld *Leader) memberChanges(view *fsm.View) (list []*fsmpb.NodeSubject) {
 	reported := make(map[string]bool)
 	for _, id := range view.NotifiedNodes(notices.NodeLost) {
 		reported[id] = true
@@ -42,11 +42,11 @@ func (ld *Leader) lostOrBack(view *fsm.View) (list []*fsmpb.NodeSubject) {
 		if id == ld.core.Options.ID {
 			continue
 		}
-		heard, silent := ld.members.Pilot.Said(m.ID)
-		switch known := reported[id]; {
-		case silent >= lostAfter && !known && !ld.core.AnswersAs(string(m.Address), id):
-			list = append(list, &fsmpb.NodeSubject{Node: id, LostMs: ld.timekeeper.NowMs(view) - silent.Milliseconds()})
-		case silent < lostAfter && known && heard != nil:
+		reply, silence := ld.members.Pilot.LastReply(m.ID)
+		switch wasReported := reported[id]; {
+		case silence >= lostAfter && !wasReported && !ld.core.AnswersAs(string(m.Address), id):
+			list = append(list, &fsmpb.NodeSubject{Node: id, LostMs: ld.timekeeper.NowMs(view) - silence.Milliseconds()})
+		case silence < lostAfter && wasReported && reply != nil:
 			continue
 		}
 		delete(reported, id)
@@ -57,32 +57,32 @@ func (ld *Leader) lostOrBack(view *fsm.View) (list []*fsmpb.NodeSubject) {
 	return list
 }
 
-// endingCertificates lists the members whose certificates need a reminder, or no longer do.
-func (ld *Leader) endingCertificates(view *fsm.View) (list []*fsmpb.CertificateSubject) {
+// expiringCertificates lists the members whose certificates need a reminder, or no longer do.
+func (ld *Leader) expiringCertificates(view *fsm.View) (list []*fsmpb.CertificateSubject) {
 	if !view.Follows(rules.NoticesSayMore) {
 		// Older versions can't read the reminder. It would hold up all other notices during an
 		// upgrade, and prevent a rollback after it.
 		return nil
 	}
-	ends := map[string]int64{}
+	expiries := map[string]int64{}
 	for _, id := range view.NotifiedNodes(notices.CertificateExpires) {
-		ends[id] = 0 // stays 0 for a former member
+		expiries[id] = 0 // stays 0 for a former member
 	}
 	for _, m := range ld.core.Members() {
-		heard, _ := ld.members.Pilot.Said(m.ID)
+		reply, _ := ld.members.Pilot.LastReply(m.ID)
 		switch id := string(m.ID); {
 		case id == ld.core.Options.ID:
-			ends[id] = ld.core.CertificateEndsMs()
-		case heard != nil && ld.core.Clock.Wall().Sub(time.UnixMilli(heard.WallMs)) < lostAfter:
+			expiries[id] = ld.core.CertificateEndsMs()
+		case reply != nil && ld.core.Clock.Wall().Sub(time.UnixMilli(reply.WallMs)) < lostAfter:
 			// An older answer says nothing: a node may renew its certificate when it starts.
-			ends[id] = heard.CertificateEndsMs
+			expiries[id] = reply.CertificateEndsMs
 		default:
-			delete(ends, id)
+			delete(expiries, id)
 		}
 	}
-	for _, id := range slices.Sorted(maps.Keys(ends)) {
-		if view.CertificateNeedsNotice(id, ends[id], ld.timekeeper.NowMs(view)) {
-			list = append(list, &fsmpb.CertificateSubject{Node: id, EndMs: ends[id]})
+	for _, id := range slices.Sorted(maps.Keys(expiries)) {
+		if view.CertificateNeedsNotice(id, expiries[id], ld.timekeeper.NowMs(view)) {
+			list = append(list, &fsmpb.CertificateSubject{Node: id, EndMs: expiries[id]})
 		}
 	}
 	return list

@@ -7,27 +7,27 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// mendCounts proposes a Recount if this leader or a member has found wrong counts (rule D6). An
+// fixCounts proposes a Recount if this leader or a member has found wrong counts (rule D6). An
 // older version would stop at that command, so it waits until no member runs one.
-func (ld *Leader) mendCounts(term uint64, answers map[string]peers.Probed) {
+func (ld *Leader) fixCounts(term uint64, answers map[string]peers.ProbeResult) {
 	v := ld.core.View()
-	found := &fsmpb.Recount{Node: ld.core.Options.ID, Wrong: ld.core.Replica.Counts.Wrong(v)}
-	for _, a := range answers {
+	recount := &fsmpb.Recount{Node: ld.core.Options.ID, Wrong: ld.core.Replica.Counts.WrongCounts(v)}
+	for _, probe := range answers {
 		// A member that has not applied the last Recount still reports the counts that it fixed.
-		if r := a.Reply; len(found.Wrong) == 0 && r.AppliedIndex >= v.CountedAt() {
-			found.Node = r.Node
-			found.Wrong = r.Miscounted
+		if r := probe.Reply; len(recount.Wrong) == 0 && r.AppliedIndex >= v.CountedAt() {
+			recount.Node = r.Node
+			recount.Wrong = r.Miscounted
 		}
 	}
-	if len(found.Wrong) == 0 || v.Rules() < rules.OfCounts && !ld.upgrade.AwaitsRules(v) {
+	if len(recount.Wrong) == 0 || v.Rules() < rules.OfCounts && !ld.upgrade.AwaitsRules(v) {
 		return
 	}
-	switch o, err := ld.writer.ProposeOwn(term, &fsmpb.Body{Kind: &fsmpb.Body_Recount{Recount: found}}); {
+	switch o, err := ld.writer.ProposeOwn(term, &fsmpb.Body{Kind: &fsmpb.Body_Recount{Recount: recount}}); {
 	case err != nil:
 		ld.core.Log.Warn("the recount failed; will retry", "reason", err)
 	case o.Refusal != nil:
 		ld.core.Log.Error("the recount was rejected; this is a bug, please report it", "reason", refusals.Detail(o.Refusal))
 	default:
-		ld.core.Log.Info("recount completed", "found_by", found.Node, "index", o.Index)
+		ld.core.Log.Info("recount completed", "found_by", recount.Node, "index", o.Index)
 	}
 }

@@ -19,47 +19,47 @@ type Peer struct {
 	Offset time.Duration
 }
 
-// SeenPeers returns the other members' status from the leader's last probe, or nil on a follower.
-func (ld *Leader) SeenPeers() []Peer {
-	if seen := ld.seen.Load(); seen != nil {
+// PeerStatus returns the other members' status from the leader's last probe, or nil on a follower.
+func (ld *Leader) PeerStatus() []Peer {
+	if seen := ld.peerStatus.Load(); seen != nil {
 		return *seen
 	}
 	return nil
 }
 
-// noteSeen stores the other members' status from the leader's latest probe.
-func (ld *Leader) noteSeen(answers map[string]peers.Probed) {
-	own := ld.core.Raft.LastIndex()
+// recordPeerStatus stores the other members' status from the leader's latest probe.
+func (ld *Leader) recordPeerStatus(answers map[string]peers.ProbeResult) {
+	lastIndex := ld.core.Raft.LastIndex()
 	var seen []Peer
 	for _, m := range ld.core.Members() {
 		if string(m.ID) == ld.core.Options.ID {
 			continue
 		}
 		p := Peer{ID: string(m.ID), Voter: m.Suffrage == raft.Voter}
-		if a, ok := answers[string(m.Address)]; ok {
-			p.Reachable, p.Offset = true, a.Difference(ld.core.Clock)
-			p.Lag = own - min(own, a.Reply.LastIndex)
+		if probe, ok := answers[string(m.Address)]; ok {
+			p.Reachable, p.Offset = true, probe.ClockOffset(ld.core.Clock)
+			p.Lag = lastIndex - min(lastIndex, probe.Reply.LastIndex)
 		}
 		seen = append(seen, p)
 	}
-	if before := ld.seen.Swap(&seen); before != nil {
-		ld.tellPeers(*before, seen)
+	if before := ld.peerStatus.Swap(&seen); before != nil {
+		ld.logPeerChanges(*before, seen)
 	} else {
-		ld.tellPeers(nil, seen)
+		ld.logPeerChanges(nil, seen)
 	}
 }
 
-// tellPeers logs the members that have become unreachable, and those that are back.
-func (ld *Leader) tellPeers(before, now []Peer) {
-	gone := map[string]bool{}
+// logPeerChanges logs the members that have become unreachable, and those that are back.
+func (ld *Leader) logPeerChanges(before, now []Peer) {
+	wasUnreachable := map[string]bool{}
 	for _, p := range before {
-		gone[p.ID] = !p.Reachable
+		wasUnreachable[p.ID] = !p.Reachable
 	}
 	for _, p := range now {
 		switch {
-		case !p.Reachable && !gone[p.ID]:
+		case !p.Reachable && !wasUnreachable[p.ID]:
 			ld.core.Log.Warn("a member is unreachable", "member", p.ID)
-		case p.Reachable && gone[p.ID]:
+		case p.Reachable && wasUnreachable[p.ID]:
 			ld.core.Log.Info("a member is reachable again", "member", p.ID)
 		}
 	}

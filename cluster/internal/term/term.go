@@ -31,13 +31,13 @@ type Leader struct {
 	core       *core.Core
 	upgrade    *upgrade.Upgrade
 	timekeeper *timekeeper.Timekeeper
-	rideout    *rideout.Rideout
+	grace      *rideout.Extender
 	writer     *writer.Writer
 	keys       *keys.Keys
 	members    *members.Manager
 
-	// seen holds the other members' status from the leader's last probe. It is nil on a follower.
-	seen atomic.Pointer[[]Peer]
+	// peerStatus holds the other members' status from the leader's last probe. It is nil on a follower.
+	peerStatus atomic.Pointer[[]Peer]
 }
 
 // New returns a Leader. Duties runs it.
@@ -45,26 +45,26 @@ func New(
 	core *core.Core,
 	upgrade *upgrade.Upgrade,
 	timekeeper *timekeeper.Timekeeper,
-	rideout *rideout.Rideout,
+	rideout *rideout.Extender,
 	writer *writer.Writer,
 	keys *keys.Keys,
 	members *members.Manager,
 ) *Leader {
-	return &Leader{core: core, upgrade: upgrade, timekeeper: timekeeper, rideout: rideout, writer: writer, keys: keys, members: members}
+	return &Leader{core: core, upgrade: upgrade, timekeeper: timekeeper, grace: rideout, writer: writer, keys: keys, members: members}
 }
 
-// Duties starts the leader's work each time this node is elected, and stops it when the node loses
+// Run starts the leader's work each time this node is elected, and stops it when the node loses
 // leadership.
-func (ld *Leader) Duties() { duty.WhileLeading(ld.core.Ctx, ld.core.Raft.LeaderCh(), ld.lead) }
+func (ld *Leader) Run() { duty.WhileLeading(ld.core.Ctx, ld.core.Raft.LeaderCh(), ld.lead) }
 
 // lead opens the term, then does the leader's work until ctx ends.
 func (ld *Leader) lead(ctx context.Context) {
 	term := ld.core.Raft.CurrentTerm()
-	defer ld.core.LeadsTerm.Store(0)
-	defer ld.seen.Store(nil)
+	defer ld.core.LeaderTerm.Store(0)
+	defer ld.peerStatus.Store(nil)
 	ld.members.ForgetReplacements()
 	for !ld.openTerm(ctx, term) {
-		if !pace.Sleep(ctx, duty.Retry) || ld.core.Raft.State() != raft.Leader || ld.core.Raft.CurrentTerm() != term {
+		if !pace.Sleep(ctx, duty.RetryDelay) || ld.core.Raft.State() != raft.Leader || ld.core.Raft.CurrentTerm() != term {
 			return
 		}
 	}
@@ -76,12 +76,12 @@ func (ld *Leader) lead(ctx context.Context) {
 	ld.members.Pilot.Start(ctx)
 	defer ld.members.Pilot.Stop()
 	var running sync.WaitGroup
-	running.Go(func() { ld.guardMembers(ctx, term) })
-	running.Go(func() { ld.deliverNotices(ctx, term) })
+	running.Go(func() { ld.handleProbeRounds(ctx, term) })
+	running.Go(func() { ld.deliverNotifications(ctx, term) })
 	running.Go(func() {
-		duty.ConfirmWhenDue(ctx, ld.asLeader(term), duty.Anchors{LeaseMs: ld.timekeeper.LeaseNowMs, Ask: ld.rideout.AskAnchor})
+		duty.ConfirmWhenDue(ctx, ld.taskLeader(term), duty.HomeNodes{LeaseMs: ld.timekeeper.LeaseNowMs, RequestConfirmation: ld.grace.RequestConfirmation})
 	})
-	duty.ExpireWhenDue(ctx, ld.asLeader(term))
+	duty.ExpireWhenDue(ctx, ld.taskLeader(term))
 	running.Wait()
 }
 
@@ -99,7 +99,7 @@ func (ld *Leader) openTerm(ctx context.Context, term uint64) bool {
 	if !ld.members.CheckClock(answers) {
 		return false
 	}
-	ld.core.Clock.Begin(ld.timekeeper.LastLedMs(answers))
+	ld.core.Clock.ContinueFrom(ld.timekeeper.LastLeaderTimeMs(answers))
 	// gofail: var beforeTermOpens struct{}
 	_, err := ld.writer.Commit(term, nil, nil)
 	if err == nil {
@@ -112,12 +112,12 @@ func (ld *Leader) openTerm(ctx context.Context, term uint64) bool {
 	if v := ld.core.View(); v.Rules() < rules.OfCounts && ld.upgrade.AwaitsRules(v) {
 		// The log of an older version may have left wrong counts. Fix them before the first request.
 		ld.core.Replica.Counts.CheckIfDue(ctx, v)
-		ld.mendCounts(term, answers)
+		ld.fixCounts(term, answers)
 	}
 	// From here on the node serves writes and linearizable reads. None can precede the term's first
 	// entry.
 	// gofail: var afterTermOpens struct{}
-	ld.core.LeadsTerm.Store(term)
+	ld.core.LeaderTerm.Store(term)
 	ld.core.Leader.Wake()
 	return true
 }
@@ -154,26 +154,26 @@ func (ld *Leader) initialise(term uint64) *failure.Error {
 	return nil
 }
 
-// guardMembers runs on the leader, and processes the probe replies that autopilot collects every second. It
+// handleProbeRounds runs on the leader, and processes the probe replies that autopilot collects every second. It
 // compares clocks, and gives up leadership if its own is wrong (rule D3). It also adopts new rules, fixes
 // wrong counts, and keeps the members' gossip and signing keys in sync.
-func (ld *Leader) guardMembers(ctx context.Context, term uint64) {
+func (ld *Leader) handleProbeRounds(ctx context.Context, term uint64) {
 	for {
 		select {
 		case answers := <-ld.members.ProbeRounds():
 			ld.writer.AdoptRules(term, ld.timekeeper.RulesKnownFor(answers))
-			ld.mendCounts(term, answers)
-			ld.noteSeen(answers)
+			ld.fixCounts(term, answers)
+			ld.recordPeerStatus(answers)
 			ld.members.CheckClock(answers)
-			ld.keys.SpreadKeys(ctx, answers)
+			ld.keys.SyncKeys(ctx, answers)
 		case <-ctx.Done():
 			return
 		}
 	}
 }
 
-// asLeader returns the interface to this node that the duties use during a term.
-func (ld *Leader) asLeader(term uint64) duty.Leader {
+// taskLeader returns the interface to this node that the duties use during a term.
+func (ld *Leader) taskLeader(term uint64) duty.Leader {
 	return duty.Leader{Log: ld.core.Log, View: ld.core.View, NowMs: ld.timekeeper.NowMs, Propose: func(body *fsmpb.Body) error {
 		if _, fault := ld.writer.ProposeOwn(term, body); fault != nil {
 			return fault

@@ -17,7 +17,7 @@ type Timekeeper struct {
 	core    *core.Core
 	upgrade *upgrade.Upgrade
 
-	contact contact
+	contact leaderContact
 	// Stopwatches measure durations across leader changes and restarts.
 	Stopwatches *Stopwatches
 }
@@ -28,12 +28,12 @@ func New(core *core.Core, upgrade *upgrade.Upgrade) *Timekeeper {
 }
 
 const (
-	// leastDoubted is the smallest jump that can be held back. A shorter one may just be an outage
+	// minHeldJump is the smallest jump that can be held back. A shorter one may just be an outage
 	// that spans a contract's end.
-	leastDoubted = 10 * time.Minute
-	// believedAfter is how long a jump that ends a contract must persist before the cluster accepts
+	minHeldJump = 10 * time.Minute
+	// acceptJumpAfter is how long a jump that ends a contract must persist before the cluster accepts
 	// it.
-	believedAfter = 24 * time.Hour
+	acceptJumpAfter = 24 * time.Hour
 )
 
 // ClusterTime returns the current view, and the state's wall clock advanced by the steady time
@@ -43,32 +43,32 @@ func (t *Timekeeper) ClusterTime() time.Time {
 	if view.Clock().WallMs == 0 {
 		return t.core.Clock.Wall()
 	}
-	passed := t.core.Clock.Since(applied)
-	return view.Clock().Wall().Add(passed - passed/clock.Slew)
+	elapsed := t.core.Clock.Since(applied)
+	return view.Clock().Wall().Add(elapsed - elapsed/clock.Slew)
 }
 
 // endsContract reports whether a jump of the cluster's time is large and would end a contract.
 func (t *Timekeeper) endsContract(from, to time.Time) bool {
-	return to.Sub(from) >= leastDoubted && t.core.View().EndsContract(from.UnixMilli(), to.UnixMilli())
+	return to.Sub(from) >= minHeldJump && t.core.View().EndsContract(from.UnixMilli(), to.UnixMilli())
 }
 
-// Doubts reports whether the cluster should hold a jump back and keep its own time (rule D3).
-func (t *Timekeeper) Doubts(from, to time.Time) bool {
-	return t.endsContract(from, to) && t.Stopwatches.Read().Doubted < believedAfter
+// HoldsJumpBack reports whether the cluster should hold a jump back and keep its own time (rule D3).
+func (t *Timekeeper) HoldsJumpBack(from, to time.Time) bool {
+	return t.endsContract(from, to) && t.Stopwatches.Read().JumpHeld < acceptJumpAfter
 }
 
-// insistsOnJump reports whether this node's clock is trusted, and following it would end a
+// isJumpPending reports whether this node's clock is trusted, and following it would end a
 // contract.
-func (t *Timekeeper) insistsOnJump() bool {
+func (t *Timekeeper) isJumpPending() bool {
 	now := t.ClusterTime()
-	return t.endsContract(now, t.core.Clock.Wall()) && t.core.Clock.Suspect() == nil
+	return t.endsContract(now, t.core.Clock.Wall()) && t.core.Clock.Fault() == nil
 }
 
 // Wall returns the time that the node uses for dates. This is its wall clock, or the cluster's time
 // while a jump is held back. It is safe for concurrent use.
 func (t *Timekeeper) Wall() time.Time {
 	wall := t.core.Clock.Wall()
-	if now := t.ClusterTime(); t.Doubts(now, wall) {
+	if now := t.ClusterTime(); t.HoldsJumpBack(now, wall) {
 		return now
 	}
 	return wall
@@ -80,9 +80,9 @@ func (t *Timekeeper) Wall() time.Time {
 func (t *Timekeeper) TimeAhead() time.Duration {
 	now := t.ClusterTime()
 	wall := t.core.Clock.Wall()
-	compared := t.core.Clock.Compared()
+	compared := t.core.Clock.Status()
 	ahead := now.Sub(wall)
-	if compared.Fault == nil && (ahead > base.ClockTolerance+compared.Limit || t.Doubts(now, wall)) {
+	if compared.Fault == nil && (ahead > base.ClockTolerance+compared.Limit || t.HoldsJumpBack(now, wall)) {
 		return ahead
 	}
 	return 0
@@ -91,7 +91,7 @@ func (t *Timekeeper) TimeAhead() time.Duration {
 // NowMs returns the state's wall clock as it would be after an entry stamped now. It never goes
 // back.
 func (t *Timekeeper) NowMs(v *fsm.View) int64 {
-	return max(t.core.Clock.Next(), v.Clock().WallMs)
+	return max(t.core.Clock.PeekStamp(), v.Clock().WallMs)
 }
 
 // LeaseNowMs returns the lease clock as it would be after an entry now. It uses the steady clock,

@@ -34,13 +34,13 @@ func entryOf(v *fsm.View) entryID { return entryID{v.Term(), v.Index()} }
 // never too long.
 type Readings struct {
 	// Led is how long there was a leader after Entry. That time counts against leases (rule D2).
-	Entry entryID       `json:"entry"`
-	Led   time.Duration `json:"led_ns"`
+	Entry      entryID       `json:"entry"`
+	WithLeader time.Duration `json:"led_ns"`
 	// Known is how long all members have supported revision Rules without the cluster adopting it.
-	Rules uint32        `json:"rules"`
-	Known time.Duration `json:"known_ns"`
-	// Doubted is how long the wall clock has shown a jump that would end a contract (rule D3).
-	Doubted time.Duration `json:"doubted_ns"`
+	Rules      uint32        `json:"rules"`
+	RulesKnown time.Duration `json:"known_ns"`
+	// JumpHeld is how long the wall clock has shown a jump that would end a contract (rule D3).
+	JumpHeld time.Duration `json:"doubted_ns"`
 }
 
 // Stopwatches measure durations that must survive leader changes and restarts without relying on a
@@ -48,12 +48,12 @@ type Readings struct {
 type Stopwatches struct {
 	path string
 
-	mu  sync.Mutex
-	now Readings
+	mu      sync.Mutex
+	current Readings
 	// Earlier holds the readings that the previous process saved.
 	Earlier Readings
-	// ran and saved are the steady times of the last run and the last save.
-	ran, saved time.Time
+	// advancedAt and saved are the steady times of the last run and the last save.
+	advancedAt, savedAt time.Time
 }
 
 // OpenStopwatches resumes from the saved readings. It ignores an unreadable file. Leases then last
@@ -63,10 +63,10 @@ func OpenStopwatches(dir string) *Stopwatches {
 	if text, err := os.ReadFile(s.path); err != nil || json.Unmarshal(text, &s.Earlier) != nil {
 		s.Earlier = Readings{}
 	}
-	s.now = s.Earlier
-	if s.now.Rules != rules.Newest {
-		s.now.Rules = rules.Newest
-		s.now.Known = 0
+	s.current = s.Earlier
+	if s.current.Rules != rules.Newest {
+		s.current.Rules = rules.Newest
+		s.current.RulesKnown = 0
 	}
 	return s
 }
@@ -74,21 +74,21 @@ func OpenStopwatches(dir string) *Stopwatches {
 // ResumeStopwatches opens the stopwatches, once the data directory is locked.
 func (t *Timekeeper) ResumeStopwatches() { t.Stopwatches = OpenStopwatches(t.core.Options.DataDir) }
 
-// noteLeader records that there was still a leader some time after this process applied an entry.
-func (s *Stopwatches) noteLeader(entry entryID, after time.Duration) {
+// recordLeader records that there was still a leader some time after this process applied an entry.
+func (s *Stopwatches) recordLeader(entry entryID, after time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.now.Entry = entry
-	s.now.Led = max(0, after)
+	s.current.Entry = entry
+	s.current.WithLeader = max(0, after)
 	if entry == s.Earlier.Entry {
-		s.now.Led += s.Earlier.Led
+		s.current.WithLeader += s.Earlier.WithLeader
 	}
 }
 
-// ledAfter returns how long there was a leader after an entry, as far as this node knows.
-func (s *Stopwatches) ledAfter(entry entryID) time.Duration {
+// timeWithLeaderAfter returns how long there was a leader after an entry, as far as this node knows.
+func (s *Stopwatches) timeWithLeaderAfter(entry entryID) time.Duration {
 	if r := s.Read(); r.Entry == entry {
-		return r.Led
+		return r.WithLeader
 	}
 	return 0
 }
@@ -96,30 +96,30 @@ func (s *Stopwatches) ledAfter(entry entryID) time.Duration {
 func (s *Stopwatches) Read() Readings {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.now
+	return s.current
 }
 
-// run advances the stopwatches whose condition still holds, and resets the others. It saves the
+// advance advances the stopwatches whose condition still holds, and resets the others. It saves the
 // readings regularly. That needs no fsync, because a lost write only makes them shorter.
-func (s *Stopwatches) run(steady time.Time, awaitsRules, insistsOnJump bool) error {
+func (s *Stopwatches) advance(steady time.Time, awaitsRules, jumpPending bool) error {
 	s.mu.Lock()
-	var passed time.Duration
-	if !s.ran.IsZero() {
-		passed = steady.Sub(s.ran)
+	var elapsed time.Duration
+	if !s.advancedAt.IsZero() {
+		elapsed = steady.Sub(s.advancedAt)
 	}
-	s.ran = steady
-	s.now.Known += passed
+	s.advancedAt = steady
+	s.current.RulesKnown += elapsed
 	if !awaitsRules {
-		s.now.Known = 0
+		s.current.RulesKnown = 0
 	}
-	s.now.Doubted += passed
-	if !insistsOnJump {
-		s.now.Doubted = 0
+	s.current.JumpHeld += elapsed
+	if !jumpPending {
+		s.current.JumpHeld = 0
 	}
-	r := s.now
-	due := steady.Sub(s.saved) >= contactSaveEvery
+	r := s.current
+	due := steady.Sub(s.savedAt) >= contactSaveEvery
 	if due {
-		s.saved = steady
+		s.savedAt = steady
 	}
 	s.mu.Unlock()
 	if !due {

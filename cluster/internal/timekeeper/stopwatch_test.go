@@ -15,11 +15,11 @@ func TestStopwatchesPauseWhileTheNodeIsDown(t *testing.T) {
 	after := func(passed time.Duration, awaitsRules, insistsOnJump bool, known, doubted time.Duration) {
 		t.Helper()
 		now = now.Add(passed)
-		if err := keeper.Stopwatches.run(now, awaitsRules, insistsOnJump); err != nil {
+		if err := keeper.Stopwatches.advance(now, awaitsRules, insistsOnJump); err != nil {
 			t.Fatal(err)
 		}
-		if r := keeper.Stopwatches.Read(); r.Known != known || r.Doubted != doubted {
-			t.Errorf("the rules are known for %s and the jump is doubted for %s, want %s and %s", r.Known, r.Doubted, known, doubted)
+		if r := keeper.Stopwatches.Read(); r.RulesKnown != known || r.JumpHeld != doubted {
+			t.Errorf("the rules are known for %s and the jump is doubted for %s, want %s and %s", r.RulesKnown, r.JumpHeld, known, doubted)
 		}
 	}
 	keeper.ResumeStopwatches()
@@ -35,12 +35,12 @@ func TestStopwatchesPauseWhileTheNodeIsDown(t *testing.T) {
 func TestShortestWaitForRulesCounts(t *testing.T) {
 	keeper := New(coretest.New(t), nil)
 	keeper.ResumeStopwatches()
-	keeper.Stopwatches.now.Known = time.Hour
-	answers := map[string]peers.Probed{"older": {Reply: &clusterpb.ProbeReply{}}}
+	keeper.Stopwatches.current.RulesKnown = time.Hour
+	answers := map[string]peers.ProbeResult{"older": {Reply: &clusterpb.ProbeReply{}}}
 	if got := keeper.RulesKnownFor(answers); got != time.Hour {
 		t.Errorf("beside an older version: %s", got)
 	}
-	answers["lyon"] = peers.Probed{Reply: &clusterpb.ProbeReply{RulesKnownMs: new(time.Minute.Milliseconds())}}
+	answers["lyon"] = peers.ProbeResult{Reply: &clusterpb.ProbeReply{RulesKnownMs: new(time.Minute.Milliseconds())}}
 	if got := keeper.RulesKnownFor(answers); got != time.Minute {
 		t.Errorf("beside a member that has waited for a minute: %s", got)
 	}

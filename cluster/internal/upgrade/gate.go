@@ -20,7 +20,7 @@ type Upgrade struct {
 
 	// Features records which commands and formats the members can read.
 	Features *feature.Members
-	wayBack  wayBack
+	scan     rollbackScan
 }
 
 // New returns an Upgrade. Set Features before any other call.
@@ -31,20 +31,22 @@ func New(core *core.Core) *Upgrade {
 // Gate wraps a feature.Gate to return *Error. It is nil if no voter lacks a feature.
 type Gate feature.Gate
 
-// Refuse returns an error if some voter can't read the command.
-func (g Gate) Refuse(body *fsmpb.Body) *failure.Error {
-	return unsupported(feature.Gate(g).Refuse(body))
+// Check returns an error if some voter can't read the command.
+func (g Gate) Check(body *fsmpb.Body) *failure.Error {
+	return unsupportedError(feature.Gate(g).Check(body))
 }
 
-// RefuseEncoded is like Refuse, for a command whose body is encoded.
-func (g Gate) RefuseEncoded(c *fsmpb.Command) *failure.Error {
-	return unsupported(feature.Gate(g).RefuseEncoded(c))
+// CheckEncoded is like Refuse, for a command whose body is encoded.
+func (g Gate) CheckEncoded(c *fsmpb.Command) *failure.Error {
+	return unsupportedError(feature.Gate(g).CheckEncoded(c))
 }
 
-// RefuseAll returns an error if some voter lacks any feature.
-func (g Gate) RefuseAll() *failure.Error { return unsupported(feature.Gate(g).RefuseAll()) }
+// CheckAllFeatures returns an error if some voter lacks any feature.
+func (g Gate) CheckAllFeatures() *failure.Error {
+	return unsupportedError(feature.Gate(g).CheckAllFeatures())
+}
 
-func unsupported(err error) *failure.Error {
+func unsupportedError(err error) *failure.Error {
 	if err == nil {
 		return nil
 	}
@@ -62,13 +64,13 @@ func (u *Upgrade) Gate() Gate {
 	return Gate(u.Features.Gate(voters))
 }
 
-// SnapshotReadable returns an error while a member could not read a snapshot of this build.
-func (u *Upgrade) SnapshotReadable() error {
+// CheckSnapshotFormat returns an error while a member could not read a snapshot of this build.
+func (u *Upgrade) CheckSnapshotFormat() error {
 	var members []string
 	for _, m := range u.core.Members() {
 		members = append(members, string(m.ID))
 	}
-	return u.Features.ReadableByAll(members)
+	return u.Features.CheckSnapshotFormat(members)
 }
 
 // AwaitsRules reports whether all members support newer rules than the cluster has adopted.
@@ -85,11 +87,11 @@ func (u *Upgrade) AwaitsRules(v *fsm.View) bool {
 
 // VotersWithoutAdmissions lists the voters whose version doesn't support admission numbers. It
 // skips the one named by but.
-func (u *Upgrade) VotersWithoutAdmissions(but string) (behind []string) {
+func (u *Upgrade) VotersWithoutAdmissions(except string) (outdated []string) {
 	for _, m := range u.core.Members() {
-		if a := u.Features.Of(string(m.ID)); m.Suffrage == raft.Voter && string(m.ID) != but && !a.Admissions {
-			behind = append(behind, string(m.ID)+" (version "+a.Version+")")
+		if a := u.Features.Announcement(string(m.ID)); m.Suffrage == raft.Voter && string(m.ID) != except && !a.Admissions {
+			outdated = append(outdated, string(m.ID)+" (version "+a.Version+")")
 		}
 	}
-	return behind
+	return outdated
 }

@@ -22,18 +22,18 @@ func TestWhoHoldsBackWhat(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, id := range []string{"lyon", "replica"} {
-			says := feature.Own("new")
+			says := feature.OwnAnnouncement("new")
 			if id == older {
 				says = feature.Announcement{Version: "old", Snapshot: fsm.SnapshotVersion - 1}
 			}
-			if err := u.Features.Hear(id, says, func(string) bool { return true }); err != nil {
+			if err := u.Features.Record(id, says, func(string) bool { return true }); err != nil {
 				t.Fatal(err)
 			}
 		}
-		if fault := u.Gate().RefuseAll(); (fault != nil) != want.commands || fault != nil && !strings.Contains(fault.Error(), older) {
+		if fault := u.Gate().CheckAllFeatures(); (fault != nil) != want.commands || fault != nil && !strings.Contains(fault.Error(), older) {
 			t.Errorf("%s is older, and commands get: %v", older, fault)
 		}
-		if err := u.SnapshotReadable(); (err != nil) != want.snapshotsAndRules {
+		if err := u.CheckSnapshotFormat(); (err != nil) != want.snapshotsAndRules {
 			t.Errorf("%s is older, and snapshots get: %v", older, err)
 		}
 		if u.AwaitsRules(c.View()) == want.snapshotsAndRules {

@@ -45,9 +45,9 @@ func TestNewAuthorityPreventsRollback(t *testing.T) {
 		u := upgrade.New(c)
 		u.Features, err = feature.Open(c.Options.DataDir, coretest.ID, "new")
 		must(t, err)
-		old := feature.Own("old")
+		old := feature.OwnAnnouncement("old")
 		old.Features = slices.DeleteFunc(old.Features, func(hash uint32) bool { return hash == feature.Hash(lacks) })
-		must(t, u.Features.Hear("lyon", old, func(string) bool { return true }))
+		must(t, u.Features.Record("lyon", old, func(string) bool { return true }))
 
 		c.Options.Certificates = before
 		if r := u.Rollback(); r == nil || r.ClosedBy != "" {

@@ -11,20 +11,20 @@ import (
 	"github.com/licet/licet/cluster/internal/peers"
 )
 
-// probeWhoever probes each address twice: once for the expected member, and once for any node.
+// probeAnyNode probes each address twice: once for the expected member, and once for any node.
 // Members may have swapped addresses.
-func (w *Watcher) probeWhoever(ctx context.Context, addresses []string) []peers.Probed {
-	var found map[string]peers.Probed
-	var asking sync.WaitGroup
-	asking.Go(func() { found = w.core.Peers.ProbeBy(ctx, peers.Anybody, addresses, w.core.ProbeRequest()) })
+func (w *Watcher) probeAnyNode(ctx context.Context, addresses []string) []peers.ProbeResult {
+	var found map[string]peers.ProbeResult
+	var probing sync.WaitGroup
+	probing.Go(func() { found = w.core.Peers.ProbeBy(ctx, peers.AnyNodeAt, addresses, w.core.ProbeRequest()) })
 	expected := w.core.Peers.Probe(ctx, addresses, w.core.ProbeRequest())
-	asking.Wait()
-	var list []peers.Probed
-	for _, answers := range []map[string]peers.Probed{expected, found} {
+	probing.Wait()
+	var list []peers.ProbeResult
+	for _, answers := range []map[string]peers.ProbeResult{expected, found} {
 		for _, address := range addresses {
-			a, ok := answers[address]
-			if ok && !slices.ContainsFunc(list, func(b peers.Probed) bool { return b.Dialled == a.Dialled }) {
-				list = append(list, a)
+			probe, ok := answers[address]
+			if ok && !slices.ContainsFunc(list, func(b peers.ProbeResult) bool { return b.Dialled == probe.Dialled }) {
+				list = append(list, probe)
 			}
 		}
 	}
@@ -34,21 +34,21 @@ func (w *Watcher) probeWhoever(ctx context.Context, addresses []string) []peers.
 // hasMoved reports whether Raft's configuration lists this node at another address than its current
 // one.
 func (w *Watcher) hasMoved() bool {
-	own, member := w.core.Server(w.core.Options.ID)
+	own, member := w.core.FindMember(w.core.Options.ID)
 	return member && string(own.Address) != w.core.Options.Advertise
 }
 
-// followAddress tells the leader this node's new address if the node has moved.
-func (w *Watcher) followAddress() {
+// reportNewAddress tells the leader this node's new address if the node has moved.
+func (w *Watcher) reportNewAddress() {
 	if !w.hasMoved() {
 		return
 	}
 	var fault *failure.Error
-	if w.core.LeadsTerm.Load() != 0 {
+	if w.core.LeaderTerm.Load() != 0 {
 		fault = w.members.Move(w.moveRequest())
 	} else {
 		replies, _ := w.probeLeader()
-		fault = w.announce(replies)
+		fault = w.announceAddress(replies)
 	}
 	if fault != nil && fault.Kind != failure.NotLeader {
 		w.core.Log.Warn("the cluster did not accept this node's new address",
@@ -66,8 +66,8 @@ func (w *Watcher) moveRequest() *clusterpb.JoinRequest {
 	}
 }
 
-// announce sends this node's address to the leader, if the leader is among the replies.
-func (w *Watcher) announce(replies []*clusterpb.ProbeReply) *failure.Error {
+// announceAddress sends this node's address to the leader, if the leader is among the replies.
+func (w *Watcher) announceAddress(replies []*clusterpb.ProbeReply) *failure.Error {
 	i := slices.IndexFunc(replies, (*clusterpb.ProbeReply).GetLeads)
 	if i < 0 {
 		return nil
@@ -78,5 +78,5 @@ func (w *Watcher) announce(replies []*clusterpb.ProbeReply) *failure.Error {
 		reply, err := c.Join(ctx, w.moveRequest())
 		return reply.GetFault(), err
 	}
-	return peers.Call(ctx, w.core.Peers, peers.Peer{Address: replies[i].Address, ID: replies[i].Node}, move)
+	return peers.CallLeader(ctx, w.core.Peers, peers.Peer{Address: replies[i].Address, ID: replies[i].Node}, move)
 }

@@ -10,19 +10,19 @@ import (
 	"github.com/licet/licet/internal/system/pace"
 )
 
-// Hear passes the result of a probe to the parts that learn from it. id is the member that was expected, if any. A
+// HandleProbe passes the result of a probe to the parts that learn from it. id is the member that was expected, if any. A
 // node without this cluster's data doesn't count as that member.
-func (w *Watcher) Hear(id string, result peers.Probed) {
+func (w *Watcher) HandleProbe(id string, result peers.ProbeResult) {
 	if result.Err == nil {
-		w.guard.Meet(result.Reply)
+		w.guard.HandleProbeReply(result.Reply)
 	}
 	own, _ := w.core.Identity.Cluster()
-	ours := result.Err == nil && !identity.OtherCluster(own, result.Reply.Cluster)
-	if ours {
-		w.core.Links.Merge(result.Reply, result.Asked)
+	sameCluster := result.Err == nil && !identity.IsOtherCluster(own, result.Reply.Cluster)
+	if sameCluster {
+		w.core.Links.Merge(result.Reply, result.SentAt)
 	}
 	if id != "" && id != w.core.Options.ID {
-		w.core.Links.Record(id, ours && result.Reply.Formed)
+		w.core.Links.Record(id, sameCluster && result.Reply.Formed)
 	}
 }
 
@@ -38,7 +38,7 @@ func (w *Watcher) WatchLinks() {
 			}
 		}
 		if w.core.Leader.ID() != "" {
-			w.core.Links.Keep(ids)
+			w.core.Links.KeepOnly(ids)
 		}
 		if len(w.core.Links.Rows()[w.core.Options.ID].Reaches) < len(ids) {
 			ctx, cancel := context.WithTimeout(w.core.Ctx, links.BrokenAfter/2)

@@ -30,8 +30,8 @@ type Watcher struct {
 	members *members.Manager
 	joining *joining.Joiner
 
-	// reached counts the reachable voters while there is no leader. Otherwise it is nil.
-	reached atomic.Pointer[reach]
+	// voterCount counts the reachable voters while there is no leader. Otherwise it is nil.
+	voterCount atomic.Pointer[voterCount]
 }
 
 // New returns a Watcher. WatchMembership runs it.
@@ -46,20 +46,20 @@ const compareClocksEvery = 5 * time.Second
 // WatchMembership checks regularly whether this node was removed, has moved to a new address, or
 // has a wrong clock.
 func (w *Watcher) WatchMembership() {
-	var compared time.Time
-	var outside map[string]peers.Probed
+	var clocksComparedAt time.Time
+	var outsiders map[string]peers.ProbeResult
 	warned := false
 	for pace.Beat(w.core.Ctx, time.Second) {
 		if w.core.Gossip != nil {
 			w.core.Gossip.Join()
 		}
 		wanted := w.core.MemberPeers()
-		for address := range outside {
+		for address := range outsiders {
 			// Keep only the connections that answered. The others are dialled afresh, which avoids
 			// gRPC's backoff.
-			wanted[peers.Anybody(address)] = true
+			wanted[peers.AnyNodeAt(address)] = true
 		}
-		if err := w.core.Peers.Keep(wanted); err != nil {
+		if err := w.core.Peers.KeepOnly(wanted); err != nil {
 			w.core.Log.Debug("closing connections", "reason", err)
 		}
 		if w.core.Removed.Load() {
@@ -67,88 +67,88 @@ func (w *Watcher) WatchMembership() {
 		}
 		switch {
 		case w.core.Leader.Address() != "":
-			w.reached.Store(nil)
+			w.voterCount.Store(nil)
 			w.guard.EndWaiting()
 			w.joining.JoinAgain()
-			outside = w.guard.CallOutsiders()
-			w.members.SettleDifference()
-		case w.wasRemoved():
+			outsiders = w.guard.ProbeOutsiders()
+			w.members.ResolveDivergence()
+		case w.stopIfRemoved():
 			return
 		default:
 			w.joining.JoinAgain()
 		}
-		w.followAddress()
-		if own, _ := w.core.Server(w.core.Options.ID); w.core.Options.Nonvoter && own.Suffrage == raft.Voter && own.ID != "" && !warned {
+		w.reportNewAddress()
+		if own, _ := w.core.FindMember(w.core.Options.ID); w.core.Options.Nonvoter && own.Suffrage == raft.Voter && own.ID != "" && !warned {
 			w.core.Log.Warn("node.voter: false is ignored because this node is already a voter; " +
 				"to make it a non-voter, run `licet cluster leave`, wipe its data directory, start it and run " +
 				"`licet cluster replace`")
 			warned = true
 		}
-		if w.core.LeadsTerm.Load() == 0 && w.core.Clock.Since(compared) >= compareClocksEvery {
+		if w.core.LeaderTerm.Load() == 0 && w.core.Clock.Since(clocksComparedAt) >= compareClocksEvery {
 			w.members.CheckClock(w.core.ProbeMembers(w.core.Ctx, 0))
-			compared = w.core.Clock.Steady()
+			clocksComparedAt = w.core.Clock.Steady()
 		}
 	}
 }
 
-// wasRemoved asks the other nodes whether this node was removed, and stops it if so. A removed node
+// stopIfRemoved asks the other nodes whether this node was removed, and stops it if so. A removed node
 // never receives the entry that removes it, so it must ask when it has no leader. It only trusts a
 // leader with a committed configuration and a term at least as new as its own.
-func (w *Watcher) wasRemoved() bool {
-	replies, empty := w.probeLeader()
-	w.noteReach(replies, empty)
+func (w *Watcher) stopIfRemoved() bool {
+	replies, emptyNodes := w.probeLeader()
+	w.countVoters(replies, emptyNodes)
 	for _, r := range replies {
 		if r.Leads && !r.Member && r.LastTerm >= w.core.Raft.CurrentTerm() {
-			if err := w.core.Identity.Leave(); err != nil {
+			if err := w.core.Identity.MarkLeft(); err != nil {
 				w.core.Log.Error("failed to record the node's removal in its data directory", "reason", err)
 			}
 			w.core.Fail(fmt.Errorf("node %s was removed from the cluster, according to leader %s; to rejoin, %s: %w",
-				w.core.Options.ID, r.Node, w.core.ComeBack(), identity.ErrNotMember))
+				w.core.Options.ID, r.Node, w.core.RejoinAdvice(), identity.ErrNotMember))
 			return true
 		}
 	}
 	// The leader may be silent because it gave this node's address to another node in the meantime.
-	_ = w.announce(replies)
+	_ = w.announceAddress(replies)
 	return false
 }
 
-// reach counts all voters, and those that a leaderless node can reach, including itself.
-type reach struct {
-	voters, reached int
+// voterCount counts all voters, and those that a leaderless node can reach, including itself.
+type voterCount struct {
+	voters, reachable int
 	// lost lists the voters that respond, but have no data.
 	lost []string
 }
 
-func (w *Watcher) noteReach(replies []*clusterpb.ProbeReply, empty map[string]string) {
-	now := new(reach)
+func (w *Watcher) countVoters(replies []*clusterpb.ProbeReply, emptyNodes map[string]string) {
+	count := new(voterCount)
 	for _, m := range w.core.Members() {
 		if m.Suffrage != raft.Voter {
 			continue
 		}
-		now.voters++
-		answers := func(r *clusterpb.ProbeReply) bool { return r.Node == string(m.ID) }
-		if string(m.ID) == w.core.Options.ID || slices.ContainsFunc(replies, answers) {
-			now.reached++
-		} else if empty[string(m.Address)] == string(m.ID) {
-			now.lost = append(now.lost, string(m.ID))
+		count.voters++
+		isFromMember := func(r *clusterpb.ProbeReply) bool { return r.Node == string(m.ID) }
+		if string(m.ID) == w.core.Options.ID || slices.ContainsFunc(replies, isFromMember) {
+			count.reachable++
+		} else if emptyNodes[string(m.Address)] == string(m.ID) {
+			count.lost = append(count.lost, string(m.ID))
 		}
 	}
-	w.reached.Store(now)
+	w.voterCount.Store(count)
 }
 
 // QuorumLost explains why the cluster can never elect a leader again, or returns "". Silent voters don't count as
 // lost, because a network partition looks the same.
 func (w *Watcher) QuorumLost() string {
-	r := w.reached.Load()
-	if r == nil || len(r.lost) == 0 || r.voters-len(r.lost) > r.voters/2 || w.core.Leader.Address() != "" {
+	count := w.voterCount.Load()
+	if count == nil || len(count.lost) == 0 || count.voters-len(count.lost) > count.voters/2 || w.core.Leader.Address() != "" {
 		return ""
 	}
 	return fmt.Sprintf("The cluster has lost its quorum for good. It needs %d of its %d voting nodes to elect a "+
-		"leader, but the data of %s is gone.", r.voters/2+1, r.voters, strings.Join(r.lost, " and "))
+		"leader, but the data of %s is gone.", count.voters/2+1, count.voters, strings.Join(count.lost, " and "))
 }
 
-// Leaderless returns a NoLeader error that says why the node reaches no leader.
-func (w *Watcher) Leaderless() *failure.Error {
+// NoLeaderError returns a NoLeader error that says why the node reaches no leader.
+func (w *Watcher) NoLeaderError() *failure.Error {
 	if lost := w.QuorumLost(); lost != "" {
 		return failure.LostQuorum(failure.NoLeader, lost)
 	}
@@ -162,47 +162,47 @@ func (w *Watcher) Leaderless() *failure.Error {
 	if list := rows[id].Unreachable; list != nil {
 		missing = " It can't reach " + strings.Join(list, ", ") + "."
 	}
-	r := w.reached.Load()
-	if r == nil {
+	count := w.voterCount.Load()
+	if count == nil {
 		return failure.Errorf(failure.NoLeader, "Node %s has no leader.", w.core.Options.ID)
 	}
 	return failure.Errorf(failure.NoLeader,
 		"Node %s has no leader. It can reach %d of %d voting nodes, and a quorum of %d is needed to elect one.%s",
-		id, r.reached, r.voters, r.voters/2+1, missing)
+		id, count.reachable, count.voters, count.voters/2+1, missing)
 }
 
 // probeLeader probes all known peers and members, and then the leaders that they name. It returns
 // the replies from this cluster, and the ids of the nodes without any data, by address.
-func (w *Watcher) probeLeader() (replies []*clusterpb.ProbeReply, empty map[string]string) {
+func (w *Watcher) probeLeader() (replies []*clusterpb.ProbeReply, emptyNodes map[string]string) {
 	cluster, _ := w.core.Identity.Cluster()
-	asked := append(w.guard.Known(), w.guard.TakeCallers()...)
+	addresses := append(w.guard.KnownAddresses(), w.guard.TakeCallers()...)
 	for _, m := range w.core.Members() {
-		asked = append(asked, string(m.Address))
+		addresses = append(addresses, string(m.Address))
 	}
-	empty = map[string]string{}
-	var ours []peers.Probed
+	emptyNodes = map[string]string{}
+	var clusterProbes []peers.ProbeResult
 	for range 2 {
-		slices.Sort(asked)
-		asked = slices.DeleteFunc(slices.Compact(asked), func(a string) bool { return a == w.core.Options.Advertise })
+		slices.Sort(addresses)
+		addresses = slices.DeleteFunc(slices.Compact(addresses), func(probe string) bool { return probe == w.core.Options.Advertise })
 		ctx, cancel := context.WithTimeout(w.core.Ctx, peers.ProbeTimeout)
-		answers := w.probeWhoever(ctx, asked)
+		answers := w.probeAnyNode(ctx, addresses)
 		cancel()
-		var further []string
-		for _, a := range answers {
-			if a.Reply.Cluster == "" && !a.Reply.Formed {
-				empty[a.Address] = a.Reply.Node
+		var leaderAddresses []string
+		for _, probe := range answers {
+			if probe.Reply.Cluster == "" && !probe.Reply.Formed {
+				emptyNodes[probe.Address] = probe.Reply.Node
 			}
-			if a.Reply.Cluster != cluster || !a.Reply.Formed || a.Reply.Node == w.core.Options.ID {
+			if probe.Reply.Cluster != cluster || !probe.Reply.Formed || probe.Reply.Node == w.core.Options.ID {
 				continue
 			}
-			replies = append(replies, a.Reply)
-			ours = append(ours, a)
-			if leader := a.Reply.LeaderAddress; leader != "" && !slices.Contains(asked, leader) {
-				further = append(further, leader)
+			replies = append(replies, probe.Reply)
+			clusterProbes = append(clusterProbes, probe)
+			if leader := probe.Reply.LeaderAddress; leader != "" && !slices.Contains(addresses, leader) {
+				leaderAddresses = append(leaderAddresses, leader)
 			}
 		}
-		asked = further
+		addresses = leaderAddresses
 	}
-	w.core.UpdateOverrides(ours)
-	return replies, empty
+	w.core.UpdateOverrides(clusterProbes)
+	return replies, emptyNodes
 }

@@ -20,7 +20,7 @@ import (
 
 // Propose is like ProposeFor, with the node itself as the principal.
 func (w *Writer) Propose(ctx context.Context, c *fsmpb.Command) (*fsmpb.Outcome, error) {
-	return w.ProposeFor(ctx, w.core.Self(), c)
+	return w.ProposeFor(ctx, w.core.OwnPrincipal(), c)
 }
 
 // ProposeFor sends a principal's command to the leader and returns its outcome. The leader checks
@@ -33,53 +33,53 @@ func (w *Writer) ProposeFor(ctx context.Context, p roles.Principal, c *fsmpb.Com
 	return w.proposeFor(ctx, p, c, false)
 }
 
-func (w *Writer) proposeFor(ctx context.Context, p roles.Principal, c *fsmpb.Command, patient bool) (*fsmpb.Outcome, error) {
+func (w *Writer) proposeFor(ctx context.Context, p roles.Principal, c *fsmpb.Command, mayWait bool) (*fsmpb.Outcome, error) {
 	body, fault := w.decodeCommand(c)
 	if fault != nil {
 		return nil, fault
 	}
-	ctx, cancel := w.core.Bounded(ctx)
+	ctx, cancel := w.core.WithRequestTimeout(ctx)
 	defer cancel()
 	deadline, _ := ctx.Deadline()
-	patient = patient && w.canWait(body, deadline)
+	mayWait = mayWait && w.canWait(body, deadline)
 	began := time.Now()
 	var wall, steady time.Time
 	if c.Anchor != "" {
 		wall, steady = w.core.Clock.Now()
 	}
-	outcome, fault := w.attempts(ctx, p, c, body, patient)
+	outcome, fault := w.sendWithRetries(ctx, p, c, body, mayWait)
 	if c.Anchor != "" {
-		w.rideout.Anchor.Answered(outcome, wall, steady)
+		w.grace.HomeNode.RecordOutcome(outcome, wall, steady)
 	}
-	if !patient {
+	if !mayWait {
 		w.core.Metrics.Propose.Observe(time.Since(began).Seconds())
 	}
-	w.count(body, outcome, fault)
+	w.recordMetrics(body, outcome, fault)
 	if fault != nil {
 		return nil, fault
 	}
 	return outcome, nil
 }
 
-// attempts sends the command until it gets an outcome, an error that a retry can't fix, or runs out
+// sendWithRetries sends the command until it gets an outcome, an error that a retry can't fix, or runs out
 // of time. Only the first attempt is patient.
-func (w *Writer) attempts(
-	ctx context.Context, who roles.Principal, c *fsmpb.Command, body *fsmpb.Body, patient bool,
+func (w *Writer) sendWithRetries(
+	ctx context.Context, principal roles.Principal, c *fsmpb.Command, body *fsmpb.Body, mayWait bool,
 ) (*fsmpb.Outcome, *failure.Error) {
-	unknown := (*failure.Error)(nil)
-	for ; ; patient = false {
+	unknownOutcome := (*failure.Error)(nil)
+	for ; ; mayWait = false {
 		changed := w.core.Leader.Changed()
-		a := w.attempt(ctx, who, c, body, patient)
+		result := w.sendOnce(ctx, principal, c, body, mayWait)
 		switch {
-		case a.err == nil && refusals.Code(a.outcome.Refusal.GetCode()) != refusals.Superseded:
-			return a.outcome, nil
-		case a.err != nil && a.err.Kind == failure.OutcomeUnknown:
-			unknown = a.err
-		case a.err != nil && a.err.Kind != failure.NotLeader:
-			return nil, firstError(unknown, a.err)
+		case result.err == nil && refusals.Code(result.outcome.Refusal.GetCode()) != refusals.Superseded:
+			return result.outcome, nil
+		case result.err != nil && result.err.Kind == failure.OutcomeUnknown:
+			unknownOutcome = result.err
+		case result.err != nil && result.err.Kind != failure.NotLeader:
+			return nil, firstError(unknownOutcome, result.err)
 		}
 		if err := w.core.Leader.Wait(ctx, changed); err != nil {
-			return nil, firstError(unknown, err)
+			return nil, firstError(unknownOutcome, err)
 		}
 	}
 }
@@ -93,25 +93,25 @@ func firstError(unknown, err *failure.Error) *failure.Error {
 	return err
 }
 
-// attempt sends the command once, to the current leader.
-func (w *Writer) attempt(ctx context.Context, who roles.Principal, c *fsmpb.Command, body *fsmpb.Body, patient bool) answer {
+// sendOnce sends the command once, to the current leader.
+func (w *Writer) sendOnce(ctx context.Context, principal roles.Principal, c *fsmpb.Command, body *fsmpb.Body, mayWait bool) answer {
 	if w.core.Stopping.Load() {
 		return answer{err: failure.Errorf(failure.ShuttingDown, "Node %s is shutting down.", w.core.Options.ID)}
 	}
 	deadline, _ := ctx.Deadline()
-	p := newProposal(who, c, deadline)
-	p.body, p.span, p.patient = body, w.spanOf(ctx), patient
-	if err := w.guard.Unfit(); err != nil {
+	p := newProposal(principal, c, deadline)
+	p.body, p.span, p.mayWait = body, w.spanOf(ctx), mayWait
+	if err := w.guard.CheckCanServe(); err != nil {
 		return answer{err: err}
 	}
 	if w.core.Raft.State() == raft.Leader {
-		if err := w.queue(p); err != nil {
+		if err := w.enqueue(p); err != nil {
 			return answer{err: err}
 		}
-		return w.await(ctx, p)
+		return w.awaitAnswer(ctx, p)
 	}
 	address := w.core.Leader.Address()
-	if address == "" || address == w.core.Options.Advertise || w.rideout.Alone() > 0 {
+	if address == "" || address == w.core.Options.Advertise || w.grace.IsolatedFor() > 0 {
 		return answer{err: failure.Errorf(failure.NotLeader, "No leader is known.")}
 	}
 	if p.span != nil {
@@ -122,16 +122,16 @@ func (w *Writer) attempt(ctx context.Context, who roles.Principal, c *fsmpb.Comm
 
 // sendToLeader queues a command for the next frame to the leader, and waits for the answer.
 func (w *Writer) sendToLeader(ctx context.Context, p *proposal) answer {
-	if p.patient && w.gatheredForwards.Offer(p) {
-		return w.await(ctx, p)
+	if p.mayWait && w.renewalForwards.Offer(p) {
+		return w.awaitAnswer(ctx, p)
 	}
 	// The leader would hold the whole frame back.
-	p.patient = false
+	p.mayWait = false
 	if !w.forwards.Offer(p) {
 		return answer{err: failure.Errorf(failure.Overloaded,
 			"%d writes are waiting to be forwarded, which is the maximum.", w.core.Options.Queue)}
 	}
-	return w.await(ctx, p)
+	return w.awaitAnswer(ctx, p)
 }
 
 // CheckCommand keeps commands that replicas can't read out of the log.
@@ -166,28 +166,28 @@ func (w *Writer) decodeCommand(c *fsmpb.Command) (*fsmpb.Body, *failure.Error) {
 	return body, nil
 }
 
-// forward is the batcher's flush function on a follower. It sends one batch to the leader as a
+// forwardBatch is the batcher's flush function on a follower. It sends one batch to the leader as a
 // frame, which is a single Forward call.
-func (w *Writer) forward(batch []*proposal) {
-	batch = w.begin(batch, w.core.Metrics.Frame)
+func (w *Writer) forwardBatch(batch []*proposal) {
+	batch = w.startBatch(batch, w.core.Metrics.Frame)
 	if len(batch) == 0 {
 		return
 	}
 	request := &clusterpb.ForwardRequest{Commands: make([]*clusterpb.Forwarded, len(batch))}
-	var last time.Time
+	var latestDeadline time.Time
 	for i, p := range batch {
 		request.Commands[i] = &clusterpb.Forwarded{
 			Command:     p.command,
 			TimeoutMs:   time.Until(p.deadline).Milliseconds(),
-			Traceparent: p.sent(len(batch)),
+			Traceparent: p.traceSent(len(batch)),
 			Principal:   rights.PrincipalProto(p.principal),
-			MayWait:     p.patient,
+			MayWait:     p.mayWait,
 		}
-		last = clock.Later(last, p.deadline)
+		latestDeadline = clock.Later(latestDeadline, p.deadline)
 	}
 	// Cancel the call if the leader changes. The commands then go to the new leader with the same
 	// request ids (rule E1).
-	ctx, cancel := context.WithDeadline(w.core.Leader.Context(), last)
+	ctx, cancel := context.WithDeadline(w.core.Leader.Context(), latestDeadline)
 	defer cancel()
 	reply, err := w.sendForward(ctx, request)
 	if err != nil {
@@ -205,7 +205,7 @@ func (w *Writer) sendForward(ctx context.Context, request *clusterpb.ForwardRequ
 	if address == "" {
 		return nil, failure.Errorf(failure.NotLeader, "No leader is known.")
 	}
-	client, err := w.core.Peers.At(address)
+	client, err := w.core.Peers.ClientAt(address)
 	if err != nil {
 		return nil, failure.Errorf(failure.NotLeader, "The leader can't be reached: %v.", err)
 	}
@@ -238,32 +238,32 @@ func (w *Writer) ServeForward(ctx context.Context, request *clusterpb.ForwardReq
 	now := time.Now()
 	proposals := make([]*proposal, len(request.Commands))
 	for i, f := range request.Commands {
-		p := received(w, f, now)
+		p := proposalFromForwarded(w, f, now)
 		proposals[i] = p
-		if err := w.accept(p); err != nil {
+		if err := w.acceptForwarded(p); err != nil {
 			p.done <- answer{err: err}
 		}
 	}
 	reply := &clusterpb.ForwardReply{Results: make([]*clusterpb.ForwardResult, len(proposals))}
 	for i, p := range proposals {
-		a := w.await(ctx, p)
+		a := w.awaitAnswer(ctx, p)
 		reply.Results[i] = &clusterpb.ForwardResult{Outcome: a.outcome, Fault: a.err.Proto()}
 	}
 	// gofail: var beforeForwardReply struct{}
 	return reply, nil
 }
 
-// received converts a forwarded command to a proposal.
-func received(w *Writer, f *clusterpb.Forwarded, now time.Time) *proposal {
-	who := rights.SentBy(f.GetCommand().GetActor(), f.GetPrincipal())
+// proposalFromForwarded converts a forwarded command to a proposal.
+func proposalFromForwarded(w *Writer, f *clusterpb.Forwarded, now time.Time) *proposal {
+	principal := rights.ForwardedPrincipal(f.GetCommand().GetActor(), f.GetPrincipal())
 	deadline := now.Add(time.Duration(f.GetTimeoutMs()) * time.Millisecond)
-	p := newProposal(who, f.GetCommand(), deadline)
-	p.span, p.patient = w.spanFrom(f.GetTraceparent()), f.GetMayWait()
+	p := newProposal(principal, f.GetCommand(), deadline)
+	p.span, p.mayWait = w.spanFrom(f.GetTraceparent()), f.GetMayWait()
 	return p
 }
 
-// accept validates and queues a command from another node.
-func (w *Writer) accept(p *proposal) *failure.Error {
+// acceptForwarded validates and queues a command from another node.
+func (w *Writer) acceptForwarded(p *proposal) *failure.Error {
 	if p.command == nil {
 		return failure.Errorf(failure.Unsupported, "The forwarded batch contains an empty command.")
 	}
@@ -271,13 +271,13 @@ func (w *Writer) accept(p *proposal) *failure.Error {
 	if err != nil {
 		return err
 	}
-	p.body, p.patient = body, p.patient && w.canWait(body, p.deadline)
-	return w.queue(p)
+	p.body, p.mayWait = body, p.mayWait && w.canWait(body, p.deadline)
+	return w.enqueue(p)
 }
 
-// Note proposes a command on the node's own behalf. Errors are *Error. It is safe for concurrent
+// ProposeBody proposes a command on the node's own behalf. Errors are *Error. It is safe for concurrent
 // use.
-func (w *Writer) Note(ctx context.Context, body *fsmpb.Body) error {
+func (w *Writer) ProposeBody(ctx context.Context, body *fsmpb.Body) error {
 	c, err := fsm.NewCommand("", "", body)
 	if err == nil {
 		_, err = w.Propose(ctx, c)

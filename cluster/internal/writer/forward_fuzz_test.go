@@ -44,14 +44,14 @@ func tokenState(t testing.TB) *fsm.View {
 	}}})}
 	for i, role := range []roles.Role{roles.Operator, roles.Auditor, roles.Operator, roles.Operator} {
 		commands = append(commands,
-			command(t, rights.FormerOperator, "make-"+strconv.Itoa(i),
+			command(t, rights.LegacyOperator, "make-"+strconv.Itoa(i),
 				&fsmpb.Body{Kind: &fsmpb.Body_CreateToken{CreateToken: &fsmpb.CreateToken{
 					Name: "t", Role: string(role), Hash: bytes.Repeat([]byte{byte(i + 1)}, 32),
 					ExpiryMs: map[int]int64{3: forwardMs - 1}[i],
 				}}}))
 	}
 	commands = append(commands,
-		command(t, rights.FormerOperator, "revoke", &fsmpb.Body{
+		command(t, rights.LegacyOperator, "revoke", &fsmpb.Body{
 			Kind: &fsmpb.Body_RevokeToken{RevokeToken: &fsmpb.RevokeToken{Token: 3}},
 		}))
 	data, err := fsm.EncodeEntry(&fsmpb.Entry{Term: 1, WallMs: forwardMs - 1000, Commands: commands})
@@ -86,16 +86,16 @@ func forwardSeeds(t testing.TB) (seeds [][]byte) {
 	body := &fsmpb.Body{Kind: &fsmpb.Body_RemoveInstance{RemoveInstance: &fsmpb.RemoveInstance{Serial: 1}}}
 	frames := [][]*clusterpb.Forwarded{
 		{nil, {}},
-		{{Command: command(t, rights.FormerOperator, "a", body)}, {Command: command(t, "nobody", "b", body)}},
+		{{Command: command(t, rights.LegacyOperator, "a", body)}, {Command: command(t, "nobody", "b", body)}},
 		{
 			{
-				Command:   &fsmpb.Command{Actor: rights.FormerOperator, RequestId: "a", Body: []byte{0xff}},
+				Command:   &fsmpb.Command{Actor: rights.LegacyOperator, RequestId: "a", Body: []byte{0xff}},
 				TimeoutMs: -1 << 63, Traceparent: "00-",
 			},
 		},
 	}
 	for _, p := range []roles.Principal{
-		{Kind: roles.ByFile, ID: rights.FormerOperator, Role: roles.Root},
+		{Kind: roles.ByFile, ID: rights.LegacyOperator, Role: roles.Root},
 		{Kind: roles.ByProcess, ID: "lyon", Role: roles.Root},
 		{Kind: "x", ID: "y", Role: roles.Root},
 		{Kind: roles.ByToken, ID: "1", Role: roles.Operator},
@@ -152,11 +152,11 @@ func FuzzForward(f *testing.F) {
 		}
 		var taken []*fsmpb.Command
 		for _, sent := range request.Commands {
-			p := received(w, sent, time.Now())
+			p := proposalFromForwarded(w, sent, time.Now())
 			if p.command == nil {
 				continue
 			}
-			if body, fault := w.decodeCommand(p.command); fault != nil || w.Judge(p.principal, p.command, body) != nil {
+			if body, fault := w.decodeCommand(p.command); fault != nil || w.Authorise(p.principal, p.command, body) != nil {
 				continue
 			}
 			checkTaken(t, view, p)

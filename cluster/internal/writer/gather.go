@@ -13,13 +13,13 @@ import (
 // that may wait are gathered for up to a second (rule K2). The leader does most of the waiting, because
 // only there the renewals of all nodes can share one entry.
 const (
-	gatherAtFollower = 250 * time.Millisecond
-	gatherAtLeader   = 750 * time.Millisecond
-	// gatherMost keeps the entry small, so that a checkout behind it is not held up.
-	gatherMost = 256
+	renewalDelayAtFollower = 250 * time.Millisecond
+	renewalDelayAtLeader   = 750 * time.Millisecond
+	// maxRenewalsPerBatch keeps the entry small, so that a checkout behind it is not held up.
+	maxRenewalsPerBatch = 256
 	// A renewal waits only if its request and its lease have this much time left.
-	requestToSpare = 2 * time.Second
-	leaseToSpare   = 5 * time.Second
+	minRequestTimeLeft = 2 * time.Second
+	minLeaseTimeLeft   = 5 * time.Second
 )
 
 // ProposePatiently is like ProposeFor, but a renewal may wait up to a second to share its entry with
@@ -31,14 +31,14 @@ func (w *Writer) ProposePatiently(ctx context.Context, p roles.Principal, c *fsm
 // canWait reports whether a command is a renewal with time to spare.
 func (w *Writer) canWait(body *fsmpb.Body, deadline time.Time) bool {
 	renewal := body.GetRenew()
-	return renewal != nil && time.Until(deadline) >= requestToSpare &&
-		w.core.View().LeaseLastsUntil(renewal.Lease, w.timekeeper.LeaseNowMs()+leaseToSpare.Milliseconds())
+	return renewal != nil && time.Until(deadline) >= minRequestTimeLeft &&
+		w.core.View().LeaseLastsUntil(renewal.Lease, w.timekeeper.LeaseNowMs()+minLeaseTimeLeft.Milliseconds())
 }
 
-// proposeGathered commits the renewals that have waited at the leader. Rights are checked after the
+// proposeRenewals commits the renewals that have waited at the leader. Rights are checked after the
 // wait, so that a token that was revoked meanwhile renews nothing.
-func (w *Writer) proposeGathered(batch []*proposal) {
-	w.propose(slices.DeleteFunc(batch, func(p *proposal) bool {
+func (w *Writer) proposeRenewals(batch []*proposal) {
+	w.proposeBatch(slices.DeleteFunc(batch, func(p *proposal) bool {
 		fault := w.mayCommit(p)
 		if fault != nil {
 			p.done <- answer{err: fault}

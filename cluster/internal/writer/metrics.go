@@ -6,8 +6,8 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
-// count updates the metrics with the outcome of a command that was submitted to this node.
-func (w *Writer) count(body *fsmpb.Body, o *fsmpb.Outcome, err *failure.Error) {
+// recordMetrics updates the metrics with the outcome of a command that was submitted to this node.
+func (w *Writer) recordMetrics(body *fsmpb.Body, o *fsmpb.Outcome, err *failure.Error) {
 	switch {
 	case err != nil:
 		w.core.Metrics.GaveUp(string(err.Kind))
@@ -17,16 +17,16 @@ func (w *Writer) count(body *fsmpb.Body, o *fsmpb.Outcome, err *failure.Error) {
 	}
 	bulk := o.GetBulk().GetOutcomes()
 	items := body.GetBulk().GetItems()
-	w.decided(body, o)
+	w.countOutcome(body, o)
 	if len(bulk) != len(items) {
 		return
 	}
 	for i, item := range items {
-		w.decided(item, bulk[i])
+		w.countOutcome(item, bulk[i])
 	}
 }
 
-func (w *Writer) decided(body *fsmpb.Body, o *fsmpb.Outcome) {
+func (w *Writer) countOutcome(body *fsmpb.Body, o *fsmpb.Outcome) {
 	outcome := "ok"
 	switch {
 	case o.GetRefusal() != nil:

@@ -14,7 +14,7 @@ import (
 
 // ProposeOwn proposes one of the leader's own commands, and returns its outcome.
 func (w *Writer) ProposeOwn(term uint64, body *fsmpb.Body) (*fsmpb.Outcome, *failure.Error) {
-	if fault := w.upgrade.Gate().Refuse(body); fault != nil {
+	if fault := w.upgrade.Gate().Check(body); fault != nil {
 		return nil, fault
 	}
 	c, err := fsm.NewCommand("", "", body)
@@ -22,7 +22,7 @@ func (w *Writer) ProposeOwn(term uint64, body *fsmpb.Body) (*fsmpb.Outcome, *fai
 		return nil, failure.Errorf(failure.Unsupported, "%v", err)
 	}
 	view := w.core.View()
-	if fault := w.trials.try(term, view, c, w.timekeeper.NowMs(view)); fault != nil {
+	if fault := w.trials.tryCommand(term, view, c, w.timekeeper.NowMs(view)); fault != nil {
 		return nil, fault
 	}
 	done, fault := w.Commit(term, []*fsmpb.Command{c}, nil)
@@ -32,16 +32,16 @@ func (w *Writer) ProposeOwn(term uint64, body *fsmpb.Body) (*fsmpb.Outcome, *fai
 	return done.Outcomes[0], nil
 }
 
-// trials keeps a leader from writing another broken entry. For example, if ending a lease hit a
+// trialRuns keeps a leader from writing another broken entry. For example, if ending a lease hit a
 // bug, that lease is still due after a recovery. So in each term, the leader first tries each kind
 // of its own commands on a copy of the state, until one completes all its work. It is safe for
 // concurrent use.
-type trials struct {
+type trialRuns struct {
 	// passed maps a command kind to the last term in which its trial succeeded.
 	passed sync.Map
 }
 
-func (t *trials) try(term uint64, v *fsm.View, c *fsmpb.Command, nowMs int64) (fault *failure.Error) {
+func (t *trialRuns) tryCommand(term uint64, v *fsm.View, c *fsmpb.Command, nowMs int64) (fault *failure.Error) {
 	name := trail.CommandName(c)
 	if last, _ := t.passed.Load(name); last == term {
 		return nil
@@ -64,8 +64,8 @@ func (t *trials) try(term uint64, v *fsm.View, c *fsmpb.Command, nowMs int64) (f
 const adoptAfter = 24 * time.Hour
 
 // AdoptRules proposes the newest rules once all members have supported them for adoptAfter.
-func (w *Writer) AdoptRules(term uint64, known time.Duration) {
-	if known < adoptAfter || !w.upgrade.AwaitsRules(w.core.View()) {
+func (w *Writer) AdoptRules(term uint64, supportedFor time.Duration) {
+	if supportedFor < adoptAfter || !w.upgrade.AwaitsRules(w.core.View()) {
 		return
 	}
 	adopt := &fsmpb.Body{Kind: &fsmpb.Body_AdoptRules{AdoptRules: &fsmpb.AdoptRules{Rules: rules.Newest}}}
@@ -81,6 +81,6 @@ func (w *Writer) AdoptRules(term uint64, known time.Duration) {
 func (w *Writer) adoptBeforeMiscount(batch []*proposal) {
 	v := w.core.View()
 	if slices.ContainsFunc(batch, func(p *proposal) bool { return v.WouldMiscount(p.command) }) {
-		w.AdoptRules(w.core.LeadsTerm.Load(), adoptAfter)
+		w.AdoptRules(w.core.LeaderTerm.Load(), adoptAfter)
 	}
 }

@@ -32,15 +32,15 @@ type Writer struct {
 	timekeeper *timekeeper.Timekeeper
 	guard      *guard.Guard
 	rights     *rights.Checker
-	rideout    *rideout.Rideout
+	grace      *rideout.Extender
 
 	proposals *batcher.Batcher[*proposal]
 	forwards  *batcher.Batcher[*proposal]
-	// gathered and gatheredForwards are like proposals and forwards, for renewals that may wait.
-	gathered, gatheredForwards *batcher.Batcher[*proposal]
+	// renewals and renewalForwards are like proposals and forwards, for renewals that may wait.
+	renewals, renewalForwards *batcher.Batcher[*proposal]
 	// stamping is held while the leader stamps an entry and hands it to Raft.
 	stamping core.ChanMutex
-	trials   trials
+	trials   trialRuns
 }
 
 // New returns a Writer. It takes commands between Start and Stop.
@@ -50,35 +50,35 @@ func New(
 	timekeeper *timekeeper.Timekeeper,
 	guard *guard.Guard,
 	rights *rights.Checker,
-	rideout *rideout.Rideout,
+	rideout *rideout.Extender,
 ) *Writer {
-	return &Writer{core: core, upgrade: upgrade, timekeeper: timekeeper, guard: guard, rights: rights, rideout: rideout}
+	return &Writer{core: core, upgrade: upgrade, timekeeper: timekeeper, guard: guard, rights: rights, grace: rideout}
 }
 
 const (
-	// entriesUnderway is how many of the leader's batches are in Raft at a time on a fast network.
+	// maxEntriesInFlight is how many of the leader's batches are in Raft at a time on a fast network.
 	// The next batch fills up meanwhile.
-	entriesUnderway = 1
-	// framesUnderway is how many frames a follower has in flight to the leader. The leader commits
+	maxEntriesInFlight = 1
+	// maxFramesInFlight is how many frames a follower has in flight to the leader. The leader commits
 	// one entry at a time, so a second frame would mostly wait, and both would be half the size.
-	framesUnderway = 1
+	maxFramesInFlight = 1
 )
 
 // Start opens the queues for writes.
 func (w *Writer) Start() {
 	o := w.core.Options
 	size := (*proposal).size
-	w.proposals = batcher.New(o.Queue, entriesUnderway, core.SlowBatch, o.BatchCommands, o.BatchBytes, size, w.propose)
-	w.forwards = batcher.New(o.Queue, framesUnderway, core.SlowBatch, o.BatchCommands, o.BatchBytes, size, w.forward)
-	most := min(o.BatchCommands, gatherMost)
-	w.gathered = batcher.NewLingering(o.Queue, gatherAtLeader, most, o.BatchBytes, size, w.proposeGathered)
-	w.gatheredForwards = batcher.NewLingering(
-		o.Queue, gatherAtFollower, min(most, o.Queue), o.BatchBytes, size, w.forward)
+	w.proposals = batcher.New(o.Queue, maxEntriesInFlight, core.SlowBatch, o.BatchCommands, o.BatchBytes, size, w.proposeBatch)
+	w.forwards = batcher.New(o.Queue, maxFramesInFlight, core.SlowBatch, o.BatchCommands, o.BatchBytes, size, w.forwardBatch)
+	maxRenewals := min(o.BatchCommands, maxRenewalsPerBatch)
+	w.renewals = batcher.NewLingering(o.Queue, renewalDelayAtLeader, maxRenewals, o.BatchBytes, size, w.proposeRenewals)
+	w.renewalForwards = batcher.NewLingering(
+		o.Queue, renewalDelayAtFollower, min(maxRenewals, o.Queue), o.BatchBytes, size, w.forwardBatch)
 }
 
 // Stop closes the queues, if they were opened.
 func (w *Writer) Stop() {
-	for _, b := range []*batcher.Batcher[*proposal]{w.gatheredForwards, w.gathered, w.forwards, w.proposals} {
+	for _, b := range []*batcher.Batcher[*proposal]{w.renewalForwards, w.renewals, w.forwards, w.proposals} {
 		if b != nil {
 			b.Close()
 		}
@@ -99,8 +99,8 @@ type proposal struct {
 	// principal is the caller. The leader checks its rights.
 	principal roles.Principal
 	deadline  time.Time
-	// patient is set for a renewal that waits for others. Metrics of speed leave it out.
-	patient bool
+	// mayWait is set for a renewal that waits for others. Metrics of speed leave it out.
+	mayWait bool
 	// queued is when the proposal was created.
 	queued time.Time
 	// span is the caller's span or the forwarding span. It is nil if the command is not traced.
@@ -130,17 +130,17 @@ func failAll(batch []*proposal, err *failure.Error) {
 	}
 }
 
-// propose is the batcher's flush function on the leader. It commits one batch as one Raft entry,
+// proposeBatch is the batcher's flush function on the leader. It commits one batch as one Raft entry,
 // and sends each caller its outcome.
-func (w *Writer) propose(batch []*proposal) {
+func (w *Writer) proposeBatch(batch []*proposal) {
 	w.traceWait(batch)
-	batch = w.dropUnreadable(w.begin(batch, w.core.Metrics.Entry))
+	batch = w.dropUnreadable(w.startBatch(batch, w.core.Metrics.Entry))
 	batch = slices.DeleteFunc(batch, func(p *proposal) bool {
-		alone := setsClock(p.command)
-		if alone {
-			p.done <- w.setClock(w.core.LeadsTerm.Load(), p.command)
+		needsOwnEntry := setsClock(p.command)
+		if needsOwnEntry {
+			p.done <- w.setClock(w.core.LeaderTerm.Load(), p.command)
 		}
-		return alone
+		return needsOwnEntry
 	})
 	if len(batch) == 0 {
 		return
@@ -151,7 +151,7 @@ func (w *Writer) propose(batch []*proposal) {
 		commands[i] = p.command
 	}
 	traced := w.traceEntry(batch)
-	done, err := w.Commit(w.core.LeadsTerm.Load(), commands, traced)
+	done, err := w.Commit(w.core.LeaderTerm.Load(), commands, traced)
 	traced.end(err)
 	if err != nil {
 		failAll(batch, err)
@@ -162,15 +162,15 @@ func (w *Writer) propose(batch []*proposal) {
 	}
 }
 
-// begin drops the expired proposals from a batch, and records the batch's size and waiting times.
-func (w *Writer) begin(batch []*proposal, size interface{ Observe(float64) }) []*proposal {
-	batch = dropLate(batch)
+// startBatch drops the expired proposals from a batch, and records the batch's size and waiting times.
+func (w *Writer) startBatch(batch []*proposal, size interface{ Observe(float64) }) []*proposal {
+	batch = dropExpired(batch)
 	if len(batch) == 0 {
 		return nil
 	}
 	now := time.Now()
 	for _, p := range batch {
-		if !p.patient {
+		if !p.mayWait {
 			w.core.Metrics.QueueWait.Observe(now.Sub(p.queued).Seconds())
 		}
 	}
@@ -178,8 +178,8 @@ func (w *Writer) begin(batch []*proposal, size interface{ Observe(float64) }) []
 	return batch
 }
 
-// dropLate fails the proposals whose deadline passed in the queue, and returns the rest.
-func dropLate(batch []*proposal) []*proposal {
+// dropExpired fails the proposals whose deadline passed in the queue, and returns the rest.
+func dropExpired(batch []*proposal) []*proposal {
 	now := time.Now()
 	kept := batch[:0]
 	for _, p := range batch {
@@ -211,7 +211,7 @@ func (w *Writer) Commit(term uint64, commands []*fsmpb.Command, traced *entryTra
 		// reach it.
 		w.stamping.Lock()
 		defer w.stamping.Unlock()
-		w.core.Clock.KeepUp(w.core.View().Clock().WallMs)
+		w.core.Clock.AdvanceTo(w.core.View().Clock().WallMs)
 	}
 	return done, fault
 }
@@ -222,7 +222,7 @@ func (w *Writer) awaitEntry(
 ) (*replica.Applied, *failure.Error) {
 	began := time.Now()
 	if err := w.core.Await(future); err != nil {
-		w.core.Clock.Retell(entry.PauseMs)
+		w.core.Clock.ReportJumpAgain(entry.PauseMs)
 		return nil, failure.FromRaft(err)
 	}
 	// gofail: var afterCommit struct{}
@@ -231,7 +231,7 @@ func (w *Writer) awaitEntry(
 	if err != nil {
 		return nil, failure.Errorf(failure.OutcomeUnknown, "This node failed while applying the log entry: %v", err)
 	}
-	traced.applied(future.Index(), entry.Term, done)
+	traced.recordApplied(future.Index(), entry.Term, done)
 	// Record this here and not in Apply, which runs on every node and again after a restart.
 	for _, ms := range done.Waits {
 		w.core.Metrics.TicketWait.Observe(float64(ms) / 1000)
@@ -250,11 +250,11 @@ func (w *Writer) stampAndApply(entry *fsmpb.Entry) (future raft.ApplyFuture, fau
 	if fault != nil {
 		return nil, fault
 	}
-	return w.apply(entry)
+	return w.submitToRaft(entry)
 }
 
-// apply hands a stamped entry to Raft. The caller holds w.stamping.
-func (w *Writer) apply(entry *fsmpb.Entry) (raft.ApplyFuture, *failure.Error) {
+// submitToRaft hands a stamped entry to Raft. The caller holds w.stamping.
+func (w *Writer) submitToRaft(entry *fsmpb.Entry) (raft.ApplyFuture, *failure.Error) {
 	data, err := fsm.EncodeEntry(entry)
 	if err != nil {
 		return nil, failure.Errorf(failure.Unsupported, "The entry can't be encoded: %v", err)
@@ -264,9 +264,9 @@ func (w *Writer) apply(entry *fsmpb.Entry) (raft.ApplyFuture, *failure.Error) {
 	return w.core.Raft.Apply(data, w.core.Options.RequestTimeout), nil
 }
 
-// queue hands a command to one of the leader's batchers. It never forwards.
-func (w *Writer) queue(p *proposal) *failure.Error {
-	if p.patient && w.core.LeadsTerm.Load() != 0 && w.gathered.Offer(p) {
+// enqueue hands a command to one of the leader's batchers. It never forwards.
+func (w *Writer) enqueue(p *proposal) *failure.Error {
+	if p.mayWait && w.core.LeaderTerm.Load() != 0 && w.renewals.Offer(p) {
 		return nil
 	}
 	if fault := w.mayCommit(p); fault != nil {
@@ -280,18 +280,18 @@ func (w *Writer) queue(p *proposal) *failure.Error {
 
 // mayCommit checks that this node can commit a command, and that its principal has the right.
 func (w *Writer) mayCommit(p *proposal) *failure.Error {
-	if fault := w.core.Clock.Suspect(); fault != nil && w.core.Raft.State() == raft.Leader {
+	if fault := w.core.Clock.Fault(); fault != nil && w.core.Raft.State() == raft.Leader {
 		return fault
 	}
-	if w.core.LeadsTerm.Load() == 0 || w.core.Stopping.Load() {
+	if w.core.LeaderTerm.Load() == 0 || w.core.Stopping.Load() {
 		return failure.Errorf(failure.NotLeader, "Node %s is not the leader.", w.core.Options.ID)
 	}
-	return w.Judge(p.principal, p.command, p.body)
+	return w.Authorise(p.principal, p.command, p.body)
 }
 
-// await waits for a proposal's answer. It returns OutcomeUnknown if ctx ends or the node stops
+// awaitAnswer waits for a proposal's answer. It returns OutcomeUnknown if ctx ends or the node stops
 // first.
-func (w *Writer) await(ctx context.Context, p *proposal) answer {
+func (w *Writer) awaitAnswer(ctx context.Context, p *proposal) answer {
 	select {
 	case a := <-p.done:
 		return a
@@ -311,7 +311,7 @@ func (w *Writer) dropUnreadable(batch []*proposal) []*proposal {
 	}
 	kept := batch[:0]
 	for _, p := range batch {
-		if fault := g.RefuseEncoded(p.command); fault != nil {
+		if fault := g.CheckEncoded(p.command); fault != nil {
 			p.done <- answer{err: fault}
 		} else {
 			kept = append(kept, p)
@@ -320,28 +320,28 @@ func (w *Writer) dropUnreadable(batch []*proposal) []*proposal {
 	return kept
 }
 
-// Judge checks on the leader that a principal may run a command. The leader's state is
+// Authorise checks on the leader that a principal may run a command. The leader's state is
 // final here, so unknown objects are treated as missing. The command's actor must match the
 // principal, except for the nodes' own commands. body is the command's, decoded.
-func (w *Writer) Judge(who roles.Principal, command *fsmpb.Command, body *fsmpb.Body) *failure.Error {
-	if who.Kind == roles.ByProcess {
+func (w *Writer) Authorise(principal roles.Principal, command *fsmpb.Command, body *fsmpb.Body) *failure.Error {
+	if principal.Kind == roles.ByProcess {
 		return nil
 	}
-	if command.GetActor() != who.Actor() {
-		return rights.ForbiddenTo(who, "the command names another caller")
+	if command.GetActor() != principal.Actor() {
+		return rights.ForbiddenError(principal, "the command names another caller")
 	}
-	who, fault := w.rights.VerifiedPrincipal(who)
+	principal, fault := w.rights.VerifiedPrincipal(principal)
 	if fault != nil {
 		return fault
 	}
-	if who.Role == roles.Root {
+	if principal.Role == roles.Root {
 		return nil
 	}
-	if who.Scope.User != "" {
-		who.Users = names.Spellings(who.Scope.User)
+	if principal.Scope.User != "" {
+		principal.Users = names.Spellings(principal.Scope.User)
 	}
-	if verdict, reason := w.core.View().Judge(who, body); verdict != fsm.Granted {
-		return rights.ForbiddenTo(who, reason)
+	if verdict, reason := w.core.View().Judge(principal, body); verdict != fsm.Granted {
+		return rights.ForbiddenError(principal, reason)
 	}
 	return nil
 }

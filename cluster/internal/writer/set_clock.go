@@ -46,7 +46,7 @@ func (w *Writer) setClock(term uint64, c *fsmpb.Command) answer {
 		entry.WallMs = entry.WallMs + jump
 		entry.PauseMs = entry.PauseMs + max(0, jump)
 	}
-	future, fault := w.apply(entry)
+	future, fault := w.submitToRaft(entry)
 	if fault != nil {
 		return answer{err: fault}
 	}
@@ -54,11 +54,11 @@ func (w *Writer) setClock(term uint64, c *fsmpb.Command) answer {
 	if fault != nil {
 		return answer{err: fault}
 	}
-	w.core.Clock.Begin(done.View.Clock().WallMs)
+	w.core.Clock.ContinueFrom(done.View.Clock().WallMs)
 	o := done.Outcomes[0]
-	if x := o.GetClockSet(); x.GetFromMs() != x.GetToMs() && !o.Repeated {
+	if change := o.GetClockSet(); change.GetFromMs() != change.GetToMs() && !o.Repeated {
 		w.core.Log.Warn("the cluster's time was set",
-			"from", time.UnixMilli(x.FromMs).UTC(), "to", time.UnixMilli(x.ToMs).UTC(), "actor", c.Actor)
+			"from", time.UnixMilli(change.FromMs).UTC(), "to", time.UnixMilli(change.ToMs).UTC(), "actor", c.Actor)
 	}
 	return answer{outcome: o}
 }

@@ -90,9 +90,9 @@ func TestNoTracingAllocatesNothing(t *testing.T) {
 		batch[0].span, batch[1].span = w.spanOf(ctx), w.spanFrom(someTraceparent)
 		w.traceWait(batch)
 		entry := w.traceEntry(batch)
-		entry.applied(1, 1, nil)
+		entry.recordApplied(1, 1, nil)
 		entry.end(nil)
-		if batch[0].sent(2) != "" {
+		if batch[0].traceSent(2) != "" {
 			t.Error("a trace is sent")
 		}
 	}); n != 0 {

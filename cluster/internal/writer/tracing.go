@@ -45,11 +45,11 @@ func (w *Writer) spanOf(ctx context.Context) trace.Span {
 
 // spanFrom returns the span for another node's traceparent, or nil if that is empty, invalid or not
 // sampled.
-func (w *Writer) spanFrom(named string) trace.Span {
-	if w.core.Options.Tracer == nil || named == "" {
+func (w *Writer) spanFrom(header string) trace.Span {
+	if w.core.Options.Tracer == nil || header == "" {
 		return nil
 	}
-	return w.spanOf(propagation.TraceContext{}.Extract(context.Background(), propagation.MapCarrier{traceparent: named}))
+	return w.spanOf(propagation.TraceContext{}.Extract(context.Background(), propagation.MapCarrier{traceparent: header}))
 }
 
 // traceForward wraps sendToLeader in a span.
@@ -61,9 +61,9 @@ func (w *Writer) traceForward(ctx context.Context, p *proposal) answer {
 	return a
 }
 
-// sent adds a "sent" event with the frame's size to the span. It returns the traceparent for the
+// traceSent adds a "sent" event with the frame's size to the span. It returns the traceparent for the
 // leader, or "" if the command is not traced.
-func (p *proposal) sent(commands int) string {
+func (p *proposal) traceSent(commands int) string {
 	if p.span == nil {
 		return ""
 	}
@@ -115,12 +115,12 @@ func (w *Writer) traceEntry(batch []*proposal) *entryTrace {
 		if e == nil {
 			e = &entryTrace{tracer: w.core.Options.Tracer, began: time.Now()}
 		}
-		e.begin(p, len(batch))
+		e.startSpan(p, len(batch))
 	}
 	return e
 }
 
-func (e *entryTrace) begin(p *proposal, commands int) {
+func (e *entryTrace) startSpan(p *proposal, commands int) {
 	options := []trace.SpanStartOption{trace.WithTimestamp(e.began), trace.WithAttributes(attribute.Int("licet.entry.commands", commands))}
 	if len(e.spans) > 0 {
 		options = append(options, trace.WithLinks(trace.Link{SpanContext: e.spans[0].SpanContext()}))
@@ -132,9 +132,9 @@ func (e *entryTrace) begin(p *proposal, commands int) {
 	e.spans = append(e.spans, span)
 }
 
-// applied adds the entry's index and term to the spans, and records the times for replicating and
+// recordApplied adds the entry's index and term to the spans, and records the times for replicating and
 // applying it.
-func (e *entryTrace) applied(index, term uint64, a *replica.Applied) {
+func (e *entryTrace) recordApplied(index, term uint64, a *replica.Applied) {
 	if e == nil {
 		return
 	}
@@ -144,11 +144,11 @@ func (e *entryTrace) applied(index, term uint64, a *replica.Applied) {
 			attribute.Int64("licet.entry.index", int64(index)),
 			attribute.Int64("licet.entry.term", int64(term)))
 	}
-	e.step(spanReplicate, e.began, a.Began)
-	e.step(spanApply, a.Began, a.Ended)
+	e.addChildSpan(spanReplicate, e.began, a.Began)
+	e.addChildSpan(spanApply, a.Began, a.Ended)
 }
 
-func (e *entryTrace) step(name string, began, ended time.Time) {
+func (e *entryTrace) addChildSpan(name string, began, ended time.Time) {
 	_, span := e.tracer.Start(e.first, name, trace.WithTimestamp(began))
 	span.End(trace.WithTimestamp(ended))
 }
