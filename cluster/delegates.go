@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/cluster/internal/keys"
-	"github.com/licet/licet/cluster/internal/rideout"
+	"github.com/licet/licet/cluster/internal/partitiongrace"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/roles"
@@ -68,7 +68,7 @@ func (n *Node) AnchorAnswers(ctx context.Context, homeNode string) bool {
 }
 
 // Riding returns the sites whose seats are in the partition grace period, as far as this node knows.
-func (n *Node) Riding() (sites []rideout.Site, here bool) { return n.grace.SitesInGracePeriod() }
+func (n *Node) Riding() (sites []partitiongrace.Site, here bool) { return n.grace.SitesInGracePeriod() }
 
 // Propose is like ProposeFor, with the node itself as the principal.
 func (n *Node) Propose(ctx context.Context, c *fsmpb.Command) (*fsmpb.Outcome, error) {

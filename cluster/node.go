@@ -26,13 +26,13 @@ import (
 	"github.com/licet/licet/cluster/internal/keys"
 	"github.com/licet/licet/cluster/internal/leaderwatch"
 	"github.com/licet/licet/cluster/internal/members"
+	"github.com/licet/licet/cluster/internal/partitiongrace"
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/raftnet"
 	"github.com/licet/licet/cluster/internal/raftstore"
 	"github.com/licet/licet/cluster/internal/reader"
 	"github.com/licet/licet/cluster/internal/recount"
 	"github.com/licet/licet/cluster/internal/replica"
-	"github.com/licet/licet/cluster/internal/rideout"
 	"github.com/licet/licet/cluster/internal/rights"
 	"github.com/licet/licet/cluster/internal/standby"
 	"github.com/licet/licet/cluster/internal/term"
@@ -57,7 +57,7 @@ type Node struct {
 	guard      *guard.Guard
 	rights     *rights.Checker
 	reader     *reader.Reader
-	grace      *rideout.Extender
+	grace      *partitiongrace.Extender
 	writer     *writer.Writer
 	standby    *standby.Keeper
 	keys       *keys.Keys
@@ -100,7 +100,7 @@ func newNode(o Options) *Node {
 	n.guard = guard.New(n.core, n.upgrade)
 	n.rights = rights.New(n.core, n.timekeeper)
 	n.reader = reader.New(n.core, n.guard)
-	n.grace = rideout.New(n.core, n.timekeeper, n.guard)
+	n.grace = partitiongrace.New(n.core, n.timekeeper, n.guard)
 	n.writer = writer.New(n.core, n.upgrade, n.timekeeper, n.guard, n.rights, n.grace)
 	n.standby = standby.New(n.core, n.timekeeper, n.grace, n.writer)
 	n.keys = keys.New(n.core, n.upgrade, n.guard, n.rights, n.writer)

@@ -5,7 +5,7 @@ import (
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/failure"
-	"github.com/licet/licet/cluster/internal/rideout"
+	"github.com/licet/licet/cluster/internal/partitiongrace"
 	"github.com/licet/licet/cluster/internal/rights"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/transport"
@@ -126,7 +126,7 @@ func (s *server) HandOverSeats(ctx context.Context, request *clusterpb.HandOverS
 		v, _, err := s.node.Read(ctx, Read{})
 		return v, err
 	}
-	return &clusterpb.HandOverSeatsReply{}, rideout.TakeOverSeats(ctx, request.GetConfirmed(), current, s.node.Note)
+	return &clusterpb.HandOverSeatsReply{}, partitiongrace.TakeOverSeats(ctx, request.GetConfirmed(), current, s.node.Note)
 }
 
 // Vouch implements clusterpb.NodeServer.

@@ -8,7 +8,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"go.opentelemetry.io/otel/trace"
 
-	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/clock"
 	"github.com/licet/licet/cluster/internal/gossip"
 	"github.com/licet/licet/cluster/internal/raftstore"
@@ -107,50 +106,4 @@ type SecretFiles interface {
 	// Describe returns the CA certificates that the node trusts, in PEM, and any reason why Replace would
 	// not help.
 	Describe() (authorities []byte, obstacle error)
-}
-
-// Safeguards says what a node keeps for a disaster. A zero time means never.
-type Safeguards struct {
-	// Backup is the time of the node's newest backup. BackupFault says why the last attempt failed.
-	Backup      time.Time
-	BackupEvery time.Duration
-	BackupFault string
-	// Copies is set if the node is to copy its backups off the machine, and Copy is when it last did.
-	Copies    bool
-	Copy      time.Time
-	CopyFault string
-	// RecoveryFile is when a recovery file was last written at the node.
-	RecoveryFile         time.Time
-	RecoveryFileOutdated bool
-	// HasAuthority is set if the node holds the key of the cluster's authority.
-	HasAuthority bool
-}
-
-// Safeguards returns what the node keeps for a disaster, for a probe reply. It may be nil.
-func (c *Core) Safeguards() *clusterpb.Safeguards {
-	if c.Options.Safeguards == nil {
-		return nil
-	}
-	s := c.Options.Safeguards()
-	return &clusterpb.Safeguards{
-		BackupMs: unixMilliOrZero(s.Backup), BackupEveryMs: s.BackupEvery.Milliseconds(), BackupFault: s.BackupFault,
-		Copies: s.Copies, CopyMs: unixMilliOrZero(s.Copy), CopyFault: s.CopyFault,
-		RecoveryFileMs: unixMilliOrZero(s.RecoveryFile), RecoveryFileOutdated: s.RecoveryFileOutdated, HasAuthority: s.HasAuthority,
-	}
-}
-
-// CertificateEndsMs returns when the first of the node's certificates ends, in Unix milliseconds,
-// or 0 if that is unknown.
-func (c *Core) CertificateEndsMs() int64 {
-	if c.Options.CertificateEnds == nil {
-		return 0
-	}
-	return unixMilliOrZero(c.Options.CertificateEnds())
-}
-
-func unixMilliOrZero(t time.Time) int64 {
-	if t.IsZero() {
-		return 0
-	}
-	return t.UnixMilli()
 }

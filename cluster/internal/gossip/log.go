@@ -8,7 +8,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/licet/licet/cluster/internal/repeats"
+	"github.com/licet/licet/cluster/internal/logfilter"
 	"github.com/licet/licet/internal/system/lazy"
 )
 
@@ -17,11 +17,11 @@ import (
 // into a warning, and repeats into debug lines. It is safe for concurrent use.
 type gossipLog struct {
 	log    hclog.Logger
-	filter *repeats.Filter
+	filter *logfilter.Filter
 }
 
 func newGossipLog(log hclog.Logger) *stdlog.Logger {
-	return stdlog.New(gossipLog{log, repeats.NewFilter(time.Now)}, "", 0)
+	return stdlog.New(gossipLog{log, logfilter.NewFilter(time.Now)}, "", 0)
 }
 
 var (

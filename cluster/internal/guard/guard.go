@@ -12,10 +12,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/failure"
-	"github.com/licet/licet/cluster/internal/feature"
 	"github.com/licet/licet/cluster/internal/upgrade"
 	"github.com/licet/licet/transport"
 )
@@ -77,31 +75,6 @@ func (g *Guard) RecordQuorumLoss(detail string) {
 
 // ClearDataLoss undoes RecordDataLoss, once the cluster has admitted this node.
 func (g *Guard) ClearDataLoss() { g.dataLoss.Store(nil) }
-
-// recordReply records what a member reports in its answer to a probe.
-func (g *Guard) recordReply(reply *clusterpb.ProbeReply) {
-	servers := g.core.Members()
-	members := map[string]bool{}
-	for _, m := range servers {
-		members[string(m.ID)] = true
-	}
-	// A node without members is still creating or joining a cluster. It keeps what its peers know, so that
-	// a new cluster starts with the newest rules even if its first leader misses a probe.
-	isRelevant := func(id string) bool { return members[id] || len(members) == 0 }
-	if !isRelevant(reply.Node) || reply.Node == g.core.Options.ID {
-		return
-	}
-	if members[reply.Node] {
-		g.checkMembership(reply)
-		if g.core.Gossip != nil {
-			g.core.Gossip.AddMember(reply.Node, reply.Gossip.GetAddress())
-		}
-		g.Progress.record(reply.Node, MemberProgress{reply.Admission, reply.LastTerm, reply.AppliedIndex}, servers)
-	}
-	if err := g.upgrade.Features.Record(reply.Node, feature.AnnouncementOf(reply), isRelevant); err != nil {
-		g.core.FailToWrite(err)
-	}
-}
 
 // CheckCallerIsMember refuses callers that are not members. A certificate is not enough to get keys,
 // because a removed node still has one.

@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"github.com/licet/licet/cluster/clusterpb"
-	"github.com/licet/licet/cluster/internal/anchor"
 	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/guard"
+	"github.com/licet/licet/cluster/internal/homenode"
 	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/cluster/internal/inspection"
 	"github.com/licet/licet/cluster/internal/peers"
@@ -64,7 +64,7 @@ func (j *Joiner) Rejoin() (err error) {
 	// Delete the identity last, so that an interrupted start repeats this step.
 	err = own.MarkLeft()
 	files := []string{
-		raftstore.File, raftstore.SnapshotDir, guard.ProgressFile, timekeeper.ContactFile, anchor.File, identity.File,
+		raftstore.File, raftstore.SnapshotDir, guard.ProgressFile, timekeeper.ContactFile, homenode.File, identity.File,
 	}
 	for _, name := range files {
 		if err == nil {

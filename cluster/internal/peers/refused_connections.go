@@ -7,7 +7,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/licet/licet/cluster/internal/repeats"
+	"github.com/licet/licet/cluster/internal/logfilter"
 )
 
 // Refusals logs the connections that this node refuses on its port. A refused node retries every
@@ -15,12 +15,12 @@ import (
 // away for a minute. Refusals is safe for concurrent use.
 type Refusals struct {
 	log    hclog.Logger
-	Filter *repeats.Filter
+	Filter *logfilter.Filter
 }
 
 // NewRefusals returns a Refusals that writes to log.
 func NewRefusals(log hclog.Logger) *Refusals {
-	return &Refusals{log: log, Filter: repeats.NewFilter(time.Now)}
+	return &Refusals{log: log, Filter: logfilter.NewFilter(time.Now)}
 }
 
 // Add logs a refused incoming connection. Use it as transport.Options.Rejected.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/licet/licet/cluster/internal/repeats"
+	"github.com/licet/licet/cluster/internal/logfilter"
 )
 
 // expiredAt returns crypto/x509's error for an expired certificate at the given time.
@@ -23,7 +23,7 @@ func TestRefusals(t *testing.T) {
 	var out bytes.Buffer
 	now := time.Now()
 	r := NewRefusals(hclog.New(&hclog.LoggerOptions{Level: hclog.Info, Output: &out, DisableTime: true}))
-	r.Filter = repeats.NewFilter(func() time.Time { return now })
+	r.Filter = logfilter.NewFilter(func() time.Time { return now })
 	at := func(host byte, port int) net.Addr { return &net.TCPAddr{IP: net.IPv4(192, 0, 2, host), Port: port} }
 	foreign := errors.New("certificate is not signed by the cluster's CA")
 	for _, c := range []struct {

@@ -10,7 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
-	"github.com/licet/licet/cluster/internal/repeats"
+	"github.com/licet/licet/cluster/internal/logfilter"
 	"github.com/licet/licet/transport"
 )
 
@@ -21,14 +21,14 @@ import (
 type peerLog struct {
 	hclog.Logger
 	// filter detects repeats, per message and peer.
-	filter *repeats.Filter
+	filter *logfilter.Filter
 }
 
 // NewLogger returns the logger to give to Raft. It reports a recurring failure only once.
 func NewLogger(log hclog.Logger) hclog.Logger { return newPeerLog(newRoundLog(log)) }
 
 func newPeerLog(log hclog.Logger) *peerLog {
-	return &peerLog{Logger: log, filter: repeats.NewFilter(time.Now)}
+	return &peerLog{Logger: log, filter: logfilter.NewFilter(time.Now)}
 }
 
 // Error implements hclog.Logger.

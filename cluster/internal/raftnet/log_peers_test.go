@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
-	"github.com/licet/licet/cluster/internal/repeats"
+	"github.com/licet/licet/cluster/internal/logfilter"
 )
 
 // timedOut returns a read timeout on the given local port.
@@ -25,7 +25,7 @@ func TestPeerLog(t *testing.T) {
 	var out bytes.Buffer
 	now := time.Now()
 	l := newPeerLog(hclog.New(&hclog.LoggerOptions{Level: hclog.Info, Output: &out, DisableTime: true}))
-	l.filter = repeats.NewFilter(func() time.Time { return now })
+	l.filter = logfilter.NewFilter(func() time.Time { return now })
 	for _, c := range []struct {
 		name    string
 		message string

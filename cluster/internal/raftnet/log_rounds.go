@@ -7,7 +7,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/licet/licet/cluster/internal/repeats"
+	"github.com/licet/licet/cluster/internal/logfilter"
 )
 
 // electionMessages lists the messages that Raft logs for each election round and each check of a peer. A node
@@ -45,7 +45,7 @@ func (l *roundLog) Info(message string, args ...any) {
 }
 
 // level lowers a message to debug level if it is in repeated, or is in rounds and was seen within
-// repeats.Window.
+// logfilter.Window.
 func (l *roundLog) level(level hclog.Level, message string) hclog.Level {
 	if slices.Contains(pipelineMessages, message) {
 		return hclog.Debug
@@ -57,7 +57,7 @@ func (l *roundLog) level(level hclog.Level, message string) hclog.Level {
 	defer l.mu.Unlock()
 	last, now := l.lastSeen[message], l.now()
 	l.lastSeen[message] = now
-	if now.Sub(last) <= repeats.Window {
+	if now.Sub(last) <= logfilter.Window {
 		return hclog.Debug
 	}
 	return level

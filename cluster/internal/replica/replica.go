@@ -4,9 +4,7 @@ package replica
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -16,7 +14,6 @@ import (
 
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/history"
-	"github.com/licet/licet/cluster/internal/raftstore"
 	"github.com/licet/licet/cluster/internal/recount"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -192,95 +189,6 @@ func (r *Replica) Wait(ctx context.Context, index uint64) (*fsm.View, error) {
 			"This node is at index %d, and did not reach index %d in time.", r.view.Load().Index(), index)
 	}
 }
-
-// Snapshot implements raft.FSM. It only captures the current view, so it is cheap.
-func (r *Replica) Snapshot() (raft.FSMSnapshot, error) {
-	r.applying.Lock()
-	defer r.applying.Unlock()
-	if r.failed != nil {
-		return nil, r.failed
-	}
-	if r.appliedAhead != 0 {
-		// Raft would label the snapshot with an earlier index.
-		return nil, raft.ErrNothingNewToSnapshot
-	}
-	// gofail: var snapshotBegun struct{}
-	if r.CheckSnapshotFormat != nil {
-		if err := r.CheckSnapshotFormat(); err != nil {
-			return nil, err
-		}
-	}
-	return snapshot{r.view.Load(), r.Trail, r.SnapshotDir, r.Metrics, &r.Pacer, r.Counts}, nil
-}
-
-// Restore implements raft.FSM. It builds the new state separately, and switches to it only when it
-// is complete.
-func (r *Replica) Restore(source io.ReadCloser) error {
-	// gofail: var beforeRestore struct{}
-	state, err := fsm.Restore(source)
-	if err != nil {
-		return fmt.Errorf("rejected the snapshot and kept the current state: %w", err)
-	}
-	// gofail: var restoreFails string
-	// return errors.New(restoreFails)
-	r.applying.Lock()
-	defer r.applying.Unlock()
-	r.state = state
-	r.appliedAhead = 0
-	// gofail: var afterRestore struct{}
-	return r.publish(nil)
-}
-
-type snapshot struct {
-	view    *fsm.View
-	trail   *history.Keeper
-	dir     string
-	metrics *metrics.Metrics
-	pacer   *pace.Pacer
-	counts  *recount.Checker
-}
-
-// Persist implements raft.FSMSnapshot. It syncs the audit rows first, because a replay starts at
-// the snapshot and can't recreate earlier rows.
-func (s snapshot) Persist(sink raft.SnapshotSink) error {
-	if s.counts != nil {
-		if err := s.counts.AllowSnapshot(s.view); err != nil {
-			return errors.Join(err, sink.Cancel())
-		}
-	}
-	began := time.Now()
-	err := s.write(sink)
-	switch {
-	case s.metrics == nil:
-	case err != nil:
-		s.metrics.SnapshotFaults.Inc()
-	default:
-		s.metrics.Snapshot.Observe(time.Since(began).Seconds())
-	}
-	return err
-}
-
-func (s snapshot) write(sink raft.SnapshotSink) error {
-	if s.trail != nil {
-		if err := s.trail.AwaitSync(s.view); err != nil {
-			return errors.Join(err, sink.Cancel())
-		}
-	}
-	// gofail: var snapshotFails string
-	// return errors.Join(errors.New(snapshotFails), sink.Cancel())
-	syncing, err := raftstore.NewSyncingSink(sink, s.dir)
-	if err == nil {
-		err = errors.Join(s.view.Snapshot(s.pacer.Writer(syncing)), syncing.Release())
-	}
-	if err != nil {
-		return errors.Join(err, sink.Cancel())
-	}
-	// gofail: var snapshotWritten struct{}
-	return sink.Close()
-}
-
-// Release implements raft.FSMSnapshot.
-func (s snapshot) Release() {}
 
 // AppliedOf takes Apply's result out of a future, and clears it there. Raft's log cache retains
 // futures, which would otherwise keep outcomes and old states in memory.

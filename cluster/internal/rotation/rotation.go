@@ -14,7 +14,7 @@ import (
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/gossip"
-	"github.com/licet/licet/cluster/internal/repeats"
+	"github.com/licet/licet/cluster/internal/logfilter"
 	"github.com/licet/licet/cluster/internal/signingkey"
 	"github.com/licet/licet/fsm"
 )
@@ -27,7 +27,7 @@ type Leader struct {
 	ID  string
 	Log hclog.Logger
 	// LogFilter keeps a failure that recurs from filling the log.
-	LogFilter *repeats.Filter
+	LogFilter *logfilter.Filter
 	// Members lists all members, and Client connects to one.
 	Members func() []raft.Server
 	Client  func(address string) (clusterpb.NodeClient, error)

@@ -106,7 +106,7 @@ func (k *Keeper) recordDenial(checkout *fsmpb.Checkout, requestKey string) {
 	}
 }
 
-// Extend is rideout.Rideout.Extend. It also notes until when a standby seat was in use.
+// Extend is partitiongrace.Rideout.Extend. It also notes until when a standby seat was in use.
 func (k *Keeper) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
 	outcome := k.grace.Extend(renewal)
 	k.mu.Lock()

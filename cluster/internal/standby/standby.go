@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/cluster/internal/core"
-	"github.com/licet/licet/cluster/internal/rideout"
+	"github.com/licet/licet/cluster/internal/partitiongrace"
 	"github.com/licet/licet/cluster/internal/timekeeper"
 	"github.com/licet/licet/cluster/internal/writer"
 	"github.com/licet/licet/fsm"
@@ -41,7 +41,7 @@ type seat struct {
 type Keeper struct {
 	core       *core.Core
 	timekeeper *timekeeper.Timekeeper
-	grace      *rideout.Extender
+	grace      *partitiongrace.Extender
 	writer     *writer.Writer
 
 	// updating is held during a whole update, and guards the fields up to mu.
@@ -66,8 +66,8 @@ type Keeper struct {
 }
 
 // New returns a Keeper without seats.
-func New(core *core.Core, timekeeper *timekeeper.Timekeeper, rideout *rideout.Extender, writer *writer.Writer) *Keeper {
-	k := &Keeper{core: core, timekeeper: timekeeper, grace: rideout, writer: writer, denied: map[string]bool{}}
+func New(core *core.Core, timekeeper *timekeeper.Timekeeper, grace *partitiongrace.Extender, writer *writer.Writer) *Keeper {
+	k := &Keeper{core: core, timekeeper: timekeeper, grace: grace, writer: writer, denied: map[string]bool{}}
 	k.loadUnreleased()
 	return k
 }

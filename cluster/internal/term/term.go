@@ -10,11 +10,11 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/internal/core"
-	"github.com/licet/licet/cluster/internal/duty"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/keys"
+	"github.com/licet/licet/cluster/internal/leadertask"
 	"github.com/licet/licet/cluster/internal/members"
-	"github.com/licet/licet/cluster/internal/rideout"
+	"github.com/licet/licet/cluster/internal/partitiongrace"
 	"github.com/licet/licet/cluster/internal/signingkey"
 	"github.com/licet/licet/cluster/internal/timekeeper"
 	"github.com/licet/licet/cluster/internal/upgrade"
@@ -31,7 +31,7 @@ type Leader struct {
 	core       *core.Core
 	upgrade    *upgrade.Upgrade
 	timekeeper *timekeeper.Timekeeper
-	grace      *rideout.Extender
+	grace      *partitiongrace.Extender
 	writer     *writer.Writer
 	keys       *keys.Keys
 	members    *members.Manager
@@ -45,17 +45,17 @@ func New(
 	core *core.Core,
 	upgrade *upgrade.Upgrade,
 	timekeeper *timekeeper.Timekeeper,
-	rideout *rideout.Extender,
+	grace *partitiongrace.Extender,
 	writer *writer.Writer,
 	keys *keys.Keys,
 	members *members.Manager,
 ) *Leader {
-	return &Leader{core: core, upgrade: upgrade, timekeeper: timekeeper, grace: rideout, writer: writer, keys: keys, members: members}
+	return &Leader{core: core, upgrade: upgrade, timekeeper: timekeeper, grace: grace, writer: writer, keys: keys, members: members}
 }
 
 // Run starts the leader's work each time this node is elected, and stops it when the node loses
 // leadership.
-func (ld *Leader) Run() { duty.WhileLeading(ld.core.Ctx, ld.core.Raft.LeaderCh(), ld.lead) }
+func (ld *Leader) Run() { leadertask.WhileLeading(ld.core.Ctx, ld.core.Raft.LeaderCh(), ld.lead) }
 
 // lead opens the term, then does the leader's work until ctx ends.
 func (ld *Leader) lead(ctx context.Context) {
@@ -64,7 +64,7 @@ func (ld *Leader) lead(ctx context.Context) {
 	defer ld.peerStatus.Store(nil)
 	ld.members.ForgetReplacements()
 	for !ld.openTerm(ctx, term) {
-		if !pace.Sleep(ctx, duty.RetryDelay) || ld.core.Raft.State() != raft.Leader || ld.core.Raft.CurrentTerm() != term {
+		if !pace.Sleep(ctx, leadertask.RetryDelay) || ld.core.Raft.State() != raft.Leader || ld.core.Raft.CurrentTerm() != term {
 			return
 		}
 	}
@@ -79,9 +79,9 @@ func (ld *Leader) lead(ctx context.Context) {
 	running.Go(func() { ld.handleProbeRounds(ctx, term) })
 	running.Go(func() { ld.deliverNotifications(ctx, term) })
 	running.Go(func() {
-		duty.ConfirmWhenDue(ctx, ld.taskLeader(term), duty.HomeNodes{LeaseMs: ld.timekeeper.LeaseNowMs, RequestConfirmation: ld.grace.RequestConfirmation})
+		leadertask.ConfirmWhenDue(ctx, ld.taskLeader(term), leadertask.HomeNodes{LeaseMs: ld.timekeeper.LeaseNowMs, RequestConfirmation: ld.grace.RequestConfirmation})
 	})
-	duty.ExpireWhenDue(ctx, ld.taskLeader(term))
+	leadertask.ExpireWhenDue(ctx, ld.taskLeader(term))
 	running.Wait()
 }
 
@@ -173,8 +173,8 @@ func (ld *Leader) handleProbeRounds(ctx context.Context, term uint64) {
 }
 
 // taskLeader returns the interface to this node that the duties use during a term.
-func (ld *Leader) taskLeader(term uint64) duty.Leader {
-	return duty.Leader{Log: ld.core.Log, View: ld.core.View, NowMs: ld.timekeeper.NowMs, Propose: func(body *fsmpb.Body) error {
+func (ld *Leader) taskLeader(term uint64) leadertask.Leader {
+	return leadertask.Leader{Log: ld.core.Log, View: ld.core.View, NowMs: ld.timekeeper.NowMs, Propose: func(body *fsmpb.Body) error {
 		if _, fault := ld.writer.ProposeOwn(term, body); fault != nil {
 			return fault
 		}

@@ -14,8 +14,8 @@ import (
 	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/guard"
+	"github.com/licet/licet/cluster/internal/partitiongrace"
 	"github.com/licet/licet/cluster/internal/replica"
-	"github.com/licet/licet/cluster/internal/rideout"
 	"github.com/licet/licet/cluster/internal/rights"
 	"github.com/licet/licet/cluster/internal/timekeeper"
 	"github.com/licet/licet/cluster/internal/upgrade"
@@ -32,7 +32,7 @@ type Writer struct {
 	timekeeper *timekeeper.Timekeeper
 	guard      *guard.Guard
 	rights     *rights.Checker
-	grace      *rideout.Extender
+	grace      *partitiongrace.Extender
 
 	proposals *batcher.Batcher[*proposal]
 	forwards  *batcher.Batcher[*proposal]
@@ -50,9 +50,9 @@ func New(
 	timekeeper *timekeeper.Timekeeper,
 	guard *guard.Guard,
 	rights *rights.Checker,
-	rideout *rideout.Extender,
+	grace *partitiongrace.Extender,
 ) *Writer {
-	return &Writer{core: core, upgrade: upgrade, timekeeper: timekeeper, guard: guard, rights: rights, grace: rideout}
+	return &Writer{core: core, upgrade: upgrade, timekeeper: timekeeper, guard: guard, rights: rights, grace: grace}
 }
 
 const (

@@ -1,5 +1,3 @@
-// Package joining brings a node into a cluster. An empty node creates one or asks to join, and a copied
-// directory rejoins or resumes.
 package joining
 
 import (
@@ -7,180 +5,19 @@ import (
 	"crypto/ed25519"
 	"crypto/rand"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/hashicorp/raft"
 	"github.com/oklog/ulid/v2"
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/core"
-	"github.com/licet/licet/cluster/internal/guard"
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/signingkey"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/system/pace"
 	"github.com/licet/licet/transport"
 )
-
-// Joiner is the part of a node that finds it a cluster. It is safe for concurrent use.
-type Joiner struct {
-	core  *core.Core
-	guard *guard.Guard
-
-	// forming is held while the node makes a promise or creates a cluster.
-	forming core.ChanMutex
-}
-
-// New returns a Joiner.
-func New(core *core.Core, guard *guard.Guard) *Joiner {
-	return &Joiner{core: core, guard: guard}
-}
-
-// retryInterval is the pause between two attempts to form or join a cluster.
-const retryInterval = 250 * time.Millisecond
-
-// JoinOrCreate brings an empty node into a cluster, and returns when the node has a log. It joins the peers'
-// cluster if they have one. Otherwise it creates a new one once the expected number of empty nodes is
-// present.
-//
-// The node with the lowest id is the founder. It needs a promise from each of the others, saved on
-// their disks, so that nodes with different peer lists can't found two clusters. A node with data
-// never promises, so a founder can't start afresh beside a surviving minority (hashicorp/raft
-// #122). The survivors may not be among its peers, so the founder first waits Options.FoundAfter
-// for them to call (see guard.Outsiders).
-func (j *Joiner) JoinOrCreate(ctx context.Context) {
-	var allPresentSince time.Time // when all expected nodes were first present
-	for logged := ""; !j.core.HasClusterData(); {
-		founders, state := j.tryToJoin(ctx)
-		switch {
-		case state != "" || founders == nil:
-			allPresentSince = time.Time{}
-		case allPresentSince.IsZero() && j.core.Options.FoundAfter > 0:
-			allPresentSince = j.core.Clock.Steady()
-			state = "all expected nodes are reachable and have no data; checking for an existing cluster"
-		case j.core.Clock.Since(allPresentSince) >= j.core.Options.FoundAfter:
-			state = j.createIfLowestID(ctx, founders)
-		}
-		if state != logged && state != "" {
-			j.core.Log.Info("looking for a cluster", "state", state)
-			logged = state
-		}
-		if !pace.Sleep(ctx, retryInterval) {
-			return
-		}
-	}
-}
-
-// tryToJoin makes one attempt to join a cluster, and returns a status for the log. If there is no cluster
-// and one may be created, it returns the other empty nodes instead, as a non-nil slice.
-func (j *Joiner) tryToJoin(ctx context.Context) (founders []*clusterpb.ProbeReply, state string) {
-	if j.core.Gossip != nil {
-		j.core.Gossip.Join()
-	}
-	addresses := j.guard.KnownAddresses()
-	probeCtx, cancel := context.WithTimeout(ctx, peers.ProbeTimeout)
-	answers := j.core.Peers.Probe(probeCtx, addresses, j.core.ProbeRequest())
-	cancel()
-	unreachable := unansweredAddresses(addresses, answers)
-	j.dropUnrelatedCallers(answers)
-	emptyNodes, clusterNode, conflict := j.classifyPeers(answers)
-	switch {
-	case conflict != "":
-		return nil, conflict
-	case clusterNode != nil:
-		return nil, j.join(ctx, *clusterNode)
-	case j.existingClusterMessage() != "":
-		return nil, j.existingClusterMessage()
-	case j.core.Options.Expect == 0:
-		return nil, "waiting for a cluster to join; this node won't create one, because cluster.expect is 0"
-	case j.core.Options.Nonvoter:
-		return nil, "waiting for a cluster to join; a non-voting node can't create one"
-	}
-	if len(unreachable) > 0 {
-		// A silent peer may already belong to a cluster, so don't found one.
-		return nil, fmt.Sprintf("%d of %d peers are reachable; waiting for %s",
-			len(addresses)-len(unreachable), len(addresses), strings.Join(unreachable, ", "))
-	}
-	if len(emptyNodes)+1 < j.core.Options.Expect {
-		return nil, fmt.Sprintf("%d of %d expected nodes are reachable", len(emptyNodes)+1, j.core.Options.Expect)
-	}
-	return append([]*clusterpb.ProbeReply{}, emptyNodes...), ""
-}
-
-// dropUnrelatedCallers forgets callers that no longer have data, or whose cluster never knew this node.
-// It also removes their replies, unless they are peers.
-func (j *Joiner) dropUnrelatedCallers(answers map[string]peers.ProbeResult) {
-	for address, probe := range answers {
-		if r := probe.Reply; !r.Formed || !r.Member && !r.Former {
-			j.guard.Outsiders.Forget(r.Node)
-			if !slices.Contains(j.guard.KnownAddresses(), address) {
-				delete(answers, address)
-			}
-		}
-	}
-}
-
-// existingClusterMessage explains that this node must not found a cluster because an existing one has
-// called it. It returns "" if none has.
-func (j *Joiner) existingClusterMessage() string {
-	callers := j.guard.Outsiders.Names()
-	if len(callers) == 0 {
-		return ""
-	}
-	return fmt.Sprintf("node %s won't create a cluster, because nodes of an existing cluster have contacted it (%s). "+
-		"To join that cluster, list its nodes in cluster.peers. To create a new one, shut those nodes down and "+
-		"restart this node", j.core.Options.ID, strings.Join(callers, ", "))
-}
-
-// classifyPeers splits probe replies into the empty nodes and one node that belongs to a cluster. conflict
-// describes a misconfiguration that prevents both joining and creating a cluster.
-func (j *Joiner) classifyPeers(answers map[string]peers.ProbeResult) (emptyNodes []*clusterpb.ProbeReply, clusterNode *peers.ProbeResult, conflict string) {
-	for _, address := range slices.Sorted(maps.Keys(answers)) {
-		probe := answers[address]
-		switch r := probe.Reply; {
-		case r.Node == j.core.Options.ID && r.Address == j.core.Options.Advertise:
-			// This is the node itself, reached through another name for its address.
-		case r.Node == j.core.Options.ID:
-			return nil, nil, fmt.Sprintf("node id %s is also used by the node at %s; each node needs its own id",
-				r.Node, address)
-		case r.Formed && clusterNode != nil && clusterNode.Reply.Cluster != r.Cluster:
-			return nil, nil, fmt.Sprintf("%s belongs to cluster %s, but %s belongs to cluster %s; "+
-				"list only nodes of one cluster in cluster.peers",
-				clusterNode.Reply.Node, clusterNode.Reply.Cluster, r.Node, r.Cluster)
-		case r.Formed:
-			clusterNode = withLaterRecovery(clusterNode, &probe)
-		case r.Nonvoter || r.Expect == 0 || j.core.Options.Expect == 0:
-			// Such a node waits for a cluster and takes no part in creating it.
-		case int(r.Expect) != j.core.Options.Expect:
-			conflict = fmt.Sprintf(
-				"%s expects %d nodes, but this node expects %d; set cluster.expect to the same value on both",
-				r.Node, r.Expect, j.core.Options.Expect)
-		default:
-			emptyNodes = append(emptyNodes, r)
-		}
-	}
-	if clusterNode != nil {
-		conflict = ""
-	}
-	return emptyNodes, clusterNode, conflict
-}
-
-// withLaterRecovery returns a if it belongs to a later recovery than b, and otherwise b. a may be nil.
-func withLaterRecovery(a, b *peers.ProbeResult) *peers.ProbeResult {
-	if a != nil && a.Reply.Recovery.GetAtMs() > b.Reply.Recovery.GetAtMs() {
-		return a
-	}
-	return b
-}
-
-// unansweredAddresses returns the addresses that didn't answer. If the cause is a rejected certificate, Refusals
-// logs it.
-func unansweredAddresses(addresses []string, answers map[string]peers.ProbeResult) []string {
-	return slices.DeleteFunc(slices.Clone(addresses), func(probe string) bool { _, answered := answers[probe]; return answered })
-}
 
 // createIfLowestID creates the cluster if this node has the lowest id among the nodes that take part.
 func (j *Joiner) createIfLowestID(ctx context.Context, emptyNodes []*clusterpb.ProbeReply) string {

@@ -1,8 +1,8 @@
-// Package repeats keeps a failure that recurs from filling the log.
+// Package logfilter keeps a failure that recurs from filling the log.
 //
 // A node retries a peer that is down several times a second. A Filter makes the first failure a
 // warning, and logs the same failure at debug level until it has stayed away for a minute.
-package repeats
+package logfilter
 
 import (
 	"sync"

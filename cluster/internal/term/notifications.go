@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/licet/licet/cluster/internal/duty"
+	"github.com/licet/licet/cluster/internal/leadertask"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/notices"
@@ -21,7 +21,7 @@ func (ld *Leader) deliverNotifications(ctx context.Context, term uint64) {
 	if ld.core.Options.Deliver == nil {
 		return
 	}
-	duty.DeliverNotifications(ctx, ld.taskLeader(term), duty.Notifier{
+	leadertask.DeliverNotifications(ctx, ld.taskLeader(term), leadertask.Notifier{
 		MemberChanges: ld.memberChanges, ExpiringCertificates: ld.expiringCertificates,
 		Deliver: func(ctx context.Context, v *fsm.View, l *notices.Letter) notices.Attempt {
 			return ld.core.Options.Deliver(ctx, l, ld.keys.SigningKeyOrNil(v))

@@ -1,4 +1,4 @@
-package rideout
+package partitiongrace
 
 import (
 	"context"

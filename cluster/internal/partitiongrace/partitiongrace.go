@@ -1,22 +1,19 @@
-// Package rideout lets an isolated node extend the leases whose home node it is, and answers the leader's
+// Package partitiongrace lets an isolated node extend the leases whose home node it is, and answers the leader's
 // questions about those leases (rules S1 to S3).
-package rideout
+package partitiongrace
 
 import (
 	"context"
 	"fmt"
-	"slices"
-	"strconv"
 	"time"
 
 	"github.com/licet/licet/cluster/clusterpb"
-	"github.com/licet/licet/cluster/internal/anchor"
 	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/guard"
+	"github.com/licet/licet/cluster/internal/homenode"
 	"github.com/licet/licet/cluster/internal/leaderwatch"
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/timekeeper"
-	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/system/pace"
@@ -30,7 +27,7 @@ type Extender struct {
 	guard      *guard.Guard
 
 	// HomeNode extends leases while the node is isolated.
-	HomeNode *anchor.HomeNode
+	HomeNode *homenode.HomeNode
 }
 
 // New returns a Rideout. Call Open before anything else.
@@ -76,7 +73,7 @@ func (e *Extender) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
 // Open reads what the node has promised. Raft applies nothing after a restart until there is a
 // leader, so the node applies by itself what it knew to be committed.
 func (e *Extender) Open() (err error) {
-	e.HomeNode, err = anchor.Open(e.core.Options.DataDir, anchor.Options{
+	e.HomeNode, err = homenode.Open(e.core.Options.DataDir, homenode.Options{
 		Now: e.core.Clock.Now, Applied: e.core.Replica.LastApplied, Skew: func() time.Duration { return e.core.Clock.Status().Limit },
 	})
 	if err == nil {
@@ -166,91 +163,4 @@ func (e *Extender) IsolatedFor() time.Duration {
 		return outage
 	}
 	return 0
-}
-
-// Site counts the seats that are kept for a site during its partition grace period.
-type Site struct {
-	seats.RidingSite
-	// Gone is set if the seats wait only for nodes that were removed or replaced, so no partition is to blame.
-	Gone bool
-	// Running is set if some member still reaches one of those home nodes.
-	Running bool
-	// FirstLossMs is the wall time at which the first program at the site loses its seat, or 0 if none will.
-	FirstLossMs int64
-}
-
-// SitesInGracePeriod returns the sites whose seats are in the partition grace period, as far as this node knows. here
-// is true if this node is isolated itself, and then it knows only the leases whose home node it is. Riding
-// is safe for concurrent use.
-func (e *Extender) SitesInGracePeriod() (sites []Site, selfIsolated bool) {
-	var leaseMs int64
-	var inGracePeriod func(name string, overdue bool) bool
-	selfIsolated = e.IsolatedFor() > 0 || e.HomeNode.IsExtending() && !e.core.Links.Rows().Works(e.core.Options.ID, e.core.Leader.ID())
-	switch {
-	case selfIsolated:
-		leaseMs = e.HomeNode.MaxLeaseClockMs()
-		inGracePeriod = func(name string, _ bool) bool { return e.isThisNode(name) }
-	case e.core.Leader.Address() == "":
-		return nil, false
-	default:
-		leaseMs = e.timekeeper.LeaseNowMs()
-		inGracePeriod = e.isIsolated
-	}
-	view := e.core.View()
-	isolated := map[string][]string{}
-	list := view.IsolatedSites(leaseMs, func(name string, overdue bool) bool {
-		if !inGracePeriod(name, overdue) {
-			return false
-		}
-		if selfIsolated || e.isMember(name) {
-			site, _, _ := seats.SplitAnchor(name)
-			isolated[site] = append(isolated[site], name)
-		}
-		return true
-	})
-	for _, counts := range list {
-		homeNodes := isolated[counts.Site]
-		running := slices.ContainsFunc(homeNodes, e.isRunning)
-		sites = append(sites, Site{counts, len(homeNodes) == 0, running, firstLossMs(view, homeNodes, leaseMs)})
-	}
-	return sites, selfIsolated
-}
-
-func firstLossMs(view *fsm.View, homeNodes []string, leaseMs int64) (first int64) {
-	for _, name := range homeNodes {
-		ms := view.FirstLossMs(name, leaseMs)
-		if first == 0 || ms != 0 && ms < first {
-			first = ms
-		}
-	}
-	return first
-}
-
-// isIsolated reports whether a home node is gone, or has lost its link with the leader. An overdue confirmation
-// doesn't show that by itself, because a node that is back still waits for its extensions to expire.
-func (e *Extender) isIsolated(name string, overdue bool) bool {
-	_, id, _ := seats.SplitAnchor(name)
-	if !e.isMember(name) {
-		_, replaced := e.core.FindMember(id)
-		return overdue || !replaced
-	}
-	rows := e.core.Links.Rows()
-	from := e.core.Leader.ID()
-	if !rows.HasReported(from) {
-		from = e.core.Options.ID // the leader runs an older release
-	}
-	return rows.Broken(from, id) || rows.Broken(id, from) || overdue && !rows.Works(from, id)
-}
-
-// isRunning reports whether the table of links has recent news from a home node.
-func (e *Extender) isRunning(name string) bool {
-	_, id, _ := seats.SplitAnchor(name)
-	return e.isMember(name) && e.core.Links.Rows().HasReported(id)
-}
-
-// isMember reports whether an anchor's name stands for a current member, and not for its predecessor.
-func (e *Extender) isMember(name string) bool {
-	_, id, admission := seats.SplitAnchor(name)
-	_, member := e.core.FindMember(id)
-	return member && admission == strconv.FormatUint(e.core.AdmissionOf(id), 10)
 }

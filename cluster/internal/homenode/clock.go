@@ -1,4 +1,4 @@
-package anchor
+package homenode
 
 import (
 	"cmp"

@@ -1,4 +1,4 @@
-// Package anchor implements what a lease's home node (its anchor) does to keep the lease working through a
+// Package homenode implements what a lease's home node (its anchor) does to keep the lease working through a
 // network partition (rules S2, S3).
 //
 // A node either extends a lease or confirms its end, never both. It confirms with two numbers: an
@@ -6,7 +6,7 @@
 // disk before the leader hears them, and the node extends only leases with a later end, from a
 // state that is at least as new. In turn each running extension holds both numbers back. A state
 // that lags only knows earlier ends, so it errs on the safe side.
-package anchor
+package homenode
 
 import (
 	"encoding/json"

@@ -1,10 +1,10 @@
-// Package duty has the work that a leader does by itself during its term.
+// Package leadertask has the work that a leader does by itself during its term.
 //
 // A duty reads the state, and proposes a command when something is due. It proposes nothing while
 // nothing is (rule D4). Duties keep their progress in the state, so the next leader carries on
 // where this one stopped. The node starts them once it has opened its term, and cancels their
 // context when the term ends.
-package duty
+package leadertask
 
 import (
 	"context"

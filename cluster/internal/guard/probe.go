@@ -1,0 +1,145 @@
+package guard
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/feature"
+	"github.com/licet/licet/cluster/internal/identity"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/transport"
+)
+
+// HandleProbeReply handles every probe reply, and passes on those that come from this node's cluster.
+func (g *Guard) HandleProbeReply(reply *clusterpb.ProbeReply) {
+	if g.core.RunningRaft.Load() == nil {
+		return // during start-up, CheckDataIsCurrent checks the replies
+	}
+	own, _ := g.core.Identity.Cluster()
+	foreign := identity.IsOtherCluster(own, reply.Cluster)
+	if m, member := g.core.FindMember(reply.Node); member && string(m.Address) == reply.Address {
+		g.recordForeignNode(reply, foreign)
+	}
+	if err := g.checkSuperseded(reply); err != nil {
+		g.core.Fail(err)
+		return
+	}
+	if foreign || g.core.Identity.WasDropped(reply.Node) && reply.Recovery.GetAtMs() < g.core.Identity.Recovery().AtMs {
+		return
+	}
+	g.recordReply(reply)
+	g.compareState(reply)
+}
+
+// recordForeignNode keeps Raft away from a member's address while another cluster answers there. The
+// greeting does the same, but older versions neither send nor read it.
+func (g *Guard) recordForeignNode(reply *clusterpb.ProbeReply, foreign bool) {
+	if !foreign {
+		g.Outsiders.foreign.Delete(reply.Node)
+		return
+	}
+	if _, known := g.Outsiders.foreign.LoadOrStore(reply.Node, true); !known {
+		g.core.Log.Error("ignoring a node of another cluster that responds at a member's address",
+			"node", reply.Node, "address", reply.Address, "its_cluster", reply.Cluster)
+		g.core.Stream.Drop(g.Outsiders.isForeign)
+	}
+}
+
+// checkSuperseded returns an error if a probe reply shows that the real cluster continues without this
+// node.
+func (g *Guard) checkSuperseded(reply *clusterpb.ProbeReply) error {
+	switch own, _ := g.core.Identity.Cluster(); {
+	case own == "" || reply.Cluster == "" || !reply.Formed || reply.Node == g.core.Options.ID:
+		return nil
+	case reply.Cluster == own:
+		return g.checkMissedRecovery(reply)
+	default:
+		return g.checkDuplicateCluster(own, reply)
+	}
+}
+
+// checkDuplicateCluster returns an error if this node created a second cluster while the first couldn't reach it.
+// Cluster ids start with a timestamp, so the smaller id is the older cluster.
+//
+// A cluster with contracts may be the intended replacement for a lost one. It yields only to a
+// leader that still expects this node, and its directory stays usable.
+func (g *Guard) checkDuplicateCluster(own string, reply *clusterpb.ProbeReply) error {
+	if reply.Cluster > own || !reply.Member && !reply.Former {
+		return nil
+	}
+	err := fmt.Errorf("node %s has data of cluster %s, but node %s knows it as a member of the older cluster %s. "+
+		"To rejoin the older cluster, %s: %w",
+		g.core.Options.ID, own, reply.Node, reply.Cluster, g.core.RejoinAdvice(), identity.ErrNotMember)
+	switch view := g.core.View(); {
+	case view.ClusterID() != "" && len(view.Contracts("", 1)) == 0:
+		return g.core.Identity.MarkSuperseded(err)
+	case reply.Leads && !reply.Removed:
+		return fmt.Errorf(
+			"%w. To keep cluster %s instead, shut down the older cluster, or run `licet cluster remove %s` there",
+			err, own, g.core.Options.ID)
+	}
+	return nil
+}
+
+// DescribeMembership notes the caller of a probe, and adds to the reply what this node knows of the
+// members and of the caller. The reply must already name this node's cluster.
+func (g *Guard) DescribeMembership(ctx context.Context, request *clusterpb.ProbeRequest, reply *clusterpb.ProbeReply, view *fsm.View) {
+	members := g.core.RaftServers()
+	committed := false
+	if len(members) > 0 {
+		committed = g.isCommitted(members)
+	}
+	for _, m := range members {
+		reply.Member = reply.Member || string(m.ID) == request.Node
+		if committed {
+			reply.Members = append(reply.Members, string(m.ID))
+		}
+	}
+	if committed {
+		reply.MembersIndex = g.core.Identity.MembersIndex()
+	}
+	if caller, ok := transport.PeerNode(ctx); ok {
+		g.recordCaller(caller, request)
+		reply.Former, reply.Removed = g.core.Identity.IsExcluded(caller), g.core.Identity.WasRemoved(caller)
+		if !identity.IsOtherCluster(reply.Cluster, request.Cluster) {
+			g.Progress.record(caller, MemberProgress{request.Admission, request.Term, request.AppliedIndex}, members)
+		}
+		seen := g.Progress.Of(caller, request.Admission)
+		reply.SeenIndex, reply.SeenTerm = seen.Index, seen.term
+		// This may come from an uncommitted configuration. That is safe, because the old member's
+		// removal is committed before a new admission starts.
+		reply.CallerAdmission = g.core.AdmissionOf(caller)
+	}
+	reply.Recovery = g.core.Identity.Recovery().Proto()
+	reply.Differs = g.comparisons.fault.Load() != nil
+	if request.AppliedIndex < view.Index() {
+		reply.EarlierIndex, reply.EarlierDigest = request.AppliedIndex, g.core.Replica.Digests.At(request.AppliedIndex)
+	}
+	reply.Leads = committed && g.core.LeaderTerm.Load() != 0
+}
+
+// recordReply records what a member reports in its answer to a probe.
+func (g *Guard) recordReply(reply *clusterpb.ProbeReply) {
+	servers := g.core.Members()
+	members := map[string]bool{}
+	for _, m := range servers {
+		members[string(m.ID)] = true
+	}
+	// A node without members is still creating or joining a cluster. It keeps what its peers know, so that
+	// a new cluster starts with the newest rules even if its first leader misses a probe.
+	isRelevant := func(id string) bool { return members[id] || len(members) == 0 }
+	if !isRelevant(reply.Node) || reply.Node == g.core.Options.ID {
+		return
+	}
+	if members[reply.Node] {
+		g.checkMembership(reply)
+		if g.core.Gossip != nil {
+			g.core.Gossip.AddMember(reply.Node, reply.Gossip.GetAddress())
+		}
+		g.Progress.record(reply.Node, MemberProgress{reply.Admission, reply.LastTerm, reply.AppliedIndex}, servers)
+	}
+	if err := g.upgrade.Features.Record(reply.Node, feature.AnnouncementOf(reply), isRelevant); err != nil {
+		g.core.FailToWrite(err)
+	}
+}

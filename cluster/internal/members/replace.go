@@ -1,0 +1,133 @@
+package members
+
+import (
+	"context"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/rights"
+	"github.com/licet/licet/fsm/roles"
+)
+
+// replaceTimeout is how long the leader waits for a replacement node to join. After that, the operator
+// must ask again.
+const replaceTimeout = 30 * time.Second
+
+// replacements holds the node ids that operators have allowed to rejoin after data loss or removal.
+// The leader keeps them only for its term. It is safe for concurrent use.
+type replacements struct {
+	mu    sync.Mutex
+	nodes map[string]replacement
+}
+
+// replacement records who allowed a node to rejoin, and until when.
+type replacement struct {
+	actor string
+	until time.Time
+}
+
+func (r *replacements) allow(node string, permission replacement) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.nodes == nil {
+		r.nodes = map[string]replacement{}
+	}
+	r.nodes[node] = permission
+}
+
+// allowedBy returns who allowed the node to rejoin, or "" if there is no permission at that time.
+func (r *replacements) allowedBy(node string, at time.Time) (actor string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if permission := r.nodes[node]; at.Before(permission.until) {
+		return permission.actor
+	}
+	return ""
+}
+
+// forget drops the permission for a node that has rejoined.
+func (r *replacements) forget(node string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	delete(r.nodes, node)
+}
+
+// reset drops all permissions from earlier terms.
+func (r *replacements) reset() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	clear(r.nodes)
+}
+
+// ForgetReplacements drops the permissions to rejoin from earlier terms.
+func (mgr *Manager) ForgetReplacements() { mgr.replacing.reset() }
+
+// Replace lets an empty node join with the id of a current or former member, within the next 30
+// seconds. The leader checks the caller's rights. Errors are *Error. It is safe for concurrent use.
+func (mgr *Manager) Replace(ctx context.Context, id string, principal roles.Principal) error {
+	return mgr.core.RunOnLeader(ctx, func() *failure.Error { return mgr.ServeReplace(principal, id) },
+		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
+			reply, err := leader.Replace(ctx, &clusterpb.ReplaceRequest{Node: id, Principal: rights.PrincipalProto(principal)})
+			return reply.GetFault(), err
+		})
+}
+
+// ServeReplace is the leader's side of Replace.
+func (mgr *Manager) ServeReplace(principal roles.Principal, id string) *failure.Error {
+	if err := mgr.rights.MayAdminister(principal); err != nil {
+		return err
+	}
+	if mgr.core.LeaderTerm.Load() == 0 {
+		return failure.Errorf(failure.NotLeader, "Node %s is not the leader.", mgr.core.Options.ID)
+	}
+	m, member := mgr.core.FindMember(id)
+	switch {
+	case id == mgr.core.Options.ID:
+		return failure.Errorf(failure.MemberRefused,
+			"Node %s is the leader, so it still has its data and doesn't need replacing.", id)
+	case !member && !mgr.core.Identity.IsExcluded(id):
+		return failure.Errorf(failure.MemberNotFound,
+			"No member has the id %q, and node %s knows of no former member with that id.", id, mgr.core.Options.ID)
+	}
+	if err := mgr.checkAdmissions(id); err != nil {
+		return err
+	}
+	if member && mgr.guard.Differs(mgr.core.ProbeAddress(string(m.Address))) {
+		return failure.Errorf(failure.MemberRefused,
+			"Node %s is running with data that differs from the cluster's. "+
+				"Stop it, keep a copy of its data directory, wipe the directory, start the node and try again.", id)
+	}
+	if !member || m.Suffrage == raft.Voter { // a non-voter may rejoin without permission
+		mgr.replacing.allow(id, replacement{actor: principal.Actor(), until: mgr.core.Clock.Steady().Add(replaceTimeout)})
+	}
+	return nil
+}
+
+// checkAdmissions refuses to reuse a node id while some voter can't tell the new node from the old
+// one.
+func (mgr *Manager) checkAdmissions(id string) *failure.Error {
+	if outdated := mgr.upgrade.VotersWithoutAdmissions(id); len(outdated) > 0 {
+		return failure.Errorf(failure.MemberRefused,
+			"Node %s can't rejoin under the same id until all voting nodes can distinguish it from the old node. "+
+				"Nodes to upgrade: %s.", id, strings.Join(outdated, ", "))
+	}
+	return nil
+}
+
+// mayReuseID reports whether a node may rejoin with its old id, and on whose authority. It may if an
+// operator allowed it, if the policy allows rejoining without a token, or if it has a valid join
+// token.
+func (mgr *Manager) mayReuseID(request *clusterpb.JoinRequest) (actor string, ok bool) {
+	if actor := mgr.replacing.allowedBy(request.Node, mgr.core.Clock.Steady()); actor != "" {
+		return actor, true
+	}
+	if p := mgr.core.Policy.Load(); p.Rejoin && !p.RequireJoinToken {
+		return NodeActor(request.Node), true
+	}
+	return NodeActor(request.Node), request.Token != "" && mgr.verifyJoinToken(request) == nil
+}

@@ -1,0 +1,60 @@
+package members
+
+import (
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/licet/licet/cluster/internal/peers"
+)
+
+// CheckClock compares this node's clock with the probe replies, and reports whether it is trusted.
+// A leader hands over leadership if most nodes disagree with it.
+func (mgr *Manager) CheckClock(answers map[string]peers.ProbeResult) bool {
+	differences := make(map[string]time.Duration, len(answers))
+	for _, probe := range answers {
+		// Skip slow replies, because it is unclear when their clock was read.
+		if probe.RepliedAt.Sub(probe.SentAt) <= peers.ProbeTimeout {
+			differences[probe.Reply.Node] = probe.ClockOffset(mgr.core.Clock)
+		}
+	}
+	if len(differences) == 0 && len(mgr.core.Members()) > 1 {
+		return mgr.core.Clock.Fault() == nil
+	}
+	before := mgr.core.Clock.Fault()
+	disagree, fault := mgr.core.Clock.Compare(differences)
+	switch {
+	case fault == nil && before != nil:
+		mgr.core.Log.Info("this node's clock is trusted again")
+		fallthrough
+	case fault == nil:
+		return true
+	case before == nil:
+		mgr.core.Log.Error("this node's clock is not trusted, so it accepts no writes as leader", "reason", fault)
+	}
+	if mgr.core.Raft.State() == raft.Leader && disagree > 1+len(differences)-disagree {
+		if err := mgr.AwaitTransfer(mgr.core.Raft.LeadershipTransfer()); err != nil {
+			mgr.core.Log.Warn("failed to transfer leadership", "reason", err)
+		} else {
+			mgr.logHandover("", Handover{NodeActor(mgr.core.Options.ID), "its clock is not trusted"})
+		}
+	}
+	return false
+}
+
+// ResolveDivergence probes all members while any state differs, to find out which node is wrong. If
+// that is this leader, it hands over to a voter that still serves.
+func (mgr *Manager) ResolveDivergence() {
+	diverged, successor := mgr.guard.FindDivergence()
+	if mgr.guard.HasDiverged() && successor != "" && mgr.core.Raft.State() == raft.Leader {
+		if err := mgr.TransferAsLeader(successor, Handover{
+			NodeActor(mgr.core.Options.ID),
+			"its state has diverged",
+		}); err != nil {
+			mgr.core.Log.Warn("failed to transfer leadership", "reason", err)
+		}
+	}
+	if diverged {
+		mgr.core.ProbeMembers(mgr.core.Ctx, 0)
+	}
+}

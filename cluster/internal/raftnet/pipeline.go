@@ -1,0 +1,66 @@
+package raftnet
+
+import (
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// AppendEntriesPipeline implements raft.Transport.
+func (t Transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAddress) (raft.AppendPipeline, error) {
+	p, err := t.NetworkTransport.AppendEntriesPipeline(id, t.options.DialAddress(id, target))
+	if err != nil {
+		return nil, err
+	}
+	return &pipeline{AppendPipeline: p, repeat: t.options.Repeat, pauseWhileIdle: func(index uint64) bool { return t.idle.pauseWhileIdle(id, index) }}, nil
+}
+
+// commitUpdate is the content of an append without entries: the end of the follower's log, and the commit
+// index.
+type commitUpdate struct{ term, previous, previousTerm, committed uint64 }
+
+// pipeline closes itself when it has been full for Timeout; Raft then continues without a pipeline.
+// Raft calls it from one goroutine.
+type pipeline struct {
+	raft.AppendPipeline
+	repeat time.Duration
+	// pauseWhileIdle is lull.rest for this follower.
+	pauseWhileIdle func(index uint64) bool
+	// lastSent is the last notice, and at is when it was sent. asked is when Raft last tried to send
+	// anything.
+	lastSent            commitUpdate
+	sentAt, attemptedAt time.Time
+}
+
+// AppendEntries implements raft.AppendPipeline. It returns no future for a notice that it skips;
+// Raft ignores the result.
+func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
+	if p.canSkip(args) {
+		if args.LeaderCommitIndex != args.PrevLogEntry || !p.pauseWhileIdle(args.PrevLogEntry) {
+			return nil, nil //nolint:nilnil // see above
+		}
+		p.sentAt = time.Now()
+	}
+	trimToSizeLimit(args)
+	timeout := time.AfterFunc(Timeout, func() { _ = p.Close() }) // nobody needs the error
+	defer timeout.Stop()
+	return p.AppendPipeline.AppendEntries(args, resp)
+}
+
+// canSkip reports whether an append only repeats what the follower was told a moment ago. A notice
+// is still repeated now and then, because a restarted follower has forgotten the commit index, and
+// only a write reveals a broken connection. Appends in quick succession are never skipped: Raft is
+// then waiting for an answer during a leadership transfer, and only a full pipeline keeps it from
+// spinning.
+func (p *pipeline) canSkip(args *raft.AppendEntriesRequest) bool {
+	next := commitUpdate{args.Term, args.PrevLogEntry, args.PrevLogTerm, args.LeaderCommitIndex}
+	now := time.Now()
+	spins := now.Sub(p.attemptedAt) < CommitTimeout/2
+	p.attemptedAt = now
+	if len(args.Entries) == 0 && next == p.lastSent && now.Sub(p.sentAt) < p.repeat && !spins {
+		return true
+	}
+	p.lastSent = next
+	p.sentAt = now
+	return false
+}

@@ -1,0 +1,71 @@
+package watch
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/failure"
+)
+
+// voterCount counts all voters, and those that a leaderless node can reach, including itself.
+type voterCount struct {
+	voters, reachable int
+	// lost lists the voters that respond, but have no data.
+	lost []string
+}
+
+func (w *Watcher) countVoters(replies []*clusterpb.ProbeReply, emptyNodes map[string]string) {
+	count := new(voterCount)
+	for _, m := range w.core.Members() {
+		if m.Suffrage != raft.Voter {
+			continue
+		}
+		count.voters++
+		isFromMember := func(r *clusterpb.ProbeReply) bool { return r.Node == string(m.ID) }
+		if string(m.ID) == w.core.Options.ID || slices.ContainsFunc(replies, isFromMember) {
+			count.reachable++
+		} else if emptyNodes[string(m.Address)] == string(m.ID) {
+			count.lost = append(count.lost, string(m.ID))
+		}
+	}
+	w.voterCount.Store(count)
+}
+
+// QuorumLost explains why the cluster can never elect a leader again, or returns "". Silent voters don't count as
+// lost, because a network partition looks the same.
+func (w *Watcher) QuorumLost() string {
+	count := w.voterCount.Load()
+	if count == nil || len(count.lost) == 0 || count.voters-len(count.lost) > count.voters/2 || w.core.Leader.Address() != "" {
+		return ""
+	}
+	return fmt.Sprintf("The cluster has lost its quorum for good. It needs %d of its %d voting nodes to elect a "+
+		"leader, but the data of %s is gone.", count.voters/2+1, count.voters, strings.Join(count.lost, " and "))
+}
+
+// NoLeaderError returns a NoLeader error that says why the node reaches no leader.
+func (w *Watcher) NoLeaderError() *failure.Error {
+	if lost := w.QuorumLost(); lost != "" {
+		return failure.LostQuorum(failure.NoLeader, lost)
+	}
+	id := w.core.Options.ID
+	rows := w.core.Links.Rows()
+	if leader := w.core.Leader.ID(); rows.Broken(id, leader) {
+		return failure.Errorf(failure.NoLeader,
+			"Node %s hears from leader %s, but can't connect to it to forward writes.", id, leader)
+	}
+	var missing string
+	if list := rows[id].Unreachable; list != nil {
+		missing = " It can't reach " + strings.Join(list, ", ") + "."
+	}
+	count := w.voterCount.Load()
+	if count == nil {
+		return failure.Errorf(failure.NoLeader, "Node %s has no leader.", w.core.Options.ID)
+	}
+	return failure.Errorf(failure.NoLeader,
+		"Node %s has no leader. It can reach %d of %d voting nodes, and a quorum of %d is needed to elect one.%s",
+		id, count.reachable, count.voters, count.voters/2+1, missing)
+}
