@@ -85,7 +85,7 @@ type Store = core.Store
 // Gossip holds a node's gossip addresses, seeds and key.
 type Gossip = core.Gossip
 
-// DefaultFoundAfter is longer than the interval at which a cluster calls a missing node.
+// DefaultFoundAfter is how long empty nodes wait to hear from an existing cluster before they create a new one.
 const DefaultFoundAfter = core.DefaultFoundAfter
 
 // Options configure a node.
@@ -94,7 +94,7 @@ type Options = core.Options
 // Policy controls how members join, lead and are removed.
 type Policy = core.Policy
 
-// Safeguards says what a node keeps for a disaster.
+// Safeguards describes a node's backups and recovery file.
 type Safeguards = core.Safeguards
 
 // Errors of Inspect and Recover.

@@ -18,8 +18,8 @@ import (
 	"github.com/licet/licet/internal/system/pace"
 )
 
-// These methods hand a call to the part that does the work. Its comment there has the details, such
-// as the errors.
+// Each method in this file passes its call to the part of the node that does the work. The part's own method
+// documents the details, such as the errors.
 
 // ID returns the node's id.
 func (n *Node) ID() string { return n.core.Options.ID }
@@ -45,13 +45,14 @@ func (n *Node) Read(ctx context.Context, r Read) (*fsm.View, time.Duration, erro
 	return n.reader.Read(ctx, r)
 }
 
-// Anchor returns the name under which this node anchors leases, for fsmpb.Command (rule S1).
+// Anchor returns the name that identifies this node as a lease's home node, for fsmpb.Command (rule S1). A home
+// node keeps its leases working through a network partition.
 func (n *Node) Anchor() string { return n.grace.HomeNodeName() }
 
 // Extend answers a renewal that could not be committed, from this node's own state (rule S2).
 func (n *Node) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome { return n.standby.Extend(renewal) }
 
-// MayResume reports whether this node can be sure that it has not given up a lease before a restart (rule S7).
+// MayResume reports whether a new program may start with an existing lease while this node is isolated (rule S7).
 func (n *Node) MayResume(lease uint64) bool { return n.grace.HomeNode.MayResume(lease) }
 
 // GrantedStandby returns the standby leases that this node has granted, but not yet reported.
@@ -62,13 +63,16 @@ func (n *Node) GrantStandby(origin *fsmpb.Command, checkout *fsmpb.Checkout) (o 
 	return n.standby.Grant(origin, checkout)
 }
 
-// AnchorAnswers reports whether the node behind an anchor's name answers this one.
+// AnchorAnswers reports whether the home node with this name is reachable.
 func (n *Node) AnchorAnswers(ctx context.Context, homeNode string) bool {
 	return n.grace.IsReachable(ctx, homeNode)
 }
 
-// Riding returns the sites whose seats are in the partition grace period, as far as this node knows.
-func (n *Node) Riding() (sites []partitiongrace.Site, here bool) { return n.grace.SitesInGracePeriod() }
+// Riding returns the sites whose seats are in the partition grace period, as far as this node knows. selfIsolated
+// is true if this node is isolated itself.
+func (n *Node) Riding() (sites []partitiongrace.Site, selfIsolated bool) {
+	return n.grace.SitesInGracePeriod()
+}
 
 // Propose is like ProposeFor, with the node itself as the principal.
 func (n *Node) Propose(ctx context.Context, c *fsmpb.Command) (*fsmpb.Outcome, error) {
@@ -180,20 +184,20 @@ func (n *Node) Restore(ctx context.Context, source io.Reader, r Restore) (*Resto
 	return n.archive.Restore(ctx, source, r)
 }
 
-// Trail returns up to limit audit rows that follow row number after.
+// Trail returns up to limit audit entries that follow entry number after.
 func (n *Node) Trail(ctx context.Context, v *fsm.View, after uint64, limit int) ([]*trail.Write, error) {
 	return n.archive.Keeper.Entries(ctx, v, after, limit)
 }
 
-// History waits until the audit files hold all rows of a view, and returns their directory.
+// History waits until the audit files hold all entries of a view, and returns their directory.
 func (n *Node) History(ctx context.Context, v *fsm.View) (string, error) {
 	return n.archive.Keeper.Dir(ctx, v)
 }
 
-// TrailIndex returns the index that lets a search skip blocks of audit rows.
+// TrailIndex returns the index that lets a search skip blocks of audit entries.
 func (n *Node) TrailIndex() *audit.Index { return n.archive.Keeper.Index() }
 
-// Figures returns the hourly figures that reports of usage are made of.
+// Figures returns the hourly statistics from which usage reports are computed.
 func (n *Node) Figures() *report.Figures { return n.archive.Keeper.Figures() }
 
 // Erased returns the index of the last erasure completed on this node's disk, or 0.

@@ -45,8 +45,8 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// rpcWorkers is how many goroutines stay to serve other nodes' calls. A new one for each call
-// would have to grow its stack. Further calls still get their own.
+// rpcWorkers is the number of permanent goroutines that serve other nodes' calls, so that each call needn't grow a
+// new stack. If all are busy, a call still gets its own goroutine.
 const rpcWorkers = 4
 
 // Node is a running node. Its methods are safe for concurrent use.
@@ -68,10 +68,10 @@ type Node struct {
 	watch      *watch.Watcher
 	endpoints  *watch.Endpoints
 
-	// libraryLogs holds the loggers for Raft and gossip.
-	libraryLogs []hclog.Logger
-	rpc         *grpc.Server
-	running     sync.WaitGroup
+	// raftLog and gossipLog are the loggers of the two libraries. Stop silences them.
+	raftLog, gossipLog hclog.Logger
+	rpc                *grpc.Server
+	running            sync.WaitGroup
 }
 
 // Start starts a node. It returns once the node is running, which may be before it belongs to a
@@ -92,7 +92,7 @@ func Start(o Options) (*Node, error) {
 
 // newNode connects the parts of a node. It opens and starts nothing.
 func newNode(o Options) *Node {
-	n := &Node{libraryLogs: []hclog.Logger{o.Log.Named("raft"), o.Log.Named("gossip")}}
+	n := &Node{raftLog: o.Log.Named("raft"), gossipLog: o.Log.Named("gossip")}
 	n.core = core.New(o)
 	n.upgrade = upgrade.New(n.core)
 	n.timekeeper = timekeeper.New(n.core, n.upgrade)
@@ -147,7 +147,9 @@ func (n *Node) open() error {
 	r.OnConfiguration = n.guard.RecordMembers
 	r.Counts = &recount.Checker{Log: n.core.Log, Pacer: n.core.Pacer(), OnMiscount: n.core.Metrics.Miscounts.Inc}
 	n.core.Peers = peers.New(o.Certificates, n.core.Refusals, n.core.Locate, n.core.Clock.Steady)
-	n.core.Peers.OnProbe, n.core.Peers.Dial, n.core.Peers.Identity = n.watch.HandleProbe, o.Dial, n.core.Identity
+	n.core.Peers.OnProbe = n.watch.HandleProbe
+	n.core.Peers.Dial = o.Dial
+	n.core.Peers.Identity = n.core.Identity
 	if err := n.openRaft(); err != nil {
 		return err
 	}
@@ -160,13 +162,14 @@ func (n *Node) openGossip() error {
 	if err != nil {
 		return err
 	}
-	n.core.Gossip, err = gossip.Start(gossip.Self{ID: o.ID, Site: o.Site, Address: o.Advertise}, *o.Gossip, n.keys.Keyring, n.libraryLogs[1])
+	self := gossip.Self{ID: o.ID, Site: o.Site, Address: o.Advertise}
+	n.core.Gossip, err = gossip.Start(self, *o.Gossip, n.keys.Keyring, n.gossipLog)
 	return err
 }
 
 func (n *Node) openRaft() error {
 	o := n.core.Options
-	log := raftnet.NewLogger(n.libraryLogs[0])
+	log := raftnet.NewLogger(n.raftLog)
 	var err error
 	if n.core.Snapshots, err = raftstore.OpenSnapshots(o.DataDir, log, n.core.Fail); err != nil {
 		return err
@@ -184,8 +187,11 @@ func (n *Node) openRaft() error {
 	n.core.Logs = storage.Logs
 	n.core.Replica.StartedFrom = n.core.NewestSnapshot().Index
 	n.core.Stream = transport.NewRaftLayer[raft.ServerAddress](o.Port, transport.RaftOptions{
-		Advertise: o.Advertise, Greet: n.guard.Greet, Refused: n.core.Refusals.AddOutgoing, Dial: o.Dial,
-		Detour: func(address string) string { return n.core.Locate(address).Address },
+		Advertise: o.Advertise,
+		Greet:     n.guard.Greet,
+		Refused:   n.core.Refusals.AddOutgoing,
+		Dial:      o.Dial,
+		Detour:    func(address string) string { return n.core.Locate(address).Address },
 	})
 	n.core.Transport = raftnet.New(n.guard.Stream(), log, raftnet.Options{
 		Repeat:      o.HeartbeatTimeout / 10,
@@ -223,7 +229,8 @@ func (n *Node) openRaft() error {
 // run starts the node's background goroutines.
 func (n *Node) run() {
 	o := n.core.Options
-	n.core.Leader = leaderwatch.New(n.core.Ctx, n.core.Raft, 3*(o.HeartbeatTimeout+o.ElectionTimeout), n.core.LogLeaderChange)
+	maxWaitForLeader := 3 * (o.HeartbeatTimeout + o.ElectionTimeout)
+	n.core.Leader = leaderwatch.New(n.core.Ctx, n.core.Raft, maxWaitForLeader, n.core.LogLeaderChange)
 	n.core.Leader.Site = cmp.Or(o.Site, o.ID)
 	n.core.Leader.Links = n.core.Links
 	n.members.ConnectPilot()
@@ -264,6 +271,7 @@ func (n *Node) run() {
 // Endpoints returns the URLs of the members' APIs, and a digest that changes with them.
 func (n *Node) Endpoints() (urls []string, digest string) { return n.endpoints.List() }
 
+// goBackground runs f in a goroutine that Stop waits for.
 func (n *Node) goBackground(f func()) {
 	n.running.Add(1)
 	go func() {

@@ -24,11 +24,10 @@ func Inspect(dir string, entries int) (*Inspection, error) {
 	return inspection.Read(Options{DataDir: dir}, entries)
 }
 
-// Recover makes a stopped node the only member of its cluster, for use when the majority is lost
-// for good. It takes the node's log as it is: entries that only the others had are lost, and
-// uncommitted ones become committed. It skips the ids that the others may have issued, and bars
-// those members from this node. After an error, the directory is either unchanged or ready for
-// another attempt.
+// Recover makes a stopped node the only member of its cluster, for use when the quorum is lost for good. It takes
+// the node's log as it is: entries that only the others had are lost, and uncommitted ones become committed. It
+// skips the ids that the others may have issued, and makes this node reject those members. After an error, the
+// directory is either unchanged or ready for another attempt.
 //
 // Recover uses only these options: ID, DataDir, Advertise, Clock, Log, OpenStore, TrailFileBytes
 // and TrailTotalBytes.
@@ -52,12 +51,13 @@ func Recover(o Options) (dropped []string, err error) {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, directory.Close()) }()
-	if left, yielded := directory.HasLeft(); left && !yielded {
+	if left, superseded := directory.HasLeft(); left && !superseded {
 		return nil, directory.CheckMayVote()
 	}
 	now, _ := o.Clock.Now()
 	previousMs := directory.Recovery().AtMs
-	if err := directory.SaveRecovery(identity.Recovery{AtMs: max(now.UnixMilli(), previousMs+1), AfterMs: previousMs, End: before.End}, others); err != nil {
+	recovery := identity.Recovery{AtMs: max(now.UnixMilli(), previousMs+1), AfterMs: previousMs, End: before.End}
+	if err := directory.SaveRecovery(recovery, others); err != nil {
 		return nil, err
 	}
 	var faults []error
@@ -69,6 +69,8 @@ func Recover(o Options) (dropped []string, err error) {
 	return dropped, directory.MarkAsOriginal()
 }
 
+// recoverAsOnlyMember replays the log without the broken entries, and writes a snapshot in which this node is the
+// only member.
 func recoverAsOnlyMember(o Options, admission uint64, broken []InspectedEntry, fail func(error)) (err error) {
 	store, err := core.OpenStore(o, fail)
 	if err != nil {
@@ -81,7 +83,10 @@ func recoverAsOnlyMember(o Options, admission uint64, broken []InspectedEntry, f
 		return err
 	}
 	auditTrail, err := history.Start(audit.Options{
-		Dir: audit.Directory(o.DataDir), Node: o.ID, FileBytes: o.TrailFileBytes, TotalBytes: o.TrailTotalBytes,
+		Dir:        audit.Directory(o.DataDir),
+		Node:       o.ID,
+		FileBytes:  o.TrailFileBytes,
+		TotalBytes: o.TrailTotalBytes,
 	}, o.Log.Named("trail"), fail, nil)
 	if err != nil {
 		return err
@@ -104,7 +109,8 @@ func recoverAsOnlyMember(o Options, admission uint64, broken []InspectedEntry, f
 	return raft.RecoverCluster(config, r.ForRecovery(nodeClock.Wall, skip), store, store, snapshots, transport, membership)
 }
 
-// ForgetAdmission frees the directory of a stopped node that a cluster has admitted, but never sent its log.
+// ForgetAdmission undoes an incomplete join: a cluster has added the stopped node, but never sent it the log. The
+// data directory can then join again.
 func ForgetAdmission(dir string) error {
 	contents, err := Inspect(dir, 0)
 	if err != nil {

@@ -11,13 +11,14 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// server handles the RPCs from other nodes. The port only admits callers with a node certificate.
+// server handles the RPCs from other nodes, and passes each to the part that is responsible for it. The node port
+// accepts only callers with a node certificate.
 type server struct {
 	clusterpb.UnimplementedNodeServer
 	node *Node
 }
 
-// Probe implements clusterpb.NodeServer.
+// Probe implements clusterpb.NodeServer. The reply is this node's status, to which most parts contribute.
 func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*clusterpb.ProbeReply, error) {
 	n := s.node
 	view := n.core.View()
@@ -92,7 +93,8 @@ func (s *server) Transfer(_ context.Context, request *clusterpb.TransferRequest)
 
 // Replace implements clusterpb.NodeServer.
 func (s *server) Replace(_ context.Context, request *clusterpb.ReplaceRequest) (*clusterpb.ReplaceReply, error) {
-	return &clusterpb.ReplaceReply{Fault: s.node.members.ServeReplace(rights.ForwardedPrincipal("", request.GetPrincipal()), request.Node).Proto()}, nil
+	principal := rights.ForwardedPrincipal("", request.GetPrincipal())
+	return &clusterpb.ReplaceReply{Fault: s.node.members.ServeReplace(principal, request.Node).Proto()}, nil
 }
 
 // RotateKeyring implements clusterpb.NodeServer.
@@ -126,7 +128,8 @@ func (s *server) HandOverSeats(ctx context.Context, request *clusterpb.HandOverS
 		v, _, err := s.node.Read(ctx, Read{})
 		return v, err
 	}
-	return &clusterpb.HandOverSeatsReply{}, partitiongrace.TakeOverSeats(ctx, request.GetConfirmed(), current, s.node.Note)
+	err := partitiongrace.TakeOverSeats(ctx, request.GetConfirmed(), current, s.node.Note)
+	return &clusterpb.HandOverSeatsReply{}, err
 }
 
 // Vouch implements clusterpb.NodeServer.

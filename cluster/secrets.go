@@ -15,13 +15,14 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// PutSecrets gives one member new secrets. Like Survey, it needs a node's certificate but no node.
+// PutSecrets sends new secrets to one member, as `licet cluster revoke-node` does after a node was stolen. It needs
+// a node's certificate, but no running node.
 func PutSecrets(
 	ctx context.Context, certificates *transport.Certificates, id, address string, secrets *clusterpb.PutSecretsRequest,
 ) (*clusterpb.PutSecretsReply, error) {
 	locate := func(string) peers.Peer { return peers.Peer{Address: address, ID: id} }
 	pool := peers.New(certificates, peers.NewRefusals(hclog.NewNullLogger()), locate, time.Now)
-	defer func() { _ = pool.Close() }() // the answer is there, or an error
+	defer func() { _ = pool.Close() }() // the call has finished by then
 	member, err := pool.ClientAt(address)
 	if err != nil {
 		return nil, err

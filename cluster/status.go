@@ -40,7 +40,7 @@ type Status struct {
 	Term, LastIndex, CommitIndex, SnapshotIndex uint64
 	// Age is the time since the node last heard from a leader.
 	Age time.Duration
-	// Alone is for how long it has known no leader, or 0 if that is less than ten seconds.
+	// Alone is how long the node has been without a leader, or 0 if that is less than ten seconds.
 	Alone time.Duration
 	// Waiting is the number of queued writes, and QueueLimit the size of a queue.
 	Waiting, QueueLimit int
@@ -87,7 +87,8 @@ func (n *Node) Status() Status {
 		Clock:         n.core.Clock.Status(),
 		Lost:          n.guard.DataLossError() != nil,
 	}
-	s.TimeAhead, s.Alone = n.timekeeper.TimeAhead(), n.grace.IsolatedFor()
+	s.TimeAhead = n.timekeeper.TimeAhead()
+	s.Alone = n.grace.IsolatedFor()
 	if fault, ok := errors.AsType[*failure.Error](s.Fault); ok {
 		s.QuorumLost = fault.QuorumLost
 	}

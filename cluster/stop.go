@@ -25,8 +25,8 @@ func (n *Node) Failed() <-chan error { return n.core.Failed }
 // concurrent use.
 func (n *Node) HandOver() { n.handOver(context.Background()) }
 
-// Stop stops the node. A leader first hands over leadership, and a node that has left its seats.
-// Stop returns within stopTimeout, or sooner if ctx ends.
+// Stop stops the node. A leader first hands over leadership, and a node that has left the cluster hands over its
+// leases. Stop returns within stopTimeout, or sooner if ctx ends.
 func (n *Node) Stop(ctx context.Context) error {
 	if ctx.Err() == nil {
 		n.standby.Close()
@@ -39,10 +39,10 @@ func (n *Node) Stop(ctx context.Context) error {
 	defer cancel()
 	n.handOver(ctx)
 	n.grace.HandOverSeats(ctx)
-	for _, log := range n.libraryLogs {
-		// Raft and gossip would log an error for each connection that the stop closes.
-		log.SetLevel(hclog.Off)
-	}
+
+	// Raft and gossip would log an error for each connection that the stop closes.
+	n.raftLog.SetLevel(hclog.Off)
+	n.gossipLog.SetLevel(hclog.Off)
 	done := make(chan error, 1)
 	go func() { done <- n.close() }()
 	select {
@@ -64,8 +64,8 @@ func (n *Node) handOver(ctx context.Context) {
 	}
 	done := make(chan *Error, 1)
 	go func() {
-		done <- n.members.TransferAsLeader("", members.Handover{By: members.NodeActor(n.core.Options.ID), Reason: "it " +
-			"is shutting down"})
+		handover := members.Handover{By: members.NodeActor(n.core.Options.ID), Reason: "it is shutting down"}
+		done <- n.members.TransferAsLeader("", handover)
 	}()
 	timer := time.NewTimer(stopTimeout / 2)
 	defer timer.Stop()
@@ -96,7 +96,7 @@ func (n *Node) close() error {
 		n.core.Replica.Stop()
 	}
 	if n.archive.Keeper != nil {
-		// Raft has stopped, so no more rows will arrive.
+		// Raft has stopped, so no more audit entries will arrive.
 		errs = append(errs, n.archive.Keeper.Close())
 	}
 	if n.core.Transport.NetworkTransport != nil {

@@ -20,8 +20,8 @@ type Surveyed struct {
 	// Err is nil if the node replied. The fields below come from its reply.
 	Err                                error
 	Node, Site, Version, HTTP, Cluster string
-	// Formed is false until the node has a cluster's data. Expect is how many nodes it expects to
-	// found a cluster.
+	// Formed is false until the node has a cluster's data. Expect is how many nodes it expects for creating a
+	// cluster.
 	Formed bool
 	Expect int
 	// Member is set if the node lists the caller as a member.
@@ -52,9 +52,18 @@ func Survey(ctx context.Context, certificates *transport.Certificates, addresses
 		list[i] = Surveyed{Address: result.Address, Err: result.Err}
 		if r := result.Reply; result.Err == nil {
 			list[i] = Surveyed{
-				Address: result.Address, Node: r.Node, Site: r.Site, Version: r.Version, HTTP: r.HttpAddress, Cluster: r.Cluster,
-				Formed: r.Formed, Expect: int(r.Expect), Member: r.Member, Leads: r.Leads, ClockDifference: result.ClockOffset(clock.System{}),
-				QuorumLost: r.QuorumLost != "",
+				Address:         result.Address,
+				Node:            r.Node,
+				Site:            r.Site,
+				Version:         r.Version,
+				HTTP:            r.HttpAddress,
+				Cluster:         r.Cluster,
+				Formed:          r.Formed,
+				Expect:          int(r.Expect),
+				Member:          r.Member,
+				Leads:           r.Leads,
+				ClockDifference: result.ClockOffset(clock.System{}),
+				QuorumLost:      r.QuorumLost != "",
 			}
 		}
 	}

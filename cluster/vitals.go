@@ -33,7 +33,7 @@ type Vitals struct {
 	// Store and StoreBytes are the statistics and size of raft.db.
 	Store      bbolt.Stats
 	StoreBytes int64
-	// TrailLast is the last row of the audit trail in the node's files.
+	// TrailLast is the last entry of the audit trail in the node's files.
 	TrailLast uint64
 	// Reach is how far back the audit files go. It is nil while the node starts.
 	Reach *archive.Reach
@@ -45,10 +45,17 @@ type Vitals struct {
 // the disk are zero. It is safe for concurrent use.
 func (n *Node) Vitals() Vitals {
 	v := Vitals{
-		Leads: n.core.LeaderTerm.Load() != 0, ClockLimit: n.core.Options.MaxClockSkew,
-		Proposals: n.writer.WaitingProposals(), Forwards: n.writer.WaitingForwards(), Reads: n.reader.Waiting(),
-		Snapshot: n.core.NewestSnapshot(), Store: n.core.Store.Stats(), TrailLast: n.archive.Keeper.Last(), Reach: n.archive.Reach(),
-		CertificateEnds: n.core.Options.Certificates.NotAfter(), Peers: n.term.PeerStatus(),
+		Leads:           n.core.LeaderTerm.Load() != 0,
+		ClockLimit:      n.core.Options.MaxClockSkew,
+		Proposals:       n.writer.WaitingProposals(),
+		Forwards:        n.writer.WaitingForwards(),
+		Reads:           n.reader.Waiting(),
+		Snapshot:        n.core.NewestSnapshot(),
+		Store:           n.core.Store.Stats(),
+		TrailLast:       n.archive.Keeper.Last(),
+		Reach:           n.archive.Reach(),
+		CertificateEnds: n.core.Options.Certificates.NotAfter(),
+		Peers:           n.term.PeerStatus(),
 	}
 	if fault := n.core.Clock.Fault(); fault != nil {
 		v.ClockFault = fault

@@ -25,7 +25,9 @@ func (a *Archive) Backup(w io.Writer, v *fsm.View, withKey bool) error {
 		return fault
 	}
 	return backup.Write(a.core.Pacer().Writer(w), v, signed.BackupHeader{
-		Node: a.core.Options.ID, Version: a.core.Options.Version, Created: a.core.Clock.Wall().UTC().Truncate(time.Second),
+		Node:    a.core.Options.ID,
+		Version: a.core.Options.Version,
+		Created: a.core.Clock.Wall().UTC().Truncate(time.Second),
 	}, key, withKey)
 }
 
@@ -46,8 +48,8 @@ type Restored struct {
 	Now *fsm.View
 }
 
-// Restore replaces the cluster's contents with a backup. fsm.State.Succeed says which data is kept.
-// This node must be the leader.
+// Restore replaces the cluster's contents with a backup. fsm.State.TakeOverFrom says which data is kept. This node
+// must be the leader.
 //
 // It stages the backup in parts, which change nothing, and then proposes one command that switches
 // to them. So Raft commits a restore like any other write, and no node ever shows an uncommitted
@@ -141,7 +143,8 @@ func (a *Archive) replaceState(ctx context.Context, b *backup.Backup, r Restore)
 	a.core.Log.Warn("restoring a backup",
 		"cluster", b.Cluster, "index", b.Index, "digest", b.Digest, "written_by", b.Node,
 		"actor", r.Actor, "request_id", r.RequestID)
-	complete, err := b.State.SplitForRestore(func(part *fsmpb.StageRestoration) error { return failure.AsError(a.stagePart(ctx, term, part)) })
+	stage := func(part *fsmpb.StageRestoration) error { return failure.AsError(a.stagePart(ctx, term, part)) }
+	complete, err := b.State.SplitForRestore(stage)
 	if fault, ok := errors.AsType[*failure.Error](err); ok {
 		return nil, fault
 	}

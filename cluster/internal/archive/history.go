@@ -22,7 +22,8 @@ import (
 	"github.com/licet/licet/internal/audit"
 )
 
-// Archive is the part of a node that keeps the cluster's past. It is safe for concurrent use.
+// Archive is the part of a node that maintains the audit trail, and writes and restores backups. It is safe for
+// concurrent use.
 type Archive struct {
 	core       *core.Core
 	upgrade    *upgrade.Upgrade
@@ -44,8 +45,11 @@ func New(core *core.Core, upgrade *upgrade.Upgrade, timekeeper *timekeeper.Timek
 func (a *Archive) OpenHistory() (err error) {
 	o := a.core.Options
 	a.Keeper, err = history.Start(audit.Options{
-		Dir: audit.Directory(o.DataDir), Node: o.ID, FileBytes: o.TrailFileBytes, TotalBytes: o.TrailTotalBytes,
-		Key: a.keys.SigningKeyOrNil, Removed: func(upTo uint64) {
+		Dir:        audit.Directory(o.DataDir),
+		Node:       o.ID,
+		FileBytes:  o.TrailFileBytes,
+		TotalBytes: o.TrailTotalBytes,
+		Key:        a.keys.SigningKeyOrNil, Removed: func(upTo uint64) {
 			a.core.Log.Warn("deleted the oldest audit entries because the audit trail reached its size limit; "+
 				"raise audit.total_bytes to keep more", "up_to_row", upTo, "total_bytes", o.TrailTotalBytes)
 		},
@@ -53,7 +57,7 @@ func (a *Archive) OpenHistory() (err error) {
 	return err
 }
 
-// MaintainHistory runs the upkeep of the audit trail until the node stops.
+// MaintainHistory runs the maintenance of the audit trail until the node stops.
 func (a *Archive) MaintainHistory() {
 	a.Keeper.Maintain(a.core.Ctx, history.Node{
 		Log:      a.core.Log,
@@ -93,8 +97,14 @@ func (a *Archive) signTrail(end history.Checkpoint) (string, error) {
 		return "", nil
 	}
 	c := &signed.Checkpoint{
-		Cluster: cluster, Node: a.core.Options.ID, Issued: a.core.Clock.Wall().UTC().Truncate(time.Second),
-		Index: end.Index, Row: end.Row, Chain: hex.EncodeToString(end.Chain[:]), Cut: end.Cut, Kept: hex.EncodeToString(end.Kept),
+		Cluster: cluster,
+		Node:    a.core.Options.ID,
+		Issued:  a.core.Clock.Wall().UTC().Truncate(time.Second),
+		Index:   end.Index,
+		Row:     end.Row,
+		Chain:   hex.EncodeToString(end.Chain[:]),
+		Cut:     end.Cut,
+		Kept:    hex.EncodeToString(end.Kept),
 	}
 	return c.Sign(key)
 }

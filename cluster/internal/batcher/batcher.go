@@ -28,15 +28,14 @@ const (
 type Batcher[T any] struct {
 	// queue holds the waiting items. Offer fails when it is full.
 	queue chan T
-	// slots limits the in-flight batches that hold back the next one. underway limits all in-flight
-	// batches.
+	// slots limits the in-flight batches that hold back the next one. inFlight limits all in-flight batches.
 	slots, inFlight chan struct{}
 	// slowAfter is how long a batch holds back the next one when the latency is high. A batch that
 	// takes longer counts as slow.
 	slowAfter time.Duration
 	// slowBatches counts consecutive slow batches, up to highLatencyAfter.
 	slowBatches atomic.Int32
-	// maxItems and bytes limit the size of a batch. A single item over the limit is flushed alone.
+	// maxItems and maxBytes limit the size of a batch. A single item over the limit is flushed alone.
 	maxItems, maxBytes int
 	size               func(T) int
 	// linger is how long the first item of a batch waits for others. full ends that wait.
@@ -50,25 +49,26 @@ type Batcher[T any] struct {
 	running sync.WaitGroup
 }
 
-// New starts a Batcher that queues up to waiting items, and runs up to slots batches at a time
-// while they are quick. The fields of Batcher explain the other parameters.
+// New starts a Batcher that queues up to queueSize items, and runs up to slots batches at a time while they are
+// quick. The fields of Batcher explain the other parameters.
 func New[T any](
-	queueSize, slots int, slowAfter time.Duration, most, bytes int, size func(T) int, flush func([]T),
+	queueSize, slots int, slowAfter time.Duration, maxItems, maxBytes int, size func(T) int, flush func([]T),
 ) *Batcher[T] {
-	return start(&Batcher[T]{slowAfter: slowAfter, maxItems: most, maxBytes: bytes, size: size, flush: flush}, queueSize, slots)
+	return start(&Batcher[T]{slowAfter: slowAfter, maxItems: maxItems, maxBytes: maxBytes, size: size, flush: flush}, queueSize, slots)
 }
 
 // NewLingering starts a Batcher that flushes a batch when it is full, or its first item has waited
 // for linger. A batch in flight doesn't hold back the next one.
-func NewLingering[T any](queueSize int, linger time.Duration, most, bytes int, size func(T) int, flush func([]T)) *Batcher[T] {
-	return start(&Batcher[T]{linger: linger, maxItems: most, maxBytes: bytes, size: size, flush: flush}, queueSize, maxBatchesInFlight)
+func NewLingering[T any](queueSize int, linger time.Duration, maxItems, maxBytes int, size func(T) int, flush func([]T)) *Batcher[T] {
+	return start(&Batcher[T]{linger: linger, maxItems: maxItems, maxBytes: maxBytes, size: size, flush: flush}, queueSize, maxBatchesInFlight)
 }
 
 func start[T any](b *Batcher[T], queueSize, slots int) *Batcher[T] {
 	b.queue = make(chan T, queueSize)
 	b.slots = make(chan struct{}, slots)
 	b.inFlight = make(chan struct{}, maxBatchesInFlight)
-	b.full, b.stop = make(chan struct{}, 1), make(chan struct{})
+	b.full = make(chan struct{}, 1)
+	b.stop = make(chan struct{})
 	b.running.Add(1)
 	go b.run()
 	return b
@@ -131,7 +131,8 @@ func (b *Batcher[T]) run() {
 	}
 }
 
-// waitForMoreItems lingers. It returns false if the batcher stops first.
+// waitForMoreItems waits until the batch is full or b.linger has passed. It returns false if the batcher stops
+// first.
 func (b *Batcher[T]) waitForMoreItems() bool {
 	timer := time.NewTimer(b.linger)
 	defer timer.Stop()
@@ -147,6 +148,7 @@ func (b *Batcher[T]) waitForMoreItems() bool {
 	return true
 }
 
+// flushBatch flushes one batch, tracks whether it was slow, and frees its slots.
 func (b *Batcher[T]) flushBatch(batch []T) {
 	began := time.Now()
 	release := sync.OnceFunc(func() { <-b.slots })

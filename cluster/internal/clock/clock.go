@@ -77,8 +77,8 @@ type Clock struct {
 	smoothed, smoothedAt time.Time
 	// unreportedJumpMs is the part of a jump that no entry has reported yet, in milliseconds.
 	unreportedJumpMs int64
-	// lastPulse is when the process was last seen to run, by the machine's own clock. woke is the steady time at which
-	// it last went on after it hung.
+	// lastPulse is when the process was last seen to run, by the machine's own clock. resumedAt is the steady time
+	// at which it last resumed after a hang.
 	lastPulse, resumedAt time.Time
 }
 
@@ -86,9 +86,9 @@ type Clock struct {
 // The rate is that of adjtime(3).
 const Slew = 2000
 
-// New returns a Clock that reads source, and may differ from other nodes by up to most.
-func New(source Source, most time.Duration) *Clock {
-	c := &Clock{Source: source, maxSkew: most, HoldsJumpBack: func(_, _ time.Time) bool { return false }}
+// New returns a Clock that reads source, and may differ from other nodes by up to maxSkew.
+func New(source Source, maxSkew time.Duration) *Clock {
+	c := &Clock{Source: source, maxSkew: maxSkew, HoldsJumpBack: func(_, _ time.Time) bool { return false }}
 	c.markCompared()
 	c.smoothed, c.smoothedAt = c.Now()
 	return c
@@ -111,7 +111,8 @@ func (c *Clock) AdvanceTo(ms int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if now, steady := c.Now(); c.smoothedTime(now, steady).UnixMilli() < ms {
-		c.smoothed, c.smoothedAt = time.UnixMilli(ms), steady
+		c.smoothed = time.UnixMilli(ms)
+		c.smoothedAt = steady
 	}
 }
 
@@ -165,10 +166,10 @@ func (c *Clock) Since(t time.Time) time.Duration { return c.Steady().Sub(t) }
 // Stamp returns the timestamp for an entry in milliseconds, or an error if the wall clock is not
 // trusted.
 //
-// Normally this is the wall time. If the wall clock is behind earlier stamps, from this leader or
-// another, the stamps keep advancing at almost full speed until it catches up. Stopping them would
-// make leases last longer (rule D2). If the wall clock is ahead, the stamp follows it unless
-// c.Doubts objects, and jumped says by how much. That time doesn't count against leases.
+// Normally this is the wall time. If the wall clock is behind earlier stamps, from this leader or another, the
+// stamps keep advancing at almost full speed until it catches up. Stopping them would make leases last longer (rule
+// D2). If the wall clock is ahead, the stamp follows it unless c.HoldsJumpBack objects, and jumpMs says by how
+// much. That time doesn't count against leases.
 func (c *Clock) Stamp() (ms, jumpMs int64, fault *failure.Error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -177,7 +178,8 @@ func (c *Clock) Stamp() (ms, jumpMs int64, fault *failure.Error) {
 	}
 	now, steady := c.Now()
 	c.skipHang(steady)
-	if jump := now.Sub(c.comparedWall.Add(steady.Sub(c.comparedSteady))); jump.Abs() > c.maxSkew {
+	expected := c.comparedWall.Add(steady.Sub(c.comparedSteady))
+	if jump := now.Sub(expected); jump.Abs() > c.maxSkew {
 		return 0, 0, failure.Errorf(failure.ClockSkew,
 			"This node's clock jumped by %s, which is more than the limit of %s. "+
 				"The node accepts no writes until other nodes confirm its time.",
@@ -191,8 +193,10 @@ func (c *Clock) Stamp() (ms, jumpMs int64, fault *failure.Error) {
 		jumpMs = lead.Milliseconds()
 		smoothed = smoothed.Add(time.Duration(jumpMs) * time.Millisecond)
 	}
-	c.smoothed, c.smoothedAt = smoothed, steady
-	jumpMs, c.unreportedJumpMs = jumpMs+c.unreportedJumpMs, 0
+	c.smoothed = smoothed
+	c.smoothedAt = steady
+	jumpMs += c.unreportedJumpMs
+	c.unreportedJumpMs = 0
 	return Later(now, smoothed).UnixMilli(), jumpMs, nil
 }
 

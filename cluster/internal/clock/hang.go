@@ -2,13 +2,14 @@ package clock
 
 import "time"
 
-// A process that hangs, as in a paused virtual machine, leads nobody, though it may wake up as the leader. That time
-// doesn't count against leases (rule D2).
+// A process can hang, for example in a paused virtual machine, and still be the leader when it resumes. Clients
+// could not renew their leases meanwhile, so the length of the hang must not count against leases (rule D2).
 
-// minHang is far more than a busy machine keeps a process waiting, and less than the shortest TTL.
+// minHang is the shortest gap that counts as a hang. It is far longer than a busy machine keeps a process waiting,
+// and shorter than the shortest TTL of a lease.
 const minHang = 5 * time.Second
 
-// Pulse tells the clock that the process runs, and returns the steady time at which it last went on after it hung.
+// Pulse tells the clock that the process runs, and returns the steady time at which it last resumed after a hang.
 // After the first call, call it at least each second.
 func (c *Clock) Pulse() (resumedAt time.Time) {
 	c.mu.Lock()

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"slices"
 	"sync"
 
 	"github.com/licet/licet/cluster/internal/peers"
@@ -37,7 +38,8 @@ func (c *Core) UpdateOverrides(probes []peers.ProbeResult) {
 	for _, m := range c.RaftServers() {
 		id := string(m.ID)
 		from, admission := SplitAdmission(m.Address)
-		known, to := c.Locate(from).Address, ""
+		known := c.Locate(from).Address
+		to := ""
 		for _, probe := range probes {
 			if probe.Reply.Node == id && probe.Reply.Admission == admission && (to == "" || probe.Dialled == known) {
 				to = probe.Dialled
@@ -59,6 +61,12 @@ func (c *Core) Redirect(id, from, to string) {
 	if _, ok := c.overrides.byID[id]; ok {
 		c.overrides.byID[id] = addressOverride{from, to}
 	}
+}
+
+// OtherAddresses sorts addresses in place, and returns them without duplicates and without this node's own.
+func (c *Core) OtherAddresses(addresses []string) []string {
+	slices.Sort(addresses)
+	return slices.DeleteFunc(slices.Compact(addresses), func(a string) bool { return a == c.Options.Advertise })
 }
 
 // MemberPeers returns the peer at which each member is reached.

@@ -14,8 +14,8 @@ import (
 // MemberTimeout limits how long a change of members or leadership may take.
 const MemberTimeout = 10 * time.Second
 
-// RunOnLeader runs an operation on the leader. It calls here if this node leads, and there otherwise.
-// It retries if the leader changes.
+// RunOnLeader runs an operation on the leader. It calls runLocally if this node leads, and callLeader otherwise. It
+// retries if the leader changes.
 func (c *Core) RunOnLeader(ctx context.Context, runLocally func() *failure.Error,
 	callLeader func(context.Context, clusterpb.NodeClient) (*clusterpb.Fault, error),
 ) error {

@@ -22,7 +22,8 @@ type Store = raftstore.Database
 // Gossip holds a node's gossip addresses, seeds and key.
 type Gossip = gossip.Options
 
-// DefaultFoundAfter is longer than the interval at which a cluster calls a missing node.
+// DefaultFoundAfter is the default of Options.FoundAfter. It is longer than the interval at which a cluster probes
+// a missing node.
 const DefaultFoundAfter = 3 * time.Second
 
 // Options configure a node. All fields are required unless their comment says otherwise.
@@ -39,12 +40,12 @@ type Options struct {
 	Dial transport.Dial
 	// Gossip configures peer discovery. If it is nil, the node only uses Peers.
 	Gossip *Gossip
-	// Expect is the number of nodes that found a new cluster, or 0 if this node only joins. Peers
-	// lists node addresses.
+	// Expect is the number of nodes that create a new cluster, or 0 if this node only joins. Peers lists node
+	// addresses.
 	Expect int
 	Peers  []string
-	// FoundAfter is how long empty nodes wait for a call from an existing cluster before they found
-	// a new one. Only tests use another value than DefaultFoundAfter.
+	// FoundAfter is how long empty nodes wait for a call from an existing cluster before they create a new one.
+	// Only tests use another value than DefaultFoundAfter.
 	FoundAfter time.Duration
 	// VendorKeys are the keys of a new cluster's first vendor. There may be none.
 	VendorKeys []ed25519.PublicKey
@@ -84,12 +85,11 @@ type Options struct {
 	JoinToken string
 	// Policy is the initial policy. See SetPolicy.
 	Policy Policy
-	// Deliver makes one attempt to deliver a notice, signed with the cluster's key, and returns the
-	// result. The leader calls it for up to 16 receivers at a time. If it is nil, notices are
-	// stored but not sent.
+	// Deliver makes one attempt to deliver a notification, signed with the cluster's key, and returns the result.
+	// The leader calls it for up to 16 receivers at a time. If it is nil, notifications are stored but not sent.
 	Deliver func(context.Context, *notices.Letter, ed25519.PrivateKey) notices.Attempt
-	// CertificateEnds returns when the first of the node's certificates ends, for notices.
-	// Safeguards returns what the node keeps for a disaster. Both may be nil.
+	// CertificateEnds returns when the first of the node's certificates expires, for notifications. Safeguards
+	// returns the status of the node's backups and recovery file. Both may be nil.
 	CertificateEnds func() time.Time
 	Safeguards      func() Safeguards
 	// Files keeps the secrets that the configuration names. It may be nil.

@@ -7,6 +7,9 @@ import (
 	"github.com/licet/licet/cluster/internal/peers"
 )
 
+// A probe is the RPC with which nodes exchange their status. They use it to find each other, and to compare their
+// clocks, versions and states.
+
 // ProbeRequest returns a probe request that also reports this node's own progress.
 func (c *Core) ProbeRequest() *clusterpb.ProbeRequest {
 	request := &clusterpb.ProbeRequest{
@@ -17,12 +20,14 @@ func (c *Core) ProbeRequest() *clusterpb.ProbeRequest {
 	}
 	if c.HasClusterData() {
 		request.Cluster, _ = c.Identity.Cluster()
-		request.Address, request.RecoveredMs = c.Options.Advertise, c.Identity.Recovery().AtMs
+		request.Address = c.Options.Advertise
+		request.RecoveredMs = c.Identity.Recovery().AtMs
 	}
 	return request
 }
 
-// ProbeMembers probes all other members, and returns the replies by address.
+// ProbeMembers probes all other members, and returns the replies by address. If beforeTerm is not 0, the members
+// report their last contact with a leader of an earlier term.
 func (c *Core) ProbeMembers(ctx context.Context, beforeTerm uint64) map[string]peers.ProbeResult {
 	ctx, cancel := context.WithTimeout(ctx, peers.ProbeTimeout)
 	defer cancel()

@@ -6,7 +6,8 @@ import (
 	"github.com/licet/licet/cluster/clusterpb"
 )
 
-// Safeguards says what a node keeps for a disaster. A zero time means never.
+// Safeguards describes how well a node is prepared for disaster recovery: its backups and its recovery file. A zero
+// time means never.
 type Safeguards struct {
 	// Backup is the time of the node's newest backup. BackupFault says why the last attempt failed.
 	Backup      time.Time
@@ -19,25 +20,31 @@ type Safeguards struct {
 	// RecoveryFile is when a recovery file was last written at the node.
 	RecoveryFile         time.Time
 	RecoveryFileOutdated bool
-	// HasAuthority is set if the node holds the key of the cluster's authority.
+	// HasAuthority is set if the node holds the key of the cluster's certificate authority.
 	HasAuthority bool
 }
 
-// Safeguards returns what the node keeps for a disaster, for a probe reply. It may be nil.
+// Safeguards returns the status of the node's backups and recovery file, for a probe reply. It may be nil.
 func (c *Core) Safeguards() *clusterpb.Safeguards {
 	if c.Options.Safeguards == nil {
 		return nil
 	}
 	s := c.Options.Safeguards()
 	return &clusterpb.Safeguards{
-		BackupMs: unixMilliOrZero(s.Backup), BackupEveryMs: s.BackupEvery.Milliseconds(), BackupFault: s.BackupFault,
-		Copies: s.Copies, CopyMs: unixMilliOrZero(s.Copy), CopyFault: s.CopyFault,
-		RecoveryFileMs: unixMilliOrZero(s.RecoveryFile), RecoveryFileOutdated: s.RecoveryFileOutdated, HasAuthority: s.HasAuthority,
+		BackupMs:             unixMilliOrZero(s.Backup),
+		BackupEveryMs:        s.BackupEvery.Milliseconds(),
+		BackupFault:          s.BackupFault,
+		Copies:               s.Copies,
+		CopyMs:               unixMilliOrZero(s.Copy),
+		CopyFault:            s.CopyFault,
+		RecoveryFileMs:       unixMilliOrZero(s.RecoveryFile),
+		RecoveryFileOutdated: s.RecoveryFileOutdated,
+		HasAuthority:         s.HasAuthority,
 	}
 }
 
-// CertificateEndsMs returns when the first of the node's certificates ends, in Unix milliseconds,
-// or 0 if that is unknown.
+// CertificateEndsMs returns when the first of the node's certificates expires, in Unix milliseconds, or 0 if that
+// is unknown.
 func (c *Core) CertificateEndsMs() int64 {
 	if c.Options.CertificateEnds == nil {
 		return 0

@@ -10,11 +10,11 @@ import (
 	"github.com/licet/licet/cluster/internal/failure"
 )
 
-// A node id can be reused, for example after a disk is replaced or a group of machines shrinks and
-// grows again. Raft must never mistake the new node for the old one, because it lacks that node's
-// votes and entries. So each admission gets a new, higher number, and Raft's configuration appends
-// it to the member's address: 10.0.0.1:7101#1234. Founders have no number. A node saves its own
-// number on disk. When it connects, it sends both the number that it expects and its own.
+// A node id can be reused, for example after a disk is replaced or a group of machines shrinks and grows again.
+// Raft must never mistake the new node for the old one, because it lacks that node's votes and entries. So each
+// time a node is added, it gets a new, higher admission number, and Raft's configuration appends it to the member's
+// address: 10.0.0.1:7101#1234. The nodes that created the cluster have no number. A node saves its own number on
+// disk. When it connects, it sends both the number that it expects and its own.
 
 // RaftServer returns a member's id and address in the form of Raft's configuration.
 func RaftServer(node, address string, admission uint64) (raft.ServerID, raft.ServerAddress) {

@@ -121,7 +121,7 @@ type Error struct {
 	Lost bool
 	// QuorumLost is set if the cluster can't elect a leader until it is recovered.
 	QuorumLost bool
-	// site and alone are set if the node has known no leader for leaderwatch.AloneAfter.
+	// site and isolatedFor are set if the node has known no leader for leaderwatch.IsolatedAfter.
 	site        string
 	isolatedFor time.Duration
 }
@@ -131,7 +131,7 @@ func Errorf(code Code, format string, args ...any) *Error {
 	return &Error{Kind: code, Detail: fmt.Sprintf(format, args...)}
 }
 
-// Isolated is the error of a node that has been isolated for too long to wait for an election.
+// Isolated returns the error of a node that has been isolated for too long to wait for an election.
 func Isolated(site string, duration time.Duration) *Error {
 	e := Errorf(NoLeader,
 		"Site %s has had no leader for %s: either a network partition has isolated it, or the cluster has lost its "+

@@ -54,12 +54,13 @@ func dropOptionalFields(body *fsmpb.Body) bool {
 	if !put.GetWaits() && !put.GetReplacesRevoked() {
 		return false
 	}
-	put.Waits, put.ReplacesRevoked = false, false
+	put.Waits = false
+	put.ReplacesRevoked = false
 	return true
 }
 
-// CheckEncoded is like Refuse, for an encoded command that has already been validated. If the
-// voters lack only optional fields, it removes those from the command instead.
+// CheckEncoded is like Check, for an encoded command that has already been validated. If the voters lack only
+// optional fields, it removes those from the command instead.
 func (g Gate) CheckEncoded(c *fsmpb.Command) error {
 	if g == nil {
 		return nil

@@ -66,9 +66,11 @@ func OwnAnnouncement(version string) Announcement {
 }
 
 // baselineAnnouncement is the announcement assumed for a member that has never sent one.
-var baselineAnnouncement = sync.OnceValue(Announcement{Version: "unknown", Kinds: baselineKinds, Snapshot: BaselineSnapshot}.withMissingFeatures)
+var baselineAnnouncement = sync.OnceValue(func() Announcement {
+	return Announcement{Version: "unknown", Kinds: baselineKinds, Snapshot: BaselineSnapshot}.withMissingFeatures()
+})
 
-// withMissingFeatures returns the announcement with lacks filled in.
+// withMissingFeatures returns the announcement with the field missing filled in.
 func (a Announcement) withMissingFeatures() Announcement {
 	a.missing = map[string]bool{}
 	for _, f := range ownFeatures() {
@@ -124,7 +126,7 @@ func Open(dir, node, version string) (*Members, error) {
 	return m, nil
 }
 
-// Announce replaces what this node announces. Tests use it to play an older build.
+// Announce replaces what this node announces. Tests use it to simulate an older build.
 func (m *Members) Announce(own Announcement) {
 	own = own.withMissingFeatures()
 	m.own.Store(&own)
@@ -141,8 +143,8 @@ func (m *Members) Announcement(id string) Announcement {
 	return baselineAnnouncement()
 }
 
-// Record records a member's announcement. If it has changed, Hear forgets former members and saves
-// the file before it returns.
+// Record records a member's announcement. If it has changed, Record forgets former members and saves the file
+// before it returns.
 func (m *Members) Record(id string, a Announcement, isMember func(string) bool) error {
 	if before, ok := (*m.members.Load())[id]; ok && before.equal(a) {
 		return nil

@@ -19,10 +19,10 @@ const previousVersionFile = "former.json"
 // own last announcement, or from a member that is not upgraded yet.
 type PreviousVersion struct {
 	Announcement
-	// UpgradedTo is the version that wrote this. A later upgrade starts afresh.
+	// UpgradedTo is the version that wrote this record. A later upgrade starts afresh.
 	UpgradedTo string `json:"successor"`
-	// ClosedBy says what the former version can't read, and ClosedMs when that happened. They are
-	// empty while the upgrade can be undone.
+	// ClosedBy says what the previous version can't read, and ClosedMs when that happened. They are empty while the
+	// upgrade can be undone.
 	ClosedBy string `json:"closed_by,omitempty"`
 	ClosedMs int64  `json:"closed_ms,omitempty"`
 }
@@ -31,7 +31,7 @@ type PreviousVersion struct {
 // feature.
 func (m *Members) PreviousVersion() *PreviousVersion { return m.previous.Load() }
 
-// MissingFeature returns the name of what a command needs and the former version lacks, or "".
+// MissingFeature returns a feature that a command needs and the previous version lacks, or "".
 func (f *PreviousVersion) MissingFeature(c *fsmpb.Command, body *fsmpb.Body) string {
 	name := unknownFeature(body, f.missing)
 	if name == "" && c.ActorName != "" && f.LacksRules(rules.OfYears) {
@@ -40,10 +40,10 @@ func (f *PreviousVersion) MissingFeature(c *fsmpb.Command, body *fsmpb.Body) str
 	return strings.TrimPrefix(name, "licet.fsm.v1.")
 }
 
-// LacksRules reports whether the former version doesn't know a revision of the rules.
+// LacksRules reports whether the previous version doesn't know a revision of the rules.
 func (f *PreviousVersion) LacksRules(revision uint32) bool { return f.missing[rulesName(revision)] }
 
-// BlockRollback records why the former version can't run any more.
+// BlockRollback records why the previous version can't run any more.
 func (m *Members) BlockRollback(reason string, wallMs int64) error {
 	m.changing.Lock()
 	defer m.changing.Unlock()
@@ -60,14 +60,16 @@ func (m *Members) previousVersionPath() string {
 // loadPreviousVersion reads what an earlier process of this version saved. A damaged file counts as none.
 func (m *Members) loadPreviousVersion() {
 	var f PreviousVersion
-	if text, err := os.ReadFile(m.previousVersionPath()); err == nil && json.Unmarshal(text, &f) == nil && f.UpgradedTo == m.own.Load().Version {
-		f.Announcement = f.withMissingFeatures()
-		m.previous.Store(&f)
+	text, err := os.ReadFile(m.previousVersionPath())
+	if err != nil || json.Unmarshal(text, &f) != nil || f.UpgradedTo != m.own.Load().Version {
+		return
 	}
+	f.Announcement = f.withMissingFeatures()
+	m.previous.Store(&f)
 }
 
-// detectPreviousVersion keeps the first announcement that lacks a feature. The caller holds m.changing, or is
-// Open.
+// detectPreviousVersion takes the first announcement that lacks a feature as that of the previous version. The
+// caller holds m.changing, or is Open.
 func (m *Members) detectPreviousVersion(a Announcement) error {
 	if len(a.missing) == 0 || m.previous.Load() != nil {
 		return nil

@@ -89,8 +89,14 @@ func Start(self Self, o Options, keys *Keyring, log hclog.Logger) (*Gossip, erro
 		return nil, fmt.Errorf("gossip: %w", errors.Join(err, config.Transport.Shutdown()))
 	}
 	return &Gossip{
-		list: list, alive: alive, seeds: o.Seeds, log: log, conflicts: conflicts,
-		address: netip.MustParseAddrPort(o.Advertise), routes: map[string]*route{}, joiningSeeds: map[string]bool{},
+		list:         list,
+		alive:        alive,
+		seeds:        o.Seeds,
+		log:          log,
+		conflicts:    conflicts,
+		address:      netip.MustParseAddrPort(o.Advertise),
+		routes:       map[string]*route{},
+		joiningSeeds: map[string]bool{},
 	}, nil
 }
 

@@ -47,8 +47,8 @@ type keyringDocument struct {
 	Other      []byte                `json:"other,omitempty"`
 }
 
-// OpenKeyring loads the keys from the data directory. If there are none it uses first, which must
-// have 16, 24 or 32 bytes. superseded reports whether a rotation has replaced first.
+// OpenKeyring loads the keys from the data directory. If there are none it uses initialKey, which must have 16, 24
+// or 32 bytes. superseded reports whether a rotation has replaced initialKey.
 func OpenKeyring(dir string, initialKey []byte) (k *Keyring, superseded bool, err error) {
 	k = &Keyring{path: filepath.Join(dir, keyringFile)}
 	keys := &clusterpb.Keyring{Primary: initialKey}
@@ -80,10 +80,12 @@ func checkKeyring(keys *clusterpb.Keyring) error {
 	if err := memberlist.ValidateKey(keys.GetPrimary()); err != nil {
 		return err
 	}
-	switch one := len(keys.Other) == 0; {
-	case one != (keys.Step == clusterpb.KeyringStep_KEYRING_STEP_UNSPECIFIED), keys.Step < 0, keys.Step > clusterpb.KeyringStep_KEYRING_STEP_USED:
+	hasOneKey := len(keys.Other) == 0
+	wantsOneKey := keys.Step == clusterpb.KeyringStep_KEYRING_STEP_UNSPECIFIED
+	switch {
+	case hasOneKey != wantsOneKey, keys.Step < 0, keys.Step > clusterpb.KeyringStep_KEYRING_STEP_USED:
 		return fmt.Errorf("rotation step %d does not match the keys", keys.Step)
-	case one:
+	case hasOneKey:
 		return nil
 	}
 	return memberlist.ValidateKey(keys.Other)
@@ -155,7 +157,9 @@ func NextStep(current *clusterpb.Keyring) *clusterpb.Keyring {
 	next := &clusterpb.Keyring{Generation: current.Generation + 1}
 	switch current.Step {
 	case clusterpb.KeyringStep_KEYRING_STEP_INSTALLED:
-		next.Step, next.Primary, next.Other = clusterpb.KeyringStep_KEYRING_STEP_USED, current.Other, current.Primary
+		next.Step = clusterpb.KeyringStep_KEYRING_STEP_USED
+		next.Primary = current.Other
+		next.Other = current.Primary
 	case clusterpb.KeyringStep_KEYRING_STEP_USED:
 		next.Primary = current.Primary
 	default:

@@ -20,8 +20,8 @@ const (
 	maxPings = 3
 )
 
-// route is the way from this node to another member's gossip port. Memberlist's own list can't tell whether it is
-// open, because nodes also hear of each other through third nodes.
+// route tracks whether this node can reach another member's gossip port. Memberlist's own list can't tell, because
+// nodes also hear of each other through third nodes.
 type route struct {
 	to netip.AddrPort
 	// checked is when the last check began.

@@ -26,7 +26,9 @@ type limitedTransport struct {
 
 func listen(c *memberlist.Config) (*limitedTransport, error) {
 	inner, err := memberlist.NewNetTransport(&memberlist.NetTransportConfig{
-		BindAddrs: []string{c.BindAddr}, BindPort: c.BindPort, Logger: c.Logger,
+		BindAddrs: []string{c.BindAddr},
+		BindPort:  c.BindPort,
+		Logger:    c.Logger,
 	})
 	if err != nil {
 		return nil, err

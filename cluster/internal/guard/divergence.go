@@ -57,7 +57,7 @@ func (g *Guard) compareState(reply *clusterpb.ProbeReply) {
 		id := string(m.ID)
 		_, admission := core.SplitAdmission(m.Address)
 		if id == reply.Node && admission == reply.Admission {
-			next[id] = comparison{admission, index, own != theirs, !reply.Differs}
+			next[id] = comparison{admission: admission, index: index, differs: own != theirs, serves: !reply.Differs}
 		} else if last, ok := c.byMember[id]; ok && last.admission == admission {
 			next[id] = last
 		}
@@ -87,7 +87,7 @@ func (g *Guard) checkDivergence(servers []raft.Server, results map[string]compar
 		voters++
 		switch result, known := results[string(m.ID)]; {
 		case result.differs:
-			differ = differ + 1
+			differ++
 			other = string(m.ID)
 		case known || string(m.ID) == g.core.Options.ID:
 			agree++

@@ -30,7 +30,7 @@ type Guard struct {
 	// dataLoss explains why this node can't join if it has a member's id but no data. Otherwise it is
 	// nil.
 	dataLoss atomic.Pointer[failure.Error]
-	// loggedRejections holds the barred nodes that have already been logged.
+	// loggedRejections holds the excluded nodes that have already been logged.
 	loggedRejections sync.Map
 	// Outsiders tracks nodes outside the cluster.
 	Outsiders Outsiders
@@ -40,7 +40,7 @@ type Guard struct {
 	resumed atomic.Pointer[Resumption]
 }
 
-// New returns a Guard that has met no other node yet.
+// New returns a Guard that has heard from no other node yet.
 func New(core *core.Core, upgrade *upgrade.Upgrade) *Guard {
 	return &Guard{core: core, upgrade: upgrade}
 }
@@ -59,8 +59,8 @@ func (g *Guard) DataLossError() *failure.Error {
 	return nil
 }
 
-// RecordDataLoss records that this node has a member's id but not its data. Until it has joined, requests
-// fail with this error and the advice in next.
+// RecordDataLoss records that this node has a member's id but not its data. Until it has joined, requests fail with
+// this error and the given advice.
 func (g *Guard) RecordDataLoss(fault *failure.Error, advice string) *failure.Error {
 	notReady := failure.Errorf(failure.NotReady, "%s", fault.Detail)
 	notReady.Advice = advice + ": `licet cluster replace " + g.core.Options.ID + "`."
@@ -73,7 +73,7 @@ func (g *Guard) RecordQuorumLoss(detail string) {
 	g.dataLoss.Store(failure.LostQuorum(failure.NotReady, "Node "+g.core.Options.ID+" has lost its data. "+detail))
 }
 
-// ClearDataLoss undoes RecordDataLoss, once the cluster has admitted this node.
+// ClearDataLoss undoes RecordDataLoss, once the cluster has added this node.
 func (g *Guard) ClearDataLoss() { g.dataLoss.Store(nil) }
 
 // CheckCallerIsMember refuses callers that are not members. A certificate is not enough to get keys,

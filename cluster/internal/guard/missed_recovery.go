@@ -7,8 +7,9 @@ import (
 	"github.com/licet/licet/cluster/internal/identity"
 )
 
-// checkMissedRecovery returns an error if a probe reply shows that this node's cluster was recovered
-// without it.
+// checkMissedRecovery returns an error if a probe reply shows that this node's cluster was recovered without it.
+// `licet cluster recover` makes one node the only member after the quorum is lost. If the other members came back
+// and carried on, there would be two clusters with the same seats, so they must stop.
 func (g *Guard) checkMissedRecovery(reply *clusterpb.ProbeReply) error {
 	own := g.core.Identity.Recovery()
 	theirs := identity.RecoveryOf(reply.Recovery)
@@ -23,7 +24,7 @@ func (g *Guard) checkMissedRecovery(reply *clusterpb.ProbeReply) error {
 		// A removed member's certificate must not be enough to stop the cluster.
 		return nil
 	case reply.Member && reply.CallerAdmission == g.core.Identity.Admission():
-		// An older version admitted this node, and couldn't tell it about the recovery.
+		// An older version added this node, and couldn't tell it about the recovery.
 		return g.core.Identity.AdoptRecovery(theirs)
 	}
 	return g.core.Identity.MarkSuperseded(fmt.Errorf("node %s was left behind: the cluster was recovered without it, "+

@@ -77,8 +77,8 @@ func (g *Guard) recordCaller(caller string, request *clusterpb.ProbeRequest) {
 	}
 }
 
-// ProbeOutsiders probes the known addresses that belong to no member, and returns the replies. Each
-// reply is also passed to Meet.
+// ProbeOutsiders probes the known addresses that belong to no member, and returns the replies. Each reply is also
+// passed to HandleProbeReply.
 func (g *Guard) ProbeOutsiders() map[string]peers.ProbeResult {
 	members := g.core.MemberPeers()
 	addresses := slices.DeleteFunc(g.KnownAddresses(), func(a string) bool { return members[g.core.Locate(a)] })
@@ -105,6 +105,5 @@ func (g *Guard) KnownAddresses() []string {
 	if g.core.Gossip != nil {
 		list = append(list, g.core.Gossip.Addresses()...)
 	}
-	slices.Sort(list)
-	return slices.DeleteFunc(slices.Compact(list), func(a string) bool { return a == g.core.Options.Advertise })
+	return g.core.OtherAddresses(list)
 }

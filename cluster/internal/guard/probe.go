@@ -11,6 +11,9 @@ import (
 	"github.com/licet/licet/transport"
 )
 
+// Nodes exchange their status in probes. This file writes the membership fields of a probe reply, and checks other
+// nodes' replies for signs that this node must stop, or that the other node belongs to another cluster.
+
 // HandleProbeReply handles every probe reply, and passes on those that come from this node's cluster.
 func (g *Guard) HandleProbeReply(reply *clusterpb.ProbeReply) {
 	if g.core.RunningRaft.Load() == nil {
@@ -62,8 +65,8 @@ func (g *Guard) checkSuperseded(reply *clusterpb.ProbeReply) error {
 // checkDuplicateCluster returns an error if this node created a second cluster while the first couldn't reach it.
 // Cluster ids start with a timestamp, so the smaller id is the older cluster.
 //
-// A cluster with contracts may be the intended replacement for a lost one. It yields only to a
-// leader that still expects this node, and its directory stays usable.
+// A cluster with contracts may be the intended replacement for a lost one. It gives way only to a leader that still
+// expects this node, and its directory stays usable.
 func (g *Guard) checkDuplicateCluster(own string, reply *clusterpb.ProbeReply) error {
 	if reply.Cluster > own || !reply.Member && !reply.Former {
 		return nil
@@ -101,12 +104,14 @@ func (g *Guard) DescribeMembership(ctx context.Context, request *clusterpb.Probe
 	}
 	if caller, ok := transport.PeerNode(ctx); ok {
 		g.recordCaller(caller, request)
-		reply.Former, reply.Removed = g.core.Identity.IsExcluded(caller), g.core.Identity.WasRemoved(caller)
+		reply.Former = g.core.Identity.IsExcluded(caller)
+		reply.Removed = g.core.Identity.WasRemoved(caller)
 		if !identity.IsOtherCluster(reply.Cluster, request.Cluster) {
 			g.Progress.record(caller, MemberProgress{request.Admission, request.Term, request.AppliedIndex}, members)
 		}
 		seen := g.Progress.Of(caller, request.Admission)
-		reply.SeenIndex, reply.SeenTerm = seen.Index, seen.term
+		reply.SeenIndex = seen.Index
+		reply.SeenTerm = seen.term
 		// This may come from an uncommitted configuration. That is safe, because the old member's
 		// removal is committed before a new admission starts.
 		reply.CallerAdmission = g.core.AdmissionOf(caller)
@@ -114,7 +119,8 @@ func (g *Guard) DescribeMembership(ctx context.Context, request *clusterpb.Probe
 	reply.Recovery = g.core.Identity.Recovery().Proto()
 	reply.Differs = g.comparisons.fault.Load() != nil
 	if request.AppliedIndex < view.Index() {
-		reply.EarlierIndex, reply.EarlierDigest = request.AppliedIndex, g.core.Replica.Digests.At(request.AppliedIndex)
+		reply.EarlierIndex = request.AppliedIndex
+		reply.EarlierDigest = g.core.Replica.Digests.At(request.AppliedIndex)
 	}
 	reply.Leads = committed && g.core.LeaderTerm.Load() != 0
 }

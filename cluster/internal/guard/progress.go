@@ -27,8 +27,7 @@ var errRolledBack = errors.New("the data directory was rolled back to an older s
 // an older copy or its disk lost synced data. It has then forgotten entries or votes, and letting
 // it vote could lose an acknowledged write.
 //
-// progress is kept in memory only, so it is lost if all nodes are down at once. It is safe for
-// concurrent use.
+// Progress is kept in memory only, so it is lost if all nodes are down at once. It is safe for concurrent use.
 type Progress struct {
 	mu    sync.Mutex
 	nodes map[string]MemberProgress
@@ -104,11 +103,13 @@ func (g *Guard) WatchProgress() {
 func (g *Guard) savedProgress() (term, index uint64) {
 	if text, err := os.ReadFile(filepath.Join(g.core.Options.DataDir, ProgressFile)); err == nil {
 		if count, err := fmt.Sscanf(string(text), "%d %d\n", &term, &index); err != nil || count != 2 {
-			term, index = 0, 0
+			term = 0
+			index = 0
 		}
 	}
 	if members := g.core.Identity.MembersIndex(); members > 0 {
-		term, index = max(term, 1), max(index, members)
+		term = max(term, 1)
+		index = max(index, members)
 	}
 	return term, index
 }
@@ -148,8 +149,7 @@ func (g *Guard) CheckDataIsCurrent() error {
 	if lastIndex == 0 {
 		return nil
 	}
-	slices.Sort(addresses)
-	addresses = slices.DeleteFunc(slices.Compact(addresses), func(probe string) bool { return probe == g.core.Options.Advertise })
+	addresses = g.core.OtherAddresses(addresses)
 	ctx, cancel := context.WithTimeout(g.core.Ctx, peers.ProbeTimeout)
 	defer cancel()
 	request := &clusterpb.ProbeRequest{Node: g.core.Options.ID, Admission: g.core.Identity.Admission()}

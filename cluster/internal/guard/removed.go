@@ -15,10 +15,9 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// RecordMembers saves a committed configuration, and disconnects the members that it removes. A
-// removed node still has a valid certificate, so it must be barred by id. Unknown ids are not
-// barred, because a lagging node may not know its leader yet. A node that skips the removal by
-// installing a snapshot doesn't learn of it.
+// RecordMembers saves a committed configuration, and disconnects the members that it removes. A removed node still
+// has a valid certificate, so it must be excluded by id. Unknown ids are not excluded, because a lagging node may
+// not know its leader yet. A node that skips the removal by installing a snapshot doesn't learn of it.
 func (g *Guard) RecordMembers(index uint64, servers []raft.Server) {
 	g.committedServers.Store(&servers)
 	members := make([]string, len(servers))
@@ -34,7 +33,7 @@ func (g *Guard) RecordMembers(index uint64, servers []raft.Server) {
 	}
 }
 
-// logRejection logs why a barred node is refused, once per node.
+// logRejection logs why an excluded node is refused, once per node.
 func (g *Guard) logRejection(node string) {
 	if _, logged := g.loggedRejections.LoadOrStore(node, true); logged {
 		return
@@ -48,12 +47,13 @@ func (g *Guard) logRejection(node string) {
 		"if it does not stop by itself, its certificate may have been stolen", "node", node)
 }
 
-// AuthoriseCall is a gRPC interceptor that refuses barred nodes. They may still call Probe and Join,
-// so that they learn that they were removed, and then hand over their seats.
+// AuthoriseCall is a gRPC interceptor that refuses excluded nodes. They may still call Probe and Join, so that they
+// learn that they were removed, and then hand over their seats.
 func (g *Guard) AuthoriseCall(ctx context.Context, request any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
 	caller, _ := transport.PeerNode(ctx)
-	openToAll := info.FullMethod == clusterpb.Node_Probe_FullMethodName || info.FullMethod == clusterpb.Node_Join_FullMethodName
-	if !openToAll && info.FullMethod != clusterpb.Node_HandOverSeats_FullMethodName && g.core.Identity.IsExcluded(caller) {
+	method := info.FullMethod
+	openToAll := method == clusterpb.Node_Probe_FullMethodName || method == clusterpb.Node_Join_FullMethodName
+	if !openToAll && method != clusterpb.Node_HandOverSeats_FullMethodName && g.core.Identity.IsExcluded(caller) {
 		g.logRejection(caller)
 		return nil, status.Errorf(codes.PermissionDenied,
 			"node %s is no longer a member, according to node %s; to rejoin, wipe its data directory, start it and "+
@@ -61,7 +61,7 @@ func (g *Guard) AuthoriseCall(ctx context.Context, request any, info *grpc.Unary
 	}
 	own, _ := g.core.Identity.Cluster()
 	theirs := metadata.ValueFromIncomingContext(ctx, peers.ClusterHeader)
-	membersOnly := !openToAll && info.FullMethod != clusterpb.Node_Promise_FullMethodName
+	membersOnly := !openToAll && method != clusterpb.Node_Promise_FullMethodName
 	if membersOnly && len(theirs) > 0 && identity.IsOtherCluster(own, theirs[0]) {
 		return nil, status.Errorf(codes.PermissionDenied,
 			"node %s belongs to cluster %s, but node %s belongs to cluster %s",

@@ -13,9 +13,10 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// If most data directories were moved, there is no leader left to remove the originals. The copies
-// then compare their logs. Once every voter has answered, they replace their originals with all
-// their data, and elect the node with the longest log.
+// A moved or copied data directory normally rejoins as a new member, after the leader has removed the original. If
+// most directories were moved, there is no leader left to do that. The copies then compare their logs (see package
+// joining). Once every voter has answered, the copies "resume": they take their originals' places with all their
+// data, and elect the node with the longest log.
 
 // longestLogTimeout limits how long resumed copies wait for the node with the longest log to be elected.
 const longestLogTimeout = 30 * time.Second
@@ -26,7 +27,7 @@ type Resumption struct {
 	Copies []uint64
 	// LongestLogNode is the voter with the longest log.
 	LongestLogNode string
-	// until is the steady time at which the others stop waiting for first.
+	// until is the steady time at which the others stop waiting for LongestLogNode.
 	until time.Time
 }
 
@@ -63,7 +64,12 @@ func DescribeLog(
 	caller, _ := transport.PeerNode(ctx)
 	cluster, _ := own.Cluster()
 	return &clusterpb.CompareLogsReply{
-		Node: own.Node(), Cluster: cluster, RecoveredMs: own.Recovery().AtMs, Admission: own.Admission(), Term: end.Term, Index: end.Index,
+		Node:        own.Node(),
+		Cluster:     cluster,
+		RecoveredMs: own.Recovery().AtMs,
+		Admission:   own.Admission(),
+		Term:        end.Term,
+		Index:       end.Index,
 		Member: slices.ContainsFunc(servers, func(m raft.Server) bool {
 			_, admission := core.SplitAdmission(m.Address)
 			return string(m.ID) == caller && admission == request.Admission
@@ -71,7 +77,8 @@ func DescribeLog(
 	}
 }
 
-// ServeCompareLogs answers another node's call.
+// ServeCompareLogs tells a node with a copied data directory where this node's log ends, and whether the copies
+// have already resumed.
 func (g *Guard) ServeCompareLogs(ctx context.Context, request *clusterpb.CompareLogsRequest) (*clusterpb.CompareLogsReply, error) {
 	snapshots, err := g.core.Snapshots.List()
 	if err != nil {

@@ -14,6 +14,10 @@ import (
 	"github.com/licet/licet/cluster/internal/identity"
 )
 
+// A node id can be reused after a node is replaced, so each member also has an admission number, which rises each
+// time its id joins (see package core). This file checks those numbers, so that Raft never mistakes a new node for
+// the old one.
+
 // isCommitted reports whether servers equals the last configuration known to be committed. Raft can't
 // say: in v1.7.3, GetConfiguration always reports index 0.
 func (g *Guard) isCommitted(servers []raft.Server) bool {
@@ -45,7 +49,8 @@ func (g *Guard) LastMembershipChange() uint64 {
 func (g *Guard) Greet(address string) (dialled, greeting string) {
 	dialled, to := core.SplitAdmission(raft.ServerAddress(address))
 	cluster, _ := g.core.Identity.Cluster()
-	return dialled, strings.TrimSuffix(fmt.Sprintf("%d.%d.%s", to, g.core.Identity.Admission(), cluster), ".")
+	greeting = fmt.Sprintf("%d.%d.%s", to, g.core.Identity.Admission(), cluster)
+	return dialled, strings.TrimSuffix(greeting, ".")
 }
 
 // acceptsRaftFrom reports whether this node accepts Raft messages on a connection.
@@ -89,16 +94,17 @@ func (g *Guard) checkReplaced(reply *clusterpb.ProbeReply) error {
 		g.core.Options.ID, reply.Node, g.core.RejoinAdvice(), identity.ErrNotMember)
 }
 
-// checkMembership stops this node if a probe reply shows that it was replaced or rolled back. It also
-// unbars former members that have been admitted again. A node that missed the admission might
-// otherwise only learn of it from the barred member itself.
+// checkMembership stops this node if a probe reply shows that it was replaced or rolled back. It also accepts
+// former members that have been added again. A node that missed the admission might otherwise only learn of it from
+// the excluded member itself.
 func (g *Guard) checkMembership(reply *clusterpb.ProbeReply) {
 	if err := g.checkReplaced(reply); err != nil {
 		g.core.Fail(errors.Join(err, g.core.Identity.MarkLeft()))
 		return
 	}
 	// This repeats the check from start-up, when no other node may have been reachable.
-	if err := g.checkProgress(reply, max(g.core.Raft.LastIndex(), g.core.View().Index()), g.core.Raft.CurrentTerm()); err != nil {
+	lastIndex := max(g.core.Raft.LastIndex(), g.core.View().Index())
+	if err := g.checkProgress(reply, lastIndex, g.core.Raft.CurrentTerm()); err != nil {
 		g.core.Fail(err)
 		return
 	}

@@ -9,32 +9,44 @@ import (
 	"github.com/licet/licet/internal/report"
 )
 
-// dailyInputs changes whenever the daily sheets may need work.
+// dailyInputs holds the values on which the daily records depend. The records need work only when these change.
 type dailyInputs struct {
-	hour         int64
-	erased       uint64
-	setbacks     int
-	hasCustomers bool
+	hour         int64  // hours since the Unix epoch
+	erased       uint64 // log index of the last erasure
+	setbacks     int    // how often the cluster's clock was set back
+	hasCustomers bool   // whether the cluster hosts several customers
 }
 
+const secondsPerHour = 3600
+
+func (d dailyInputs) day() int64 { return d.hour / 24 }
+
+// errErasurePending interrupts the work on the records, so that an erasure doesn't have to wait for it.
 var errErasurePending = errors.New("an erasure waits")
 
-// saveDailyRecords stores the sheet of each day that has ended. Earlier releases would not erase the
-// names in them, so it waits for rules that rule out a rollback.
+// saveDailyRecords stores a record of the seat hours of each day that has ended, so that reports needn't read that
+// day's audit entries. Earlier releases would not erase the names in the records, so it does nothing until the
+// upgrade is finalised.
 func (k *Keeper) saveDailyRecords(node Node, view *fsm.View, yield func() error) error {
 	last, _, _ := view.Chain()
 	now := time.UnixMilli(view.Clock().WallMs)
-	inputs := dailyInputs{now.Unix() / 3600, view.Erased(), len(view.ClockSetbacks()), view.HostsSeveralCustomers()}
+	inputs := dailyInputs{
+		hour:         now.Unix() / secondsPerHour,
+		erased:       view.Erased(),
+		setbacks:     len(view.ClockSetbacks()),
+		hasCustomers: view.HostsSeveralCustomers(),
+	}
 	if !view.Follows(rules.HistoryIsPacked) || k.Last() < last || k.Erased() != view.Erased() {
 		return nil
 	}
-	source := report.Source{Path: k.dir, Last: last, Now: now, Setbacks: view.ClockSetbacks(), Yield: func(int) error {
-		// A year takes a while. The days that are done stay, and a later round does the rest.
+	yieldOrStop := func(int) error {
+		// Processing a year of entries takes a while. The days that are done stay, and a later round does the rest.
 		if node.View().Erased() != inputs.erased {
 			return errErasurePending
 		}
 		return yield()
-	}}
+	}
+	source := report.Source{Path: k.dir, Last: last, Now: now, Setbacks: view.ClockSetbacks(), Yield: yieldOrStop}
 	if inputs == k.maintenance.daily {
 		if inputs.hasCustomers {
 			k.maintenance.stats.KeepToday(source)
@@ -45,7 +57,7 @@ func (k *Keeper) saveDailyRecords(node Node, view *fsm.View, yield func() error)
 	if errors.Is(err, errErasurePending) {
 		return nil
 	}
-	if inputs.hour/24 != k.maintenance.daily.hour/24 {
+	if inputs.day() != k.maintenance.daily.day() {
 		k.maintenance.stats.Release()
 	}
 	if err != nil {
@@ -53,7 +65,7 @@ func (k *Keeper) saveDailyRecords(node Node, view *fsm.View, yield func() error)
 	}
 	before := k.maintenance.daily
 	k.maintenance.daily = inputs
-	if inputs.hasCustomers && (!before.hasCustomers || inputs.hour/24 != before.hour/24 || inputs.erased != before.erased) {
+	if inputs.hasCustomers && (!before.hasCustomers || inputs.day() != before.day() || inputs.erased != before.erased) {
 		k.maintenance.stats.Prepare(source, view)
 	}
 	return nil

@@ -19,11 +19,11 @@ const erasedFile = "erased.json"
 // erasureProgress records which of the state's erasures have been carried out on this node's disk.
 type erasureProgress struct {
 	Index uint64 `json:"index"`
-	// Row is the last "forget person" row that has been applied to the files.
+	// Row is the last "forget person" entry that has been applied to the files.
 	Row uint64 `json:"row"`
 }
 
-// readErasureProgress treats a damaged file as missing, because erasing twice does no harm.
+// readErasureProgress reads erasedFile. It treats a damaged file as missing, because erasing twice does no harm.
 func (k *Keeper) readErasureProgress() (done erasureProgress) {
 	text, err := os.ReadFile(filepath.Join(k.dir, erasedFile))
 	if err != nil || json.Unmarshal(text, &done) != nil {
@@ -48,7 +48,12 @@ func (k *Keeper) eraseFromDisk(ctx context.Context, node Node, view *fsm.View, y
 	before := k.readErasureProgress()
 	names := view.Eraser(before.Row)
 	lastDeleted, err := audit.Erase(k.dir, audit.Erasure{
-		BeforeMs: view.RetainedFrom(), Setbacks: view.ClockSetbacks(), Names: names, Key: key, Keys: view.SigningKeys(), Yield: yield,
+		BeforeMs: view.RetainedFrom(),
+		Setbacks: view.ClockSetbacks(),
+		Names:    names,
+		Key:      key,
+		Keys:     view.SigningKeys(),
+		Yield:    yield,
 		SignCut: func(w *trail.Write) (string, error) {
 			return k.sign(Checkpoint{Row: w.Seq, Index: w.Index, Chain: w.Chain, Cut: true})
 		},
@@ -62,7 +67,7 @@ func (k *Keeper) eraseFromDisk(ctx context.Context, node Node, view *fsm.View, y
 	}
 	k.maintenance.stats.Release()
 	if lastDeleted > 0 {
-		// Saved seats may have been deleted with the rows, so force a new save.
+		// Saved seats may have been deleted with the entries, so force a new save.
 		k.maintenance.saveNeededAt.Store(last)
 	}
 	text, err := json.Marshal(erasureProgress{index, max(before.Row, names.Last())})

@@ -17,22 +17,20 @@ import (
 	"github.com/licet/licet/internal/report"
 )
 
-// syncEvery is how often audit rows are synced to disk. A write can be acknowledged earlier,
-// because the Raft log can recreate its row until the next snapshot. The keeper syncs before each
-// snapshot.
+// syncEvery is how often audit entries are synced to disk. A write can be acknowledged earlier, because the Raft
+// log can recreate its entry until the next snapshot. The keeper syncs before each snapshot.
 const syncEvery = 5 * time.Second
 
-// checkpointEvery is how often new rows are signed. A node also signs the remaining rows when it
-// stops.
+// checkpointEvery is how often new entries are signed. A node also signs the remaining entries when it stops.
 const checkpointEvery = time.Hour
 
-// Keeper copies audit rows from views into the node's files, in its own goroutine. The apply loop
-// only hands it views, and blocks only if rows would otherwise be lost.
+// Keeper copies audit entries from views into the node's files, in its own goroutine. The apply loop only hands it
+// views, and blocks only if entries would otherwise be lost.
 type Keeper struct {
 	files trailFiles
 	dir   string
 	fail  func(error)
-	// sign returns a signed checkpoint for the rows on disk, or "" if the node has no key yet.
+	// sign returns a signed checkpoint for the entries on disk, or "" if the node has no key yet.
 	sign func(Checkpoint) (string, error)
 	log  hclog.Logger
 	// key returns the signing key of a view, or nil if the node lacks it.
@@ -44,13 +42,12 @@ type Keeper struct {
 	changed *sync.Cond
 	// pending is the newest view that the keeper has not started to write.
 	pending *fsm.View
-	// taken is the last row of the view being written. written is the last row in the files, and
-	// synced the last one synced to disk.
+	// taken is the last entry of the view being written. written is the last entry in the files, and synced the
+	// last one synced to disk.
 	taken, written, synced uint64
-	// wanted is the last row that a caller of AwaitSync waits for.
+	// wanted is the last entry that a caller of AwaitSync waits for.
 	wanted uint64
-	// end is the last row in the files. signed is the last signed row, and since is when it was
-	// signed.
+	// end is the last entry in the files. signed is the last signed entry, and signedAt is when it was signed.
 	end      Checkpoint
 	signed   uint64
 	signedAt time.Time
@@ -63,14 +60,14 @@ type Keeper struct {
 	done   chan struct{}
 }
 
-// Checkpoint describes the last row written: its number, the state's index at that point, and the chain
-// hash after it.
+// Checkpoint holds the data to sign for the last entry written: its number, the state's index at that point, and
+// the chain hash after it.
 type Checkpoint struct {
 	Row, Index uint64
 	Chain      audit.Hash
-	// Cut means that all rows up to this one have been deleted.
+	// Cut means that all entries up to this one have been deleted.
 	Cut bool
-	// Kept is the hash of the rows in a packed file. It is nil for other checkpoints.
+	// Kept is the hash of the entries in a packed file. It is nil for other checkpoints.
 	Kept []byte
 }
 
@@ -82,7 +79,7 @@ type trailFiles interface {
 	Close() error
 }
 
-// Start opens the files, and starts to write and sign the rows that are handed over.
+// Start opens the files, and starts to write and sign the entries that are handed over.
 func Start(o audit.Options, log hclog.Logger, fail func(error), sign func(Checkpoint) (string, error)) (*Keeper, error) {
 	if sign != nil {
 		o.Seal = func(row, index uint64, chain, kept audit.Hash) (string, error) {
@@ -100,7 +97,8 @@ func Start(o audit.Options, log hclog.Logger, fail func(error), sign func(Checkp
 func openKeeper(o audit.Options, log hclog.Logger, fail func(error)) (*Keeper, error) {
 	h := &maintenanceState{packer: audit.Packer{Options: o}}
 	h.stats = report.NewFigures(o.Dir)
-	h.stats.Outcomes, h.index.Outcomes = &h.outcomes, &h.outcomes
+	h.stats.Outcomes = &h.outcomes
+	h.index.Outcomes = &h.outcomes
 	o.Broken = h.saveNeededAt.Store
 	files, repairs, err := audit.Open(o)
 	if err != nil {
@@ -116,15 +114,25 @@ func openKeeper(o audit.Options, log hclog.Logger, fail func(error)) (*Keeper, e
 			"file", r.File, "bytes", r.Cut, "reason", r.Reason, "copy", r.Aside)
 	}
 	k := &Keeper{
-		files: files, dir: o.Dir, fail: fail, log: log, key: o.Key, maintenance: h, taken: files.Last(), written: files.Last(),
-		rotate: make(chan chan error), wake: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{}),
+		files:       files,
+		dir:         o.Dir,
+		fail:        fail,
+		log:         log,
+		key:         o.Key,
+		maintenance: h,
+		taken:       files.Last(),
+		written:     files.Last(),
+		rotate:      make(chan chan error),
+		wake:        make(chan struct{}, 1),
+		stop:        make(chan struct{}),
+		done:        make(chan struct{}),
 	}
 	k.changed = sync.NewCond(&k.mu)
 	return k, nil
 }
 
-// Submit hands a view to the keeper, with the outcomes of its last entry if they are at hand. It blocks
-// if only the pending view still has some unwritten rows, because replacing that view would lose them.
+// Submit hands a view to the keeper, with the outcomes of its last log entry if the caller has them. It blocks if
+// only the pending view still has some unwritten entries, because replacing that view would lose them.
 func (k *Keeper) Submit(v *fsm.View, outcomes ...*fsmpb.Outcome) error {
 	k.maintenance.outcomes.Keep(v.Index(), outcomes)
 	k.mu.Lock()
@@ -175,7 +183,7 @@ func (k *Keeper) run() {
 	}
 }
 
-// writePending takes the pending view and appends its new rows to the files.
+// writePending takes the pending view and appends its new entries to the files.
 func (k *Keeper) writePending() {
 	v := k.takePending()
 	if v == nil {
@@ -192,7 +200,8 @@ func (k *Keeper) writePending() {
 	last, head, _ := v.Chain()
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.written, k.end = max(k.written, last), Checkpoint{Row: last, Index: v.Index(), Chain: head}
+	k.written = max(k.written, last)
+	k.end = Checkpoint{Row: last, Index: v.Index(), Chain: head}
 	k.changed.Broadcast()
 }
 
@@ -210,7 +219,7 @@ func (k *Keeper) takePending() *fsm.View {
 	return v
 }
 
-// isSyncWanted reports whether a caller waits for rows that are not synced yet.
+// isSyncWanted reports whether a caller waits for entries that are not synced yet.
 func (k *Keeper) isSyncWanted() bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -231,11 +240,12 @@ func (k *Keeper) syncFiles() {
 	k.changed.Broadcast()
 }
 
-// signCheckpoint signs any new rows, unless the last checkpoint is younger than after. Call it right
-// after a sync, so that the rows are on disk.
+// signCheckpoint signs any new entries, unless the last checkpoint is younger than minInterval. Call it right after
+// a sync, so that the entries are on disk.
 func (k *Keeper) signCheckpoint(minInterval time.Duration) {
 	k.mu.Lock()
-	end, due := k.end, k.err == nil && k.end.Row > k.signed && time.Since(k.signedAt) >= minInterval
+	end := k.end
+	due := k.err == nil && k.end.Row > k.signed && time.Since(k.signedAt) >= minInterval
 	k.mu.Unlock()
 	if !due || k.sign == nil {
 		return
@@ -251,8 +261,8 @@ func (k *Keeper) signCheckpoint(minInterval time.Duration) {
 	k.signedAt = time.Now()
 }
 
-// failOnError stops the node if err is not nil, and reports whether it did. A node that can't store its
-// audit rows must not accept more writes.
+// failOnError stops the node if err is not nil, and reports whether it did. A node that can't store its audit
+// entries must not accept more writes.
 func (k *Keeper) failOnError(err error) bool {
 	if err == nil {
 		return false
@@ -269,7 +279,7 @@ func (k *Keeper) failOnError(err error) bool {
 	return true
 }
 
-// AwaitSync returns once all rows of a view are on disk.
+// AwaitSync returns once all entries of a view are on disk.
 func (k *Keeper) AwaitSync(v *fsm.View) error {
 	last, _, _ := v.Chain()
 	k.mu.Lock()
@@ -282,7 +292,7 @@ func (k *Keeper) AwaitSync(v *fsm.View) error {
 	return k.err
 }
 
-// awaitWritten waits until the files contain the given row, or ctx ends.
+// awaitWritten waits until the files contain the given entry, or ctx ends.
 func (k *Keeper) awaitWritten(ctx context.Context, row uint64) error {
 	stop := context.AfterFunc(ctx, func() {
 		k.mu.Lock()
@@ -301,7 +311,7 @@ func (k *Keeper) awaitWritten(ctx context.Context, row uint64) error {
 	return k.err
 }
 
-// rotateAfter waits until the files contain the given row, and then starts a new file.
+// rotateAfter waits until the files contain the given entry, and then starts a new file.
 func (k *Keeper) rotateAfter(ctx context.Context, row uint64) error {
 	if err := k.awaitWritten(ctx, row); err != nil {
 		return err
@@ -315,7 +325,7 @@ func (k *Keeper) rotateAfter(ctx context.Context, row uint64) error {
 	}
 }
 
-// Close writes the remaining rows. No view may be handed over afterwards.
+// Close writes the remaining entries. No view may be handed over afterwards.
 func (k *Keeper) Close() error {
 	close(k.stop)
 	<-k.done

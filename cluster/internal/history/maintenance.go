@@ -16,49 +16,53 @@ import (
 )
 
 const (
-	// maintenanceInterval is the interval between rounds of history upkeep. retryDelay is the pause after
-	// a failed round.
-	maintenanceInterval, retryDelay = time.Second, 10 * time.Second
-	// For a second after a round with busyOutcomes, new rows are counted and indexed each busyInterval,
-	// so that their outcomes don't pile up in memory.
-	busyOutcomes, busyInterval = 300, 100 * time.Millisecond
-	// Between two routine saves of the seats there are at least minEntriesPerSave rows, and entriesPerSavedLease for
-	// each lease, so that saving costs a row little however many leases there are.
-	minEntriesPerSave, entriesPerSavedLease = 10_000, 4
+	// maintenanceInterval is the pause between two rounds of maintenance.
+	maintenanceInterval = time.Second
+	// retryDelay is the pause after a failed round.
+	retryDelay = 10 * time.Second
+	// A round with at least busyOutcomes new outcomes counts as busy. For the next second, the statistics and the
+	// index are updated every busyInterval, so that outcomes don't pile up in memory.
+	busyOutcomes = 300
+	busyInterval = 100 * time.Millisecond
+	// The seats in use are saved after minEntriesPerSave audit entries, or after entriesPerSavedLease for each lease
+	// if that is more. This keeps the cost per entry low, however many leases there are.
+	minEntriesPerSave    = 10_000
+	entriesPerSavedLease = 4
 	// measureEvery is how often the node works out how far back its history will reach.
 	measureEvery = 2 * time.Second
 )
 
-// maintenanceState tracks the index, the saved seats and the hourly figures that accompany the audit trail.
-// They let a query avoid reading the whole trail.
+// maintenanceState tracks the index, the saved seats and the hourly statistics that accompany the audit trail. They
+// let a query avoid reading the whole trail.
 type maintenanceState struct {
-	// outcomes spare the index and the figures decoding the newest rows.
+	// outcomes caches the newest commands' outcomes, so that the index and the statistics needn't decode them
+	// again.
 	outcomes audit.Outcomes
 	index    audit.Index
 	packer   audit.Packer
 	stats    *report.Figures
-	// daily says when the daily sheets of seat hours were last brought up to date.
+	// daily holds the inputs from the last update of the daily records.
 	daily dailyInputs
-	// compactedUpTo is the last row at the end of the last round of packing and indexing. reach was worked
-	// out at the time measured.
+	// compactedUpTo is the last entry at the end of the last round of packing and indexing. reach is how far back
+	// the trail will go, as of estimatedAt.
 	compactedUpTo uint64
 	reach         atomic.Pointer[audit.Reach]
 	estimatedAt   time.Time
-	// saveNeededAt is the last row at which the seats can't be derived from earlier rows, such as the end
-	// of a gap. saved is the row of the newest save.
+	// saveNeededAt is the last entry at which the seats can't be derived from earlier entries, such as the end of a
+	// gap. saved is the entry of the newest save.
 	saveNeededAt, saved atomic.Uint64
-	// savedMs is the time of the newest save, or of the first row if there is no save.
+	// savedMs is the time of the newest save, or of the first entry if there is no save.
 	savedMs int64
 	// erased is the index of the last erasure completed on this node's disk.
 	erased atomic.Uint64
 }
 
-// Node is what the upkeep needs from its node.
+// Node gives Maintain access to its node.
 type Node struct {
 	Log hclog.Logger
 	// View returns the current state.
 	View func() *fsm.View
-	// Pacer makes the upkeep yield to writes.
+	// Pacer makes the maintenance yield to writes.
 	Pacer *pace.Pacer
 	// EraseLog removes Raft's entries and snapshots before an index.
 	EraseLog func(index uint64) error
@@ -66,8 +70,8 @@ type Node struct {
 	Stopping func() bool
 }
 
-// Maintain counts, saves, indexes and erases until the node stops. The node serves without any of
-// it, so a failure is tried again.
+// Maintain updates the statistics and the index, saves the seats, compacts files and carries out erasures, until
+// the node stops. The node can serve without this work, so a failure is only logged and retried.
 func (k *Keeper) Maintain(ctx context.Context, node Node) {
 	if saves := audit.Saves(k.dir); len(saves) > 0 {
 		k.maintenance.saved.Store(saves[len(saves)-1].Row)
@@ -84,7 +88,7 @@ func (k *Keeper) Maintain(ctx context.Context, node Node) {
 		if k.awaitWritten(ctx, last) != nil {
 			return // the node stops
 		}
-		// Rows are counted first, because the figures must outlive them.
+		// Update the statistics first, because the later steps may delete entries.
 		err := h.stats.Update(view, last, view.ClockSetbacks(), yield)
 		if pause == busyInterval && time.Since(lastFullRound) < maintenanceInterval {
 			err = errors.Join(err, h.index.Update(k.dir, view, last, yield))
@@ -108,7 +112,7 @@ func (k *Keeper) Maintain(ctx context.Context, node Node) {
 	}
 }
 
-// needsSave reports whether the rows since the newest save can't reproduce the seats.
+// needsSave reports whether the entries since the newest save can't reproduce the seats.
 func (h *maintenanceState) needsSave() bool {
 	return max(h.saveNeededAt.Load(), h.stats.NeedsSave()) > h.saved.Load()
 }
@@ -139,8 +143,8 @@ func (k *Keeper) estimateReach(v *fsm.View) error {
 	return err
 }
 
-// saveSeats saves the current seats if many rows or a day have passed since the last save, or if
-// the rows alone can't reproduce them.
+// saveSeats saves the current seats if many entries or a day have passed since the last save, or if the entries
+// alone can't reproduce them.
 func (k *Keeper) saveSeats(v *fsm.View, yield func() error) error {
 	h := k.maintenance
 	last, _, _ := v.Chain()
@@ -150,7 +154,8 @@ func (k *Keeper) saveSeats(v *fsm.View, yield func() error) error {
 	}
 	h.savedMs = cmp.Or(h.savedMs, v.Clock().WallMs)
 	manyEntries := last-saved >= uint64(max(minEntriesPerSave, entriesPerSavedLease*v.LeaseCount()))
-	if !manyEntries && !h.needsSave() && v.Clock().WallMs-v.ClockSetbacks().CorrectedMs(saved, h.savedMs) < (24*time.Hour).Milliseconds() {
+	sinceSaveMs := v.Clock().WallMs - v.ClockSetbacks().CorrectedMs(saved, h.savedMs)
+	if !manyEntries && !h.needsSave() && sinceSaveMs < (24*time.Hour).Milliseconds() {
 		return nil
 	}
 	save, err := audit.SaveSeats(k.dir, v, yield)

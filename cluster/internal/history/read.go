@@ -10,8 +10,8 @@ import (
 	"github.com/licet/licet/internal/report"
 )
 
-// Entries returns up to limit audit rows that follow row number after. It reads them from the view, or
-// from this node's files if the view no longer holds them. It skips rows that are in neither.
+// Entries returns up to limit audit entries that follow entry number after. It reads them from the view, or from
+// this node's files if the view no longer holds them. It skips entries that are in neither.
 func (k *Keeper) Entries(ctx context.Context, v *fsm.View, after uint64, limit int) ([]*trail.Write, error) {
 	oldest := v.OldestWrite()
 	if after+1 >= oldest {
@@ -34,7 +34,8 @@ func (k *Keeper) Entries(ctx context.Context, v *fsm.View, after uint64, limit i
 	}
 	recent := k.signErased(v, v.WritesAfter(oldest-1, limit-len(entries)))
 	if first < oldest && len(recent) > 0 {
-		// The row that covers these folded rows comes from the view, so add the fold to it here.
+		// Compaction has folded the entries from first to oldest-1 into the next one. That entry comes from the
+		// view, which doesn't know of the fold, so add it here.
 		_, _, before := v.Chain()
 		recent[0] = new(*recent[0])
 		recent[0].Fold = &trail.Fold{Rows: oldest - first, Before: before}
@@ -42,8 +43,8 @@ func (k *Keeper) Entries(ctx context.Context, v *fsm.View, after uint64, limit i
 	return append(entries, recent...), nil
 }
 
-// signErased signs the rows whose names were erased. The state machine can't do that, because it has no
-// private key.
+// signErased signs the entries whose names were erased. The state machine can't do that, because it has no private
+// key.
 func (k *Keeper) signErased(v *fsm.View, entries []*trail.Write) []*trail.Write {
 	for i, row := range entries {
 		if row.Erased() {
@@ -53,14 +54,14 @@ func (k *Keeper) signErased(v *fsm.View, entries []*trail.Write) []*trail.Write 
 	return entries
 }
 
-// Last returns the number of the last row in the files.
+// Last returns the number of the last entry in the files.
 func (k *Keeper) Last() uint64 {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.written
 }
 
-// Dir waits until the audit files hold all rows of a view, and returns their directory.
+// Dir waits until the audit files hold all entries of a view, and returns their directory.
 func (k *Keeper) Dir(ctx context.Context, v *fsm.View) (string, error) {
 	last, _, _ := v.Chain()
 	return k.dir, k.awaitWritten(ctx, last)
@@ -69,10 +70,10 @@ func (k *Keeper) Dir(ctx context.Context, v *fsm.View) (string, error) {
 // Reach returns how far back the history goes, or nil until Maintain has started.
 func (k *Keeper) Reach() *audit.Reach { return k.maintenance.reach.Load() }
 
-// Index returns the index that lets a search skip audit rows.
+// Index returns the index that lets a search skip audit entries.
 func (k *Keeper) Index() *audit.Index { return &k.maintenance.index }
 
-// Figures returns the hourly figures of the trail.
+// Figures returns the hourly statistics of the trail.
 func (k *Keeper) Figures() *report.Figures { return k.maintenance.stats }
 
 // Erased returns the index of the last erasure completed on this node's disk, or 0.

@@ -12,38 +12,39 @@ import (
 // withDrift lengthens a time by as much as this node's clocks may be slower than the leader's.
 func withDrift(d time.Duration) time.Duration { return d + d/seats.DriftParts }
 
-// leaseClock tells how late the cluster's lease clock can be, without asking the cluster. That
-// clock never runs faster than time (rule D2), so the node counts as a holder does: from when it
-// sent a request that was committed. It has a lock of its own, because every committed renewal
-// sets it.
+// leaseClock gives an isolated node an upper bound for the cluster's lease clock, by which leases expire. That
+// clock never runs faster than real time (rule D2). So the bound is the reading in the last committed request, plus
+// the time since this node sent the request. leaseClock has its own lock, because every committed renewal updates
+// it.
 type leaseClock struct {
 	options Options
 
 	mu sync.Mutex
-	// The lease clock was at most leaseMs at these readings of the node's clocks. It is 0 if the
-	// node has had no answer yet.
+	// The lease clock was at most leaseMs at these readings of the node's clocks. leaseMs is 0 until a request has
+	// been committed.
 	leaseMs      int64
 	wall, steady time.Time
 	// downtimeUnknown is set if the wall clock went back while the node was down, so the length of the outage is
 	// unknown.
 	downtimeUnknown     bool
 	applied, lastCommit Entry
-	// lapsedMs is as in promises. It counts until the node has the next answer.
+	// lapsedMs is record.LapsedMs. The next committed request resets it.
 	lapsedMs int64
 	// extendedUntil is when the extensions since the last committed renewal run out.
 	extendedUntil time.Time
 }
 
-func (c *leaseClock) restore(node Options, saved record) {
-	c.options = node
+// restore continues from a saved record, and adds the time for which the node was down.
+func (c *leaseClock) restore(options Options, saved record) {
+	c.options = options
 	c.applied = saved.Applied
 	c.lastCommit = saved.LastCommit
 	c.lapsedMs = saved.LapsedMs
 	if saved.LeaseMs == 0 {
 		return
 	}
-	c.wall, c.steady = node.Now()
-	downtime := c.wall.Sub(time.UnixMilli(saved.WallMs)) + node.Skew()
+	c.wall, c.steady = options.Now()
+	downtime := c.wall.Sub(time.UnixMilli(saved.WallMs)) + options.Skew()
 	c.downtimeUnknown = downtime < 0
 	if c.downtimeUnknown {
 		c.leaseMs = saved.LeaseMs
@@ -51,13 +52,13 @@ func (c *leaseClock) restore(node Options, saved record) {
 		return
 	}
 	c.leaseMs = saved.LeaseMs + withDrift(downtime).Milliseconds()
-	if minDowntime := downtime - 2*node.Skew() - saveEvery; minDowntime > saved.LongestExtension {
+	if minDowntime := downtime - 2*options.Skew() - saveEvery; minDowntime > saved.LongestExtension {
 		c.lapsedMs = saved.LeaseMs + minDowntime.Milliseconds()
 	}
 }
 
-// RecordOutcome notes the outcome of a request that may have anchored a lease here. wall and steady are
-// the node's clocks before it sent the request.
+// RecordOutcome updates the lease clock from a committed request, if the request made this node a home node. wall
+// and steady are the node's clocks before it sent the request.
 func (h *HomeNode) RecordOutcome(outcome *fsmpb.Outcome, wall, steady time.Time) {
 	home := cmp.Or(outcome.GetLease().GetAnchor(), outcome.GetStandbyKept())
 	c := &h.clock
@@ -89,7 +90,7 @@ func (h *HomeNode) IsExtending() bool {
 	return steady.Before(h.clock.extendedUntil)
 }
 
-// MaxLeaseClockMs returns the latest that the cluster's lease clock can be.
+// MaxLeaseClockMs returns an upper bound for the cluster's lease clock.
 func (h *HomeNode) MaxLeaseClockMs() int64 {
 	ms, _ := h.clock.upperBound()
 	return ms
@@ -113,6 +114,14 @@ func (c *leaseClock) committedEntries() [2]Entry {
 	return [2]Entry{c.applied, c.lastCommit}
 }
 
+func (c *leaseClock) lastCommitEntry() Entry {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.lastCommit
+}
+
+// upperBound returns the highest value that the lease clock can have now. known is false if the node can't tell how
+// long it was down.
 func (c *leaseClock) upperBound() (ms int64, known bool) {
 	view, applied := c.options.Applied()
 	skew := c.options.Skew()
@@ -121,25 +130,27 @@ func (c *leaseClock) upperBound() (ms int64, known bool) {
 	wall, steady := c.options.Now()
 	ms = view.Clock().LeaseMs() + withDrift(steady.Sub(applied)).Milliseconds()
 	if c.leaseMs == 0 {
-		// The answer to the request that anchored the lease got lost.
-		return max(ms, view.Clock().LeaseMs()+withDrift(wall.Sub(view.Clock().Wall())+skew).Milliseconds()), true
+		// The node never got the outcome of the request that made it a home node, so use the last entry's time.
+		sinceEntry := wall.Sub(view.Clock().Wall()) + skew
+		return max(ms, view.Clock().LeaseMs()+withDrift(sinceEntry).Milliseconds()), true
 	}
 	return max(ms, c.extrapolate(wall, steady)), !c.downtimeUnknown
 }
 
-// extrapolate counts on from the last answer. The steady clock may stop while a machine is suspended, and the
-// wall clock may be set back, so the faster one counts.
+// extrapolate adds the time since the last committed request to leaseMs. The steady clock may stop while a machine
+// is suspended, and the wall clock may be set back, so the faster one counts.
 func (c *leaseClock) extrapolate(wall, steady time.Time) int64 {
 	return c.leaseMs + withDrift(max(wall.Sub(c.wall), steady.Sub(c.steady))).Milliseconds() + 1
 }
 
-// saveTo puts the present reading into promises that are about to be saved.
+// saveTo copies the current reading into a record that is about to be saved.
 func (c *leaseClock) saveTo(p *record) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	p.LastCommit = c.lastCommit
 	p.LapsedMs = c.lapsedMs
 	if wall, steady := c.options.Now(); c.leaseMs != 0 && !c.downtimeUnknown {
-		p.LeaseMs, p.WallMs = c.extrapolate(wall, steady), wall.UnixMilli()
+		p.LeaseMs = c.extrapolate(wall, steady)
+		p.WallMs = wall.UnixMilli()
 	}
 }

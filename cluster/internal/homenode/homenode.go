@@ -1,11 +1,12 @@
-// Package homenode implements what a lease's home node (its anchor) does to keep the lease working through a
-// network partition (rules S2, S3).
+// Package homenode keeps leases working through a network partition (rules S2, S3). A lease's home node is the node
+// that received its checkout; protobuf messages and files call it the "anchor". An isolated home node extends its
+// leases by itself, so the leader may free their seats only after the home node confirms that they have ended.
 //
-// A node either extends a lease or confirms its end, never both. It confirms with two numbers: an
-// end on the lease clock, and the log index up to which it knows of withdrawn leases. Both are on
-// disk before the leader hears them, and the node extends only leases with a later end, from a
-// state that is at least as new. In turn each running extension holds both numbers back. A state
-// that lags only knows earlier ends, so it errs on the safe side.
+// A node either extends a lease or confirms its end, never both. A confirmation has two numbers: a time on the
+// lease clock (the cluster's clock for lease expiry), and the log index up to which the node knows of withdrawn
+// leases. The node saves both before it replies. Afterwards it extends only leases that end later, and only from a
+// state that is at least as new. In turn, each running extension limits the numbers that the node may confirm. A
+// lagging state only knows earlier ends, so it errs on the safe side.
 package homenode
 
 import (
@@ -27,14 +28,14 @@ import (
 	"github.com/licet/licet/internal/atomicfile"
 )
 
-// File holds the node's promises. A node that never anchored a lease has none.
+// File stores the node's record in the data directory. It exists only once the node has been a home node.
 const File = "anchor.json"
 
 // saveEvery is how often new progress is saved. A lease that was checked out within that time before a
 // crash may not survive a network partition.
 const saveEvery = time.Second
 
-// Options is what an anchor needs from its node.
+// Options give a HomeNode access to the node's clocks and state.
 type Options struct {
 	// Now reads the wall clock and the steady clock.
 	Now func() (wall, steady time.Time)
@@ -50,18 +51,18 @@ type Entry struct {
 	Index uint64 `json:"index"`
 }
 
-// record is the content of File.
+// record is the content of File: the confirmations and extensions that the node must still honour after a restart.
 type record struct {
-	// The node extends only from a state that has Applied. AppliedMs is that state's lease clock.
+	// The node extends only from a state that includes the entry Applied. AppliedMs is that state's lease clock.
 	Applied   Entry `json:"applied"`
 	AppliedMs int64 `json:"applied_ms"`
 	// EndedMs is the latest end that the node has confirmed.
 	EndedMs int64 `json:"ended_ms"`
 	// LongestExtension is the longest extension that may still be running.
 	LongestExtension time.Duration `json:"owed_ns"`
-	// LastCommit is the last entry that anchored a lease here.
+	// LastCommit is the last entry that made this node a lease's home node.
 	LastCommit Entry `json:"answered"`
-	// The lease clock was at most MaxLeaseClockMs when the node's wall clock showed WallMs.
+	// The lease clock was at most LeaseMs when the node's wall clock showed WallMs.
 	LeaseMs int64 `json:"lease_ms"`
 	WallMs  int64 `json:"wall_ms"`
 	// LapsedMs is set after a long outage of the node. Leases that ended by then have no holder any more,
@@ -69,11 +70,13 @@ type record struct {
 	LapsedMs int64 `json:"lapsed_ms,omitempty"`
 }
 
-// extension is what a running extension holds back, and when it runs out: on the steady clock, and
-// at the latest on the lease clock.
+// extension is a renewal that this node has granted without the cluster.
 type extension struct {
-	endsMs  int64
-	index   uint64
+	// endsMs is the lease's committed end, and index is the log index of the state that the node used. While the
+	// extension runs, confirmations stay before endsMs and at or below index.
+	endsMs int64
+	index  uint64
+	// until is when the extension expires on the steady clock. untilMs is the upper bound on the lease clock.
 	until   time.Time
 	untilMs int64
 }
@@ -84,32 +87,32 @@ type HomeNode struct {
 	path    string
 	clock   leaseClock
 
-	// writeMu is held while the file is written, and written is the last version that reached the disk.
+	// writeMu is held while the file is written, and writtenVersion is the last version that reached the disk.
 	writeMu        sync.Mutex
 	writtenVersion atomic.Uint64
 	write          func(path string, text []byte) error
 
-	// mu is never held while the file is written. The node keeps a promise from the moment it makes it,
-	// and tells nobody of it before it is on disk.
+	// mu guards the fields below, and is never held while the file is written. A change of current binds the node
+	// at once, but the node reveals it only when it is on disk.
 	mu        sync.Mutex
 	current   record
 	updatedAt time.Time
-	// version counts the changes of promised. Extensions wait for the version extensionVersion.
+	// version counts the changes of current. An extension is returned only when extensionVersion is on disk.
 	version, extensionVersion uint64
 	// hasLeft is set once the node has left its cluster.
 	hasLeft    bool
 	extensions map[uint64]extension
 	// oldExtensionsEnd is when the extensions of the previous process have run out.
 	oldExtensionsEnd time.Time
-	// commitAtStart is the last answer that the previous process saved. Until this process has one of its own, extended
-	// has the leases that it has extended.
+	// commitAtStart is the LastCommit that the previous process saved. extendedSinceStart holds the leases that
+	// this process extended before its own first commit. MayResume uses both.
 	commitAtStart      Entry
 	extendedSinceStart map[uint64]bool
 }
 
-// Open reads the promises in a data directory.
-func Open(dir string, node Options) (*HomeNode, error) {
-	h := &HomeNode{options: node, path: filepath.Join(dir, File), write: atomicfile.WriteDurably, extensions: map[uint64]extension{}}
+// Open reads the record in a data directory.
+func Open(dir string, options Options) (*HomeNode, error) {
+	h := &HomeNode{options: options, path: filepath.Join(dir, File), write: atomicfile.WriteDurably, extensions: map[uint64]extension{}}
 	text, err := os.ReadFile(h.path)
 	if err == nil {
 		err = json.Unmarshal(text, &h.current)
@@ -118,11 +121,11 @@ func Open(dir string, node Options) (*HomeNode, error) {
 		return nil, fmt.Errorf("can't read %s, and without it seats could be granted twice: %w; "+
 			"wipe the data directory, start the node and run `licet cluster replace`", h.path, err)
 	}
-	_, steady := node.Now()
+	_, steady := options.Now()
 	h.oldExtensionsEnd = steady.Add(withDrift(h.current.LongestExtension))
 	h.commitAtStart = h.current.LastCommit
 	h.extendedSinceStart = map[uint64]bool{}
-	h.clock.restore(node, h.current)
+	h.clock.restore(options, h.current)
 	return h, nil
 }
 
@@ -138,7 +141,8 @@ func (h *HomeNode) Extend(renewal *fsmpb.Renew, name string) (*fsmpb.Outcome, er
 	return outcome, nil
 }
 
-// extend also returns the version that must be on disk before the holder hears the outcome.
+// extend does the work of Extend in memory. It also returns the version of the record that must be on disk before
+// the client gets the outcome.
 func (h *HomeNode) extend(renewal *fsmpb.Renew, name string) (*fsmpb.Outcome, uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -149,8 +153,10 @@ func (h *HomeNode) extend(renewal *fsmpb.Renew, name string) (*fsmpb.Outcome, ui
 	}
 	wall, steady := h.options.Now()
 	outcome, endsMs := view.Extend(renewal, seats.Extension{
-		Node: name, EndedMs: max(next.EndedMs, h.clock.lapsedUntilMs()), LeaseMs: leaseMs,
-		WallMs: max(wall.Add(h.options.Skew()).UnixMilli(), leaseMs+view.Clock().PauseMs),
+		Node:    name,
+		EndedMs: max(next.EndedMs, h.clock.lapsedUntilMs()),
+		LeaseMs: leaseMs,
+		WallMs:  max(wall.Add(h.options.Skew()).UnixMilli(), leaseMs+view.Clock().PauseMs),
 	})
 	result := outcome.GetLease()
 	if result == nil {
@@ -163,8 +169,14 @@ func (h *HomeNode) extend(renewal *fsmpb.Renew, name string) (*fsmpb.Outcome, ui
 	result.EndsMs = wall.Add(ttl).UnixMilli()
 	result.Anchor.UntilMs = wall.Unix()*1000 + int64(result.Anchor.RideFor)*1000
 	h.clock.recordExtension(steady.Add(ttl))
-	granted := extension{endsMs, view.Index(), steady.Add(withDrift(ttl)), leaseMs + withDrift(ttl).Milliseconds()}
+	granted := extension{
+		endsMs:  endsMs,
+		index:   view.Index(),
+		until:   steady.Add(withDrift(ttl)),
+		untilMs: leaseMs + withDrift(ttl).Milliseconds(),
+	}
 	if granted.untilMs <= endsMs {
+		// The committed lease already covers this extension.
 		return outcome, 0
 	}
 	if ttl > next.LongestExtension || next.EndedMs != h.current.EndedMs {
@@ -189,15 +201,16 @@ func (h *HomeNode) MayResume(lease uint64) bool {
 }
 
 func (h *HomeNode) hasCommittedSinceStart() bool {
-	return h.clock.committedEntries()[1] != h.commitAtStart
+	return h.clock.lastCommitEntry() != h.commitAtStart
 }
 
-// Confirm promises as much of what is asked as the running extensions allow. An error means that
-// the disk has failed.
+// Confirm handles the leader's request to confirm that leases have ended. It confirms as much as the running
+// extensions allow. An error means that the disk has failed.
 func (h *HomeNode) Confirm(request *fsmpb.Confirmation) (*fsmpb.Confirmation, error) {
 	h.mu.Lock()
 	view, next := h.viewAndRecord()
-	confirmation := h.limitToExtensions(view, &fsmpb.Confirmation{Node: request.Node, EndedMs: request.EndedMs, Index: min(request.Index, view.Index())})
+	wanted := &fsmpb.Confirmation{Node: request.Node, EndedMs: request.EndedMs, Index: min(request.Index, view.Index())}
+	confirmation := h.limitToExtensions(view, wanted)
 	next.EndedMs = max(next.EndedMs, confirmation.EndedMs)
 	if next.EndedMs != h.current.EndedMs || confirmation.Index > h.current.Applied.Index {
 		h.setRecord(next)
@@ -210,17 +223,18 @@ func (h *HomeNode) Confirm(request *fsmpb.Confirmation) (*fsmpb.Confirmation, er
 	return confirmation, nil
 }
 
-// Leave ends all extending, and confirms every lease that the running extensions allow. It saves nothing,
-// so the node must already be unable to start again.
+// Leave stops extending leases for good, and confirms every lease that the running extensions allow. It saves
+// nothing, so the node must already be unable to start again.
 func (h *HomeNode) Leave(name string) *fsmpb.Confirmation {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.hasLeft = true
 	view, _ := h.viewAndRecord()
-	return h.limitToExtensions(view, &fsmpb.Confirmation{Node: name, EndedMs: math.MaxInt64, Index: math.MaxInt64, Left: true})
+	allLeases := &fsmpb.Confirmation{Node: name, EndedMs: math.MaxInt64, Index: math.MaxInt64, Left: true}
+	return h.limitToExtensions(view, allLeases)
 }
 
-// limitToExtensions cuts a confirmation back to what no running extension holds back.
+// limitToExtensions lowers a confirmation's numbers so that it covers no lease with a running extension.
 func (h *HomeNode) limitToExtensions(view *fsm.View, c *fsmpb.Confirmation) *fsmpb.Confirmation {
 	if _, steady := h.options.Now(); steady.Before(h.oldExtensionsEnd) {
 		return &fsmpb.Confirmation{Node: c.Node}
@@ -233,9 +247,10 @@ func (h *HomeNode) limitToExtensions(view *fsm.View, c *fsmpb.Confirmation) *fsm
 	return c
 }
 
-// Save writes what has changed, unless that was done a moment ago and now is false.
+// Save writes the record if it has changed. Unless force is set, it writes at most once per saveEvery.
 func (h *HomeNode) Save(force bool) error { return h.flush(h.recordProgress(force)) }
 
+// recordProgress updates the record in memory, and returns the version to write, or 0 if no write is needed.
 func (h *HomeNode) recordProgress(force bool) (version uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -244,7 +259,7 @@ func (h *HomeNode) recordProgress(force bool) (version uint64) {
 		return 0
 	}
 	// While extensions may be running, the file also follows the clock.
-	if h.current.LongestExtension == 0 && h.clock.committedEntries()[1] == h.current.LastCommit {
+	if h.current.LongestExtension == 0 && h.clock.lastCommitEntry() == h.current.LastCommit {
 		return 0
 	}
 	view, next := h.viewAndRecord()
@@ -255,21 +270,22 @@ func (h *HomeNode) recordProgress(force bool) (version uint64) {
 	return h.setRecord(next)
 }
 
-// viewAndRecord returns the node's state, and the promises brought up to it.
+// viewAndRecord returns the node's state, and a copy of the record that is updated to that state.
 func (h *HomeNode) viewAndRecord() (*fsm.View, record) {
 	view, _ := h.options.Applied()
 	next := h.current
 	if view.Index() > next.Applied.Index {
 		if view.Clock().LeaseMs() < next.AppliedMs {
-			// Only a restored backup sets the lease clock back, and it has no anchors.
+			// Only a restored backup sets the lease clock back, and its leases have no home nodes.
 			next.EndedMs = 0
 		}
-		next.Applied, next.AppliedMs = Entry{view.Term(), view.Index()}, view.Clock().LeaseMs()
+		next.Applied = Entry{view.Term(), view.Index()}
+		next.AppliedMs = view.Clock().LeaseMs()
 	}
 	return view, next
 }
 
-// dropExpiredExtensions forgets the extensions that have run out, or that a committed renewal has overtaken.
+// dropExpiredExtensions forgets the extensions that have run out, or that a committed renewal now covers.
 func (h *HomeNode) dropExpiredExtensions(view *fsm.View) {
 	_, steady := h.options.Now()
 	maps.DeleteFunc(h.extensions, func(lease uint64, ext extension) bool {
@@ -277,7 +293,7 @@ func (h *HomeNode) dropExpiredExtensions(view *fsm.View) {
 	})
 }
 
-// setRecord takes new promises, and returns their version. The caller holds a.mu.
+// setRecord replaces the record in memory, and returns its version. The caller holds h.mu.
 func (h *HomeNode) setRecord(next record) uint64 {
 	h.clock.saveTo(&next)
 	h.current = next

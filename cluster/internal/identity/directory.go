@@ -15,7 +15,7 @@ type Directory struct {
 	Left bool
 	// Copy is true if the directory was copied from where the node last ran.
 	Copy bool
-	// Unreached is true if a leader has admitted the node, but no list of members has reached it since.
+	// Unreached is true if a leader has added the node, but no list of members has reached it since.
 	Unreached bool
 	// Former lists the former members that the node knows of.
 	Former []string
@@ -34,8 +34,12 @@ func DirectoryOf(dir string) (Directory, error) {
 	}
 	inode, _ := inodeOf(filepath.Join(dir, LockFile)) // a copy may lack the file
 	return Directory{
-		Node: doc.Node, Cluster: doc.Cluster, Left: doc.Left, Copy: inode != doc.Directory,
-		Unreached: doc.Cluster != "" && doc.Admission != 0 && doc.MembersIndex == 0, Former: append(doc.Removed, doc.Dropped...),
+		Node:      doc.Node,
+		Cluster:   doc.Cluster,
+		Left:      doc.Left,
+		Copy:      inode != doc.Directory,
+		Unreached: doc.Cluster != "" && doc.Admission != 0 && doc.MembersIndex == 0,
+		Former:    append(doc.Removed, doc.Dropped...),
 	}, err
 }
 

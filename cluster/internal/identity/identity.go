@@ -48,10 +48,10 @@ type Document struct {
 	Directory uint64 `json:"directory"`
 	// Cluster is empty until the node is promised to a cluster or joins one.
 	Cluster string `json:"cluster,omitempty"`
-	// Founder is the node to which this one is promised.
+	// Founder is the node that is creating the cluster which this node has promised to join.
 	Founder string `json:"founder,omitempty"`
-	// Admission is the node's admission number, or 0 for a founder. While Cluster is empty, it is
-	// only a leader's offer.
+	// Admission tells this node from earlier ones with the same id. It is 0 for the nodes that created the cluster.
+	// While Cluster is empty, it is only a leader's offer.
 	Admission uint64 `json:"admission,omitempty"`
 	// Left is set when the node left or was removed.
 	Left bool `json:"left,omitempty"`
@@ -141,7 +141,7 @@ func (i *Identity) load(node string) error {
 		if err := i.create(node, inode); err != nil {
 			return err
 		}
-		// An operator may have put a lost cluster's signing key here, to found its replacement.
+		// An operator may have put a lost cluster's signing key here, to create its replacement.
 		return i.loadSigningKeys()
 	}
 	if err != nil {
@@ -221,7 +221,9 @@ func (i *Identity) Unbind(cluster string) error {
 	if i.doc.Cluster != cluster {
 		return nil
 	}
-	i.doc.Cluster, i.doc.Founder, i.signing = "", "", signingkey.Set{}
+	i.doc.Cluster = ""
+	i.doc.Founder = ""
+	i.signing = signingkey.Set{}
 	return i.save()
 }
 
@@ -233,14 +235,15 @@ func (i *Identity) MarkLeft() error {
 	return i.save()
 }
 
-// HasLeft reports whether the node is no longer a member, and whether that is because it yielded.
+// HasLeft reports whether the node is no longer a member, and whether that is because it gave way to a recovered or
+// older cluster.
 func (i *Identity) HasLeft() (left, superseded bool) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	return i.doc.Left, i.doc.Superseded != ""
 }
 
-// ClearLeft undoes Leave and Yield. The next save makes that last.
+// ClearLeft undoes MarkLeft and MarkSuperseded in memory. The next save writes the change to disk.
 func (i *Identity) ClearLeft() {
 	i.mu.Lock()
 	defer i.mu.Unlock()

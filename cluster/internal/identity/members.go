@@ -45,7 +45,7 @@ func (i *Identity) IsExcluded(node string) bool {
 	return slices.Contains(i.doc.Removed, node) || slices.Contains(i.doc.Dropped, node)
 }
 
-// ClearExclusions unbars the former members that appear in a newer configuration than this node's.
+// ClearExclusions stops excluding the former members that appear in a newer configuration than this node's.
 func (i *Identity) ClearExclusions(index uint64, members []string) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -58,8 +58,8 @@ func (i *Identity) ClearExclusions(index uint64, members []string) error {
 	return i.save()
 }
 
-// Admission returns the node's admission number. It is 0 for a founder, and for a node without a
-// cluster.
+// Admission returns the number that tells this node from earlier ones with the same id. It is 0 for a founder, and
+// for a node without a cluster.
 func (i *Identity) Admission() uint64 {
 	i.mu.Lock()
 	defer i.mu.Unlock()

@@ -67,7 +67,7 @@ func (i *Identity) AdoptRecovery(r Recovery) error {
 	return i.save()
 }
 
-// MarkSuperseded marks the directory so that the node can't start again, and returns why. Unlike a removed
+// MarkSuperseded marks the directory so that the node can't start again, and returns reason. Unlike a removed
 // member's directory, it can still be recovered, in case the operator chose the wrong survivor.
 func (i *Identity) MarkSuperseded(reason error) error {
 	i.mu.Lock()

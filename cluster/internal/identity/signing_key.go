@@ -73,7 +73,7 @@ func (i *Identity) DeleteObsoleteKeys(v *fsm.View) (forgotten []string, err erro
 	return forgotten, i.writeSigningKeys(keys)
 }
 
-// SaveDerivationKeys saves other keys for deriving handles and token secrets.
+// SaveDerivationKeys replaces the keys for deriving handles and token secrets.
 func (i *Identity) SaveDerivationKeys(handles, tokens []byte) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()

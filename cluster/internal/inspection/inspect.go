@@ -77,8 +77,8 @@ type Entry struct {
 // Command is a command in an entry.
 type Command struct{ Kind, Actor, RequestID string }
 
-// Read reads a data directory, and lists that many of the last log entries. It uses only the options
-// DataDir and OpenStore.
+// Read reads a data directory, and lists the given number of entries from the end of the log. It uses only the
+// options DataDir and OpenStore.
 func Read(o core.Options, entries int) (i *Inspection, err error) {
 	dir := o.DataDir
 	defer func() {
@@ -195,6 +195,8 @@ func (i *Inspection) apply(state *fsm.State, entry *raft.Log) (*fsm.State, error
 	return state, err
 }
 
+// loadSnapshot returns the state and index of the newest intact snapshot, or an empty state if there is no
+// snapshot.
 func (i *Inspection) loadSnapshot(dir string) (*fsm.State, uint64, error) {
 	for _, f := range i.Snapshots {
 		if f.Fault != "" {

@@ -19,9 +19,12 @@ import (
 	"github.com/licet/licet/transport"
 )
 
+// The empty node with the lowest id, the founder, creates a new cluster. It first collects a promise from each of
+// the other nodes to join this cluster and no other, so that two founders can't both succeed.
+
 // createIfLowestID creates the cluster if this node has the lowest id among the nodes that take part.
 func (j *Joiner) createIfLowestID(ctx context.Context, emptyNodes []*clusterpb.ProbeReply) string {
-	slices.SortFunc(emptyNodes, func(probe, b *clusterpb.ProbeReply) int { return strings.Compare(probe.Node, b.Node) })
+	slices.SortFunc(emptyNodes, func(a, b *clusterpb.ProbeReply) int { return strings.Compare(a.Node, b.Node) })
 	others := emptyNodes[:j.core.Options.Expect-1]
 	if len(others) > 0 && others[0].Node < j.core.Options.ID {
 		return "waiting for " + others[0].Node + " to create the cluster"
@@ -111,6 +114,7 @@ func newCluster(given signingkey.Set) (id string, signing signingkey.Set, err er
 	return clusterID.String(), signing, err
 }
 
+// requestPromise asks an empty node to commit itself to the new cluster, and sends it the signing key.
 func (j *Joiner) requestPromise(ctx context.Context, other *clusterpb.ProbeReply, cluster string, signing signingkey.Set) error {
 	key, err := signed.EncodePrivateKey(signing.Private[0])
 	if err != nil {
@@ -132,8 +136,8 @@ func (j *Joiner) requestPromise(ctx context.Context, other *clusterpb.ProbeReply
 	return nil
 }
 
-// releasePromises withdraws the promises after a failed attempt to found a cluster. If a node can't be
-// reached, its promise stays for this founder's next attempt.
+// releasePromises withdraws the promises after a failed attempt to create a cluster. If a node can't be reached,
+// its promise stays for this founder's next attempt.
 func (j *Joiner) releasePromises(ctx context.Context, others []*clusterpb.ProbeReply, cluster string) {
 	if err := j.core.Identity.Unbind(cluster); err != nil {
 		j.core.Log.Error("failed to cancel the attempt to create a cluster", "reason", err)
@@ -154,8 +158,8 @@ func (j *Joiner) releasePromises(ctx context.Context, others []*clusterpb.ProbeR
 	}
 }
 
-// ServePromise answers another node's call. An empty node promises itself to one founder at a time
-// and saves the promise, so two founders can't both collect enough.
+// ServePromise handles a founder's request to join the cluster that it is creating. An empty node promises itself
+// to one founder at a time and saves the promise, so two founders can't both collect enough.
 func (j *Joiner) ServePromise(ctx context.Context, request *clusterpb.PromiseRequest) (*clusterpb.PromiseReply, error) {
 	j.forming.Lock()
 	defer j.forming.Unlock()

@@ -13,7 +13,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// join asks a cluster's leader to admit this node, and returns a status for the log.
+// join asks a cluster's leader to add this node, and returns a status for the log.
 func (j *Joiner) join(ctx context.Context, probe peers.ProbeResult) string {
 	if bound := j.alreadyBoundMessage(probe); bound != "" {
 		return bound
@@ -57,7 +57,7 @@ func (j *Joiner) join(ctx context.Context, probe peers.ProbeResult) string {
 	return "joined cluster " + reply.Cluster
 }
 
-// recordNoLeader records why a cluster without a leader can't admit this node, and returns a status for the log.
+// recordNoLeader records why a cluster without a leader can't add this node, and returns a status for the log.
 func (j *Joiner) recordNoLeader(r *clusterpb.ProbeReply) string {
 	if r.Member && r.QuorumLost != "" {
 		j.guard.RecordQuorumLoss(r.QuorumLost)
@@ -120,9 +120,9 @@ func (j *Joiner) askToJoin(ctx context.Context, leader clusterpb.NodeClient) (*c
 	return sendRequest()
 }
 
-// JoinAgain repeats the join for a node that has log entries but no cluster id. That happens if the
-// leader died while admitting it. If the admission was not committed, the node would wait for a
-// leader for ever. If it was, the node is a member without the cluster's id and signing key.
+// JoinAgain repeats the join for a node that has log entries but no cluster id. That happens if the leader died
+// while adding it. If the admission was not committed, the node would wait for a leader for ever. If it was, the
+// node is a member without the cluster's id and signing key.
 func (j *Joiner) JoinAgain() {
 	if cluster, _ := j.core.Identity.Cluster(); cluster != "" {
 		return

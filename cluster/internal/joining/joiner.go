@@ -38,11 +38,10 @@ const retryInterval = 250 * time.Millisecond
 // cluster if they have one. Otherwise it creates a new one once the expected number of empty nodes is
 // present.
 //
-// The node with the lowest id is the founder. It needs a promise from each of the others, saved on
-// their disks, so that nodes with different peer lists can't found two clusters. A node with data
-// never promises, so a founder can't start afresh beside a surviving minority (hashicorp/raft
-// #122). The survivors may not be among its peers, so the founder first waits Options.FoundAfter
-// for them to call (see guard.Outsiders).
+// The node with the lowest id is the founder. It needs a promise to join from each of the others, saved on their
+// disks, so that nodes with different peer lists can't create two clusters. A node with data never promises, so a
+// founder can't start afresh beside a surviving minority (hashicorp/raft #122). The survivors may not be among its
+// peers, so the founder first waits Options.FoundAfter for them to call (see guard.Outsiders).
 func (j *Joiner) JoinOrCreate(ctx context.Context) {
 	var allPresentSince time.Time // when all expected nodes were first present
 	for logged := ""; !j.core.HasClusterData(); {
@@ -92,7 +91,7 @@ func (j *Joiner) tryToJoin(ctx context.Context) (founders []*clusterpb.ProbeRepl
 		return nil, "waiting for a cluster to join; a non-voting node can't create one"
 	}
 	if len(unreachable) > 0 {
-		// A silent peer may already belong to a cluster, so don't found one.
+		// A silent peer may already belong to a cluster, so don't create one.
 		return nil, fmt.Sprintf("%d of %d peers are reachable; waiting for %s",
 			len(addresses)-len(unreachable), len(addresses), strings.Join(unreachable, ", "))
 	}
@@ -115,8 +114,8 @@ func (j *Joiner) dropUnrelatedCallers(answers map[string]peers.ProbeResult) {
 	}
 }
 
-// existingClusterMessage explains that this node must not found a cluster because an existing one has
-// called it. It returns "" if none has.
+// existingClusterMessage explains that this node must not create a cluster because an existing one has called it.
+// It returns "" if none has.
 func (j *Joiner) existingClusterMessage() string {
 	callers := j.guard.Outsiders.Names()
 	if len(callers) == 0 {
@@ -171,5 +170,8 @@ func withLaterRecovery(a, b *peers.ProbeResult) *peers.ProbeResult {
 // unansweredAddresses returns the addresses that didn't answer. If the cause is a rejected certificate, Refusals
 // logs it.
 func unansweredAddresses(addresses []string, answers map[string]peers.ProbeResult) []string {
-	return slices.DeleteFunc(slices.Clone(addresses), func(probe string) bool { _, answered := answers[probe]; return answered })
+	return slices.DeleteFunc(slices.Clone(addresses), func(address string) bool {
+		_, answered := answers[address]
+		return answered
+	})
 }

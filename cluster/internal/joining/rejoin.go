@@ -29,10 +29,10 @@ import (
 // rejoinTimeout is how long a rejoining node looks for the others before it gives up.
 const rejoinTimeout = 15 * time.Second
 
-// Rejoin prepares a directory that must not vote as it is: a copy, or that of a former member. A
-// copy may be older than its original, and the original may start again. So the cluster must first
-// remove the member that both claim to be, and only then does rejoin delete the log. The audit
-// trail stays. If most voters are copies, they keep their logs instead (see resume.go).
+// Rejoin prepares a directory that must not vote as it is: a copy, or that of a former member. A copy may be older
+// than its original, and the original may start again. So the cluster must first remove the member that both claim
+// to be, and only then does Rejoin delete the log. The audit trail stays. If most voters are copies, they keep
+// their logs instead (see resume.go).
 func (j *Joiner) Rejoin() (err error) {
 	o := j.core.Options
 	directory, readErr := identity.DirectoryOf(o.DataDir)
@@ -103,8 +103,7 @@ func (j *Joiner) resumeOrLeave(own *identity.Identity, log *inspection.Inspectio
 	for _, m := range log.Members {
 		addresses = append(addresses, m.Address)
 	}
-	slices.Sort(addresses)
-	addresses = slices.DeleteFunc(slices.Compact(addresses), func(probe string) bool { return probe == j.core.Options.Advertise })
+	addresses = j.core.OtherAddresses(addresses)
 	number := rand.Uint64() | 1 //nolint:gosec // G404: it is no secret
 	waiting := &waitingCopy{identity: own, log: log, number: number, address: j.core.Options.Advertise}
 	left, _ := own.HasLeft()
@@ -162,7 +161,8 @@ func (j *Joiner) findLeader(others *peers.Pool, own *identity.Identity, addresse
 	defer cancel()
 	cluster, _ := own.Cluster()
 	latest := own.Recovery().AtMs
-	for _, probe := range others.Probe(ctx, *addresses, &clusterpb.ProbeRequest{Node: j.core.Options.ID, Admission: own.Admission()}) {
+	request := &clusterpb.ProbeRequest{Node: j.core.Options.ID, Admission: own.Admission()}
+	for _, probe := range others.Probe(ctx, *addresses, request) {
 		switch r := probe.Reply; {
 		case r.Cluster != cluster:
 		case r.Node == j.core.Options.ID:
@@ -186,8 +186,9 @@ func (j *Joiner) checkLogCanBeDeleted(own *identity.Identity, end identity.Posit
 	ours := own.Recovery()
 	theirs := identity.RecoveryOf(leader.Recovery)
 	forked := theirs.AtMs > ours.AtMs && !(leader.Member && leader.CallerAdmission == own.Admission())
+	incomparable := theirs.AfterMs != ours.AtMs || theirs.End.Index == 0 || end == unreadableLogEnd
 	switch {
-	case forked && (theirs.AfterMs != ours.AtMs || theirs.End.Index == 0 || end == unreadableLogEnd) && end.Index != 0:
+	case forked && incomparable && end.Index != 0:
 		return fmt.Errorf("the cluster was recovered from a log that can't be compared with this node's log, which "+
 			"may contain additional writes. %s, %s: %w", choose, j.core.RejoinAdvice(), identity.ErrNotMember)
 	case forked && end.Compare(theirs.End) > 0:
@@ -207,6 +208,7 @@ func (j *Joiner) checkLogCanBeDeleted(own *identity.Identity, end identity.Posit
 	return nil
 }
 
+// requestOwnRemoval asks the leader to remove the member that this directory belongs to.
 func (j *Joiner) requestOwnRemoval(ctx context.Context, others *peers.Pool, leader *clusterpb.ProbeReply, admission uint64) error {
 	switch {
 	case !leader.Member:

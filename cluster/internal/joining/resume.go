@@ -17,6 +17,10 @@ import (
 	"github.com/licet/licet/transport"
 )
 
+// A copied data directory normally rejoins as a new member, which needs a leader (rejoin.go). If most voters were
+// moved to copies, there is no leader. The copies then compare their logs, and "resume" in the places of their
+// originals with the data that they have.
+
 // waitingCopy is a copied directory whose node hasn't started yet. It answers only CompareLogs, so
 // running nodes consider it down.
 type waitingCopy struct {
@@ -64,7 +68,7 @@ func (c *waitingCopy) compareWithOthers(ctx context.Context, others *peers.Pool,
 	for i, address := range addresses {
 		calls.Go(func() {
 			if client, err := others.ClientAt(address); err == nil {
-				replies[i], _ = client.CompareLogs(ctx, request) // decide reports the silent nodes
+				replies[i], _ = client.CompareLogs(ctx, request) // decideResumption reports the silent nodes
 			}
 		})
 	}
@@ -74,7 +78,8 @@ func (c *waitingCopy) compareWithOthers(ctx context.Context, others *peers.Pool,
 	self.Member = true
 	answers := map[string]*clusterpb.CompareLogsReply{}
 	for _, r := range append([]*clusterpb.CompareLogsReply{self}, replies...) {
-		if r != nil && r.Cluster == self.Cluster && r.RecoveredMs == self.RecoveredMs && (r == self || r.Copy != c.number) {
+		sameHistory := r != nil && r.Cluster == self.Cluster && r.RecoveredMs == self.RecoveredMs
+		if sameHistory && (r == self || r.Copy != c.number) {
 			answers[r.Node] = r
 		}
 	}
@@ -100,8 +105,8 @@ func (c *waitingCopy) decideResumption(answers map[string]*clusterpb.CompareLogs
 	return c.decideWithoutLeader(answers)
 }
 
-// decideWithoutLeader makes the decision when no leader is known. The copies continue if all voters have
-// answered, and the originals among them are not a majority.
+// decideWithoutLeader makes the decision when no leader is known. The copies continue if all voters have answered,
+// and the originals among them are not a quorum.
 func (c *waitingCopy) decideWithoutLeader(answers map[string]*clusterpb.CompareLogsReply) (resumption *guard.Resumption, missing []string) {
 	resumption = new(guard.Resumption)
 	voters := 0

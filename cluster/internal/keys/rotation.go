@@ -17,8 +17,14 @@ import (
 // rotator returns the interface to this node that key rotations use. The caller holds ks.rotating.
 func (ks *Keys) rotator() rotation.Leader {
 	return rotation.Leader{
-		ID: ks.core.Options.ID, Log: ks.core.Log, LogFilter: ks.core.Refusals.Filter, Members: ks.core.Members, Client: ks.core.Peers.ClientAt,
-		Keyring: ks.Keyring, SigningKeys: ks.core.Identity.SigningKeys, SaveSigningKey: ks.core.Identity.SaveSigningKey,
+		ID:             ks.core.Options.ID,
+		Log:            ks.core.Log,
+		LogFilter:      ks.core.Refusals.Filter,
+		Members:        ks.core.Members,
+		Client:         ks.core.Peers.ClientAt,
+		Keyring:        ks.Keyring,
+		SigningKeys:    ks.core.Identity.SigningKeys,
+		SaveSigningKey: ks.core.Identity.SaveSigningKey,
 	}
 }
 

@@ -43,10 +43,12 @@ func (ks *Keys) GossipKeys(ctx context.Context) ([]MemberKeys, error) {
 			state = own
 		}
 		keys.Answered = string(m.ID) == ks.core.Options.ID || probe.Reply != nil
-		keys.Generation, keys.Key, keys.Other = state.GetGeneration(), state.GetPrimary(), state.GetOther()
+		keys.Generation = state.GetGeneration()
+		keys.Key = state.GetPrimary()
+		keys.Other = state.GetOther()
 		list = append(list, keys)
 	}
-	slices.SortFunc(list, func(probe, b MemberKeys) int { return strings.Compare(probe.ID, b.ID) })
+	slices.SortFunc(list, func(a, b MemberKeys) int { return strings.Compare(a.ID, b.ID) })
 	return list, nil
 }
 
@@ -139,7 +141,7 @@ func (ks *Keys) RotateGossipKeyAsLeader(ctx context.Context, principal roles.Pri
 	return reply, rotationFault(fault)
 }
 
-// ServeGetKeyring answers another node's call.
+// ServeGetKeyring returns this node's gossip keys to another member.
 func (ks *Keys) ServeGetKeyring(ctx context.Context, _ *clusterpb.GetKeyringRequest) (*clusterpb.GetKeyringReply, error) {
 	if fault := ks.checkKeyringAccess(ctx); fault != nil {
 		return &clusterpb.GetKeyringReply{Fault: fault.Proto()}, nil
@@ -147,7 +149,7 @@ func (ks *Keys) ServeGetKeyring(ctx context.Context, _ *clusterpb.GetKeyringRequ
 	return &clusterpb.GetKeyringReply{Keyring: ks.Keyring.Current()}, nil
 }
 
-// ServePutKeyring answers another node's call.
+// ServePutKeyring installs the gossip keys that another member sends, unless this node has newer ones.
 func (ks *Keys) ServePutKeyring(ctx context.Context, request *clusterpb.PutKeyringRequest) (*clusterpb.PutKeyringReply, error) {
 	fault := ks.checkKeyringAccess(ctx)
 	if fault == nil {

@@ -86,11 +86,12 @@ func (ks *Keys) SigningKeyHolders(ctx context.Context) ([]SigningKeyHolder, erro
 			holder.Keys = probe.Reply.SigningKeys
 		}
 		if holder.ID == ks.core.Options.ID {
-			holder.Answered, holder.Keys = true, ks.core.Identity.SigningKeys().IDs()
+			holder.Answered = true
+			holder.Keys = ks.core.Identity.SigningKeys().IDs()
 		}
 		list = append(list, holder)
 	}
-	slices.SortFunc(list, func(probe, b SigningKeyHolder) int { return strings.Compare(probe.ID, b.ID) })
+	slices.SortFunc(list, func(a, b SigningKeyHolder) int { return strings.Compare(a.ID, b.ID) })
 	return list, nil
 }
 
@@ -146,8 +147,8 @@ func (ks *Keys) signingKeyCommand(key ed25519.PrivateKey, principal roles.Princi
 			return nil, failure.Errorf(failure.StorageFailed, "%v.", err)
 		}
 		if ks.upgrade.Gate().Check(body) != nil {
-			// Older versions can't read the successor statement. They don't need it, because they
-			// have no cluster-bound contracts.
+			// Older versions can't read the key rotation record. They don't need it, because they have no
+			// cluster-bound contracts.
 			add.Successor = ""
 		}
 	}
@@ -196,7 +197,7 @@ func (ks *Keys) WatchSigningKeys() {
 	}
 }
 
-// ServeGetSigningKey answers another node's call.
+// ServeGetSigningKey returns a private signing key to a member that lacks it.
 func (ks *Keys) ServeGetSigningKey(ctx context.Context, request *clusterpb.GetSigningKeyRequest) (*clusterpb.GetSigningKeyReply, error) {
 	if fault := ks.guard.CheckCallerIsMember(ctx); fault != nil {
 		return &clusterpb.GetSigningKeyReply{Fault: fault.Proto()}, nil
@@ -211,7 +212,7 @@ func (ks *Keys) ServeGetSigningKey(ctx context.Context, request *clusterpb.GetSi
 	return &clusterpb.GetSigningKeyReply{Fault: fault.Proto()}, nil
 }
 
-// ServePutSigningKey answers another node's call.
+// ServePutSigningKey saves a private signing key that another member sends.
 func (ks *Keys) ServePutSigningKey(ctx context.Context, request *clusterpb.PutSigningKeyRequest) (*clusterpb.PutSigningKeyReply, error) {
 	fault := ks.guard.CheckCallerIsMember(ctx)
 	if fault == nil {

@@ -10,7 +10,9 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// ServePutSecrets answers another node's call.
+// ServePutSecrets replaces this node's secret files and derivation keys with those that a member sends, as `licet
+// cluster revoke-node` does after a node was stolen. The reply lists the CAs that this node trusts, and any
+// obstacle to replacing its secrets. An empty request changes nothing.
 func (ks *Keys) ServePutSecrets(ctx context.Context, request *clusterpb.PutSecretsRequest) (*clusterpb.PutSecretsReply, error) {
 	if fault := ks.guard.CheckCallerIsMember(ctx); fault != nil {
 		return nil, fault

@@ -8,7 +8,7 @@ import (
 	"github.com/licet/licet/internal/system/pace"
 )
 
-// RetryDelay is the pause before a failed duty is tried again.
+// RetryDelay is the pause before a failed task is tried again.
 const RetryDelay = 200 * time.Millisecond
 
 // expiryTick is the longest pause between two checks for expiry, in case a command has brought a

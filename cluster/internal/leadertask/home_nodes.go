@@ -10,28 +10,30 @@ import (
 )
 
 const (
-	// confirmInterval is the pause between two looks for anchors that have something to confirm.
+	// confirmInterval is how often the leader looks for ended leases that need a confirmation.
 	confirmInterval = 100 * time.Millisecond
-	// confirmTimeout is how long an anchor may take to answer, and the pause after it has not.
+	// confirmTimeout is how long a home node may take to reply. After a failure, the leader waits half as long.
 	confirmTimeout = time.Second
 )
 
-// HomeNodes is what ConfirmWhenDue needs besides a Leader.
+// HomeNodes holds the callbacks that ConfirmWhenDue needs besides the leader.
 type HomeNodes struct {
 	// LeaseMs returns the lease clock as it would be after an entry proposed now.
 	LeaseMs func() int64
-	// RequestConfirmation returns as much of a confirmation as its anchor gives.
+	// RequestConfirmation asks a home node to confirm that its leases have ended. It may confirm less than
+	// requested.
 	RequestConfirmation func(context.Context, *fsmpb.Confirmation) (*fsmpb.Confirmation, error)
 }
 
-// ConfirmWhenDue asks the home nodes of leases that have ended to confirm the end, and proposes an Expire
-// command with each answer (rule S3). An isolated home node doesn't delay the others.
+// ConfirmWhenDue asks the home nodes of leases that have ended to confirm the end, and proposes an Expire command
+// with each answer (rule S3). A lease's home node may have extended it during a network partition, so the seat
+// stays taken until then. An isolated home node doesn't delay the others.
 func ConfirmWhenDue(ctx context.Context, leader Leader, homeNodes HomeNodes) {
 	var inProgress sync.Map
 	var running sync.WaitGroup
 	defer running.Wait()
 	for pace.Beat(ctx, confirmInterval) {
-		// Read the time first: a restored backup may set it back, but then has no anchors.
+		// Read the time first: a restored backup may set it back, but its leases have no home nodes.
 		now := homeNodes.LeaseMs()
 		view := leader.View()
 		for _, node := range view.DueAnchors(now) {
@@ -40,7 +42,8 @@ func ConfirmWhenDue(ctx context.Context, leader Leader, homeNodes HomeNodes) {
 			}
 			running.Go(func() {
 				defer inProgress.Delete(node)
-				if !confirmEndedLeases(ctx, leader, homeNodes, &fsmpb.Confirmation{Node: node, EndedMs: now, Index: view.Index()}) {
+				request := &fsmpb.Confirmation{Node: node, EndedMs: now, Index: view.Index()}
+				if !confirmEndedLeases(ctx, leader, homeNodes, request) {
 					pace.Sleep(ctx, confirmTimeout/2)
 				}
 			})
@@ -48,7 +51,7 @@ func ConfirmWhenDue(ctx context.Context, leader Leader, homeNodes HomeNodes) {
 	}
 }
 
-// confirmEndedLeases reports whether the anchor's answer was worth an entry, and is committed.
+// confirmEndedLeases asks one home node, and reports whether a confirmation with any effect was committed.
 func confirmEndedLeases(ctx context.Context, leader Leader, homeNodes HomeNodes, request *fsmpb.Confirmation) bool {
 	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
 	defer cancel()
@@ -60,7 +63,8 @@ func confirmEndedLeases(ctx context.Context, leader Leader, homeNodes HomeNodes,
 	if err != nil || confirmed.GetNode() != request.Node || !leader.View().ConfirmationHasEffect(confirmed) {
 		confirmed = nil
 	}
-	// Without a confirmation the entry only moves the clock, so that readers see which leases ride.
+	// Without a confirmation the entry only moves the clock, so that readers see which leases are in the partition
+	// grace period.
 	if confirmed == nil && !leader.View().AnchoredLeaseExpires(request.Node, request.EndedMs) {
 		return false
 	}

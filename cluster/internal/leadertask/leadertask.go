@@ -1,9 +1,8 @@
 // Package leadertask has the work that a leader does by itself during its term.
 //
-// A duty reads the state, and proposes a command when something is due. It proposes nothing while
-// nothing is (rule D4). Duties keep their progress in the state, so the next leader carries on
-// where this one stopped. The node starts them once it has opened its term, and cancels their
-// context when the term ends.
+// A task reads the state, and proposes a command when something is due. It proposes nothing while nothing is (rule
+// D4). Tasks keep their progress in the state, so the next leader carries on where this one stopped. The node
+// starts them once it has opened its term, and cancels their context when the term ends.
 package leadertask
 
 import (
@@ -15,7 +14,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
-// Leader is what a duty needs from the leading node.
+// Leader gives a task access to the leading node.
 type Leader struct {
 	Log hclog.Logger
 	// View returns the node's current state.

@@ -16,12 +16,12 @@ import (
 )
 
 const (
-	// deliveryInterval is how often the leader checks for new notices and due deliveries.
+	// deliveryInterval is how often the leader checks for new notifications and due deliveries.
 	deliveryInterval = 200 * time.Millisecond
-	// scanInterval is how often the leader scans the next part of the state for conditions that need
-	// a notice.
+	// scanInterval is how often the leader scans the next part of the state for conditions that need a
+	// notification.
 	scanInterval = time.Second
-	// notificationRetryDelay is the pause after notices couldn't be proposed, for example because a voter
+	// notificationRetryDelay is the pause after notifications couldn't be proposed, for example because a voter
 	// doesn't support them yet.
 	notificationRetryDelay = 5 * time.Second
 	// maxDeliveries limits concurrent deliveries. Each goes to a different receiver.
@@ -30,7 +30,7 @@ const (
 
 // Notifier holds the callbacks that DeliverNotifications needs besides the leader.
 type Notifier struct {
-	// Deliver makes one attempt to deliver a letter from a view.
+	// Deliver makes one attempt to deliver a letter, which is a notification addressed to one receiver.
 	Deliver func(context.Context, *fsm.View, *notices.Letter) notices.Attempt
 	// MemberChanges lists the members that went silent or came back, unless the view already records
 	// that.
@@ -39,26 +39,25 @@ type Notifier struct {
 	ExpiringCertificates func(*fsm.View) []*fsmpb.CertificateSubject
 }
 
-// dispatcher delivers notices during one term. The state records which deliveries are due, so the
-// next leader continues where this one stopped. It repeats only the attempts that were not
-// recorded.
+// dispatcher delivers notifications during one term. The state records which deliveries are due, so the next leader
+// continues where this one stopped. It repeats only the attempts that were not recorded.
 type dispatcher struct {
 	Notifier
 	leader Leader
 	scan   fsm.NoticeScan
-	// lastScan is the time of the last scan for new notices.
+	// lastScan is the time of the last scan for new notifications.
 	lastScan time.Time
 
 	running sync.WaitGroup
-	// receiverIdle is signalled when a receiver is ready for its next notice.
+	// receiverIdle is signalled when a receiver is ready for its next notification.
 	receiverIdle chan struct{}
 	mu           sync.Mutex
-	// inProgress holds the receivers with a delivery in progress. Each gets one attempt at a time,
-	// which keeps its notices in order.
+	// inProgress holds the receivers with a delivery in progress. Each gets one attempt at a time, which keeps its
+	// notifications in order.
 	inProgress map[string]*notices.Letter
 }
 
-// DeliverNotifications creates and delivers notices until ctx ends. It proposes nothing while there is
+// DeliverNotifications creates and delivers notifications until ctx ends. It proposes nothing while there is
 // nothing to report (rule D4).
 func DeliverNotifications(ctx context.Context, leader Leader, callbacks Notifier) {
 	d := &dispatcher{Notifier: callbacks, leader: leader, inProgress: make(map[string]*notices.Letter), receiverIdle: make(chan struct{}, 1)}
@@ -90,7 +89,7 @@ func (d *dispatcher) waitForWork(ctx context.Context) bool {
 	return ctx.Err() == nil
 }
 
-// createNotifications proposes a command that creates any new notices and queues their deliveries.
+// createNotifications proposes a command that creates any new notifications and queues their deliveries.
 func (d *dispatcher) createNotifications() error {
 	view := d.leader.View()
 	var found *fsmpb.PostNotices
@@ -107,7 +106,7 @@ func (d *dispatcher) createNotifications() error {
 	return d.leader.Propose(&fsmpb.Body{Kind: &fsmpb.Body_PostNotices{PostNotices: found}})
 }
 
-// scanForSubjects checks the state and the members for anything that needs a notice. It returns nil if there
+// scanForSubjects checks the state and the members for anything that needs a notification. It returns nil if there
 // is nothing.
 func (d *dispatcher) scanForSubjects(view *fsm.View) *fsmpb.PostNotices {
 	found := d.scan.Next(view, d.leader.NowMs(view))
@@ -144,8 +143,8 @@ func (d *dispatcher) startDeliveries(ctx context.Context) {
 	}
 }
 
-// attemptDelivery tries one delivery and records the result in the state. If recording fails, the delivery
-// is repeated, so a notice arrives at least once.
+// attemptDelivery tries one delivery and records the result in the state. If recording fails, the delivery is
+// repeated, so a notification arrives at least once.
 func (d *dispatcher) attemptDelivery(ctx context.Context, view *fsm.View, letter *notices.Letter) {
 	result := d.Deliver(ctx, view, letter)
 	if ctx.Err() != nil {
@@ -174,8 +173,8 @@ func (d *dispatcher) attemptDelivery(ctx context.Context, view *fsm.View, letter
 	}
 }
 
-// mailAddresses matches the local part of e-mail addresses. They are masked in the log, because
-// forgetting a person can't remove them from there.
+// mailAddresses matches the local part of e-mail addresses. They are masked in the log, because erasing a person
+// can't remove them from there.
 var mailAddresses = lazy.Regexp(`[^\s<]+@`)
 
 func loggedReceiver(letter *notices.Letter) string {

@@ -21,7 +21,7 @@ type Watch struct {
 	raft *raft.Raft
 	// Site is the node's site, or its id if it has none.
 	Site string
-	// Links shows whether the node can call its leader. Set it before Follow.
+	// Links shows whether the node can call its leader. Set it before Run.
 	Links *links.Table
 	// maxWait is how long requests wait after the leader was lost. It is longer than an election,
 	// but short enough that an isolated node fails quickly.
@@ -38,7 +38,7 @@ type Watch struct {
 	changedAt   time.Time // when the leader last changed
 	caughtUp    bool      // the node has caught up with the current leader
 	change      chan struct{}
-	// leaderCtx is cancelled, by calling end, when the leader changes.
+	// leaderCtx is cancelled, by cancelLeaderCtx, when the leader changes.
 	leaderCtx       context.Context
 	cancelLeaderCtx context.CancelFunc
 }
@@ -77,8 +77,7 @@ func (w *Watch) refresh(ctx context.Context) {
 	}
 }
 
-// update reads the current leader from Raft. other reports whether the leader has changed or was
-// lost.
+// update reads the current leader from Raft. changed reports whether the leader has changed or was lost.
 func (w *Watch) update(ctx context.Context) (leader string, outage time.Duration, changed bool) {
 	address, id := w.raft.LeaderWithID()
 	w.mu.Lock()
@@ -88,7 +87,8 @@ func (w *Watch) update(ctx context.Context) (leader string, outage time.Duration
 	}
 	outage = w.leaderlessFor()
 	changed = string(id) != w.id
-	w.address, w.id = string(address), string(id)
+	w.address = string(address)
+	w.id = string(id)
 	w.caughtUp = false
 	w.changedAt = time.Now()
 	if !w.outageStart.IsZero() {

@@ -43,12 +43,17 @@ type datedRow struct {
 // New returns an empty table for the node with this id, site and API URL. steady reads the steady clock.
 func New(id, site, url string, steady func() time.Time) *Table {
 	return &Table{
-		id: id, site: site, url: url, steady: steady, probed: map[string]failures{}, rows: map[string]datedRow{},
+		id:     id,
+		site:   site,
+		url:    url,
+		steady: steady,
+		probed: map[string]failures{},
+		rows:   map[string]datedRow{},
 	}
 }
 
-// Merge takes the newer rows of a reply. Rows are dated from when the probe was sent, so that passing a row back and
-// forth never makes it look newer.
+// Merge copies the rows of a probe reply that are newer than the table's. Rows are dated from when the probe was
+// sent, so that passing a row back and forth never makes it look newer.
 func (t *Table) Merge(reply *clusterpb.ProbeReply, sent time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -98,7 +103,9 @@ func (t *Table) Rows() Rows {
 		row := &clusterpb.LinkRow{Site: known.GetSite(), HttpAddress: known.GetHttpAddress()}
 		row.AgeMs = age.Milliseconds() + 1 // rounded up, so that a copy never replaces its original
 		if age < rowLifetime && known.written.After(t.probed[id].first) {
-			row.Reaches, row.Unreachable, row.Healthy = known.GetReaches(), known.GetUnreachable(), known.GetHealthy()
+			row.Reaches = known.GetReaches()
+			row.Unreachable = known.GetUnreachable()
+			row.Healthy = known.GetHealthy()
 		}
 		rows[id] = row
 	}

@@ -11,9 +11,8 @@ import (
 	"github.com/licet/licet/cluster/internal/peers"
 )
 
-// Move changes a member's address, on the leader. The caller has the member's certificate and data.
-// Two nodes must never run with one id, so move refuses if another process still answers under that
-// id at the old address.
+// Move changes a member's address, on the leader. The caller has the member's certificate and data. Two nodes must
+// never run with one id, so Move refuses if another process still answers under that id at the old address.
 func (mgr *Manager) Move(request *clusterpb.JoinRequest) *failure.Error {
 	if mgr.core.Raft.State() != raft.Leader {
 		return failure.Errorf(failure.NotLeader, "Node %s is not the leader.", mgr.core.Options.ID)

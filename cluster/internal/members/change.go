@@ -1,5 +1,5 @@
-// Package members changes who belongs to the cluster and who leads it. It admits, moves and removes
-// members, and hands leadership over.
+// Package members changes who belongs to the cluster and who leads it. It adds, moves and removes members, and
+// hands leadership over.
 package members
 
 import (
@@ -47,13 +47,13 @@ func New(
 	return &Manager{core: core, upgrade: upgrade, guard: guard, rights: rights, keys: keys}
 }
 
-// Remove asks the leader to remove a member. The leader refuses if the remaining healthy voters
-// would not be a majority. It checks the caller's rights and logs who asked. Errors are *Error.
-// Remove is safe for concurrent use.
+// Remove asks the leader to remove a member. The leader refuses if the remaining healthy voters would not be a
+// quorum. It checks the caller's rights and logs who asked. Errors are *Error. Remove is safe for concurrent use.
 func (mgr *Manager) Remove(ctx context.Context, id string, principal roles.Principal) error {
 	return mgr.core.RunOnLeader(ctx, func() *failure.Error { return mgr.ServeRemove(principal, id) },
 		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
-			reply, err := leader.Remove(ctx, &clusterpb.RemoveRequest{Node: id, Actor: principal.Actor(), Principal: rights.PrincipalProto(principal)})
+			request := &clusterpb.RemoveRequest{Node: id, Actor: principal.Actor(), Principal: rights.PrincipalProto(principal)}
+			reply, err := leader.Remove(ctx, request)
 			return reply.GetFault(), err
 		})
 }
@@ -128,9 +128,9 @@ func (mgr *Manager) removeMember(m raft.Server, actor string) *failure.Error {
 	return nil
 }
 
-// checkQuorumWithout refuses to remove a voter if the remaining voters that follow this leader
-// would not be a majority. Neither the removal nor any later write could be committed then. It
-// retries briefly, because voters may not know the leader yet just after an election.
+// checkQuorumWithout refuses to remove a voter if the remaining voters that follow this leader would not be a
+// quorum. Neither the removal nor any later write could be committed then. It retries briefly, because voters may
+// not know the leader yet just after an election.
 func (mgr *Manager) checkQuorumWithout(id string) *failure.Error {
 	const maxAttempts = 10
 	for attempt := 1; ; attempt++ {

@@ -21,7 +21,8 @@ const (
 // node. It does so once per shortage, so that nodes with full disks don't pass leadership round for
 // ever.
 func (mgr *Manager) WatchDiskSpace() {
-	low, transferred := false, false
+	low := false
+	transferred := false
 	for pace.Beat(mgr.core.Ctx, diskCheckInterval) {
 		free, err := mgr.core.Options.FreeSpace(mgr.core.Options.DataDir)
 		switch {

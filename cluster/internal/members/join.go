@@ -12,8 +12,11 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// ServeJoin adds a node as a non-voter. Autopilot promotes it once it has caught up. A voter that has
-// lost its data is removed first, because no majority may rely on it.
+// This file is the leader's side of a join. Each node that joins gets an admission number, which tells it from
+// earlier nodes with the same id. The leader first offers a number, and the node saves it and asks again.
+
+// ServeJoin adds a node as a non-voter. Autopilot promotes it once it has caught up. A voter that has lost its data
+// is removed first, because no quorum may rely on it.
 func (mgr *Manager) ServeJoin(ctx context.Context, request *clusterpb.JoinRequest) (*clusterpb.JoinReply, error) {
 	refuse := func(e *failure.Error) (*clusterpb.JoinReply, error) {
 		return &clusterpb.JoinReply{Fault: e.Proto()}, nil
@@ -56,9 +59,9 @@ func (mgr *Manager) ServeJoin(ctx context.Context, request *clusterpb.JoinReques
 	}, nil
 }
 
-// addOrReplaceMember admits a node and returns its admission number. With NumberOffered, it returns the number
-// to ask again with. The caller holds mgr.changing, so this leader's own membership changes are
-// applied. Earlier leaders' changes are applied once the term is open.
+// addOrReplaceMember adds a node and returns its admission number. With NumberOffered, it returns the number to ask
+// again with. The caller holds mgr.changing, so this leader's own membership changes are applied. Earlier leaders'
+// changes are applied once the term is open.
 func (mgr *Manager) addOrReplaceMember(request *clusterpb.JoinRequest) (number uint64, fault *failure.Error) {
 	term := mgr.core.LeaderTerm.Load()
 	if term == 0 {
@@ -104,7 +107,8 @@ func (mgr *Manager) newAdmission(request *clusterpb.JoinRequest) (uint64, *failu
 	}
 	// Every earlier admission number is below the log index of its own entry, so a number at or
 	// above the last membership change is unused.
-	if last := mgr.core.Raft.LastIndex(); request.Admission < mgr.guard.LastMembershipChange() || request.Admission > last {
+	last := mgr.core.Raft.LastIndex()
+	if request.Admission < mgr.guard.LastMembershipChange() || request.Admission > last {
 		return last, failure.Errorf(failure.NumberOffered, "Admission %d is offered.", last)
 	}
 	return request.Admission, nil
@@ -122,8 +126,8 @@ func (mgr *Manager) addMember(request *clusterpb.JoinRequest, number uint64, act
 	return nil
 }
 
-// authoriseJoin checks whether a node may join, and returns on whose authority. It logs a missing or
-// invalid token. again is set for a non-voter that repeats its request.
+// authoriseJoin checks whether a node may join, and returns the actor who allowed it. It logs a missing or invalid
+// token. isRetry is set for a non-voter that repeats its request.
 func (mgr *Manager) authoriseJoin(request *clusterpb.JoinRequest, member, isRetry bool) (actor string, fault *failure.Error) {
 	actor, fault = mgr.checkJoin(request, member, isRetry)
 	if fault == nil {

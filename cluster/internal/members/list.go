@@ -16,8 +16,7 @@ import (
 // Member describes one node of the cluster, as this node sees it.
 type Member struct {
 	ID, Address, HTTPAddress, Site, Version string
-	// Voter is set if the member counts towards a majority. A node that has just joined doesn't
-	// yet.
+	// Voter is set if the member counts towards a quorum. A node that has just joined doesn't yet.
 	Voter bool
 	// Replica is set if the member never votes (Options.Nonvoter).
 	Replica bool
@@ -27,7 +26,7 @@ type Member struct {
 	// Differs is set if the member's data belongs to another cluster, or its state differs from
 	// this cluster's.
 	Differs bool
-	// Miscounted names the counts that the member has found wrong, until the cluster has counted anew.
+	// Miscounted names the counts that the member has found wrong, until the cluster has recounted.
 	Miscounted []string
 	// LastIndex is the end of the member's log. AppliedIndex and Digest describe its state.
 	LastIndex, AppliedIndex uint64
@@ -55,9 +54,15 @@ func (m *Member) setMaintenanceStatus(r *clusterpb.ProbeReply) {
 	m.CertificateEnds = timeOrZero(r.CertificateEndsMs)
 	if s := r.Safeguards; s != nil {
 		m.Safeguards = &core.Safeguards{
-			Backup: timeOrZero(s.BackupMs), BackupEvery: time.Duration(s.BackupEveryMs) * time.Millisecond, BackupFault: s.BackupFault,
-			Copies: s.Copies, Copy: timeOrZero(s.CopyMs), CopyFault: s.CopyFault,
-			RecoveryFile: timeOrZero(s.RecoveryFileMs), RecoveryFileOutdated: s.RecoveryFileOutdated, HasAuthority: s.HasAuthority,
+			Backup:               timeOrZero(s.BackupMs),
+			BackupEvery:          time.Duration(s.BackupEveryMs) * time.Millisecond,
+			BackupFault:          s.BackupFault,
+			Copies:               s.Copies,
+			Copy:                 timeOrZero(s.CopyMs),
+			CopyFault:            s.CopyFault,
+			RecoveryFile:         timeOrZero(s.RecoveryFileMs),
+			RecoveryFileOutdated: s.RecoveryFileOutdated,
+			HasAuthority:         s.HasAuthority,
 		}
 	}
 	if x := r.Rollback; x != nil {
@@ -93,7 +98,9 @@ func (mgr *Manager) Members(ctx context.Context) ([]Member, error) {
 			list[i].Links = rows[id]
 		}
 		if probe, ok := answers[string(m.Address)]; ok {
-			list[i].Reachable, list[i].Replica, list[i].Differs = true, probe.Reply.Nonvoter, mgr.guard.Differs(probe.Reply)
+			list[i].Reachable = true
+			list[i].Replica = probe.Reply.Nonvoter
+			list[i].Differs = mgr.guard.Differs(probe.Reply)
 			list[i].HTTPAddress = probe.Reply.HttpAddress
 			list[i].Site = probe.Reply.Site
 			list[i].Version = probe.Reply.Version
@@ -113,7 +120,7 @@ func (mgr *Manager) Members(ctx context.Context) ([]Member, error) {
 // Rollback says whether the cluster can go back to the version before its last upgrade.
 type Rollback struct {
 	Version string
-	// ClosedBy says what closed the way back. It is empty while the way is open.
+	// ClosedBy says what made a rollback impossible, and Closed when. Both are empty while a rollback is possible.
 	ClosedBy string
 	Closed   time.Time
 }

@@ -5,32 +5,39 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/pilot"
 )
 
-// ConnectPilot connects a pilot to the node, once Raft runs.
+// ConnectPilot creates the pilot, which promotes, removes and hands over to members automatically while this node
+// leads. Call it once Raft runs.
 func (mgr *Manager) ConnectPilot() {
 	mgr.rounds = make(chan map[string]peers.ProbeResult, 1)
 	mgr.Pilot = pilot.New(pilot.Node{
-		ID: mgr.core.Options.ID, Site: mgr.core.Options.Site, HeartbeatTimeout: mgr.core.Options.HeartbeatTimeout,
-		Raft: mgr.core.Raft, Log: mgr.core.Log, Changing: &mgr.changing, Members: mgr.core.Members,
-		Steady:      mgr.core.Clock.Steady,
-		ClockAgrees: mgr.core.Clock.AgreesWith,
-		Probe:       mgr.probeRound,
-		AnswersAs:   mgr.core.AnswersAs,
+		ID:               mgr.core.Options.ID,
+		Site:             mgr.core.Options.Site,
+		HeartbeatTimeout: mgr.core.Options.HeartbeatTimeout,
+		Raft:             mgr.core.Raft,
+		Log:              mgr.core.Log,
+		Changing:         &mgr.changing,
+		Members:          mgr.core.Members,
+		Steady:           mgr.core.Clock.Steady,
+		ClockAgrees:      mgr.core.Clock.AgreesWith,
+		Probe:            mgr.probeRound,
+		AnswersAs:        mgr.core.AnswersAs,
 		Policy: func() pilot.Policy {
 			p := mgr.core.Policy.Load()
 			return pilot.Policy{
-				PreferredSites: p.PreferredSites, PreferredAfter: p.PreferredAfter,
-				Stabilisation: p.Stabilisation, RemoveDeadAfter: p.RemoveDeadAfter, MinVoters: p.MinVoters,
+				PreferredSites:  p.PreferredSites,
+				PreferredAfter:  p.PreferredAfter,
+				Stabilisation:   p.Stabilisation,
+				RemoveDeadAfter: p.RemoveDeadAfter,
+				MinVoters:       p.MinVoters,
 			}
 		},
 		Remove: func(id string) error {
-			if fault := mgr.removeAsLeader(id, pilot.Actor); fault != nil {
-				return fault
-			}
-			return nil
+			return failure.AsError(mgr.removeAsLeader(id, pilot.Actor))
 		},
 		HandOver: func(id raft.ServerID, address raft.ServerAddress) error {
 			err := mgr.AwaitTransfer(mgr.core.Raft.LeadershipTransferToServer(id, address))

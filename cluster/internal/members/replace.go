@@ -72,7 +72,8 @@ func (mgr *Manager) ForgetReplacements() { mgr.replacing.reset() }
 func (mgr *Manager) Replace(ctx context.Context, id string, principal roles.Principal) error {
 	return mgr.core.RunOnLeader(ctx, func() *failure.Error { return mgr.ServeReplace(principal, id) },
 		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
-			reply, err := leader.Replace(ctx, &clusterpb.ReplaceRequest{Node: id, Principal: rights.PrincipalProto(principal)})
+			request := &clusterpb.ReplaceRequest{Node: id, Principal: rights.PrincipalProto(principal)}
+			reply, err := leader.Replace(ctx, request)
 			return reply.GetFault(), err
 		})
 }
@@ -119,9 +120,8 @@ func (mgr *Manager) checkAdmissions(id string) *failure.Error {
 	return nil
 }
 
-// mayReuseID reports whether a node may rejoin with its old id, and on whose authority. It may if an
-// operator allowed it, if the policy allows rejoining without a token, or if it has a valid join
-// token.
+// mayReuseID reports whether a node may rejoin with its old id, and who allowed it. It may if an operator allowed
+// it, if the policy allows rejoining without a token, or if it has a valid join token.
 func (mgr *Manager) mayReuseID(request *clusterpb.JoinRequest) (actor string, ok bool) {
 	if actor := mgr.replacing.allowedBy(request.Node, mgr.core.Clock.Steady()); actor != "" {
 		return actor, true

@@ -8,6 +8,8 @@ import (
 	"github.com/licet/licet/cluster/internal/peers"
 )
 
+// A leader steps down if its clock or its state disagrees with the other nodes'.
+
 // CheckClock compares this node's clock with the probe replies, and reports whether it is trusted.
 // A leader hands over leadership if most nodes disagree with it.
 func (mgr *Manager) CheckClock(answers map[string]peers.ProbeResult) bool {
@@ -32,7 +34,8 @@ func (mgr *Manager) CheckClock(answers map[string]peers.ProbeResult) bool {
 	case before == nil:
 		mgr.core.Log.Error("this node's clock is not trusted, so it accepts no writes as leader", "reason", fault)
 	}
-	if mgr.core.Raft.State() == raft.Leader && disagree > 1+len(differences)-disagree {
+	agree := 1 + len(differences) - disagree // includes this node
+	if mgr.core.Raft.State() == raft.Leader && disagree > agree {
 		if err := mgr.AwaitTransfer(mgr.core.Raft.LeadershipTransfer()); err != nil {
 			mgr.core.Log.Warn("failed to transfer leadership", "reason", err)
 		} else {
@@ -47,10 +50,8 @@ func (mgr *Manager) CheckClock(answers map[string]peers.ProbeResult) bool {
 func (mgr *Manager) ResolveDivergence() {
 	diverged, successor := mgr.guard.FindDivergence()
 	if mgr.guard.HasDiverged() && successor != "" && mgr.core.Raft.State() == raft.Leader {
-		if err := mgr.TransferAsLeader(successor, Handover{
-			NodeActor(mgr.core.Options.ID),
-			"its state has diverged",
-		}); err != nil {
+		handover := Handover{NodeActor(mgr.core.Options.ID), "its state has diverged"}
+		if err := mgr.TransferAsLeader(successor, handover); err != nil {
 			mgr.core.Log.Warn("failed to transfer leadership", "reason", err)
 		}
 	}

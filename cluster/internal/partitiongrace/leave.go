@@ -13,11 +13,12 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// handOverTimeout is how long a node that has left tries each member.
+// handOverTimeout limits the call to each member.
 const handOverTimeout = 2 * time.Second
 
-// HandOverSeats tells the cluster that a node which has left it extends no lease any more (rule S3).
-// Nobody can ask it afterwards. It does nothing on a member.
+// HandOverSeats runs when a node stops after leaving its cluster, and does nothing on a member. The leader frees a
+// lease's seat only after its home node confirms that it no longer extends the lease (rule S3). Nobody can ask this
+// node later, so it confirms all its leases now.
 func (e *Extender) HandOverSeats(ctx context.Context) {
 	if left, superseded := e.core.Identity.HasLeft(); !left || superseded {
 		return
@@ -53,7 +54,8 @@ func (e *Extender) sendToAnyMember(ctx context.Context, confirmation *fsmpb.Conf
 	return err
 }
 
-// TakeOverSeats commits the last confirmation of the calling node. current reads the cluster's state.
+// TakeOverSeats is the receiving side of HandOverSeats. It commits the caller's final confirmation, repeatedly if
+// one command doesn't cover all the leases.
 func TakeOverSeats(
 	ctx context.Context,
 	confirmation *fsmpb.Confirmation,
@@ -69,7 +71,8 @@ func TakeOverSeats(
 		if err != nil || !v.ConfirmationHasEffect(confirmation) {
 			return err
 		}
-		if err := propose(ctx, &fsmpb.Body{Kind: &fsmpb.Body_Expire{Expire: &fsmpb.Expire{Confirmed: confirmation}}}); err != nil {
+		expire := &fsmpb.Body{Kind: &fsmpb.Body_Expire{Expire: &fsmpb.Expire{Confirmed: confirmation}}}
+		if err := propose(ctx, expire); err != nil {
 			return err
 		}
 	}

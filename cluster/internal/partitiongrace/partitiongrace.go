@@ -1,5 +1,7 @@
-// Package partitiongrace lets an isolated node extend the leases whose home node it is, and answers the leader's
-// questions about those leases (rules S1 to S3).
+// Package partitiongrace lets an isolated node extend its leases for the partition grace period, and lets the
+// leader ask whether those leases have ended (rules S1 to S3). A node may extend only the leases whose home node it
+// is, which are those that clients checked out through it. Package homenode makes the decisions, and this package
+// connects it to the cluster. Protobuf messages call a home node an "anchor".
 package partitiongrace
 
 import (
@@ -19,8 +21,7 @@ import (
 	"github.com/licet/licet/internal/system/pace"
 )
 
-// Extender is the part of a node that connects its anchor to the cluster. It is safe for concurrent
-// use.
+// Extender is the part of a node that acts as the home node of leases. It is safe for concurrent use.
 type Extender struct {
 	core       *core.Core
 	timekeeper *timekeeper.Timekeeper
@@ -30,12 +31,12 @@ type Extender struct {
 	HomeNode *homenode.HomeNode
 }
 
-// New returns a Rideout. Call Open before anything else.
+// New returns an Extender. Call Open before anything else.
 func New(core *core.Core, timekeeper *timekeeper.Timekeeper, guard *guard.Guard) *Extender {
 	return &Extender{core: core, timekeeper: timekeeper, guard: guard}
 }
 
-// HomeNodeName returns the name under which this node anchors leases, for fsmpb.Command (rule S1).
+// HomeNodeName returns the name that identifies this node as a home node, for fsmpb.Command (rule S1).
 func (e *Extender) HomeNodeName() string {
 	return seats.AnchorName(e.core.Options.Site, e.core.Options.ID, e.core.Identity.Admission())
 }
@@ -70,11 +71,13 @@ func (e *Extender) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
 	return outcome
 }
 
-// Open reads what the node has promised. Raft applies nothing after a restart until there is a
+// Open reads the node's saved confirmations and extensions. Raft applies nothing after a restart until there is a
 // leader, so the node applies by itself what it knew to be committed.
 func (e *Extender) Open() (err error) {
 	e.HomeNode, err = homenode.Open(e.core.Options.DataDir, homenode.Options{
-		Now: e.core.Clock.Now, Applied: e.core.Replica.LastApplied, Skew: func() time.Duration { return e.core.Clock.Status().Limit },
+		Now:     e.core.Clock.Now,
+		Applied: e.core.Replica.LastApplied,
+		Skew:    func() time.Duration { return e.core.Clock.Status().Limit },
 	})
 	if err == nil {
 		e.applyCommitted()
@@ -82,6 +85,7 @@ func (e *Extender) Open() (err error) {
 	return err
 }
 
+// applyCommitted applies the log entries that the node knows to be committed, without waiting for a leader.
 func (e *Extender) applyCommitted() {
 	for _, entry := range e.HomeNode.CommittedEntries() {
 		e.core.Replica.ApplyAhead(e.core.Logs, entry.Term, entry.Index)
@@ -99,7 +103,7 @@ func (e *Extender) SavePeriodically() {
 	e.failOnError(e.HomeNode.Save(true))
 }
 
-// failOnError stops the node if its promises can't be written.
+// failOnError stops the node if the home node's record could not be written, and reports whether err is set.
 func (e *Extender) failOnError(err error) bool {
 	if err != nil && e.core.Ctx.Err() == nil {
 		e.core.FailToWrite(err)
@@ -107,7 +111,7 @@ func (e *Extender) failOnError(err error) bool {
 	return err != nil
 }
 
-// ServeConfirm answers another node's call.
+// ServeConfirm handles the leader's request to confirm that leases have ended.
 func (e *Extender) ServeConfirm(ctx context.Context, request *clusterpb.ConfirmRequest) (*clusterpb.ConfirmReply, error) {
 	if fault := e.guard.CheckCallerIsMember(ctx); fault != nil {
 		return nil, fault
@@ -116,7 +120,7 @@ func (e *Extender) ServeConfirm(ctx context.Context, request *clusterpb.ConfirmR
 	return &clusterpb.ConfirmReply{Confirmed: confirmed}, err
 }
 
-// confirmLocally gives up as much of what the leader asks as this node's extensions allow (rule S3).
+// confirmLocally confirms as much of the leader's request as this node's running extensions allow (rule S3).
 func (e *Extender) confirmLocally(ctx context.Context, request *fsmpb.Confirmation) (*fsmpb.Confirmation, error) {
 	if !e.isThisNode(request.GetNode()) || e.core.IsBlank() {
 		return nil, fmt.Errorf("node %s is not the home node %q", e.core.Options.ID, request.GetNode())
@@ -129,7 +133,7 @@ func (e *Extender) confirmLocally(ctx context.Context, request *fsmpb.Confirmati
 	return confirmed, err
 }
 
-// RequestConfirmation asks the node behind an anchor's name to confirm.
+// RequestConfirmation asks the home node in the request to confirm that its leases have ended.
 func (e *Extender) RequestConfirmation(ctx context.Context, request *fsmpb.Confirmation) (*fsmpb.Confirmation, error) {
 	_, id, _ := seats.SplitAnchor(request.Node)
 	if id == e.core.Options.ID {
@@ -147,8 +151,8 @@ func (e *Extender) RequestConfirmation(ctx context.Context, request *fsmpb.Confi
 	return reply.GetConfirmed(), err
 }
 
-// IsReachable reports whether the node behind an anchor's name responds, to this node or to another one. It is asked
-// to confirm nothing.
+// IsReachable reports whether a home node responds to this node or to another one. It sends an empty request, which
+// confirms nothing.
 func (e *Extender) IsReachable(ctx context.Context, name string) bool {
 	ctx, cancel := context.WithTimeout(ctx, peers.ProbeTimeout)
 	defer cancel()
@@ -157,7 +161,8 @@ func (e *Extender) IsReachable(ctx context.Context, name string) bool {
 	return err == nil || e.core.Links.Rows().Broken(e.core.Options.ID, id) && e.isRunning(name)
 }
 
-// IsolatedFor returns for how long the node has reached no leader, or 0 if that is less than AloneAfter.
+// IsolatedFor returns for how long the node has reached no leader, or 0 if that is less than
+// leaderwatch.IsolatedAfter.
 func (e *Extender) IsolatedFor() time.Duration {
 	if outage := e.core.Leader.Outage(); outage >= leaderwatch.IsolatedAfter && e.core.HasClusterData() {
 		return outage

@@ -8,6 +8,9 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
+// During a network partition, an isolated site keeps its seats for the partition grace period, because the leases'
+// home nodes extend them. This file works out which sites are in that state, for the status and the metrics.
+
 // Site counts the seats that are kept for a site during its partition grace period.
 type Site struct {
 	seats.RidingSite
@@ -19,13 +22,14 @@ type Site struct {
 	FirstLossMs int64
 }
 
-// SitesInGracePeriod returns the sites whose seats are in the partition grace period, as far as this node knows. here
-// is true if this node is isolated itself, and then it knows only the leases whose home node it is. Riding
+// SitesInGracePeriod returns the sites whose seats are in the partition grace period, as far as this node knows.
+// selfIsolated is true if this node is isolated itself, and then it knows only the leases whose home node it is. It
 // is safe for concurrent use.
 func (e *Extender) SitesInGracePeriod() (sites []Site, selfIsolated bool) {
 	var leaseMs int64
 	var inGracePeriod func(name string, overdue bool) bool
-	selfIsolated = e.IsolatedFor() > 0 || e.HomeNode.IsExtending() && !e.core.Links.Rows().Works(e.core.Options.ID, e.core.Leader.ID())
+	selfIsolated = e.IsolatedFor() > 0 ||
+		e.HomeNode.IsExtending() && !e.core.Links.Rows().Works(e.core.Options.ID, e.core.Leader.ID())
 	switch {
 	case selfIsolated:
 		leaseMs = e.HomeNode.MaxLeaseClockMs()
@@ -51,11 +55,17 @@ func (e *Extender) SitesInGracePeriod() (sites []Site, selfIsolated bool) {
 	for _, counts := range list {
 		homeNodes := isolated[counts.Site]
 		running := slices.ContainsFunc(homeNodes, e.isRunning)
-		sites = append(sites, Site{counts, len(homeNodes) == 0, running, firstLossMs(view, homeNodes, leaseMs)})
+		sites = append(sites, Site{
+			RidingSite:  counts,
+			Gone:        len(homeNodes) == 0,
+			Running:     running,
+			FirstLossMs: firstLossMs(view, homeNodes, leaseMs),
+		})
 	}
 	return sites, selfIsolated
 }
 
+// firstLossMs returns the earliest time at which a lease of these home nodes loses its seat, or 0 if none will.
 func firstLossMs(view *fsm.View, homeNodes []string, leaseMs int64) (first int64) {
 	for _, name := range homeNodes {
 		ms := view.FirstLossMs(name, leaseMs)
@@ -88,7 +98,7 @@ func (e *Extender) isRunning(name string) bool {
 	return e.isMember(name) && e.core.Links.Rows().HasReported(id)
 }
 
-// isMember reports whether an anchor's name stands for a current member, and not for its predecessor.
+// isMember reports whether a home node's name stands for a current member, and not for its predecessor.
 func (e *Extender) isMember(name string) bool {
 	_, id, admission := seats.SplitAnchor(name)
 	_, member := e.core.FindMember(id)

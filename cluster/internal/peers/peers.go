@@ -167,7 +167,7 @@ type ProbeResult struct {
 	Address, Dialled string
 	Reply            *clusterpb.ProbeReply
 	Err              error
-	// SentAt and Replied are readings of the steady clock.
+	// SentAt and RepliedAt are readings of the steady clock.
 	SentAt, RepliedAt time.Time
 }
 

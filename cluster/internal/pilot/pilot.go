@@ -37,7 +37,7 @@ type Answer struct {
 	At    time.Time
 }
 
-// Node is what the pilot needs from its node.
+// Node gives the pilot access to its node.
 type Node struct {
 	ID, Site         string
 	HeartbeatTimeout time.Duration
@@ -54,7 +54,7 @@ type Node struct {
 	// Probe probes all other members. AnswersAs reports whether one member answers at an address.
 	Probe     func(context.Context) []Answer
 	AnswersAs func(address, id string) bool
-	// Remove removes a member, unless the cluster would lose its majority.
+	// Remove removes a member, unless the cluster would lose its quorum.
 	Remove func(id string) error
 	// HandOver gives leadership to a voter, and waits until that is done.
 	HandOver func(raft.ServerID, raft.ServerAddress) error
@@ -154,8 +154,13 @@ func (p *Pilot) KnownServers() map[raft.ServerID]*autopilot.Server {
 			kind = nodeReplica
 		}
 		known[m.ID] = &autopilot.Server{
-			ID: m.ID, Name: string(m.ID), Address: m.Address, NodeStatus: status, NodeType: kind,
-			RaftVersion: int(raft.ProtocolVersionMax), IsLeader: self,
+			ID:          m.ID,
+			Name:        string(m.ID),
+			Address:     m.Address,
+			NodeStatus:  status,
+			NodeType:    kind,
+			RaftVersion: int(raft.ProtocolVersionMax),
+			IsLeader:    self,
 		}
 	}
 	return known
@@ -179,7 +184,8 @@ func (p *Pilot) FetchServerStats(
 		}
 		stats[id] = &autopilot.ServerStats{
 			LastContact: time.Duration(a.Reply.ContactMs) * time.Millisecond,
-			LastTerm:    a.Reply.LastTerm, LastIndex: a.Reply.LastIndex,
+			LastTerm:    a.Reply.LastTerm,
+			LastIndex:   a.Reply.LastIndex,
 		}
 	}
 	return stats

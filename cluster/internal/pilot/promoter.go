@@ -75,7 +75,8 @@ func (p *Pilot) Successor() (best raft.Server, found bool) {
 	var bestIndex uint64
 	for _, m := range n.Members() {
 		reply, silence := p.LastReply(m.ID)
-		if m.Suffrage != raft.Voter || string(m.ID) == n.ID || reply == nil || silence > 3*autopilotEvery || !n.ClockAgrees(string(m.ID)) {
+		reachable := reply != nil && silence <= 3*autopilotEvery
+		if m.Suffrage != raft.Voter || string(m.ID) == n.ID || !reachable || !n.ClockAgrees(string(m.ID)) {
 			continue
 		}
 		rank := siteRank(order, reply.Site)

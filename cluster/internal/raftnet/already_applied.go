@@ -26,7 +26,8 @@ func (t Transport) skipApplied(args *raft.AppendEntriesRequest) {
 	// Don't commit beyond this message, because later local entries may not match the leader's.
 	args.LeaderCommitIndex = min(args.LeaderCommitIndex, args.PrevLogEntry+uint64(len(args.Entries)))
 	args.Entries = slices.DeleteFunc(args.Entries, func(e *raft.Log) bool { return e.Index <= applied })
-	args.PrevLogEntry, args.PrevLogTerm = 0, 0
+	args.PrevLogEntry = 0
+	args.PrevLogTerm = 0
 }
 
 // skipAppliedSnapshot acknowledges a snapshot with nothing new without installing it, and reports whether

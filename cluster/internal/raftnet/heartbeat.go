@@ -14,8 +14,8 @@ func (t Transport) SetHeartbeatHandler(func(raft.RPC)) {
 	t.NetworkTransport.SetHeartbeatHandler(t.handleHeartbeat)
 }
 
-// handleHeartbeat passes a heartbeat to Raft's main loop. It answers a heartbeat for the current term at
-// once, as Raft would, so that a follower with a slow disk doesn't cost the leader its majority.
+// handleHeartbeat passes a heartbeat to Raft's main loop. It answers a heartbeat for the current term at once, as
+// Raft would, so that a follower with a slow disk doesn't cost the leader its quorum.
 func (t Transport) handleHeartbeat(message raft.RPC) {
 	defer gometrics.MeasureSince([]string{"raft", "rpc", "processHeartbeat"}, time.Now())
 	args, ok := message.Command.(*raft.AppendEntriesRequest)

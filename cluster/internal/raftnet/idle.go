@@ -7,44 +7,48 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// maxPause is how long a follower goes without the commit index, which it may have forgotten.
+// maxPause limits a pause, because a restarted follower has forgotten the commit index and needs it again.
 const maxPause = time.Second
 
-// idleState lets replication rest while the log is quiet. It is safe for concurrent use.
+// idleState pauses replication while there are no new entries, to save CPU time. It is safe for concurrent use.
 //
-// Raft wakes every 10 to 20 ms for each follower to repeat the commit index, and only the transport
-// can keep it from that: by not returning. A rest lasts while heartbeats go out on time. Once one is
-// late, the link is slow or has lost a packet, and the leader needs the answers to its notices to keep
-// its majority.
+// Raft wakes every 10 to 20 ms for each follower to repeat the commit index. The transport can only prevent that by
+// blocking the call. A pause lasts while heartbeats go out on time. A late heartbeat means that the link is slow or
+// has lost a packet, and the leader then needs the replies to its commit updates to keep its quorum.
 type idleState struct {
 	// heartbeatDeadline is the time after which the next heartbeat should have gone out.
 	heartbeatDeadline time.Duration
-	// stopped ends every rest.
+	// stopped ends every pause.
 	stopped <-chan struct{}
 
 	mu sync.Mutex
 	// lastIndex is the last entry that Raft has begun to store.
 	lastIndex uint64
-	// blockers counts the callers who forbid rests.
+	// blockers counts the callers of PreventPauses that are not done yet.
 	blockers int
 	pauses   map[*pause]raft.ServerID
 }
 
-// pause is one rest. Heartbeats put its timer back, up to until.
+// pause is one blocked call. Each heartbeat restarts its timer, but not beyond until.
 type pause struct {
 	timer *time.Timer
 	until time.Time
 	woken chan struct{}
 }
 
-// pauseWhileIdle waits, unless the log goes beyond index. It reports whether the follower is due a notice.
+// pauseWhileIdle blocks for as long as the log ends at index. It reports whether the pause has timed out, in which
+// case the follower should get the commit index again.
 func (l *idleState) pauseWhileIdle(follower raft.ServerID, index uint64) (due bool) {
 	l.mu.Lock()
 	if l.lastIndex != index || l.blockers > 0 {
 		l.mu.Unlock()
 		return false
 	}
-	s := &pause{time.NewTimer(min(l.heartbeatDeadline, maxPause)), time.Now().Add(maxPause), make(chan struct{})}
+	s := &pause{
+		timer: time.NewTimer(min(l.heartbeatDeadline, maxPause)),
+		until: time.Now().Add(maxPause),
+		woken: make(chan struct{}),
+	}
 	l.pauses[s] = follower
 	l.mu.Unlock()
 	select {
@@ -60,7 +64,7 @@ func (l *idleState) pauseWhileIdle(follower raft.ServerID, index uint64) (due bo
 	return due
 }
 
-// recordHeartbeat notes a heartbeat to a follower. Unless all is well, it ends the rest.
+// recordHeartbeat extends a follower's pause after a healthy heartbeat, and ends the pause otherwise.
 func (l *idleState) recordHeartbeat(follower raft.ServerID, healthy bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -76,7 +80,7 @@ func (l *idleState) recordHeartbeat(follower raft.ServerID, healthy bool) {
 	}
 }
 
-// updateAndWake makes a change that ends all rests.
+// updateAndWake calls update under the lock, and ends all pauses.
 func (l *idleState) updateAndWake(update func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -87,16 +91,17 @@ func (l *idleState) updateAndWake(update func()) {
 	clear(l.pauses)
 }
 
-// PreventPauses keeps replication from resting until the caller is done. A transfer of leadership needs
-// that, because it asks for appends without storing an entry.
+// PreventPauses keeps replication from pausing until the caller is done. A transfer of leadership needs that,
+// because it asks for appends without storing an entry.
 func (t Transport) PreventPauses() (done func()) {
 	t.idle.updateAndWake(func() { t.idle.blockers++ })
 	return func() { t.idle.updateAndWake(func() { t.idle.blockers-- }) }
 }
 
-// Logs returns the log that Raft must use, so that a new entry ends the rest.
+// Logs returns the log that Raft must use, so that a new entry ends all pauses.
 func (t Transport) Logs() raft.LogStore { return wakingLogs{t.options.Logs, t.idle} }
 
+// wakingLogs is a log store that ends all pauses when Raft stores an entry.
 type wakingLogs struct {
 	raft.LogStore
 	idle *idleState

@@ -11,7 +11,7 @@ import (
 )
 
 // electionMessages lists the messages that Raft logs for each election round and each check of a peer. A node
-// without a majority logs them about twice a second.
+// without a quorum logs them about twice a second.
 var electionMessages = []string{
 	"Election timeout reached, restarting election", "entering candidate state", "pre-vote campaign failed, waiting for election timeout",
 	"pre-vote received from unknown sender", "failed to contact",
@@ -20,8 +20,8 @@ var electionMessages = []string{
 // pipelineMessages lists the messages that Raft logs for each connection to a follower.
 var pipelineMessages = []string{"pipelining replication", "aborting pipeline replication"}
 
-// roundLog logs the first of each message in rounds normally, and repeats at debug level. The node
-// itself reports a missing leader or an unreachable member. It is safe for concurrent use.
+// roundLog logs the first of each message in electionMessages normally, and repeats at debug level. The node itself
+// reports a missing leader or an unreachable member. It is safe for concurrent use.
 type roundLog struct {
 	hclog.Logger
 	now func() time.Time
@@ -44,7 +44,7 @@ func (l *roundLog) Info(message string, args ...any) {
 	l.Log(l.level(hclog.Info, message), message, args...)
 }
 
-// level lowers a message to debug level if it is in repeated, or is in rounds and was seen within
+// level lowers a message to debug level if it is in pipelineMessages, or is in electionMessages and was seen within
 // logfilter.Window.
 func (l *roundLog) level(level hclog.Level, message string) hclog.Level {
 	if slices.Contains(pipelineMessages, message) {
@@ -55,7 +55,8 @@ func (l *roundLog) level(level hclog.Level, message string) hclog.Level {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	last, now := l.lastSeen[message], l.now()
+	last := l.lastSeen[message]
+	now := l.now()
 	l.lastSeen[message] = now
 	if now.Sub(last) <= logfilter.Window {
 		return hclog.Debug

@@ -12,7 +12,8 @@ func (t Transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAdd
 	if err != nil {
 		return nil, err
 	}
-	return &pipeline{AppendPipeline: p, repeat: t.options.Repeat, pauseWhileIdle: func(index uint64) bool { return t.idle.pauseWhileIdle(id, index) }}, nil
+	pauseWhileIdle := func(index uint64) bool { return t.idle.pauseWhileIdle(id, index) }
+	return &pipeline{AppendPipeline: p, repeat: t.options.Repeat, pauseWhileIdle: pauseWhileIdle}, nil
 }
 
 // commitUpdate is the content of an append without entries: the end of the follower's log, and the commit
@@ -24,16 +25,16 @@ type commitUpdate struct{ term, previous, previousTerm, committed uint64 }
 type pipeline struct {
 	raft.AppendPipeline
 	repeat time.Duration
-	// pauseWhileIdle is lull.rest for this follower.
+	// pauseWhileIdle is idleState.pauseWhileIdle for this follower.
 	pauseWhileIdle func(index uint64) bool
-	// lastSent is the last notice, and at is when it was sent. asked is when Raft last tried to send
-	// anything.
+	// lastSent is the last commit update, and sentAt is when it was sent. attemptedAt is when Raft last tried to
+	// send anything.
 	lastSent            commitUpdate
 	sentAt, attemptedAt time.Time
 }
 
-// AppendEntries implements raft.AppendPipeline. It returns no future for a notice that it skips;
-// Raft ignores the result.
+// AppendEntries implements raft.AppendPipeline. It returns no future for a commit update that it skips; Raft
+// ignores the result.
 func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
 	if p.canSkip(args) {
 		if args.LeaderCommitIndex != args.PrevLogEntry || !p.pauseWhileIdle(args.PrevLogEntry) {
@@ -47,11 +48,10 @@ func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.App
 	return p.AppendPipeline.AppendEntries(args, resp)
 }
 
-// canSkip reports whether an append only repeats what the follower was told a moment ago. A notice
-// is still repeated now and then, because a restarted follower has forgotten the commit index, and
-// only a write reveals a broken connection. Appends in quick succession are never skipped: Raft is
-// then waiting for an answer during a leadership transfer, and only a full pipeline keeps it from
-// spinning.
+// canSkip reports whether an append only repeats what the follower was told a moment ago. A commit update is still
+// repeated now and then, because a restarted follower has forgotten the commit index, and only a write reveals a
+// broken connection. Appends in quick succession are never skipped: Raft is then waiting for an answer during a
+// leadership transfer, and only a full pipeline keeps it from spinning.
 func (p *pipeline) canSkip(args *raft.AppendEntriesRequest) bool {
 	next := commitUpdate{args.Term, args.PrevLogEntry, args.PrevLogTerm, args.LeaderCommitIndex}
 	now := time.Now()

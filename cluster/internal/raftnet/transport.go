@@ -31,11 +31,11 @@ const messageBytes = 1 << 20
 //     sending while nobody reads the answers. It then waits for ever for room in the pipeline, and
 //     heartbeats hide that (hashicorp/raft #612).
 //   - An unchanged commit index is not repeated every 10 to 20 ms, which would be most of the work of
-//     an idle cluster (rest.go).
+//     an idle cluster (idle.go).
 //   - Messages are small enough for a slow link.
 //   - Messages to a follower that is away wait until it is back (absence.go).
 //
-// heartbeat.go and overtaken.go change how it receives.
+// heartbeat.go and already_applied.go change how it receives.
 type Transport struct {
 	*raft.NetworkTransport
 	options Options
@@ -52,7 +52,7 @@ type Transport struct {
 	cancel     context.CancelFunc
 }
 
-// Options are what a Transport needs from its node.
+// Options configure a Transport.
 type Options struct {
 	// Repeat is the minimum time between two identical appends without entries. It is also Raft's
 	// minimum between two heartbeats, and half its maximum.
@@ -70,16 +70,25 @@ type Options struct {
 // New returns a Transport over a stream layer. Call Attach once Raft runs on it.
 func New(stream raft.StreamLayer, log hclog.Logger, o Options) Transport {
 	return wrap(raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream: stream, MaxPool: 3, Timeout: Timeout, Logger: log, MsgpackUseNewTimeFormat: true,
-		MaxRPCsInFlight: maxAppendsInFlight,
+		Stream:                  stream,
+		MaxPool:                 3,
+		Timeout:                 Timeout,
+		Logger:                  log,
+		MsgpackUseNewTimeFormat: true,
+		MaxRPCsInFlight:         maxAppendsInFlight,
 	}), o)
 }
 
 func wrap(network *raft.NetworkTransport, o Options) Transport {
 	t := Transport{
-		NetworkTransport: network, options: o, running: new(atomic.Pointer[raft.Raft]), absences: new(absences),
-		received: make(chan raft.RPC), lastAppend: new(atomic.Pointer[Append]), heartbeats: make(chan raft.RPC, 1),
-		idle: &idleState{heartbeatDeadline: 2 * o.Repeat, stopped: o.Stopped, pauses: map[*pause]raft.ServerID{}},
+		NetworkTransport: network,
+		options:          o,
+		running:          new(atomic.Pointer[raft.Raft]),
+		absences:         new(absences),
+		received:         make(chan raft.RPC),
+		lastAppend:       new(atomic.Pointer[Append]),
+		heartbeats:       make(chan raft.RPC, 1),
+		idle:             &idleState{heartbeatDeadline: 2 * o.Repeat, stopped: o.Stopped, pauses: map[*pause]raft.ServerID{}},
 	}
 	t.ctx, t.cancel = context.WithCancel(context.Background())
 	go t.receive()
@@ -170,7 +179,7 @@ func (t Transport) AppendEntries(
 		return t.NetworkTransport.AppendEntries(id, t.options.DialAddress(id, target), args, resp)
 	}
 	if args.PrevLogEntry == 0 && args.LeaderCommitIndex == 0 && len(args.Entries) == 0 {
-		// This is a heartbeat. Raft sends them for as long as replication rests, also after its term.
+		// This is a heartbeat. Raft sends them for as long as replication is paused, also after its term.
 		t.idle.recordHeartbeat(id, t.isReplicatingTo(id, target, args.Term))
 		err := send()
 		if err == nil {

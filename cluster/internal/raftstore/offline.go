@@ -37,7 +37,9 @@ func OpenReadOnly(dir string) (Database, error) {
 		return nil, fmt.Errorf("%s is damaged: %w", path, err)
 	}
 	s, err := raftboltdb.New(raftboltdb.Options{
-		Path: path, BoltOptions: &bbolt.Options{ReadOnly: true, Timeout: time.Second}, MsgpackUseNewTimeFormat: true,
+		Path:                    path,
+		BoltOptions:             &bbolt.Options{ReadOnly: true, Timeout: time.Second},
+		MsgpackUseNewTimeFormat: true,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("open %s: %w", path, err)

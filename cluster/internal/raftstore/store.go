@@ -106,7 +106,14 @@ func (s Store) Rewrite() error {
 // header, followed by the magic number, version and page size as uint32. After the header, the
 // number of pages in use is at offset 40 and the transaction id at offset 48, both as uint64.
 func checkLength(path string) error {
-	const magic, header, length = 0xED0CDAED, 16, 64
+	const (
+		magic           = 0xED0CDAED
+		header          = 16
+		length          = 64
+		pageSizeOffset  = 8
+		pageCountOffset = 40
+		txOffset        = 48
+	)
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -130,13 +137,14 @@ func checkLength(path string) error {
 		if binary.NativeEndian.Uint32(meta) != magic {
 			continue
 		}
-		pageSize = uint64(binary.NativeEndian.Uint32(meta[8:]))
-		if tx := binary.NativeEndian.Uint64(meta[48:]); tx >= newestTx {
+		pageSize = uint64(binary.NativeEndian.Uint32(meta[pageSizeOffset:]))
+		if tx := binary.NativeEndian.Uint64(meta[txOffset:]); tx >= newestTx {
 			newestTx = tx
-			wantedSize = binary.NativeEndian.Uint64(meta[40:]) * pageSize
+			wantedSize = binary.NativeEndian.Uint64(meta[pageCountOffset:]) * pageSize
 		}
 	}
-	if size := uint64(info.Size()); size < wantedSize { //nolint:gosec // G115: sizes of files and disks are below 2^63
+	size := uint64(info.Size()) //nolint:gosec // G115: sizes of files and disks are below 2^63
+	if size < wantedSize {
 		return fmt.Errorf("it is truncated to %d of %d bytes", size, wantedSize)
 	}
 	return nil
@@ -164,13 +172,19 @@ func (s Store) runOperation(action string, operation func() error) (err error) {
 
 // FirstIndex implements raft.LogStore.
 func (s Store) FirstIndex() (n uint64, err error) {
-	err = s.runOperation("read its first index", func() (err error) { n, err = s.bolt.FirstIndex(); return err })
+	err = s.runOperation("read its first index", func() (err error) {
+		n, err = s.bolt.FirstIndex()
+		return err
+	})
 	return n, err
 }
 
 // LastIndex implements raft.LogStore.
 func (s Store) LastIndex() (n uint64, err error) {
-	err = s.runOperation("read its last index", func() (err error) { n, err = s.bolt.LastIndex(); return err })
+	err = s.runOperation("read its last index", func() (err error) {
+		n, err = s.bolt.LastIndex()
+		return err
+	})
 	return n, err
 }
 
@@ -243,7 +257,8 @@ func (s Store) DeleteRange(from, to uint64) error {
 	}
 	for _, part := range splitDeletion(from, to, first, last) {
 		// gofail: var beforeDelete struct{}
-		if err := s.runOperation("delete entries", func() error { return s.bolt.DeleteRange(part[0], part[1]) }); err != nil {
+		deletePart := func() error { return s.bolt.DeleteRange(part[0], part[1]) }
+		if err := s.runOperation("delete entries", deletePart); err != nil {
 			return err
 		}
 	}
@@ -272,7 +287,10 @@ func (s Store) Set(key, value []byte) error {
 
 // Get implements raft.StableStore.
 func (s Store) Get(key []byte) (value []byte, err error) {
-	err = s.runOperation("read a vote", func() (err error) { value, err = s.bolt.Get(key); return err })
+	err = s.runOperation("read a vote", func() (err error) {
+		value, err = s.bolt.Get(key)
+		return err
+	})
 	return value, err
 }
 
@@ -286,6 +304,9 @@ func (s Store) SetUint64(key []byte, value uint64) error {
 
 // GetUint64 implements raft.StableStore.
 func (s Store) GetUint64(key []byte) (value uint64, err error) {
-	err = s.runOperation("read a term", func() (err error) { value, err = s.bolt.GetUint64(key); return err })
+	err = s.runOperation("read a term", func() (err error) {
+		value, err = s.bolt.GetUint64(key)
+		return err
+	})
 	return value, err
 }

@@ -38,8 +38,8 @@ func (s *Snapshots) truncateAtSnapshots(logs raft.LogStore) error {
 // snapshot, so the leader resends the snapshot for ever (#697). If the node led later, it would
 // also send the stale entries to others.
 //
-// cut reports whether the removed entries reached the snapshot's end. A running Raft remembers the
-// old end of its log, so it must be restarted in that case.
+// needsRestart reports whether the removed entries reached the snapshot's end. A running Raft remembers the old end
+// of its log, so it must be restarted in that case.
 func truncateConflicts(logs raft.LogStore, index, term uint64) (needsRestart bool, err error) {
 	first, err := logs.FirstIndex()
 	last, err2 := logs.LastIndex()

@@ -41,7 +41,10 @@ func (rd *Reader) catchUp(leaderCtx context.Context) bool {
 			continue
 		}
 		lastAppend := rd.core.Transport.LastAppend()
-		if lastAppend != nil && rd.isUpToDate(lastAppend) && rd.awaitApplied(leaderCtx, lastAppend.Committed) && rd.isCommitComplete(lastAppend) {
+		if lastAppend == nil || !rd.isUpToDate(lastAppend) {
+			continue
+		}
+		if rd.awaitApplied(leaderCtx, lastAppend.Committed) && rd.isCommitComplete(lastAppend) {
 			return true
 		}
 	}
@@ -88,7 +91,8 @@ func (rd *Reader) CheckCaughtUp() error {
 		return failure.Errorf(failure.NotReady, "Node %s was elected leader, but is not ready to serve requests yet.",
 			rd.core.Options.ID)
 	}
-	applied, committed := rd.core.View().Index(), uint64(0)
+	applied := rd.core.View().Index()
+	var committed uint64
 	if lastAppend := rd.core.Transport.LastAppend(); lastAppend != nil {
 		committed = lastAppend.Committed
 	}

@@ -15,11 +15,11 @@ import (
 	"github.com/licet/licet/cluster/internal/failure"
 )
 
-// ConfirmLeadership is the leader's check before it gives out a read index (Raft dissertation,
-// section 6.4). It returns nil once a majority of the voters, including the leader, has reported a
-// term no later than the leader's. Each report must come after the call began. Those voters have
-// not voted in a later term, so no other leader can have been elected. The node that wants the read
-// has already sent its term, at. If it and the leader form a majority, nobody else is asked.
+// ConfirmLeadership is the leader's check before it gives out a read index (Raft dissertation, section 6.4). It
+// returns nil once a quorum, including the leader, has reported a term no later than the leader's. Each report must
+// come after the call began. Those voters have not voted in a later term, so no other leader can have been elected.
+// The node that wants the read has already sent its term, callerTerm. If it and the leader form a quorum, nobody
+// else is asked.
 //
 // Raft's VerifyLeader is not enough. It accepts answers to messages from before the call, and a
 // voter may have elected another leader since, for example in a leadership transfer.
@@ -74,11 +74,11 @@ func (rd *Reader) ConfirmLeadership(ctx context.Context, term uint64, caller str
 	return fault
 }
 
-// VotersToAsk returns how many confirmations the leader still needs, and the addresses of the
-// voters that can give them, first the one that vouched last. The asking node counts as one
-// confirmation if it is in the leader's term.
+// VotersToAsk returns how many confirmations the leader still needs, and the addresses of the voters that can give
+// them, first the one that confirmed last. The caller counts as one confirmation if it is in the leader's term.
 func (rd *Reader) VotersToAsk(caller string, sameTerm bool) (missing int, voterAddresses []raft.ServerAddress) {
-	voters, confirmed := 0, 0
+	voters := 0
+	confirmed := 0
 	for _, m := range rd.core.RaftServers() {
 		switch id := string(m.ID); {
 		case m.Suffrage != raft.Voter:
@@ -115,9 +115,8 @@ func (rd *Reader) requestTerm(ctx context.Context, voter raft.ServerAddress) ter
 	return termReply{voter, reply.GetTerm(), err}
 }
 
-// ServeVouch answers another node's call. It returns this node's term. A node that lost its data
-// refuses, because it has forgotten in which terms it voted. A node with another admission number
-// also refuses.
+// ServeVouch returns this node's term to a leader that is confirming its leadership. A node that lost its data
+// refuses, because it has forgotten in which terms it voted. A node with another admission number also refuses.
 func (rd *Reader) ServeVouch(_ context.Context, request *clusterpb.VouchRequest) (*clusterpb.VouchReply, error) {
 	if rd.core.IsBlank() || request.Admission != rd.core.Identity.Admission() {
 		return nil, status.Errorf(codes.FailedPrecondition, "node %s is not the voting member with that id",

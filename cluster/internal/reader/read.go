@@ -65,10 +65,9 @@ type Read struct {
 
 // Read returns an immutable view. For a stale read it also returns how old the data may be.
 //
-// A linearizable read includes every write that was acknowledged anywhere before the read began.
-// The leader confirms with a majority that it still leads, and this node waits until it has applied
-// the leader's commit index (ReadIndex, Raft dissertation, section 6.4). Reads that arrive during
-// one such check share the next.
+// A linearizable read includes every write that was acknowledged anywhere before the read began. The leader
+// confirms with a quorum that it still leads, and this node waits until it has applied the leader's commit index
+// (ReadIndex, Raft dissertation, section 6.4). Reads that arrive during one such check share the next.
 //
 // Errors are *Error: NoLeader, NotReady, IndexTimeout, Timeout, Overloaded or ShuttingDown. Read is
 // safe for concurrent use.
@@ -186,10 +185,10 @@ func (rd *Reader) confirmedIndex(ctx context.Context) (uint64, *failure.Error) {
 	return reply.Index, failure.FromProto(reply.Fault)
 }
 
-// leaderIndex returns this leader's commit index from just before it confirmed its leadership. That
-// index covers every acknowledged write: those of this term were committed before they were
-// acknowledged, and earlier ones before the term was opened (see package term). asking and at are the id
-// and term of the node that wants the read, if any.
+// leaderIndex returns this leader's commit index from just before it confirmed its leadership. That index covers
+// every acknowledged write: those of this term were committed before they were acknowledged, and earlier ones
+// before the term was opened (see package term). caller and callerTerm are the id and term of the node that wants
+// the read, if any.
 func (rd *Reader) leaderIndex(ctx context.Context, caller string, callerTerm uint64) (uint64, *failure.Error) {
 	term := rd.core.LeaderTerm.Load()
 	index := rd.lastCommittedCommand()
@@ -222,7 +221,7 @@ func (rd *Reader) lastCommittedCommand() uint64 {
 	return applied
 }
 
-// ServeReadIndex answers another node's call.
+// ServeReadIndex returns the index that a follower must apply before it serves an up-to-date read.
 func (rd *Reader) ServeReadIndex(ctx context.Context, request *clusterpb.ReadIndexRequest) (*clusterpb.ReadIndexReply, error) {
 	caller, _ := transport.PeerNode(ctx)
 	if rd.core.AdmissionOf(caller) != request.Admission {

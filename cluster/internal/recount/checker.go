@@ -23,8 +23,9 @@ import (
 const (
 	// A check reads the whole state. The pause after it is pauseFactor times as long as it took, within
 	// these bounds.
-	minPause, maxPause = 10 * time.Second, time.Hour
-	pauseFactor        = 1000
+	minPause    = 10 * time.Second
+	maxPause    = time.Hour
+	pauseFactor = 1000
 	// maxSnapshotDelay is how long wrong counts hold snapshots back. The log grows meanwhile.
 	maxSnapshotDelay = time.Hour
 )
@@ -90,7 +91,8 @@ func (c *Checker) check(ctx context.Context, v *fsm.View) ([]string, error) {
 	return wrongCounts, err
 }
 
-// findWrongCounts turns a panic into an error. The check looks for bugs, and all nodes would hit the same.
+// findWrongCounts recomputes a view's counts, and names those that differ. It turns a panic into an error, because
+// the same bug would otherwise stop all nodes.
 func findWrongCounts(v *fsm.View, yield func() error) (wrongCounts []string, err error) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -113,7 +115,7 @@ func (c *Checker) recordResult(result checkResult, duration time.Duration) (isNe
 	return isNew
 }
 
-// WrongCounts returns the names of the counts that were found wrong, unless v has been counted anew since.
+// WrongCounts returns the names of the counts that were found wrong, unless v has been recounted since.
 func (c *Checker) WrongCounts(v *fsm.View) []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -123,9 +125,9 @@ func (c *Checker) WrongCounts(v *fsm.View) []string {
 	return c.last.wrongCounts
 }
 
-// AllowSnapshot returns an error if a view has wrong counts. A node that started from its snapshot
-// would have the right ones, and decide differently from its peers. From an earlier snapshot and the
-// log it gets the same as they have.
+// AllowSnapshot returns an error if a view has wrong counts. A node that started from its snapshot would have the
+// right ones, and decide differently from its peers. A node that replays the log from an earlier snapshot gets the
+// same counts as its peers.
 func (c *Checker) AllowSnapshot(v *fsm.View) error {
 	wrongCounts, err := c.check(context.Background(), v)
 	if len(wrongCounts) > 0 {

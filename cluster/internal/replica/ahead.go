@@ -2,9 +2,9 @@ package replica
 
 import "github.com/hashicorp/raft"
 
-// ApplyAhead applies the log up to an entry that is known to be committed, if the log has that
-// entry. Raft only applies what a leader tells it to, but an anchor needs its leases without one
-// (rule S2). Apply later skips these entries.
+// ApplyAhead applies the log up to an entry that is known to be committed, if the log has that entry. Raft only
+// applies what a leader tells it to, but an isolated node needs its latest leases to extend them (rule S2). Apply
+// later skips these entries.
 func (r *Replica) ApplyAhead(logs raft.LogStore, term, index uint64) {
 	if r.view.Load().Index() >= index {
 		return

@@ -7,7 +7,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// recoveryReplica is a replica whose snapshot skips the ids that other nodes may have issued.
+// recoveryReplica replays the log for `licet cluster recover`, after the other members are lost. Its snapshot skips
+// the ids that other nodes may have issued.
 type recoveryReplica struct {
 	*Replica
 	wall     func() time.Time

@@ -24,7 +24,7 @@ import (
 // Replica connects the state machine to Raft. Only Raft's goroutine and ApplyAhead change the state.
 // All other code reads the view that is published after each entry.
 type Replica struct {
-	// applying guards state, failed and ahead.
+	// applying guards state, failed and appliedAhead.
 	applying sync.Mutex
 	// appliedAhead is the last entry that ApplyAhead has applied, until Raft has come as far.
 	appliedAhead uint64
@@ -82,7 +82,7 @@ type Applied struct {
 	View *fsm.View
 }
 
-// Apply implements raft.FSM. It returns *applied, or an error if the replica has failed.
+// Apply implements raft.FSM. It returns *Applied, or an error if the replica has failed.
 func (r *Replica) Apply(l *raft.Log) any {
 	r.applying.Lock()
 	defer r.applying.Unlock()
@@ -139,8 +139,8 @@ func (r *Replica) LastApplied() (view *fsm.View, at time.Time) {
 	return view, at
 }
 
-// publish makes the current state visible to readers. It passes the view to the audit writer first,
-// so that readers find the rows that the view has dropped in the files.
+// publish makes the current state visible to readers. It passes the view to the audit writer first, so that readers
+// find the audit entries that the view has dropped in the files.
 func (r *Replica) publish(outcomes []*fsmpb.Outcome) error {
 	now := r.steady()
 	r.applied.Store(&now)

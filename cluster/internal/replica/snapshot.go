@@ -54,6 +54,7 @@ func (r *Replica) Restore(source io.ReadCloser) error {
 	return r.publish(nil)
 }
 
+// snapshot is an immutable view that Raft writes to disk in the background.
 type snapshot struct {
 	view    *fsm.View
 	trail   *history.Keeper
@@ -63,8 +64,8 @@ type snapshot struct {
 	counts  *recount.Checker
 }
 
-// Persist implements raft.FSMSnapshot. It syncs the audit rows first, because a replay starts at
-// the snapshot and can't recreate earlier rows.
+// Persist implements raft.FSMSnapshot. It syncs the audit entries first, because a replay starts at the snapshot
+// and can't recreate earlier ones.
 func (s snapshot) Persist(sink raft.SnapshotSink) error {
 	if s.counts != nil {
 		if err := s.counts.AllowSnapshot(s.view); err != nil {

@@ -47,7 +47,9 @@ func ForwardedPrincipal(actor string, p *clusterpb.Principal) roles.Principal {
 // PrincipalFrom is the reverse of PrincipalProto. For nil it returns a principal without rights.
 func PrincipalFrom(p *clusterpb.Principal) roles.Principal {
 	return roles.Principal{
-		Kind: roles.AuthMethod(p.GetKind()), ID: p.GetId(), Role: roles.Role(p.GetRole()),
+		Kind:  roles.AuthMethod(p.GetKind()),
+		ID:    p.GetId(),
+		Role:  roles.Role(p.GetRole()),
 		Scope: roles.ScopeFromProto(p.GetScope()),
 	}
 }

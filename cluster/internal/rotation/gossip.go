@@ -24,11 +24,15 @@ func (l Leader) RotateGossipKey(ctx context.Context, actor string) (*clusterpb.R
 	if fault != nil {
 		return nil, fault
 	}
-	for step, done := l.Keyring.Current(), false; !done; done = step.Step == clusterpb.KeyringStep_KEYRING_STEP_UNSPECIFIED {
+	step := l.Keyring.Current()
+	for {
 		step = gossip.NextStep(step)
 		if fault := l.applyStep(ctx, step, others); fault != nil {
 			l.Log.Warn("rotation of the gossip key stopped", "generation", step.Generation, "reason", fault)
 			return nil, fault
+		}
+		if step.Step == clusterpb.KeyringStep_KEYRING_STEP_UNSPECIFIED {
+			break // only the new key is left
 		}
 	}
 	reply := &clusterpb.RotateKeyringReply{Keyring: l.keyringState(), Reached: []string{l.ID}, Missed: missed}
@@ -49,13 +53,14 @@ func (l Leader) RotateGossipKey(ctx context.Context, actor string) (*clusterpb.R
 // gatherKeyrings adopts the newest keys that any member has, and returns which members answered. It fails
 // if a member's version can't rotate keys, because a rotation would isolate that member.
 func (l Leader) gatherKeyrings(ctx context.Context) (others []raft.Server, missed []*clusterpb.MissedNode, fault *Error) {
-	for _, result := range callMembers(ctx, l, func(ctx context.Context, node clusterpb.NodeClient) (*clusterpb.Keyring, error) {
+	results := callMembers(ctx, l, func(ctx context.Context, node clusterpb.NodeClient) (*clusterpb.Keyring, error) {
 		reply, err := node.GetKeyring(ctx, &clusterpb.GetKeyringRequest{})
 		if fault := fromFault(reply.GetFault()); fault != nil {
 			err = fault
 		}
 		return reply.GetKeyring(), err
-	}) {
+	})
+	for _, result := range results {
 		if status.Code(result.err) == codes.Unimplemented {
 			return nil, nil, errorf(Unsupported, "Node %s runs a version that can't rotate gossip keys.", result.member.ID)
 		}
@@ -83,9 +88,10 @@ func (l Leader) applyStep(ctx context.Context, step *clusterpb.Keyring, others [
 			l.Keyring.Current().Generation)
 	}
 	var failed []string
-	for _, result := range callMembers(ctx, l, func(ctx context.Context, node clusterpb.NodeClient) (*clusterpb.Keyring, error) {
+	results := callMembers(ctx, l, func(ctx context.Context, node clusterpb.NodeClient) (*clusterpb.Keyring, error) {
 		return nil, putKeyring(ctx, node, step)
-	}) {
+	})
+	for _, result := range results {
 		if result.err != nil && slices.ContainsFunc(others, func(m raft.Server) bool { return m.ID == result.member.ID }) {
 			failed = append(failed, fmt.Sprintf("%s (%s)", result.member.ID, result.reason()))
 		}
@@ -115,8 +121,12 @@ func (l Leader) SyncGossipKey(ctx context.Context, answers map[string]*clusterpb
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	for address, reply := range answers {
-		own, theirs := l.keyringState(), reply.Keyring
-		if theirs == nil || theirs.Generation == own.Generation && theirs.Primary == own.Primary && theirs.Other == own.Other {
+		own := l.keyringState()
+		theirs := reply.Keyring
+		if theirs == nil {
+			continue
+		}
+		if theirs.Generation == own.Generation && theirs.Primary == own.Primary && theirs.Other == own.Other {
 			continue
 		}
 		client, err := l.Client(address)

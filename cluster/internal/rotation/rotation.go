@@ -22,7 +22,7 @@ import (
 // stepTimeout limits one rotation step on one node, including its write to disk.
 const stepTimeout = 2 * time.Second
 
-// Leader is what a rotation needs from the leading node. Its methods must not run concurrently.
+// Leader runs key rotations on the leading node. Its methods must not run concurrently.
 type Leader struct {
 	ID  string
 	Log hclog.Logger
@@ -61,7 +61,7 @@ func fromFault(f *clusterpb.Fault) *Error {
 	return &Error{Code: f.Code, Detail: f.Detail}
 }
 
-// checkQuorum refuses a key rotation unless a majority of the voters has answered.
+// checkQuorum refuses a key rotation unless a quorum has answered.
 func (l Leader) checkQuorum(keyKind string, others []raft.Server) *Error {
 	countVoters := func(list []raft.Server) (count int) {
 		for _, m := range list {
@@ -87,7 +87,7 @@ type memberResult[T any] struct {
 
 func (a memberResult[T]) reason() string { return status.Convert(a.err).Message() }
 
-// callMembers calls ask on all other members in parallel, and waits at most stepTimeout.
+// callMembers runs call on all other members in parallel, and waits at most stepTimeout.
 func callMembers[T any](ctx context.Context, l Leader, call func(context.Context, clusterpb.NodeClient) (T, error)) []memberResult[T] {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()

@@ -16,8 +16,8 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// ShareSigningKey stores a private key on this node and on all reachable members. It fails unless
-// they are a majority of the voters.
+// ShareSigningKey stores a private key on this node and on all reachable members. It fails unless they are a
+// quorum.
 func (l Leader) ShareSigningKey(
 	ctx context.Context, key ed25519.PrivateKey, v *fsm.View,
 ) (reached []string, missed []*clusterpb.MissedNode, fault *Error) {
@@ -32,9 +32,10 @@ func (l Leader) ShareSigningKey(
 	var others []raft.Server
 	var failed []string
 	reached = []string{l.ID}
-	for _, result := range callMembers(ctx, l, func(ctx context.Context, node clusterpb.NodeClient) (struct{}, error) {
+	results := callMembers(ctx, l, func(ctx context.Context, node clusterpb.NodeClient) (struct{}, error) {
 		return struct{}{}, putSigningKey(ctx, node, text)
-	}) {
+	})
+	for _, result := range results {
 		switch _, refused := result.err.(*Error); { //nolint:errorlint // It is not wrapped.
 		case status.Code(result.err) == codes.Unimplemented:
 			return nil, nil, errorf(Unsupported, "Node %s runs a version that can't rotate signing keys.", result.member.ID)

@@ -68,7 +68,8 @@ func (k Set) TokenSecret(actor, requestID string) (secret []byte, ok bool) {
 // empty.
 func (k Set) Derivation() []byte { return k.derivation[:] }
 
-// WithDerivation returns the set with other keys for handles and for tokens. An empty one stays as it is.
+// WithDerivation returns a copy of the set with new keys for handles and for tokens. An empty argument leaves that
+// key unchanged.
 func (k Set) WithDerivation(handles, tokens []byte) (Set, error) {
 	if k.derivation == nil {
 		return k, errors.New("the node does not belong to a cluster yet")

@@ -25,8 +25,8 @@ type Set struct {
 	derivation *derivation
 }
 
-// New returns a set with one key. If derives is empty, the key is taken to be the cluster's first,
-// and the derivation is computed from it.
+// New returns a set with one key. If derivationKeys is empty, the key is taken to be the cluster's first, and the
+// derivation is computed from it.
 func New(key ed25519.PrivateKey, derivationKeys []byte) (Set, error) {
 	k := Set{Private: []ed25519.PrivateKey{key}}
 	var err error

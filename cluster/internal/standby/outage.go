@@ -15,7 +15,7 @@ import (
 // maxDenials is the maximum number of denials that a node remembers during one partition.
 const maxDenials = 10_000
 
-// grant is a standby seat that a caller has got.
+// grant is a standby seat that this node has granted to a client during a network partition.
 type grant struct {
 	*fsmpb.OutageRequest
 	requestKey, handle string
@@ -101,12 +101,14 @@ func (k *Keeper) recordDenial(checkout *fsmpb.Checkout, requestKey string) {
 	}
 	if !k.denied[requestKey] && len(k.denied) < maxDenials {
 		k.denied[requestKey] = true
-		checkout.Groups, checkout.VouchedGroups = nil, nil
+		checkout.Groups = nil
+		checkout.VouchedGroups = nil
 		k.unreported = append(k.unreported, &fsmpb.OutageRequest{Ask: checkout, AtMs: k.timekeeper.Wall().UnixMilli()})
 	}
 }
 
-// Extend is partitiongrace.Rideout.Extend. It also notes until when a standby seat was in use.
+// Extend extends a lease while the node is isolated. For a standby seat, it also records when the seat was last in
+// use.
 func (k *Keeper) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
 	outcome := k.grace.Extend(renewal)
 	k.mu.Lock()
@@ -119,7 +121,7 @@ func (k *Keeper) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
 	return outcome
 }
 
-// reportOutage tells the cluster of all requests in the log. The caller holds k.updating.
+// reportOutage sends all unreported requests to the cluster. The caller holds k.updating.
 func (k *Keeper) reportOutage(ctx context.Context) error {
 	for {
 		if err := k.prepareReport(); err != nil || k.pendingReport == nil {
@@ -134,7 +136,7 @@ func (k *Keeper) reportOutage(ctx context.Context) error {
 	}
 }
 
-// prepareReport moves the oldest requests of the log into a command, unless the last one has to be retried.
+// prepareReport moves the oldest unreported requests into a command, unless the previous command has to be retried.
 func (k *Keeper) prepareReport() (err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

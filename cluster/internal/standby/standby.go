@@ -1,7 +1,10 @@
-// Package standby holds a node's standby seats, and grants them while the node is isolated (rules S8 to S10).
+// Package standby holds a node's standby seats, and grants them while the node is isolated (rules S8 to S10). A
+// standby seat is a lease that the node checks out in advance, so that new programs can start during a network
+// partition.
 //
-// The handles are random and exist only in this process's memory, so a restarted, rolled-back or cloned node has none.
-// Each handle leaves the list of unused seats once: either it goes to one caller, or its lease is released.
+// A lease's handle is the secret that lets a client use it. The handles are random and exist only in this process's
+// memory, so a restarted, rolled-back or cloned node has none. Each handle leaves the list of unused seats once:
+// either it goes to one caller, or its lease is released.
 package standby
 
 import (
@@ -23,11 +26,13 @@ import (
 )
 
 const (
-	// The keeper looks for recalls every tick, and compares its seats with the pools' settings every planEvery.
-	recallCheckEvery, planEvery = 100 * time.Millisecond, 500 * time.Millisecond
-	renewEvery                  = seats.StandbyMs * time.Millisecond / 3
-	commitTimeout               = 2 * time.Second
-	// handleLength is that of all ordinary handles.
+	// recallCheckEvery is how often the keeper checks whether the cluster wants a seat back.
+	recallCheckEvery = 100 * time.Millisecond
+	// planEvery is how often the keeper compares its seats with the pools' settings.
+	planEvery     = 500 * time.Millisecond
+	renewEvery    = seats.StandbyMs * time.Millisecond / 3
+	commitTimeout = 2 * time.Second
+	// handleLength is the length of a handle, which is the same as for ordinary leases.
 	handleLength = 32
 )
 
@@ -47,13 +52,13 @@ type Keeper struct {
 	// updating is held during a whole update, and guards the fields up to mu.
 	updating             core.ChanMutex
 	plannedAt, renewedAt time.Time
-	// lastIndex is that of the last command. Plans need a view that includes it.
+	// lastIndex is the log index of the keeper's last command. The next plan needs a view that includes it.
 	lastIndex uint64
-	// sawSpare is true if the last plan found seats to take.
+	// sawSpare is true if the last plan found free seats to check out. closed is set by Close.
 	sawSpare, closed bool
 	// releasing has the hashes of destroyed handles, until the cluster has released their leases.
 	releasing [][]byte
-	// pendingReport is a part of the log that is on its way to the cluster.
+	// pendingReport is the command that reports the oldest requests to the cluster. It stays until it is committed.
 	pendingReport *fsmpb.Command
 
 	// mu is never held while the keeper waits for the cluster.
@@ -72,7 +77,7 @@ func New(core *core.Core, timekeeper *timekeeper.Timekeeper, grace *partitiongra
 	return k
 }
 
-// Run takes, renews and releases seats until the node stops.
+// Run checks out, renews and releases seats until the node stops.
 func (k *Keeper) Run() {
 	for pause := planEvery; pace.Beat(k.core.Ctx, pause); {
 		k.update(false)
@@ -83,12 +88,14 @@ func (k *Keeper) Run() {
 	}
 }
 
-// Close releases the unused seats before a graceful stop, and takes no more.
+// Close releases the unused seats before a graceful stop, and checks out no more.
 func (k *Keeper) Close() {
 	k.update(true)
 	k.saveUnreleased()
 }
 
+// update reports the requests from the last partition, and then adjusts the seats. It does nothing without a
+// leader.
 func (k *Keeper) update(closing bool) {
 	k.updating.Lock()
 	defer k.updating.Unlock()
@@ -138,7 +145,7 @@ func (k *Keeper) commitSeats(ctx context.Context) error {
 // planSeats destroys the handles of surplus seats, and creates those of new ones. It returns nil if no command is needed.
 func (k *Keeper) planSeats(view *fsm.View) *fsmpb.KeepStandby {
 	keep, take := view.PlanStandby(k.grace.HomeNodeName(), k.timekeeper.NowMs(view))
-	// A seat that has just come free may have been recalled for a request, so leave that time to take it.
+	// A seat that has just come free may have been recalled for a request, so give that request time to get it.
 	mayTake := k.sawSpare && time.Since(k.plannedAt) >= planEvery && !k.closed && len(k.releasing) == 0
 	k.plannedAt = time.Now()
 	k.sawSpare = len(take) > 0
@@ -177,6 +184,7 @@ func (k *Keeper) buildCommand(take []*fsmpb.StandbySeat) *fsmpb.KeepStandby {
 	return cmd
 }
 
+// byHolder indexes leases by the hashes of their handles.
 func byHolder(list []*seats.Lease) map[string]*seats.Lease {
 	leases := map[string]*seats.Lease{}
 	for _, lease := range list {

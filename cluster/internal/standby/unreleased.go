@@ -10,14 +10,15 @@ import (
 	"github.com/licet/licet/internal/atomicfile"
 )
 
-// A node that stops without a quorum can't release its unused seats, so it leaves their hashes to its next process.
-// Nobody can ever get those handles, so even an old copy of the file is safe. Without the file, the leases expire.
+// A node that stops without a quorum can't release its unused standby seats. It saves the hashes of their secret
+// handles in a file, so that it can release them after its next start. The handles themselves are destroyed, so
+// even an old copy of the file is safe. Without the file, the leases simply expire.
 
 func (k *Keeper) unreleasedFile() string {
 	return filepath.Join(k.core.Options.DataDir, "standby.unused")
 }
 
-// saveUnreleased destroys the remaining handles, and then saves the hashes of all that wait for their release.
+// saveUnreleased destroys the remaining handles, and then saves the hashes of all seats that are not released yet.
 func (k *Keeper) saveUnreleased() {
 	k.updating.Lock()
 	defer k.updating.Unlock()
@@ -35,6 +36,7 @@ func (k *Keeper) saveUnreleased() {
 	}
 }
 
+// loadUnreleased queues the seats in the file for release, and deletes the file.
 func (k *Keeper) loadUnreleased() {
 	if hashes, err := os.ReadFile(k.unreleasedFile()); err == nil {
 		k.releasing = slices.Collect(slices.Chunk(hashes, seats.HolderSize))

@@ -13,16 +13,17 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// lostAfter is how long a member must be silent before a notice reports it.
+// lostAfter is how long a member must be silent before a notification reports it.
 const lostAfter = 5 * time.Minute
 
-// deliverNotifications delivers notices until ctx ends. It returns at once if Options.Deliver is nil.
+// deliverNotifications delivers notifications until ctx ends. It returns at once if Options.Deliver is nil.
 func (ld *Leader) deliverNotifications(ctx context.Context, term uint64) {
 	if ld.core.Options.Deliver == nil {
 		return
 	}
 	leadertask.DeliverNotifications(ctx, ld.taskLeader(term), leadertask.Notifier{
-		MemberChanges: ld.memberChanges, ExpiringCertificates: ld.expiringCertificates,
+		MemberChanges:        ld.memberChanges,
+		ExpiringCertificates: ld.expiringCertificates,
 		Deliver: func(ctx context.Context, v *fsm.View, l *notices.Letter) notices.Attempt {
 			return ld.core.Options.Deliver(ctx, l, ld.keys.SigningKeyOrNil(v))
 		},
@@ -45,9 +46,10 @@ func (ld *Leader) memberChanges(view *fsm.View) (list []*fsmpb.NodeSubject) {
 		reply, silence := ld.members.Pilot.LastReply(m.ID)
 		switch wasReported := reported[id]; {
 		case silence >= lostAfter && !wasReported && !ld.core.AnswersAs(string(m.Address), id):
-			list = append(list, &fsmpb.NodeSubject{Node: id, LostMs: ld.timekeeper.NowMs(view) - silence.Milliseconds()})
+			lostMs := ld.timekeeper.NowMs(view) - silence.Milliseconds()
+			list = append(list, &fsmpb.NodeSubject{Node: id, LostMs: lostMs})
 		case silence < lostAfter && wasReported && reply != nil:
-			continue
+			continue // the member stays in reported, so the loop below lists it as back
 		}
 		delete(reported, id)
 	}
@@ -60,8 +62,8 @@ func (ld *Leader) memberChanges(view *fsm.View) (list []*fsmpb.NodeSubject) {
 // expiringCertificates lists the members whose certificates need a reminder, or no longer do.
 func (ld *Leader) expiringCertificates(view *fsm.View) (list []*fsmpb.CertificateSubject) {
 	if !view.Follows(rules.NoticesSayMore) {
-		// Older versions can't read the reminder. It would hold up all other notices during an
-		// upgrade, and prevent a rollback after it.
+		// Older versions can't read the reminder. It would hold up all other notifications during an upgrade, and
+		// prevent a rollback after it.
 		return nil
 	}
 	expiries := map[string]int64{}

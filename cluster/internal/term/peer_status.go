@@ -37,7 +37,8 @@ func (ld *Leader) recordPeerStatus(answers map[string]peers.ProbeResult) {
 		}
 		p := Peer{ID: string(m.ID), Voter: m.Suffrage == raft.Voter}
 		if probe, ok := answers[string(m.Address)]; ok {
-			p.Reachable, p.Offset = true, probe.ClockOffset(ld.core.Clock)
+			p.Reachable = true
+			p.Offset = probe.ClockOffset(ld.core.Clock)
 			p.Lag = lastIndex - min(lastIndex, probe.Reply.LastIndex)
 		}
 		seen = append(seen, p)

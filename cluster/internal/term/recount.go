@@ -7,8 +7,8 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// fixCounts proposes a Recount if this leader or a member has found wrong counts (rule D6). An
-// older version would stop at that command, so it waits until no member runs one.
+// fixCounts proposes a Recount if this leader or a member has found counts in its state that don't match the stored
+// rows (rule D6). An older version would stop at that command, so it waits until no member runs one.
 func (ld *Leader) fixCounts(term uint64, answers map[string]peers.ProbeResult) {
 	v := ld.core.View()
 	recount := &fsmpb.Recount{Node: ld.core.Options.ID, Wrong: ld.core.Replica.Counts.WrongCounts(v)}

@@ -40,7 +40,7 @@ type Leader struct {
 	peerStatus atomic.Pointer[[]Peer]
 }
 
-// New returns a Leader. Duties runs it.
+// New returns a Leader. Call Run to start it.
 func New(
 	core *core.Core,
 	upgrade *upgrade.Upgrade,
@@ -79,7 +79,8 @@ func (ld *Leader) lead(ctx context.Context) {
 	running.Go(func() { ld.handleProbeRounds(ctx, term) })
 	running.Go(func() { ld.deliverNotifications(ctx, term) })
 	running.Go(func() {
-		leadertask.ConfirmWhenDue(ctx, ld.taskLeader(term), leadertask.HomeNodes{LeaseMs: ld.timekeeper.LeaseNowMs, RequestConfirmation: ld.grace.RequestConfirmation})
+		homeNodes := leadertask.HomeNodes{LeaseMs: ld.timekeeper.LeaseNowMs, RequestConfirmation: ld.grace.RequestConfirmation}
+		leadertask.ConfirmWhenDue(ctx, ld.taskLeader(term), homeNodes)
 	})
 	leadertask.ExpireWhenDue(ctx, ld.taskLeader(term))
 	running.Wait()
@@ -172,12 +173,11 @@ func (ld *Leader) handleProbeRounds(ctx context.Context, term uint64) {
 	}
 }
 
-// taskLeader returns the interface to this node that the duties use during a term.
+// taskLeader returns the interface to this node that the leader's tasks use during a term.
 func (ld *Leader) taskLeader(term uint64) leadertask.Leader {
-	return leadertask.Leader{Log: ld.core.Log, View: ld.core.View, NowMs: ld.timekeeper.NowMs, Propose: func(body *fsmpb.Body) error {
-		if _, fault := ld.writer.ProposeOwn(term, body); fault != nil {
-			return fault
-		}
-		return nil
-	}}
+	propose := func(body *fsmpb.Body) error {
+		_, fault := ld.writer.ProposeOwn(term, body)
+		return failure.AsError(fault)
+	}
+	return leadertask.Leader{Log: ld.core.Log, View: ld.core.View, NowMs: ld.timekeeper.NowMs, Propose: propose}
 }

@@ -1,5 +1,5 @@
-// Package timekeeper keeps the cluster's time as one node sees it: how long there was a leader, and
-// whether a jump of the clocks is believed (rules D2, D3).
+// Package timekeeper keeps the cluster's time as one node sees it: how long there was a leader, and whether a jump
+// of the clocks is accepted (rules D2, D3).
 package timekeeper
 
 import (
@@ -36,8 +36,7 @@ const (
 	acceptJumpAfter = 24 * time.Hour
 )
 
-// ClusterTime returns the current view, and the state's wall clock advanced by the steady time
-// since its last entry.
+// ClusterTime returns the state's wall clock advanced by the steady time since its last entry.
 func (t *Timekeeper) ClusterTime() time.Time {
 	view, applied := t.core.Replica.LastApplied()
 	if view.Clock().WallMs == 0 {

@@ -1,6 +1,7 @@
 package timekeeper
 
 import (
+	"math"
 	"sync"
 	"time"
 
@@ -56,12 +57,14 @@ func (t *Timekeeper) WatchContact() {
 	for pace.Beat(t.core.Ctx, ContactEvery) {
 		resumedAt := t.core.Clock.Pulse()
 		term := t.core.Raft.CurrentTerm()
-		at, lastContact := t.core.Clock.Steady(), time.Now()
+		at := t.core.Clock.Steady()
+		lastContact := time.Now()
 		if t.core.Raft.State() != raft.Leader {
 			lastContact = t.core.Raft.LastContact()
 			at = at.Add(-time.Since(lastContact))
 		}
-		if leader, _ := t.core.Raft.LeaderWithID(); leader == "" || lastContact.IsZero() || t.core.Raft.CurrentTerm() != term {
+		leader, _ := t.core.Raft.LeaderWithID()
+		if leader == "" || lastContact.IsZero() || t.core.Raft.CurrentTerm() != term {
 			continue
 		}
 		view, applied := t.core.Replica.LastApplied()
@@ -74,7 +77,8 @@ func (t *Timekeeper) WatchContact() {
 			// Otherwise this node can't tell whether anybody led while it hung.
 			t.Stopwatches.recordLeader(entryOf(view), at.Sub(applied))
 		}
-		if err := t.Stopwatches.advance(t.core.Clock.Steady(), t.upgrade.AwaitsRules(view), t.isJumpPending()); err != nil {
+		err := t.Stopwatches.advance(t.core.Clock.Steady(), t.upgrade.AwaitsRules(view), t.isJumpPending())
+		if err != nil {
 			t.core.FailToWrite(err)
 		}
 	}
@@ -83,9 +87,10 @@ func (t *Timekeeper) WatchContact() {
 // DescribeTime adds what this node has measured to a probe reply. Contact counts only with leaders
 // before the given term, or with any if that is 0.
 func (t *Timekeeper) DescribeTime(reply *clusterpb.ProbeReply, view *fsm.View, beforeTerm uint64) {
-	reply.LedMs, reply.RulesKnownMs = t.Stopwatches.timeWithLeaderAfter(entryOf(view)).Milliseconds(), new(t.Stopwatches.Read().RulesKnown.Milliseconds())
+	reply.LedMs = t.Stopwatches.timeWithLeaderAfter(entryOf(view)).Milliseconds()
+	reply.RulesKnownMs = new(t.Stopwatches.Read().RulesKnown.Milliseconds())
 	if beforeTerm == 0 {
-		beforeTerm = 1<<64 - 1
+		beforeTerm = math.MaxUint64
 	}
 	if lastContact := t.contact.lastBefore(beforeTerm); !lastContact.IsZero() {
 		reply.ContactMs = max(0, t.core.Clock.Since(lastContact).Milliseconds())

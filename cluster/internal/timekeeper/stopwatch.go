@@ -52,7 +52,7 @@ type Stopwatches struct {
 	current Readings
 	// Earlier holds the readings that the previous process saved.
 	Earlier Readings
-	// advancedAt and saved are the steady times of the last run and the last save.
+	// advancedAt and savedAt are the steady times of the last advance and the last save.
 	advancedAt, savedAt time.Time
 }
 
@@ -93,6 +93,7 @@ func (s *Stopwatches) timeWithLeaderAfter(entry entryID) time.Duration {
 	return 0
 }
 
+// Read returns the current readings.
 func (s *Stopwatches) Read() Readings {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -36,7 +36,7 @@ func (g Gate) Check(body *fsmpb.Body) *failure.Error {
 	return unsupportedError(feature.Gate(g).Check(body))
 }
 
-// CheckEncoded is like Refuse, for a command whose body is encoded.
+// CheckEncoded is like Check, for a command whose body is encoded.
 func (g Gate) CheckEncoded(c *fsmpb.Command) *failure.Error {
 	return unsupportedError(feature.Gate(g).CheckEncoded(c))
 }
@@ -85,8 +85,8 @@ func (u *Upgrade) AwaitsRules(v *fsm.View) bool {
 	return u.Features.Gate(members) == nil
 }
 
-// VotersWithoutAdmissions lists the voters whose version doesn't support admission numbers. It
-// skips the one named by but.
+// VotersWithoutAdmissions lists the voters whose version doesn't support admission numbers. It skips the one named
+// by except.
 func (u *Upgrade) VotersWithoutAdmissions(except string) (outdated []string) {
 	for _, m := range u.core.Members() {
 		if a := u.Features.Announcement(string(m.ID)); m.Suffrage == raft.Voter && string(m.ID) != except && !a.Admissions {

@@ -17,16 +17,17 @@ import (
 	"github.com/licet/licet/internal/system/pace"
 )
 
-// rollbackEvery is short enough that the log still has the entries since the last look.
+// rollbackEvery is how often the log is searched for entries that prevent a rollback. It is short enough that the
+// log still has all entries since the last search.
 const rollbackEvery = 2 * time.Second
 
-// rollbackScan remembers how far the log was searched for an entry that the former version can't read.
+// rollbackScan remembers how far the log was searched for an entry that the previous version can't read.
 type rollbackScan struct {
 	mu        sync.Mutex
 	lastIndex uint64
 }
 
-// WatchRollback searches the log in the background, so that applying an entry pays nothing for it.
+// WatchRollback searches the log in the background, so that applying an entry costs no extra time.
 func (u *Upgrade) WatchRollback() {
 	for pace.Beat(u.core.Ctx, rollbackEvery) {
 		if u.Rollback().GetClosedBy() != "" {
@@ -55,7 +56,7 @@ func (u *Upgrade) Rollback() *clusterpb.Rollback {
 	return &clusterpb.Rollback{Version: previous.Version, ClosedBy: previous.ClosedBy, ClosedMs: previous.ClosedMs}
 }
 
-// findRollbackBlocker returns the first thing that keeps the former version from running, or "".
+// findRollbackBlocker returns the first thing that keeps the previous version from running, or "".
 func (u *Upgrade) findRollbackBlocker(previous *feature.PreviousVersion) (reason string, wallMs int64) {
 	v := u.core.View()
 	first, _ := u.core.Store.FirstIndex() // without it, the missing entries are skipped below
@@ -79,13 +80,14 @@ func (u *Upgrade) findRollbackBlocker(previous *feature.PreviousVersion) (reason
 	case !previous.Admissions && slices.ContainsFunc(u.core.Members(), hasAdmission):
 		return "a node joined or was replaced", u.core.Clock.Wall().UnixMilli()
 	case previous.LacksRules(rules.OfCounts) && u.core.Options.Certificates.HasFormerAuthority():
-		// Support for former authorities came with the same release as those rules.
+		// Support for former CAs came with the same release as those rules.
 		return "`licet cluster revoke-node` replaced the CA, and that version would lock out the clients that " +
 			"trust the old one", u.core.Clock.Wall().UnixMilli()
 	}
 	return "", 0
 }
 
+// unreadableReason says why the previous version can't read a command, or returns "" if it can.
 func unreadableReason(previous *feature.PreviousVersion, c *fsmpb.Command) string {
 	body, err := fsm.DecodeBody(c.Body)
 	if err != nil {
@@ -101,7 +103,7 @@ func unreadableReason(previous *feature.PreviousVersion, c *fsmpb.Command) strin
 	}
 }
 
-// adoptedText is stored in the data directory and sent to other nodes. Reword turns it into what users see.
+// adoptedText is stored in the data directory and sent to other nodes. DisplayReason turns it into what users see.
 const adoptedText = "the cluster adopted revision %d of the rules"
 
 func adoptionReason(rules uint32) string { return fmt.Sprintf(adoptedText, rules) }

@@ -18,6 +18,8 @@ type voterCount struct {
 	lost []string
 }
 
+// countVoters records which voters have replied, and which have lost their data. emptyNodes maps the address of
+// each node without data to its id.
 func (w *Watcher) countVoters(replies []*clusterpb.ProbeReply, emptyNodes map[string]string) {
 	count := new(voterCount)
 	for _, m := range w.core.Members() {

@@ -1,5 +1,5 @@
-// Package watch checks every second how a member stands in its cluster: whether it was removed, has
-// moved or has a wrong clock, and which nodes it reaches.
+// Package watch checks every second this node's place in its cluster: whether it was removed, has moved or has a
+// wrong clock, and which nodes it reaches.
 package watch
 
 import (
@@ -76,7 +76,8 @@ func (w *Watcher) WatchMembership() {
 			w.joining.JoinAgain()
 		}
 		w.reportNewAddress()
-		if own, _ := w.core.FindMember(w.core.Options.ID); w.core.Options.Nonvoter && own.Suffrage == raft.Voter && own.ID != "" && !warned {
+		own, _ := w.core.FindMember(w.core.Options.ID)
+		if w.core.Options.Nonvoter && own.Suffrage == raft.Voter && own.ID != "" && !warned {
 			w.core.Log.Warn("node.voter: false is ignored because this node is already a voter; " +
 				"to make it a non-voter, run `licet cluster leave`, wipe its data directory, start it and run " +
 				"`licet cluster replace`")
@@ -121,8 +122,7 @@ func (w *Watcher) probeLeader() (replies []*clusterpb.ProbeReply, emptyNodes map
 	emptyNodes = map[string]string{}
 	var clusterProbes []peers.ProbeResult
 	for range 2 {
-		slices.Sort(addresses)
-		addresses = slices.DeleteFunc(slices.Compact(addresses), func(probe string) bool { return probe == w.core.Options.Advertise })
+		addresses = w.core.OtherAddresses(addresses)
 		ctx, cancel := context.WithTimeout(w.core.Ctx, peers.ProbeTimeout)
 		answers := w.probeAnyNode(ctx, addresses)
 		cancel()

@@ -61,12 +61,12 @@ func (w *Writer) proposeFor(ctx context.Context, p roles.Principal, c *fsmpb.Com
 	return outcome, nil
 }
 
-// sendWithRetries sends the command until it gets an outcome, an error that a retry can't fix, or runs out
-// of time. Only the first attempt is patient.
+// sendWithRetries sends the command until it gets an outcome, an error that a retry can't fix, or runs out of time.
+// Only the first attempt may wait for other renewals.
 func (w *Writer) sendWithRetries(
 	ctx context.Context, principal roles.Principal, c *fsmpb.Command, body *fsmpb.Body, mayWait bool,
 ) (*fsmpb.Outcome, *failure.Error) {
-	unknownOutcome := (*failure.Error)(nil)
+	var unknownOutcome *failure.Error
 	for ; ; mayWait = false {
 		changed := w.core.Leader.Changed()
 		result := w.sendOnce(ctx, principal, c, body, mayWait)
@@ -100,7 +100,9 @@ func (w *Writer) sendOnce(ctx context.Context, principal roles.Principal, c *fsm
 	}
 	deadline, _ := ctx.Deadline()
 	p := newProposal(principal, c, deadline)
-	p.body, p.span, p.mayWait = body, w.spanOf(ctx), mayWait
+	p.body = body
+	p.span = w.spanOf(ctx)
+	p.mayWait = mayWait
 	if err := w.guard.CheckCanServe(); err != nil {
 		return answer{err: err}
 	}
@@ -125,7 +127,7 @@ func (w *Writer) sendToLeader(ctx context.Context, p *proposal) answer {
 	if p.mayWait && w.renewalForwards.Offer(p) {
 		return w.awaitAnswer(ctx, p)
 	}
-	// The leader would hold the whole frame back.
+	// This frame also has urgent commands, and the leader would delay all of them if one could wait.
 	p.mayWait = false
 	if !w.forwards.Offer(p) {
 		return answer{err: failure.Errorf(failure.Overloaded,
@@ -227,8 +229,7 @@ func (w *Writer) sendForward(ctx context.Context, request *clusterpb.ForwardRequ
 	return reply, nil
 }
 
-// ServeForward answers another node's call. It adds another node's commands to this leader's
-// batches, and never forwards them again.
+// ServeForward adds a follower's commands to this leader's batches, and never forwards them again.
 func (w *Writer) ServeForward(ctx context.Context, request *clusterpb.ForwardRequest) (*clusterpb.ForwardReply, error) {
 	if len(request.Commands) > w.core.Options.Queue {
 		return nil, status.Errorf(codes.InvalidArgument, "%d commands in one forwarded batch exceed the limit of %d",
@@ -258,7 +259,8 @@ func proposalFromForwarded(w *Writer, f *clusterpb.Forwarded, now time.Time) *pr
 	principal := rights.ForwardedPrincipal(f.GetCommand().GetActor(), f.GetPrincipal())
 	deadline := now.Add(time.Duration(f.GetTimeoutMs()) * time.Millisecond)
 	p := newProposal(principal, f.GetCommand(), deadline)
-	p.span, p.mayWait = w.spanFrom(f.GetTraceparent()), f.GetMayWait()
+	p.span = w.spanFrom(f.GetTraceparent())
+	p.mayWait = f.GetMayWait()
 	return p
 }
 
@@ -271,7 +273,8 @@ func (w *Writer) acceptForwarded(p *proposal) *failure.Error {
 	if err != nil {
 		return err
 	}
-	p.body, p.mayWait = body, p.mayWait && w.canWait(body, p.deadline)
+	p.body = body
+	p.mayWait = p.mayWait && w.canWait(body, p.deadline)
 	return w.enqueue(p)
 }
 

@@ -32,10 +32,9 @@ func (w *Writer) ProposeOwn(term uint64, body *fsmpb.Body) (*fsmpb.Outcome, *fai
 	return done.Outcomes[0], nil
 }
 
-// trialRuns keeps a leader from writing another broken entry. For example, if ending a lease hit a
-// bug, that lease is still due after a recovery. So in each term, the leader first tries each kind
-// of its own commands on a copy of the state, until one completes all its work. It is safe for
-// concurrent use.
+// trialRuns keeps a leader from repeatedly writing an entry that crashes the state machine. For example, if ending
+// a lease hit a bug, that lease is still due after a recovery. So in each term, the leader first tries each kind of
+// its own commands on a copy of the state, until one completes all its work. It is safe for concurrent use.
 type trialRuns struct {
 	// passed maps a command kind to the last term in which its trial succeeded.
 	passed sync.Map
@@ -76,8 +75,8 @@ func (w *Writer) AdoptRules(term uint64, supportedFor time.Duration) {
 	w.core.Log.Info("upgrade finalised; older versions can no longer join the cluster", "rules", rules.Newest)
 }
 
-// adoptBeforeMiscount adopts the newest rules at once if the present ones would miscount a command
-// of the batch, and all members know better.
+// adoptBeforeMiscount adopts the newest rules at once if the present ones would miscount a command of the batch,
+// and all members support the corrected rules.
 func (w *Writer) adoptBeforeMiscount(batch []*proposal) {
 	v := w.core.View()
 	if slices.ContainsFunc(batch, func(p *proposal) bool { return v.WouldMiscount(p.command) }) {

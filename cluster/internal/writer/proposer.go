@@ -1,5 +1,5 @@
-// Package writer takes commands and returns their outcomes. A follower forwards them, and the
-// leader puts those that wait into one stamped Raft entry.
+// Package writer takes commands and returns their outcomes. A follower forwards them, and the leader puts the
+// waiting commands into one stamped Raft entry.
 package writer
 
 import (
@@ -94,12 +94,12 @@ func (w *Writer) WaitingForwards() int { return w.forwards.Waiting() }
 // proposal is a command in flight, with the channel on which its caller waits.
 type proposal struct {
 	command *fsmpb.Command
-	// body is the command's, decoded.
+	// body is the command's decoded body.
 	body *fsmpb.Body
 	// principal is the caller. The leader checks its rights.
 	principal roles.Principal
 	deadline  time.Time
-	// mayWait is set for a renewal that waits for others. Metrics of speed leave it out.
+	// mayWait is set for a renewal that waits for others. Latency metrics leave it out.
 	mayWait bool
 	// queued is when the proposal was created.
 	queued time.Time
@@ -121,7 +121,8 @@ func newProposal(p roles.Principal, c *fsmpb.Command, deadline time.Time) *propo
 }
 
 func (p *proposal) size() int {
-	return len(p.command.Body) + len(p.command.Actor) + len(p.command.RequestId) + 16
+	const encodingOverhead = 16
+	return len(p.command.Body) + len(p.command.Actor) + len(p.command.RequestId) + encodingOverhead
 }
 
 func failAll(batch []*proposal, err *failure.Error) {
@@ -193,9 +194,9 @@ func dropExpired(batch []*proposal) []*proposal {
 	return kept
 }
 
-// Commit stamps an entry, replicates it and returns its outcomes. term is the term that this node
-// leads, or 0 if it leads none. Commit returns once the entry is on disk on a majority and applied
-// here (rule E3), or once that can no longer be known (rule E2). It reports the timing to traced.
+// Commit stamps an entry, replicates it and returns its outcomes. term is the term that this node leads, or 0 if it
+// leads none. Commit returns once the entry is on disk on a quorum and applied here (rule E3), or once that can no
+// longer be known (rule E2). It reports the timing to traced.
 func (w *Writer) Commit(term uint64, commands []*fsmpb.Command, traced *entryTrace) (*replica.Applied, *failure.Error) {
 	if term == 0 {
 		return nil, failure.Errorf(failure.NotLeader, "This node is not the leader.")
@@ -320,9 +321,9 @@ func (w *Writer) dropUnreadable(batch []*proposal) []*proposal {
 	return kept
 }
 
-// Authorise checks on the leader that a principal may run a command. The leader's state is
-// final here, so unknown objects are treated as missing. The command's actor must match the
-// principal, except for the nodes' own commands. body is the command's, decoded.
+// Authorise checks on the leader that a principal may run a command. The leader's state is final here, so unknown
+// objects are treated as missing. The command's actor must match the principal, except for the nodes' own commands.
+// body is the command's decoded body.
 func (w *Writer) Authorise(principal roles.Principal, command *fsmpb.Command, body *fsmpb.Body) *failure.Error {
 	if principal.Kind == roles.ByProcess {
 		return nil

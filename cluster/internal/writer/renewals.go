@@ -9,9 +9,9 @@ import (
 	"github.com/licet/licet/fsm/roles"
 )
 
-// Renewals are nearly all of a cluster's writes, and each entry costs every disk two syncs. So those
-// that may wait are gathered for up to a second (rule K2). The leader does most of the waiting, because
-// only there the renewals of all nodes can share one entry.
+// Renewals are nearly all of a cluster's writes, and each entry costs every disk two syncs. So those that may wait
+// are gathered for up to a second (rule K2). The leader does most of the waiting, because only there can the
+// renewals of all nodes share one entry.
 const (
 	renewalDelayAtFollower = 250 * time.Millisecond
 	renewalDelayAtLeader   = 750 * time.Millisecond

@@ -18,8 +18,8 @@ func (w *Writer) DryRun(view *fsm.View, c *fsmpb.Command) (*fsmpb.Outcome, error
 	if !setsClock(c) {
 		return view.DryRun(c, w.timekeeper.Wall().UnixMilli())
 	}
-	now := w.timekeeper.ClusterTime()
-	return view.At(clock.Later(now, w.timekeeper.Wall()).UnixMilli()).DryRun(c, w.core.Clock.Wall().UnixMilli())
+	now := clock.Later(w.timekeeper.ClusterTime(), w.timekeeper.Wall())
+	return view.At(now.UnixMilli()).DryRun(c, w.core.Clock.Wall().UnixMilli())
 }
 
 // setClock commits a SetClock in its own entry, stamped with the wall clock (rule D5).
@@ -42,9 +42,11 @@ func (w *Writer) setClock(term uint64, c *fsmpb.Command) answer {
 	if fault != nil {
 		return answer{err: fault}
 	}
-	if jump := w.core.Clock.Wall().UnixMilli() - entry.WallMs; (jump > 0) == body.GetSetClock().GetForward() {
-		entry.WallMs = entry.WallMs + jump
-		entry.PauseMs = entry.PauseMs + max(0, jump)
+	// Move the stamp to the wall clock, but only in the direction that the command asks for.
+	jump := w.core.Clock.Wall().UnixMilli() - entry.WallMs
+	if (jump > 0) == body.GetSetClock().GetForward() {
+		entry.WallMs += jump
+		entry.PauseMs += max(0, jump)
 	}
 	future, fault := w.submitToRaft(entry)
 	if fault != nil {

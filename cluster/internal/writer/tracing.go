@@ -49,7 +49,8 @@ func (w *Writer) spanFrom(header string) trace.Span {
 	if w.core.Options.Tracer == nil || header == "" {
 		return nil
 	}
-	return w.spanOf(propagation.TraceContext{}.Extract(context.Background(), propagation.MapCarrier{traceparent: header}))
+	carrier := propagation.MapCarrier{traceparent: header}
+	return w.spanOf(propagation.TraceContext{}.Extract(context.Background(), carrier))
 }
 
 // traceForward wraps sendToLeader in a span.
