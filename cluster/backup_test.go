@@ -75,11 +75,11 @@ func soundTrails(t *testing.T, list []*site) *audit.Sum {
 	}
 	for _, r := range sum.Reports {
 		for _, f := range r.Damage {
-			t.Errorf("%s: %s", r.Dir, f)
+			t.Errorf("the audit trail in %s is damaged: %s", r.Dir, f)
 		}
 	}
 	for _, f := range sum.Conflicts {
-		t.Errorf("%s", f)
+		t.Errorf("the nodes' audit trails conflict: %s", f)
 	}
 	return sum
 }
@@ -132,14 +132,14 @@ func TestRestoreIntoTheRunningCluster(t *testing.T) {
 		text := follower.backup()
 		b, err := backup.Read(bytes.NewReader(text))
 		if err != nil || b.Node != follower.options.ID || b.Cluster != leader.node.Status().View.ClusterID() {
-			t.Fatalf("%+v: %v", b, err)
+			t.Fatalf("read backup %+v, %v; want the follower's id and this cluster's", b, err)
 		}
 
 		refuse := func(name string, s *site, text []byte, r cluster.Restore, want cluster.Code) {
 			t.Helper()
 			before := leader.node.Status()
 			if _, err := s.node.Restore(t.Context(), bytes.NewReader(text), r); codeOf(err) != want {
-				t.Errorf("%s: %v", name, err)
+				t.Errorf("%s: Restore returned %v, want code %s", name, err, want)
 			}
 			if after := leader.node.Status(); after.View.Digest() != before.View.Digest() || after.LastIndex != before.LastIndex {
 				t.Errorf("%s changed the cluster", name)
@@ -176,7 +176,7 @@ func TestRestoreIntoTheRunningCluster(t *testing.T) {
 		for n, s := range list {
 			o := s.propose(createInstance(fmt.Sprint("new", n), 1))
 			if o.Refusal != nil {
-				t.Fatal(refusals.Detail(o.Refusal))
+				t.Fatalf("the command was rejected: %v", refusals.Detail(o.Refusal))
 			}
 			if serial := o.GetInstance().Instance.Serial; serial <= lost.GetInstance().Instance.Serial {
 				t.Errorf("serial number %d is used twice", serial)

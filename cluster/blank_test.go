@@ -101,7 +101,7 @@ func TestLostLogIsNoticed(t *testing.T) {
 		refuses := func(what string) {
 			t.Helper()
 			if _, err := s.open(); err == nil || !strings.Contains(err.Error(), "rolled back to an older state") {
-				t.Errorf("%s: %v", what, err)
+				t.Errorf("%s: starting returned %v, want an error about rolled-back data", what, err)
 			}
 		}
 		put(t, s.options.DataDir, older)

@@ -106,7 +106,7 @@ func endsIn(t *testing.T, s *site, d time.Duration) {
 		t.Fatal(err)
 	}
 	if o := s.propose(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}}); o.Refusal != nil {
-		t.Fatal(o.Refusal)
+		t.Fatalf("the command was rejected: %v", o.Refusal)
 	}
 }
 
@@ -290,7 +290,7 @@ func TestD4ExpiryIsTheOnlyWriteOfAnIdleCluster(t *testing.T) {
 		}
 		o := list[0].propose(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}})
 		if o.Refusal != nil {
-			t.Fatal(o.Refusal)
+			t.Fatalf("the command was rejected: %v", o.Refusal)
 		}
 		for _, s := range list {
 			eventually(t, "the contract has ended on "+s.options.ID, func() error {

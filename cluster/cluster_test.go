@@ -152,7 +152,7 @@ func eventually(t testing.TB, what string, condition func() error) {
 		select {
 		case <-tick.C:
 		case <-deadline.C:
-			t.Fatalf("%s: %v", what, err)
+			t.Fatalf("timed out waiting for %s: %v", what, err)
 		}
 	}
 }
@@ -189,7 +189,7 @@ func (s *site) propose(body *fsmpb.Body) *fsmpb.Outcome {
 			// On a busy machine a leader may step down. Retry with the same request id to learn the
 			// outcome (E2).
 		default:
-			s.t.Fatalf("%s: %v", s.options.ID, err)
+			s.t.Fatalf("proposing through %s failed: %v", s.options.ID, err)
 		}
 	}
 }
@@ -233,11 +233,11 @@ func TestThreeNodesFormOneClusterAndServeOnAll(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		list := startAll(t, 3)
 		if o := list[0].propose(putContract(t, 30)); o.Refusal != nil {
-			t.Fatal(o.Refusal)
+			t.Fatalf("the command was rejected: %v", o.Refusal)
 		}
 		for i, s := range list {
 			if o := s.propose(createInstance(s.options.ID, 10)); o.Refusal != nil {
-				t.Fatal(refusals.Detail(o.Refusal))
+				t.Fatalf("the command was rejected: %v", refusals.Detail(o.Refusal))
 			}
 			view, _, err := list[(i+1)%3].node.Read(t.Context(), cluster.Read{})
 			if err != nil {

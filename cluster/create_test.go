@@ -113,7 +113,7 @@ func TestFourthNodeJoinsAndIsPromotedOnceItHasCaughtUp(t *testing.T) {
 		return nil
 	})
 	if o := fourth.propose(createInstance("quimper", 3)); o.Refusal != nil {
-		t.Fatal(refusals.Detail(o.Refusal))
+		t.Fatalf("the command was rejected: %v", refusals.Detail(o.Refusal))
 	}
 	sameDigests(t, all)
 
@@ -150,7 +150,7 @@ func TestNodeJoinsAgainWhoseAdmissionWasLost(t *testing.T) {
 		fourth.start()
 		eventually(t, "the fourth node is a voter", fourth.voter)
 		if o := fourth.propose(putContract(t, 30)); o.Refusal != nil {
-			t.Fatal(refusals.Detail(o.Refusal))
+			t.Fatalf("the command was rejected: %v", refusals.Detail(o.Refusal))
 		}
 		sameDigests(t, append(list, fourth))
 	})
@@ -166,7 +166,7 @@ func TestNodeJoinsAgainWhoseAdmissionWasNotAnswered(t *testing.T) {
 	reply, err := impersonate(t, fourth, leader).rpc.Join(t.Context(),
 		&clusterpb.JoinRequest{Node: fourth.options.ID, Address: fourth.options.Advertise})
 	if err != nil || reply.Fault != nil {
-		t.Fatalf("%v, %v", reply, err)
+		t.Fatalf("Join returned %v, %v; want success", reply, err)
 	}
 	first, err := list[0].node.Entry(1)
 	if err != nil {
@@ -192,7 +192,7 @@ func TestNodeJoinsAgainWhoseAdmissionWasNotAnswered(t *testing.T) {
 		return nil
 	})
 	if o := fourth.propose(putContract(t, 30)); o.Refusal != nil {
-		t.Fatal(refusals.Detail(o.Refusal))
+		t.Fatalf("the command was rejected: %v", refusals.Detail(o.Refusal))
 	}
 	sameDigests(t, append(list, fourth))
 }
@@ -310,7 +310,7 @@ func TestDataDirectoryIsRefused(t *testing.T) {
 		second := *s
 		second.options.DataDir = t.TempDir() + "/copy"
 		if out, err := exec.Command("cp", "-a", s.options.DataDir, second.options.DataDir).CombinedOutput(); err != nil {
-			t.Fatalf("%v: %s", err, out)
+			t.Fatalf("copying the data directory failed: %v: %s", err, out)
 		}
 		if err := second.tryStart(); err == nil || !strings.Contains(err.Error(), "copy of another") {
 			t.Fatalf("got %v", err)

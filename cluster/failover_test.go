@@ -150,7 +150,7 @@ func TestMinIndexWaitsForThatIndexOnly(t *testing.T) {
 		for _, s := range list {
 			view, _, err := s.node.Read(t.Context(), cluster.Read{Stale: true, MinIndex: o.Index})
 			if err != nil || view.Index() < o.Index {
-				t.Fatalf("%s: %v", s.options.ID, err)
+				t.Fatalf("stale read on %s did not reach the write's index: %v", s.options.ID, err)
 			}
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)

@@ -50,7 +50,7 @@ func sameFiles(t *testing.T, list []*site) *audit.Sum {
 	}
 	sum, err := audit.Verify(dirs, &audit.Anchors{Keys: view.SigningKeys()})
 	if err != nil || sum.Damaged() || sum.First != 1 {
-		t.Fatalf("%+v %v", sum, err)
+		t.Fatalf("Verify returned %+v, %v; want an intact trail from entry 1", sum, err)
 	}
 	for _, r := range sum.Reports {
 		if r.Last != last || r.Chain != fmt.Sprintf("%x", head) {
@@ -87,7 +87,7 @@ func TestTrailIsTheSameOnAllNodesAfterFailover(t *testing.T) {
 		sum := sameFiles(t, list)
 		for _, r := range sum.Reports {
 			if len(r.Gaps) > 0 || r.Rows != r.Last || r.Last < 122 {
-				t.Errorf("%+v", r)
+				t.Errorf("audit report is %+v, want at least 122 entries without gaps", r)
 			}
 		}
 		// After a restart, all nodes continue their files without duplicate rows.
@@ -96,7 +96,7 @@ func TestTrailIsTheSameOnAllNodesAfterFailover(t *testing.T) {
 		}
 		flood(t, list, 10)
 		if sum := sameFiles(t, list); sum.Incomplete() || sum.Last < 132 {
-			t.Errorf("%+v", sum)
+			t.Errorf("audit summary is %+v, want a complete trail of at least 132 entries", sum)
 		}
 	})
 }
@@ -188,7 +188,7 @@ func TestTrailThatCannotBeWrittenEndsTheNode(t *testing.T) {
 		select {
 		case err := <-broken.node.Failed():
 			if !strings.Contains(err.Error(), "can't write the audit trail") || !strings.Contains(err.Error(), dir) {
-				t.Errorf("%v", err)
+				t.Errorf("the node failed with %v, want an audit trail error that names %s", err, dir)
 			}
 		case <-time.After(20 * time.Second):
 			t.Fatal("the node goes on")
@@ -199,7 +199,7 @@ func TestTrailThatCannotBeWrittenEndsTheNode(t *testing.T) {
 		}
 		broken.node = nil
 		if o := others[0].propose(createInstance("after", 1)); o.Refusal != nil {
-			t.Error(refusals.Detail(o.Refusal))
+			t.Errorf("the command was rejected: %v", refusals.Detail(o.Refusal))
 		}
 	})
 }

@@ -124,7 +124,7 @@ func TestGossipKeyRotates(t *testing.T) {
 			t.Fatal(err)
 		}
 		if n := len(rotated.Reached); n != 3 || len(rotated.Missed) != 0 || rotated.ID == first {
-			t.Errorf("%+v", rotated)
+			t.Errorf("rotation returned %+v, want a new key on all 3 nodes", rotated)
 		}
 		if id := sameGossipKey(t, list); id != rotated.ID {
 			t.Errorf("the nodes use %s, not %s", id, rotated.ID)
@@ -134,7 +134,7 @@ func TestGossipKeyRotates(t *testing.T) {
 		}
 		for _, s := range list {
 			if info, err := os.Stat(filepath.Join(s.options.DataDir, "gossip.keys")); err != nil || info.Mode().Perm() != 0o600 {
-				t.Errorf("%v, %v", info, err)
+				t.Errorf("gossip.keys is %v, %v; want mode 0600", info, err)
 			}
 		}
 	})
@@ -147,7 +147,7 @@ func TestGossipKeyRotates(t *testing.T) {
 			t.Fatal(err)
 		}
 		if len(rotated.Reached) != 2 || rotated.Missed[down.options.ID] == "" {
-			t.Errorf("%+v", rotated)
+			t.Errorf("rotation returned %+v, want 2 nodes reached and the stopped one missed", rotated)
 		}
 		down.start()
 		down.ready()
@@ -230,10 +230,10 @@ func TestGossipKeyRotates(t *testing.T) {
 		made := map[string]bool{}
 		for _, k := range keys {
 			if k.Key != keys[0].Key {
-				t.Errorf("%+v", keys)
+				t.Errorf("gossip keys are %+v, want the same primary key on all nodes", keys)
 			}
 			if k.ID == stuck.options.ID && k.Other != "" || k.ID != stuck.options.ID && k.Other == "" {
-				t.Errorf("%+v", k)
+				t.Errorf("member has keys %+v, want a second key on all but the stuck node", k)
 			}
 			made[k.Other] = true
 		}

@@ -78,7 +78,7 @@ func signWith(t *testing.T, list []*site, id string) {
 			t.Errorf("%s has %d private keys: %v", path, n, err)
 		}
 		if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o600 {
-			t.Errorf("%s: %v, %v", path, info.Mode(), err)
+			t.Errorf("%s has mode %v, %v; want 0600", path, info.Mode(), err)
 		}
 	}
 }
@@ -92,7 +92,7 @@ func verifies(t *testing.T, list []*site, document string) {
 			t.Fatal(err)
 		}
 		if _, err := signed.VerifyLicenseKey(document, v.SigningKeys()); err != nil {
-			t.Errorf("%s: %v", s.options.ID, err)
+			t.Errorf("the license key signed by %s does not verify: %v", s.options.ID, err)
 		}
 	}
 }
@@ -136,7 +136,7 @@ func TestSigningKeyRotates(t *testing.T) {
 
 		rotated := otherThan(list, leader).rotated()
 		if rotated.ID == first || len(rotated.Reached) != 3 || len(rotated.Missed) != 0 {
-			t.Fatalf("%+v", rotated)
+			t.Fatalf("rotation returned %+v, want a new key on all 3 nodes", rotated)
 		}
 		signWith(t, list, rotated.ID)
 		verifies(t, list, before)
@@ -145,18 +145,18 @@ func TestSigningKeyRotates(t *testing.T) {
 		away.stop()
 		second, err := leader.rotate()
 		if err != nil || len(second.Missed) != 1 || second.Missed[away.options.ID] == "" {
-			t.Fatalf("%+v, %v", second, err)
+			t.Fatalf("rotation returned %+v, %v; want only the stopped node missed", second, err)
 		}
 		away.start()
 		away.ready()
 		signWith(t, list, second.ID)
 		holders, err := away.node.SigningKeyHolders(t.Context())
 		if err != nil || len(holders) != 3 {
-			t.Fatal(holders, err)
+			t.Fatalf("SigningKeyHolders returned %v, %v; want 3 members", holders, err)
 		}
 		for _, h := range holders {
 			if !h.Answered || !slices.Contains(h.Keys, second.ID) {
-				t.Errorf("%+v", h)
+				t.Errorf("key holder is %+v, want it to have key %s", h, second.ID)
 			}
 		}
 
@@ -233,7 +233,7 @@ func TestLeaderEndsWithinARotation(t *testing.T) {
 		}
 		rotated := rest[0].rotated()
 		if rotated.ID == signed.KeyID(orphan.Public().(ed25519.PublicKey)) {
-			t.Fatalf("%+v", rotated)
+			t.Fatalf("rotation returned %+v, want another key than the interrupted rotation's", rotated)
 		}
 		leader.start()
 		leader.ready()

@@ -31,7 +31,7 @@ func (s *site) putPool(name string, ttl uint32) {
 		{Kind: &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: name, Active: true}}},
 	} {
 		if o := s.propose(body); o.Refusal != nil {
-			s.t.Fatal(refusals.Detail(o.Refusal))
+			s.t.Fatalf("the command was rejected: %v", refusals.Detail(o.Refusal))
 		}
 	}
 }
@@ -49,7 +49,7 @@ func (s *site) putSeats() {
 		s.t.Fatal(err)
 	}
 	if o := s.propose(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}}); o.Refusal != nil {
-		s.t.Fatal(refusals.Detail(o.Refusal))
+		s.t.Fatalf("the command was rejected: %v", refusals.Detail(o.Refusal))
 	}
 }
 

@@ -36,7 +36,7 @@ func (k *kept) lines(t *testing.T) (lines []map[string]any) {
 	for _, text := range strings.Split(strings.TrimSpace(k.text.String()), "\n") {
 		var line map[string]any
 		if err := json.Unmarshal([]byte(text), &line); err != nil {
-			t.Fatalf("%q: %v", text, err)
+			t.Fatalf("log line %q is not JSON: %v", text, err)
 		}
 		if line["@module"] == "cluster" {
 			lines = append(lines, line)

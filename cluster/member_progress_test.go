@@ -54,7 +54,7 @@ func TestDirectoryTurnedBackIsRefused(t *testing.T) {
 					t.Fatalf("with an older copy in its place: %v", err)
 				}
 				if o := others[0].propose(createInstance("without-it", 1)); o.Refusal != nil {
-					t.Fatal(o.Refusal)
+					t.Fatalf("the command was rejected: %v", o.Refusal)
 				}
 				put(t, victim.options.DataDir, own)
 				victim.start()

@@ -123,7 +123,7 @@ func TestReplicaNeverVotes(t *testing.T) {
 		eventually(t, "the ordinary node is a voter", ordinary.voter)
 		for _, where := range []string{"at its first address", "at another one"} {
 			if o := replica.propose(createInstance(strings.ReplaceAll(where, " ", "-"), 1)); o.Refusal != nil {
-				t.Fatal(refusals.Detail(o.Refusal))
+				t.Fatalf("the command was rejected: %v", refusals.Detail(o.Refusal))
 			}
 			if _, age, err := replica.node.Read(t.Context(), cluster.Read{}); err != nil || age != 0 {
 				t.Fatalf("a linearizable read %s: age %s, %v", where, age, err)
@@ -197,7 +197,7 @@ func TestMembersAreFollowedToOtherAddresses(t *testing.T) {
 			"another member's address":      {leader.options.ID, order[0].listen, own, cluster.MemberRefused},
 		} {
 			if err := leader.node.Move(c.id, c.address, c.cluster); codeOf(err) != c.code {
-				t.Errorf("%s: %v", name, err)
+				t.Errorf("%s: Move returned %v, want code %s", name, err, c.code)
 			}
 		}
 		if err := order[0].node.Move(order[0].options.ID, freeAddress(t), own); codeOf(err) != "not_leader" {

@@ -163,7 +163,7 @@ func TestTicketWaitIsCountedOnce(t *testing.T) {
 		// Send the request through a follower. The leader must still be the one that counts it.
 		follower := another(list, leader)
 		if o := follower.propose(checkIn(first)); o.Refusal != nil {
-			t.Fatal(refusals.Detail(o.Refusal))
+			t.Fatalf("the command was rejected: %v", refusals.Detail(o.Refusal))
 		}
 		sameDigests(t, list)
 		if n, there := counted(), value(t, leader.options.Metrics, "licet_ticket_wait_seconds"); n != 1 || there != 1 {

@@ -35,7 +35,7 @@ func (s *site) yields(words string) {
 		s.t.Helper()
 		if !errors.Is(err, cluster.ErrNotMember) || !strings.Contains(err.Error(), words) ||
 			!strings.Contains(err.Error(), "licet cluster replace "+s.options.ID) {
-			s.t.Fatalf("%s: %v", s.options.ID, err)
+			s.t.Fatalf("%s failed with %v, want ErrNotMember with %q and advice to replace it", s.options.ID, err, words)
 		}
 	}
 	check(s.failed())

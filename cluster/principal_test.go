@@ -39,7 +39,7 @@ func TestLeaderJudgesAgain(t *testing.T) {
 			{Kind: &fsmpb.Body_RevokeToken{RevokeToken: &fsmpb.RevokeToken{Token: 4}}},
 		} {
 			if o := list[0].propose(body); o.Refusal != nil {
-				t.Fatal(o.Refusal)
+				t.Fatalf("the command was rejected: %v", o.Refusal)
 			}
 		}
 		leader := leaderOf(t, list)
@@ -172,7 +172,7 @@ func TestLeaderJudgesWhoAdministers(t *testing.T) {
 		{Kind: &fsmpb.Body_RevokeToken{RevokeToken: &fsmpb.RevokeToken{Token: 4}}},
 	} {
 		if o := list[0].propose(body); o.Refusal != nil {
-			t.Fatal(o.Refusal)
+			t.Fatalf("the command was rejected: %v", o.Refusal)
 		}
 	}
 	leader := leaderOf(t, list)
@@ -258,13 +258,13 @@ func TestFramesWithoutAPrincipal(t *testing.T) {
 	} {
 		got := cluster.SentBy(actor, nil)
 		if got.Kind != want.Kind || got.ID != want.ID || got.Role != want.Role {
-			t.Errorf("%q: %+v", actor, got)
+			t.Errorf("principal of actor %q is %+v, want %+v", actor, got, want)
 		}
 	}
 	sent := roles.Principal{Kind: roles.ByToken, ID: "3", Role: roles.Client, Scope: roles.Scope{Pools: []string{"a"}, User: "ann"}}
 	got := cluster.SentBy("operator", cluster.PrincipalProto(sent))
 	if got.Actor() != sent.Actor() || got.Role != sent.Role || got.Scope.User != "ann" || got.Scope.Pools[0] != "a" {
-		t.Errorf("%+v", got)
+		t.Errorf("forwarded principal is %+v, want %+v", got, sent)
 	}
 }
 

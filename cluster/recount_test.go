@@ -48,7 +48,7 @@ func underRevisionFour(t *testing.T) (list []*site, old *site) {
 	activate := &fsmpb.Body{Kind: &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: "both", Active: true}}}
 	for _, body := range append(bodies, poolOfPurchases(), activate, seatForAnn(), seatForAnn()) {
 		if o := old.propose(body); o.Refusal != nil {
-			t.Fatal(refusals.Detail(o.Refusal))
+			t.Fatalf("the command was rejected: %v", refusals.Detail(o.Refusal))
 		}
 	}
 	return list, old

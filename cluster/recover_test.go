@@ -45,11 +45,11 @@ func TestRecoverFromOneSurvivor(t *testing.T) {
 		}
 		if before.Node != survivor.options.ID || before.Cluster != id || before.View.Index() < index ||
 			len(before.Members) != 3 || len(before.Entries) != 3 {
-			t.Errorf("%+v", before)
+			t.Errorf("Inspect returned %+v, want the survivor's current data with 3 members and 3 entries", before)
 		}
 		dropped, err := cluster.Recover(survivor.options)
 		if err != nil || !slices.Equal(dropped, []string{"lyon", "paris"}) {
-			t.Fatal(dropped, err)
+			t.Fatalf("Recover returned %v, %v; want lyon and paris dropped", dropped, err)
 		}
 		survivor.start()
 		survivor.ready()

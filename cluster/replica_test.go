@@ -25,7 +25,7 @@ func TestUnknownCommandStopsEveryReplicaLoudly(t *testing.T) {
 			select {
 			case err := <-s.node.Failed():
 				if !errors.Is(err, store.ErrUnknown) {
-					t.Errorf("%s: %v", s.options.ID, err)
+					t.Errorf("%s failed with %v, want store.ErrUnknown", s.options.ID, err)
 				}
 			case <-time.After(20 * time.Second):
 				t.Fatalf("%s goes on", s.options.ID)

@@ -215,7 +215,7 @@ func TestRestorationIsNoCommandOfOthers(t *testing.T) {
 			{Kind: &fsmpb.Body_CompleteRestoration{CompleteRestoration: &fsmpb.CompleteRestoration{Parts: 1}}},
 		} {
 			if _, err := s.node.Propose(t.Context(), command(t, body)); codeOf(err) != cluster.Unsupported {
-				t.Errorf("%s: %v", body, err)
+				t.Errorf("proposing %s returned %v, want code unsupported", body, err)
 			}
 		}
 	})

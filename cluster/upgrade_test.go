@@ -60,7 +60,7 @@ func TestUpgradeGate(t *testing.T) {
 	t.Run("what all know passes", func(t *testing.T) {
 		for _, s := range everybody {
 			if o := s.propose(putSettings(0)); o.Refusal != nil {
-				t.Errorf("%s: %v", s.options.ID, refusals.Detail(o.Refusal))
+				t.Errorf("%s rejected a command that all nodes know: %v", s.options.ID, refusals.Detail(o.Refusal))
 			}
 		}
 	})
@@ -109,7 +109,7 @@ func TestUpgradeGate(t *testing.T) {
 			})
 		}
 		if o := old.propose(putSettings(200_000)); o.Refusal != nil {
-			t.Error(refusals.Detail(o.Refusal))
+			t.Errorf("the command was rejected: %v", refusals.Detail(o.Refusal))
 		}
 		if err := leaderOf(t, everybody).node.Raft().Snapshot().Error(); err != nil {
 			t.Error(err)
@@ -197,7 +197,7 @@ func TestNonvoterHoldsNothingBack(t *testing.T) {
 		}
 		list[0].node.Hear("quimper", []int32{createKind})
 		if o := list[0].propose(createInstance("a", 1)); o.Refusal != nil {
-			t.Error(refusals.Detail(o.Refusal))
+			t.Errorf("the command was rejected: %v", refusals.Detail(o.Refusal))
 		}
 	})
 }

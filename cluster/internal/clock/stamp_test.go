@@ -126,7 +126,7 @@ func (s *stamped) take(c *Clock) {
 	s.t.Helper()
 	ms, jumped, fault := c.Stamp()
 	if fault != nil {
-		s.t.Fatal(fault)
+		s.t.Fatalf("the clock refused to stamp an entry: %v", fault)
 	}
 	if s.wall != 0 {
 		passed := max(0, ms-s.wall)

@@ -93,7 +93,7 @@ func TestContractsAreLoadedDuringUpgrades(t *testing.T) {
 	}
 	c := command(&fsmpb.PutContract{Document: "doc", Waits: true, ReplacesRevoked: true})
 	if err := g.CheckEncoded(c); err != nil || !slices.Equal(c.Body, command(&fsmpb.PutContract{Document: "doc"}).Body) {
-		t.Errorf("%v, %x", err, c.Body)
+		t.Errorf("CheckEncoded returned %v and body %x, want the command without its optional fields", err, c.Body)
 	}
 	if err := g.CheckEncoded(command(&fsmpb.PutContract{Document: "doc", Binding: "b", Waits: true})); err == nil {
 		t.Error("a binding is left out, or sent to a voter that can't read it")

@@ -119,11 +119,11 @@ func TestKeyringTakesOnlyWhatIsNewer(t *testing.T) {
 	} {
 		k := mustOpen(t, t.TempDir(), gossipKey(1))
 		if done, err := k.Replace(settled(3, 3), false); !done || err != nil {
-			t.Fatal(done, err)
+			t.Fatalf("installing the initial keys returned %v, %v; want success", done, err)
 		}
 		done, err := k.Replace(test.given, test.leaders)
 		if done != test.done || (err == nil) != (test.err == "") || err != nil && !strings.Contains(err.Error(), test.err) {
-			t.Errorf("%s: %v, %v", test.name, done, err)
+			t.Errorf("%s: Replace returned %v, %v; want %v, %q", test.name, done, err, test.done, test.err)
 		}
 		want := gossipKey(3)
 		if test.done {
@@ -144,7 +144,7 @@ func TestUnwritableKeyringStaysAsItWas(t *testing.T) {
 	}
 	done, err := k.Replace(NextStep(k.Current()), true)
 	if done || err == nil || !strings.Contains(err.Error(), "can't write the gossip keys") {
-		t.Errorf("%v, %v", done, err)
+		t.Errorf("Replace returned %v, %v; want a write error", done, err)
 	}
 	k.has(t, gossipKey(1))
 	if k.Current().Generation != 0 {
@@ -164,7 +164,7 @@ func TestDamagedKeyringIsRefused(t *testing.T) {
 		}
 		_, _, err := OpenKeyring(dir, gossipKey(1))
 		if err == nil || !strings.Contains(err.Error(), file) || !strings.Contains(err.Error(), "delete it") {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: OpenKeyring returned %v, want advice to delete %s", name, err, file)
 		}
 	}
 }

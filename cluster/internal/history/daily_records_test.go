@@ -47,7 +47,7 @@ func TestSheetsAreKeptAndErased(t *testing.T) {
 		outcomes, err := w.state.Apply(w.index, 1, data)
 		must(err)
 		if outcomes[0].Refusal != nil {
-			t.Fatal(outcomes[0].Refusal)
+			t.Fatalf("the command was rejected: %v", outcomes[0].Refusal)
 		}
 		v := w.state.View()
 		last, _, _ := v.Chain()
@@ -95,15 +95,15 @@ func TestSheetsAreKeptAndErased(t *testing.T) {
 		return a.Charges[0].Of
 	}
 	if got := payer(); got != "quist" {
-		t.Error(got)
+		t.Errorf("the seat hours are charged to %q, want quist", got)
 	}
 	do(&fsmpb.Body{Kind: &fsmpb.Body_ForgetPerson{ForgetPerson: &fsmpb.ForgetPerson{Marks: trail.NameMarks([]string{"quist"})}}})
 	// Expiry carries the erasure out.
 	do(&fsmpb.Body{Kind: &fsmpb.Body_Expire{Expire: &fsmpb.Expire{}}})
 	if got := payer(); !strings.HasSuffix(got, ".invalid") {
-		t.Error(got)
+		t.Errorf("after the erasure the seat hours are charged to %q, want a pseudonym", got)
 	}
 	if files, err := os.ReadDir(filepath.Join(k.dir, "seat-hours")); len(files) != 1 {
-		t.Error(files, err)
+		t.Errorf("seat-hours contains %v, %v; want 1 file", files, err)
 	}
 }

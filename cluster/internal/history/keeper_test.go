@@ -98,7 +98,7 @@ func TestApplyWaitsForRowsThatWouldBeForgotten(t *testing.T) {
 		}
 		r, err := audit.Check(k.dir, nil)
 		if err != nil || len(r.Gaps) > 0 || len(r.Damage) > 0 || r.First != 1 || r.Last != 23 {
-			t.Errorf("%+v %v", r, err)
+			t.Errorf("Check returned %+v, %v; want intact entries 1 to 23", r, err)
 		}
 	})
 }
@@ -138,7 +138,7 @@ func TestTrailErrorsEndTheNode(t *testing.T) {
 		synctest.Wait()
 		for _, name := range []string{"awaitSync", "await"} {
 			if !errors.Is(waiting[name], os.ErrNotExist) {
-				t.Errorf("%s: %v", name, waiting[name])
+				t.Errorf("%s returned %v, want os.ErrNotExist", name, waiting[name])
 			}
 		}
 		if !errors.Is(*failed, os.ErrNotExist) ||
@@ -263,7 +263,7 @@ func TestStopWritesWhatIsLeft(t *testing.T) {
 			t.Errorf("stopped with %v, the node was told %v", err, *failed)
 		}
 		if r, err := audit.Check(k.dir, nil); err != nil || r.Last != 5 || len(r.Damage) > 0 {
-			t.Errorf("%+v %v", r, err)
+			t.Errorf("Check returned %+v, %v; want 5 intact entries", r, err)
 		}
 	}
 }

@@ -68,10 +68,10 @@ func TestRowsWhereFoldedFilesMeetTheState(t *testing.T) {
 	}
 	rows, err := k.Entries(t.Context(), v, 0, 4)
 	if err != nil || len(rows) != 4 {
-		t.Fatal(rows, err)
+		t.Fatalf("Entries returned %v, %v; want 4 entries", rows, err)
 	}
 	if x := rows[2]; x.Seq != 6 || x.FirstSeq() != 3 || trail.NextChain(x.Fold.Before, x.Proto()) != x.Chain || rows[3].FirstSeq() != 7 {
-		t.Errorf("%+v", x)
+		t.Errorf("third entry is %+v, want entries 3 to 6 folded with a valid chain, and 7 next", x)
 	}
 	if v.WritesAfter(0, 1)[0].Fold != nil {
 		t.Error("the row of the state was changed")

@@ -86,7 +86,7 @@ func (w *world) commit(body *fsmpb.Body) {
 	outcomes, err := w.state.Apply(index, 1, data)
 	w.check(err)
 	if outcomes[0].Refusal != nil {
-		w.t.Fatal(refusals.Detail(outcomes[0].Refusal))
+		w.t.Fatalf("the command was rejected: %v", refusals.Detail(outcomes[0].Refusal))
 	}
 	w.view, w.applied = w.state.View(), w.now
 	w.RecordOutcome(outcomes[0], w.now.Add(w.skew), w.now)
@@ -169,7 +169,7 @@ func TestRenewalOvertakesAnExtension(t *testing.T) {
 	w.commit(&fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: renewal}})
 	now := w.now.UnixMilli()
 	if c, err := w.Confirm(&fsmpb.Confirmation{Node: name, EndedMs: now}); err != nil || c.EndedMs != now || w.IsExtending() {
-		t.Errorf("%v, %v", c, err)
+		t.Errorf("Confirm returned %v, %v; want the full confirmation and no running extension", c, err)
 	}
 }
 
@@ -246,7 +246,7 @@ func TestNoExtensionWithoutTheDisk(t *testing.T) {
 	w.write = func(string, []byte) error { return os.ErrPermission }
 	for range 2 {
 		if o, err := w.Extend(renewal, name); o != nil || err == nil {
-			t.Errorf("%v, %v", o, err)
+			t.Errorf("Extend with an unwritable disk returned %v, %v; want only an error", o, err)
 		}
 	}
 }

@@ -40,7 +40,7 @@ func TestKeysBeforeTheCurrentOneAreForgotten(t *testing.T) {
 		index++
 		outcomes, err := state.Apply(index, 1, data)
 		if err != nil || outcomes[0].Refusal != nil {
-			t.Fatal(outcomes, err)
+			t.Fatalf("applying the command returned %v, %v; want success", outcomes, err)
 		}
 	}
 	dir := t.TempDir()

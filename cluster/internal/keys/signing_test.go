@@ -38,7 +38,7 @@ func TestHandle(t *testing.T) {
 		t.Helper()
 		h, err := ks.Handle(actor, id, item)
 		if err != nil || len(h) != 32 {
-			t.Fatalf("%q, %v", h, err)
+			t.Fatalf("Handle returned %q, %v; want 32 characters", h, err)
 		}
 		return h
 	}

@@ -138,7 +138,7 @@ func TestSnapshotFaultsEndTheNode(t *testing.T) {
 		_, err = sink.Write([]byte("contents"))
 	}
 	if err := errors.Join(err, sink.Close()); err != nil || failed != nil {
-		t.Fatal(err, failed)
+		t.Fatalf("writing returned %v and reported %v to the node, want no errors", err, failed)
 	}
 	if _, _, err := s.Open("1-6-0"); err == nil || failed != nil {
 		t.Errorf("one that is not there: %v, %v", err, failed)

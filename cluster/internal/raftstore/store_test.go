@@ -22,7 +22,7 @@ func TestStoreErrorsEndTheNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := s.StoreLog(&raft.Log{Index: 1, Term: 1}); err != nil || failed != nil {
-		t.Fatal(err, failed)
+		t.Fatalf("writing returned %v and reported %v to the node, want no errors", err, failed)
 	}
 	if err := s.GetLog(7, new(raft.Log)); !errors.Is(err, raft.ErrLogNotFound) || failed != nil {
 		t.Fatalf("an entry that is not there: %v, %v", err, failed)
@@ -200,7 +200,7 @@ func TestSnapshotIsWrittenSteadily(t *testing.T) {
 	want := bytes.Repeat([]byte("0123456789abcdef"), 5*bytesPerSync/32)
 	for part := range slices.Chunk(want, 4096) {
 		if n, err := s.Write(part); n != len(part) || err != nil {
-			t.Fatal(n, err)
+			t.Fatalf("Write returned %d, %v; want the whole part written", n, err)
 		}
 	}
 	if err := errors.Join(s.Release(), sink.Close()); err != nil {

@@ -32,7 +32,7 @@ func TestWhoMayAdminister(t *testing.T) {
 		}
 		leader.LeaderTerm.Store(leader.Raft.CurrentTerm())
 		if fault := checker.MayAdminister(who); fault == nil || fault.Kind != failure.Forbidden {
-			t.Errorf("%s: %v", name, fault)
+			t.Errorf("%s: MayAdminister returned %v, want code forbidden", name, fault)
 		}
 	}
 }

@@ -33,7 +33,7 @@ func TestEventsAreToldOnce(t *testing.T) {
 	}
 	got := strings.Split(strings.TrimSpace(out.String()), "\n")
 	if len(got) != len(want) {
-		t.Fatalf("%q", got)
+		t.Fatalf("logged %q, want %q", got, want)
 	}
 	for i := range want {
 		if !strings.HasPrefix(got[i], want[i]) {

@@ -64,7 +64,7 @@ func tokenState(t testing.TB) *fsm.View {
 	}
 	for _, o := range outcomes {
 		if o.Refusal != nil {
-			t.Fatal(o.Refusal)
+			t.Fatalf("the command was rejected: %v", o.Refusal)
 		}
 	}
 	return s.View()
@@ -195,7 +195,7 @@ func checkTaken(t *testing.T, view *fsm.View, p *proposal) {
 		role = token.Principal().Role
 	case roles.ByCertificate, roles.ByIssuer:
 		if err := who.Check(); err != nil {
-			t.Fatalf("%+v: %v", who, err)
+			t.Fatalf("accepted the invalid principal %+v: %v", who, err)
 		}
 	default:
 		t.Fatalf("nothing proves %+v", who)
