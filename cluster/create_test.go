@@ -309,7 +309,8 @@ func TestDataDirectoryIsRefused(t *testing.T) {
 	t.Run("when it is a copy", func(t *testing.T) {
 		second := *s
 		second.options.DataDir = t.TempDir() + "/copy"
-		if out, err := exec.Command("cp", "-a", s.options.DataDir, second.options.DataDir).CombinedOutput(); err != nil {
+		out, err := exec.Command("cp", "-a", s.options.DataDir, second.options.DataDir).CombinedOutput()
+		if err != nil {
 			t.Fatalf("copying the data directory failed: %v: %s", err, out)
 		}
 		if err := second.tryStart(); err == nil || !strings.Contains(err.Error(), "copy of another") {
@@ -351,7 +352,11 @@ func TestForeignPeersAreToldWhy(t *testing.T) {
 		logs := []*lines{new(lines), new(lines)}
 		var refused [2]atomic.Int64
 		for i, s := range list {
-			s.options.Log = hclog.New(&hclog.LoggerOptions{Name: s.options.ID, Output: logs[i], IndependentLevels: true})
+			s.options.Log = hclog.New(&hclog.LoggerOptions{
+				Name:              s.options.ID,
+				Output:            logs[i],
+				IndependentLevels: true,
+			})
 			s.rejected = func(net.Addr, error) { refused[i].Add(1) }
 			s.start()
 		}

@@ -59,7 +59,9 @@ func TestAnchorRidesOutTheLossOfTheMajority(t *testing.T) {
 			Products: []*fsmpb.PoolProduct{{Name: "cad"}},
 		}
 		lyon.propose(&fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Create: true, Pool: pool}}})
-		lyon.propose(&fsmpb.Body{Kind: &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: "far", Active: true}}})
+		lyon.propose(
+			&fsmpb.Body{Kind: &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: "far", Active: true}}},
+		)
 		renewal := func(user string) *fsmpb.Renew {
 			return &fsmpb.Renew{Lease: lyon.anchor(seat("far", user)).Lease.Id, Holder: make([]byte, seats.HolderSize)}
 		}
@@ -67,7 +69,7 @@ func TestAnchorRidesOutTheLossOfTheMajority(t *testing.T) {
 		lyon.propose(&fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: revoked.Lease}}})
 		gone := func(id uint64) func() error {
 			return func() error {
-				// A follower answers before it has applied the entry, so its own view may lack a lease that is yet to come.
+				// A follower answers before it has applied the entry, so its own view may lack the new lease.
 				v, _, err := lyon.node.Read(t.Context(), cluster.Read{})
 				if err != nil {
 					return err
@@ -99,7 +101,8 @@ func TestAnchorRidesOutTheLossOfTheMajority(t *testing.T) {
 		lyon.stop()
 		lyon.start()
 		extend("after a restart")
-		if sites, here := lyon.node.Riding(); len(sites) != 1 || sites[0].Site != "lyon" || sites[0].Seats != 1 || !here {
+		if sites, here := lyon.node.Riding(); len(sites) != 1 || sites[0].Site != "lyon" || sites[0].Seats != 1 ||
+			!here {
 			t.Errorf("Lyon shows %+v, %t", sites, here)
 		}
 

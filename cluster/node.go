@@ -241,7 +241,10 @@ func (n *Node) run() {
 		grpc.MaxRecvMsgSize(peers.MaxMessageBytes),
 		grpc.UnaryInterceptor(n.guard.AuthoriseCall),
 		grpc.NumStreamWorkers(rpcWorkers),
-		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second, PermitWithoutStream: true}))
+		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{
+			MinTime:             5 * time.Second,
+			PermitWithoutStream: true,
+		}))
 	clusterpb.RegisterNodeServer(n.rpc, &server{node: n})
 	n.goBackground(func() {
 		if err := n.rpc.Serve(o.Port.RPC()); err != nil && n.core.Ctx.Err() == nil {

@@ -35,7 +35,8 @@ func (s *site) yields(words string) {
 		s.t.Helper()
 		if !errors.Is(err, cluster.ErrNotMember) || !strings.Contains(err.Error(), words) ||
 			!strings.Contains(err.Error(), "licet cluster replace "+s.options.ID) {
-			s.t.Fatalf("%s failed with %v, want ErrNotMember with %q and advice to replace it", s.options.ID, err, words)
+			s.t.Fatalf("%s failed with %v, want ErrNotMember with %q and advice to replace it",
+				s.options.ID, err, words)
 		}
 	}
 	check(s.failed())
@@ -157,14 +158,21 @@ func TestFirstNodeLosesItsDisk(t *testing.T) {
 			if m, err := memberOf(t, list[1], first); err != nil || !m.Differs {
 				t.Errorf("the members: %+v, %v", m, err)
 			}
-			if err := list[1].node.Replace(t.Context(), first.options.ID, byOperator); codeOf(err) != cluster.MemberRefused {
+			if err := list[1].node.Replace(
+				t.Context(),
+				first.options.ID,
+				byOperator,
+			); codeOf(
+				err,
+			) != cluster.MemberRefused {
 				t.Errorf("replacing it: %v", err)
 			}
 			if now := first.node.Status(); now.Term != own.Term || now.Leader != first.options.ID {
 				t.Errorf("it follows %s in term %d", now.Leader, now.Term)
 			}
 			cut.Store(false)
-			if err := first.failed(); !errors.Is(err, cluster.ErrNotMember) || !strings.Contains(err.Error(), "licet cluster remove") {
+			if err := first.failed(); !errors.Is(err, cluster.ErrNotMember) ||
+				!strings.Contains(err.Error(), "licet cluster remove") {
 				t.Error(err)
 			}
 		})
@@ -214,7 +222,8 @@ func TestNodeThatDiffersDoesNotServe(t *testing.T) {
 				good.propose(createInstance("a", 1))
 				eventually(t, "it stops serving, and the others agree", func() error {
 					err := odd.node.Ready()
-					if err == nil || !strings.Contains(err.Error(), "has diverged") || odd.node.Status().Role == cluster.Leader {
+					if err == nil || !strings.Contains(err.Error(), "has diverged") ||
+						odd.node.Status().Role == cluster.Leader {
 						return fmt.Errorf("it is %s and says %w", odd.node.Status().Role, err)
 					}
 					for _, s := range list {
@@ -228,10 +237,21 @@ func TestNodeThatDiffersDoesNotServe(t *testing.T) {
 				if _, _, err := odd.node.Read(t.Context(), cluster.Read{Stale: true}); codeOf(err) != cluster.NotReady {
 					t.Errorf("a read through it: %v", err)
 				}
-				if _, err := odd.node.Propose(t.Context(), command(t, createInstance("b", 1))); codeOf(err) != cluster.NotReady {
+				if _, err := odd.node.Propose(
+					t.Context(),
+					command(t, createInstance("b", 1)),
+				); codeOf(
+					err,
+				) != cluster.NotReady {
 					t.Errorf("a write through it: %v", err)
 				}
-				if err := good.node.Replace(t.Context(), odd.options.ID, byOperator); codeOf(err) != cluster.MemberRefused {
+				if err := good.node.Replace(
+					t.Context(),
+					odd.options.ID,
+					byOperator,
+				); codeOf(
+					err,
+				) != cluster.MemberRefused {
 					t.Errorf("replacing it while it runs: %v", err)
 				}
 				odd.stop()

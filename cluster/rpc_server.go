@@ -98,7 +98,9 @@ func (s *server) Replace(_ context.Context, request *clusterpb.ReplaceRequest) (
 }
 
 // RotateKeyring implements clusterpb.NodeServer.
-func (s *server) RotateKeyring(ctx context.Context, request *clusterpb.RotateKeyringRequest) (*clusterpb.RotateKeyringReply, error) {
+func (s *server) RotateKeyring(
+	ctx context.Context, request *clusterpb.RotateKeyringRequest,
+) (*clusterpb.RotateKeyringReply, error) {
 	reply, fault := s.node.keys.RotateGossipKeyAsLeader(ctx, rights.ForwardedPrincipal("", request.GetPrincipal()))
 	if fault != nil {
 		return &clusterpb.RotateKeyringReply{Fault: fault.Proto()}, nil
@@ -110,7 +112,11 @@ func (s *server) RotateKeyring(ctx context.Context, request *clusterpb.RotateKey
 func (s *server) RotateSigningKey(
 	ctx context.Context, request *clusterpb.RotateSigningKeyRequest,
 ) (*clusterpb.RotateSigningKeyReply, error) {
-	reply, fault := s.node.keys.RotateSigningKeyAsLeader(ctx, rights.PrincipalFrom(request.Principal), request.RequestId)
+	reply, fault := s.node.keys.RotateSigningKeyAsLeader(
+		ctx,
+		rights.PrincipalFrom(request.Principal),
+		request.RequestId,
+	)
 	if fault != nil {
 		return &clusterpb.RotateSigningKeyReply{Fault: fault.Proto()}, nil
 	}
@@ -123,7 +129,9 @@ func (s *server) Confirm(ctx context.Context, request *clusterpb.ConfirmRequest)
 }
 
 // HandOverSeats implements clusterpb.NodeServer.
-func (s *server) HandOverSeats(ctx context.Context, request *clusterpb.HandOverSeatsRequest) (*clusterpb.HandOverSeatsReply, error) {
+func (s *server) HandOverSeats(
+	ctx context.Context, request *clusterpb.HandOverSeatsRequest,
+) (*clusterpb.HandOverSeatsReply, error) {
 	current := func() (*fsm.View, error) {
 		v, _, err := s.node.Read(ctx, Read{})
 		return v, err
@@ -143,12 +151,16 @@ func (s *server) Forward(ctx context.Context, request *clusterpb.ForwardRequest)
 }
 
 // ReadIndex implements clusterpb.NodeServer.
-func (s *server) ReadIndex(ctx context.Context, request *clusterpb.ReadIndexRequest) (*clusterpb.ReadIndexReply, error) {
+func (s *server) ReadIndex(
+	ctx context.Context, request *clusterpb.ReadIndexRequest,
+) (*clusterpb.ReadIndexReply, error) {
 	return s.node.reader.ServeReadIndex(ctx, request)
 }
 
 // CompareLogs implements clusterpb.NodeServer.
-func (s *server) CompareLogs(ctx context.Context, request *clusterpb.CompareLogsRequest) (*clusterpb.CompareLogsReply, error) {
+func (s *server) CompareLogs(
+	ctx context.Context, request *clusterpb.CompareLogsRequest,
+) (*clusterpb.CompareLogsReply, error) {
 	return s.node.guard.ServeCompareLogs(ctx, request)
 }
 
@@ -158,26 +170,36 @@ func (s *server) Promise(ctx context.Context, request *clusterpb.PromiseRequest)
 }
 
 // GetKeyring implements clusterpb.NodeServer.
-func (s *server) GetKeyring(ctx context.Context, request *clusterpb.GetKeyringRequest) (*clusterpb.GetKeyringReply, error) {
+func (s *server) GetKeyring(
+	ctx context.Context, request *clusterpb.GetKeyringRequest,
+) (*clusterpb.GetKeyringReply, error) {
 	return s.node.keys.ServeGetKeyring(ctx, request)
 }
 
 // PutKeyring implements clusterpb.NodeServer.
-func (s *server) PutKeyring(ctx context.Context, request *clusterpb.PutKeyringRequest) (*clusterpb.PutKeyringReply, error) {
+func (s *server) PutKeyring(
+	ctx context.Context, request *clusterpb.PutKeyringRequest,
+) (*clusterpb.PutKeyringReply, error) {
 	return s.node.keys.ServePutKeyring(ctx, request)
 }
 
 // GetSigningKey implements clusterpb.NodeServer.
-func (s *server) GetSigningKey(ctx context.Context, request *clusterpb.GetSigningKeyRequest) (*clusterpb.GetSigningKeyReply, error) {
+func (s *server) GetSigningKey(
+	ctx context.Context, request *clusterpb.GetSigningKeyRequest,
+) (*clusterpb.GetSigningKeyReply, error) {
 	return s.node.keys.ServeGetSigningKey(ctx, request)
 }
 
 // PutSigningKey implements clusterpb.NodeServer.
-func (s *server) PutSigningKey(ctx context.Context, request *clusterpb.PutSigningKeyRequest) (*clusterpb.PutSigningKeyReply, error) {
+func (s *server) PutSigningKey(
+	ctx context.Context, request *clusterpb.PutSigningKeyRequest,
+) (*clusterpb.PutSigningKeyReply, error) {
 	return s.node.keys.ServePutSigningKey(ctx, request)
 }
 
 // PutSecrets implements clusterpb.NodeServer.
-func (s *server) PutSecrets(ctx context.Context, request *clusterpb.PutSecretsRequest) (*clusterpb.PutSecretsReply, error) {
+func (s *server) PutSecrets(
+	ctx context.Context, request *clusterpb.PutSecretsRequest,
+) (*clusterpb.PutSecretsReply, error) {
 	return s.node.keys.ServePutSecrets(ctx, request)
 }

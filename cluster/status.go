@@ -21,7 +21,12 @@ const (
 	Stopped   Role = "stopped"
 )
 
-var raftRoles = map[raft.RaftState]Role{raft.Leader: Leader, raft.Follower: Follower, raft.Candidate: Candidate, raft.Shutdown: Stopped}
+var raftRoles = map[raft.RaftState]Role{
+	raft.Leader:    Leader,
+	raft.Follower:  Follower,
+	raft.Candidate: Candidate,
+	raft.Shutdown:  Stopped,
+}
 
 // Status is a node's report on itself.
 type Status struct {

@@ -43,7 +43,9 @@ func Survey(ctx context.Context, certificates *transport.Certificates, addresses
 	var probes sync.WaitGroup
 	for i, address := range addresses {
 		probes.Go(func() {
-			results[i] = pool.ProbeOne(ctx, peers.AnyNodeAt(address), &clusterpb.ProbeRequest{Node: certificates.Identity().Name})
+			results[i] = pool.ProbeOne(ctx, peers.AnyNodeAt(address), &clusterpb.ProbeRequest{
+				Node: certificates.Identity().Name,
+			})
 		})
 	}
 	probes.Wait()

@@ -74,7 +74,8 @@ func (a *Archive) Restore(ctx context.Context, source io.Reader, r Restore) (*Re
 	}
 	currentView := a.core.View()
 	if r.Into != currentView.ClusterID() {
-		return nil, failure.Errorf(failure.WrongCluster, "This is cluster %s, not %s; nothing was changed.", currentView.ClusterID(), r.Into)
+		return nil, failure.Errorf(failure.WrongCluster, "This is cluster %s, not %s; nothing was changed.",
+			currentView.ClusterID(), r.Into)
 	}
 	b, err := backup.Read(source)
 	switch {
@@ -104,7 +105,8 @@ func (a *Archive) Restore(ctx context.Context, source io.Reader, r Restore) (*Re
 // with a copy of signing.key from before a rotation.
 func refuseRetiredKey(b *backup.Backup, currentView *fsm.View) *failure.Error {
 	current := currentView.SigningKeys()[0]
-	if !slices.ContainsFunc(b.State.View().RetiredKeys(), func(key ed25519.PublicKey) bool { return key.Equal(current) }) {
+	isCurrent := func(key ed25519.PublicKey) bool { return key.Equal(current) }
+	if !slices.ContainsFunc(b.State.View().RetiredKeys(), isCurrent) {
 		return nil
 	}
 	fault := failure.Errorf(failure.BackupInvalid,
@@ -164,7 +166,12 @@ func (a *Archive) replaceState(ctx context.Context, b *backup.Backup, r Restore)
 
 // findEarlierResult returns the result if this request was already carried out, or else nil (rule E1).
 func (a *Archive) findEarlierResult(currentView *fsm.View, b *backup.Backup, r Restore) (*Restored, *failure.Error) {
-	command, err := newRestoreCommand(r, &fsmpb.CompleteRestoration{Cluster: b.Cluster, Index: b.Index, Digest: b.Digest, BackupSha256: b.SHA256})
+	command, err := newRestoreCommand(r, &fsmpb.CompleteRestoration{
+		Cluster:      b.Cluster,
+		Index:        b.Index,
+		Digest:       b.Digest,
+		BackupSha256: b.SHA256,
+	})
 	if err != nil {
 		return nil, failure.Errorf(failure.Unsupported, "%v", err)
 	}
@@ -175,13 +182,15 @@ func (a *Archive) findEarlierResult(currentView *fsm.View, b *backup.Backup, r R
 	case outcome.Repeated:
 		return &Restored{BackupHeader: b.BackupHeader, Now: currentView}, nil
 	case refusals.Code(outcome.Refusal.GetCode()) == refusals.IdempotencyMismatch:
-		return nil, failure.Errorf(failure.IdempotencyMismatch, "%s Nothing was changed.", refusals.Detail(outcome.Refusal))
+		return nil, failure.Errorf(failure.IdempotencyMismatch, "%s Nothing was changed.",
+			refusals.Detail(outcome.Refusal))
 	}
 	return nil, nil
 }
 
 func newRestoreCommand(r Restore, complete *fsmpb.CompleteRestoration) (*fsmpb.Command, error) {
-	return fsm.NewCommand(r.Actor, r.RequestID, &fsmpb.Body{Kind: &fsmpb.Body_CompleteRestoration{CompleteRestoration: complete}})
+	body := &fsmpb.Body{Kind: &fsmpb.Body_CompleteRestoration{CompleteRestoration: complete}}
+	return fsm.NewCommand(r.Actor, r.RequestID, body)
 }
 
 // stagePart proposes one part of a backup and waits for it. Sending parts one at a time lets other
@@ -206,7 +215,9 @@ func (a *Archive) stagePart(ctx context.Context, term uint64, part *fsmpb.StageR
 }
 
 // completeRestore proposes the switch to the staged parts, and returns the new state.
-func (a *Archive) completeRestore(term uint64, parts *fsmpb.CompleteRestoration, r Restore) (*fsm.View, *failure.Error) {
+func (a *Archive) completeRestore(
+	term uint64, parts *fsmpb.CompleteRestoration, r Restore,
+) (*fsm.View, *failure.Error) {
 	command, err := newRestoreCommand(r, parts)
 	if err != nil {
 		return nil, failure.Errorf(failure.Unsupported, "%v", err)
@@ -216,7 +227,8 @@ func (a *Archive) completeRestore(term uint64, parts *fsmpb.CompleteRestoration,
 	case fault != nil && fault.Kind == failure.NotLeader:
 		return nil, failure.Errorf(failure.NoLeader, "Nothing was changed: this node lost leadership.")
 	case fault != nil && fault.Kind == failure.OutcomeUnknown:
-		return nil, failure.Errorf(failure.OutcomeUnknown, "The backup may or may not have been restored: %s", fault.Detail)
+		return nil, failure.Errorf(failure.OutcomeUnknown, "The backup may or may not have been restored: %s",
+			fault.Detail)
 	case fault != nil:
 		return nil, fault
 	}

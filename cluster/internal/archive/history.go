@@ -37,7 +37,13 @@ type Archive struct {
 }
 
 // New returns an Archive. Call OpenHistory before anything else.
-func New(core *core.Core, upgrade *upgrade.Upgrade, timekeeper *timekeeper.Timekeeper, writer *writer.Writer, keys *keys.Keys) *Archive {
+func New(
+	core *core.Core,
+	upgrade *upgrade.Upgrade,
+	timekeeper *timekeeper.Timekeeper,
+	writer *writer.Writer,
+	keys *keys.Keys,
+) *Archive {
 	return &Archive{core: core, upgrade: upgrade, timekeeper: timekeeper, writer: writer, keys: keys}
 }
 
@@ -120,7 +126,8 @@ func (a *Archive) eraseLog(index uint64) error {
 	}
 	for _, snapshot := range snapshots {
 		if snapshot.Index < index {
-			err = errors.Join(err, os.RemoveAll(filepath.Join(a.core.Options.DataDir, raftstore.SnapshotDir, snapshot.ID)))
+			path := filepath.Join(a.core.Options.DataDir, raftstore.SnapshotDir, snapshot.ID)
+			err = errors.Join(err, os.RemoveAll(path))
 		}
 	}
 	first, indexErr := a.core.Logs.FirstIndex()

@@ -54,13 +54,17 @@ type Batcher[T any] struct {
 func New[T any](
 	queueSize, slots int, slowAfter time.Duration, maxItems, maxBytes int, size func(T) int, flush func([]T),
 ) *Batcher[T] {
-	return start(&Batcher[T]{slowAfter: slowAfter, maxItems: maxItems, maxBytes: maxBytes, size: size, flush: flush}, queueSize, slots)
+	b := &Batcher[T]{slowAfter: slowAfter, maxItems: maxItems, maxBytes: maxBytes, size: size, flush: flush}
+	return start(b, queueSize, slots)
 }
 
 // NewLingering starts a Batcher that flushes a batch when it is full, or its first item has waited
 // for linger. A batch in flight doesn't hold back the next one.
-func NewLingering[T any](queueSize int, linger time.Duration, maxItems, maxBytes int, size func(T) int, flush func([]T)) *Batcher[T] {
-	return start(&Batcher[T]{linger: linger, maxItems: maxItems, maxBytes: maxBytes, size: size, flush: flush}, queueSize, maxBatchesInFlight)
+func NewLingering[T any](
+	queueSize int, linger time.Duration, maxItems, maxBytes int, size func(T) int, flush func([]T),
+) *Batcher[T] {
+	b := &Batcher[T]{linger: linger, maxItems: maxItems, maxBytes: maxBytes, size: size, flush: flush}
+	return start(b, queueSize, maxBatchesInFlight)
 }
 
 func start[T any](b *Batcher[T], queueSize, slots int) *Batcher[T] {

@@ -84,7 +84,13 @@ func New(o Options) *Core {
 	if o.Metrics == nil {
 		o.Metrics = metrics.New()
 	}
-	c := &Core{Options: o, Log: o.Log.Named("cluster"), Metrics: o.Metrics, Failed: make(chan error, 1), Started: time.Now()}
+	c := &Core{
+		Options: o,
+		Log:     o.Log.Named("cluster"),
+		Metrics: o.Metrics,
+		Failed:  make(chan error, 1),
+		Started: time.Now(),
+	}
 	c.Refusals = peers.NewRefusals(c.Log)
 	c.Ctx, c.Cancel = context.WithCancel(context.Background())
 	c.Stopped = c.Ctx.Done()

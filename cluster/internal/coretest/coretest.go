@@ -30,7 +30,13 @@ func Nonvoter(id string) raft.Server {
 // voters among them there is no leader.
 func New(t *testing.T, others ...raft.Server) *core.Core {
 	t.Helper()
-	c := core.New(core.Options{ID: ID, Advertise: ID, DataDir: t.TempDir(), MaxClockSkew: time.Second, Log: hclog.NewNullLogger()})
+	c := core.New(core.Options{
+		ID:           ID,
+		Advertise:    ID,
+		DataDir:      t.TempDir(),
+		MaxClockSkew: time.Second,
+		Log:          hclog.NewNullLogger(),
+	})
 	t.Cleanup(c.Cancel)
 	c.Replica = replica.New(c.Clock.Steady, c.Fail)
 
@@ -52,7 +58,8 @@ func New(t *testing.T, others ...raft.Server) *core.Core {
 			t.Error(err)
 		}
 	})
-	if err := r.BootstrapCluster(raft.Configuration{Servers: append([]raft.Server{Voter(ID)}, others...)}).Error(); err != nil {
+	members := raft.Configuration{Servers: append([]raft.Server{Voter(ID)}, others...)}
+	if err := r.BootstrapCluster(members).Error(); err != nil {
 		t.Fatal(err)
 	}
 	if len(others) == 0 {

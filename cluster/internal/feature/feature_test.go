@@ -65,7 +65,8 @@ func TestFeaturesAreFields(t *testing.T) {
 		for i := range m.Fields().Len() {
 			f := m.Fields().Get(i)
 			if f.Enum() != nil || f.IsMap() {
-				t.Errorf("%s is an enumeration or a map: have unknownField and fieldFeatures look into it", f.FullName())
+				t.Errorf("%s is an enumeration or a map: have unknownField and fieldFeatures look into it",
+					f.FullName())
 			}
 			if f.Message() != nil {
 				visit(f.Message())
@@ -92,7 +93,10 @@ func TestContractsAreLoadedDuringUpgrades(t *testing.T) {
 		return c
 	}
 	c := command(&fsmpb.PutContract{Document: "doc", Waits: true, ReplacesRevoked: true})
-	if err := g.CheckEncoded(c); err != nil || !slices.Equal(c.Body, command(&fsmpb.PutContract{Document: "doc"}).Body) {
+	if err := g.CheckEncoded(
+		c,
+	); err != nil ||
+		!slices.Equal(c.Body, command(&fsmpb.PutContract{Document: "doc"}).Body) {
 		t.Errorf("CheckEncoded returned %v and body %x, want the command without its optional fields", err, c.Body)
 	}
 	if err := g.CheckEncoded(command(&fsmpb.PutContract{Document: "doc", Binding: "b", Waits: true})); err == nil {

@@ -48,7 +48,13 @@ type Announcement struct {
 
 // AnnouncementOf extracts a member's announcement from its probe reply.
 func AnnouncementOf(r *clusterpb.ProbeReply) Announcement {
-	return Announcement{Version: r.Version, Kinds: r.Kinds, Features: r.Words, Snapshot: r.SnapshotVersion, Admissions: r.Admissions}
+	return Announcement{
+		Version:    r.Version,
+		Kinds:      r.Kinds,
+		Features:   r.Words,
+		Snapshot:   r.SnapshotVersion,
+		Admissions: r.Admissions,
+	}
 }
 
 func (a Announcement) equal(b Announcement) bool {
@@ -164,7 +170,8 @@ func (m *Members) CheckSnapshotFormat(members []string) error {
 	var outdated []string
 	for _, id := range members {
 		if a := m.Announcement(id); a.Snapshot < fsm.SnapshotVersion {
-			outdated = append(outdated, fmt.Sprintf("%s (version %s, reads up to format %d)", id, a.Version, a.Snapshot))
+			outdated = append(outdated, fmt.Sprintf("%s (version %s, reads up to format %d)",
+				id, a.Version, a.Snapshot))
 		}
 	}
 	if outdated == nil {

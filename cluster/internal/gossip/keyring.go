@@ -56,7 +56,12 @@ func OpenKeyring(dir string, initialKey []byte) (k *Keyring, superseded bool, er
 	if err == nil {
 		var document keyringDocument
 		if err = json.Unmarshal(text, &document); err == nil {
-			keys = &clusterpb.Keyring{Generation: document.Generation, Step: document.Step, Primary: document.Primary, Other: document.Other}
+			keys = &clusterpb.Keyring{
+				Generation: document.Generation,
+				Step:       document.Step,
+				Primary:    document.Primary,
+				Other:      document.Other,
+			}
 			err = checkKeyring(keys)
 		}
 		if err != nil {
@@ -176,7 +181,12 @@ func Describe(r *clusterpb.Keyring) *clusterpb.KeyringState {
 	if r == nil {
 		return nil
 	}
-	return &clusterpb.KeyringState{Generation: r.Generation, Step: r.Step, Primary: KeyID(r.Primary), Other: KeyID(r.Other)}
+	return &clusterpb.KeyringState{
+		Generation: r.Generation,
+		Step:       r.Step,
+		Primary:    KeyID(r.Primary),
+		Other:      KeyID(r.Other),
+	}
 }
 
 // KeyID returns a short hash that identifies a key without revealing it.

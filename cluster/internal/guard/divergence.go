@@ -105,7 +105,8 @@ func (g *Guard) checkDivergence(servers []raft.Server, results map[string]compar
 	fault.Advice = divergenceAdvice(g.core.Options.ID)
 	if g.core.View().Rules() == rules.OfYears {
 		// A replaced node would replay the log as this one did, and differ again.
-		fault.Advice = "If you are upgrading from 0.3.0, first force a recount, as docs/upgrade.md describes. " + fault.Advice
+		fault.Advice = "If you are upgrading from 0.3.0, first force a recount, as docs/upgrade.md describes. " +
+			fault.Advice
 	}
 	return fault
 }

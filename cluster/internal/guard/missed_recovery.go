@@ -15,9 +15,10 @@ func (g *Guard) checkMissedRecovery(reply *clusterpb.ProbeReply) error {
 	theirs := identity.RecoveryOf(reply.Recovery)
 	switch {
 	case theirs.AtMs < own.AtMs && reply.Removed && reply.Leads:
-		return g.core.Identity.MarkSuperseded(fmt.Errorf("node %s was recovered after it had been removed from the cluster, "+
+		reason := fmt.Errorf("node %s was recovered after it had been removed from the cluster, "+
 			"according to leader %s; to rejoin, %s: %w",
-			g.core.Options.ID, reply.Node, g.core.RejoinAdvice(), identity.ErrNotMember))
+			g.core.Options.ID, reply.Node, g.core.RejoinAdvice(), identity.ErrNotMember)
+		return g.core.Identity.MarkSuperseded(reason)
 	case theirs.AtMs <= own.AtMs:
 		return nil
 	case g.core.Identity.WasRemoved(reply.Node):
@@ -27,7 +28,9 @@ func (g *Guard) checkMissedRecovery(reply *clusterpb.ProbeReply) error {
 		// An older version added this node, and couldn't tell it about the recovery.
 		return g.core.Identity.AdoptRecovery(theirs)
 	}
-	return g.core.Identity.MarkSuperseded(fmt.Errorf("node %s was left behind: the cluster was recovered without it, "+
+	reason := fmt.Errorf("node %s was left behind: the cluster was recovered without it, "+
 		"according to node %s, so seats could be granted twice. Keep a copy of its data, which may contain writes "+
-		"that the cluster lacks. Then %s: %w", g.core.Options.ID, reply.Node, g.core.RejoinAdvice(), identity.ErrNotMember))
+		"that the cluster lacks. Then %s: %w",
+		g.core.Options.ID, reply.Node, g.core.RejoinAdvice(), identity.ErrNotMember)
+	return g.core.Identity.MarkSuperseded(reason)
 }

@@ -72,7 +72,9 @@ func (g *Guard) recordCaller(caller string, request *clusterpb.ProbeRequest) {
 	switch {
 	case request.Cluster == "" && request.AppliedIndex == 0:
 		// The caller has no data.
-	case own == "", identity.IsOtherCluster(own, request.Cluster), request.RecoveredMs > g.core.Identity.Recovery().AtMs:
+	case own == "",
+		identity.IsOtherCluster(own, request.Cluster),
+		request.RecoveredMs > g.core.Identity.Recovery().AtMs:
 		g.Outsiders.Add(caller, request.Address)
 	}
 }

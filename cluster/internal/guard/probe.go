@@ -87,7 +87,9 @@ func (g *Guard) checkDuplicateCluster(own string, reply *clusterpb.ProbeReply) e
 
 // DescribeMembership notes the caller of a probe, and adds to the reply what this node knows of the
 // members and of the caller. The reply must already name this node's cluster.
-func (g *Guard) DescribeMembership(ctx context.Context, request *clusterpb.ProbeRequest, reply *clusterpb.ProbeReply, view *fsm.View) {
+func (g *Guard) DescribeMembership(
+	ctx context.Context, request *clusterpb.ProbeRequest, reply *clusterpb.ProbeReply, view *fsm.View,
+) {
 	members := g.core.RaftServers()
 	committed := false
 	if len(members) > 0 {

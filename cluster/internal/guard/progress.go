@@ -173,10 +173,12 @@ func (g *Guard) CheckDataIsCurrent() error {
 // checkProgress returns an error if a probe reply shows that this node was once beyond the given
 // index or term.
 func (g *Guard) checkProgress(reply *clusterpb.ProbeReply, lastIndex, term uint64) error {
-	if cluster, _ := g.core.Identity.Cluster(); reply.Cluster != cluster || reply.SeenIndex <= lastIndex && reply.SeenTerm <= term {
+	cluster, _ := g.core.Identity.Cluster()
+	if reply.Cluster != cluster || reply.SeenIndex <= lastIndex && reply.SeenTerm <= term {
 		return nil
 	}
 	return fmt.Errorf("%w: the log in %s ends at entry %d, term %d, but node %s saw this node at entry %d, term %d. "+
 		"The directory was replaced by an older copy, or the disk lost synced writes; %s",
-		errRolledBack, g.core.Options.DataDir, lastIndex, term, reply.Node, reply.SeenIndex, reply.SeenTerm, g.core.RejoinAdvice())
+		errRolledBack, g.core.Options.DataDir, lastIndex, term,
+		reply.Node, reply.SeenIndex, reply.SeenTerm, g.core.RejoinAdvice())
 }

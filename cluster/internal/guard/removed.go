@@ -49,7 +49,9 @@ func (g *Guard) logRejection(node string) {
 
 // AuthoriseCall is a gRPC interceptor that refuses excluded nodes. They may still call Probe and Join, so that they
 // learn that they were removed, and then hand over their seats.
-func (g *Guard) AuthoriseCall(ctx context.Context, request any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
+func (g *Guard) AuthoriseCall(
+	ctx context.Context, request any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler,
+) (any, error) {
 	caller, _ := transport.PeerNode(ctx)
 	method := info.FullMethod
 	openToAll := method == clusterpb.Node_Probe_FullMethodName || method == clusterpb.Node_Join_FullMethodName

@@ -79,7 +79,9 @@ func DescribeLog(
 
 // ServeCompareLogs tells a node with a copied data directory where this node's log ends, and whether the copies
 // have already resumed.
-func (g *Guard) ServeCompareLogs(ctx context.Context, request *clusterpb.CompareLogsRequest) (*clusterpb.CompareLogsReply, error) {
+func (g *Guard) ServeCompareLogs(
+	ctx context.Context, request *clusterpb.CompareLogsRequest,
+) (*clusterpb.CompareLogsReply, error) {
 	snapshots, err := g.core.Snapshots.List()
 	if err != nil {
 		return nil, err

@@ -87,7 +87,13 @@ func TestSheetsAreKeptAndErased(t *testing.T) {
 	payer := func() string {
 		t.Helper()
 		a, err := report.Source{Path: k.dir, Last: k.Last(), Now: w.now, Yield: func(int) error { return nil }}.
-			Answer(report.Question{Kind: "seat-hours", By: "user", Span: report.Span{From: date, To: date.AddDate(0, 0, 1)}})
+			Answer(
+				report.Question{
+					Kind: "seat-hours",
+					By:   "user",
+					Span: report.Span{From: date, To: date.AddDate(0, 0, 1)},
+				},
+			)
 		must(err)
 		if a.Rows != 0 || len(a.Charges) != 1 || a.Charges[0].SeatHours != 24 {
 			t.Fatalf("the sheet should give the whole answer: %+v", a)
@@ -97,7 +103,13 @@ func TestSheetsAreKeptAndErased(t *testing.T) {
 	if got := payer(); got != "quist" {
 		t.Errorf("the seat hours are charged to %q, want quist", got)
 	}
-	do(&fsmpb.Body{Kind: &fsmpb.Body_ForgetPerson{ForgetPerson: &fsmpb.ForgetPerson{Marks: trail.NameMarks([]string{"quist"})}}})
+	do(
+		&fsmpb.Body{
+			Kind: &fsmpb.Body_ForgetPerson{
+				ForgetPerson: &fsmpb.ForgetPerson{Marks: trail.NameMarks([]string{"quist"})},
+			},
+		},
+	)
 	// Expiry carries the erasure out.
 	do(&fsmpb.Body{Kind: &fsmpb.Body_Expire{Expire: &fsmpb.Expire{}}})
 	if got := payer(); !strings.HasSuffix(got, ".invalid") {

@@ -80,7 +80,9 @@ type trailFiles interface {
 }
 
 // Start opens the files, and starts to write and sign the entries that are handed over.
-func Start(o audit.Options, log hclog.Logger, fail func(error), sign func(Checkpoint) (string, error)) (*Keeper, error) {
+func Start(
+	o audit.Options, log hclog.Logger, fail func(error), sign func(Checkpoint) (string, error),
+) (*Keeper, error) {
 	if sign != nil {
 		o.Seal = func(row, index uint64, chain, kept audit.Hash) (string, error) {
 			return sign(Checkpoint{Row: row, Index: index, Chain: chain, Kept: kept[:]})

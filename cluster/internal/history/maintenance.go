@@ -94,8 +94,12 @@ func (k *Keeper) Maintain(ctx context.Context, node Node) {
 			err = errors.Join(err, h.index.Update(k.dir, view, last, yield))
 		} else {
 			lastFullRound = time.Now()
-			err = errors.Join(err, k.eraseFromDisk(ctx, node, view, yield), k.saveSeats(view, yield), k.compactAndIndex(view, yield))
-			err = errors.Join(err, h.index.Recall(k.dir, view.Clock().WallMs, yield), k.saveDailyRecords(node, view, yield))
+			err = errors.Join(err,
+				k.eraseFromDisk(ctx, node, view, yield),
+				k.saveSeats(view, yield),
+				k.compactAndIndex(view, yield),
+				h.index.Recall(k.dir, view.Clock().WallMs, yield),
+				k.saveDailyRecords(node, view, yield))
 		}
 		if h.outcomes.Forget(view.Index()) >= busyOutcomes {
 			lastBusyRound = time.Now()

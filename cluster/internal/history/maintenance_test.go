@@ -32,7 +32,14 @@ func TestUpkeepStoresFigures(t *testing.T) {
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), 2*maintenanceInterval)
 		defer cancel()
-		k.Maintain(ctx, Node{Log: hclog.NewNullLogger(), View: func() *fsm.View { return v }, Stopping: func() bool { return false }})
+		k.Maintain(
+			ctx,
+			Node{
+				Log:      hclog.NewNullLogger(),
+				View:     func() *fsm.View { return v },
+				Stopping: func() bool { return false },
+			},
+		)
 		if _, err := os.Stat(filepath.Join(k.dir, "figures", w.now.UTC().Format(time.DateOnly)+".zip")); err != nil {
 			t.Error(err)
 		}

@@ -55,7 +55,11 @@ func TestRowsWhereFoldedFilesMeetTheState(t *testing.T) {
 		},
 	})
 	for _, id := range "abcdefghij" {
-		v = w.ask(time.Minute, string(id), &fsmpb.Body{Kind: &fsmpb.Body_RemoveInstance{RemoveInstance: &fsmpb.RemoveInstance{Serial: 7}}})
+		v = w.ask(
+			time.Minute,
+			string(id),
+			&fsmpb.Body{Kind: &fsmpb.Body_RemoveInstance{RemoveInstance: &fsmpb.RemoveInstance{Serial: 7}}},
+		)
 	}
 	if err := errors.Join(k.Submit(v), k.rotateAfter(t.Context(), 11)); err != nil {
 		t.Fatal(err)
@@ -63,14 +67,17 @@ func TestRowsWhereFoldedFilesMeetTheState(t *testing.T) {
 	for v.OldestWrite() < 6 {
 		v = w.entry(time.Minute, 1)
 	}
-	if err := errors.Join(k.Submit(v), k.AwaitSync(v), k.maintenance.packer.Pack(w.now.Add(time.Hour).UnixMilli(), t.Context().Err)); err != nil {
+	laterMs := w.now.Add(time.Hour).UnixMilli()
+	if err := errors.Join(k.Submit(v), k.AwaitSync(v),
+		k.maintenance.packer.Pack(laterMs, t.Context().Err)); err != nil {
 		t.Fatal(err)
 	}
 	rows, err := k.Entries(t.Context(), v, 0, 4)
 	if err != nil || len(rows) != 4 {
 		t.Fatalf("Entries returned %v, %v; want 4 entries", rows, err)
 	}
-	if x := rows[2]; x.Seq != 6 || x.FirstSeq() != 3 || trail.NextChain(x.Fold.Before, x.Proto()) != x.Chain || rows[3].FirstSeq() != 7 {
+	if x := rows[2]; x.Seq != 6 || x.FirstSeq() != 3 || trail.NextChain(x.Fold.Before, x.Proto()) != x.Chain ||
+		rows[3].FirstSeq() != 7 {
 		t.Errorf("third entry is %+v, want entries 3 to 6 folded with a valid chain, and 7 next", x)
 	}
 	if v.WritesAfter(0, 1)[0].Fold != nil {

@@ -112,7 +112,12 @@ type HomeNode struct {
 
 // Open reads the record in a data directory.
 func Open(dir string, options Options) (*HomeNode, error) {
-	h := &HomeNode{options: options, path: filepath.Join(dir, File), write: atomicfile.WriteDurably, extensions: map[uint64]extension{}}
+	h := &HomeNode{
+		options:    options,
+		path:       filepath.Join(dir, File),
+		write:      atomicfile.WriteDurably,
+		extensions: map[uint64]extension{},
+	}
 	text, err := os.ReadFile(h.path)
 	if err == nil {
 		err = json.Unmarshal(text, &h.current)

@@ -168,7 +168,10 @@ func TestRenewalOvertakesAnExtension(t *testing.T) {
 	w.pass(20 * time.Second)
 	w.commit(&fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: renewal}})
 	now := w.now.UnixMilli()
-	if c, err := w.Confirm(&fsmpb.Confirmation{Node: name, EndedMs: now}); err != nil || c.EndedMs != now || w.IsExtending() {
+	if c, err := w.Confirm(
+		&fsmpb.Confirmation{Node: name, EndedMs: now},
+	); err != nil || c.EndedMs != now ||
+		w.IsExtending() {
 		t.Errorf("Confirm returned %v, %v; want the full confirmation and no running extension", c, err)
 	}
 }

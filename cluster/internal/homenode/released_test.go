@@ -10,8 +10,17 @@ func TestPromisesOfReleases(t *testing.T) {
 	w := &world{t: t, dir: "testdata/released/552d427"}
 	w.restart()
 	want := record{
-		Applied: Entry{Term: 3, Index: 19}, AppliedMs: 1772359500000, EndedMs: 1772359260000, LongestExtension: time.Minute,
-		LastCommit: Entry{Term: 1, Index: 3}, LeaseMs: 1772370964532, WallMs: 1772370901000, LapsedMs: 1772370898501,
+		Applied: Entry{
+			Term:  3,
+			Index: 19,
+		},
+		AppliedMs:        1772359500000,
+		EndedMs:          1772359260000,
+		LongestExtension: time.Minute,
+		LastCommit:       Entry{Term: 1, Index: 3},
+		LeaseMs:          1772370964532,
+		WallMs:           1772370901000,
+		LapsedMs:         1772370898501,
 	}
 	if w.current != want {
 		t.Errorf("the node has promised %+v", w.current)

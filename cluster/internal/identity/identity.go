@@ -154,7 +154,8 @@ func (i *Identity) load(node string) error {
 		i.doc.Recovery = legacyRecovery
 	}
 	if i.doc.Node != node {
-		return fmt.Errorf("data directory %s belongs to node %q, not to %q; correct node.id or node.data_dir", i.dir, i.doc.Node, node)
+		return fmt.Errorf("data directory %s belongs to node %q, not to %q; correct node.id or node.data_dir",
+			i.dir, i.doc.Node, node)
 	}
 	return i.loadSigningKeys()
 }

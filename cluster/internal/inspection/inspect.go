@@ -60,7 +60,11 @@ func (i *Inspection) setMembers(c raft.Configuration) {
 	i.Servers = c.Servers
 	i.Members = nil
 	for _, m := range core.WithoutAdmissions(c.Servers) {
-		i.Members = append(i.Members, identity.Member{ID: string(m.ID), Address: string(m.Address), Voter: m.Suffrage == raft.Voter})
+		i.Members = append(i.Members, identity.Member{
+			ID:      string(m.ID),
+			Address: string(m.Address),
+			Voter:   m.Suffrage == raft.Voter,
+		})
 	}
 }
 
@@ -230,7 +234,11 @@ func inspectEntry(entry *raft.Log) Entry {
 	}
 	result.Stamp = time.UnixMilli(decoded.WallMs).UTC()
 	for _, c := range decoded.Commands {
-		result.Commands = append(result.Commands, Command{Kind: trail.CommandName(c), Actor: c.Actor, RequestID: c.RequestId})
+		result.Commands = append(result.Commands, Command{
+			Kind:      trail.CommandName(c),
+			Actor:     c.Actor,
+			RequestID: c.RequestId,
+		})
 	}
 	return result
 }

@@ -115,7 +115,9 @@ func newCluster(given signingkey.Set) (id string, signing signingkey.Set, err er
 }
 
 // requestPromise asks an empty node to commit itself to the new cluster, and sends it the signing key.
-func (j *Joiner) requestPromise(ctx context.Context, other *clusterpb.ProbeReply, cluster string, signing signingkey.Set) error {
+func (j *Joiner) requestPromise(
+	ctx context.Context, other *clusterpb.ProbeReply, cluster string, signing signingkey.Set,
+) error {
 	key, err := signed.EncodePrivateKey(signing.Private[0])
 	if err != nil {
 		return err
@@ -126,7 +128,11 @@ func (j *Joiner) requestPromise(ctx context.Context, other *clusterpb.ProbeReply
 	}
 	ctx, cancel := context.WithTimeout(ctx, peers.ProbeTimeout)
 	defer cancel()
-	reply, err := client.Promise(ctx, &clusterpb.PromiseRequest{Cluster: cluster, Founder: j.core.Options.ID, SigningKey: key})
+	reply, err := client.Promise(ctx, &clusterpb.PromiseRequest{
+		Cluster:    cluster,
+		Founder:    j.core.Options.ID,
+		SigningKey: key,
+	})
 	if err != nil {
 		return fmt.Errorf("node %s did not agree to join the new cluster: %w", other.Node, err)
 	}

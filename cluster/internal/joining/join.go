@@ -83,7 +83,8 @@ func (j *Joiner) alreadyBoundMessage(probe peers.ProbeResult) string {
 		return fmt.Sprintf("this node has already agreed to join cluster %s, but %s belongs to cluster %s; "+
 			"to join the latter, wipe this node's data directory", cluster, probe.Reply.Node, probe.Reply.Cluster)
 	case founder == j.core.Options.ID:
-		return fmt.Sprintf("this node created cluster %s, but no longer has its data; %s", cluster, j.core.RejoinAdvice())
+		return fmt.Sprintf("this node created cluster %s, but no longer has its data; %s",
+			cluster, j.core.RejoinAdvice())
 	default:
 		return "waiting for the log of cluster " + cluster
 	}

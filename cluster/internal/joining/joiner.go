@@ -128,7 +128,9 @@ func (j *Joiner) existingClusterMessage() string {
 
 // classifyPeers splits probe replies into the empty nodes and one node that belongs to a cluster. conflict
 // describes a misconfiguration that prevents both joining and creating a cluster.
-func (j *Joiner) classifyPeers(answers map[string]peers.ProbeResult) (emptyNodes []*clusterpb.ProbeReply, clusterNode *peers.ProbeResult, conflict string) {
+func (j *Joiner) classifyPeers(
+	answers map[string]peers.ProbeResult,
+) (emptyNodes []*clusterpb.ProbeReply, clusterNode *peers.ProbeResult, conflict string) {
 	for _, address := range slices.Sorted(maps.Keys(answers)) {
 		probe := answers[address]
 		switch r := probe.Reply; {

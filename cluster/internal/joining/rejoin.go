@@ -95,7 +95,9 @@ func inspectCopy(o core.Options) *inspection.Inspection {
 
 // resumeOrLeave returns a resumption if the copy may keep its data. Otherwise it returns nil once
 // the cluster has removed the member that this directory belongs to.
-func (j *Joiner) resumeOrLeave(own *identity.Identity, log *inspection.Inspection) (resumed *guard.Resumption, err error) {
+func (j *Joiner) resumeOrLeave(
+	own *identity.Identity, log *inspection.Inspection,
+) (resumed *guard.Resumption, err error) {
 	others := peers.New(j.core.Options.Certificates, j.core.Refusals, peers.AnyNodeAt, j.core.Clock.Steady)
 	others.Dial = j.core.Options.Dial
 	defer func() { err = errors.Join(err, others.Close()) }()
@@ -156,7 +158,9 @@ func noLeaderError(missing []string) error {
 
 // findLeader returns the leader's probe reply, or nil. It adds the leader addresses that other
 // nodes report to addresses.
-func (j *Joiner) findLeader(others *peers.Pool, own *identity.Identity, addresses *[]string) (leader *clusterpb.ProbeReply, err error) {
+func (j *Joiner) findLeader(
+	others *peers.Pool, own *identity.Identity, addresses *[]string,
+) (leader *clusterpb.ProbeReply, err error) {
 	ctx, cancel := context.WithTimeout(j.core.Ctx, peers.ProbeTimeout)
 	defer cancel()
 	cluster, _ := own.Cluster()
@@ -181,7 +185,9 @@ func (j *Joiner) findLeader(others *peers.Pool, own *identity.Identity, addresse
 
 // checkLogCanBeDeleted returns an error if deleting this node's log could lose writes or lead to a second
 // cluster. An elected leader has every acknowledged write, but a recovered one may not.
-func (j *Joiner) checkLogCanBeDeleted(own *identity.Identity, end identity.Position, leader *clusterpb.ProbeReply) error {
+func (j *Joiner) checkLogCanBeDeleted(
+	own *identity.Identity, end identity.Position, leader *clusterpb.ProbeReply,
+) error {
 	const choose = "To keep this node's log, stop the cluster and run `licet cluster recover` here. To discard it"
 	ours := own.Recovery()
 	theirs := identity.RecoveryOf(leader.Recovery)
@@ -209,7 +215,9 @@ func (j *Joiner) checkLogCanBeDeleted(own *identity.Identity, end identity.Posit
 }
 
 // requestOwnRemoval asks the leader to remove the member that this directory belongs to.
-func (j *Joiner) requestOwnRemoval(ctx context.Context, others *peers.Pool, leader *clusterpb.ProbeReply, admission uint64) error {
+func (j *Joiner) requestOwnRemoval(
+	ctx context.Context, others *peers.Pool, leader *clusterpb.ProbeReply, admission uint64,
+) error {
 	switch {
 	case !leader.Member:
 		return nil

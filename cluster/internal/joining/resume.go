@@ -35,7 +35,9 @@ type waitingCopy struct {
 }
 
 // CompareLogs implements clusterpb.NodeServer.
-func (c *waitingCopy) CompareLogs(ctx context.Context, request *clusterpb.CompareLogsRequest) (*clusterpb.CompareLogsReply, error) {
+func (c *waitingCopy) CompareLogs(
+	ctx context.Context, request *clusterpb.CompareLogsRequest,
+) (*clusterpb.CompareLogsReply, error) {
 	if caller, ok := transport.PeerNode(ctx); ok {
 		c.callers.Add(caller, request.Address)
 	}
@@ -58,7 +60,9 @@ func (c *waitingCopy) serve(port *transport.Port) (stop func()) {
 
 // compareWithOthers returns the replies of the nodes with the same cluster and history as this copy, including
 // its own.
-func (c *waitingCopy) compareWithOthers(ctx context.Context, others *peers.Pool, addresses []string) map[string]*clusterpb.CompareLogsReply {
+func (c *waitingCopy) compareWithOthers(
+	ctx context.Context, others *peers.Pool, addresses []string,
+) map[string]*clusterpb.CompareLogsReply {
 	addresses = append(c.callers.Addresses(), addresses...)
 	slices.Sort(addresses)
 	addresses = slices.Compact(addresses)
@@ -88,7 +92,9 @@ func (c *waitingCopy) compareWithOthers(ctx context.Context, others *peers.Pool,
 
 // decideResumption returns a resumption if this copy may continue as the original. Otherwise it returns the
 // voters that haven't answered, if any.
-func (c *waitingCopy) decideResumption(answers map[string]*clusterpb.CompareLogsReply) (resumption *guard.Resumption, missing []string) {
+func (c *waitingCopy) decideResumption(
+	answers map[string]*clusterpb.CompareLogsReply,
+) (resumption *guard.Resumption, missing []string) {
 	if answers[c.identity.Node()].GetCopy() != c.number {
 		return nil, []string{c.identity.Node() + " (it is running twice)"}
 	}
@@ -107,7 +113,9 @@ func (c *waitingCopy) decideResumption(answers map[string]*clusterpb.CompareLogs
 
 // decideWithoutLeader makes the decision when no leader is known. The copies continue if all voters have answered,
 // and the originals among them are not a quorum.
-func (c *waitingCopy) decideWithoutLeader(answers map[string]*clusterpb.CompareLogsReply) (resumption *guard.Resumption, missing []string) {
+func (c *waitingCopy) decideWithoutLeader(
+	answers map[string]*clusterpb.CompareLogsReply,
+) (resumption *guard.Resumption, missing []string) {
 	resumption = new(guard.Resumption)
 	voters := 0
 	originals := 0

@@ -59,7 +59,9 @@ func (ks *Keys) ShareSigningKey(
 
 // ImportBackupKey distributes the backup's private key to the members, so that the cluster can sign
 // with it. It returns nil if the backup has no key, or if the cluster already knows that key.
-func (ks *Keys) ImportBackupKey(ctx context.Context, b *backup.Backup, view *fsm.View) (ed25519.PublicKey, *failure.Error) {
+func (ks *Keys) ImportBackupKey(
+	ctx context.Context, b *backup.Backup, view *fsm.View,
+) (ed25519.PublicKey, *failure.Error) {
 	if b.SigningKey == nil {
 		return nil, nil
 	}

@@ -79,7 +79,9 @@ func (ks *Keys) RotateGossipKey(ctx context.Context, principal roles.Principal) 
 		},
 		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
 			var err error
-			reply, err = leader.RotateKeyring(ctx, &clusterpb.RotateKeyringRequest{Principal: rights.PrincipalProto(principal)})
+			reply, err = leader.RotateKeyring(ctx, &clusterpb.RotateKeyringRequest{
+				Principal: rights.PrincipalProto(principal),
+			})
 			return reply.GetFault(), err
 		})
 	if err != nil {
@@ -123,7 +125,9 @@ func (ks *Keys) KeyringState() *clusterpb.KeyringState {
 }
 
 // RotateGossipKeyAsLeader rotates the gossip key on the leader. Only one rotation runs at a time.
-func (ks *Keys) RotateGossipKeyAsLeader(ctx context.Context, principal roles.Principal) (*clusterpb.RotateKeyringReply, *failure.Error) {
+func (ks *Keys) RotateGossipKeyAsLeader(
+	ctx context.Context, principal roles.Principal,
+) (*clusterpb.RotateKeyringReply, *failure.Error) {
 	if err := ks.rights.MayAdminister(principal); err != nil {
 		return nil, err
 	}
@@ -142,7 +146,9 @@ func (ks *Keys) RotateGossipKeyAsLeader(ctx context.Context, principal roles.Pri
 }
 
 // ServeGetKeyring returns this node's gossip keys to another member.
-func (ks *Keys) ServeGetKeyring(ctx context.Context, _ *clusterpb.GetKeyringRequest) (*clusterpb.GetKeyringReply, error) {
+func (ks *Keys) ServeGetKeyring(
+	ctx context.Context, _ *clusterpb.GetKeyringRequest,
+) (*clusterpb.GetKeyringReply, error) {
 	if fault := ks.checkKeyringAccess(ctx); fault != nil {
 		return &clusterpb.GetKeyringReply{Fault: fault.Proto()}, nil
 	}
@@ -150,7 +156,9 @@ func (ks *Keys) ServeGetKeyring(ctx context.Context, _ *clusterpb.GetKeyringRequ
 }
 
 // ServePutKeyring installs the gossip keys that another member sends, unless this node has newer ones.
-func (ks *Keys) ServePutKeyring(ctx context.Context, request *clusterpb.PutKeyringRequest) (*clusterpb.PutKeyringReply, error) {
+func (ks *Keys) ServePutKeyring(
+	ctx context.Context, request *clusterpb.PutKeyringRequest,
+) (*clusterpb.PutKeyringReply, error) {
 	fault := ks.checkKeyringAccess(ctx)
 	if fault == nil {
 		caller, _ := transport.PeerNode(ctx)

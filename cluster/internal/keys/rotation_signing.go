@@ -121,7 +121,8 @@ func (ks *Keys) RotateSigningKeyAsLeader(
 	}
 	reached, missed, fault := ks.ShareSigningKey(ctx, key)
 	if fault != nil {
-		ks.core.Log.Warn("rotation of the signing key stopped", "key", signed.KeyID(signingkey.PublicOf(key)), "reason", fault)
+		ks.core.Log.Warn("rotation of the signing key stopped",
+			"key", signed.KeyID(signingkey.PublicOf(key)), "reason", fault)
 		return nil, fault
 	}
 	done, fault := ks.writer.Commit(term, []*fsmpb.Command{command}, nil)
@@ -131,14 +132,21 @@ func (ks *Keys) RotateSigningKeyAsLeader(
 	if r := done.Outcomes[0].Refusal; r != nil {
 		return nil, rejectedKeyError(r)
 	}
-	reply := &clusterpb.RotateSigningKeyReply{Key: signed.KeyID(signingkey.PublicOf(key)), Reached: reached, Missed: missed}
-	ks.core.Log.Info("signing key rotated", "key", reply.Key, "nodes", reached, "missed", len(missed), "by", principal.Actor())
+	reply := &clusterpb.RotateSigningKeyReply{
+		Key:     signed.KeyID(signingkey.PublicOf(key)),
+		Reached: reached,
+		Missed:  missed,
+	}
+	ks.core.Log.Info("signing key rotated",
+		"key", reply.Key, "nodes", reached, "missed", len(missed), "by", principal.Actor())
 	return reply, nil
 }
 
 // signingKeyCommand builds the command that adds a signing key. It checks the feature gate and the
 // caller's rights, and does a dry run.
-func (ks *Keys) signingKeyCommand(key ed25519.PrivateKey, principal roles.Principal, requestID string) (*fsmpb.Command, *failure.Error) {
+func (ks *Keys) signingKeyCommand(
+	key ed25519.PrivateKey, principal roles.Principal, requestID string,
+) (*fsmpb.Command, *failure.Error) {
 	add := &fsmpb.AddSigningKey{Key: signingkey.PublicOf(key)}
 	body := &fsmpb.Body{Kind: &fsmpb.Body_AddSigningKey{AddSigningKey: add}}
 	if current := ks.SigningKeyOrNil(ks.core.View()); current != nil {
@@ -198,7 +206,9 @@ func (ks *Keys) WatchSigningKeys() {
 }
 
 // ServeGetSigningKey returns a private signing key to a member that lacks it.
-func (ks *Keys) ServeGetSigningKey(ctx context.Context, request *clusterpb.GetSigningKeyRequest) (*clusterpb.GetSigningKeyReply, error) {
+func (ks *Keys) ServeGetSigningKey(
+	ctx context.Context, request *clusterpb.GetSigningKeyRequest,
+) (*clusterpb.GetSigningKeyReply, error) {
 	if fault := ks.guard.CheckCallerIsMember(ctx); fault != nil {
 		return &clusterpb.GetSigningKeyReply{Fault: fault.Proto()}, nil
 	}
@@ -208,12 +218,15 @@ func (ks *Keys) ServeGetSigningKey(ctx context.Context, request *clusterpb.GetSi
 			return &clusterpb.GetSigningKeyReply{SigningKey: text}, err
 		}
 	}
-	fault := failure.Errorf(failure.NotReady, "Node %s does not have signing key %.40q.", ks.core.Options.ID, request.Key)
+	fault := failure.Errorf(failure.NotReady, "Node %s does not have signing key %.40q.",
+		ks.core.Options.ID, request.Key)
 	return &clusterpb.GetSigningKeyReply{Fault: fault.Proto()}, nil
 }
 
 // ServePutSigningKey saves a private signing key that another member sends.
-func (ks *Keys) ServePutSigningKey(ctx context.Context, request *clusterpb.PutSigningKeyRequest) (*clusterpb.PutSigningKeyReply, error) {
+func (ks *Keys) ServePutSigningKey(
+	ctx context.Context, request *clusterpb.PutSigningKeyRequest,
+) (*clusterpb.PutSigningKeyReply, error) {
 	fault := ks.guard.CheckCallerIsMember(ctx)
 	if fault == nil {
 		key, err := signed.ParsePrivateKey(request.SigningKey)

@@ -13,7 +13,9 @@ import (
 // ServePutSecrets replaces this node's secret files and derivation keys with those that a member sends, as `licet
 // cluster revoke-node` does after a node was stolen. The reply lists the CAs that this node trusts, and any
 // obstacle to replacing its secrets. An empty request changes nothing.
-func (ks *Keys) ServePutSecrets(ctx context.Context, request *clusterpb.PutSecretsRequest) (*clusterpb.PutSecretsReply, error) {
+func (ks *Keys) ServePutSecrets(
+	ctx context.Context, request *clusterpb.PutSecretsRequest,
+) (*clusterpb.PutSecretsReply, error) {
 	if fault := ks.guard.CheckCallerIsMember(ctx); fault != nil {
 		return nil, fault
 	}
@@ -36,7 +38,10 @@ func (ks *Keys) ServePutSecrets(ctx context.Context, request *clusterpb.PutSecre
 			"for_handles", len(request.HandleKey) > 0, "for_tokens", len(request.TokenKey) > 0, "from", caller)
 	}
 	authorities, obstacle := files.Describe()
-	reply := &clusterpb.PutSecretsReply{Authorities: authorities, HasAuthority: ks.core.Options.Certificates.AuthorityKey() != nil}
+	reply := &clusterpb.PutSecretsReply{
+		Authorities:  authorities,
+		HasAuthority: ks.core.Options.Certificates.AuthorityKey() != nil,
+	}
 	if obstacle != nil {
 		reply.Obstacle = obstacle.Error()
 	}

@@ -34,7 +34,9 @@ type Keys struct {
 }
 
 // New returns the Keys of a node.
-func New(core *core.Core, upgrade *upgrade.Upgrade, guard *guard.Guard, rights *rights.Checker, writer *writer.Writer) *Keys {
+func New(
+	core *core.Core, upgrade *upgrade.Upgrade, guard *guard.Guard, rights *rights.Checker, writer *writer.Writer,
+) *Keys {
 	return &Keys{core: core, upgrade: upgrade, guard: guard, rights: rights, writer: writer}
 }
 

@@ -60,7 +60,12 @@ type dispatcher struct {
 // DeliverNotifications creates and delivers notifications until ctx ends. It proposes nothing while there is
 // nothing to report (rule D4).
 func DeliverNotifications(ctx context.Context, leader Leader, callbacks Notifier) {
-	d := &dispatcher{Notifier: callbacks, leader: leader, inProgress: make(map[string]*notices.Letter), receiverIdle: make(chan struct{}, 1)}
+	d := &dispatcher{
+		Notifier:     callbacks,
+		leader:       leader,
+		inProgress:   make(map[string]*notices.Letter),
+		receiverIdle: make(chan struct{}, 1),
+	}
 	defer d.running.Wait()
 	failing := false
 	for d.waitForWork(ctx) {
@@ -127,7 +132,8 @@ func (d *dispatcher) startDeliveries(ctx context.Context) {
 	// Take the view while holding the lock. An attempt is recorded before its receiver is released,
 	// so an older view could repeat it.
 	view := d.leader.View()
-	for _, letter := range view.DueLetters(d.leader.NowMs(view), maxDeliveries, slices.Collect(maps.Values(d.inProgress))...) {
+	inProgress := slices.Collect(maps.Values(d.inProgress))
+	for _, letter := range view.DueLetters(d.leader.NowMs(view), maxDeliveries, inProgress...) {
 		receiver := letter.Receiver()
 		d.inProgress[receiver] = letter
 		d.running.Go(func() {
@@ -154,8 +160,8 @@ func (d *dispatcher) attemptDelivery(ctx context.Context, view *fsm.View, letter
 	// gofail: var beforeDeliveryIsNoted struct{}
 	if !result.Delivered {
 		d.leader.Log.Warn("failed to deliver a notification",
-			"delivery", letter.ID, "to", loggedReceiver(letter), "attempt", letter.Attempts+1, "hopeless", result.Hopeless, "reason",
-			mailAddresses().ReplaceAllString(result.Reason, "*@"))
+			"delivery", letter.ID, "to", loggedReceiver(letter), "attempt", letter.Attempts+1,
+			"hopeless", result.Hopeless, "reason", mailAddresses().ReplaceAllString(result.Reason, "*@"))
 	}
 	// A test gets one attempt, so that the next test needn't wait for its retries.
 	result.Hopeless = result.Hopeless || letter.Test && !result.Delivered

@@ -52,7 +52,11 @@ func New(
 func (mgr *Manager) Remove(ctx context.Context, id string, principal roles.Principal) error {
 	return mgr.core.RunOnLeader(ctx, func() *failure.Error { return mgr.ServeRemove(principal, id) },
 		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
-			request := &clusterpb.RemoveRequest{Node: id, Actor: principal.Actor(), Principal: rights.PrincipalProto(principal)}
+			request := &clusterpb.RemoveRequest{
+				Node:      id,
+				Actor:     principal.Actor(),
+				Principal: rights.PrincipalProto(principal),
+			}
 			reply, err := leader.Remove(ctx, request)
 			return reply.GetFault(), err
 		})

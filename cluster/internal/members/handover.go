@@ -18,7 +18,11 @@ import (
 func (mgr *Manager) Transfer(ctx context.Context, id string, principal roles.Principal) error {
 	return mgr.core.RunOnLeader(ctx, func() *failure.Error { return mgr.ServeTransfer(principal, id) },
 		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
-			request := &clusterpb.TransferRequest{Node: id, Actor: principal.Actor(), Principal: rights.PrincipalProto(principal)}
+			request := &clusterpb.TransferRequest{
+				Node:      id,
+				Actor:     principal.Actor(),
+				Principal: rights.PrincipalProto(principal),
+			}
 			reply, err := leader.Transfer(ctx, request)
 			return reply.GetFault(), err
 		})

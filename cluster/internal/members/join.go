@@ -128,7 +128,9 @@ func (mgr *Manager) addMember(request *clusterpb.JoinRequest, number uint64, act
 
 // authoriseJoin checks whether a node may join, and returns the actor who allowed it. It logs a missing or invalid
 // token. isRetry is set for a non-voter that repeats its request.
-func (mgr *Manager) authoriseJoin(request *clusterpb.JoinRequest, member, isRetry bool) (actor string, fault *failure.Error) {
+func (mgr *Manager) authoriseJoin(
+	request *clusterpb.JoinRequest, member, isRetry bool,
+) (actor string, fault *failure.Error) {
 	actor, fault = mgr.checkJoin(request, member, isRetry)
 	if fault == nil {
 		fault = mgr.checkAddress(request)
@@ -140,7 +142,9 @@ func (mgr *Manager) authoriseJoin(request *clusterpb.JoinRequest, member, isRetr
 	return actor, fault
 }
 
-func (mgr *Manager) checkJoin(request *clusterpb.JoinRequest, member, isRetry bool) (actor string, fault *failure.Error) {
+func (mgr *Manager) checkJoin(
+	request *clusterpb.JoinRequest, member, isRetry bool,
+) (actor string, fault *failure.Error) {
 	former := mgr.core.Identity.IsExcluded(request.Node)
 	switch {
 	case isRetry:

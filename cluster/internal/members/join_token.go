@@ -53,7 +53,8 @@ func (mgr *Manager) verifyJoinToken(r *clusterpb.JoinRequest) *failure.Error {
 	cluster, _ := mgr.core.Identity.Cluster()
 	switch {
 	case claims.Cluster != cluster:
-		return failure.Errorf(failure.JoinRefused, "The join token of node %s is for cluster %s.", r.Node, claims.Cluster)
+		return failure.Errorf(failure.JoinRefused, "The join token of node %s is for cluster %s.",
+			r.Node, claims.Cluster)
 	case claims.Node != r.Node:
 		return failure.Errorf(failure.JoinRefused, "Node %s presented a join token that is for node %s.",
 			r.Node, claims.Node)

@@ -66,7 +66,11 @@ func (m *Member) setMaintenanceStatus(r *clusterpb.ProbeReply) {
 		}
 	}
 	if x := r.Rollback; x != nil {
-		m.Rollback = &Rollback{Version: x.Version, ClosedBy: upgrade.DisplayReason(x.ClosedBy), Closed: timeOrZero(x.ClosedMs)}
+		m.Rollback = &Rollback{
+			Version:  x.Version,
+			ClosedBy: upgrade.DisplayReason(x.ClosedBy),
+			Closed:   timeOrZero(x.ClosedMs),
+		}
 	}
 }
 
@@ -90,7 +94,12 @@ func (mgr *Manager) Members(ctx context.Context) ([]Member, error) {
 	rows := mgr.core.Links.Rows()
 	list := make([]Member, len(servers))
 	for i, m := range servers {
-		list[i] = Member{ID: string(m.ID), Address: string(m.Address), Voter: m.Suffrage == raft.Voter, Leader: string(m.ID) == leader}
+		list[i] = Member{
+			ID:      string(m.ID),
+			Address: string(m.Address),
+			Voter:   m.Suffrage == raft.Voter,
+			Leader:  string(m.ID) == leader,
+		}
 		id := string(m.ID)
 		list[i].Site = rows[id].GetSite()
 		list[i].HealthyElsewhere = rows.Broken(mgr.core.Options.ID, id) && rows[id].GetHealthy()

@@ -104,7 +104,10 @@ func (mgr *Manager) ServeReplace(principal roles.Principal, id string) *failure.
 				"Stop it, keep a copy of its data directory, wipe the directory, start the node and try again.", id)
 	}
 	if !member || m.Suffrage == raft.Voter { // a non-voter may rejoin without permission
-		mgr.replacing.allow(id, replacement{actor: principal.Actor(), until: mgr.core.Clock.Steady().Add(replaceTimeout)})
+		mgr.replacing.allow(id, replacement{
+			actor: principal.Actor(),
+			until: mgr.core.Clock.Steady().Add(replaceTimeout),
+		})
 	}
 	return nil
 }

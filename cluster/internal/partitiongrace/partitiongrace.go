@@ -112,7 +112,9 @@ func (e *Extender) failOnError(err error) bool {
 }
 
 // ServeConfirm handles the leader's request to confirm that leases have ended.
-func (e *Extender) ServeConfirm(ctx context.Context, request *clusterpb.ConfirmRequest) (*clusterpb.ConfirmReply, error) {
+func (e *Extender) ServeConfirm(
+	ctx context.Context, request *clusterpb.ConfirmRequest,
+) (*clusterpb.ConfirmReply, error) {
 	if fault := e.guard.CheckCallerIsMember(ctx); fault != nil {
 		return nil, fault
 	}

@@ -58,8 +58,16 @@ func AnyNodeAt(address string) Peer { return Peer{Address: address} }
 
 // New returns a Pool without connections. locate says whom to dial for an address, and steady reads
 // the steady clock.
-func New(certificates *transport.Certificates, refusals *Refusals, locate func(string) Peer, steady func() time.Time) *Pool {
-	return &Pool{certificates: certificates, refusals: refusals, locate: locate, steady: steady, conns: map[Peer]*grpc.ClientConn{}}
+func New(
+	certificates *transport.Certificates, refusals *Refusals, locate func(string) Peer, steady func() time.Time,
+) *Pool {
+	return &Pool{
+		certificates: certificates,
+		refusals:     refusals,
+		locate:       locate,
+		steady:       steady,
+		conns:        map[Peer]*grpc.ClientConn{},
+	}
 }
 
 // ClientAt returns a client for the node that is expected at an address.
@@ -75,11 +83,19 @@ func (p *Pool) clientFor(key Peer) (clusterpb.NodeClient, error) {
 		options := []grpc.DialOption{
 			grpc.WithTransportCredentials(p.certificates.ClientCredentials(key.ID, p.refusals.AddOutgoing)),
 			grpc.WithConnectParams(grpc.ConnectParams{
-				Backoff:           backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second},
+				Backoff: backoff.Config{
+					BaseDelay:  50 * time.Millisecond,
+					Multiplier: 1.6,
+					Jitter:     0.2,
+					MaxDelay:   time.Second,
+				},
 				MinConnectTimeout: 2 * time.Second,
 			}),
 			grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 2 * time.Second}),
-			grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(MaxMessageBytes), grpc.MaxCallSendMsgSize(MaxMessageBytes)),
+			grpc.WithDefaultCallOptions(
+				grpc.MaxCallRecvMsgSize(MaxMessageBytes),
+				grpc.MaxCallSendMsgSize(MaxMessageBytes),
+			),
 		}
 		if p.Identity != nil {
 			options = append(options, grpc.WithUnaryInterceptor(p.addClusterHeader))
@@ -106,7 +122,8 @@ func (p *Pool) addClusterHeader(
 	options ...grpc.CallOption,
 ) error {
 	cluster, _ := p.Identity.Cluster()
-	return invoke(metadata.AppendToOutgoingContext(ctx, ClusterHeader, cluster), method, request, reply, conn, options...)
+	ctx = metadata.AppendToOutgoingContext(ctx, ClusterHeader, cluster)
+	return invoke(ctx, method, request, reply, conn, options...)
 }
 
 // KeepOnly closes all connections except those to members.

@@ -41,7 +41,11 @@ func TestProbesBelieveCertificatesOnly(t *testing.T) {
 	load := func(name, site string) *transport.Certificates {
 		pair, err := authority.Issue(transport.Identity{Role: transport.RoleNode, Name: name, Site: site},
 			transport.Validity{For: time.Hour})
-		files := transport.Files{CA: ca, Certificate: filepath.Join(dir, name+".pem"), Key: filepath.Join(dir, name+"-key.pem")}
+		files := transport.Files{
+			CA:          ca,
+			Certificate: filepath.Join(dir, name+".pem"),
+			Key:         filepath.Join(dir, name+"-key.pem"),
+		}
 		if err == nil {
 			err = pair.Write(files.Certificate, files.Key)
 		}
@@ -66,7 +70,12 @@ func TestProbesBelieveCertificatesOnly(t *testing.T) {
 	go func() { _ = server.Serve(port.RPC()) }()
 	defer server.Stop()
 	var log bytes.Buffer
-	p := New(load("paris", ""), NewRefusals(hclog.New(&hclog.LoggerOptions{Output: &log, DisableTime: true})), AnyNodeAt, time.Now)
+	p := New(
+		load("paris", ""),
+		NewRefusals(hclog.New(&hclog.LoggerOptions{Output: &log, DisableTime: true})),
+		AnyNodeAt,
+		time.Now,
+	)
 	defer func() { _ = p.Close() }()
 	address := port.Addr().String()
 	for _, test := range []struct{ node, site, want string }{
@@ -81,7 +90,8 @@ func TestProbesBelieveCertificatesOnly(t *testing.T) {
 			t.Errorf("%+v: answered is %v", test, answered)
 		}
 		line := log.String()
-		if test.want == "" && line != "" || !strings.Contains(line, test.want) || test.want != "" && !strings.Contains(line, address) {
+		if test.want == "" && line != "" || !strings.Contains(line, test.want) ||
+			test.want != "" && !strings.Contains(line, address) {
 			t.Errorf("%+v: it logs %q", test, line)
 		}
 	}

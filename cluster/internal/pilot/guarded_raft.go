@@ -19,7 +19,9 @@ var errNotNonvoter = errors.New("it is no longer a non-voter of this cluster")
 
 // AddVoter implements autopilot.Raft. It uses the member's current address, and returns when the
 // change is committed.
-func (g guardedRaft) AddVoter(id raft.ServerID, _ raft.ServerAddress, previous uint64, timeout time.Duration) raft.IndexFuture {
+func (g guardedRaft) AddVoter(
+	id raft.ServerID, _ raft.ServerAddress, previous uint64, timeout time.Duration,
+) raft.IndexFuture {
 	g.node.Changing.Lock()
 	defer g.node.Changing.Unlock()
 	current := g.GetConfiguration()

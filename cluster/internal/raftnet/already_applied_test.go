@@ -21,20 +21,35 @@ var (
 
 func (l pastLeader) snapshot(index uint64) {
 	l.t.Helper()
-	members := raft.EncodeConfiguration(raft.Configuration{Servers: []raft.Server{{ID: "voter", Address: "voter"}, otherServer}})
+	members := raft.EncodeConfiguration(
+		raft.Configuration{Servers: []raft.Server{{ID: "voter", Address: "voter"}, otherServer}},
+	)
 	args := &raft.InstallSnapshotRequest{
 		RPCHeader: otherHeader, SnapshotVersion: 1, Term: 2, LastLogIndex: index, LastLogTerm: 2,
 		Configuration: members, ConfigurationIndex: 1, Size: 5,
 	}
 	var reply raft.InstallSnapshotResponse
-	if err := l.wire.InstallSnapshot("voter", "voter", args, &reply, strings.NewReader("state")); err != nil || !reply.Success {
+	if err := l.wire.InstallSnapshot(
+		"voter",
+		"voter",
+		args,
+		&reply,
+		strings.NewReader("state"),
+	); err != nil ||
+		!reply.Success {
 		l.t.Fatalf("the snapshot up to %d is refused: %v", index, err)
 	}
 }
 
 // send appends the entries from after+1 to last.
 func (l pastLeader) send(after, last, committed uint64) bool {
-	args := &raft.AppendEntriesRequest{RPCHeader: otherHeader, Term: 2, PrevLogEntry: after, PrevLogTerm: 2, LeaderCommitIndex: committed}
+	args := &raft.AppendEntriesRequest{
+		RPCHeader:         otherHeader,
+		Term:              2,
+		PrevLogEntry:      after,
+		PrevLogTerm:       2,
+		LeaderCommitIndex: committed,
+	}
 	for i := after + 1; i <= last; i++ {
 		args.Entries = append(args.Entries, &raft.Log{Index: i, Term: 2})
 	}

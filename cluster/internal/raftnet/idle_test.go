@@ -19,17 +19,24 @@ func TestRest(t *testing.T) {
 		lasts time.Duration
 		due   bool
 	}{
-		"a quiet second":         {20, func(Transport) {}, time.Second, true},
-		"a late heartbeat":       {3, func(Transport) {}, 3*beat + 100*time.Millisecond, true},
-		"a heartbeat that fails": {3, func(to Transport) { to.idle.recordHeartbeat("lyon", false); to.idle.recordHeartbeat("lyon", true) }, 3 * beat, true},
-		"another's that fails":   {3, func(to Transport) { to.idle.recordHeartbeat("paris", false) }, 3*beat + 100*time.Millisecond, true},
-		"an entry":               {3, store, 3 * beat, false},
-		"a transfer":             {3, func(to Transport) { to.PreventPauses() }, 3 * beat, false},
+		"a quiet second":   {20, func(Transport) {}, time.Second, true},
+		"a late heartbeat": {3, func(Transport) {}, 3*beat + 100*time.Millisecond, true},
+		"a heartbeat that fails": {3, func(to Transport) {
+			to.idle.recordHeartbeat("lyon", false)
+			to.idle.recordHeartbeat("lyon", true)
+		}, 3 * beat, true},
+		"another's that fails": {3, func(to Transport) { to.idle.recordHeartbeat("paris", false) }, 3*beat + 100*time.Millisecond, true},
+		"an entry":             {3, store, 3 * beat, false},
+		"a transfer":           {3, func(to Transport) { to.PreventPauses() }, 3 * beat, false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			to := Transport{
 				options: Options{Logs: raft.NewInmemStore()},
-				idle:    &idleState{heartbeatDeadline: 100 * time.Millisecond, lastIndex: 7, pauses: map[*pause]raft.ServerID{}},
+				idle: &idleState{
+					heartbeatDeadline: 100 * time.Millisecond,
+					lastIndex:         7,
+					pauses:            map[*pause]raft.ServerID{},
+				},
 			}
 			done := make(chan struct{})
 			go func() {

@@ -13,8 +13,11 @@ import (
 // electionMessages lists the messages that Raft logs for each election round and each check of a peer. A node
 // without a quorum logs them about twice a second.
 var electionMessages = []string{
-	"Election timeout reached, restarting election", "entering candidate state", "pre-vote campaign failed, waiting for election timeout",
-	"pre-vote received from unknown sender", "failed to contact",
+	"Election timeout reached, restarting election",
+	"entering candidate state",
+	"pre-vote campaign failed, waiting for election timeout",
+	"pre-vote received from unknown sender",
+	"failed to contact",
 }
 
 // pipelineMessages lists the messages that Raft logs for each connection to a follower.

@@ -35,7 +35,9 @@ type pipeline struct {
 
 // AppendEntries implements raft.AppendPipeline. It returns no future for a commit update that it skips; Raft
 // ignores the result.
-func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
+func (p *pipeline) AppendEntries(
+	args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse,
+) (raft.AppendFuture, error) {
 	if p.canSkip(args) {
 		if args.LeaderCommitIndex != args.PrevLogEntry || !p.pauseWhileIdle(args.PrevLogEntry) {
 			return nil, nil //nolint:nilnil // see above

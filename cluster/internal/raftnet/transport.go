@@ -88,7 +88,11 @@ func wrap(network *raft.NetworkTransport, o Options) Transport {
 		received:         make(chan raft.RPC),
 		lastAppend:       new(atomic.Pointer[Append]),
 		heartbeats:       make(chan raft.RPC, 1),
-		idle:             &idleState{heartbeatDeadline: 2 * o.Repeat, stopped: o.Stopped, pauses: map[*pause]raft.ServerID{}},
+		idle: &idleState{
+			heartbeatDeadline: 2 * o.Repeat,
+			stopped:           o.Stopped,
+			pauses:            map[*pause]raft.ServerID{},
+		},
 	}
 	t.ctx, t.cancel = context.WithCancel(context.Background())
 	go t.receive()

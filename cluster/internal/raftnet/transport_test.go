@@ -30,7 +30,12 @@ func (r *refusing) StoreLogs(logs []*raft.Log) error {
 // get stuck quickly.
 func plainRaft(t *testing.T, id string) (*raft.Raft, *refusing, raft.Server) {
 	t.Helper()
-	config := &raft.NetworkTransportConfig{MaxPool: 3, MaxRPCsInFlight: 2, Timeout: Timeout, Logger: hclog.NewNullLogger()}
+	config := &raft.NetworkTransportConfig{
+		MaxPool:         3,
+		MaxRPCsInFlight: 2,
+		Timeout:         Timeout,
+		Logger:          hclog.NewNullLogger(),
+	}
 	tcp, err := raft.NewTCPTransportWithConfig("127.0.0.1:0", nil, config)
 	if err != nil {
 		t.Fatal(err)
@@ -38,7 +43,12 @@ func plainRaft(t *testing.T, id string) (*raft.Raft, *refusing, raft.Server) {
 	c := raft.DefaultConfig()
 	c.LocalID, c.Logger, c.CommitTimeout = raft.ServerID(id), config.Logger, time.Millisecond
 	logs := &refusing{InmemStore: raft.NewInmemStore()}
-	trans := wrap(tcp, Options{Repeat: c.HeartbeatTimeout / 10, Stopped: t.Context().Done(), Logs: logs, DialAddress: plainAddress})
+	trans := wrap(tcp, Options{
+		Repeat:      c.HeartbeatTimeout / 10,
+		Stopped:     t.Context().Done(),
+		Logs:        logs,
+		DialAddress: plainAddress,
+	})
 	r, err := raft.NewRaft(c, nowhere{}, trans.Logs(), logs, raft.NewInmemSnapshotStore(), trans)
 	if err != nil {
 		t.Fatal(err)
@@ -121,7 +131,11 @@ func (s *sink) AppendEntries(*raft.AppendEntriesRequest, *raft.AppendEntriesResp
 func TestNoticesThatSayNothingNew(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		to := &sink{}
-		p := &pipeline{AppendPipeline: to, repeat: 50 * time.Millisecond, pauseWhileIdle: func(uint64) bool { return false }}
+		p := &pipeline{
+			AppendPipeline: to,
+			repeat:         50 * time.Millisecond,
+			pauseWhileIdle: func(uint64) bool { return false },
+		}
 		entry := []*raft.Log{{Index: 8, Term: 2}}
 		for _, step := range []struct {
 			what  string

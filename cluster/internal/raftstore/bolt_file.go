@@ -26,7 +26,11 @@ func boltOptions() *bbolt.Options {
 }
 
 func (f *boltFile) open() error {
-	db, err := raftboltdb.New(raftboltdb.Options{Path: f.path, BoltOptions: boltOptions(), MsgpackUseNewTimeFormat: true})
+	db, err := raftboltdb.New(raftboltdb.Options{
+		Path:                    f.path,
+		BoltOptions:             boltOptions(),
+		MsgpackUseNewTimeFormat: true,
+	})
 	if err == nil {
 		f.db = db
 	}

@@ -12,8 +12,8 @@ var errDamaged = errors.New("it is damaged")
 
 const (
 	adviceDiskFull    = "the disk is full: free up space, then start the node again"
-	adviceNotWritable = "the data directory is not writable: check the disk, its mount and the permissions, then start the " +
-		"node again"
+	adviceNotWritable = "the data directory is not writable: check the disk, its mount and the permissions, " +
+		"then start the node again"
 	adviceRaiseLimits = "the node has run out of open files or memory: raise its limits, then start the node again"
 	adviceReplaceNode = "wipe the data directory (and replace the disk if it is faulty), start the node and run " +
 		"`licet cluster replace` with its id"

@@ -130,7 +130,8 @@ func checkLength(path string) error {
 	pageSize := uint64(os.Getpagesize()) //nolint:gosec // G115: sizes of files and disks are below 2^63
 	for page := range uint64(2) {
 		meta := make([]byte, header+length)
-		if _, err := f.ReadAt(meta, int64(page*pageSize)); err != nil { //nolint:gosec // G115: sizes of files and disks are below 2^63
+		offset := int64(page * pageSize) //nolint:gosec // G115: sizes of files and disks are below 2^63
+		if _, err := f.ReadAt(meta, offset); err != nil {
 			continue
 		}
 		meta = meta[header:]

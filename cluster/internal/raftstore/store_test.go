@@ -106,7 +106,11 @@ func TestLostPageIsAnError(t *testing.T) {
 		}
 		// A page that is not in use does no harm.
 		s, err := Open(dir, func(error) {})
-		if err = errors.Join(err, s.Close()); errors.Is(err, errDamaged) && strings.Contains(err.Error(), adviceReplaceNode) {
+		if err = errors.Join(
+			err,
+			s.Close(),
+		); errors.Is(err, errDamaged) &&
+			strings.Contains(err.Error(), adviceReplaceNode) {
 			refused++
 		} else if err != nil {
 			t.Errorf("without page %d: %v", page, err)
@@ -159,7 +163,8 @@ func TestDeleteRange(t *testing.T) {
 		first, _ := s.FirstIndex()
 		last, _ := s.LastIndex()
 		if first != c.first || last != c.last {
-			t.Errorf("after %d to %d the log has %d to %d, instead of %d to %d", c.from, c.to, first, last, c.first, c.last)
+			t.Errorf("after %d to %d the log has %d to %d, instead of %d to %d",
+				c.from, c.to, first, last, c.first, c.last)
 		}
 		for i := c.from; i <= c.to; i++ {
 			if err := s.GetLog(i, new(raft.Log)); !errors.Is(err, raft.ErrLogNotFound) {

@@ -55,7 +55,8 @@ func (rd *Reader) catchUp(leaderCtx context.Context) bool {
 // index, and follows on from this node's log.
 func (rd *Reader) isUpToDate(lastAppend *raftnet.Append) bool {
 	fromCurrentLeader := lastAppend.Term == rd.core.Raft.CurrentTerm() && lastAppend.At.After(rd.core.Leader.LostAt())
-	return fromCurrentLeader && lastAppend.Committed <= lastAppend.Last && lastAppend.Previous <= rd.core.Raft.LastIndex()
+	return fromCurrentLeader && lastAppend.Committed <= lastAppend.Last &&
+		lastAppend.Previous <= rd.core.Raft.LastIndex()
 }
 
 // isCommitComplete reports whether an append's commit index covers all earlier terms. A leader knows

@@ -126,7 +126,8 @@ func (rd *Reader) readIndex(ctx context.Context) (uint64, error) {
 		changed := rd.core.Leader.Changed()
 		r := &waitingRead{ctx: ctx, done: make(chan readAnswer, 1)}
 		if !rd.queue.Offer(r) {
-			return 0, failure.Errorf(failure.Overloaded, "%d reads are waiting, which is the maximum.", rd.core.Options.Queue)
+			return 0, failure.Errorf(failure.Overloaded, "%d reads are waiting, which is the maximum.",
+				rd.core.Options.Queue)
 		}
 		select {
 		case a := <-r.done:
@@ -222,7 +223,9 @@ func (rd *Reader) lastCommittedCommand() uint64 {
 }
 
 // ServeReadIndex returns the index that a follower must apply before it serves an up-to-date read.
-func (rd *Reader) ServeReadIndex(ctx context.Context, request *clusterpb.ReadIndexRequest) (*clusterpb.ReadIndexReply, error) {
+func (rd *Reader) ServeReadIndex(
+	ctx context.Context, request *clusterpb.ReadIndexRequest,
+) (*clusterpb.ReadIndexReply, error) {
 	caller, _ := transport.PeerNode(ctx)
 	if rd.core.AdmissionOf(caller) != request.Admission {
 		caller = "" // the caller is not the current voter with this id

@@ -110,7 +110,8 @@ func (c *Checker) recordResult(result checkResult, duration time.Duration) (isNe
 	if result.index < c.last.index {
 		return false
 	}
-	isNew = len(result.wrongCounts) > 0 && (result.countedAt != c.last.countedAt || !slices.Equal(result.wrongCounts, c.last.wrongCounts))
+	changed := result.countedAt != c.last.countedAt || !slices.Equal(result.wrongCounts, c.last.wrongCounts)
+	isNew = len(result.wrongCounts) > 0 && changed
 	c.last = result
 	return isNew
 }

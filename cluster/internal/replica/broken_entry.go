@@ -20,7 +20,8 @@ type BrokenEntryError struct {
 
 func (e *BrokenEntryError) Error() string {
 	return fmt.Sprintf("entry %d of the log hits a bug in this version: %v; if the other nodes stop too, "+
-		"`licet cluster recover` skips the entry (docs/troubleshooting.md); please report this:\n%s", e.index, e.cause, e.stack)
+		"`licet cluster recover` skips the entry (docs/troubleshooting.md); please report this:\n%s",
+		e.index, e.cause, e.stack)
 }
 
 // ApplyEntry applies an entry and turns a panic into a *BrokenEntryError. The state is then partly

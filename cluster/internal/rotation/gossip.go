@@ -52,7 +52,9 @@ func (l Leader) RotateGossipKey(ctx context.Context, actor string) (*clusterpb.R
 
 // gatherKeyrings adopts the newest keys that any member has, and returns which members answered. It fails
 // if a member's version can't rotate keys, because a rotation would isolate that member.
-func (l Leader) gatherKeyrings(ctx context.Context) (others []raft.Server, missed []*clusterpb.MissedNode, fault *Error) {
+func (l Leader) gatherKeyrings(
+	ctx context.Context,
+) (others []raft.Server, missed []*clusterpb.MissedNode, fault *Error) {
 	results := callMembers(ctx, l, func(ctx context.Context, node clusterpb.NodeClient) (*clusterpb.Keyring, error) {
 		reply, err := node.GetKeyring(ctx, &clusterpb.GetKeyringRequest{})
 		if fault := fromFault(reply.GetFault()); fault != nil {
@@ -62,7 +64,8 @@ func (l Leader) gatherKeyrings(ctx context.Context) (others []raft.Server, misse
 	})
 	for _, result := range results {
 		if status.Code(result.err) == codes.Unimplemented {
-			return nil, nil, errorf(Unsupported, "Node %s runs a version that can't rotate gossip keys.", result.member.ID)
+			return nil, nil, errorf(Unsupported, "Node %s runs a version that can't rotate gossip keys.",
+				result.member.ID)
 		}
 		if result.err == nil {
 			_, result.err = l.Keyring.Replace(result.reply, false)
@@ -92,7 +95,8 @@ func (l Leader) applyStep(ctx context.Context, step *clusterpb.Keyring, others [
 		return nil, putKeyring(ctx, node, step)
 	})
 	for _, result := range results {
-		if result.err != nil && slices.ContainsFunc(others, func(m raft.Server) bool { return m.ID == result.member.ID }) {
+		required := slices.ContainsFunc(others, func(m raft.Server) bool { return m.ID == result.member.ID })
+		if result.err != nil && required {
 			failed = append(failed, fmt.Sprintf("%s (%s)", result.member.ID, result.reason()))
 		}
 	}
@@ -139,10 +143,12 @@ func (l Leader) SyncGossipKey(ctx context.Context, answers map[string]*clusterpb
 		}
 		if err != nil {
 			reason := status.Convert(err).Message()
-			l.Log.Log(l.LogFilter.Level(reply.Node, reason), "gossip keys could not be synchronised", "node", reply.Node, "reason", reason)
+			l.Log.Log(l.LogFilter.Level(reply.Node, reason), "gossip keys could not be synchronised",
+				"node", reply.Node, "reason", reason)
 			continue
 		}
-		l.Log.Info("gossip keys synchronised", "node", reply.Node, "key", l.keyringState().Primary, "generation", l.keyringState().Generation)
+		l.Log.Info("gossip keys synchronised",
+			"node", reply.Node, "key", l.keyringState().Primary, "generation", l.keyringState().Generation)
 	}
 }
 

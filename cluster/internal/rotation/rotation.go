@@ -88,7 +88,9 @@ type memberResult[T any] struct {
 func (a memberResult[T]) reason() string { return status.Convert(a.err).Message() }
 
 // callMembers runs call on all other members in parallel, and waits at most stepTimeout.
-func callMembers[T any](ctx context.Context, l Leader, call func(context.Context, clusterpb.NodeClient) (T, error)) []memberResult[T] {
+func callMembers[T any](
+	ctx context.Context, l Leader, call func(context.Context, clusterpb.NodeClient) (T, error),
+) []memberResult[T] {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	members := slices.DeleteFunc(slices.Clone(l.Members()), func(m raft.Server) bool { return string(m.ID) == l.ID })

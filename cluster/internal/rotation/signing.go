@@ -38,7 +38,8 @@ func (l Leader) ShareSigningKey(
 	for _, result := range results {
 		switch _, refused := result.err.(*Error); { //nolint:errorlint // It is not wrapped.
 		case status.Code(result.err) == codes.Unimplemented:
-			return nil, nil, errorf(Unsupported, "Node %s runs a version that can't rotate signing keys.", result.member.ID)
+			return nil, nil, errorf(Unsupported, "Node %s runs a version that can't rotate signing keys.",
+				result.member.ID)
 		case refused:
 			failed = append(failed, fmt.Sprintf("%s (%s)", result.member.ID, result.reason()))
 		case result.err != nil:
@@ -87,7 +88,8 @@ func (l Leader) SyncSigningKey(ctx context.Context, answers map[string]*clusterp
 		}
 		if err != nil {
 			reason := status.Convert(err).Message()
-			l.Log.Log(l.LogFilter.Level(reply.Node, reason), "signing keys could not be synchronised", "node", reply.Node, "reason", reason)
+			l.Log.Log(l.LogFilter.Level(reply.Node, reason), "signing keys could not be synchronised",
+				"node", reply.Node, "reason", reason)
 			continue
 		}
 		own = l.SigningKeys().PrivateKeyFor(current)
@@ -96,7 +98,9 @@ func (l Leader) SyncSigningKey(ctx context.Context, answers map[string]*clusterp
 }
 
 // exchangeSigningKey sends own to a member. If own is nil, it fetches the key from that member instead.
-func (l Leader) exchangeSigningKey(ctx context.Context, node clusterpb.NodeClient, own ed25519.PrivateKey, id string, v *fsm.View) error {
+func (l Leader) exchangeSigningKey(
+	ctx context.Context, node clusterpb.NodeClient, own ed25519.PrivateKey, id string, v *fsm.View,
+) error {
 	if own != nil {
 		text, err := signed.EncodePrivateKey(own)
 		if err != nil {

@@ -97,7 +97,8 @@ func (k *Keeper) Granted() (leases []uint64) {
 func (k *Keeper) recordDenial(checkout *fsmpb.Checkout, requestKey string) {
 	if checkout.Queue {
 		// A waiting program may use a new request id for each attempt.
-		requestKey = fmt.Sprintf("%q", []string{checkout.Pool, checkout.Product, checkout.User, checkout.Client, checkout.Job})
+		requestKey = fmt.Sprintf("%q",
+			[]string{checkout.Pool, checkout.Product, checkout.User, checkout.Client, checkout.Job})
 	}
 	if !k.denied[requestKey] && len(k.denied) < maxDenials {
 		k.denied[requestKey] = true

@@ -71,7 +71,9 @@ type Keeper struct {
 }
 
 // New returns a Keeper without seats.
-func New(core *core.Core, timekeeper *timekeeper.Timekeeper, grace *partitiongrace.Extender, writer *writer.Writer) *Keeper {
+func New(
+	core *core.Core, timekeeper *timekeeper.Timekeeper, grace *partitiongrace.Extender, writer *writer.Writer,
+) *Keeper {
 	k := &Keeper{core: core, timekeeper: timekeeper, grace: grace, writer: writer, denied: map[string]bool{}}
 	k.loadUnreleased()
 	return k
@@ -121,7 +123,8 @@ func (k *Keeper) commitSeats(ctx context.Context) error {
 		return err
 	}
 	recalled := func(lease *seats.Lease) bool { return lease.Standby().RecalledMs != 0 && !lease.Standby().Abandoned }
-	if !k.closed && time.Since(k.plannedAt) < planEvery && !slices.ContainsFunc(view.StandbyAt(k.grace.HomeNodeName()), recalled) {
+	if !k.closed && time.Since(k.plannedAt) < planEvery &&
+		!slices.ContainsFunc(view.StandbyAt(k.grace.HomeNodeName()), recalled) {
 		return nil
 	}
 	cmd := k.planSeats(view)
@@ -142,7 +145,8 @@ func (k *Keeper) commitSeats(ctx context.Context) error {
 	return err
 }
 
-// planSeats destroys the handles of surplus seats, and creates those of new ones. It returns nil if no command is needed.
+// planSeats destroys the handles of surplus seats, and creates those of new ones. It returns nil if the cluster
+// needs no update.
 func (k *Keeper) planSeats(view *fsm.View) *fsmpb.KeepStandby {
 	keep, take := view.PlanStandby(k.grace.HomeNodeName(), k.timekeeper.NowMs(view))
 	// A seat that has just come free may have been recalled for a request, so give that request time to get it.

@@ -26,7 +26,8 @@ func (ld *Leader) fixCounts(term uint64, answers map[string]peers.ProbeResult) {
 	case err != nil:
 		ld.core.Log.Warn("the recount failed; will retry", "reason", err)
 	case o.Refusal != nil:
-		ld.core.Log.Error("the recount was rejected; this is a bug, please report it", "reason", refusals.Detail(o.Refusal))
+		ld.core.Log.Error("the recount was rejected; this is a bug, please report it",
+			"reason", refusals.Detail(o.Refusal))
 	default:
 		ld.core.Log.Info("recount completed", "found_by", recount.Node, "index", o.Index)
 	}

@@ -50,7 +50,15 @@ func New(
 	keys *keys.Keys,
 	members *members.Manager,
 ) *Leader {
-	return &Leader{core: core, upgrade: upgrade, timekeeper: timekeeper, grace: grace, writer: writer, keys: keys, members: members}
+	return &Leader{
+		core:       core,
+		upgrade:    upgrade,
+		timekeeper: timekeeper,
+		grace:      grace,
+		writer:     writer,
+		keys:       keys,
+		members:    members,
+	}
 }
 
 // Run starts the leader's work each time this node is elected, and stops it when the node loses
@@ -64,7 +72,8 @@ func (ld *Leader) lead(ctx context.Context) {
 	defer ld.peerStatus.Store(nil)
 	ld.members.ForgetReplacements()
 	for !ld.openTerm(ctx, term) {
-		if !pace.Sleep(ctx, leadertask.RetryDelay) || ld.core.Raft.State() != raft.Leader || ld.core.Raft.CurrentTerm() != term {
+		if !pace.Sleep(ctx, leadertask.RetryDelay) || ld.core.Raft.State() != raft.Leader ||
+			ld.core.Raft.CurrentTerm() != term {
 			return
 		}
 	}
@@ -79,7 +88,10 @@ func (ld *Leader) lead(ctx context.Context) {
 	running.Go(func() { ld.handleProbeRounds(ctx, term) })
 	running.Go(func() { ld.deliverNotifications(ctx, term) })
 	running.Go(func() {
-		homeNodes := leadertask.HomeNodes{LeaseMs: ld.timekeeper.LeaseNowMs, RequestConfirmation: ld.grace.RequestConfirmation}
+		homeNodes := leadertask.HomeNodes{
+			LeaseMs:             ld.timekeeper.LeaseNowMs,
+			RequestConfirmation: ld.grace.RequestConfirmation,
+		}
 		leadertask.ConfirmWhenDue(ctx, ld.taskLeader(term), homeNodes)
 	})
 	leadertask.ExpireWhenDue(ctx, ld.taskLeader(term))

@@ -19,7 +19,8 @@ func TestStopwatchesPauseWhileTheNodeIsDown(t *testing.T) {
 			t.Fatal(err)
 		}
 		if r := keeper.Stopwatches.Read(); r.RulesKnown != known || r.JumpHeld != doubted {
-			t.Errorf("the rules are known for %s and the jump is doubted for %s, want %s and %s", r.RulesKnown, r.JumpHeld, known, doubted)
+			t.Errorf("the rules are known for %s and the jump is doubted for %s, want %s and %s",
+				r.RulesKnown, r.JumpHeld, known, doubted)
 		}
 	}
 	keeper.ResumeStopwatches()

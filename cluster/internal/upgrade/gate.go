@@ -89,7 +89,8 @@ func (u *Upgrade) AwaitsRules(v *fsm.View) bool {
 // by except.
 func (u *Upgrade) VotersWithoutAdmissions(except string) (outdated []string) {
 	for _, m := range u.core.Members() {
-		if a := u.Features.Announcement(string(m.ID)); m.Suffrage == raft.Voter && string(m.ID) != except && !a.Admissions {
+		a := u.Features.Announcement(string(m.ID))
+		if m.Suffrage == raft.Voter && string(m.ID) != except && !a.Admissions {
 			outdated = append(outdated, string(m.ID)+" (version "+a.Version+")")
 		}
 	}

@@ -30,7 +30,9 @@ func TestWhoHoldsBackWhat(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if fault := u.Gate().CheckAllFeatures(); (fault != nil) != want.commands || fault != nil && !strings.Contains(fault.Error(), older) {
+		if fault := u.Gate().
+			CheckAllFeatures(); (fault != nil) != want.commands ||
+			fault != nil && !strings.Contains(fault.Error(), older) {
 			t.Errorf("%s is older, and commands get: %v", older, fault)
 		}
 		if err := u.CheckSnapshotFormat(); (err != nil) != want.snapshotsAndRules {

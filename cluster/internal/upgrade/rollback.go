@@ -46,7 +46,8 @@ func (u *Upgrade) Rollback() *clusterpb.Rollback {
 	}
 	if previous.ClosedBy == "" {
 		if reason, wallMs := u.findRollbackBlocker(previous); reason != "" {
-			u.core.Log.Warn("the upgrade can no longer be rolled back", "former_version", previous.Version, "reason", DisplayReason(reason))
+			u.core.Log.Warn("the upgrade can no longer be rolled back",
+				"former_version", previous.Version, "reason", DisplayReason(reason))
 			if err := u.Features.BlockRollback(reason, wallMs); err != nil {
 				u.core.Log.Warn("failed to record that the upgrade can no longer be rolled back", "reason", err)
 			}
@@ -63,7 +64,8 @@ func (u *Upgrade) findRollbackBlocker(previous *feature.PreviousVersion) (reason
 	for index := max(first, u.scan.lastIndex+1); index <= v.Index(); index++ {
 		var log raft.Log
 		var entry fsmpb.Entry
-		if u.core.Store.GetLog(index, &log) != nil || log.Type != raft.LogCommand || entry.UnmarshalVT(log.Data) != nil {
+		if u.core.Store.GetLog(index, &log) != nil || log.Type != raft.LogCommand ||
+			entry.UnmarshalVT(log.Data) != nil {
 			continue
 		}
 		for _, c := range entry.Commands {

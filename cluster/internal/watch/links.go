@@ -10,7 +10,7 @@ import (
 	"github.com/licet/licet/internal/system/pace"
 )
 
-// HandleProbe passes the result of a probe to the parts that learn from it. id is the member that was expected, if any. A
+// HandleProbe passes the result of a probe to the parts that learn from it. id is the expected member, if any. A
 // node without this cluster's data doesn't count as that member.
 func (w *Watcher) HandleProbe(id string, result peers.ProbeResult) {
 	if result.Err == nil {

@@ -41,7 +41,8 @@ func (w *Watcher) countVoters(replies []*clusterpb.ProbeReply, emptyNodes map[st
 // lost, because a network partition looks the same.
 func (w *Watcher) QuorumLost() string {
 	count := w.voterCount.Load()
-	if count == nil || len(count.lost) == 0 || count.voters-len(count.lost) > count.voters/2 || w.core.Leader.Address() != "" {
+	if count == nil || len(count.lost) == 0 || count.voters-len(count.lost) > count.voters/2 ||
+		w.core.Leader.Address() != "" {
 		return ""
 	}
 	return fmt.Sprintf("The cluster has lost its quorum for good. It needs %d of its %d voting nodes to elect a "+

@@ -33,7 +33,9 @@ func (w *Writer) ProposeFor(ctx context.Context, p roles.Principal, c *fsmpb.Com
 	return w.proposeFor(ctx, p, c, false)
 }
 
-func (w *Writer) proposeFor(ctx context.Context, p roles.Principal, c *fsmpb.Command, mayWait bool) (*fsmpb.Outcome, error) {
+func (w *Writer) proposeFor(
+	ctx context.Context, p roles.Principal, c *fsmpb.Command, mayWait bool,
+) (*fsmpb.Outcome, error) {
 	body, fault := w.decodeCommand(c)
 	if fault != nil {
 		return nil, fault
@@ -94,7 +96,9 @@ func firstError(unknown, err *failure.Error) *failure.Error {
 }
 
 // sendOnce sends the command once, to the current leader.
-func (w *Writer) sendOnce(ctx context.Context, principal roles.Principal, c *fsmpb.Command, body *fsmpb.Body, mayWait bool) answer {
+func (w *Writer) sendOnce(
+	ctx context.Context, principal roles.Principal, c *fsmpb.Command, body *fsmpb.Body, mayWait bool,
+) answer {
 	if w.core.Stopping.Load() {
 		return answer{err: failure.Errorf(failure.ShuttingDown, "Node %s is shutting down.", w.core.Options.ID)}
 	}
@@ -202,7 +206,9 @@ func (w *Writer) forwardBatch(batch []*proposal) {
 	}
 }
 
-func (w *Writer) sendForward(ctx context.Context, request *clusterpb.ForwardRequest) (*clusterpb.ForwardReply, *failure.Error) {
+func (w *Writer) sendForward(
+	ctx context.Context, request *clusterpb.ForwardRequest,
+) (*clusterpb.ForwardReply, *failure.Error) {
 	address := w.core.Leader.Address()
 	if address == "" {
 		return nil, failure.Errorf(failure.NotLeader, "No leader is known.")

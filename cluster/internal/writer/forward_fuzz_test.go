@@ -39,9 +39,11 @@ func tokenState(t testing.TB) *fsm.View {
 	t.Helper()
 	s := fsm.New()
 	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)).Public().(ed25519.PublicKey)
-	commands := []*fsmpb.Command{command(t, "", "", &fsmpb.Body{Kind: &fsmpb.Body_Initialise{Initialise: &fsmpb.Initialise{
-		ClusterId: "test", VendorKeys: [][]byte{key}, SigningKey: key,
-	}}})}
+	commands := []*fsmpb.Command{
+		command(t, "", "", &fsmpb.Body{Kind: &fsmpb.Body_Initialise{Initialise: &fsmpb.Initialise{
+			ClusterId: "test", VendorKeys: [][]byte{key}, SigningKey: key,
+		}}}),
+	}
 	for i, role := range []roles.Role{roles.Operator, roles.Auditor, roles.Operator, roles.Operator} {
 		commands = append(commands,
 			command(t, rights.LegacyOperator, "make-"+strconv.Itoa(i),
@@ -112,7 +114,14 @@ func forwardSeeds(t testing.TB) (seeds [][]byte) {
 		var list []*clusterpb.Forwarded
 		for _, actor := range []string{p.Actor(), "another"} {
 			list = append(list, &clusterpb.Forwarded{
-				Command: command(t, actor, "r-"+strconv.Itoa(len(frames)), body), TimeoutMs: 1000, Principal: rights.PrincipalProto(p),
+				Command: command(
+					t,
+					actor,
+					"r-"+strconv.Itoa(len(frames)),
+					body,
+				),
+				TimeoutMs:   1000,
+				Principal:   rights.PrincipalProto(p),
 				Traceparent: "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01",
 			})
 		}
@@ -156,7 +165,10 @@ func FuzzForward(f *testing.F) {
 			if p.command == nil {
 				continue
 			}
-			if body, fault := w.decodeCommand(p.command); fault != nil || w.Authorise(p.principal, p.command, body) != nil {
+			if body, fault := w.decodeCommand(
+				p.command,
+			); fault != nil ||
+				w.Authorise(p.principal, p.command, body) != nil {
 				continue
 			}
 			checkTaken(t, view, p)

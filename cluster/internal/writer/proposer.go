@@ -68,8 +68,24 @@ const (
 func (w *Writer) Start() {
 	o := w.core.Options
 	size := (*proposal).size
-	w.proposals = batcher.New(o.Queue, maxEntriesInFlight, core.SlowBatch, o.BatchCommands, o.BatchBytes, size, w.proposeBatch)
-	w.forwards = batcher.New(o.Queue, maxFramesInFlight, core.SlowBatch, o.BatchCommands, o.BatchBytes, size, w.forwardBatch)
+	w.proposals = batcher.New(
+		o.Queue,
+		maxEntriesInFlight,
+		core.SlowBatch,
+		o.BatchCommands,
+		o.BatchBytes,
+		size,
+		w.proposeBatch,
+	)
+	w.forwards = batcher.New(
+		o.Queue,
+		maxFramesInFlight,
+		core.SlowBatch,
+		o.BatchCommands,
+		o.BatchBytes,
+		size,
+		w.forwardBatch,
+	)
 	maxRenewals := min(o.BatchCommands, maxRenewalsPerBatch)
 	w.renewals = batcher.NewLingering(o.Queue, renewalDelayAtLeader, maxRenewals, o.BatchBytes, size, w.proposeRenewals)
 	w.renewalForwards = batcher.NewLingering(
@@ -300,7 +316,8 @@ func (w *Writer) awaitAnswer(ctx context.Context, p *proposal) answer {
 		return answer{err: failure.Errorf(failure.OutcomeUnknown,
 			"The request timed out before its outcome was known.")}
 	case <-w.core.Stopped:
-		return answer{err: failure.Errorf(failure.OutcomeUnknown, "Node %s stopped before the outcome was known.", w.core.Options.ID)}
+		return answer{err: failure.Errorf(failure.OutcomeUnknown, "Node %s stopped before the outcome was known.",
+			w.core.Options.ID)}
 	}
 }
 

@@ -122,7 +122,10 @@ func (w *Writer) traceEntry(batch []*proposal) *entryTrace {
 }
 
 func (e *entryTrace) startSpan(p *proposal, commands int) {
-	options := []trace.SpanStartOption{trace.WithTimestamp(e.began), trace.WithAttributes(attribute.Int("licet.entry.commands", commands))}
+	options := []trace.SpanStartOption{
+		trace.WithTimestamp(e.began),
+		trace.WithAttributes(attribute.Int("licet.entry.commands", commands)),
+	}
 	if len(e.spans) > 0 {
 		options = append(options, trace.WithLinks(trace.Link{SpanContext: e.spans[0].SpanContext()}))
 	}
