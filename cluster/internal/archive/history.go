@@ -55,7 +55,8 @@ func (a *Archive) OpenHistory() (err error) {
 		Node:       o.ID,
 		FileBytes:  o.TrailFileBytes,
 		TotalBytes: o.TrailTotalBytes,
-		Key:        a.keys.SigningKeyOrNil, Removed: func(upTo uint64) {
+		Key:        a.keys.SigningKeyOrNil,
+		Removed: func(upTo uint64) {
 			a.core.Log.Warn("deleted the oldest audit entries because the audit trail reached its size limit; "+
 				"raise audit.total_bytes to keep more", "up_to_row", upTo, "total_bytes", o.TrailTotalBytes)
 		},

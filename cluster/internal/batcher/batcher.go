@@ -78,7 +78,7 @@ func start[T any](b *Batcher[T], queueSize, slots int) *Batcher[T] {
 	return b
 }
 
-// Offer queues x. It returns false if the queue is full.
+// Offer queues an item. It returns false if the queue is full.
 func (b *Batcher[T]) Offer(item T) bool {
 	select {
 	case b.queue <- item:

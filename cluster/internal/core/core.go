@@ -31,7 +31,7 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// Core is what the parts of a node share. Node sets its fields while it starts, and only the atomic
+// Core holds the state that the parts of a node share. Node sets its fields while it starts, and only the atomic
 // ones are set after that. Its methods are safe for concurrent use.
 type Core struct {
 	Options   Options

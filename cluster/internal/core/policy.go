@@ -20,8 +20,8 @@ type Policy struct {
 	MinVoters uint
 	// RequireJoinToken makes joining nodes present a token as well as their certificate.
 	RequireJoinToken bool
-	// Rejoin makes this node rejoin as a new member if its directory is a copy or belonged to a
-	// former member. As leader, it admits such nodes without an operator.
+	// Rejoin makes this node rejoin as a new member if its directory is a copy or belonged to a former member. As
+	// leader, it adds such nodes without an operator.
 	Rejoin bool
 }
 

@@ -155,9 +155,8 @@ func sameKeys(a, b *clusterpb.Keyring) bool {
 	return a.Step == b.Step && bytes.Equal(a.Primary, b.Primary) && bytes.Equal(a.Other, b.Other)
 }
 
-// NextStep returns the rotation step after r. The steps are: accept a new key, encrypt with it, and
-// drop the old key. If every node finishes a step before any starts the next, all nodes can always
-// read each other.
+// NextStep returns the rotation step after current. The steps are: accept a new key, encrypt with it, and drop the
+// old key. If every node finishes a step before any starts the next, all nodes can always read each other.
 func NextStep(current *clusterpb.Keyring) *clusterpb.Keyring {
 	next := &clusterpb.Keyring{Generation: current.Generation + 1}
 	switch current.Step {

@@ -16,7 +16,8 @@ import (
 
 const erasedFile = "erased.json"
 
-// erasureProgress records which of the state's erasures have been carried out on this node's disk.
+// erasureProgress records which erasures have been carried out on this node's disk. An erasure removes expired
+// history or a person's name, first from the replicated state and then from each node's files.
 type erasureProgress struct {
 	Index uint64 `json:"index"`
 	// Row is the last "forget person" entry that has been applied to the files.

@@ -18,7 +18,7 @@ import (
 )
 
 // syncEvery is how often audit entries are synced to disk. A write can be acknowledged earlier, because the Raft
-// log can recreate its entry until the next snapshot. The keeper syncs before each snapshot.
+// log can recreate its audit entry until the next snapshot. The keeper syncs before each snapshot.
 const syncEvery = 5 * time.Second
 
 // checkpointEvery is how often new entries are signed. A node also signs the remaining entries when it stops.
@@ -97,11 +97,11 @@ func Start(
 }
 
 func openKeeper(o audit.Options, log hclog.Logger, fail func(error)) (*Keeper, error) {
-	h := &maintenanceState{packer: audit.Packer{Options: o}}
-	h.stats = report.NewFigures(o.Dir)
-	h.stats.Outcomes = &h.outcomes
-	h.index.Outcomes = &h.outcomes
-	o.Broken = h.saveNeededAt.Store
+	state := &maintenanceState{packer: audit.Packer{Options: o}}
+	state.stats = report.NewFigures(o.Dir)
+	state.stats.Outcomes = &state.outcomes
+	state.index.Outcomes = &state.outcomes
+	o.Broken = state.saveNeededAt.Store
 	files, repairs, err := audit.Open(o)
 	if err != nil {
 		return nil, fmt.Errorf("can't open the audit trail: %w", err)
@@ -121,7 +121,7 @@ func openKeeper(o audit.Options, log hclog.Logger, fail func(error)) (*Keeper, e
 		fail:        fail,
 		log:         log,
 		key:         o.Key,
-		maintenance: h,
+		maintenance: state,
 		taken:       files.Last(),
 		written:     files.Last(),
 		rotate:      make(chan chan error),

@@ -28,8 +28,8 @@ const (
 	// if that is more. This keeps the cost per entry low, however many leases there are.
 	minEntriesPerSave    = 10_000
 	entriesPerSavedLease = 4
-	// measureEvery is how often the node works out how far back its history will reach.
-	measureEvery = 2 * time.Second
+	// estimateInterval is how often the node works out how far back its history will reach.
+	estimateInterval = 2 * time.Second
 )
 
 // maintenanceState tracks the index, the saved seats and the hourly statistics that accompany the audit trail. They
@@ -81,7 +81,7 @@ func (k *Keeper) Maintain(ctx context.Context, node Node) {
 	_ = k.estimateReach(node.View()) // the next round reports what fails
 	var lastFullRound, lastBusyRound time.Time
 	for pause := maintenanceInterval; pace.Beat(ctx, pause); {
-		h := k.maintenance
+		state := k.maintenance
 		view := node.View()
 		yield := node.Pacer.Job(ctx)
 		last, _, _ := view.Chain()
@@ -89,19 +89,19 @@ func (k *Keeper) Maintain(ctx context.Context, node Node) {
 			return // the node stops
 		}
 		// Update the statistics first, because the later steps may delete entries.
-		err := h.stats.Update(view, last, view.ClockSetbacks(), yield)
+		err := state.stats.Update(view, last, view.ClockSetbacks(), yield)
 		if pause == busyInterval && time.Since(lastFullRound) < maintenanceInterval {
-			err = errors.Join(err, h.index.Update(k.dir, view, last, yield))
+			err = errors.Join(err, state.index.Update(k.dir, view, last, yield))
 		} else {
 			lastFullRound = time.Now()
 			err = errors.Join(err,
 				k.eraseFromDisk(ctx, node, view, yield),
 				k.saveSeats(view, yield),
 				k.compactAndIndex(view, yield),
-				h.index.Recall(k.dir, view.Clock().WallMs, yield),
+				state.index.Recall(k.dir, view.Clock().WallMs, yield),
 				k.saveDailyRecords(node, view, yield))
 		}
-		if h.outcomes.Forget(view.Index()) >= busyOutcomes {
+		if state.outcomes.Forget(view.Index()) >= busyOutcomes {
 			lastBusyRound = time.Now()
 		}
 		pause = maintenanceInterval
@@ -117,32 +117,32 @@ func (k *Keeper) Maintain(ctx context.Context, node Node) {
 }
 
 // needsSave reports whether the entries since the newest save can't reproduce the seats.
-func (h *maintenanceState) needsSave() bool {
-	return max(h.saveNeededAt.Load(), h.stats.NeedsSave()) > h.saved.Load()
+func (state *maintenanceState) needsSave() bool {
+	return max(state.saveNeededAt.Load(), state.stats.NeedsSave()) > state.saved.Load()
 }
 
 // compactAndIndex packs and indexes the files. It does not touch the disk of an idle node.
 func (k *Keeper) compactAndIndex(v *fsm.View, yield func() error) error {
-	h := k.maintenance
+	state := k.maintenance
 	last, _, _ := v.Chain()
-	if last == h.compactedUpTo {
+	if last == state.compactedUpTo {
 		return nil
 	}
-	err := errors.Join(h.packer.Pack(v.Clock().WallMs, yield), h.index.Update(k.dir, v, last, yield))
-	if err != nil || time.Since(h.estimatedAt) < measureEvery {
+	err := errors.Join(state.packer.Pack(v.Clock().WallMs, yield), state.index.Update(k.dir, v, last, yield))
+	if err != nil || time.Since(state.estimatedAt) < estimateInterval {
 		return err
 	}
-	h.compactedUpTo = last
+	state.compactedUpTo = last
 	return k.estimateReach(v)
 }
 
 // estimateReach works out how far back the history will reach.
 func (k *Keeper) estimateReach(v *fsm.View) error {
-	h := k.maintenance
-	h.estimatedAt = time.Now()
-	reach, err := h.index.Reach(h.packer.Options, v.Clock().WallMs)
+	state := k.maintenance
+	state.estimatedAt = time.Now()
+	reach, err := state.index.Reach(state.packer.Options, v.Clock().WallMs)
 	if err == nil {
-		h.reach.Store(&reach)
+		state.reach.Store(&reach)
 	}
 	return err
 }
@@ -150,22 +150,22 @@ func (k *Keeper) estimateReach(v *fsm.View) error {
 // saveSeats saves the current seats if many entries or a day have passed since the last save, or if the entries
 // alone can't reproduce them.
 func (k *Keeper) saveSeats(v *fsm.View, yield func() error) error {
-	h := k.maintenance
+	state := k.maintenance
 	last, _, _ := v.Chain()
-	saved := h.saved.Load()
+	saved := state.saved.Load()
 	if last <= saved {
 		return nil
 	}
-	h.savedMs = cmp.Or(h.savedMs, v.Clock().WallMs)
+	state.savedMs = cmp.Or(state.savedMs, v.Clock().WallMs)
 	manyEntries := last-saved >= uint64(max(minEntriesPerSave, entriesPerSavedLease*v.LeaseCount()))
-	sinceSaveMs := v.Clock().WallMs - v.ClockSetbacks().CorrectedMs(saved, h.savedMs)
-	if !manyEntries && !h.needsSave() && sinceSaveMs < (24*time.Hour).Milliseconds() {
+	sinceSaveMs := v.Clock().WallMs - v.ClockSetbacks().CorrectedMs(saved, state.savedMs)
+	if !manyEntries && !state.needsSave() && sinceSaveMs < (24*time.Hour).Milliseconds() {
 		return nil
 	}
 	save, err := audit.SaveSeats(k.dir, v, yield)
 	if err == nil {
-		h.saved.Store(save.Row)
-		h.savedMs = save.WallMs
+		state.saved.Store(save.Row)
+		state.savedMs = save.WallMs
 	}
 	return err
 }

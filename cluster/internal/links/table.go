@@ -15,7 +15,8 @@ import (
 const (
 	// BrokenAfter is how long all probes must fail before a link counts as broken. Until then, its state is unknown.
 	BrokenAfter = 4 * time.Second
-	// rowLifetime allows for two relays, at the five seconds between a follower's probes.
+	// rowLifetime is how long a row stays valid. It allows for two relays, at the five seconds between a follower's
+	// probes.
 	rowLifetime = 15 * time.Second
 )
 

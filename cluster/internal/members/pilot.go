@@ -10,8 +10,8 @@ import (
 	"github.com/licet/licet/cluster/internal/pilot"
 )
 
-// ConnectPilot creates the pilot, which promotes, removes and hands over to members automatically while this node
-// leads. Call it once Raft runs.
+// ConnectPilot creates the pilot, which promotes and removes members and moves leadership automatically while this
+// node leads. Call it once Raft runs.
 func (mgr *Manager) ConnectPilot() {
 	mgr.rounds = make(chan map[string]peers.ProbeResult, 1)
 	mgr.Pilot = pilot.New(pilot.Node{

@@ -18,9 +18,9 @@ var errFollowerAbsent = errors.New("the follower was unreachable")
 // absences tracks unreachable followers, from a failed message until the next successful heartbeat.
 // It is safe for concurrent use.
 //
-// Raft backs off after each failed message, for up to ten seconds, and doesn't commit update when the follower
-// returns. The follower then gets heartbeats but no entries. To avoid that, only heartbeats are sent to an absent
-// follower, at most half a heartbeat timeout apart. The next message waits until one of them gets through.
+// Raft backs off after each failed message, for up to ten seconds, and doesn't notice when the follower returns.
+// The follower then gets heartbeats but no entries. To avoid that, only heartbeats are sent to an absent follower,
+// at most half a heartbeat timeout apart. The next message waits until one of them gets through.
 type absences struct {
 	mu         sync.Mutex
 	byFollower map[raft.ServerAddress]absence

@@ -38,57 +38,57 @@ type pause struct {
 
 // pauseWhileIdle blocks for as long as the log ends at index. It reports whether the pause has timed out, in which
 // case the follower should get the commit index again.
-func (l *idleState) pauseWhileIdle(follower raft.ServerID, index uint64) (due bool) {
-	l.mu.Lock()
-	if l.lastIndex != index || l.blockers > 0 {
-		l.mu.Unlock()
+func (s *idleState) pauseWhileIdle(follower raft.ServerID, index uint64) (due bool) {
+	s.mu.Lock()
+	if s.lastIndex != index || s.blockers > 0 {
+		s.mu.Unlock()
 		return false
 	}
-	s := &pause{
-		timer: time.NewTimer(min(l.heartbeatDeadline, maxPause)),
+	p := &pause{
+		timer: time.NewTimer(min(s.heartbeatDeadline, maxPause)),
 		until: time.Now().Add(maxPause),
 		woken: make(chan struct{}),
 	}
-	l.pauses[s] = follower
-	l.mu.Unlock()
+	s.pauses[p] = follower
+	s.mu.Unlock()
 	select {
-	case <-s.timer.C:
+	case <-p.timer.C:
 		due = true
-	case <-s.woken:
-	case <-l.stopped:
+	case <-p.woken:
+	case <-s.stopped:
 	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	s.timer.Stop()
-	delete(l.pauses, s)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	p.timer.Stop()
+	delete(s.pauses, p)
 	return due
 }
 
 // recordHeartbeat extends a follower's pause after a healthy heartbeat, and ends the pause otherwise.
-func (l *idleState) recordHeartbeat(follower raft.ServerID, healthy bool) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for s, id := range l.pauses {
+func (s *idleState) recordHeartbeat(follower raft.ServerID, healthy bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for p, id := range s.pauses {
 		switch {
 		case id != follower:
 		case healthy:
-			s.timer.Reset(min(l.heartbeatDeadline, time.Until(s.until)))
+			p.timer.Reset(min(s.heartbeatDeadline, time.Until(p.until)))
 		default:
-			s.timer.Reset(0)
-			delete(l.pauses, s)
+			p.timer.Reset(0)
+			delete(s.pauses, p)
 		}
 	}
 }
 
 // updateAndWake calls update under the lock, and ends all pauses.
-func (l *idleState) updateAndWake(update func()) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+func (s *idleState) updateAndWake(update func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	update()
-	for s := range l.pauses {
-		close(s.woken)
+	for p := range s.pauses {
+		close(p.woken)
 	}
-	clear(l.pauses)
+	clear(s.pauses)
 }
 
 // PreventPauses keeps replication from pausing until the caller is done. A transfer of leadership needs that,

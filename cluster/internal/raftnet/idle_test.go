@@ -25,9 +25,11 @@ func TestRest(t *testing.T) {
 			to.idle.recordHeartbeat("lyon", false)
 			to.idle.recordHeartbeat("lyon", true)
 		}, 3 * beat, true},
-		"another's that fails": {3, func(to Transport) { to.idle.recordHeartbeat("paris", false) }, 3*beat + 100*time.Millisecond, true},
-		"an entry":             {3, store, 3 * beat, false},
-		"a transfer":           {3, func(to Transport) { to.PreventPauses() }, 3 * beat, false},
+		"another's that fails": {3, func(to Transport) {
+			to.idle.recordHeartbeat("paris", false)
+		}, 3*beat + 100*time.Millisecond, true},
+		"an entry":   {3, store, 3 * beat, false},
+		"a transfer": {3, func(to Transport) { to.PreventPauses() }, 3 * beat, false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			to := Transport{

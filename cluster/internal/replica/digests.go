@@ -11,7 +11,8 @@ import (
 // are rarely at the same index.
 const keptDigests = 1024
 
-// Digests holds a replica's digests after its most recent entries. It is safe for concurrent use.
+// Digests holds a replica's digests (checksums of the whole state) after its most recent entries, so that nodes can
+// compare their states. It is safe for concurrent use.
 type Digests struct {
 	mu   sync.Mutex
 	ring [keptDigests]indexedDigest

@@ -14,6 +14,9 @@ import (
 	"github.com/licet/licet/internal/system/pace"
 )
 
+// Clients can't renew while the cluster has no leader, so that time must not count against leases. Each node
+// therefore records when it last heard from a leader, and the next leader asks for these times.
+
 // ContactEvery is how often leader contact is recorded. An outage can look this much longer than it
 // was.
 const ContactEvery = 100 * time.Millisecond
@@ -74,7 +77,8 @@ func (t *Timekeeper) WatchContact() {
 		}
 		t.contact.observe(term, at)
 		if !resumedAt.After(applied) {
-			// Otherwise this node can't tell whether anybody led while it hung.
+			// Skip this after a hang of the process, because the node can't tell whether there was a leader
+			// meanwhile.
 			t.Stopwatches.recordLeader(entryOf(view), at.Sub(applied))
 		}
 		err := t.Stopwatches.advance(t.core.Clock.Steady(), t.upgrade.AwaitsRules(view), t.isJumpPending())

@@ -33,10 +33,10 @@ func entryOf(v *fsm.View) entryID { return entryID{v.Term(), v.Index()} }
 // Readings are durations that a node has measured with its steady clock. They may be too short, but
 // never too long.
 type Readings struct {
-	// Led is how long there was a leader after Entry. That time counts against leases (rule D2).
+	// WithLeader is how long there was a leader after Entry. That time counts against leases (rule D2).
 	Entry      entryID       `json:"entry"`
 	WithLeader time.Duration `json:"led_ns"`
-	// Known is how long all members have supported revision Rules without the cluster adopting it.
+	// RulesKnown is how long all members have supported revision Rules without the cluster adopting it.
 	Rules      uint32        `json:"rules"`
 	RulesKnown time.Duration `json:"known_ns"`
 	// JumpHeld is how long the wall clock has shown a jump that would end a contract (rule D3).

@@ -1,4 +1,4 @@
-// Package watch checks every second this node's place in its cluster: whether it was removed, has moved or has a
+// Package watch checks this node's place in its cluster every second: whether it was removed, has moved or has a
 // wrong clock, and which nodes it reaches.
 package watch
 

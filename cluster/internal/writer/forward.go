@@ -131,7 +131,7 @@ func (w *Writer) sendToLeader(ctx context.Context, p *proposal) answer {
 	if p.mayWait && w.renewalForwards.Offer(p) {
 		return w.awaitAnswer(ctx, p)
 	}
-	// This frame also has urgent commands, and the leader would delay all of them if one could wait.
+	// An ordinary frame may have urgent commands, and the leader would delay all of them if one could wait.
 	p.mayWait = false
 	if !w.forwards.Offer(p) {
 		return answer{err: failure.Errorf(failure.Overloaded,

@@ -9,6 +9,10 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
+// The timestamps of log entries normally never go back, and hold large jumps back. With a SetClock command, an
+// operator sets the cluster's time to the leader's wall clock anyway, for example after a wrong clock was
+// corrected.
+
 // setsClock reports whether a command is a SetClock, which must be stamped with the wall clock
 // itself.
 func setsClock(c *fsmpb.Command) bool { return trail.CommandName(c) == "set_clock" }
