@@ -24,7 +24,7 @@ func TestShareOfRecentAskers(t *testing.T) {
 	askers := map[string]int{}
 	x.Askers(nil, func(a Asker, _ int64) { askers[a.Pool]++ })
 	if askers["theirs"] != 1 || askers["hers"] != maxAskers/2 {
-		t.Error(askers)
+		t.Errorf("requesters by pool: got %v, want 1 in theirs and half the maximum in hers", askers)
 	}
 	if theirs, hers := x.Sighted([]string{"theirs"}, "ann"), x.Sighted([]string{"hers"}, "0"); theirs.after != 0 || hers.after == 0 {
 		t.Errorf("their rows are known after %d, and hers after %d", theirs.after, hers.after)

@@ -88,7 +88,7 @@ func open(t testing.TB, o audit.Options) *audit.Writer {
 	t.Helper()
 	w, repairs, err := audit.Open(o)
 	if err != nil || len(repairs) > 0 {
-		t.Fatal(err, repairs)
+		t.Fatalf("opening: got error %v and repairs %+v, want neither", err, repairs)
 	}
 	return w
 }
@@ -147,7 +147,7 @@ func TestFilesFollowEachOther(t *testing.T) {
 	for _, name := range list {
 		info, err := os.Stat(filepath.Join(o.Dir, name))
 		if err != nil || info.Size() > o.FileBytes || info.Mode().Perm() != 0o600 {
-			t.Errorf("%s: %v, %v", name, info, err)
+			t.Errorf("file %s: got %v, %v; want mode 0600 and at most FileBytes", name, info, err)
 		}
 	}
 	for _, after := range []uint64{0, 1, 17, 50, 98, 99, 100} {
@@ -225,7 +225,7 @@ func TestTotalIsBounded(t *testing.T) {
 	}
 	r, err := audit.Check(o.Dir, nil)
 	if err != nil || r.First < 100 {
-		t.Fatalf("%+v %v", r, err)
+		t.Fatalf("verification: got %+v, %v; want the entries below 100 deleted", r, err)
 	}
 	sound(t, o.Dir, r.First, 401)
 }
@@ -284,7 +284,7 @@ func TestDamageIsKeptAside(t *testing.T) {
 	})
 	w, repairs, err := audit.Open(o)
 	if err != nil || len(repairs) != 1 || repairs[0].Aside != path+".damaged" || !strings.Contains(repairs[0].Reason.Error(), "entry 10") {
-		t.Fatalf("%+v %v", repairs, err)
+		t.Fatalf("repairs: got %+v, %v; want one for entry 10, with a copy of the damaged file", repairs, err)
 	}
 	if w.Last() != 9 {
 		t.Errorf("it goes on after row %d", w.Last())
@@ -296,7 +296,7 @@ func TestDamageIsKeptAside(t *testing.T) {
 		t.Fatal(err)
 	}
 	if r := sound(t, o.Dir, 1, 21); len(r.Aside) != 1 {
-		t.Errorf("%+v", r)
+		t.Errorf("verification: got %+v, want one copy of a damaged file", r)
 	}
 }
 
@@ -317,7 +317,8 @@ func TestGap(t *testing.T) {
 	}
 	r, err := audit.Check(o.Dir, nil)
 	if err != nil || len(r.Damage) > 0 || len(r.Gaps) != 1 || r.Gaps[0].From != 7 || r.Gaps[0].To != oldest-1 {
-		t.Fatalf("%+v %v", r, err)
+		t.Fatalf("verification: got %+v, %v; want no damage, and one gap from 7 up to the state's oldest entry",
+			r, err)
 	}
 	// A node that joins by a snapshot has none of the rows before.
 	fresh := options(t.TempDir())
@@ -338,7 +339,7 @@ func TestForeignFiles(t *testing.T) {
 	w := open(t, o)
 	defer w.Close()
 	if _, err := w.Append(other.writes(9)); err == nil || !strings.Contains(err.Error(), "entry 7 of the node's state does not follow") {
-		t.Errorf("%v", err)
+		t.Errorf("appending another cluster's entries: got %v, want an error that entry 7 does not follow", err)
 	}
 }
 
@@ -352,7 +353,7 @@ func TestUnwritableDirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := w.Append(h.writes(100)); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("%v", err)
+		t.Errorf("appending without a directory: got %v, want os.ErrNotExist", err)
 	}
 }
 

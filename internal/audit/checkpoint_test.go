@@ -163,7 +163,7 @@ func TestCheckpointOfAnotherNode(t *testing.T) {
 	keep(t, lyon.Dir, kept)
 	s, err := audit.Verify([]string{lyon.Dir, paris.Dir}, anchors(kept))
 	if err != nil || s.Damaged() || s.Reports[0].Signed == nil || s.Reports[1].Signed != nil {
-		t.Errorf("%+v %v", s, err)
+		t.Errorf("verification: got %+v, %v; want no damage, and only lyon certified", s, err)
 	}
 }
 
@@ -176,7 +176,7 @@ func TestCheckpointFile(t *testing.T) {
 	}
 	keep(t, dir, "two")
 	if text, err := os.ReadFile(path); err != nil || string(text) != "one\ntwo\n" {
-		t.Errorf("%q %v", text, err)
+		t.Errorf("checkpoint file: got %q, %v; want the lines one and two", text, err)
 	}
 	document := strings.Repeat("x", 300<<10)
 	for range 12 {

@@ -24,7 +24,7 @@ func TestFailedSaveKeepsThePosition(t *testing.T) {
 		child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
 		child.Env = append(os.Environ(), inChild+"=1")
 		if out, err := child.CombinedOutput(); err != nil {
-			t.Fatalf("%v\n%s", err, out)
+			t.Fatalf("the child process failed: %v\n%s", err, out)
 		}
 		return
 	}

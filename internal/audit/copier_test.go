@@ -78,7 +78,7 @@ func copyOf(t testing.TB, path string, first, last uint64) {
 	t.Helper()
 	r, err := audit.Check(path, nil)
 	if err != nil || len(r.Damage) > 0 || len(r.Gaps) > 0 || r.First != first || r.Last != last || r.Rows != last-first+1 {
-		t.Fatalf("%s: %+v %v", path, r, err)
+		t.Fatalf("verifying %s: got %+v, %v; want entries %d to %d intact", path, r, err, first, last)
 	}
 }
 
@@ -133,10 +133,10 @@ func TestCopyToAFile(t *testing.T) {
 	until(t, "630 rows", func() bool { return c.Copied().Sent == 630 })
 	copyOf(t, path, 626, 630)
 	if said := c.said(); said != "" || c.Copied().Lost != 0 {
-		t.Error(said, c.Copied())
+		t.Errorf("the copier reported %q with progress %+v, want no report or loss", said, c.Copied())
 	}
 	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o600 {
-		t.Error(info.Mode(), err)
+		t.Errorf("mode of the copy: got %v, %v; want 0600", info.Mode(), err)
 	}
 }
 
@@ -153,7 +153,7 @@ func TestCopyLeavesOtherFilesAlone(t *testing.T) {
 			c := startCopying(t, o.Dir, "file", &audit.CopyFile{Path: path, Node: "lyon"})
 			until(t, "a failure", func() bool { return c.Copied().Failing })
 			if now, err := os.ReadFile(path); err != nil || string(now) != text {
-				t.Fatalf("%q %v", now, err)
+				t.Fatalf("the foreign file has %q, %v; want %q unchanged", now, err, text)
 			}
 			if err := os.Remove(path); err != nil {
 				t.Fatal(err)
@@ -161,7 +161,7 @@ func TestCopyLeavesOtherFilesAlone(t *testing.T) {
 			until(t, "recovery", func() bool { return strings.HasSuffix(c.said(), "recovered") })
 			copyOf(t, path, 1, 10)
 			if strings.Count(c.said(), "failed") != 1 || !strings.Contains(c.said(), "is not a copy of the audit trail") {
-				t.Error(c.said())
+				t.Errorf("the copier reported %q, want one failure about a foreign file", c.said())
 			}
 		}
 	})
@@ -187,11 +187,11 @@ func TestCopyTellsOfLostRows(t *testing.T) {
 	until(t, "70 rows", func() bool { return c.Copied().Sent == 70 })
 	r, err := audit.Check(path, nil)
 	if err != nil || len(r.Damage) > 0 || len(r.Gaps) != 1 || r.Gaps[0].From != 11 || r.Last != 70 {
-		t.Fatalf("%+v %v", r, err)
+		t.Fatalf("verification: got %+v, %v; want no damage, one gap from 11, and last entry 70", r, err)
 	}
 	lost := r.Gaps[0].To - 10
 	if c.Copied().Lost != lost || c.said() != fmt.Sprintf("lost 11 to %d", r.Gaps[0].To) {
-		t.Error(lost, c.Copied(), c.said())
+		t.Errorf("want %d entries from 11 reported as lost, got %+v and %q", lost, c.Copied(), c.said())
 	}
 }
 
@@ -272,7 +272,7 @@ func (r *receiver) rows(t testing.TB) (lines []byte, all int) {
 		head, text, found := strings.Cut(m, " licet - audit - ")
 		if !found || !strings.HasPrefix(head, "<109>1 20") && !strings.HasPrefix(head, "<110>1 20") ||
 			!strings.HasSuffix(head, "Z lyon") || strings.Contains(m, "\n") {
-			t.Fatalf("%q", m)
+			t.Fatalf("got message %q, want one line with a syslog header from lyon", m)
 		}
 		if !seen[text] {
 			lines = append(lines, text+"\n"...)
@@ -317,7 +317,7 @@ func TestCopyToSyslog(t *testing.T) {
 	copyOf(t, save(t, lines), 1, 310) // all of it: nothing said that the first ten had been read
 	until(t, "recovery", func() bool { return strings.HasSuffix(c.said(), "recovered") })
 	if strings.Count(c.said(), "failed") != 1 {
-		t.Error(c.said())
+		t.Errorf("the copier reported %q, want one failure", c.said())
 	}
 	// A stop that the receiver sees to its end needs no repetition.
 	c.end()
@@ -354,7 +354,7 @@ func TestHungSyslogHoldsUpNobody(t *testing.T) {
 	}
 	until(t, "the failure is told", func() bool { return c.Copied().Failing })
 	if !strings.Contains(c.said(), "i/o timeout") {
-		t.Error(c.said())
+		t.Errorf("the copier reported %q, want a timeout", c.said())
 	}
 	sound(t, o.Dir, 1, 20001)
 }
@@ -409,7 +409,7 @@ func checkDatagrams(t *testing.T, socket net.Conn) {
 		head, text, _ := strings.Cut(string(buffer[:n]), " licet - audit - ")
 		if !strings.HasPrefix(head, "<1") || !strings.HasPrefix(text, fmt.Sprintf(`{"seq":%d,`, seq)) ||
 			!strings.Contains(text, `"chain":"`) {
-			t.Errorf("%.200s", buffer[:n])
+			t.Errorf("got datagram %.200s, want a syslog message with entry %d and its chain", buffer[:n], seq)
 		}
 		if short := strings.HasSuffix(text, `"row":""}`); short != (seq == 2) || n > 32_000 {
 			t.Errorf("row %d: %d bytes, short %v", seq, n, short)
@@ -435,6 +435,6 @@ func TestDatagramsToNobody(t *testing.T) {
 		return c.Copied().Failing
 	})
 	if !strings.Contains(c.said(), "refused") {
-		t.Error(c.said())
+		t.Errorf("the copier reported %q, want a refused connection", c.said())
 	}
 }

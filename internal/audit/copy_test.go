@@ -71,10 +71,10 @@ func TestCopyIsWhole(t *testing.T) {
 		save(t, copied(t, dir, 17, 30, true)),
 	}
 	if s, err := audit.Verify(parts, nil); err != nil || s.Damaged() || s.Incomplete() || s.First != 1 || s.Last != 30 {
-		t.Errorf("%+v %v", s, err)
+		t.Errorf("verifying all parts: got %+v, %v; want entries 1 to 30 intact", s, err)
 	}
 	if s, err := audit.Verify(parts[1:3], nil); err != nil || s.Damaged() || s.Incomplete() || s.First != 1 || s.Last != 20 {
-		t.Errorf("%+v %v", s, err)
+		t.Errorf("verifying two parts: got %+v, %v; want entries 1 to 20 intact", s, err)
 	}
 	s, err := audit.Verify([]string{parts[1], save(t, copied(t, dir, 14, 30, true))}, nil)
 	if err != nil || s.Damaged() || len(s.Gaps) != 1 || s.Gaps[0].From != 11 || s.Gaps[0].To != 14 {
@@ -133,19 +133,19 @@ func TestDamageOfCopies(t *testing.T) {
 			}
 			r, err := audit.Check(path, nil)
 			if err != nil || len(r.Damage) == 0 || !strings.Contains(r.Damage[0].Text, tt.want) {
-				t.Errorf("%+v %v", r, err)
+				t.Errorf("verification: got %+v, %v; want the fault %q", r, err, tt.want)
 			}
 		})
 	}
 	// Parts that do not belong together.
 	s, err := audit.Verify([]string{save(t, copied(t, dir, 0, 10, true)), save(t, copied(t, elsewhere.Dir, 10, 20, true))}, nil)
 	if err != nil || len(s.Conflicts) != 1 || !strings.Contains(s.Conflicts[0].Text, "does not follow from entry 10") {
-		t.Errorf("%+v %v", s, err)
+		t.Errorf("parts of two trails: got %+v, %v; want one conflict after entry 10", s, err)
 	}
 	// A copy that ends in the middle of a row.
 	text := copied(t, dir, 10, 30, true)
 	if r, err := audit.Check(save(t, text[:len(text)-9]), nil); err != nil || len(r.Damage) > 0 || r.Unfinished != 30 || r.Last != 29 {
-		t.Errorf("%+v %v", r, err)
+		t.Errorf("truncated copy: got %+v, %v; want entry 29 intact and entry 30 unfinished", r, err)
 	}
 }
 
@@ -171,10 +171,10 @@ func TestGapOfACopy(t *testing.T) {
 		path := save(t, text)
 		s, err := audit.Verify([]string{path}, nil)
 		if err != nil || s.Damaged() || len(s.Gaps) != 1 || s.Gaps[0].From != 5 || s.Gaps[0].To != 9 || s.Last != 30 {
-			t.Errorf("%+v %v", s, err)
+			t.Errorf("the copy alone: got %+v, %v; want no damage, a gap from 5 to 9, and last entry 30", s, err)
 		}
 		if s, err = audit.Verify([]string{path, dir}, nil); err != nil || s.Damaged() || s.Incomplete() {
-			t.Errorf("%+v %v", s, err)
+			t.Errorf("the copy with its directory: got %+v, %v; want no damage or gap", s, err)
 		}
 	}
 }
@@ -190,14 +190,14 @@ func TestCheckpointsOfACopy(t *testing.T) {
 	path := save(t, copied(t, o.Dir, 0, 30, true))
 	s, err := audit.Verify([]string{path}, anchors(early, late))
 	if err != nil || s.Damaged() || s.Reports[0].Signed == nil || s.Reports[0].Signed.Row != 21 {
-		t.Errorf("%+v %v", s.Reports[0], err)
+		t.Errorf("verification: got %+v, %v; want the copy certified up to entry 21", s.Reports[0], err)
 	}
 	other := newHistory(t)
 	other.now += 5
 	elsewhere := options(t.TempDir())
 	write(t, elsewhere, other.writes(29))
 	if s, err = audit.Verify([]string{save(t, copied(t, elsewhere.Dir, 0, 30, true))}, anchors(early)); err != nil || !s.Damaged() {
-		t.Errorf("%+v %v", s.Reports[0], err)
+		t.Errorf("copy of another trail: got %+v, %v; want damage", s.Reports[0], err)
 	}
 }
 
@@ -232,7 +232,7 @@ func TestCopyIsOneLineARow(t *testing.T) {
 		}
 	}
 	if r, err := audit.Check(save(t, text), nil); err != nil || len(r.Damage) > 0 || r.Rows != 2 {
-		t.Errorf("%+v %v", r, err)
+		t.Errorf("verification: got %+v, %v; want two intact entries", r, err)
 	}
 }
 

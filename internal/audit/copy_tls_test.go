@@ -117,6 +117,6 @@ func TestCopyOverTLSNeverGoesInTheClear(t *testing.T) {
 	_ = l.Close()
 	readers.Wait()
 	if seen.Len() == 0 || bytes.Contains(seen.Bytes(), []byte(`"seq"`)) || bytes.Contains(seen.Bytes(), []byte("audit")) {
-		t.Errorf("%q", seen.Bytes())
+		t.Errorf("the receiver got %q, want a handshake and no plain text", seen.Bytes())
 	}
 }

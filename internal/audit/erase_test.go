@@ -52,7 +52,7 @@ func TestErase(t *testing.T) {
 		}
 		r := sum.Reports[0]
 		if sum.Damaged() == (name == "genuine") || r.Cut != last || r.First != last+1 || r.Rows != 52 || r.Erased != 1 {
-			t.Errorf("%s: %+v", name, r)
+			t.Errorf("%s: got %+v; want a cut at %d, 52 entries, one erased, and damage unless genuine", name, r, last)
 		}
 		if err := os.Remove(filepath.Join(dir, "cut")); err != nil {
 			t.Fatal(err)

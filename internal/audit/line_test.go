@@ -22,6 +22,6 @@ func TestLinesTakeNoMemory(t *testing.T) {
 		t.Errorf("%.0f allocations for a row", n)
 	}
 	if x, err := decode(line[:len(line)-1]); err != nil || x.row == nil || x.row.RequestID() != "01K" {
-		t.Errorf("%q: %v", line, err)
+		t.Errorf("decoding %q: error %v, want an entry with request id 01K", line, err)
 	}
 }

@@ -85,7 +85,7 @@ func (o *office) must(body *fsmpb.Body) (uint64, *fsmpb.Outcome) {
 	o.t.Helper()
 	row, outcome := o.ask(0, body)
 	if outcome.Refusal != nil {
-		o.t.Fatal(refusals.Detail(outcome.Refusal))
+		o.t.Fatalf("the command was denied: %s", refusals.Detail(outcome.Refusal))
 	}
 	return row, outcome
 }
@@ -230,7 +230,7 @@ func whole(t testing.TB, paths ...string) *audit.Report {
 	t.Helper()
 	sum := verified(t, anchors(), paths...)
 	if sum.Damaged() || sum.Incomplete() {
-		t.Fatalf("%+v, %+v", sum, sum.Reports[0])
+		t.Fatalf("verification: got %+v, %+v; want no damage or gap", sum, sum.Reports[0])
 	}
 	return sum.Reports[0]
 }

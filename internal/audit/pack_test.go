@@ -41,7 +41,8 @@ func TestHeartbeatsAreFolded(t *testing.T) {
 		t.Errorf("%d renewals, and %d refusals that stand for %d", renewals, refusals, times)
 	}
 	if r := whole(t, options.Dir); r.Rows+r.Folded != uint64(len(o.rows)) || r.Signed.Checkpoints != 2 {
-		t.Errorf("%+v, %+v", r, r.Signed)
+		t.Errorf("verification: got %+v, %+v; want %d kept or folded entries and 2 checkpoints",
+			r, r.Signed, len(o.rows))
 	}
 	// A reader who stopped at a folded row goes on with the next one that stayed.
 	for after := uint64(0); after < uint64(len(o.rows)); after += 7 {
@@ -67,7 +68,7 @@ func TestAGrantEndsASeriesOfRefusals(t *testing.T) {
 		}
 	}
 	if !slices.Equal(times, []uint64{1, 9, 1, 19}) {
-		t.Error(times)
+		t.Errorf("occurrences of the kept denials: got %v, want [1 9 1 19]", times)
 	}
 }
 
@@ -105,7 +106,7 @@ func TestNothingIsPackedUnderEarlierRules(t *testing.T) {
 	for _, name := range names(t, options.Dir) {
 		text, _ := os.ReadFile(filepath.Join(options.Dir, name))
 		if !strings.HasSuffix(name, ".jsonl") || !bytes.HasPrefix(text, []byte(`{"licet_audit":1,`)) {
-			t.Fatalf("%s: %.40s", name, text)
+			t.Fatalf("%s begins with %.40s, want a plain file of version 1", name, text)
 		}
 	}
 	o.must(&fsmpb.Body{Kind: &fsmpb.Body_AdoptRules{AdoptRules: &fsmpb.AdoptRules{Rules: rules.OfYears}}})
@@ -125,7 +126,7 @@ func TestAQuietClusterClosesAFileEachDay(t *testing.T) {
 		o.ask(12*time.Hour, expire())
 	}
 	if list := names(t, options.Dir); len(list) != 4 {
-		t.Error(list)
+		t.Errorf("got the files %v, want four", list)
 	}
 }
 
@@ -210,10 +211,10 @@ func TestAnAlteredFileIsNotPacked(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := packer.Pack(later, t.Context().Err); err != nil || len(packs(t, options.Dir)) != len(names(t, options.Dir))-3 {
-		t.Errorf("%v, %v", names(t, options.Dir), err)
+		t.Errorf("packing again: got %v, %v; want all but three files packed", names(t, options.Dir), err)
 	}
 	if r := verified(t, anchors(), options.Dir).Reports[0]; len(r.Damage) != 1 {
-		t.Errorf("%+v", r.Damage)
+		t.Errorf("got the faults %+v, want one", r.Damage)
 	}
 }
 
@@ -249,7 +250,7 @@ func TestAGapIsPacked(t *testing.T) {
 	o.packAll(options)
 	sum := verified(t, anchors(), options.Dir)
 	if sum.Damaged() || len(sum.Gaps) != 1 || sum.Gaps[0].From != gap.From || sum.Gaps[0].To != gap.To {
-		t.Errorf("%v: %+v, %+v", gap, sum, sum.Reports[0])
+		t.Errorf("want only the gap %v and no damage, got %+v, %+v", gap, sum, sum.Reports[0])
 	}
 }
 
@@ -274,7 +275,7 @@ func TestErasePackedFiles(t *testing.T) {
 		}
 	}
 	if r := whole(t, options.Dir); r.Erased == 0 || r.Cut == 0 || r.First != r.Cut+1 {
-		t.Errorf("%+v", r)
+		t.Errorf("after erasing: got %+v; want erased entries, and a start right after the cut", r)
 	}
 	var times uint64
 	rows, _ := audit.Rows(options.Dir, 0, len(o.rows))
@@ -310,7 +311,7 @@ func TestEraseWhileTheWriterPacks(t *testing.T) {
 		t.Fatal(err)
 	}
 	if r := whole(t, options.Dir); r.First != 1 || r.Erased != 1 || len(packs(t, options.Dir)) == 0 {
-		t.Errorf("%+v", r)
+		t.Errorf("after erasing: got %+v; want first entry 1, one erased entry, and packed files", r)
 	}
 }
 

@@ -35,13 +35,13 @@ func TestTrailsOfReleases(t *testing.T) {
 			os.WriteFile(filepath.Join(o.Dir, fmt.Sprintf("%020d.jsonl", want.Rows+1)), []byte(next), 0o600))
 		err = errors.Join(err, (&audit.Packer{Options: o}).Pack(0, t.Context().Err))
 		if err != nil || len(packs(t, o.Dir)) != len(files) {
-			t.Fatal(release, names(t, o.Dir), err)
+			t.Fatalf("packing the trail of %s: got %v, %v; want all its files packed", release, names(t, o.Dir), err)
 		}
 		sum := verified(t, nil, original, o.Dir)
 		for _, r := range sum.Reports {
 			complete := r.Rows+r.Folded == want.Rows && r.Erased == want.Erased && r.Chain == want.Chain
 			if sum.Damaged() || sum.Incomplete() || !complete {
-				t.Errorf("%s: %+v", release, r)
+				t.Errorf("trail of %s: got %+v, want it intact with the entries and chain of %+v", release, r, want)
 			}
 		}
 		before, _ := audit.Rows(original, 0, 100)
@@ -69,7 +69,7 @@ func TestAStoredPackedFile(t *testing.T) {
 	r := whole(t, dir)
 	var index audit.Index
 	if err := index.Update(dir, nil, r.Last, t.Context().Err); err != nil || r.Folded == 0 {
-		t.Fatal(r, err)
+		t.Fatalf("indexing: got %+v, %v; want folded entries and no error", r, err)
 	}
 	for term, lacks := range map[string]bool{"person-9": false, audit.LeaseTerm(9): false, "check_in": false, "person-99": true} {
 		search := index.Search(term)

@@ -93,7 +93,7 @@ func TestDamageIsNamed(t *testing.T) {
 			edit(t, path, tt.change)
 			r, err := audit.Check(o.Dir, nil)
 			if err != nil || len(r.Damage) != len(tt.want) {
-				t.Fatalf("%+v %v", r, err)
+				t.Fatalf("verification: got %+v, %v; want the faults %q", r, err, tt.want)
 			}
 			for i, want := range tt.want {
 				if !strings.Contains(r.Damage[i].String(), want) {
@@ -130,11 +130,12 @@ func TestGapsAreFilled(t *testing.T) {
 	alone, err := audit.Verify([]string{late.Dir}, nil)
 	if err != nil || alone.Damaged() || !alone.Incomplete() || len(alone.Gaps) != 1 || alone.Gaps[0].From != 1 ||
 		alone.Gaps[0].To != v.OldestWrite()-1 {
-		t.Fatalf("%+v %v", alone, err)
+		t.Fatalf("the late node alone: got %+v, %v; want no damage, and one gap from 1 up to its oldest entry",
+			alone, err)
 	}
 	both, err := audit.Verify([]string{late.Dir, full.Dir}, nil)
 	if err != nil || both.Damaged() || len(both.Gaps) != 1 || both.Gaps[0].From != 22 {
-		t.Fatalf("%+v %v", both, err)
+		t.Fatalf("both nodes: got %+v, %v; want no damage, and one gap from 22", both, err)
 	}
 	// And when the other one has them all, nothing is left.
 	h = newHistory(t)
@@ -158,7 +159,7 @@ func TestGapsAreFilled(t *testing.T) {
 	write(t, late, h.state.View())
 	both, err = audit.Verify([]string{full.Dir, late.Dir}, nil)
 	if err != nil || both.Damaged() || both.Incomplete() || both.First != 1 {
-		t.Fatalf("%+v %v", both, err)
+		t.Fatalf("both nodes: got %+v, %v; want an intact trail from entry 1", both, err)
 	}
 }
 
@@ -175,6 +176,6 @@ func TestConflict(t *testing.T) {
 	write(t, other, h.writes(12))
 	s, err := audit.Verify([]string{one.Dir, other.Dir}, nil)
 	if err != nil || !s.Damaged() || len(s.Conflicts) != 1 || s.Conflicts[0].Row != 12 {
-		t.Errorf("%+v %v", s, err)
+		t.Errorf("different trails: got %+v, %v; want one conflict at entry 12", s, err)
 	}
 }

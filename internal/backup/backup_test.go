@@ -87,7 +87,7 @@ func TestBackupIsTheStateThatWasWritten(t *testing.T) {
 		}
 		if b.State.View().Digest() != v.Digest() || b.Index != 7 || b.Term != 3 || b.Cluster != "test-cluster" ||
 			b.Node != "lyon" || b.Bytes != uint64(len(text)) {
-			t.Errorf("%+v", b)
+			t.Errorf("read %+v, want lyon's state of test-cluster at index 7, term 3, in %d bytes", b, len(text))
 		}
 		if err := b.Verify([]ed25519.PublicKey{public(testKey(2))}); err != nil {
 			t.Error(err)
@@ -145,7 +145,7 @@ func TestForgedSealIsRefused(t *testing.T) {
 func TestWriteErrorsAreTold(t *testing.T) {
 	broken := errors.New("the disk is full")
 	if err := Write(failing{broken}, view(t, 1), header, testKey(2), false); !errors.Is(err, broken) {
-		t.Errorf("%v", err)
+		t.Errorf("writing to a full disk: got %v, want %v", err, broken)
 	}
 }
 

@@ -30,7 +30,7 @@ func TestGoldenBackup(t *testing.T) {
 	want := header
 	want.Cluster, want.Index, want.Term, want.Digest = v.ClusterID(), v.Index(), v.Term(), v.Digest().String()
 	if b.BackupHeader != want {
-		t.Errorf("%+v", b.BackupHeader)
+		t.Errorf("header: got %+v, want %+v", b.BackupHeader, want)
 	}
 }
 
@@ -56,7 +56,8 @@ func FuzzRead(f *testing.F) {
 		}
 		v := b.State.View()
 		if v.Digest().String() != b.Digest || int(b.Bytes) != len(text) {
-			t.Errorf("%+v", b.BackupHeader)
+			t.Errorf("accepted %+v of %d bytes, want digest %s and %d bytes",
+				b.BackupHeader, b.Bytes, v.Digest(), len(text))
 		}
 		if b.SigningKey != nil && !v.SigningKeys()[0].Equal(b.SigningKey.Public()) {
 			t.Error("the private key is another's")

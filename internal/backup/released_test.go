@@ -27,7 +27,7 @@ func TestBackupsOfReleases(t *testing.T) {
 		t.Run(release, func(t *testing.T) {
 			list, err := List(filepath.Join("testdata", "released", release))
 			if err != nil || len(list) != 2 {
-				t.Fatal(list, err)
+				t.Fatalf("listing backups: got %v, %v; want two", list, err)
 			}
 			for _, stored := range list {
 				digest, withKey := digests.scheduled, filepath.Base(stored.Path) == "with-key.backup"
@@ -45,7 +45,8 @@ func TestBackupsOfReleases(t *testing.T) {
 					t.Fatal(err)
 				}
 				if b.BackupHeader != stored.BackupHeader || b.State.Digest().String() != digest {
-					t.Errorf("%s: %+v", stored.Path, b.BackupHeader)
+					t.Errorf("%s: got header %+v, want %+v and a state with digest %s",
+						stored.Path, b.BackupHeader, stored.BackupHeader, digest)
 				}
 				if hasKey := b.SigningKey != nil; hasKey != withKey {
 					t.Errorf("%s has the signing key: %t", stored.Path, hasKey)

@@ -65,7 +65,7 @@ func TestRefusals(t *testing.T) {
 		list, err := Read([]byte(test.file), Options{})
 		var faults Faults
 		if !errors.As(err, &faults) || list != nil {
-			t.Errorf("%s: %v, %v", name, list, err)
+			t.Errorf("%s: got %v, %v; want Faults and no list", name, list, err)
 			continue
 		}
 		if faults[0].Line != test.line || !strings.Contains(faults[0].Text, test.says) {
@@ -79,7 +79,7 @@ func TestWrite(t *testing.T) {
 	list := []Account{{"ann", "primary", "7, a", false, 3}, {"Chloé, 2", "extranet", "", true, 4}, {"dan", "primary", "", false, 1000}}
 	got, err := Read(Write(list), Options{})
 	if err != nil || fmt.Sprint(got.Accounts) != fmt.Sprint(list) {
-		t.Fatalf("%v, %v", got, err)
+		t.Fatalf("reading a written list: got %v, %v; want %v", got, err, list)
 	}
 }
 
@@ -87,7 +87,7 @@ func TestWrite(t *testing.T) {
 func TestAssumed(t *testing.T) {
 	list, err := Read([]byte(latin("name,area\nann,primary\nchlo\u00e9,primary\n")), Options{})
 	if err != nil || list.Accounts[1].Name != "chloé" || !strings.Contains(list.Notes[0], `line 3 has "chloé"`) {
-		t.Fatalf("%+v, %v", list, err)
+		t.Fatalf("Windows-1252: got %+v, %v; want chloé and a note about line 3", list, err)
 	}
 }
 
@@ -95,11 +95,11 @@ func TestAssumed(t *testing.T) {
 func TestMixedEncodings(t *testing.T) {
 	_, err := Read([]byte("name,area\nchloé,primary\n"+latin("jörg,primary\n")), Options{})
 	if err == nil || !strings.Contains(err.Error(), "line 3: this line is not UTF-8, but line 2 is") {
-		t.Errorf("%v", err)
+		t.Errorf("mixed encodings: got %v, want an error that line 3 is not UTF-8", err)
 	}
 	list, err := Read([]byte(latin("name,area,state\naß\u00a0,primary,Yes\u00a0\n")), Options{})
 	if err != nil || list.Accounts[0].Name != "aß" {
-		t.Errorf("%+v, %v", list, err)
+		t.Errorf("no-break spaces: got %+v, %v; want the name aß", list, err)
 	}
 }
 

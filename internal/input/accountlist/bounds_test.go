@@ -66,6 +66,6 @@ func TestRepeatedText(t *testing.T) {
 			strings.Repeat(`<row><c t="s"><v>0</v></c><c t="s"><v>0</v></c></row>`, 90_000),
 	}), Options{Area: "primary"})
 	if err == nil || !strings.Contains(err.Error(), "more than the maximum of 32 MiB") {
-		t.Errorf("%.300v", err)
+		t.Errorf("got %.300v, want an error about the maximum of 32 MiB", err)
 	}
 }

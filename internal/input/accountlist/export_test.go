@@ -109,7 +109,7 @@ func TestOktaStates(t *testing.T) {
 	} {
 		for _, value := range values {
 			if got := brief(Read([]byte("Login,Status\nann,"+value), Options{Area: "primary"})); got != want {
-				t.Errorf("%s: %s", value, got)
+				t.Errorf("status %s: got %s, want %s", value, got, want)
 			}
 		}
 	}
@@ -197,7 +197,7 @@ func TestChoices(t *testing.T) {
 			test.options.Areas = areas("primary")
 		}
 		if got := brief(Read([]byte(test.file), test.options)); !matches(got, test.want) {
-			t.Errorf("%s: %s", name, got)
+			t.Errorf("%s: got %s, want %s", name, got, test.want)
 		}
 	}
 }
@@ -226,6 +226,6 @@ func TestCSVDEWritesHexadecimal(t *testing.T) {
 		t.Fatal(err)
 	}
 	if a := list.Accounts[0]; a.Name != "zoë" || a.ExternalID != "00112233-4455-6677-8899-aabbccddeeff" {
-		t.Errorf("%+v", a)
+		t.Errorf("got %+v, want zoë with the id 00112233-4455-6677-8899-aabbccddeeff", a)
 	}
 }

@@ -45,7 +45,7 @@ func TestMarksOfLeavers(t *testing.T) {
 			for want, values := range map[string]string{"ann": x.stay, "!ann": x.left} {
 				for value := range strings.SplitSeq(values, "|") {
 					if got, _, _ := strings.Cut(told("login;"+title+"\nann;"+value, Options{}), ";"); got != want {
-						t.Errorf("%s %q: %s", title, value, got)
+						t.Errorf("column %s with %q: got %s, want %s", title, value, got, want)
 					}
 					if HasLeft(title, value, testDay) != (want == "!ann") {
 						t.Errorf("%s %q in a directory is not %s", title, value, want)
@@ -108,7 +108,7 @@ func TestWhatIsSaidOfLeavers(t *testing.T) {
 		{"name\ng_x#EXT#@t", "", "g_x#EXT#@t; line 2 has a name with #EXT#, which guests don't sign in with…"},
 	} {
 		if got := told(x.file, Options{State: x.state}); !matches(got, x.want) {
-			t.Errorf("%q, %q: %s", x.file, x.state, got)
+			t.Errorf("file %q with state column %q: got %s, want %s", x.file, x.state, got, x.want)
 		}
 	}
 }
@@ -123,7 +123,7 @@ func TestDatesOfAWorkbook(t *testing.T) {
 				`<row><c t="str"><v>ann</v></c><c s="1"><v>45382.5</v></c></row></sheetData></worksheet>`,
 		})
 		if got := told(string(file), Options{}); !matches(got, want) {
-			t.Errorf("%s: %s", properties, got)
+			t.Errorf("workbook with %s: got %s, want %s", properties, got, want)
 		}
 	}
 }

@@ -71,7 +71,7 @@ func TestPeople(t *testing.T) {
 			got = err.Error()
 		}
 		if !matches(got, want) {
-			t.Errorf("%.80q: %s", text, got)
+			t.Errorf("people in %.80q: got %s, want %s", text, got, want)
 		}
 	}
 }
@@ -83,7 +83,7 @@ func TestEntry(t *testing.T) {
 	} {
 		people, err := Entry(entry)
 		if got := fmt.Sprint(people); err == nil && got != want || err != nil && want != "refused" {
-			t.Errorf("%s: %s, %v", entry, got, err)
+			t.Errorf("entry %s: got %s, %v; want %s", entry, got, err, want)
 		}
 	}
 }
@@ -98,7 +98,7 @@ func TestAccountsWithoutAHeader(t *testing.T) {
 		"mail\na@x;b@x":  `line 2: "a@x;b@x" is not a valid user name…`,
 	} {
 		if got := brief(Read([]byte(text), Options{Area: "primary"})); !matches(got, want) {
-			t.Errorf("%q: %s", text, got)
+			t.Errorf("reading %q: got %s, want %s", text, got, want)
 		}
 	}
 	shared := []Account{{Name: "a@x", Line: 2}, {Name: "b@x", Line: 2}}

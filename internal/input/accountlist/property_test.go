@@ -28,7 +28,7 @@ func TestAnyForm(t *testing.T) {
 		}
 		got, err := ReadAny(file, Options{})
 		if err != nil {
-			t.Fatalf("%v\n%s", err, file)
+			t.Fatalf("a valid list was rejected: %v\n%s", err, file)
 		}
 		if len(got.Accounts) != len(want) {
 			t.Fatalf("%d accounts instead of %d:\n%s", len(got.Accounts), len(want), file)

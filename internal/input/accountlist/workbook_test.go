@@ -82,7 +82,7 @@ func TestShownStates(t *testing.T) {
 	} {
 		rows := textRow("name", test.title) + "<row>" + textCell("ann") + test.on + "</row><row>" + textCell("bob") + test.off + "</row>"
 		if got := brief(ReadAny(workbookOf(t, rows, test.format), Options{Area: "primary"})); got != "ann !bob" {
-			t.Errorf("%+v: %s", test, got)
+			t.Errorf("%+v: got %s, want ann active and bob blocked", test, got)
 		}
 	}
 }
@@ -129,12 +129,12 @@ func TestSheets(t *testing.T) {
 		"cut off": {book(`name="A"`, ann+`<row>`), "", "the workbook is damaged…"},
 	} {
 		if got := brief(ReadAny(test.file, Options{Sheet: test.sheet, Area: "primary"})); !matches(got, test.want) {
-			t.Errorf("%s: %s", name, got)
+			t.Errorf("%s: got %s, want %s", name, got, test.want)
 		}
 	}
 	list, err := ReadAny(book(`name="Now"`, ann+`<row hidden="1">`+textCell("bob")+"</row>"), Options{Area: "primary"})
 	got := brief(list, err)
 	if got != "ann bob" || !strings.HasPrefix(list.Columns, `sheet "Now"`) || fmt.Sprint(list.Notes) != "[hidden rows were read too: 1]" {
-		t.Errorf("%s, %+v", got, list)
+		t.Errorf("got %s, %+v; want ann and bob from the sheet Now, and a note about one hidden row", got, list)
 	}
 }

@@ -99,7 +99,7 @@ func TestPEM(t *testing.T) {
 				got = append(got, pem.EncodeToMemory(block)...)
 			}
 			if !bytes.Equal(got, clean) {
-				t.Errorf("%s, %s: %s", how, saved, rest)
+				t.Errorf("%s, %s: with %s left over, got the blocks %q, want %q", how, saved, rest, got, clean)
 			}
 		}
 	}
@@ -127,6 +127,6 @@ func TestRow(t *testing.T) {
 		t.Errorf("%s instead of %s", row, want)
 	}
 	if got, err := csv.NewReader(strings.NewReader(row)).Read(); err != nil || !slices.Equal(got, cells) {
-		t.Errorf("%q, %v", got, err)
+		t.Errorf("reading the row back: got %q, %v; want %q", got, err, cells)
 	}
 }

@@ -22,14 +22,14 @@ func TestBounds(t *testing.T) {
 	}
 	// Only the keys of one mapping count, and comments and texts have no brackets.
 	if _, fault := Parse([]byte(strings.Repeat("- a: '[' # {\n  b: [c]\n", 2*maxKeys))); fault != nil {
-		t.Errorf("%+v", fault)
+		t.Errorf("a long list of small mappings was rejected: %+v", fault)
 	}
 }
 
 func TestScalarsStayAsWritten(t *testing.T) {
 	root, fault := Parse([]byte("a: 010\r\n\u00a0\nb:\u00a0c\u00a0d\nq: ' e\u00a0'\na: 1.0\u00a0\nz:\n"))
 	if fault != nil {
-		t.Fatal(fault)
+		t.Fatalf("a valid file was rejected: %+v", fault)
 	}
 	for i, want := range []struct {
 		kind        Kind
