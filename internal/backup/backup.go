@@ -11,8 +11,8 @@
 //	key      frame, in version 2 alone: the private half of the current signing key, PKCS #8 PEM
 //	seal     frame: a signed document (signed.BackupSeal) with the SHA-256 of all before
 //
-// A frame is uint32 length and payload. Numbers are big-endian. The cluster signs the seal with the key of its license
-// keys, whose private half is in a backup only if somebody asked for it. All functions are safe for concurrent use.
+// A frame is a uint32 length and a payload. Numbers are big-endian. The cluster signs the seal with the key that also
+// signs license keys. A backup includes that private key only on request. All functions are safe for concurrent use.
 package backup
 
 import (
@@ -38,15 +38,15 @@ const (
 	Version = 2
 	// plainVersion is the format version of backups without a key.
 	plainVersion = 1
-	// chunk is how much of a snapshot is in a frame.
-	chunk = 256 << 10
+	// chunkBytes is how much of a snapshot is in a frame.
+	chunkBytes = 256 << 10
 	// maxFrame bounds what a damaged length can make a reader allocate.
 	maxFrame = 1 << 20
 )
 
 // Errors of Read. They are wrapped with what was found.
 var (
-	// ErrDamaged says that the backup is truncated, altered or no backup.
+	// ErrDamaged means that the file is truncated, altered or not a backup.
 	ErrDamaged = errors.New("the backup is damaged")
 	// ErrNewer says that a newer build wrote the backup.
 	ErrNewer = errors.New("the backup was written by a newer version of licet; use that version")
@@ -54,10 +54,13 @@ var (
 	ErrSeal = errors.New("the backup is not signed by this cluster")
 )
 
-// Write writes a backup of a view, sealed with key, and with that key in it if withKey is set. Of the header the caller says who
-// writes, and when.
-func Write(w io.Writer, v *fsm.View, header signed.BackupHeader, key ed25519.PrivateKey, withKey bool) error {
-	header.Cluster, header.Index, header.Term, header.Digest = v.ClusterID(), v.Index(), v.Term(), v.Digest().String()
+// Write writes a backup of a view of the state, and signs it with key. If withKey is set, the backup includes the key.
+// The caller sets the header's author and time, and Write fills in the rest.
+func Write(w io.Writer, view *fsm.View, header signed.BackupHeader, key ed25519.PrivateKey, withKey bool) error {
+	header.Cluster = view.ClusterID()
+	header.Index = view.Index()
+	header.Term = view.Term()
+	header.Digest = view.Digest().String()
 	if err := header.Validate(); err != nil {
 		return err
 	}
@@ -65,83 +68,84 @@ func Write(w io.Writer, v *fsm.View, header signed.BackupHeader, key ed25519.Pri
 	if err != nil {
 		return err
 	}
-	out := &writer{w: w, sum: sha256.New()}
+	out := &frameWriter{out: w, sum: sha256.New()}
 	version := uint32(plainVersion)
 	if withKey {
 		version = Version
 	}
-	out.raw(binary.BigEndian.AppendUint32([]byte(magic), version))
-	out.frame(text)
-	if err := v.Snapshot(out); err != nil {
+	out.writeRaw(binary.BigEndian.AppendUint32([]byte(magic), version))
+	out.writeFrame(text)
+	if err := view.Snapshot(out); err != nil {
 		return err
 	}
 	out.flush()
-	out.frame(nil)
+	out.writeFrame(nil)
 	if withKey {
 		secret, err := signed.EncodePrivateKey(key)
 		if err != nil {
 			return err
 		}
-		out.frame(secret)
+		out.writeFrame(secret)
 	}
 	seal := signed.BackupSeal{BackupHeader: header, Bytes: out.bytes, SHA256: hex.EncodeToString(out.sum.Sum(nil))}
 	document, err := seal.Sign(key)
 	if err != nil {
 		return err
 	}
-	out.frame([]byte(document))
+	out.writeFrame([]byte(document))
 	return out.err
 }
 
-// writer cuts what it is given into chunks, and remembers the first error.
-type writer struct {
-	w       io.Writer
+// frameWriter splits a stream into length-prefixed frames, hashes all that it writes, and remembers the first error.
+type frameWriter struct {
+	out     io.Writer
 	sum     hash.Hash
 	bytes   uint64
 	pending []byte
 	err     error
 }
 
-func (o *writer) Write(b []byte) (int, error) {
+func (w *frameWriter) Write(b []byte) (int, error) {
 	for rest := b; len(rest) > 0; {
-		n := min(len(rest), chunk-len(o.pending))
-		o.pending, rest = append(o.pending, rest[:n]...), rest[n:]
-		if len(o.pending) == chunk {
-			o.flush()
+		n := min(len(rest), chunkBytes-len(w.pending))
+		w.pending = append(w.pending, rest[:n]...)
+		rest = rest[n:]
+		if len(w.pending) == chunkBytes {
+			w.flush()
 		}
 	}
-	if o.err != nil {
-		return 0, o.err
+	if w.err != nil {
+		return 0, w.err
 	}
 	return len(b), nil
 }
 
-func (o *writer) flush() {
-	if len(o.pending) > 0 {
-		o.frame(o.pending)
-		o.pending = o.pending[:0]
+func (w *frameWriter) flush() {
+	if len(w.pending) > 0 {
+		w.writeFrame(w.pending)
+		w.pending = w.pending[:0]
 	}
 }
 
-func (o *writer) frame(payload []byte) {
-	//nolint:gosec // G115: a length or a place in what is bounded far below 2^32
-	o.raw(binary.BigEndian.AppendUint32(nil, uint32(len(payload))))
-	o.raw(payload)
+func (w *frameWriter) writeFrame(payload []byte) {
+	//nolint:gosec // G115: a frame is far shorter than 2^32 bytes
+	w.writeRaw(binary.BigEndian.AppendUint32(nil, uint32(len(payload))))
+	w.writeRaw(payload)
 }
 
-func (o *writer) raw(b []byte) {
-	if o.err != nil {
+func (w *frameWriter) writeRaw(b []byte) {
+	if w.err != nil {
 		return
 	}
-	o.bytes += uint64(len(b))
-	o.sum.Write(b)
-	_, o.err = o.w.Write(b)
+	w.bytes += uint64(len(b))
+	w.sum.Write(b)
+	_, w.err = w.out.Write(b)
 }
 
-// Backup is a backup that was read to its end and is whole: its checksum and the state's digest fit.
+// Backup is a backup that was read completely, and whose checksum and state digest are correct.
 type Backup struct {
 	signed.BackupHeader
-	// State is what it holds.
+	// State is the restored state of the cluster.
 	State *fsm.State
 	// SigningKey is the private half of the state's current signing key; nil if the backup is without it.
 	SigningKey ed25519.PrivateKey
@@ -157,9 +161,9 @@ type Backup struct {
 // store.ErrSnapshotVersion if a newer build wrote it, or come from r. Use Verify to check who signed the
 // backup.
 func Read(r io.Reader) (*Backup, error) {
-	in := &reader{r: r, sum: sha256.New()}
+	in := &frameReader{r: r, sum: sha256.New()}
 	b := new(Backup)
-	version, err := in.header(&b.BackupHeader)
+	version, err := in.readHeader(&b.BackupHeader)
 	if err != nil {
 		return nil, err
 	}
@@ -173,14 +177,14 @@ func Read(r io.Reader) (*Backup, error) {
 		return nil, err
 	}
 	if version > plainVersion {
-		if b.SigningKey, err = in.signingKey(); err != nil {
+		if b.SigningKey, err = in.readSigningKey(); err != nil {
 			return nil, err
 		}
 	}
 	b.State = state
 	b.SHA256 = hex.EncodeToString(in.sum.Sum(nil))
-	sealed := in.bytes
-	document, err := in.frame()
+	sealedBytes := in.bytes
+	document, err := in.readFrame()
 	if err != nil {
 		return nil, err
 	}
@@ -189,19 +193,19 @@ func Read(r io.Reader) (*Backup, error) {
 	if n, err := io.ReadFull(r, make([]byte, 1)); n != 0 || !errors.Is(err, io.EOF) {
 		return nil, fmt.Errorf("%w: it has extra data after its signature", ErrDamaged)
 	}
-	if err := b.fits(sealed); err != nil {
+	if err := b.checkConsistency(sealedBytes); err != nil {
 		return nil, err
 	}
 	return b, nil
 }
 
-// fits sees that header, state and seal are of one backup.
-func (b *Backup) fits(sealed uint64) error {
+// checkConsistency checks that the header, the state and the seal belong to the same backup.
+func (b *Backup) checkConsistency(sealedBytes uint64) error {
 	v := b.State.View()
 	if v.ClusterID() != b.Cluster || v.Index() != b.Index || v.Term() != b.Term || v.Digest().String() != b.Digest {
 		return fmt.Errorf("%w: its header does not match its contents", ErrDamaged)
 	}
-	// The state's own keys are good enough to see that all belongs together; they prove nothing else.
+	// The backup's own keys show that its parts belong together, but not who wrote it.
 	seal, err := signed.VerifyBackupSeal(b.seal, v.SigningKeys())
 	if err != nil {
 		return fmt.Errorf("%w: the signature: %w", ErrDamaged, err)
@@ -209,13 +213,13 @@ func (b *Backup) fits(sealed uint64) error {
 	if key := b.SigningKey; key != nil && !v.SigningKeys()[0].Equal(key.Public()) {
 		return fmt.Errorf("%w: its private key does not match the signing key in its contents", ErrDamaged)
 	}
-	if seal.BackupHeader != b.BackupHeader || seal.Bytes != sealed || seal.SHA256 != b.SHA256 {
+	if seal.BackupHeader != b.BackupHeader || seal.Bytes != sealedBytes || seal.SHA256 != b.SHA256 {
 		return fmt.Errorf("%w: its checksum or header does not match its signature", ErrDamaged)
 	}
 	return nil
 }
 
-// Verify sees that one of the keys sealed the backup. Its error wraps ErrSeal.
+// Verify checks that one of the keys signed the backup. Its error wraps ErrSeal.
 func (b *Backup) Verify(keys []ed25519.PublicKey) error {
 	if _, err := signed.VerifyBackupSeal(b.seal, keys); err != nil {
 		return fmt.Errorf("%w: %w", ErrSeal, err)
@@ -223,8 +227,9 @@ func (b *Backup) Verify(keys []ed25519.PublicKey) error {
 	return nil
 }
 
-// reader gives the bytes of the chunks up to the end, which is io.EOF.
-type reader struct {
+// frameReader reads and hashes the frames of a backup. As an io.Reader, it returns the snapshot, up to the empty frame
+// that ends it.
+type frameReader struct {
 	r     io.Reader
 	sum   hash.Hash
 	bytes uint64
@@ -232,9 +237,9 @@ type reader struct {
 	err   error
 }
 
-func (in *reader) Read(p []byte) (int, error) {
+func (in *frameReader) Read(p []byte) (int, error) {
 	if len(in.chunk) == 0 && in.err == nil {
-		in.chunk, in.err = in.frame()
+		in.chunk, in.err = in.readFrame()
 		if in.err == nil && len(in.chunk) == 0 {
 			in.err = io.EOF
 		}
@@ -247,9 +252,9 @@ func (in *reader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-func (in *reader) header(into *signed.BackupHeader) (version uint32, err error) {
+func (in *frameReader) readHeader(into *signed.BackupHeader) (version uint32, err error) {
 	head := make([]byte, len(magic)+4)
-	if err := in.full(head); err != nil {
+	if err := in.readFull(head); err != nil {
 		return 0, err
 	}
 	if string(head[:len(magic)]) != magic {
@@ -260,15 +265,15 @@ func (in *reader) header(into *signed.BackupHeader) (version uint32, err error) 
 		return 0, fmt.Errorf("the format is version %d, and this build reads versions 1 to %d: %w",
 			version, Version, ErrNewer)
 	}
-	text, err := in.frame()
+	text, err := in.readFrame()
 	if err != nil {
 		return 0, err
 	}
 	if err := json.Unmarshal(text, into); err != nil {
 		return 0, fmt.Errorf("%w: the header: %w", ErrDamaged, err)
 	}
-	again, err := json.Marshal(into)
-	if err == nil && !bytes.Equal(text, again) {
+	encoded, err := json.Marshal(into)
+	if err == nil && !bytes.Equal(text, encoded) {
 		err = errors.New("it is altered")
 	}
 	if err := errors.Join(err, into.Validate()); err != nil {
@@ -277,9 +282,9 @@ func (in *reader) header(into *signed.BackupHeader) (version uint32, err error) 
 	return version, nil
 }
 
-// signingKey reads the frame of the private key. Its errors hold nothing of it.
-func (in *reader) signingKey() (ed25519.PrivateKey, error) {
-	text, err := in.frame()
+// readSigningKey reads the frame of the private key. Its errors contain no key material.
+func (in *frameReader) readSigningKey() (ed25519.PrivateKey, error) {
+	text, err := in.readFrame()
 	if err != nil {
 		return nil, err
 	}
@@ -290,9 +295,9 @@ func (in *reader) signingKey() (ed25519.PrivateKey, error) {
 	return key, nil
 }
 
-func (in *reader) frame() ([]byte, error) {
+func (in *frameReader) readFrame() ([]byte, error) {
 	head := make([]byte, 4)
-	if err := in.full(head); err != nil {
+	if err := in.readFull(head); err != nil {
 		return nil, err
 	}
 	size := binary.BigEndian.Uint32(head)
@@ -300,10 +305,10 @@ func (in *reader) frame() ([]byte, error) {
 		return nil, fmt.Errorf("%w: a frame of %d bytes exceeds the limit of %d", ErrDamaged, size, maxFrame)
 	}
 	payload := make([]byte, size)
-	return payload, in.full(payload)
+	return payload, in.readFull(payload)
 }
 
-func (in *reader) full(b []byte) error {
+func (in *frameReader) readFull(b []byte) error {
 	_, err := io.ReadFull(in.r, b)
 	switch {
 	case errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF):

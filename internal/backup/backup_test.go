@@ -78,7 +78,7 @@ func TestBackupIsTheStateThatWasWritten(t *testing.T) {
 	for _, n := range []int{0, 1000} {
 		v := view(t, n)
 		text := write(t, v, testKey(2))
-		if n > 0 && len(text) < chunk {
+		if n > 0 && len(text) < chunkBytes {
 			t.Fatalf("%d contracts take %d bytes, which is one chunk", n, len(text))
 		}
 		b, err := Read(iotest.HalfReader(bytes.NewReader(text)))

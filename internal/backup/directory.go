@@ -57,7 +57,7 @@ func Describe(path string) (Stored, error) {
 		return Stored{}, err
 	}
 	s := Stored{Path: path, Bytes: info.Size()}
-	_, err = (&reader{r: f, sum: sha256.New()}).header(&s.BackupHeader)
+	_, err = (&frameReader{r: f, sum: sha256.New()}).readHeader(&s.BackupHeader)
 	return s, errors.Join(err, f.Close())
 }
 
@@ -81,24 +81,25 @@ func List(dir string) ([]Stored, error) {
 	return list, nil
 }
 
-// Prune deletes the old backups that ours selects. It keeps the newest ones, and the first of each
-// of the last days and weeks that have one. It leaves files alone that somebody has renamed.
-func Prune(dir string, ours func(Stored) bool) error {
+// Prune deletes old backups among the selected ones. It keeps the newest backups, and the first of each of the last
+// days and weeks that have one. It ignores files that somebody has renamed.
+func Prune(dir string, selects func(Stored) bool) error {
 	list, err := List(dir)
-	list = slices.DeleteFunc(list, func(s Stored) bool { return !ours(s) || filepath.Base(s.Path) != Name(s.BackupHeader) })
+	list = slices.DeleteFunc(list, func(s Stored) bool { return !selects(s) || filepath.Base(s.Path) != Name(s.BackupHeader) })
 	kept := map[string]bool{}
-	for _, generation := range []struct {
-		span time.Duration
-		most int
-	}{{time.Second, keptNewest}, {24 * time.Hour, keptDays}, {7 * 24 * time.Hour, keptWeeks}} {
+	keepFirstOfPeriods := func(period time.Duration, count int) {
 		for i, s := range list {
-			first := i+1 == len(list) || !list[i+1].Created.Truncate(generation.span).Equal(s.Created.Truncate(generation.span))
-			if first && generation.most > 0 {
+			start := s.Created.Truncate(period)
+			isFirst := i+1 == len(list) || !list[i+1].Created.Truncate(period).Equal(start)
+			if isFirst && count > 0 {
 				kept[s.Path] = true
-				generation.most--
+				count--
 			}
 		}
 	}
+	keepFirstOfPeriods(time.Second, keptNewest)
+	keepFirstOfPeriods(24*time.Hour, keptDays)
+	keepFirstOfPeriods(7*24*time.Hour, keptWeeks)
 	for _, s := range list {
 		if !kept[s.Path] {
 			err = errors.Join(err, os.Remove(s.Path))
@@ -107,34 +108,34 @@ func Prune(dir string, ours func(Stored) bool) error {
 	return err
 }
 
-// loadedUpTo is the size of the largest backup that Check loads. A second copy of a larger state
+// maxLoadedBytes is the size of the largest backup that Check loads. A second copy of a larger state
 // could take a running node's memory.
-const loadedUpTo = 32 << 20
+const maxLoadedBytes = 32 << 20
 
-// Check reads a backup of the given size back, and sees that it is whole and sealed by one of the
-// keys. It loads the state too, unless the backup is large.
+// Check verifies that a backup of the given size is complete and signed by one of the keys. It also loads the state,
+// unless the backup is large.
 func Check(r io.Reader, size int64, keys []ed25519.PublicKey) error {
 	r = bufio.NewReader(r)
-	if size <= loadedUpTo {
+	if size <= maxLoadedBytes {
 		b, err := Read(r)
 		if err != nil {
 			return err
 		}
 		return b.Verify(keys)
 	}
-	in := &reader{r: r, sum: sha256.New()}
-	version, err := in.header(new(signed.BackupHeader))
+	in := &frameReader{r: r, sum: sha256.New()}
+	version, err := in.readHeader(new(signed.BackupHeader))
 	if err == nil {
 		_, err = io.Copy(io.Discard, in)
 	}
 	if err == nil && version > plainVersion {
-		_, err = in.signingKey()
+		_, err = in.readSigningKey()
 	}
 	if err != nil {
 		return err
 	}
 	sum := hex.EncodeToString(in.sum.Sum(nil))
-	document, err := in.frame()
+	document, err := in.readFrame()
 	if err != nil {
 		return err
 	}

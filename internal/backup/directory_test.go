@@ -51,7 +51,7 @@ func TestGenerations(t *testing.T) {
 func TestCheck(t *testing.T) {
 	v := view(t, 3)
 	whole := write(t, v, testKey(2))
-	for _, size := range []int64{int64(len(whole)), loadedUpTo + 1} {
+	for _, size := range []int64{int64(len(whole)), maxLoadedBytes + 1} {
 		if err := Check(bytes.NewReader(whole), size, v.SigningKeys()); err != nil {
 			t.Errorf("as %d bytes: %v", size, err)
 		}

@@ -1,6 +1,9 @@
-// Package accountlist reads lists of people as people and directories save them, for imports and syncs (rules A2, A3) and for groups
-// and pools (rule W1): CSV with commas, semicolons or tabs in any of the encodings that spreadsheets write, workbooks, and a mail's
-// recipients. It takes what has one reading only, and otherwise says in which line the file has two.
+// Package accountlist reads lists of people, for imports and syncs of named users (rules A2, A3) and for groups and
+// pools (rule W1). A list may be CSV in any encoding that spreadsheets write, an Excel workbook, or the recipients of
+// an e-mail. If a file is ambiguous, the package reports the line instead of guessing.
+//
+// Reading has three steps. text.go or workbook.go finds the header and returns a table. columns.go decides which
+// columns hold the name, id, area and state. list_builder.go then turns each row into an Account or a Fault.
 package accountlist
 
 import (
@@ -11,10 +14,10 @@ import (
 	"github.com/licet/licet/internal/input/text"
 )
 
-// Columns are those of the lists that licet writes (rule A5).
+// Columns is the header of the lists that licet writes (rule A5).
 var Columns = []string{"name", "area", "account state"}
 
-// MaxFile bounds a list's file in bytes: as many accounts as a sync may have, with the other columns of a directory's export.
+// MaxFile bounds a list's file in bytes. It fits a directory's full export of the largest allowed sync.
 const MaxFile = 128 << 20
 
 // Account is one account of a list.
@@ -23,13 +26,13 @@ type Account struct {
 	Name, Area string
 	// ExternalID is the directory's permanent id of the person; empty if the list has none.
 	ExternalID string
-	// Blocked: the list says that the account is not active.
+	// Blocked is set if the list marks the account as inactive.
 	Blocked bool
-	// Line is where the file has it, counted from 1: in a workbook, the row.
+	// Line is the account's line in the file, or its row in a workbook, counted from 1.
 	Line int
 }
 
-// Record is the account under Columns.
+// Record returns the account's cells, in the order of Columns.
 func (a Account) Record() []string {
 	state := "Yes"
 	if a.Blocked {
@@ -38,7 +41,7 @@ func (a Account) Record() []string {
 	return []string{a.Name, a.Area, state}
 }
 
-// List is what a file lists: 1 to accounts.MaxListed accounts.
+// List is the result of reading a file. It has 1 to accounts.MaxListed accounts.
 type List struct {
 	Accounts []Account
 	// Columns says in one line which columns were used, and for what.
@@ -61,7 +64,7 @@ func (f Fault) String() string {
 	return fmt.Sprintf("line %d: %s", f.Line, f.Text)
 }
 
-// Faults are what is wrong with a file, by line. Reading stops at maxFaults.
+// Faults is an error that lists the problems of a file, by line. Reading stops at maxFaults.
 type Faults []Fault
 
 const (
@@ -72,8 +75,8 @@ const (
 
 func (f Faults) Error() string {
 	var lines []string
-	for _, x := range f[:min(len(f), shownFaults)] {
-		lines = append(lines, x.String())
+	for _, fault := range f[:min(len(f), shownFaults)] {
+		lines = append(lines, fault.String())
 	}
 	if more := len(f) - shownFaults; len(f) >= maxFaults {
 		lines = append(lines, fmt.Sprintf("and at least %d more", more))
@@ -88,26 +91,26 @@ func faultf(line int, format string, args ...any) Faults {
 	return Faults{{line, fmt.Sprintf(format, args...)}}
 }
 
-// Read reads a list that is a text. Errors are Faults, or those of Options.Areas.
+// Read reads a list from a text file. Errors are Faults, or come from Options.Areas.
 func Read(file []byte, o Options) (*List, error) {
-	if what := kindOf(file); what != "" {
+	if fileType := detectFileType(file); fileType != "" {
 		return nil, faultf(0,
-			"the file is %s, not a text list: open it in a spreadsheet program and save it as CSV UTF-8", what)
+			"the file is %s, not a text list: open it in a spreadsheet program and save it as CSV UTF-8", fileType)
 	}
-	decoded, foreign, err := decode(file)
+	decoded, windows1252, err := decodeText(file)
 	if err != nil {
 		return nil, err
 	}
-	t, err := split(decoded, o)
+	t, err := openText(decoded, o)
 	if err != nil {
 		return nil, err
 	}
-	t.foreign = foreign
-	return t.list()
+	t.windows1252 = windows1252
+	return t.readList()
 }
 
-// ReadAny is Read that takes workbooks, too. A small one can take seconds and 100 MiB, so a server
-// reads one at a time.
+// ReadAny is like Read, but also accepts Excel workbooks. Even a small workbook can take seconds and 200 MiB, so a
+// server reads one at a time.
 func ReadAny(file []byte, o Options) (*List, error) {
 	if !isWorkbook(file) {
 		return Read(file, o)
@@ -116,17 +119,17 @@ func ReadAny(file []byte, o Options) (*List, error) {
 	if err != nil {
 		return nil, err
 	}
-	return t.list()
+	return t.readList()
 }
 
-// InLine finds the account on a line. It finds none if the line has several, because that is ambiguous.
+// InLine finds the account on a line. If the line has several, the result has a placeholder as its name.
 func InLine(list []Account, line int) (a Account, found bool) {
-	at := slices.IndexFunc(list, func(a Account) bool { return a.Line == line })
-	if at < 0 {
+	i := slices.IndexFunc(list, func(a Account) bool { return a.Line == line })
+	if i < 0 {
 		return a, false
 	}
-	a = list[at]
-	if at+1 < len(list) && list[at+1].Line == line {
+	a = list[i]
+	if i+1 < len(list) && list[i+1].Line == line {
 		a.Name = "one of the people on this line"
 	}
 	return a, true

@@ -9,31 +9,33 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
-// survey decides about columns whose titles alone don't say enough, by their values.
-type survey struct {
-	// see is shown each row, and decide is called after the last. Either may be nil.
-	see    func(row)
-	decide func() error
+// columnSurvey chooses columns by their values, where their titles are not enough. The plan methods each return one, so
+// that all of them share a single pass over the rows.
+type columnSurvey struct {
+	// observe is called for each row, and decide after the last one. Either may be nil.
+	observe func(row)
+	decide  func() error
 }
 
-// chooseColumns settles which columns are read. It goes through the rows at most once.
+// chooseColumns decides which columns hold the name, id, state and area of the accounts.
 func (t *table) chooseColumns() error {
-	t.class, t.csvde = t.classColumn(), t.has(distinguishedNames)
-	var surveys []survey
+	t.class = t.findClassColumn()
+	t.csvde = t.hasColumn(dnTitles)
+	var surveys []columnSurvey
 	needsRows := false
-	for _, plan := range []func() (survey, error){t.planName, t.planID, t.planStates, t.planDates} {
+	for _, plan := range []func() (columnSurvey, error){t.planName, t.planID, t.planStates, t.planDates} {
 		s, err := plan()
 		if err != nil {
 			return err
 		}
 		surveys = append(surveys, s)
-		needsRows = needsRows || s.see != nil
+		needsRows = needsRows || s.observe != nil
 	}
 	if needsRows {
 		if err := t.eachRow(func(r row) error {
 			for _, s := range surveys {
-				if s.see != nil && !t.isThing(r) {
-					s.see(r)
+				if s.observe != nil && !t.isNonPerson(r) {
+					s.observe(r)
 				}
 			}
 			return nil
@@ -52,24 +54,25 @@ func (t *table) chooseColumns() error {
 	return t.chooseArea()
 }
 
-func (t *table) planName() (s survey, err error) {
+// planName chooses the column of user names.
+func (t *table) planName() (s columnSurvey, err error) {
 	if t.options.Name != "" {
-		t.name, err = t.chosen(t.options.Name, t.options.spell(OptionName))
+		t.name, err = t.columnForOption(t.options.Name, t.options.displayName(OptionName))
 		t.nameOptional = true
 		return s, err
 	}
-	names, err := t.surveyNames()
+	names, err := t.newNameSurvey()
 	if err != nil {
 		return s, err
 	}
 	if names.needsRows() {
-		s.see = names.see
+		s.observe = names.observe
 	}
 	s.decide = func() (err error) {
-		t.name, err = names.choose()
+		t.name, err = names.chooseColumn()
 		// Active Directory's built-in and older accounts have only the short login.
-		if principalNames[t.name.key] {
-			t.spareName = t.first(samNames)
+		if principalTitles[t.name.key] {
+			t.fallbackName = t.firstColumn(samTitles)
 		}
 		t.nameOptional = names.name != nil && t.name != names.name.column
 		return err
@@ -77,100 +80,103 @@ func (t *table) planName() (s survey, err error) {
 	return s, nil
 }
 
-// providerID matches a GUID, an id of Okta, and one of Google.
+// providerID matches a GUID, an Okta id or a Google id.
 var providerID = lazy.Regexp(`^(\{?[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}\}?|00u[[:alnum:]]{17}|\d{21})$`)
 
-func (t *table) planID() (s survey, err error) {
+// planID chooses the column of permanent ids. A vague title such as "id" counts only if all values look like a
+// directory's ids.
+func (t *table) planID() (s columnSurvey, err error) {
 	switch {
-	case strings.EqualFold(t.options.ID, none):
+	case strings.EqualFold(t.options.ID, noColumn):
 		return s, nil
 	case t.options.ID != "":
-		t.id, err = t.chosen(t.options.ID, t.options.spell(OptionID))
+		t.id, err = t.columnForOption(t.options.ID, t.options.displayName(OptionID))
 		return s, err
 	}
-	possible := t.where(func(c column) bool { return possibleIDs[c.key] })
-	t.id = t.first(permanentIDs)
-	if t.id.number > 0 || len(possible) == 0 {
+	candidates := t.filterColumns(func(c column) bool { return possibleIDTitles[c.key] })
+	t.id = t.firstColumn(permanentIDTitles)
+	if t.id.number > 0 || len(candidates) == 0 {
 		return s, nil
 	}
-	fitting := make([]bool, len(possible))
-	other := make([]bool, len(possible))
-	s.see = func(r row) {
-		for i, c := range possible {
-			if value := r.cell(c); value != "" && !other[i] {
-				fitting[i] = providerID().MatchString(value)
-				other[i] = !fitting[i]
+	allMatch := make([]bool, len(candidates))
+	ruledOut := make([]bool, len(candidates))
+	s.observe = func(r row) {
+		for i, c := range candidates {
+			if value := r.cell(c); value != "" && !ruledOut[i] {
+				allMatch[i] = providerID().MatchString(value)
+				ruledOut[i] = !allMatch[i]
 			}
 		}
 	}
 	s.decide = func() error {
-		for i, c := range possible {
-			if fitting[i] {
+		for i, c := range candidates {
+			if allMatch[i] {
 				t.id = c
 				return nil
 			}
 		}
-		t.note("the column %v was ignored because its values don't look like directory ids: "+
-			"if they never change, select it with %s", possible[0], t.options.spell(OptionID))
+		t.addNote("the column %v was ignored because its values don't look like directory ids: "+
+			"if they never change, select it with %s", candidates[0], t.options.displayName(OptionID))
 		return nil
 	}
 	return s, nil
 }
 
 func (t *table) chooseArea() (err error) {
-	areas := t.called("area")
+	areas := t.columnsWithKey("area")
 	switch {
-	case t.options.people:
+	case t.options.namesOnly:
 	case t.options.Area != "":
-		t.allIn = t.options.Area
+		t.commonArea = t.options.Area
 		if len(areas) > 0 {
-			t.note("the column %v was ignored because %s sets the area", areas[0], t.options.spell(OptionArea))
+			t.addNote("the column %v was ignored because %s sets the area", areas[0], t.options.displayName(OptionArea))
 		}
 	case len(areas) == 0:
-		t.allIn, err = t.options.soleArea()
+		t.commonArea, err = t.options.defaultArea()
 	case len(areas) > 1:
 		err = faultf(t.line, "two columns of the header are called %v: remove one, or set the area with %s",
-			areas[1], t.options.spell(OptionArea))
+			areas[1], t.options.displayName(OptionArea))
 	default:
 		t.area = areas[0]
 	}
 	return err
 }
 
-// classColumn finds the column that distinguishes people from groups and computers in an export of Active
+// findClassColumn finds the column that distinguishes people from groups and computers in an export of Active
 // Directory or Entra ID.
-func (t *table) classColumn() column {
-	found := slices.Concat(t.called("objectclass"), t.called("objecttype"), t.called("odatatype"), t.called("membertype"))
-	if len(t.called("userlogonname"))+len(t.called("prewindows2000logonname")) > 0 {
-		found = append(found, t.called("type")...)
+func (t *table) findClassColumn() column {
+	found := slices.Concat(t.columnsWithKey("objectclass"), t.columnsWithKey("objecttype"), t.columnsWithKey("odatatype"), t.columnsWithKey("membertype"))
+	if len(t.columnsWithKey("userlogonname"))+len(t.columnsWithKey("prewindows2000logonname")) > 0 {
+		found = append(found, t.columnsWithKey("type")...)
 	}
 	return cmp.Or(found...)
 }
 
-func (t *table) isThing(r row) bool {
+// isNonPerson reports whether a row describes a group, a computer or a similar object.
+func (t *table) isNonPerson(r row) bool {
 	classes := r.cell(t.class)
-	// Some tools list its ancestors first, and Microsoft Graph writes #microsoft.graph.group.
-	own := classes[strings.LastIndexAny(classes, ";.")+1:]
-	return own != "" && len(own) <= maxTitle && things[key(own)]
+	// Some tools list the parent classes first, and Microsoft Graph writes #microsoft.graph.group.
+	class := classes[strings.LastIndexAny(classes, ";.")+1:]
+	return class != "" && len(class) <= maxTitle && nonPersonClasses[titleKey(class)]
 }
 
-// used says which columns were read.
-func (t *table) used() string {
+// describeColumns says which columns were read.
+func (t *table) describeColumns() string {
 	name := t.name.String()
 	area := "area from " + t.area.String()
 	state := "no states (all active)"
 	id := "no permanent ids"
-	if t.spareUsed {
-		name += fmt.Sprintf(" (or %v where that is empty)", t.spareName)
+	if t.fallbackUsed {
+		name += fmt.Sprintf(" (or %v where that is empty)", t.fallbackName)
 	}
-	if t.options.people {
+	if t.options.namesOnly {
 		return "name from " + name
 	}
-	if t.allIn != "" {
-		area = "all in area " + t.allIn
+	if t.commonArea != "" {
+		area = "all in area " + t.commonArea
 	}
 	if len(t.states) > 0 {
-		state = "state from " + listed(t.states)
+		state = "state from " + joinWithAnd(t.states)
 	}
 	if t.id.number > 0 {
 		id = "permanent id from " + t.id.String()

@@ -7,8 +7,9 @@ import (
 	"unicode/utf8"
 )
 
-// fromHex reads X'7a6fc3ab'. That is how csvde writes binary values, and texts that are not ASCII.
-func fromHex(cell string) (value []byte, ok bool) {
+// decodeHexCell decodes a cell such as X'7a6fc3ab'. csvde, the export tool of Active Directory, writes binary values
+// and non-ASCII text in this form.
+func decodeHexCell(cell string) (value []byte, ok bool) {
 	digits, opened := strings.CutPrefix(cell, "X'")
 	digits, closed := strings.CutSuffix(digits, "'")
 	if !opened || !closed {
@@ -18,15 +19,17 @@ func fromHex(cell string) (value []byte, ok bool) {
 	return value, err == nil
 }
 
-func hexText(cell string) string {
-	if value, ok := fromHex(cell); ok && utf8.Valid(value) {
+// decodeHexText returns the text in a hexadecimal cell, and any other cell unchanged.
+func decodeHexText(cell string) string {
+	if value, ok := decodeHexCell(cell); ok && utf8.Valid(value) {
 		return string(value)
 	}
 	return cell
 }
 
-func hexGUID(cell string) string {
-	if value, ok := fromHex(cell); ok && len(value) == 16 {
+// decodeHexGUID returns the GUID in a hexadecimal cell, and any other cell unchanged.
+func decodeHexGUID(cell string) string {
+	if value, ok := decodeHexCell(cell); ok && len(value) == 16 {
 		return GUID([16]byte(value))
 	}
 	return cell
@@ -34,5 +37,7 @@ func hexGUID(cell string) string {
 
 // GUID writes an objectGUID as PowerShell does, so that a person has the same id from every source.
 func GUID(g [16]byte) string {
-	return fmt.Sprintf("%x-%x-%x-%x-%x", []byte{g[3], g[2], g[1], g[0]}, []byte{g[5], g[4]}, []byte{g[7], g[6]}, g[8:10], g[10:])
+	// The first three groups are little-endian.
+	return fmt.Sprintf("%x-%x-%x-%x-%x",
+		[]byte{g[3], g[2], g[1], g[0]}, []byte{g[5], g[4]}, []byte{g[7], g[6]}, g[8:10], g[10:])
 }

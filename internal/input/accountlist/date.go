@@ -8,16 +8,17 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
-// calendar reads the dates at which accounts end, as one column has them.
-type calendar struct {
+// dateParser parses one column of dates on which accounts end. It learns from the column's unambiguous dates whether
+// the day or the month comes first.
+type dateParser struct {
 	now time.Time
 	// epoch is the day that the number 0 stands for.
 	epoch time.Time
-	// dayFirst and monthFirst: the column has a date such as 31/3/2024, or 3/31/2024.
+	// dayFirst is set after a date such as 31/3/2024, and monthFirst after one such as 3/31/2024.
 	dayFirst, monthFirst bool
 }
 
-// The days from which programs count.
+// The epochs of dates that are stored as a number of days.
 var (
 	unixEpoch  = time.Unix(0, 0).UTC()
 	excelEpoch = time.Date(1899, 12, 30, 0, 0, 0, 0, time.UTC)
@@ -25,75 +26,81 @@ var (
 )
 
 var (
-	// numbered is a date in numbers with the year last, which countries read differently.
-	numbered = lazy.Regexp(`^(\d\d?)([./-]) ?(\d\d?)[./-] ?(\d{4}|\d\d)$`)
-	// timeOfDay is left off where it names no zone: the account then counts for all of that day.
+	// numericDate matches a date in digits with the year last, which countries read differently.
+	numericDate = lazy.Regexp(`^(\d\d?)([./-]) ?(\d\d?)[./-] ?(\d{4}|\d\d)$`)
+	// timeOfDay matches a time without a zone. Such a time is ignored, so the account lasts for the whole day.
 	timeOfDay = lazy.Regexp(`(,? +|T)\d\d?[:.]\d\d([:.]\d\d.*| ?[AaPp].*|Z)?$`)
-	// moments are the layouts with a zone, and days those without a time.
-	moments = []string{time.RFC3339, "20060102150405Z0700", "200601021504Z0700", "2006-01-02 15:04:05Z07:00"}
-	days    = []string{
+	// timestampLayouts have a time and a zone, and dayLayouts have neither.
+	timestampLayouts = []string{time.RFC3339, "20060102150405Z0700", "200601021504Z0700", "2006-01-02 15:04:05Z07:00"}
+	dayLayouts       = []string{
 		"2006-1-2", "2006/1/2", "2006.1.2", "20060102", "2-Jan-2006", "2-Jan-06", "2 Jan 2006", "2 January 2006",
 		"Jan 2, 2006", "January 2, 2006",
 		"Monday, January 2, 2006", "Monday, 2 January 2006",
 	}
 )
 
-// ends returns each moment that a cell can mean: none if it is no date, and two if day and month could change places.
-func (c *calendar) ends(cell string) (ends []time.Time) {
-	cell = storedNumber(cell)
-	if len(cell) > maxState {
+// parse returns the end times that a cell can mean: none if it is not a date, and two if the order of day and month is
+// unknown.
+func (p *dateParser) parse(cell string) (ends []time.Time) {
+	cell = storedValue(cell)
+	if len(cell) > maxStateBytes {
 		return nil
 	}
-	for _, layout := range moments {
-		if at, err := time.Parse(layout, cell); err == nil {
-			return []time.Time{at}
+	for _, layout := range timestampLayouts {
+		if parsed, err := time.Parse(layout, cell); err == nil {
+			return []time.Time{parsed}
 		}
 	}
 	day := timeOfDay().ReplaceAllString(strings.Join(strings.Fields(cell), " "), "")
-	for _, layout := range days {
-		if at, err := time.Parse(layout, day); err == nil {
-			return []time.Time{c.endOf(at)}
+	for _, layout := range dayLayouts {
+		if parsed, err := time.Parse(layout, day); err == nil {
+			return []time.Time{p.endOfDay(parsed)}
 		}
 	}
-	m := numbered().FindStringSubmatch(day)
-	if m == nil {
-		return c.counted(cell)
+	match := numericDate().FindStringSubmatch(day)
+	if match == nil {
+		return p.parseNumber(cell)
 	}
-	if m[2] == "-" && len(m[4]) == 2 {
+	separator := match[2]
+	year := match[4]
+	if separator == "-" && len(year) == 2 {
 		return nil // the year may as well be first
 	}
-	year := "2006"[4-len(m[4]):]
-	dayFirst, notDay := time.Parse("2 1 "+year, m[1]+" "+m[3]+" "+m[4])
-	monthFirst, notMonth := time.Parse("1 2 "+year, m[1]+" "+m[3]+" "+m[4])
-	if m[4] == "99" { // what a spreadsheet leaves of 9999
-		dayFirst, monthFirst = unixEpoch, unixEpoch
+	yearLayout := "2006"[4-len(year):]
+	date := match[1] + " " + match[3] + " " + year
+	dayFirst, dayFirstErr := time.Parse("2 1 "+yearLayout, date)
+	monthFirst, monthFirstErr := time.Parse("1 2 "+yearLayout, date)
+	if year == "99" { // a spreadsheet has shortened 9999, which means "never"
+		dayFirst = unixEpoch
+		monthFirst = unixEpoch
 	}
 	switch {
-	case notDay != nil && notMonth != nil:
+	case dayFirstErr != nil && monthFirstErr != nil:
 		return nil
-	case notDay != nil:
-		c.monthFirst = true
-		return []time.Time{c.endOf(monthFirst)}
-	case notMonth != nil:
-		c.dayFirst = true
-		return []time.Time{c.endOf(dayFirst)}
+	case dayFirstErr != nil:
+		p.monthFirst = true
+		return []time.Time{p.endOfDay(monthFirst)}
+	case monthFirstErr != nil:
+		p.dayFirst = true
+		return []time.Time{p.endOfDay(dayFirst)}
 	}
-	return c.either(c.endOf(dayFirst), c.endOf(monthFirst), m[2] == ".")
+	return p.resolveOrder(p.endOfDay(dayFirst), p.endOfDay(monthFirst), separator == ".")
 }
 
-// either chooses as the column's other dates do. With dots, the day is first everywhere.
-func (c *calendar) either(dayFirst, monthFirst time.Time, dots bool) []time.Time {
+// resolveOrder picks the reading that the column's other dates use. Dates with dots have the day first in every
+// country.
+func (p *dateParser) resolveOrder(dayFirst, monthFirst time.Time, dots bool) []time.Time {
 	switch {
-	case (dots || c.dayFirst) && !c.monthFirst:
+	case (dots || p.dayFirst) && !p.monthFirst:
 		return []time.Time{dayFirst}
-	case c.monthFirst && !c.dayFirst:
+	case p.monthFirst && !p.dayFirst:
 		return []time.Time{monthFirst}
 	}
 	return []time.Time{dayFirst, monthFirst}
 }
 
-// counted reads a date that is a number. The unit is inferred from the number's size.
-func (c *calendar) counted(cell string) []time.Time {
+// parseNumber reads a date that is a number. The unit is inferred from the number's size.
+func (p *dateParser) parseNumber(cell string) []time.Time {
 	const windowsEpoch = -11644473600 // 1601, in seconds
 	n, err := strconv.ParseFloat(strings.Replace(cell, ",", ".", 1), 64)
 	switch {
@@ -104,29 +111,30 @@ func (c *calendar) counted(cell string) []time.Time {
 		return []time.Time{time.UnixMilli(int64(n))}
 	case n >= 1e8 && n < 1e10:
 		return []time.Time{time.Unix(int64(n), 0)}
-	case n >= 1 && n < 1e7 && c.epoch.Equal(unixEpoch): // shadowExpire is the first day without the account
-		return []time.Time{c.epoch.AddDate(0, 0, int(n))}
+	case n >= 1 && n < 1e7 && p.epoch.Equal(unixEpoch): // shadowExpire is the first day without the account
+		return []time.Time{p.epoch.AddDate(0, 0, int(n))}
 	case n >= 2e4 && n < 3e6: // a smaller number is more likely a year, or a count of days
-		return []time.Time{c.endOf(c.epoch.AddDate(0, 0, int(n)))}
+		return []time.Time{p.endOfDay(p.epoch.AddDate(0, 0, int(n)))}
 	}
 	return nil
 }
 
-// endOf is when a day is over. Programs write the first day that they know, 1970-01-01 or an earlier one, for "never".
-func (c *calendar) endOf(day time.Time) time.Time {
+// endOfDay returns when a day is over. Programs write 1970-01-01 or an earlier day for "never", for which it returns
+// unixEpoch.
+func (p *dateParser) endOfDay(day time.Time) time.Time {
 	if !day.After(unixEpoch) {
 		return unixEpoch
 	}
-	return time.Date(day.Year(), day.Month(), day.Day()+1, 0, 0, 0, 0, c.now.Location())
+	return time.Date(day.Year(), day.Month(), day.Day()+1, 0, 0, 0, 0, p.now.Location())
 }
 
-// passed reports whether a date has passed. ok is false if the cell is not a date, or if the date is
+// hasPassed reports whether a date has passed. ok is false if the cell is not a date, or if the date is
 // ambiguous and the answer depends on how it is read.
-func (c *calendar) passed(cell string) (passed, ok bool) {
-	ends := c.ends(cell)
+func (p *dateParser) hasPassed(cell string) (passed, ok bool) {
+	ends := p.parse(cell)
 	if len(ends) == 0 {
 		return false, false
 	}
-	over := func(end time.Time) bool { return end.After(unixEpoch) && !end.After(c.now) }
-	return over(ends[0]), over(ends[0]) == over(ends[len(ends)-1])
+	isPast := func(end time.Time) bool { return end.After(unixEpoch) && !end.After(p.now) }
+	return isPast(ends[0]), isPast(ends[0]) == isPast(ends[len(ends)-1])
 }

@@ -90,7 +90,7 @@ func asWorkbook(t *testing.T, text string) []byte {
 		separator = '\t'
 	}
 	var rows string
-	for in := newRecords(text, separator, maxLine); ; {
+	for in := newBoundedCSV(text, separator, maxLine); ; {
 		cells, err := in.next()
 		if err != nil {
 			return workbookOf(t, rows, "")

@@ -6,17 +6,18 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// guestMark is what Entra ID puts behind a guest's own address, in which it has replaced the @ by _.
+// guestMark identifies a guest in Microsoft Entra ID, which lists ann@acme.example as ann_acme.example#EXT#@tenant.
 const guestMark = "#ext#@"
 
-// guestAddress is the address with which a guest signs in.
+// guestAddress returns the address with which a guest signs in: from the row's e-mail column if possible, or else
+// decoded from the name.
 func (t *table) guestAddress(r row, name string) string {
-	if mail := r.cell(t.first(mails)); isAddress(mail) && !isGuest(mail) {
+	if mail := r.cell(t.firstColumn(mailTitles)); isAddress(mail) && !isGuest(mail) {
 		return mail
 	}
-	own := name[:strings.Index(names.LowerASCII(name), guestMark)]
-	if at := strings.LastIndex(own, "_"); at > 0 {
-		return own[:at] + "@" + own[at+1:]
+	encoded := name[:strings.Index(names.LowerASCII(name), guestMark)]
+	if at := strings.LastIndex(encoded, "_"); at > 0 {
+		return encoded[:at] + "@" + encoded[at+1:]
 	}
 	return name
 }

@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	// maxAbove is in how many lines the header is looked for.
-	maxAbove = 50
+	// headerSearchLines is how many lines are searched for the header.
+	headerSearchLines = 50
 	// maxColumns is how many columns may have something in them. Excel has 16,384, and the widest
 	// export of a directory a few hundred.
 	maxColumns = 1000
@@ -19,10 +19,11 @@ const (
 	shownColumns = 40
 )
 
-// column is a column with a title. The zero column is none.
+// column is a column with a title. The zero value means that there is no such column.
 type column struct {
 	// number counts from 1.
-	number     int
+	number int
+	// title is the text in the header, and key is its normalised form (see titleKey).
 	title, key string
 }
 
@@ -32,38 +33,38 @@ func (c column) String() string { return strconv.Quote(c.title) }
 type header struct {
 	row
 	columns []column
-	// rank is higher for rows that are more surely the header.
+	// rank is higher for rows that are more likely to be the header.
 	rank int
 }
 
-// A row that names both the accounts and their areas is the header, and the search ends there.
-// Among other rows the fullest wins, since a title has fewer cells.
+// A row with columns for both names and areas is certainly the header. Next best is a row with the column that the user
+// chose. Otherwise the row with the most cells wins, because a heading above the table has fewer.
 const (
-	rankChosen = maxColumns + 1
-	rankSure   = 2 * rankChosen
+	rankChosen  = maxColumns + 1
+	rankCertain = 2 * rankChosen
 )
 
-// headerOf returns nil if a row names no column of accounts.
-func headerOf(r row, o Options) *header {
-	if len(r.cells) > maxColumns && r.filled(maxColumns) {
+// parseHeader ranks a row as a possible header. It returns nil if no cell is the title of a column of user names.
+func parseHeader(r row, o Options) *header {
+	if len(r.cells) > maxColumns && r.hasValuesFrom(maxColumns) {
 		return nil
 	}
 	h := &header{row: row{r.line, slices.Clone(r.cells)}}
-	for at := range r.cells {
-		if title := trim(r.cells[at]); title != "" && len(title) <= maxTitle && !isUnshown(title) {
-			h.columns = append(h.columns, column{at + 1, title, key(title)})
+	for i := range r.cells {
+		if title := trim(r.cells[i]); title != "" && len(title) <= maxTitle && !isUnreadable(title) {
+			h.columns = append(h.columns, column{i + 1, title, titleKey(title)})
 		}
 	}
-	chosen := len(h.titled(o.Name)) > 0
-	names := slices.DeleteFunc(slices.Clone(h.columns), func(c column) bool { return c.key != "name" && loginRank(c) < 0 })
+	chosen := len(h.columnsWithTitle(o.Name)) > 0
+	nameColumns := slices.DeleteFunc(slices.Clone(h.columns), func(c column) bool { return c.key != "name" && loginRank(c) < 0 })
 	switch {
-	case !chosen && len(names) == 0:
+	case !chosen && len(nameColumns) == 0:
 		return nil
-	case len(h.called("area")) > 0:
-		h.rank = rankSure
+	case len(h.columnsWithKey("area")) > 0:
+		h.rank = rankCertain
 	case chosen:
 		h.rank = rankChosen + len(h.columns)
-	case strings.HasSuffix(names[0].title, ":"),
+	case strings.HasSuffix(nameColumns[0].title, ":"),
 		slices.ContainsFunc(h.columns, func(c column) bool { return strings.LastIndex(c.title, "@") > 0 }):
 		return nil // a remark such as "User: ann", or an account whose role is "user"
 	default:
@@ -72,82 +73,83 @@ func headerOf(r row, o Options) *header {
 	return h
 }
 
-// beats reports whether h is a better header than one found before. Either may be nil.
-func (h *header) beats(before *header) bool {
-	return h != nil && (before == nil || h.rank > before.rank)
+// outranks reports whether h is a better header than one found before. Either may be nil.
+func (h *header) outranks(other *header) bool {
+	return h != nil && (other == nil || h.rank > other.rank)
 }
 
-func (h *header) sure() bool { return h != nil && h.rank == rankSure }
+func (h *header) isCertain() bool { return h != nil && h.rank == rankCertain }
 
-// noHeader does not quote the file: somebody may have given one with a secret.
-func noHeader(where string, o Options) error {
-	advice := "select that column with " + o.spell(OptionName)
-	if o.people {
+// noHeaderError doesn't quote the file, because somebody may have passed a file with a secret by mistake.
+func noHeaderError(where string, o Options) error {
+	advice := "select that column with " + o.displayName(OptionName)
+	if o.namesOnly {
 		advice += ", or write one login or address on each line"
 	}
 	return faultf(0, "%s a header with a column of user names, such as name, userPrincipalName or mail: %s",
 		where, advice)
 }
 
-func (h *header) where(fits func(column) bool) (found []column) {
+func (h *header) filterColumns(matches func(column) bool) (found []column) {
 	for _, c := range h.columns {
-		if fits(c) {
+		if matches(c) {
 			found = append(found, c)
 		}
 	}
 	return found
 }
 
-func (h *header) called(key string) []column {
-	return h.where(func(c column) bool { return c.key == key })
+func (h *header) columnsWithKey(key string) []column {
+	return h.filterColumns(func(c column) bool { return c.key == key })
 }
 
-// first is the first column with one of the keys, or none.
-func (h *header) first(keys map[string]bool) column {
-	if found := h.where(func(c column) bool { return keys[c.key] }); len(found) > 0 {
+// firstColumn returns the first column with one of the keys, or the zero column.
+func (h *header) firstColumn(keys map[string]bool) column {
+	if found := h.filterColumns(func(c column) bool { return keys[c.key] }); len(found) > 0 {
 		return found[0]
 	}
 	return column{}
 }
 
-func (h *header) has(keys map[string]bool) bool { return h.first(keys).number > 0 }
+func (h *header) hasColumn(keys map[string]bool) bool { return h.firstColumn(keys).number > 0 }
 
-// titled finds the columns that a user means by a title: spelt exactly, or else nearly.
-func (h *header) titled(title string) []column {
-	if exact := h.where(func(c column) bool { return c.title == title }); len(exact) > 0 || key(title) == "" {
+// columnsWithTitle returns the columns with exactly this title, or else those with the same key.
+func (h *header) columnsWithTitle(title string) []column {
+	if exact := h.filterColumns(func(c column) bool { return c.title == title }); len(exact) > 0 || titleKey(title) == "" {
 		return exact
 	}
-	return h.called(key(title))
+	return h.columnsWithKey(titleKey(title))
 }
 
-// chosen is the column that an option names.
-func (h *header) chosen(title, option string) (column, error) {
-	found := h.titled(title)
+// columnForOption returns the column that the user chose with an option, by title or by number.
+func (h *header) columnForOption(title, option string) (column, error) {
+	found := h.columnsWithTitle(title)
 	if number, err := strconv.Atoi(title); err == nil && len(found) == 0 {
-		found = h.where(func(c column) bool { return c.number == number })
+		found = h.filterColumns(func(c column) bool { return c.number == number })
 	}
 	switch len(found) {
 	case 0:
 		return column{}, faultf(h.line, "%s is %.100q, but the header has the columns %s",
-			option, title, listed(h.columns))
+			option, title, joinWithAnd(h.columns))
 	case 1:
 		return found[0], nil
 	}
-	return column{}, h.twice(found, option)
+	return column{}, h.duplicateColumnError(found, option)
 }
 
-// twice asks which of two columns of one name is meant.
-func (h *header) twice(same []column, option string) error {
+// duplicateColumnError asks which of two columns of one name is meant.
+func (h *header) duplicateColumnError(duplicates []column, option string) error {
 	return faultf(h.line, "two columns of the header are called %v: choose one by its number, %d or %d, with %s",
-		same[1], same[0].number, same[1].number, option)
+		duplicates[1], duplicates[0].number, duplicates[1].number, option)
 }
 
-func listed[T fmt.Stringer](columns []T) string {
+// joinWithAnd formats items as "a, b and c", and abbreviates a long list.
+func joinWithAnd[T fmt.Stringer](items []T) string {
 	var titles []string
-	for _, c := range columns[:min(len(columns), shownColumns)] {
-		titles = append(titles, c.String())
+	for _, item := range items[:min(len(items), shownColumns)] {
+		titles = append(titles, item.String())
 	}
-	if more := len(columns) - shownColumns; more > 0 {
+	if more := len(items) - shownColumns; more > 0 {
 		titles = append(titles, fmt.Sprintf("%d more", more))
 	}
 	if last := len(titles) - 1; last > 0 {

@@ -5,12 +5,12 @@ import (
 	"strings"
 )
 
-const workbook = "an Excel workbook (.xlsx)"
+const xlsxType = "an Excel workbook (.xlsx)"
 
-// kinds are the file types that people mistake for lists, recognised by their first bytes. ZIP archives are
+// fileTypes are the file types that people mistake for lists, recognised by their first bytes. ZIP archives are
 // distinguished by the names of the files inside.
-var kinds = []struct{ start, within, what string }{
-	{"PK\x03\x04", "xl/workbook.xml", workbook},
+var fileTypes = []struct{ prefix, contains, description string }{
+	{"PK\x03\x04", "xl/workbook.xml", xlsxType},
 	{"PK\x03\x04", "xl/workbook.bin", "a binary Excel workbook (.xlsb)"},
 	{"PK\x03\x04", "opendocument.spreadsheet", "a LibreOffice spreadsheet (.ods)"},
 	{"PK\x03\x04", "Index/", "a Numbers spreadsheet (.numbers)"},
@@ -20,18 +20,18 @@ var kinds = []struct{ start, within, what string }{
 	{"<", "", "HTML or XML (whatever its extension)"},
 }
 
-// kindOf says what a file is that is no text of rows; empty if it may be one.
-func kindOf(file []byte) string {
+// detectFileType describes the type of a file that is not a text list. It returns "" if the file may be a text list.
+func detectFileType(file []byte) string {
 	start := strings.TrimSpace(strings.TrimPrefix(string(file[:min(len(file), 64)]), "\ufeff"))
 	if first, _, _ := strings.Cut(start, " "); strings.HasPrefix(first, "<") && isAddress(first) {
 		return "" // a mail's recipient
 	}
-	for _, kind := range kinds {
-		if strings.HasPrefix(start, kind.start) && bytes.Contains(file, []byte(kind.within)) {
-			return kind.what
+	for _, kind := range fileTypes {
+		if strings.HasPrefix(start, kind.prefix) && bytes.Contains(file, []byte(kind.contains)) {
+			return kind.description
 		}
 	}
 	return ""
 }
 
-func isWorkbook(file []byte) bool { return kindOf(file) == workbook }
+func isWorkbook(file []byte) bool { return detectFileType(file) == xlsxType }

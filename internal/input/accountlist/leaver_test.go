@@ -139,11 +139,11 @@ func TestColumnsOfTheManual(t *testing.T) {
 	}
 	for _, line := range regexp.MustCompile(`(?m)^\| ([^-|][^|]*) \|`).FindAllStringSubmatch(rows, -1) {
 		for title := range strings.SplitSeq(line[1], ", ") {
-			c := column{1, title, key(title)}
-			_, state := meaningOf(c)
-			class := (&table{header: &header{columns: []column{c}}}).classColumn() == c
-			if !state && !class && loginRank(c) < 0 && !permanentIDs[c.key] && !possibleIDs[c.key] &&
-				!lockOuts[c.key] && c.key != "name" && c.key != "area" {
+			c := column{1, title, titleKey(title)}
+			_, state := classifyTitle(c)
+			class := (&table{header: &header{columns: []column{c}}}).findClassColumn() == c
+			if !state && !class && loginRank(c) < 0 && !permanentIDTitles[c.key] && !possibleIDTitles[c.key] &&
+				!lockOutTitles[c.key] && c.key != "name" && c.key != "area" {
 				t.Errorf("licet does not know %s", title)
 			}
 		}

@@ -8,38 +8,39 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
-// loginRank is a column's place in logins, or -1.
+// loginRank returns the index of a column's title in loginTitles, or -1. A lower rank is preferred.
 func loginRank(c column) int {
-	return slices.IndexFunc(logins, func(keys map[string]bool) bool { return keys[c.key] })
+	return slices.IndexFunc(loginTitles, func(keys map[string]bool) bool { return keys[c.key] })
 }
 
-// candidate is a column that could have the accounts' names, with what the rows show of it.
+// candidate is a column that could hold the user names, with statistics about its values.
 type candidate struct {
 	column
-	// filled counts its values, personal those that read as a person's name, and surnames those that could be a part of one.
-	filled, personal, surnames int
-	// differs: some row has another value here than in the candidate before.
+	// filled counts the non-empty values. fullNames and surnames count the values that look like one.
+	filled, fullNames, surnames int
+	// differs is set if any row has a different value here than in the previous candidate.
 	differs bool
 }
 
-func (c *candidate) mostlyPersonal() bool { return c.personal > 0 && 2*c.personal >= c.filled }
+func (c *candidate) hasMostlyFullNames() bool { return c.fullNames > 0 && 2*c.fullNames >= c.filled }
 
-// nameSurvey chooses the column of the accounts' names.
+// nameSurvey chooses the column of user names. A directory's export has several candidates, such as "name", "mail" and
+// "userPrincipalName", and the survey prefers logins to full names such as "Ann Adler".
 type nameSurvey struct {
-	t *table
+	table *table
 	// name is the column called "name", if there is one. Directories have full names there.
 	name *candidate
 	// logins are the other candidates, the preferred ones first.
 	logins []*candidate
-	// sam is the short login in an export of Active Directory.
+	// sam is the column sAMAccountName, the short login in an export of Active Directory.
 	sam column
 }
 
-func (t *table) surveyNames() (*nameSurvey, error) {
-	s := &nameSurvey{t: t}
-	for _, c := range t.where(func(c column) bool { return c.key == "name" || loginRank(c) >= 0 }) {
-		if same := t.called(c.key); len(same) > 1 {
-			return nil, t.twice(same, t.options.spell(OptionName))
+func (t *table) newNameSurvey() (*nameSurvey, error) {
+	s := &nameSurvey{table: t}
+	for _, c := range t.filterColumns(func(c column) bool { return c.key == "name" || loginRank(c) >= 0 }) {
+		if duplicates := t.columnsWithKey(c.key); len(duplicates) > 1 {
+			return nil, t.duplicateColumnError(duplicates, t.options.displayName(OptionName))
 		}
 		if c.key == "name" {
 			s.name = &candidate{column: c}
@@ -48,115 +49,118 @@ func (t *table) surveyNames() (*nameSurvey, error) {
 		}
 	}
 	slices.SortStableFunc(s.logins, func(a, b *candidate) int { return loginRank(a.column) - loginRank(b.column) })
-	if t.has(distinguishedNames) {
-		s.sam = t.first(samNames)
+	if t.hasColumn(dnTitles) {
+		s.sam = t.firstColumn(samTitles)
 	}
 	return s, nil
 }
 
 // needsRows is false for a list like licet's own: it has areas, and one column of names.
 func (s *nameSurvey) needsRows() bool {
-	return !s.t.sure() || len(s.logins) > 1 || len(s.logins) == 1 && s.name != nil
+	return !s.table.isCertain() || len(s.logins) > 1 || len(s.logins) == 1 && s.name != nil
 }
 
-func (s *nameSurvey) see(r row) {
+func (s *nameSurvey) observe(r row) {
 	for i, c := range s.logins {
-		value := address(r.cell(c.column))
+		value := extractAddress(r.cell(c.column))
 		c.count(value, strings.Contains(value, " "))
 		c.differs = c.differs || i > 0 && !strings.EqualFold(value, r.cell(s.logins[i-1].column))
 	}
 	if s.name != nil {
-		value, sam := address(r.cell(s.name.column)), r.cell(s.sam)
+		value := extractAddress(r.cell(s.name.column))
+		sam := r.cell(s.sam)
 		commonName := sam != "" && !strings.EqualFold(value, sam) && !strings.Contains(value, "@")
-		s.name.count(value, commonName || strings.ContainsFunc(value, marksFullName))
-		if surname().MatchString(value) {
+		s.name.count(value, commonName || strings.ContainsFunc(value, suggestsFullName))
+		if surnamePattern().MatchString(value) {
 			s.name.surnames++
 		}
 	}
 }
 
-func (c *candidate) count(value string, personal bool) {
+func (c *candidate) count(value string, isFullName bool) {
 	if value != "" {
 		c.filled++
-		if personal {
-			c.personal++
+		if isFullName {
+			c.fullNames++
 		}
 	}
 }
 
-var surname = lazy.Regexp(`^\p{Lu}[\p{L}\p{M} '’-]+$`)
+var surnamePattern = lazy.Regexp(`^\p{Lu}[\p{L}\p{M} '’-]+$`)
 
-// marksFullName: full names have spaces, except in the scripts that write them without.
-func marksFullName(r rune) bool {
+// suggestsFullName reports whether a character is a space, or belongs to a script that writes full names without
+// spaces.
+func suggestsFullName(r rune) bool {
 	return unicode.IsSpace(r) || r > unicode.MaxLatin1 && unicode.In(r, unicode.Han, unicode.Hangul, unicode.Hiragana, unicode.Katakana)
 }
 
-func (s *nameSurvey) choose() (column, error) {
-	usable := slices.DeleteFunc(slices.Clone(s.logins), func(c *candidate) bool { return c.filled == 0 || c.mostlyPersonal() })
+// chooseColumn returns the best candidate, or an error if the user has to choose between two.
+func (s *nameSurvey) chooseColumn() (column, error) {
+	usable := slices.DeleteFunc(slices.Clone(s.logins), func(c *candidate) bool { return c.filled == 0 || c.hasMostlyFullNames() })
 	if len(usable) == 0 {
-		return s.lastResort()
+		return s.chooseFallback()
 	}
 	best := usable[0]
 	switch {
 	case s.name == nil || s.name.filled == 0:
-	case s.maySurname():
-		if !s.t.has(givenNames) && loginRank(best.column) > plainLogin {
-			return column{}, s.ask(s.name, best)
+	case s.nameHasSurnames():
+		if !s.table.hasColumn(givenNameTitles) && loginRank(best.column) > plainLoginRank {
+			return column{}, s.ambiguityError(s.name, best)
 		}
 	default:
-		if keep, err := s.keepName(best); keep || err != nil {
+		if keep, err := s.prefersNameColumn(best); keep || err != nil {
 			return s.name.column, err
 		}
 	}
 	for _, c := range usable[1:] {
 		if loginRank(c.column) == loginRank(best.column) && c.differs {
-			return column{}, s.ask(best, c)
+			return column{}, s.ambiguityError(best, c)
 		}
 	}
 	return best.column, nil
 }
 
-// maySurname reports whether the column "name" looks like the surnames of a German or French staff list.
-func (s *nameSurvey) maySurname() bool {
-	foreign := s.name.title != Columns[0] && !s.t.sure() && !s.name.mostlyPersonal()
-	return 2*s.name.surnames > s.name.filled && (foreign || s.t.has(givenNames))
+// nameHasSurnames reports whether the column "name" looks like the surnames of a German or French staff list.
+func (s *nameSurvey) nameHasSurnames() bool {
+	otherFormat := s.name.title != Columns[0] && !s.table.isCertain() && !s.name.hasMostlyFullNames()
+	return 2*s.name.surnames > s.name.filled && (otherFormat || s.table.hasColumn(givenNameTitles))
 }
 
-// keepName decides between the column "name" and the best column of logins. A few odd values must
+// prefersNameColumn decides between the column "name" and the best column of logins. A few odd values must
 // not switch a list from one column to the other: a sync would then replace all its accounts.
-func (s *nameSurvey) keepName(login *candidate) (bool, error) {
-	own := s.name.title == Columns[0]
-	full := s.name.mostlyPersonal()
-	directory := principalNames[login.key] || samNames[login.key]
+func (s *nameSurvey) prefersNameColumn(login *candidate) (bool, error) {
+	licetTitle := s.name.title == Columns[0]
+	fullNames := s.name.hasMostlyFullNames()
+	directoryLogin := principalTitles[login.key] || samTitles[login.key]
 	switch {
-	case directory && !own && (!s.t.sure() || s.t.has(distinguishedNames)):
+	case directoryLogin && !licetTitle && (!s.table.isCertain() || s.table.hasColumn(dnTitles)):
 		return false, nil // an export, even if no name in it has a space yet
-	case s.name.personal == 0:
+	case s.name.fullNames == 0:
 		return true, nil
-	case directory && (full || !own || s.sam.number > 0), full && !own:
+	case directoryLogin && (fullNames || !licetTitle || s.sam.number > 0), fullNames && !licetTitle:
 		return false, nil
-	case own && !full:
+	case licetTitle && !fullNames:
 		return true, nil
 	}
-	return false, s.ask(s.name, login)
+	return false, s.ambiguityError(s.name, login)
 }
 
-// lastResort takes the only column there is. Full names count as accounts only in a list that
+// chooseFallback picks a column when there is no usable column of logins. Full names are accepted only in a list that
 // somebody wrote for licet.
-func (s *nameSurvey) lastResort() (column, error) {
-	only := s.name
-	if only == nil {
-		only = slices.MaxFunc(s.logins, func(a, b *candidate) int { return a.filled - b.filled })
+func (s *nameSurvey) chooseFallback() (column, error) {
+	best := s.name
+	if best == nil {
+		best = slices.MaxFunc(s.logins, func(a, b *candidate) int { return a.filled - b.filled })
 	}
-	if only.mostlyPersonal() && !s.t.sure() && only.title != Columns[0] {
-		return column{}, faultf(s.t.line, "the column %v has people's full names, and no column has logins: "+
+	if best.hasMostlyFullNames() && !s.table.isCertain() && best.title != Columns[0] {
+		return column{}, faultf(s.table.line, "the column %v has people's full names, and no column has logins: "+
 			"export the logins too, or choose a column with %s",
-			only, s.t.options.spell(OptionName))
+			best, s.table.options.displayName(OptionName))
 	}
-	return only.column, nil
+	return best.column, nil
 }
 
-func (s *nameSurvey) ask(a, b *candidate) error {
-	return faultf(s.t.line, "both the columns %v and %v could contain the user names: choose one with %s",
-		a, b, s.t.options.spell(OptionName))
+func (s *nameSurvey) ambiguityError(a, b *candidate) error {
+	return faultf(s.table.line, "both the columns %v and %v could contain the user names: choose one with %s",
+		a, b, s.table.options.displayName(OptionName))
 }

@@ -8,14 +8,14 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
-// numberFormat shows a cell as its format does (ECMA-376, 18.8.31), as far as logins need it: whole
-// numbers with leading zeros and fixed text, such as 000000 or "E-"0000. Dates, decimals and
-// thousands depend on the reader's country, so they are left unshown.
+// numberFormat renders a cell as Excel displays it (ECMA-376, 18.8.31). It supports what logins need: whole numbers
+// with leading zeros and fixed text, such as 000000 or "E-"0000. Dates, decimals and thousands separators depend on the
+// reader's country, so such cells are marked as unreadable.
 type numberFormat struct {
-	// sections are for positive numbers, negative ones, zero and text. In them, the marks below
-	// stand for the value and all else is fixed text. nil: licet can't show numbers in this format.
+	// sections are the templates for positive numbers, negative numbers, zero and text. The marks below stand for the
+	// value, and all else is fixed text. It is nil for an unsupported format.
 	sections []string
-	// forText: the last section has an @, and applies to texts.
+	// forText is set if the last section has an @, and so applies to text.
 	forText bool
 }
 
@@ -26,24 +26,24 @@ const (
 	markValue    = '\x03' // General and @
 	// maxFormat is Excel's limit on the length of a format.
 	maxFormat = 255
-	// exactBelow is from where a spreadsheet drops digits of a whole number.
+	// exactBelow is the size from which a spreadsheet drops digits of a whole number.
 	exactBelow = 1e15
 )
 
 var (
-	general     = &numberFormat{sections: []string{string(markValue)}}
-	wholeNumber = &numberFormat{sections: []string{string(markDigit)}}
-	unknown     = &numberFormat{}
+	generalFormat     = &numberFormat{sections: []string{string(markValue)}}
+	integerFormat     = &numberFormat{sections: []string{string(markDigit)}}
+	unsupportedFormat = &numberFormat{}
 )
 
 func builtInFormat(id int) *numberFormat {
 	switch id {
-	case 0, 49:
-		return general
-	case 1:
-		return wholeNumber
+	case 0, 49: // "General" and "@"
+		return generalFormat
+	case 1: // "0"
+		return integerFormat
 	}
-	return unknown
+	return unsupportedFormat
 }
 
 // formatToken matches quoted text, an escape, padding, a part in brackets, General, or a character.
@@ -51,27 +51,29 @@ var formatToken = lazy.Regexp(`(?is)"[^"]*"|[\\_*].|\[[^\]]*\]|general|.`)
 
 func parseFormat(code string) *numberFormat {
 	if len(code) > maxFormat {
-		return unknown
+		return unsupportedFormat
 	}
 	var marked strings.Builder
 	forText := false
 	for _, token := range formatToken().FindAllString(code, -1) {
-		text, ok := markOf(token)
+		text, ok := translateToken(token)
 		if !ok {
-			return unknown
+			return unsupportedFormat
 		}
 		marked.WriteString(text)
 		forText = token == "@" || forText && token != ";"
 	}
 	if marked.Len() == 0 {
-		return general
+		return generalFormat
 	}
 	return &numberFormat{strings.SplitN(marked.String(), "\x00", 4), forText}
 }
 
+// formatMarks maps tokens to marks. A NUL separates the sections.
 var formatMarks = map[string]rune{"0": markDigit, "#": markOptional, "?": markOptional, "@": markValue, "general": markValue, ";": 0}
 
-func markOf(token string) (text string, ok bool) {
+// translateToken returns the mark or the fixed text for a token of a format. ok is false if the token is unsupported.
+func translateToken(token string) (text string, ok bool) {
 	if mark, ok := formatMarks[strings.ToLower(token)]; ok {
 		return string(mark), true
 	}
@@ -91,25 +93,25 @@ func markOf(token string) (text string, ok bool) {
 	return token, true
 }
 
-// text shows a text: a format may put something around it.
-func (f *numberFormat) text(stored string) string {
+// renderText adds the format's fixed text, if any, around a text value.
+func (f *numberFormat) renderText(stored string) string {
 	if !f.forText || stored == "" {
 		return stored
 	}
 	return strings.Replace(f.sections[len(f.sections)-1], string(markValue), stored, 1)
 }
 
-// number shows a number, which Google Sheets stores as 100234.0 or 1.0023456E7.
-func (f *numberFormat) number(stored string) string {
+// renderNumber formats a stored number, which Google Sheets may write as 100234.0 or 1.0023456E7.
+func (f *numberFormat) renderNumber(stored string) string {
 	n, err := strconv.ParseFloat(stored, 64)
 	if err != nil {
 		return stored
 	}
-	digits := digitsOf(stored, n)
+	digits := significantDigits(stored, n)
 	var section string
 	switch {
-	case len(f.sections) == 0 || n < 0 && f != general:
-		return unshown(digits, "the cell is formatted as a date, or with decimals or thousands: format the column as text")
+	case len(f.sections) == 0 || n < 0 && f != generalFormat:
+		return unreadableCell(digits, "the cell is formatted as a date, or with decimals or thousands: format the column as text")
 	case n == 0 && len(f.sections) > 2:
 		section = f.sections[2]
 	default:
@@ -125,12 +127,12 @@ func (f *numberFormat) number(stored string) string {
 	case n != math.Trunc(n):
 		digits = strconv.FormatFloat(math.Round(n), 'f', 0, 64)
 	}
-	return fill(section, digits)
+	return fillDigits(section, digits)
 }
 
-// digitsOf writes a number with the 15 digits that spreadsheets keep. One that has lost digits
-// keeps its exponent, by which it is refused as a name.
-func digitsOf(stored string, n float64) string {
+// significantDigits formats a number with the 15 digits that spreadsheets keep. A number that has lost digits keeps its
+// exponent, so that it is later rejected as a name.
+func significantDigits(stored string, n float64) string {
 	switch {
 	case strings.Trim(stored, "0123456789") == "" && stored[0] != '0':
 		return stored
@@ -140,24 +142,24 @@ func digitsOf(stored string, n float64) string {
 	return strconv.FormatFloat(n, 'G', 15, 64)
 }
 
-// fill puts digits into the places of a section, from the right. The first place takes the rest.
-func fill(section, digits string) string {
+// fillDigits replaces the digit marks of a section, from the right. The leftmost mark takes all remaining digits.
+func fillDigits(section, digits string) string {
 	first := strings.IndexAny(section, string(markDigit)+string(markOptional))
-	shown := make([]byte, len(section)+len(digits))
-	at := len(shown)
-	put := func(text string) { at -= copy(shown[at-len(text):], text) }
+	result := make([]byte, len(section)+len(digits))
+	start := len(result)
+	prepend := func(text string) { start -= copy(result[start-len(text):], text) }
 	for i := len(section) - 1; i >= 0; i-- {
 		switch mark := section[i]; {
 		case mark != markDigit && mark != markOptional:
-			put(section[i : i+1])
+			prepend(section[i : i+1])
 		case digits != "" && i == first:
-			put(digits)
+			prepend(digits)
 		case digits != "":
-			put(digits[len(digits)-1:])
+			prepend(digits[len(digits)-1:])
 			digits = digits[:len(digits)-1]
 		case mark == markDigit:
-			put("0")
+			prepend("0")
 		}
 	}
-	return string(shown[at:])
+	return string(result[start:])
 }

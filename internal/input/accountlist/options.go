@@ -18,14 +18,14 @@ const (
 	OptionSheet Option = "sheet"
 )
 
-// Flag is what the command line calls the option.
+// Flag returns the option's name on the command line.
 func (o Option) Flag() string { return "--" + strings.ReplaceAll(string(o), "_", "-") }
 
-// none, in place of a column, says that the list has no such column.
-const none = "none"
+// noColumn is the option value which says that the list has no such column.
+const noColumn = "none"
 
-// Options settle what a file leaves open. All may be empty. A column is given by its title, or by
-// its number from 1.
+// Options say how to read a list that is ambiguous or incomplete. All may be empty. A column is given by its title, or
+// by its number from 1.
 type Options struct {
 	// Area is the area of all accounts, whatever the list says.
 	Area string
@@ -41,24 +41,24 @@ type Options struct {
 
 	// Areas returns the instance's areas. It is called only if neither the list nor Area names one.
 	Areas func() ([]string, error)
-	// Spell says what the user calls an option, such as "--name-column".
+	// Spell returns an option's name for messages, such as "--name-column".
 	Spell func(Option) string
 
-	// people: the list is read for its names alone. See People.
-	people bool
-	// now is the time against which dates are held, if not the clock's.
+	// namesOnly ignores areas, ids and states. See People.
+	namesOnly bool
+	// now replaces the current time in comparisons with end dates, unless it is zero.
 	now time.Time
 }
 
-func (o Options) spell(option Option) string {
+func (o Options) displayName(option Option) string {
 	if o.Spell == nil {
 		return string(option)
 	}
 	return o.Spell(option)
 }
 
-// soleArea is the area of a list that names none.
-func (o Options) soleArea() (string, error) {
+// defaultArea returns the area for a list without an area column: the Area option, or the instance's only area.
+func (o Options) defaultArea() (string, error) {
 	if o.Area != "" {
 		return o.Area, nil
 	}
@@ -72,9 +72,9 @@ func (o Options) soleArea() (string, error) {
 	if len(areas) == 1 {
 		return areas[0], nil
 	}
-	has := ""
+	choices := ""
 	if len(areas) > 1 {
-		has = fmt.Sprintf(", and the instance has the areas %s", strings.Join(areas, ", "))
+		choices = fmt.Sprintf(", and the instance has the areas %s", strings.Join(areas, ", "))
 	}
-	return "", faultf(0, "the list has no area column%s: choose an area with %s", has, o.spell(OptionArea))
+	return "", faultf(0, "the list has no area column%s: choose an area with %s", choices, o.displayName(OptionArea))
 }

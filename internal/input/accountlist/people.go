@@ -10,20 +10,20 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
-// People reads the people of a group, an exclusion or a reservation: all that ReadAny reads, and bare logins too. It needs no
-// areas, and leaves nobody out for being inactive, since the list may be one of people to keep out. A text without any
-// name is an empty list. Of the options it follows Name, Sheet and Spell. Errors are Faults.
+// People reads the names for a group, an exclusion or a reservation. It accepts everything that ReadAny does, and also
+// logins without a header. It includes inactive people, because the list may be an exclusion. A text without names is
+// an empty list. Only the options Name, Sheet and Spell apply. Errors are Faults.
 func People(file []byte, o Options) (people, notes []string, err error) {
-	return peopleOf(ReadAny, file, o)
+	return readPeople(ReadAny, file, o)
 }
 
-// Pasted is People for a text, which costs little to read.
+// Pasted is like People, but doesn't accept workbooks, which are expensive to read.
 func Pasted(text string, o Options) (people, notes []string, err error) {
-	return peopleOf(Read, []byte(text), o)
+	return readPeople(Read, []byte(text), o)
 }
 
-func peopleOf(read func([]byte, Options) (*List, error), file []byte, o Options) (people, notes []string, err error) {
-	list, err := read(file, Options{Name: o.Name, Sheet: o.Sheet, Spell: o.Spell, ID: none, people: true})
+func readPeople(read func([]byte, Options) (*List, error), file []byte, o Options) (people, notes []string, err error) {
+	list, err := read(file, Options{Name: o.Name, Sheet: o.Sheet, Spell: o.Spell, ID: noColumn, namesOnly: true})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -38,13 +38,15 @@ func peopleOf(read func([]byte, Options) (*List, error), file []byte, o Options)
 
 // Unlikely returns the first name that is more likely a full name, or a guest's name in Entra ID, than a login.
 func Unlikely(people []string) string {
-	if at := slices.IndexFunc(people, func(name string) bool { return strings.Contains(name, " ") || isGuest(name) }); at >= 0 {
-		return people[at]
+	for _, name := range people {
+		if strings.Contains(name, " ") || isGuest(name) {
+			return name
+		}
 	}
 	return ""
 }
 
-// HoldsPeople reports by its name whether a list in a pool or a group is one of people.
+// HoldsPeople reports whether the field of a pool or a group with this name is a list of people.
 func HoldsPeople(field string) bool {
 	return field == "users" || strings.HasSuffix(field, "_users") || strings.HasSuffix(field, "_emails")
 }
@@ -58,76 +60,77 @@ func isComment(line string) bool {
 // failedFormula is what follows the # where a spreadsheet's formula has failed, in English, German and French.
 var failedFormula = lazy.Regexp(`^(N/A|NV\b|(REF|VALUE|NAME|BEZUG|WERT|VALEUR|NOM)[!?])`)
 
-// bareList reads a file without a header: names and recipients, one or several on each line. Accounts are made of
-// addresses only, so that a wrong file, such as a token's, is neither imported nor quoted.
-func (t *table) bareList() (*List, error) {
+// readHeaderless reads a file without a header, which has one or more names or e-mail recipients on each line. For
+// named users it accepts only addresses, so that a wrong file, such as a token's, is neither imported nor quoted.
+func (t *table) readHeaderless() (*List, error) {
 	t.header = new(header)
-	x := &bareReading{reading: reading{table: t}}
-	if err := t.eachFilled(x.add); err != nil {
+	builder := &headerlessBuilder{listBuilder: listBuilder{table: t}}
+	if err := t.eachNonEmptyRow(builder.addRow); err != nil {
 		return nil, err
 	}
-	if t.options.people || len(x.faults) > 0 {
-		return x.finish("")
+	if t.options.namesOnly || len(builder.faults) > 0 {
+		return builder.finish("")
 	}
-	if len(x.accounts) == 0 {
-		return nil, t.headless
+	if len(builder.accounts) == 0 {
+		return nil, t.noHeaderErr
 	}
-	area, err := t.options.soleArea()
+	area, err := t.options.defaultArea()
 	if err != nil {
 		return nil, err
 	}
-	for i := range x.accounts {
-		x.accounts[i].Area = area
+	for i := range builder.accounts {
+		builder.accounts[i].Area = area
 	}
-	return x.finish("addresses without a header, all active and in area " + area)
+	return builder.finish("addresses without a header, all active and in area " + area)
 }
 
-// bareReading collects the names of a file without a header.
-type bareReading struct {
-	reading
-	// several counts the lines with more than one name. logins: not all of those names are addresses.
-	several int
-	logins  bool
-	// headed: a heading was left out.
-	headed bool
+// headerlessBuilder collects the names of a file without a header.
+type headerlessBuilder struct {
+	listBuilder
+	// multiNameLines counts the lines with more than one name.
+	multiNameLines int
+	// multiNameLogins is set if such a line has a name that is not an address.
+	multiNameLogins bool
+	// skippedHeading is set once a line such as "Members" has been skipped.
+	skippedHeading bool
 }
 
-func (x *bareReading) add(r row) error {
+func (b *headerlessBuilder) addRow(r row) error {
 	line := strings.Join(r.cells, ";")
-	switch at := slices.IndexFunc(r.cells, isUnshown); {
+	switch unreadableAt := slices.IndexFunc(r.cells, isUnreadable); {
 	case isComment(line):
 		return nil
-	case x.options.people && len(x.accounts) == 0 && headings[key(line)] && !x.headed:
-		x.headed = true
-		x.note("line %d was skipped as a heading: %.40q", r.line, line)
+	case b.options.namesOnly && len(b.accounts) == 0 && listHeadings[titleKey(line)] && !b.skippedHeading:
+		b.skippedHeading = true
+		b.addNote("line %d was skipped as a heading: %.40q", r.line, line)
 		return nil
-	case at >= 0:
-		return x.fault(r, intact("name", r.cells[at]))
+	case unreadableAt >= 0:
+		return b.addFault(r, checkIntact("name", r.cells[unreadableAt]))
 	case len(line) > maxLine:
 		return faultf(r.line, "the line is longer than %d MiB: write one name on each line", maxLine>>20)
 	}
 	people, err := Recipients(line)
 	if len(people) > 1 {
-		x.several = x.several + 1
-		x.logins = x.logins || !allAddresses(people)
+		b.multiNameLines++
+		b.multiNameLogins = b.multiNameLogins || !allAddresses(people)
 	}
-	switch wrong := !x.options.people && !allAddresses(people); {
-	case x.several > 1 && x.logins, wrong && len(x.accounts) == 0: // the cells of a table would pass for logins
-		return x.headless
-	case err != nil, wrong:
-		return x.fault(r, cmp.Or(err, errors.New("the line contains something other than e-mail addresses: "+
+	switch needsAddresses := !b.options.namesOnly && !allAddresses(people); {
+	case b.multiNameLines > 1 && b.multiNameLogins, needsAddresses && len(b.accounts) == 0: // the cells of a table would pass for logins
+		return b.noHeaderErr
+	case err != nil, needsAddresses:
+		return b.addFault(r, cmp.Or(err, errors.New("the line contains something other than e-mail addresses: "+
 			"put a header above the list")))
 	}
-	return x.keepAll(r, people)
+	return b.addPeople(r, people)
 }
 
-func (x *bareReading) keepAll(r row, people []string) error {
+func (b *headerlessBuilder) addPeople(r row, people []string) error {
 	for _, name := range people {
-		if strings.Contains(name, " ") || headerOf(row{cells: []string{name}}, Options{}) != nil {
-			x.odd.add(r)
+		if strings.Contains(name, " ") || parseHeader(row{cells: []string{name}}, Options{}) != nil {
+			b.unlikelyLogins.add(r)
 		}
 		a := Account{Name: name, Line: r.line}
-		if err := x.keep(r, a, x.checkName(a)); err != nil {
+		if err := b.addAccount(r, a, b.checkName(a)); err != nil {
 			return err
 		}
 	}

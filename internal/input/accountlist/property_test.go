@@ -50,7 +50,7 @@ func drawList(t *rapid.T) []Account {
 	return rapid.SliceOfN(rapid.Custom(func(t *rapid.T) Account {
 		return Account{
 			Name: rapid.StringMatching(`[a-zé][a-z0-9éüñß]{0,3}(@acme\.example|, [a-z]{3}|; x|-"q"|)`).
-				Filter(func(name string) bool { return western(name) }).Draw(t, "name"),
+				Filter(func(name string) bool { return isPlausibleWindows1252(name) }).Draw(t, "name"),
 			Area:    rapid.SampledFrom([]string{"primary", "extranet"}).Draw(t, "area"),
 			Blocked: rapid.Bool().Draw(t, "blocked"),
 		}

@@ -12,42 +12,46 @@ import (
 )
 
 var (
-	// heading is what a mail has before its recipients, such as "To: ".
-	heading = lazy.Regexp(`^\s*(?i:to|b?cc|from|an|von|à|a|de|para|aan)\s?:\s`)
-	// piece is an entry of a line with its separator. Quotes and brackets hold an entry together.
-	piece = lazy.Regexp(`(?:"[^"]*"|\([^()]*\)|[^,;\t])+[,;\t]?`)
-	// bracketed is an address behind a name, as mail programs write it. Outlook may add it once more, as a link.
-	bracketed = lazy.Regexp(`^([^<>]*)[<(\[]\s*(?:mailto:)?([^<>()\[\]\s]+@[^<>()\[\]\s]+)\s*(?:<mailto:[^<>]*>\s*)?[>)\]]$`)
-	// remarked is an address before a name.
-	remarked = lazy.Regexp(`^([^<>()\s]+@[^<>()\s]+) \([^()@]*\)$`)
+	// recipientLabel matches the label before an e-mail's recipients, such as "To: ".
+	recipientLabel = lazy.Regexp(`^\s*(?i:to|b?cc|from|an|von|à|a|de|para|aan)\s?:\s`)
+	// entryPattern is an entry of a line with its separator. Quotes and brackets hold an entry together.
+	entryPattern = lazy.Regexp(`(?:"[^"]*"|\([^()]*\)|[^,;\t])+[,;\t]?`)
+	// nameThenAddress is an address behind a name, as mail programs write it. Outlook may add it once more, as a link.
+	nameThenAddress = lazy.Regexp(`^([^<>]*)[<(\[]\s*(?:mailto:)?([^<>()\[\]\s]+@[^<>()\[\]\s]+)\s*(?:<mailto:[^<>]*>\s*)?[>)\]]$`)
+	// addressThenName matches a recipient such as ann@acme.example (Ann Adler).
+	addressThenName = lazy.Regexp(`^([^<>()\s]+@[^<>()\s]+) \([^()@]*\)$`)
 	// surnameFirst is a name such as "Adler, Ann".
 	surnameFirst = lazy.Regexp(`^\p{Lu}\p{Ll}[^,;@]*, \p{Lu}[^,;@]*$`)
-	// login matches the start of a login name.
-	login = lazy.Regexp(`^[_.$+~'/\\]*[\p{L}\p{N}]`)
-	// noLogin matches signs of a pattern, JSON, an LDAP name or a link.
-	noLogin = lazy.Regexp(`[<>"*]|: |://|@$|^(?i:mailto:|smtp:|sip:|x500:|(cn|uid|ou|dc)=)`)
-	// otherRow is a line of getent's passwd or group, or of a table that a database has printed.
-	otherRow = lazy.Regexp(`^[^:]+:[x!]?:\d+:| \| `)
+	// loginStart matches the start of a login name.
+	loginStart = lazy.Regexp(`^[_.$+~'/\\]*[\p{L}\p{N}]`)
+	// notALogin matches signs of a pattern, JSON, an LDAP name or a link.
+	notALogin = lazy.Regexp(`[<>"*]|: |://|@$|^(?i:mailto:|smtp:|sip:|x500:|(cn|uid|ou|dc)=)`)
+	// tableRowPattern is a line of getent's passwd or group, or of a table that a database has printed.
+	tableRowPattern = lazy.Regexp(`^[^:]+:[x!]?:\d+:| \| `)
 	// commaForDot is an address such as ann@acme,example.
 	commaForDot = lazy.Regexp(`[^\s,;]+@[^\s.,;@>]{2,},[a-z]+($|[\s,;])`)
 )
 
 func isAddress(name string) bool { return strings.Contains(name, "@") }
 
-// address takes the address out of a recipient such as Ann Adler <ann@acme.example>, and leaves anything else as it is.
-func address(entry string) string {
+// extractAddress takes the address out of a recipient such as Ann Adler <ann@acme.example>, and leaves anything else as it is.
+func extractAddress(entry string) string {
 	if !strings.ContainsAny(entry, "<([:") {
 		return entry
 	}
-	whole := names.Person(entry)
+	recipient := names.Person(entry)
 	// Another address before the brackets would be a second person.
-	if m := bracketed().FindStringSubmatch(whole); len(m) > 0 && (!isAddress(m[1]) || strings.Contains(names.Key(m[1]), names.Key(m[2]))) {
-		return m[2]
+	if m := nameThenAddress().FindStringSubmatch(recipient); m != nil {
+		name, inBrackets := m[1], m[2]
+		if !isAddress(name) || strings.Contains(names.Key(name), names.Key(inBrackets)) {
+			return inBrackets
+		}
 	}
-	if m := remarked().FindStringSubmatch(whole); m != nil {
+	if m := addressThenName().FindStringSubmatch(recipient); m != nil {
 		return m[1]
 	}
-	if scheme, rest, _ := strings.Cut(entry, ":"); isAddress(rest) && (scheme == "mailto" || strings.EqualFold(scheme, "smtp")) {
+	scheme, rest, _ := strings.Cut(entry, ":")
+	if isAddress(rest) && (scheme == "mailto" || strings.EqualFold(scheme, "smtp")) {
 		return rest // Exchange writes SMTP: before an address
 	}
 	return entry
@@ -56,25 +60,25 @@ func address(entry string) string {
 // Recipients splits a line into the people that it names: logins, addresses, or recipients that were pasted from a mail.
 // It refuses a line in which somebody has only a full name, since leaving that person out would go unnoticed.
 func Recipients(line string) (people []string, err error) {
-	line = heading().ReplaceAllString(line, "")
+	line = recipientLabel().ReplaceAllString(line, "")
 	if words := strings.Fields(line); !strings.ContainsAny(line, "<,;") && allAddresses(words) {
 		line = strings.Join(words, ",")
 	}
-	if slip := commaForDot().FindString(line); slip != "" {
+	if typo := commaForDot().FindString(line); typo != "" {
 		return nil, fmt.Errorf("%.80q is not a valid address: replace the comma with a dot, or add a space after it",
-			trim(slip))
+			trim(typo))
 	}
 	for part := range strings.SplitSeq(line, ";") {
 		if surnameFirst().MatchString(trim(part)) {
-			return nil, noAddress(trim(part))
+			return nil, noAddressError(trim(part))
 		}
 	}
-	entries := entriesOf(line)
-	mailed := strings.Contains(line, "<") && isAddress(line)
+	entries := splitEntries(line)
+	fromMail := strings.Contains(line, "<") && isAddress(line)
 	for _, entry := range entries {
-		name := names.Person(address(trim(strings.TrimRight(entry, ",;"))))
-		if !isAddress(name) && (mailed || len(entries) > 1 && strings.Contains(name, " ")) {
-			return nil, noAddress(name)
+		name := names.Person(extractAddress(trim(strings.TrimRight(entry, ",;"))))
+		if !isAddress(name) && (fromMail || len(entries) > 1 && strings.Contains(name, " ")) {
+			return nil, noAddressError(name)
 		}
 		if err := checkPerson(name); err != nil {
 			return nil, err
@@ -84,9 +88,9 @@ func Recipients(line string) (people []string, err error) {
 	return people, nil
 }
 
-func entriesOf(line string) (entries []string) {
+func splitEntries(line string) (entries []string) {
 	semicolons := strings.Contains(line, ">;")
-	for _, entry := range piece().FindAllString(line, -1) {
+	for _, entry := range entryPattern().FindAllString(line, -1) {
 		if last := len(entries) - 1; last >= 0 && isSurname(entries[last], entry, semicolons) {
 			entries = entries[:last]
 		}
@@ -101,18 +105,18 @@ func entriesOf(line string) (entries []string) {
 // <ann@acme.example>. "Bob Baker," before "Ann Adler" is another person, unless semicolons part the people
 // of the line.
 func isSurname(entry, next string, semicolons bool) bool {
-	given, _, mailed := strings.Cut(next, "<")
-	if !mailed || trim(given) == "" || isAddress(entry) || !strings.HasSuffix(entry, ",") || entry == strings.ToLower(entry) {
+	givenName, _, hasAddress := strings.Cut(next, "<")
+	if !hasAddress || trim(givenName) == "" || isAddress(entry) || !strings.HasSuffix(entry, ",") || entry == strings.ToLower(entry) {
 		return false
 	}
-	return len(strings.Fields(entry)) == 1 || len(strings.Fields(given)) == 1 || semicolons
+	return len(strings.Fields(entry)) == 1 || len(strings.Fields(givenName)) == 1 || semicolons
 }
 
 func allAddresses(list []string) bool {
 	return len(list) > 0 && !slices.ContainsFunc(list, func(name string) bool { return !isAddress(name) })
 }
 
-func noAddress(name string) error {
+func noAddressError(name string) error {
 	return fmt.Errorf("%.80q has no address: write the person's address or login on a line of its own", name)
 }
 
@@ -125,22 +129,23 @@ func Entry(entry string) ([]string, error) {
 	return []string{entry}, checkPerson(names.Person(entry))
 }
 
-// checkPerson refuses a name that can't be anybody's. In a list it would match nobody, and so keep nobody out.
+// checkPerson rejects a name that can't be a login or an address. In an exclusion, such a name would silently exclude
+// nobody.
 func checkPerson(name string) error {
 	switch {
 	case name == "":
-	case strings.ContainsAny(name, ",;") && !surnameFirst().MatchString(name), strings.Count(name, "@") > 1, otherRow().MatchString(name):
+	case strings.ContainsAny(name, ",;") && !surnameFirst().MatchString(name), strings.Count(name, "@") > 1, tableRowPattern().MatchString(name):
 		return fmt.Errorf("%.80q is not a valid user name: it looks like a table row or several people; "+
 			"enter each login or address separately", name)
-	case !login().MatchString(name), noLogin().MatchString(name), isAddress(name) && strings.Contains(name, " "):
+	case !loginStart().MatchString(name), notALogin().MatchString(name), isAddress(name) && strings.Contains(name, " "):
 		return fmt.Errorf("%.80q is not a valid user name: "+
 			"write one person's login or address, such as ann or ann@acme.example", name)
 	}
-	return cmp.Or(intact("name", name), plain.CheckLine("name", name))
+	return cmp.Or(checkIntact("name", name), plain.CheckLine("name", name))
 }
 
-// CheckPasted refuses, as the name of a new account, an address with more around it. Other names of accounts
-// are the application's matter, and may have commas and spaces.
+// CheckPasted rejects the name of a new account if it is an address with other text around it. Other account names are
+// up to the application, and may have commas and spaces.
 func CheckPasted(name string) error {
 	if isAddress(name) && strings.ContainsAny(name, "<,;") {
 		return checkPerson(name)

@@ -21,41 +21,43 @@ const (
 	maxSeparators = 50_000
 )
 
-// split finds the header of a text, and what separates its columns.
-func split(text string, o Options) (*table, error) {
-	if trim(text) == "" && !o.people {
+// openText finds the header and the column separator of a CSV text.
+func openText(text string, o Options) (*table, error) {
+	if trim(text) == "" && !o.namesOnly {
 		return nil, faultf(0, "the file is empty")
 	}
-	t := &table{options: o, headless: noHeader(fmt.Sprintf("none of the first %d lines is", maxAbove), o)}
+	t := &table{options: o, noHeaderErr: noHeaderError(fmt.Sprintf("none of the first %d lines is", headerSearchLines), o)}
 	t.rows = func(visit func(row) error) error { return eachLine(text, '\n', visit) }
 	rest := text
 	afterName := false
-	for line, tried := 1, 0; tried < maxAbove && rest != "" && !t.sure(); line++ {
-		above, from := text[:len(text)-len(rest)], rest
-		here, below, _ := strings.Cut(rest, "\n")
+	for line, tried := 1, 0; tried < headerSearchLines && rest != "" && !t.isCertain(); line++ {
+		above := text[:len(text)-len(rest)]
+		fromLine := rest
+		current, below, _ := strings.Cut(rest, "\n")
 		rest = below
-		if trim(here) == "" || o.people && isComment(here) {
+		if trim(current) == "" || o.namesOnly && isComment(current) {
 			continue
 		}
 		tried++
-		// Among bare names, "user" or "mail" is a login and no header.
-		t.tryHeader(line, above, from, o.people && (afterName || trim(below) == ""))
-		afterName = afterName || len(strings.Fields(strings.Trim(here, separators+`"`))) == 1
+		// In a plain list of names, "user" or "mail" is a login rather than a header.
+		t.tryHeader(line, above, fromLine, o.namesOnly && (afterName || trim(below) == ""))
+		afterName = afterName || len(strings.Fields(strings.Trim(current, separators+`"`))) == 1
 	}
 	return t, nil
 }
 
-// tryHeader takes the first row of a text for the header, if it is the best one so far.
-func (t *table) tryHeader(line int, above, from string, needsSeveral bool) {
+// tryHeader makes the first row of fromLine the header, if it is the best candidate so far. above is the text before
+// that row.
+func (t *table) tryHeader(line int, above, fromLine string, needsSeveralColumns bool) {
 	for _, separator := range separators {
-		cells, err := newRecords(from, separator, maxHeaderLine).next()
+		cells, err := newBoundedCSV(fromLine, separator, maxHeaderLine).next()
 		if err != nil {
 			continue
 		}
-		if h := headerOf(row{line, cells}, t.options); h.beats(t.header) && (len(h.columns) > 1 || !needsSeveral) {
+		if h := parseHeader(row{line, cells}, t.options); h.outranks(t.header) && (len(h.columns) > 1 || !needsSeveralColumns) {
 			t.header = h
 			t.width = len(cells)
-			t.rows = textRows(above, from, separator)
+			t.rows = textRows(above, fromLine, separator)
 		}
 	}
 }
@@ -65,7 +67,8 @@ func eachLine(text string, separator rune, visit func(row) error) error {
 	n := 0
 	for line := range strings.Lines(text) {
 		n++
-		if err := visit(row{n, strings.SplitN(strings.TrimSuffix(line, "\n"), string(separator), maxColumns+1)}); err != nil {
+		cells := strings.SplitN(strings.TrimSuffix(line, "\n"), string(separator), maxColumns+1)
+		if err := visit(row{n, cells}); err != nil {
 			return err
 		}
 	}
@@ -78,25 +81,25 @@ func textRows(above, fromHeader string, separator rune) func(func(row) error) er
 		if err := eachLine(above, separator, visit); err != nil {
 			return err
 		}
-		before := strings.Count(above, "\n")
-		in := newRecords(fromHeader, separator, maxLine)
-		for first := true; ; first = false {
-			start := in.csv.InputOffset()
-			cells, err := in.next()
+		linesAbove := strings.Count(above, "\n")
+		reader := newBoundedCSV(fromHeader, separator, maxLine)
+		for isHeader := true; ; isHeader = false {
+			start := reader.csv.InputOffset()
+			cells, err := reader.next()
 			var syntax *csv.ParseError
 			switch {
 			case errors.Is(err, io.EOF):
 				return nil
-			case in.exceeded:
-				return faultf(before+1+strings.Count(fromHeader[:start], "\n"),
+			case reader.exceeded:
+				return faultf(linesAbove+1+strings.Count(fromHeader[:start], "\n"),
 					"the row has more than %d MiB or %d separators: look for an unmatched quotation mark",
 					maxLine>>20, maxSeparators)
 			case errors.As(err, &syntax):
-				return faultf(before+syntax.StartLine,
+				return faultf(linesAbove+syntax.StartLine,
 					"an unmatched quotation mark makes the columns and lines ambiguous: remove it, or double it")
-			case err == nil && !first:
-				line, _ := in.csv.FieldPos(0)
-				err = visit(row{before + line, cells})
+			case err == nil && !isHeader:
+				line, _ := reader.csv.FieldPos(0)
+				err = visit(row{linesAbove + line, cells})
 			}
 			if err != nil {
 				return err
@@ -105,42 +108,43 @@ func textRows(above, fromHeader string, separator rune) func(func(row) error) er
 	}
 }
 
-// records reads CSV, and cuts off a row that would take too much memory.
-type records struct {
+// boundedCSV reads CSV, and fails on a row that would take too much memory.
+type boundedCSV struct {
 	csv       *csv.Reader
 	text      *strings.Reader
 	separator []byte
-	most      int
-	// bytes and separators count what the present row has read, give or take a buffer.
+	maxBytes  int
+	// bytes and separators count what was read for the current row, give or take a buffer.
 	bytes, separators int
 	exceeded          bool
 }
 
-func newRecords(text string, separator rune, most int) *records {
-	in := &records{text: strings.NewReader(text), separator: []byte(string(separator)), most: most}
-	in.csv = csv.NewReader(in)
-	in.csv.Comma = separator
-	in.csv.FieldsPerRecord = -1
-	in.csv.ReuseRecord = true
-	in.csv.TrimLeadingSpace = separator != '\t' // it would take empty columns for space
-	return in
+func newBoundedCSV(text string, separator rune, maxBytes int) *boundedCSV {
+	r := &boundedCSV{text: strings.NewReader(text), separator: []byte(string(separator)), maxBytes: maxBytes}
+	r.csv = csv.NewReader(r)
+	r.csv.Comma = separator
+	r.csv.FieldsPerRecord = -1
+	r.csv.ReuseRecord = true
+	r.csv.TrimLeadingSpace = separator != '\t' // trimming tabs would drop empty columns
+	return r
 }
 
 var errLongRow = errors.New("the row is too long")
 
-func (in *records) next() ([]string, error) {
-	in.bytes, in.separators = 0, 0
-	return in.csv.Read()
+func (r *boundedCSV) next() ([]string, error) {
+	r.bytes = 0
+	r.separators = 0
+	return r.csv.Read()
 }
 
 // Read feeds the CSV reader.
-func (in *records) Read(p []byte) (int, error) {
-	in.exceeded = in.bytes > in.most || in.separators > maxSeparators
-	if in.exceeded {
+func (r *boundedCSV) Read(p []byte) (int, error) {
+	r.exceeded = r.bytes > r.maxBytes || r.separators > maxSeparators
+	if r.exceeded {
 		return 0, errLongRow
 	}
-	n, err := in.text.Read(p)
-	in.bytes += n
-	in.separators += bytes.Count(p[:n], in.separator)
+	n, err := r.text.Read(p)
+	r.bytes += n
+	r.separators += bytes.Count(p[:n], r.separator)
 	return n, err
 }

@@ -15,18 +15,20 @@ import (
 
 const (
 	// maxSheets bounds the sheets of a workbook, and maxStyles its formats: Excel allows 65,490.
-	maxSheets, maxStyles = 1000, 1 << 16
+	maxSheets = 1000
+	maxStyles = 1 << 16
 	// maxShared bounds the memory of the texts that cells share, in bytes. Each costs sharedCost
 	// beside its length.
-	maxShared, sharedCost = 64 << 20, 48
+	maxShared  = 64 << 20
+	sharedCost = 48
 	// maxName bounds the names of sheets and parts, in bytes.
 	maxName = 256
 )
 
-// book is what all sheets of a workbook need.
-type book struct {
+// workbookReader reads an Excel workbook (.xlsx). It holds the strings and styles that cells refer to by index.
+type workbookReader struct {
 	*archive
-	shared []string
+	sharedStrings []string
 	// styles has the number format of each style of cells.
 	styles []*numberFormat
 	// epoch is the day from which its dates count, if not the usual one.
@@ -36,39 +38,39 @@ type book struct {
 type sheet struct {
 	name, part string
 	hidden     bool
-	filled     bool
+	hasRows    bool
 	header     *header
 }
 
 func (s sheet) String() string { return fmt.Sprintf("%.40q", cmp.Or(s.name, path.Base(s.part))) }
 
-// openWorkbook finds the one sheet of a workbook of Excel that has a list.
+// openWorkbook returns the table of the one sheet that has a list.
 func openWorkbook(file []byte, o Options) (*table, error) {
 	a, err := openArchive(file)
 	if err != nil {
 		return nil, err
 	}
-	b := &book{archive: a}
-	sheets, err := b.sheets()
-	if err := cmp.Or(err, b.readShared(), b.readStyles()); err != nil {
+	b := &workbookReader{archive: a}
+	sheets, err := b.listSheets()
+	if err := cmp.Or(err, b.readSharedStrings(), b.readStyles()); err != nil {
 		return nil, err
 	}
 	if o.Sheet != "" {
-		at := slices.IndexFunc(sheets, func(s sheet) bool { return strings.EqualFold(s.name, o.Sheet) })
-		if at < 0 {
+		i := slices.IndexFunc(sheets, func(s sheet) bool { return strings.EqualFold(s.name, o.Sheet) })
+		if i < 0 {
 			return nil, faultf(0, "%s is %.40q, but the workbook has the sheets %s",
-				o.spell(OptionSheet), o.Sheet, listed(sheets))
+				o.displayName(OptionSheet), o.Sheet, joinWithAnd(sheets))
 		}
-		sheets = sheets[at : at+1]
+		sheets = sheets[i : i+1]
 	}
-	s, err := b.listSheet(sheets, o)
+	s, err := b.chooseSheet(sheets, o)
 	if err != nil {
 		return nil, err
 	}
-	t := &table{header: s.header, options: o, sheet: s.name, epoch: b.epoch, headless: noSheet(o)}
+	t := &table{header: s.header, options: o, sheet: s.name, epoch: b.epoch, noHeaderErr: noSheetError(o)}
 	t.rows = func(visit func(row) error) (err error) {
-		b.left = b.most
-		t.hidden, err = b.eachRow(s.part, func(r row) error {
+		b.remaining = b.limit
+		t.hiddenRows, err = b.eachRow(s.part, func(r row) error {
 			if r.line == t.line {
 				return nil
 			}
@@ -79,76 +81,76 @@ func openWorkbook(file []byte, o Options) (*table, error) {
 	return t, nil
 }
 
-// listSheet prefers a sheet that is shown to one that is hidden, and then one that names areas.
-func (b *book) listSheet(sheets []sheet, o Options) (sheet, error) {
-	var found, filled []sheet
-	best := 0
+// chooseSheet finds the sheet with the list. It prefers visible sheets, and then sheets with an area column.
+func (b *workbookReader) chooseSheet(sheets []sheet, o Options) (sheet, error) {
+	var candidates, nonEmpty []sheet
+	bestRank := 0
 	for _, s := range sheets {
-		h, err := b.header(&s, o)
+		h, err := b.findHeader(&s, o)
 		if err != nil {
 			return s, err
 		}
-		if s.filled && !s.hidden {
-			filled = append(filled, s)
+		if s.hasRows && !s.hidden {
+			nonEmpty = append(nonEmpty, s)
 		}
 		if h == nil {
 			continue
 		}
 		rank := 1
-		if h.sure() {
+		if h.isCertain() {
 			rank++
 		}
 		if !s.hidden {
 			rank += 2
 		}
-		if rank > best {
-			found = nil
-			best = rank
+		if rank > bestRank {
+			candidates = nil
+			bestRank = rank
 			s.header = h
 		}
-		if rank == best {
-			found = append(found, s)
+		if rank == bestRank {
+			candidates = append(candidates, s)
 		}
 	}
-	if len(found) == 0 && len(filled) == 1 {
-		return filled[0], nil // it may have bare names
+	if len(candidates) == 0 && len(nonEmpty) == 1 {
+		return nonEmpty[0], nil // it may have names without a header
 	}
-	switch len(found) {
+	switch len(candidates) {
 	case 0:
-		return sheet{}, noSheet(o)
+		return sheet{}, noSheetError(o)
 	case 1:
-		return found[0], nil
+		return candidates[0], nil
 	}
-	return sheet{}, faultf(0, "the sheets %s each have a list: choose one with %s", listed(found), o.spell(OptionSheet))
+	return sheet{}, faultf(0, "the sheets %s each have a list: choose one with %s", joinWithAnd(candidates), o.displayName(OptionSheet))
 }
 
-func noSheet(o Options) error {
-	return noHeader(fmt.Sprintf("in its first %d rows, no sheet of the workbook has", maxAbove), o)
+func noSheetError(o Options) error {
+	return noHeaderError(fmt.Sprintf("in its first %d rows, no sheet of the workbook has", headerSearchLines), o)
 }
 
-var errEnough = errors.New("no more rows are needed")
+var errStopReading = errors.New("no more rows are needed")
 
-func (b *book) header(s *sheet, o Options) (best *header, err error) {
+func (b *workbookReader) findHeader(s *sheet, o Options) (best *header, err error) {
 	seen := 0
 	_, err = b.eachRow(s.part, func(r row) error {
-		s.filled = true
-		if h := headerOf(r, o); h.beats(best) {
+		s.hasRows = true
+		if h := parseHeader(r, o); h.outranks(best) {
 			best = h
 		}
 		seen++
-		if seen == maxAbove || best.sure() {
-			return errEnough
+		if seen == headerSearchLines || best.isCertain() {
+			return errStopReading
 		}
 		return nil
 	})
-	if errors.Is(err, errEnough) {
+	if errors.Is(err, errStopReading) {
 		err = nil
 	}
 	return best, err
 }
 
-// sheets lists the worksheets, with the names that the workbook gives them.
-func (b *book) sheets() ([]sheet, error) {
+// listSheets lists the worksheets, with the names that the workbook gives them.
+func (b *workbookReader) listSheets() ([]sheet, error) {
 	var sheets []sheet
 	for _, part := range slices.Sorted(maps.Keys(b.parts)) {
 		if path.Base(path.Dir(part)) == "worksheets" && path.Ext(part) == ".xml" {
@@ -158,35 +160,47 @@ func (b *book) sheets() ([]sheet, error) {
 	if len(sheets) > maxSheets {
 		return nil, faultf(0, "the workbook has more than %d sheets: save its list as CSV UTF-8", maxSheets)
 	}
-	byFile, byID := map[string]*sheet{}, map[string]*sheet{}
+	return sheets, b.readSheetProperties(sheets)
+}
+
+// readSheetProperties sets the name and visibility of each sheet, and the workbook's epoch.
+func (b *workbookReader) readSheetProperties(sheets []sheet) error {
+	byFile := map[string]*sheet{}
+	byID := map[string]*sheet{}
 	for i, s := range sheets {
 		byFile[path.Base(s.part)] = &sheets[i]
 	}
-	err := b.walk("xl/_rels/workbook.xml.rels", walker{start: func(e xml.StartElement) error {
+	err := b.parsePart("xl/_rels/workbook.xml.rels", xmlHandler{start: func(e xml.StartElement) error {
 		id := attribute(e, "Id")
-		target := partName(attribute(e, "Target"))
+		target := normalisePartName(attribute(e, "Target"))
 		s := byFile[path.Base(target)]
 		if s != nil && strings.Contains(target, "worksheets/") && len(id) <= maxName && len(byID) < maxSheets {
 			byID[id] = s
 		}
 		return nil
 	}})
-	return sheets, cmp.Or(err, b.walk("xl/workbook.xml", walker{start: func(e xml.StartElement) error {
+	if err != nil {
+		return err
+	}
+	return b.parsePart("xl/workbook.xml", xmlHandler{start: func(e xml.StartElement) error {
 		if system := attribute(e, "date1904"); system == "1" || system == "true" {
 			b.epoch = macEpoch
 		}
-		if s, name := byID[attribute(e, "id")], attribute(e, "name"); s != nil && e.Name.Local == "sheet" && len(name) <= maxName {
+		s := byID[attribute(e, "id")]
+		name := attribute(e, "name")
+		if s != nil && e.Name.Local == "sheet" && len(name) <= maxName {
 			s.name = unescape(name)
 			s.hidden = cmp.Or(attribute(e, "state"), "visible") != "visible"
 		}
 		return nil
-	}}))
+	}})
 }
 
-func (b *book) readShared() error {
+// readSharedStrings reads the table of strings, each of which is an <si> element.
+func (b *workbookReader) readSharedStrings() error {
 	var text cellText
 	size := 0
-	return b.walk("xl/sharedStrings.xml", walker{
+	return b.parsePart("xl/sharedStrings.xml", xmlHandler{
 		start: func(e xml.StartElement) error {
 			text.start(e.Name.Local)
 			return nil
@@ -197,38 +211,39 @@ func (b *book) readShared() error {
 			if name != "si" {
 				return nil
 			}
-			whole := text.take()
-			size += len(whole) + sharedCost
+			value := text.take()
+			size += len(value) + sharedCost
 			if size > maxShared {
 				return faultf(0, "the workbook has more than %d MiB of text: save its list as CSV UTF-8", maxShared>>20)
 			}
-			b.shared = append(b.shared, whole)
+			b.sharedStrings = append(b.sharedStrings, value)
 			return nil
 		},
 	})
 }
 
-func (b *book) readStyles() error {
+// readStyles reads the number format of each cell style (<xf>), which is built in or defined by a <numFmt>.
+func (b *workbookReader) readStyles() error {
 	formats := map[int]*numberFormat{}
-	within := ""
-	return b.walk("xl/styles.xml", walker{
+	section := ""
+	return b.parsePart("xl/styles.xml", xmlHandler{
 		start: func(e xml.StartElement) error {
 			id, _ := strconv.Atoi(attribute(e, "numFmtId")) // 0 is General
 			switch name := e.Name.Local; {
 			case name == "numFmts", name == "cellXfs":
-				within = name
+				section = name
 			case len(formats) > maxStyles, len(b.styles) > maxStyles:
-				return damaged(fmt.Errorf("it has more than %d formats", maxStyles))
-			case name == "numFmt" && within == "numFmts":
+				return damagedError(fmt.Errorf("it has more than %d formats", maxStyles))
+			case name == "numFmt" && section == "numFmts":
 				formats[id] = parseFormat(attribute(e, "formatCode"))
-			case name == "xf" && within == "cellXfs":
+			case name == "xf" && section == "cellXfs":
 				b.styles = append(b.styles, cmp.Or(formats[id], builtInFormat(id)))
 			}
 			return nil
 		},
 		end: func(name string) error {
-			if name == within {
-				within = ""
+			if name == section {
+				section = ""
 			}
 			return nil
 		},

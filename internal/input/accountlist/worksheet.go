@@ -18,22 +18,25 @@ const (
 	maxCell = 2 << 10
 )
 
-// cellText collects a text that may come in runs of one format each.
+// cellText collects the text of a cell, which the XML may split into several differently formatted runs.
 type cellText struct {
 	text []byte
-	// inside: the element holds text. aloud: it is a hint on how to pronounce the text.
-	inside, aloud bool
+	// inText is set within a text or value element, and inPhonetic within a pronunciation hint, which is skipped.
+	inText, inPhonetic bool
 }
 
 func (c *cellText) start(name string) {
-	c.inside = name == "t" || name == "v"
-	c.aloud = c.aloud || name == "rPh"
+	c.inText = name == "t" || name == "v"
+	c.inPhonetic = c.inPhonetic || name == "rPh"
 }
 
-func (c *cellText) end(name string) { c.inside, c.aloud = false, c.aloud && name != "rPh" }
+func (c *cellText) end(name string) {
+	c.inText = false
+	c.inPhonetic = c.inPhonetic && name != "rPh"
+}
 
 func (c *cellText) add(text []byte) {
-	if c.inside && !c.aloud {
+	if c.inText && !c.inPhonetic {
 		c.text = append(c.text, text[:min(len(text), maxCell-len(c.text))]...)
 	}
 }
@@ -61,10 +64,10 @@ func unescape(text string) string {
 	})
 }
 
-// sheetReader puts the cells of a sheet into rows. Some programs leave out the places of rows and
-// cells; it counts them then.
+// sheetReader turns the XML of a worksheet into rows. A <row> has cells <c>, each with a value <v> and perhaps a
+// formula <f>. Some programs omit references such as B7, so the reader also counts rows and cells.
 type sheetReader struct {
-	*book
+	*workbookReader
 	visit func(row) error
 	row   row
 	// hidden counts the hidden rows that have something in them.
@@ -72,116 +75,118 @@ type sheetReader struct {
 	rowHidden bool
 
 	// The cell that is being read.
-	at                 int
-	place, kind, style string
-	formula, valued    bool
-	text               cellText
+	columnIndex            int
+	reference, kind, style string
+	hasFormula, hasValue   bool
+	text                   cellText
 }
 
 // eachRow visits the rows that have something in them, and returns how many of them are hidden.
-func (b *book) eachRow(part string, visit func(row) error) (hidden int, err error) {
-	s := &sheetReader{book: b, visit: visit}
-	err = b.walk(part, walker{s.start, s.text.add, s.end})
+func (b *workbookReader) eachRow(part string, visit func(row) error) (hidden int, err error) {
+	s := &sheetReader{workbookReader: b, visit: visit}
+	err = b.parsePart(part, xmlHandler{s.startElement, s.text.add, s.endElement})
 	return s.hidden, err
 }
 
-func (s *sheetReader) start(e xml.StartElement) error {
+func (s *sheetReader) startElement(e xml.StartElement) error {
 	s.text.start(e.Name.Local)
 	switch e.Name.Local {
 	case "row":
 		line, err := strconv.Atoi(cmp.Or(attribute(e, "r"), strconv.Itoa(s.row.line+1)))
 		if err != nil || line <= s.row.line || line > lastRow {
-			return damaged(fmt.Errorf("the row after row %d is out of place", s.row.line))
+			return damagedError(fmt.Errorf("the row after row %d is out of place", s.row.line))
 		}
 		s.row = row{line, s.row.cells[:0]}
-		s.at = -1
+		s.columnIndex = -1
 		s.rowHidden, _ = strconv.ParseBool(cmp.Or(attribute(e, "hidden"), "0")) // shown, unless it says otherwise
 	case "c":
-		s.place = attribute(e, "r")
+		s.reference = attribute(e, "r")
 		s.kind = attribute(e, "t")
 		s.style = attribute(e, "s")
-		s.formula = false
-		s.valued = false
+		s.hasFormula = false
+		s.hasValue = false
 		s.text.text = s.text.text[:0]
-		s.at++
-		if s.place != "" {
-			s.at = columnOf(s.place)
+		s.columnIndex++
+		if s.reference != "" {
+			s.columnIndex = parseColumnIndex(s.reference)
 		}
 	case "f":
-		s.formula = true
+		s.hasFormula = true
 	case "v":
-		s.valued = true
+		s.hasValue = true
 	}
 	return nil
 }
 
-func (s *sheetReader) end(name string) error {
+func (s *sheetReader) endElement(name string) error {
 	s.text.end(name)
 	switch {
 	case name == "c":
-		value, err := s.shown(s.text.take())
+		value, err := s.renderCell(s.text.take())
 		if err != nil || value == "" {
 			return err
 		}
-		if s.at >= maxColumns {
+		if s.columnIndex >= maxColumns {
 			return faultf(s.row.line, "the cell %.20q is beyond the maximum of %d columns: clear it",
-				s.place, maxColumns)
+				s.reference, maxColumns)
 		}
-		if s.at < len(s.row.cells) {
-			return damaged(fmt.Errorf("the cell %.20q is out of place", s.place))
+		if s.columnIndex < len(s.row.cells) {
+			return damagedError(fmt.Errorf("the cell %.20q is out of place", s.reference))
 		}
-		s.row.cells = append(append(s.row.cells, make([]string, s.at-len(s.row.cells))...), value)
+		emptyCells := s.columnIndex - len(s.row.cells)
+		s.row.cells = append(s.row.cells, make([]string, emptyCells)...)
+		s.row.cells = append(s.row.cells, value)
 	case name == "row" && len(s.row.cells) > 0:
 		if s.rowHidden {
 			s.hidden++
 		}
-		whole := s.row
+		finished := s.row
 		s.row.cells = s.row.cells[:0]
-		return s.visit(whole)
+		return s.visit(finished)
 	}
 	return nil
 }
 
-// format is that of the present cell.
-func (s *sheetReader) format() *numberFormat {
+// cellFormat returns the number format of the current cell.
+func (s *sheetReader) cellFormat() *numberFormat {
 	if n, err := strconv.Atoi(cmp.Or(s.style, "0")); err == nil && n >= 0 && n < len(s.styles) {
 		return s.styles[n]
 	}
-	return general
+	return generalFormat
 }
 
-// shown is what the sheet shows for the value that a cell stores.
-func (s *sheetReader) shown(stored string) (string, error) {
-	format := s.format()
+// renderCell returns the text that Excel displays for the current cell's stored value.
+func (s *sheetReader) renderCell(stored string) (string, error) {
+	format := s.cellFormat()
 	if stored == "" {
-		if s.formula && !(s.valued && s.kind == "str") {
-			return unshown("", "the cell has a formula without a result: open the workbook, and save it again"), nil
+		if s.hasFormula && !(s.hasValue && s.kind == "str") {
+			return unreadableCell("", "the cell has a formula without a result: open the workbook, and save it again"), nil
 		}
 		return "", nil
 	}
 	switch s.kind {
-	case "s":
+	case "s": // the index of a shared string
 		n, err := strconv.Atoi(stored)
-		if err != nil || n < 0 || n >= len(s.shared) {
-			return "", damaged(fmt.Errorf("the cell %.20q has no text", s.place))
+		if err != nil || n < 0 || n >= len(s.sharedStrings) {
+			return "", damagedError(fmt.Errorf("the cell %.20q has no text", s.reference))
 		}
-		return format.text(s.shared[n]), nil
+		return format.renderText(s.sharedStrings[n]), nil
 	case "inlineStr", "str":
-		return format.text(stored), nil
+		return format.renderText(stored), nil
 	case "b":
 		return strings.ToUpper(strconv.FormatBool(stored == "1" || stored == "true")), nil
 	case "e":
-		return unshown(stored, fmt.Sprintf("the cell shows the error %.20q: correct its formula", stored)), nil
+		return unreadableCell(stored, fmt.Sprintf("the cell shows the error %.20q: correct its formula", stored)), nil
 	case "d":
-		return unshown(stored, "the cell is a date: format the column as text, and type the value again"), nil
+		return unreadableCell(stored, "the cell is a date: format the column as text, and type the value again"), nil
 	}
-	return format.number(stored), nil
+	return format.renderNumber(stored), nil
 }
 
-// columnOf counts columns from 0: that of AB7 is 27.
-func columnOf(place string) int {
+// parseColumnIndex returns the column of a cell reference, counted from 0: 27 for AB7.
+func parseColumnIndex(reference string) int {
 	n := 0
-	for _, letter := range strings.ToUpper(place) {
+	for _, letter := range strings.ToUpper(reference) {
 		if letter < 'A' || letter > 'Z' || n > maxColumns {
 			break
 		}
@@ -190,21 +195,23 @@ func columnOf(place string) int {
 	return n - 1
 }
 
-// unshownMark is no part of UTF-8, so no text of a file has it.
-const unshownMark = "\xff"
+// unreadableMark is invalid UTF-8, so it can't occur in a file's text.
+const unreadableMark = "\xff"
 
-// unshown stands for a cell whose displayed text licet can't work out. That is an error only in a column
+// unreadableCell stands for a cell whose displayed text licet can't work out. That is an error only in a column
 // that licet uses, so the cell carries the reason until then.
-func unshown(stored, why string) string { return unshownMark + stored + unshownMark + why }
+func unreadableCell(stored, reason string) string {
+	return unreadableMark + stored + unreadableMark + reason
+}
 
-func isUnshown(cell string) bool { return strings.HasPrefix(cell, unshownMark) }
+func isUnreadable(cell string) bool { return strings.HasPrefix(cell, unreadableMark) }
 
-func whyUnshown(cell string) string { return cell[strings.LastIndex(cell, unshownMark)+1:] }
+func unreadableReason(cell string) string { return cell[strings.LastIndex(cell, unreadableMark)+1:] }
 
-// storedNumber is the value behind an unshown cell, and any other cell itself.
-func storedNumber(cell string) string {
-	if !isUnshown(cell) {
+// storedValue returns the raw value of an unreadable cell, and any other cell unchanged.
+func storedValue(cell string) string {
+	if !isUnreadable(cell) {
 		return cell
 	}
-	return cell[1:strings.LastIndex(cell, unshownMark)]
+	return cell[1:strings.LastIndex(cell, unreadableMark)]
 }

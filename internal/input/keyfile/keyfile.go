@@ -14,9 +14,9 @@ import (
 
 // Parse returns the PEM public keys in a text, which may be indented, quoted or saved in another
 // encoding. Its errors never contain key material.
-func Parse(saved []byte) ([]ed25519.PublicKey, error) {
+func Parse(content []byte) ([]ed25519.PublicKey, error) {
 	var keys []ed25519.PublicKey
-	rest := text.PEM(saved)
+	rest := text.PEM(content)
 	blocks := bytes.Count(rest, []byte("-----BEGIN "))
 	for {
 		var block *pem.Block

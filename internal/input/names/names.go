@@ -1,5 +1,6 @@
-// Package names brings the name of a person or a machine into one form, however it was typed (rule N1). Names pass it before a
-// command is made of them: the state machine folds A to Z alone, as Unicode's tables differ between builds (rule D1).
+// Package names normalises the names of people and hosts, however they were typed (rule N1). Names are normalised
+// before they enter a command. The state machine itself only ignores the case of A to Z, because Unicode's tables
+// differ between builds (rule D1).
 package names
 
 import (
@@ -12,28 +13,30 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// Person is the one form of a person's login or address. Names that differ by capitals, by how accents are composed, by spaces or
-// quotes around them or by what word processors make of quotes and hyphens are one person's. A to Z stay as they were typed, as the
-// state machine takes them for a to z itself, unless other letters have to change, too.
+// Person normalises a login or an e-mail address. It removes differences in case, in the composition of accents, in
+// surrounding spaces and quotes, and in typographic punctuation. If the only capitals are A to Z, it keeps them,
+// because the state machine ignores their case.
 func Person(typed string) string {
 	if isASCII(typed) {
-		return withoutRoot(bare(typed))
+		return trimTrailingDots(trimQuotes(typed))
 	}
 	if !utf8.ValidString(typed) {
-		return typed // no name, as whoever checks it will say
+		return typed // validation rejects it later
 	}
-	name := norm.NFC.String(withoutRoot(bare(strings.Map(plain, typed))))
-	folded := norm.NFC.String(sigmas(cases.Lower(language.Und).String(name)))
+	name := trimQuotes(strings.Map(plainRune, typed))
+	name = norm.NFC.String(trimTrailingDots(name))
+	lower := cases.Lower(language.Und).String(name)
+	folded := norm.NFC.String(normaliseSigmas(lower))
 	if LowerASCII(name) == folded {
 		return name
 	}
 	return folded
 }
 
-// Key is what the names of one person have in common, and those of two never: Person without any capitals.
+// Key returns Person in lower case. Two names belong to the same person exactly if their keys are equal.
 func Key(typed string) string { return LowerASCII(Person(typed)) }
 
-// IsKey reports whether a name is plainly its own Key. It may say no of one that is.
+// IsKey is a quick test of whether a name already equals its Key. It may return false for a name that does.
 func IsKey(name []byte) bool {
 	for _, c := range name {
 		if c >= utf8.RuneSelf || c <= '\'' || 'A' <= c && c <= 'Z' {
@@ -43,29 +46,29 @@ func IsKey(name []byte) bool {
 	return len(name) == 0 || name[len(name)-1] != '.'
 }
 
-// withoutRoot takes the dots off the end of an address: with them it is the same domain.
-func withoutRoot(name string) string {
+// trimTrailingDots removes dots from the end of an address, because they don't change the domain.
+func trimTrailingDots(name string) string {
 	for strings.HasSuffix(name, ".") && strings.Contains(name, "@") {
-		name = bare(name[:len(name)-1])
+		name = trimQuotes(name[:len(name)-1])
 	}
 	return name
 }
 
-// bare takes spaces off the ends of a name, and the quotes in which a list may have it.
-func bare(name string) string {
+// trimQuotes removes spaces and pairs of quotes from both ends of a name.
+func trimQuotes(name string) string {
 	for {
 		name = strings.TrimSpace(name)
-		if n := len(name) - 1; n < 2 || name[0] != name[n] || name[0] != '"' && name[0] != '\'' {
+		if last := len(name) - 1; last < 2 || name[0] != name[last] || name[0] != '"' && name[0] != '\'' {
 			return name
 		}
 		name = name[1 : len(name)-1]
 	}
 }
 
-// localDomains are what machines put behind their own name where no domain has one.
+// localDomains are the suffixes that hosts add to their name on a network without a domain.
 var localDomains = []string{".local", ".localdomain", ".lan", ".home", ".home.arpa"}
 
-// Machine is the one form of a machine's name: in lower case, and without the domain of a network that has no name.
+// Machine normalises a host name: it is in lower case, and has no suffix such as ".local".
 func Machine(typed string) string {
 	name := Person(typed)
 	if !utf8.ValidString(name) {
@@ -85,10 +88,11 @@ func Machine(typed string) string {
 	}
 }
 
-// plain is the character that was meant: word processors and mail programs put others in its place. It is -1 for those that nobody sees.
-func plain(r rune) rune {
+// plainRune maps the typographic characters of word processors to ASCII, for strings.Map. It drops typographic double
+// quotes and invisible characters.
+func plainRune(r rune) rune {
 	switch r {
-	case '\u2018', apostrophe, '\u201b', '\u02bc', '\uff07':
+	case '\u2018', curlyApostrophe, '\u201b', '\u02bc', '\uff07':
 		return '\''
 	case '\u2010', '\u2011', '\u2013', '\u2212':
 		return '-'
@@ -106,9 +110,9 @@ func plain(r rune) rune {
 	return r
 }
 
-// sigmas uses the Greek final sigma at the end of a word, and the ordinary sigma elsewhere. Both have the
+// normaliseSigmas uses the Greek final sigma at the end of a word, and the ordinary sigma elsewhere. Both have the
 // same capital, so a name in capitals doesn't show which was meant.
-func sigmas(name string) string {
+func normaliseSigmas(name string) string {
 	if !strings.ContainsAny(name, "σς") {
 		return name
 	}
@@ -134,7 +138,7 @@ func isASCII(s string) bool {
 	return true
 }
 
-// LowerASCII changes A to Z alone, as the state machine does.
+// LowerASCII converts only A to Z to lower case, as the state machine does.
 func LowerASCII(s string) string {
 	return strings.Map(func(r rune) rune {
 		if 'A' <= r && r <= 'Z' {

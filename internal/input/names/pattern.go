@@ -10,14 +10,14 @@ import (
 // Pattern finds names by their parts, as people type them into a search: without regard to
 // capitals and accents, and with words in any order.
 type Pattern struct {
-	whole string
+	text  string
 	words []string
 }
 
 // PatternOf returns the pattern for what somebody typed.
 func PatternOf(typed string) Pattern {
-	whole := loose(Person(typed))
-	return Pattern{whole, strings.Fields(whole)}
+	text := foldForSearch(Person(typed))
+	return Pattern{text, strings.Fields(text)}
 }
 
 // Finds reports whether a name has all words of the pattern.
@@ -26,33 +26,34 @@ func (p Pattern) Finds(name string) bool {
 	return found
 }
 
-// Rank is 0 for the very name, 1 for one that begins with the pattern, and 2 for all others.
+// Rank orders search results: 0 is an exact match, 1 is a name that begins with the pattern, and 2 is any other.
 func (p Pattern) Rank(name string) (rank int, found bool) {
-	name = loose(name)
+	name = foldForSearch(name)
 	for _, word := range p.words {
 		if !strings.Contains(name, word) {
 			return 2, false
 		}
 	}
 	switch {
-	case name == p.whole:
+	case name == p.text:
 		return 0, true
-	case strings.HasPrefix(name, p.whole):
+	case strings.HasPrefix(name, p.text):
 		return 1, true
 	}
 	return 2, true
 }
 
-// loose is a text in lower case and without accents.
-func loose(text string) string {
+// foldForSearch converts a text to lower case, and removes its accents.
+func foldForSearch(text string) string {
 	if isASCII(text) {
 		return strings.ToLower(text)
 	}
-	return strings.ReplaceAll(strings.Map(func(r rune) rune {
+	folded := strings.Map(func(r rune) rune {
 		if unicode.Is(unicode.Mn, r) {
 			return -1
 		}
-		// By way of the capital, both Greek sigmas become one letter, and so do both Turkish i.
-		return plain(unicode.ToLower(unicode.ToUpper(r)))
-	}, norm.NFD.String(text)), "ß", "ss")
+		// Converting to upper case first merges the two Greek sigmas, and the Turkish i with and without a dot.
+		return plainRune(unicode.ToLower(unicode.ToUpper(r)))
+	}, norm.NFD.String(text))
+	return strings.ReplaceAll(folded, "ß", "ss")
 }

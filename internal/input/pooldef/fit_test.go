@@ -14,7 +14,7 @@ func TestFitCountsUnitsOnceAndOverdraftsOnlyIfShared(t *testing.T) {
 		"mesher": priced,
 	}}
 	for shared, want := range map[bool]uint64{false: 70, true: 110} {
-		d := fitInto(apiv1.PoolDefinition{Shared: shared, Products: Products(c)}, c)
+		d := fillFromContract(apiv1.PoolDefinition{Shared: shared, Products: Products(c)}, c)
 		if d.Size != want || len(d.Products) != 2 || d.Products["solver"].Cap != 0 {
 			t.Errorf("shared %t: got %d units for %+v, want %d for two uncapped products",
 				shared, d.Size, d.Products, want)

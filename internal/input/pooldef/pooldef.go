@@ -19,42 +19,42 @@ const QueueLimit = 1000
 // Defaults returns the settings of a new pool that differ from the API's defaults: a queue, and a
 // partition grace period if the cluster has several sites.
 func Defaults(ctx context.Context, c *client.Client) (apiv1.PoolDefinition, error) {
-	d := apiv1.PoolDefinition{QueueLimit: QueueLimit}
+	pool := apiv1.PoolDefinition{QueueLimit: QueueLimit}
 	members, err := c.Members(ctx)
 	switch {
 	case client.CodeOf(err) == apiv1.CodeForbidden:
 		// A site's operator may not see the members.
 	case err != nil || len(noun.Sites(members.Value.Members)) < 2:
-		return d, err
+		return pool, err
 	}
 	status, err := c.Status(ctx)
 	if err == nil && noun.CanRideOut(status.Value) {
-		d.RideOut = noun.UsualRideOut
+		pool.RideOut = noun.UsualRideOut
 	}
-	return d, err
+	return pool, err
 }
 
 // Create creates a pool and activates it. That takes two requests, and both can be repeated.
-func Create(ctx context.Context, c *client.Client, d apiv1.PoolDefinition) (*client.Answer[apiv1.PoolChange], error) {
-	a, err := c.CreatePool(ctx, d)
-	if err != nil || a.Value.Pool.State != apiv1.PoolStateInactive {
-		return a, err
+func Create(ctx context.Context, c *client.Client, pool apiv1.PoolDefinition) (*client.Answer[apiv1.PoolChange], error) {
+	answer, err := c.CreatePool(ctx, pool)
+	if err != nil || answer.Value.Pool.State != apiv1.PoolStateInactive {
+		return answer, err
 	}
-	if a.DryRun {
-		a.Value.Pool.State = apiv1.PoolStateActive
+	if answer.DryRun {
+		answer.Value.Pool.State = apiv1.PoolStateActive
 	} else {
 		// The caller's request id belongs to the creation.
-		active, err := c.ActivatePool(client.WithRequestID(ctx, rand.Text()), d.Name)
+		active, err := c.ActivatePool(client.WithRequestID(ctx, rand.Text()), pool.Name)
 		if err != nil {
-			return nil, notActivated(d.Name, err)
+			return nil, explainNotActivated(pool.Name, err)
 		}
-		a.Value.Pool = active.Value.Pool
+		answer.Value.Pool = active.Value.Pool
 	}
-	a.Raw, err = json.Marshal(a.Value)
-	return a, err
+	answer.Raw, err = json.Marshal(answer.Value)
+	return answer, err
 }
 
-func notActivated(pool string, err error) error {
+func explainNotActivated(pool string, err error) error {
 	if e, ok := errors.AsType[*client.Error](err); ok {
 		e.Detail = "Pool " + pool + " was created, but may not be active yet. " + e.Detail
 		e.Next = "Activate it in the console, or with `licet pool activate " + pool + "`."

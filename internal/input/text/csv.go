@@ -2,8 +2,8 @@ package text
 
 import "strings"
 
-// Row is a row of CSV (RFC 4180) without its line end. Cells with a semicolon have quotes, too: where Excel takes that for the
-// separator, it would otherwise begin a cell, and what follows could be a formula.
+// Row formats a row of CSV (RFC 4180) without its line ending. It also quotes cells with a semicolon: in some countries
+// Excel would start a new cell there, and could run the rest as a formula.
 func Row(cells []string) string {
 	var row strings.Builder
 	for i, cell := range cells {

@@ -1,5 +1,5 @@
-// Package text reads texts as people and their programs save them: with a byte-order mark, in UTF-16, and with
-// any line ends. What it returns is UTF-8 without a mark, with lines that end with LF.
+// Package text reads text files however they were saved: with a byte-order mark (BOM), in UTF-16, or with any line
+// endings. It returns UTF-8 without a BOM, and with LF line endings.
 package text
 
 import (
@@ -14,80 +14,82 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// mark is the byte-order mark in UTF-8.
-const mark = "\ufeff"
+// bom is the byte-order mark in UTF-8.
+const bom = "\ufeff"
 
-// Decode decodes a whole text. What has a NUL is no text and stays as it is, and so do bytes that are neither marked nor in UTF-16, so that
-// the caller judges whether they are UTF-8.
-func Decode(saved []byte) []byte {
-	// Most texts have nothing to change: no NUL, no CR, and no first byte of a mark.
-	if !slices.ContainsFunc([]byte{0, '\r', mark[0], 0xfe, 0xff}, func(b byte) bool { return bytes.IndexByte(saved, b) >= 0 }) {
-		return saved
+// Decode converts a text to UTF-8 with LF line endings. Binary data, recognised by a NUL, is returned unchanged.
+// Encodings other than UTF-16 are not converted, so the caller must check that the result is valid UTF-8.
+func Decode(content []byte) []byte {
+	// Most texts need no change: they have no NUL, no CR, and no first byte of a BOM.
+	occurs := func(b byte) bool { return bytes.IndexByte(content, b) >= 0 }
+	if !slices.ContainsFunc([]byte{0, '\r', bom[0], 0xfe, 0xff}, occurs) {
+		return content
 	}
-	decoded, _, err := transform.Bytes(decoder(saved), saved)
+	decoded, _, err := transform.Bytes(detectEncoding(content), content)
 	if err != nil || bytes.IndexByte(decoded, 0) >= 0 {
-		return saved
+		return content
 	}
-	if decoded, _, err = transform.Bytes(&lineEnds{}, decoded); err != nil {
-		return saved
+	if decoded, _, err = transform.Bytes(&lineNormaliser{}, decoded); err != nil {
+		return content
 	}
 	return decoded
 }
 
-// Word is what a text of one word has, such as a token: without the spaces and line ends around it, and what can't be seen.
-func Word(saved []byte) string { return Trim(string(Decode(saved))) }
+// Word decodes a file with a single value, such as a token, and trims white space and invisible characters.
+func Word(content []byte) string { return Trim(string(Decode(content))) }
 
-// Password is what a file with a password has. Spaces may be meant; a line end at its end is not.
-func Password(saved []byte) string { return strings.TrimRight(string(Decode(saved)), "\n") }
+// Password decodes a file with a password. It removes final line endings, but keeps spaces.
+func Password(content []byte) string { return strings.TrimRight(string(Decode(content)), "\n") }
 
-// NewReader is Decode for a text that is too long to be held whole.
+// NewReader is like Decode, for a stream.
 func NewReader(r io.Reader) io.Reader {
 	buffered := bufio.NewReader(r)
-	start, _ := buffered.Peek(look) // an error comes again when the text is read
-	return transform.NewReader(buffered, transform.Chain(decoder(start), &lineEnds{}))
+	start, _ := buffered.Peek(sniffBytes) // an error comes again when the text is read
+	return transform.NewReader(buffered, transform.Chain(detectEncoding(start), &lineNormaliser{}))
 }
 
-// look is how much of a text shows how it is encoded.
-const look = 512
+// sniffBytes is how much of a text is examined to detect its encoding.
+const sniffBytes = 512
 
-// decoder follows a mark. Without one it takes for UTF-16 what has a NUL in most of every other place: letters of ASCII have it there. No
-// text that is meant has a NUL.
-func decoder(saved []byte) transform.Transformer {
-	saved = saved[:min(len(saved), look)]
+// detectEncoding returns a decoder for the text's BOM. Without a BOM, it assumes UTF-16 if most even or most odd bytes
+// are NUL, as they are for ASCII letters in UTF-16.
+func detectEncoding(start []byte) transform.Transformer {
+	start = start[:min(len(start), sniffBytes)]
 	var nuls [2]int
-	for i, b := range saved {
+	for i, b := range start {
 		if b == 0 {
 			nuls[i%2]++
 		}
 	}
-	unmarked := transform.Transformer(encoding.Nop.NewDecoder())
-	switch many := len(saved) / 3; {
-	case nuls[0] > many && nuls[0] > 8*nuls[1]:
-		unmarked = utf.UTF16(utf.BigEndian, utf.IgnoreBOM).NewDecoder()
-	case nuls[1] > many && nuls[1] > 8*nuls[0]:
-		unmarked = utf.UTF16(utf.LittleEndian, utf.IgnoreBOM).NewDecoder()
+	fallback := transform.Transformer(encoding.Nop.NewDecoder())
+	switch threshold := len(start) / 3; {
+	case nuls[0] > threshold && nuls[0] > 8*nuls[1]:
+		fallback = utf.UTF16(utf.BigEndian, utf.IgnoreBOM).NewDecoder()
+	case nuls[1] > threshold && nuls[1] > 8*nuls[0]:
+		fallback = utf.UTF16(utf.LittleEndian, utf.IgnoreBOM).NewDecoder()
 	}
-	return utf.BOMOverride(unmarked)
+	return utf.BOMOverride(fallback)
 }
 
-// lineEnds makes LF of CR LF, and of a CR alone. It takes marks from the beginnings of lines: they stand there where files were joined.
-type lineEnds struct {
-	within bool
+// lineNormaliser converts CR LF and CR to LF. It also removes a BOM at the start of a line, which occurs where files
+// were concatenated.
+type lineNormaliser struct {
+	midLine bool
 }
 
 // Reset implements transform.Transformer.
-func (l *lineEnds) Reset() { l.within = false }
+func (l *lineNormaliser) Reset() { l.midLine = false }
 
 // Transform implements transform.Transformer.
-func (l *lineEnds) Transform(dst, src []byte, atEOF bool) (written, read int, err error) {
+func (l *lineNormaliser) Transform(dst, src []byte, atEOF bool) (written, read int, err error) {
 	for read < len(src) {
 		rest := src[read:]
-		if !l.within && rest[0] == mark[0] {
-			if !atEOF && len(rest) < len(mark) && strings.HasPrefix(mark, string(rest)) {
+		if !l.midLine && rest[0] == bom[0] {
+			if !atEOF && len(rest) < len(bom) && strings.HasPrefix(bom, string(rest)) {
 				return written, read, transform.ErrShortSrc
 			}
-			if bytes.HasPrefix(rest, []byte(mark)) {
-				read += len(mark)
+			if bytes.HasPrefix(rest, []byte(bom)) {
+				read += len(bom)
 				continue
 			}
 		}
@@ -105,7 +107,7 @@ func (l *lineEnds) Transform(dst, src []byte, atEOF bool) (written, read int, er
 				width = 2
 			}
 		}
-		l.within = c != '\n'
+		l.midLine = c != '\n'
 		dst[written] = c
 		written++
 		read += width

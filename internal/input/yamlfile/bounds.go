@@ -16,30 +16,30 @@ const (
 	maxDocuments = 2000
 )
 
-// maxPaths bounds the parser's memory. It stores the whole path with each value, such as
+// maxPathBytes bounds the parser's memory. It stores the whole path with each value, such as
 // $.oidc.roles[3].pools[7], so a long list under long keys would take gigabytes.
-const maxPaths = 64 << 20
+const maxPathBytes = 64 << 20
 
-// paths estimates those bytes, as if each key were the longest so far.
-type paths struct{ bytes, longestKey, previous int }
+// pathEstimate estimates the memory of the parser's paths, as if each key were the longest so far.
+type pathEstimate struct{ bytes, longestKey, previousTokenBytes int }
 
-func (p *paths) add(t *token.Token, depth int) {
+func (p *pathEstimate) add(t *token.Token, depth int) {
 	switch t.Type {
 	case token.CommentType:
 		return
 	case token.MappingValueType:
-		p.longestKey = max(p.longestKey, p.previous)
+		p.longestKey = max(p.longestKey, p.previousTokenBytes)
 		fallthrough
 	case token.SequenceEntryType, token.CollectEntryType:
 		p.bytes += depth * p.longestKey
 	}
-	p.previous = len(t.Value)
+	p.previousTokenBytes = len(t.Value)
 }
 
-// checkBounds refuses what would take the parser minutes, or much memory.
+// checkBounds rejects a file that would take the YAML parser minutes, or too much memory.
 func checkBounds(tokens token.Tokens) *Fault {
 	var brackets, documents int
-	var stored paths
+	var estimate pathEstimate
 	// open counts the keys of each open mapping or list, by the column in which it begins.
 	open := map[int]int{}
 	enter := func(column, keys int) int {
@@ -48,7 +48,7 @@ func checkBounds(tokens token.Tokens) *Fault {
 		return open[column]
 	}
 	for _, t := range tokens {
-		keys, keyBytes := 0, 0
+		var keys, keyBytes int
 		switch t.Type {
 		case token.SequenceStartType, token.MappingStartType:
 			brackets++
@@ -69,18 +69,18 @@ func checkBounds(tokens token.Tokens) *Fault {
 				keys = enter(t.Prev.Position.Column, 1)
 			}
 		}
-		if text := excess(brackets+len(open), keys, keyBytes, documents); text != "" {
+		if text := describeExceededLimit(brackets+len(open), keys, keyBytes, documents); text != "" {
 			return &Fault{t.Position.Line, text}
 		}
-		stored.add(t, brackets+len(open))
-		if stored.bytes > maxPaths {
+		estimate.add(t, brackets+len(open))
+		if estimate.bytes > maxPathBytes {
 			return &Fault{t.Position.Line, "the file has too many values under long keys"}
 		}
 	}
 	return nil
 }
 
-func excess(depth, keys, keyBytes, documents int) string {
+func describeExceededLimit(depth, keys, keyBytes, documents int) string {
 	switch {
 	case depth > maxDepth:
 		return fmt.Sprintf("lists and mappings are nested more than %d deep; check for an unclosed bracket", maxDepth)

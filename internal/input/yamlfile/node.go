@@ -9,7 +9,7 @@ import (
 	"github.com/licet/licet/internal/input/text"
 )
 
-// Kind is what YAML takes a value for.
+// Kind is the type of a YAML value.
 type Kind uint8
 
 // The kinds.
@@ -51,13 +51,14 @@ type Node struct {
 // Pair is one entry of a mapping.
 type Pair struct {
 	Key, Value *Node
-	// First is the line in which the mapping had this key before; 0 if it had not.
+	// First is the line of the key's first occurrence if this pair is a duplicate, and otherwise 0.
 	First int
 }
 
-func nodeOf(from ast.Node) *Node {
-	n := &Node{Kind: Reference, Line: lineOf(from), Text: from.GetToken().Value}
-	switch x := from.(type) {
+// convertNode converts the YAML library's syntax tree to a Node.
+func convertNode(source ast.Node) *Node {
+	n := &Node{Kind: Reference, Line: lineOf(source), Text: source.GetToken().Value}
+	switch x := source.(type) {
 	case *ast.NullNode:
 		n.Kind = Nothing
 	case *ast.StringNode:
@@ -68,7 +69,7 @@ func nodeOf(from ast.Node) *Node {
 			if written := strings.TrimSpace(x.Token.Origin); strings.ReplaceAll(written, "\t", "") == x.Value {
 				n.Text = strings.ReplaceAll(written, "\t", " ")
 			}
-			n.trim()
+			n.trimSpaces()
 		}
 	case *ast.LiteralNode:
 		n.Kind = Text
@@ -85,30 +86,30 @@ func nodeOf(from ast.Node) *Node {
 		n.Kind = List
 		n.Text = ""
 		for _, item := range x.Values {
-			n.Items = append(n.Items, nodeOf(item))
+			n.Items = append(n.Items, convertNode(item))
 		}
 	case ast.MapNode:
 		n.Kind = Mapping
 		n.Text = ""
-		n.Pairs = pairsOf(x)
+		n.Pairs = convertPairs(x)
 	}
 	return n
 }
 
-func pairsOf(m ast.MapNode) (pairs []Pair) {
-	first := map[string]int{}
+func convertPairs(m ast.MapNode) (pairs []Pair) {
+	firstLine := map[string]int{}
 	for it := m.MapRange(); it.Next(); {
-		key := nodeOf(it.Key())
-		pairs = append(pairs, Pair{key, nodeOf(it.Value()), first[key.Text]})
-		if first[key.Text] == 0 {
-			first[key.Text] = key.Line
+		key := convertNode(it.Key())
+		pairs = append(pairs, Pair{key, convertNode(it.Value()), firstLine[key.Text]})
+		if firstLine[key.Text] == 0 {
+			firstLine[key.Text] = key.Line
 		}
 	}
 	return pairs
 }
 
-// trim takes pasted spaces off an unquoted value, as YAML does with plain ones.
-func (n *Node) trim() {
+// trimSpaces removes typographic spaces around an unquoted value, and detects the value's kind again.
+func (n *Node) trimSpaces() {
 	trimmed := text.Trim(n.Text)
 	if trimmed == n.Text {
 		return

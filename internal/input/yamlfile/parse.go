@@ -30,8 +30,9 @@ type Fault struct {
 }
 
 // Parse returns the file's only document, or nil if the file is empty. The caller bounds its size.
-func Parse(saved []byte) (root *Node, fault *Fault) {
-	data := layout().ReplaceAllFunc(text.Decode(saved), func(spaces []byte) []byte { return []byte(text.Spaces(string(spaces))) })
+func Parse(content []byte) (root *Node, fault *Fault) {
+	plainSpaces := func(spaces []byte) []byte { return []byte(text.Spaces(string(spaces))) }
+	data := structuralSpaces().ReplaceAllFunc(text.Decode(content), plainSpaces)
 	lines := bytes.Split(data, []byte("\n"))
 	for i, line := range lines {
 		if !utf8.Valid(line) || bytes.IndexByte(line, 0) >= 0 {
@@ -67,25 +68,25 @@ func Parse(saved []byte) (root *Node, fault *Fault) {
 	if body == nil {
 		return nil, nil
 	}
-	return nodeOf(body), nil
+	return convertNode(body), nil
 }
 
-// layout finds the places where YAML needs plain spaces, and a web page or a word processor puts
-// others: at the beginning of a line and behind its key.
-var layout = lazy.Regexp(`(?m)^[\p{Zs}\x{200b}-]*(?:[\w.-]+:\p{Zs}+)?`)
+// structuralSpaces matches the places where YAML needs plain spaces, but pasted text may have typographic ones: at the
+// beginning of a line, and after its key.
+var structuralSpaces = lazy.Regexp(`(?m)^[\p{Zs}\x{200b}-]*(?:[\w.-]+:\p{Zs}+)?`)
 
 // syntaxFault takes line and message from the library's error, without the lines around it.
 func syntaxFault(err error, lines [][]byte) *Fault {
-	var at yaml.Error
-	if !errors.As(err, &at) || at.GetToken() == nil || at.GetToken().Position == nil {
+	var yamlErr yaml.Error
+	if !errors.As(err, &yamlErr) || yamlErr.GetToken() == nil || yamlErr.GetToken().Position == nil {
 		return &Fault{0, fmt.Sprintf("invalid YAML: %.200q", err)}
 	}
-	n := at.GetToken().Position.Line
+	n := yamlErr.GetToken().Position.Line
 	var line string
 	if 0 < n && n <= len(lines) {
 		line = string(lines[n-1])
 	}
-	message := strings.ReplaceAll(strings.TrimSpace(at.GetMessage()), "\t", `\t`)
+	message := strings.ReplaceAll(strings.TrimSpace(yamlErr.GetMessage()), "\t", `\t`)
 	switch {
 	case strings.HasPrefix(strings.TrimLeft(line, " "), "\t"):
 		message = "the line is indented with a tab; use spaces"

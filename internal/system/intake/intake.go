@@ -14,15 +14,18 @@ import (
 const (
 	// Free is the part of each body that does not count, so that short requests always pass.
 	Free = 16 << 10
-	// Total is for all bodies, and Each for those of one sender while the others send none.
-	Total, Each = 128 << 20, 32 << 20
+	// Total bounds all bodies together.
+	Total = 128 << 20
+	// Each bounds the bodies of one sender. The bound shrinks as other senders use up Total.
+	Each = 32 << 20
 )
 
-// ErrFull is what reading a body returns beyond a limit. The body does not wait: bodies that each
-// hold a part of the budget would wait for one another.
+// ErrFull is returned by a read that would exceed a limit. The read doesn't wait, because bodies that each hold a part
+// of the budget could deadlock.
 var ErrFull = errors.New("too many large requests are arriving at once")
 
-// Budget is safe for concurrent use. The zero Budget is ready.
+// Budget tracks the bytes of request bodies in memory, by sender. The zero value is ready. It is safe for concurrent
+// use.
 type Budget struct {
 	mu    sync.Mutex
 	total int
@@ -31,7 +34,7 @@ type Budget struct {
 
 // Count returns a body that counts against the budget until the caller calls release.
 func (b *Budget) Count(sender string, body io.ReadCloser) (counted io.ReadCloser, release func()) {
-	r := &reader{ReadCloser: body, budget: b, sender: sender}
+	r := &countingReader{ReadCloser: body, budget: b, sender: sender}
 	return r, func() {
 		b.add(sender, -r.held)
 		r.held = 0
@@ -59,14 +62,14 @@ func (b *Budget) add(sender string, n int) bool {
 	return true
 }
 
-type reader struct {
+type countingReader struct {
 	io.ReadCloser
 	budget     *Budget
 	sender     string
 	read, held int
 }
 
-func (r *reader) Read(p []byte) (int, error) {
+func (r *countingReader) Read(p []byte) (int, error) {
 	n, err := r.ReadCloser.Read(p)
 	r.read += n
 	more := max(0, r.read-Free) - r.held

@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-// beat is the grid on which loops look for work. They then wake the process once between them, and
-// that waking is most of their cost.
-const beat = 100 * time.Millisecond
+// beatInterval aligns the timers of polling loops, so that the process wakes once for all of them. Waking is most of
+// their cost.
+const beatInterval = 100 * time.Millisecond
 
-// Beat sleeps for UntilBeat(every). It returns false if ctx ends first.
-func Beat(ctx context.Context, every time.Duration) bool { return Sleep(ctx, UntilBeat(every)) }
+// Beat sleeps for about interval, and wakes together with other polling loops. It returns false if ctx ends first.
+func Beat(ctx context.Context, interval time.Duration) bool { return Sleep(ctx, UntilBeat(interval)) }
 
 // Sleep waits for d. It returns false if ctx ends first.
 func Sleep(ctx context.Context, d time.Duration) bool {
@@ -22,7 +22,7 @@ func Sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// UntilBeat shortens a multiple of 100 ms, so that it ends on a tenth of a second.
-func UntilBeat(every time.Duration) time.Duration {
-	return every - time.Duration(time.Now().UnixNano())%beat
+// UntilBeat shortens an interval, which must be a multiple of 100 ms, so that it ends on a tenth of a second.
+func UntilBeat(interval time.Duration) time.Duration {
+	return interval - time.Duration(time.Now().UnixNano())%beatInterval
 }

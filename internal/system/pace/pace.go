@@ -1,4 +1,4 @@
-// Package pace has background work, such as reports and snapshots, leave the processors to requests.
+// Package pace slows down background work, such as reports and snapshots, so that requests get the processors first.
 package pace
 
 import (
@@ -9,14 +9,14 @@ import (
 )
 
 const (
-	// slice is how long work runs without a break.
-	slice = time.Millisecond
+	// timeSlice is how long work runs without a break.
+	timeSlice = time.Millisecond
 	// busyFor is how long after a write the node counts as busy.
 	busyFor = time.Second
 )
 
-// Pacer gives all long work of a busy node half a processor together. The zero value is ready, and nil paces nothing.
-// Safe for concurrent use.
+// Pacer limits all background work of a busy node to half a processor in total. The zero value is ready, and a nil
+// Pacer never pauses a job. It is safe for concurrent use.
 type Pacer struct {
 	mu        sync.Mutex
 	busyUntil time.Time
@@ -24,48 +24,49 @@ type Pacer struct {
 	next time.Time
 }
 
-// Busy says that the node has just served a write.
+// Busy records that the node has just served a write.
 func (p *Pacer) Busy(now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.busyUntil = now.Add(busyFor)
 }
 
-// rest is how long work waits that has had its slice.
-func (p *Pacer) rest(now time.Time) time.Duration {
+// reserveSlice reserves a job's next time slice, and returns how long the job must wait for it.
+func (p *Pacer) reserveSlice(now time.Time) time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if now.After(p.busyUntil) {
 		return 0
 	}
-	wait := max(slice, p.next.Sub(now))
-	p.next = now.Add(wait + 2*slice)
+	wait := max(timeSlice, p.next.Sub(now))
+	p.next = now.Add(wait + 2*timeSlice)
 	return wait
 }
 
-// Job returns the function that one goroutine calls between small steps. It takes the breaks, and ends with ctx.
+// Job returns a function that one goroutine calls between small steps of work. The function pauses when the time slice
+// is used up, and returns an error once ctx has ended.
 func (p *Pacer) Job(ctx context.Context) (yield func() error) {
-	began := time.Now()
+	sliceStart := time.Now()
 	return func() error {
-		if p != nil && time.Since(began) >= slice {
-			if wait := p.rest(time.Now()); wait > 0 {
+		if p != nil && time.Since(sliceStart) >= timeSlice {
+			if wait := p.reserveSlice(time.Now()); wait > 0 {
 				Sleep(ctx, wait)
 			}
-			began = time.Now()
+			sliceStart = time.Now()
 		}
 		return ctx.Err()
 	}
 }
 
-// Writer paces work that writes as it goes.
-func (p *Pacer) Writer(w io.Writer) io.Writer { return writer{w, p.Job(context.Background())} }
+// Writer returns a writer that yields before each write, as a Job does.
+func (p *Pacer) Writer(w io.Writer) io.Writer { return pacedWriter{w, p.Job(context.Background())} }
 
-type writer struct {
+type pacedWriter struct {
 	w     io.Writer
 	yield func() error
 }
 
-func (w writer) Write(b []byte) (int, error) {
+func (w pacedWriter) Write(b []byte) (int, error) {
 	if err := w.yield(); err != nil {
 		return 0, err
 	}

@@ -14,7 +14,7 @@ func TestLongWorkSharesHalfAProcessor(t *testing.T) {
 		busy bool
 		jobs int
 		want time.Duration
-	}{{false, 3, 100 * slice}, {true, 1, 200 * slice}, {true, 3, 600 * slice}} {
+	}{{false, 3, 100 * timeSlice}, {true, 1, 200 * timeSlice}, {true, 3, 600 * timeSlice}} {
 		synctest.Test(t, func(t *testing.T) {
 			var p Pacer
 			var jobs sync.WaitGroup
@@ -26,7 +26,7 @@ func TestLongWorkSharesHalfAProcessor(t *testing.T) {
 				jobs.Go(func() {
 					w := p.Writer(io.Discard)
 					for range 100 {
-						<-time.After(slice) // the work, in virtual time
+						<-time.After(timeSlice) // the work, in virtual time
 						fmt.Fprint(w, "row")
 					}
 				})
