@@ -16,300 +16,304 @@ import (
 )
 
 const (
-	// Recent is how long the index remembers who asked for seats.
-	Recent = 31 * 24 * time.Hour
-	// maxAskers bounds recentAskers. When it is full, the customer with the most askers loses the older half (rule
-	// M6).
-	maxAskers = 200_000
-	// maxSighted is how many rows are remembered for each asker. It is more than a page of a person's events needs.
-	maxSighted = 32
+	// RecentPeriod is how long the index remembers who requested seats.
+	RecentPeriod = 31 * 24 * time.Hour
+	// maxRequesters bounds recentRequesters. When it is full, the customer with the most requesters loses the older
+	// half of them (rule M6).
+	maxRequesters = 200_000
+	// maxEntriesPerRequester is how many entry numbers are remembered for each requester. It is more than one page of a
+	// person's events needs.
+	maxEntriesPerRequester = 32
 )
 
-// Asker is somebody who asked a pool for seats from a machine. The user may have capitals, and the
-// pool is empty if none was found.
-type Asker struct{ User, Client, Pool string }
+// Requester is a user who requested seats from a pool on a host. User may have capitals, and Pool is empty if no pool
+// matched the request.
+type Requester struct{ User, Client, Pool string }
 
-// Askers visits the people whose seats or requests appear in a row. o is the row's outcome.
-func Askers(w *trail.Write, o *fsmpb.Outcome, visit func(Asker)) {
+// VisitRequesters visits the people whose seats or requests appear in an audit entry and its outcome.
+func VisitRequesters(entry *trail.Write, outcome *fsmpb.Outcome, visit func(Requester)) {
 	var bodies []*fsmpb.Body
-	for i, item := range itemsOf(o) {
-		for _, c := range item.GetSeatChanges() {
-			x := seats.NamesOf(c, item)
-			visit(Asker{x.GetUser(), x.GetClient(), x.GetPool()})
+	for i, item := range OutcomeItems(outcome) {
+		for _, change := range item.GetSeatChanges() {
+			holder := seats.NamesOf(change, item)
+			visit(Requester{holder.GetUser(), holder.GetClient(), holder.GetPool()})
 		}
-		if kind := w.KindName(); len(item.GetSeatChanges()) > 0 || kind != "checkout" && kind != "bulk" {
+		if kind := entry.KindName(); len(item.GetSeatChanges()) > 0 || kind != "checkout" && kind != "bulk" {
 			continue
 		}
-		// Refusals, and all rows of earlier rules, have the name in the command alone.
+		// Denials, and all entries of earlier rules revisions, have the name only in the command.
 		if bodies == nil {
-			bodies = itemBodies(w)
+			bodies = decodeCommands(entry)
 		}
 		var body *fsmpb.Body
 		if i < len(bodies) {
 			body = bodies[i]
 		}
-		if ask := seats.AskOf(body, item); ask != nil {
-			visit(Asker{ask.User, ask.Client, ask.Pool})
+		if request := seats.AskOf(body, item); request != nil {
+			visit(Requester{request.User, request.Client, request.Pool})
 		}
 	}
 }
 
-// itemBodies returns the commands that belong to itemsOf. A row may lack them.
-func itemBodies(w *trail.Write) []*fsmpb.Body {
+// decodeCommands returns the command of an entry, or the items of a bulk command. An entry may lack them.
+func decodeCommands(entry *trail.Write) []*fsmpb.Body {
 	body := new(fsmpb.Body)
-	if body.UnmarshalVT(w.Body()) != nil || body.GetBulk() == nil {
+	if body.UnmarshalVT(entry.Body()) != nil || body.GetBulk() == nil {
 		return []*fsmpb.Body{body}
 	}
 	return body.GetBulk().Items
 }
 
-// recentAskers remembers who asked for seats lately. The index's filters can tell whether a block has a name, but
-// can't find a name by a part of it.
-type recentAskers struct {
+// recentRequesters remembers who requested seats recently, so that people can be searched by a part of their name. The
+// index's Bloom filters can only test for a whole name.
+type recentRequesters struct {
 	mu sync.RWMutex
-	// seen has the askers of each pool, and size counts them all.
-	seen map[string]*poolAskers
-	size int
-	// last is the newest row that was read.
+	// byPool has the requesters of each pool, and size counts them all.
+	byPool map[string]*poolRequesters
+	size   int
+	// last is the newest entry that was read.
 	last uint64
-	// unread is the row up to which Update skipped rows. Recall reads them.
-	unread uint64
-	// lost is the row up to which rows are missing, or their askers were dropped as too old.
-	lost uint64
-	// evicted is like lost, for each customer whose askers were dropped to make room.
-	evicted  map[string]uint64
-	prunedMs int64
+	// unreadUpTo is the last entry that Update skipped. Recall reads the skipped entries.
+	unreadUpTo uint64
+	// incompleteUpTo is the last entry that is missing, or whose requesters were dropped as too old.
+	incompleteUpTo uint64
+	// evictedUpTo is like incompleteUpTo, for each customer whose requesters were dropped to make room.
+	evictedUpTo map[string]uint64
+	prunedMs    int64
 	// owners returns the customer who owns a pool. It may be nil.
 	owners func(pool string) string
 }
 
-func (r *recentAskers) ownerOf(pool string) string {
+func (r *recentRequesters) ownerOf(pool string) string {
 	if r.owners == nil {
 		return ""
 	}
 	return r.owners(pool)
 }
 
-// makeRoom drops the older half of the askers of the customer who has the most.
-func (r *recentAskers) makeRoom() {
+// makeRoom drops the older half of the requesters of the customer who has the most.
+func (r *recentRequesters) makeRoom() {
 	pools := map[string][]string{}
 	sizes := map[string]int{}
 	largest := ""
-	for pool, askers := range r.seen {
+	for pool, requesters := range r.byPool {
 		owner := r.ownerOf(pool)
 		pools[owner] = append(pools[owner], pool)
-		sizes[owner] += len(askers.all)
+		sizes[owner] += len(requesters.records)
 		if sizes[owner] > sizes[largest] {
 			largest = owner
 		}
 	}
 	var times []int64
-	r.each(pools[largest], func(_ Asker, x sighting) { times = append(times, x.ms) })
+	r.forEach(pools[largest], func(_ Requester, record requesterRecord) { times = append(times, record.lastMs) })
 	slices.Sort(times)
 	median := times[len(times)/2]
 	lastDropped := r.prune(pools[largest], median+1)
-	r.evicted[largest] = max(r.evicted[largest], lastDropped)
+	r.evictedUpTo[largest] = max(r.evictedUpTo[largest], lastDropped)
 }
 
-// key tells the askers of a pool apart. A large map of names would read them all again each time that it grows, and
-// with a secret seed no two of maxAskers have the same 64 bits.
-func (a Asker) key() uint64 { return maphash.Comparable(termSeed, [2]string{a.User, a.Client}) }
+// key identifies a requester within a pool. It is a hash, because a large map of names would read them all again each
+// time that it grows. The seed is secret, so in practice the 64 bits never collide.
+func (a Requester) key() uint64 { return maphash.Comparable(termSeed, [2]string{a.User, a.Client}) }
 
-// poolAskers holds the askers of one pool. The map has only their indexes, so that it stays in the processor's
-// cache.
-type poolAskers struct {
-	all    []sighting
-	places map[uint64]int32
+// poolRequesters holds the requesters of one pool. The map has only indexes, so that it stays in the processor's cache.
+type poolRequesters struct {
+	records    []requesterRecord
+	indexByKey map[uint64]int32
 }
 
-func (p *poolAskers) add(x sighting) (place int32) {
-	place = int32(len(p.all)) //nolint:gosec // G115: it is below maxAskers
-	p.all = append(p.all, x)
-	p.places[x.key] = place
-	return place
+func (p *poolRequesters) add(record requesterRecord) (index int32) {
+	index = int32(len(p.records)) //nolint:gosec // G115: it is below maxRequesters
+	p.records = append(p.records, record)
+	p.indexByKey[record.key] = index
+	return index
 }
 
-// sighting has an asker, the number and the time of their last row, and the numbers of earlier ones in ascending order.
-type sighting struct {
+// requesterRecord lists the audit entries in which one requester appears.
+type requesterRecord struct {
 	key          uint64
 	user, client string
-	last         uint64
-	ms           int64
-	earlier      []uint64
+	// last and lastMs are the number and the time of the newest entry.
+	last   uint64
+	lastMs int64
+	// earlier has the numbers of older entries, in ascending order.
+	earlier []uint64
 }
 
-// take notes a row. Recall brings older rows than Update has.
-func (x *sighting) take(w *trail.Write) {
-	row := min(x.last, w.Seq)
-	x.ms = max(x.ms, w.WallMs)
-	if x.last == w.Seq {
+// addEntry records an entry's number, and drops the oldest number if the list is full. Entries may arrive out of order,
+// because Recall reads older ones than Update.
+func (r *requesterRecord) addEntry(entry *trail.Write) {
+	older := min(r.last, entry.Seq)
+	r.lastMs = max(r.lastMs, entry.WallMs)
+	if r.last == entry.Seq {
 		return
 	}
-	i := len(x.earlier)
+	i := len(r.earlier)
 	known := false
-	if w.Seq < x.last {
-		i, known = slices.BinarySearch(x.earlier, row)
+	if entry.Seq < r.last {
+		i, known = slices.BinarySearch(r.earlier, older)
 	}
-	x.last = max(x.last, w.Seq)
+	r.last = max(r.last, entry.Seq)
 	switch {
-	case known, row == 0:
-	case len(x.earlier) < maxSighted-1:
-		x.earlier = slices.Insert(x.earlier, i, row)
+	case known, older == 0:
+	case len(r.earlier) < maxEntriesPerRequester-1:
+		r.earlier = slices.Insert(r.earlier, i, older)
 	case i > 0:
-		copy(x.earlier, x.earlier[1:i])
-		x.earlier[i-1] = row
+		copy(r.earlier, r.earlier[1:i])
+		r.earlier[i-1] = older
 	}
 }
 
-func (r *recentAskers) take(w *trail.Write, o *fsmpb.Outcome) {
+// addEntry records the requesters of an entry. Once a day, it drops the requesters who are no longer recent.
+func (r *recentRequesters) addEntry(entry *trail.Write, outcome *fsmpb.Outcome) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.seen == nil {
-		r.seen = map[string]*poolAskers{}
-		r.evicted = map[string]uint64{}
+	if r.byPool == nil {
+		r.byPool = map[string]*poolRequesters{}
+		r.evictedUpTo = map[string]uint64{}
 		r.size = 0
 	}
-	Askers(w, o, func(a Asker) {
-		if r.size >= maxAskers {
+	VisitRequesters(entry, outcome, func(requester Requester) {
+		if r.size >= maxRequesters {
 			r.makeRoom()
 		}
-		askers := r.seen[a.Pool]
-		if askers == nil {
-			askers = &poolAskers{places: map[uint64]int32{}}
-			r.seen[a.Pool] = askers
+		requesters := r.byPool[requester.Pool]
+		if requesters == nil {
+			requesters = &poolRequesters{indexByKey: map[uint64]int32{}}
+			r.byPool[requester.Pool] = requesters
 		}
-		key := a.key()
-		i, known := askers.places[key]
+		key := requester.key()
+		i, known := requesters.indexByKey[key]
 		if !known {
-			i = askers.add(sighting{key: key, user: a.User, client: a.Client})
+			i = requesters.add(requesterRecord{key: key, user: requester.User, client: requester.Client})
 			r.size++
 		}
-		askers.all[i].take(w)
+		requesters.records[i].addEntry(entry)
 	})
-	if w.WallMs-r.prunedMs > (24 * time.Hour).Milliseconds() {
-		r.prunedMs = w.WallMs
-		r.lost = max(r.lost, r.prune(nil, w.WallMs-Recent.Milliseconds()))
+	if entry.WallMs-r.prunedMs > (24 * time.Hour).Milliseconds() {
+		r.prunedMs = entry.WallMs
+		r.incompleteUpTo = max(r.incompleteUpTo, r.prune(nil, entry.WallMs-RecentPeriod.Milliseconds()))
 	}
 }
 
-// among returns pools, or all known pools if pools is nil.
-func (r *recentAskers) among(pools []string) []string {
+// poolsOrAll returns pools, or all known pools if pools is nil.
+func (r *recentRequesters) poolsOrAll(pools []string) []string {
 	if pools == nil {
-		return slices.Collect(maps.Keys(r.seen))
+		return slices.Collect(maps.Keys(r.byPool))
 	}
 	return pools
 }
 
-// each visits the askers of some pools, or of all if pools is nil.
-func (r *recentAskers) each(pools []string, visit func(Asker, sighting)) {
-	for _, pool := range r.among(pools) {
-		if askers := r.seen[pool]; askers != nil {
-			for _, x := range askers.all {
-				visit(Asker{x.user, x.client, pool}, x)
+// forEach visits the requesters of some pools, or of all pools if pools is nil.
+func (r *recentRequesters) forEach(pools []string, visit func(Requester, requesterRecord)) {
+	for _, pool := range r.poolsOrAll(pools) {
+		if requesters := r.byPool[pool]; requesters != nil {
+			for _, record := range requesters.records {
+				visit(Requester{record.user, record.client, pool}, record)
 			}
 		}
 	}
 }
 
-// prune drops the askers who were last seen before a time, and returns the newest of their rows. If pools is nil, it
-// prunes all pools.
-func (r *recentAskers) prune(pools []string, beforeMs int64) (lost uint64) {
-	for _, pool := range r.among(pools) {
-		askers := r.seen[pool]
-		before := askers.all
-		askers.all = before[:0]
-		clear(askers.places)
-		for _, x := range before {
-			if x.ms >= beforeMs {
-				askers.add(x)
+// prune drops the requesters who were last seen before a time, and returns the number of their newest entry. If pools
+// is nil, it prunes all pools.
+func (r *recentRequesters) prune(pools []string, beforeMs int64) (lastDropped uint64) {
+	for _, pool := range r.poolsOrAll(pools) {
+		requesters := r.byPool[pool]
+		records := requesters.records
+		requesters.records = records[:0]
+		clear(requesters.indexByKey)
+		for _, record := range records {
+			if record.lastMs >= beforeMs {
+				requesters.add(record)
 			} else {
 				r.size--
-				lost = max(lost, x.last)
+				lastDropped = max(lastDropped, record.last)
 			}
 		}
-		clear(before[len(askers.all):])
-		if len(askers.all) == 0 {
-			delete(r.seen, pool)
+		clear(records[len(requesters.records):])
+		if len(requesters.records) == 0 {
+			delete(r.byPool, pool)
 		}
 	}
-	return lost
+	return lastDropped
 }
 
-// follows notes if rows are missing between one row and the next.
-func (r *recentAskers) follows(last uint64, next *trail.Write) {
+// recordGap records whether entries are missing between last and next.
+func (r *recentRequesters) recordGap(last uint64, next *trail.Write) {
 	if next.FirstSeq() > last+1 {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		r.lost = max(r.lost, next.FirstSeq()-1)
+		r.incompleteUpTo = max(r.incompleteUpTo, next.FirstSeq()-1)
 	}
 }
 
-func (r *recentAskers) setUnread(upTo uint64) {
+func (r *recentRequesters) setUnread(upTo uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.unread = upTo
+	r.unreadUpTo = upTo
 }
 
-func (r *recentAskers) reached(row uint64, owners func(string) string) {
+func (r *recentRequesters) setProgress(seq uint64, owners func(string) string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.last = row
+	r.last = seq
 	r.owners = owners
 }
 
-// Erased reports whether a name is what erasing leaves of one (rule R4).
-func Erased(name string) bool { return strings.HasPrefix(name, "forgotten") }
+// IsErasedName reports whether a name is the placeholder for an erased name (rule R4).
+func IsErasedName(name string) bool { return strings.HasPrefix(name, "forgotten") }
 
-// Askers visits who asked for seats lately, with the time of their last row. Unless pools is nil, it
-// looks only at those. It returns the newest row that it has looked at.
-func (x *Index) Askers(pools []string, visit func(a Asker, wallMs int64)) (last uint64) {
-	x.askers.mu.RLock()
-	defer x.askers.mu.RUnlock()
-	x.askers.each(pools, func(a Asker, seen sighting) { visit(a, seen.ms) })
-	return x.askers.last
+// Askers visits the recent requesters of some pools, or of all pools if pools is nil, with the time of their last
+// entry. It returns the number of the newest indexed entry.
+func (x *Index) Askers(pools []string, visit func(a Requester, wallMs int64)) (last uint64) {
+	x.requesters.mu.RLock()
+	defer x.requesters.mu.RUnlock()
+	x.requesters.forEach(pools, func(a Requester, record requesterRecord) { visit(a, record.lastMs) })
+	return x.requesters.last
 }
 
-// ForgetAskers forgets the recent askers, because names are about to be erased. Recall reads them again.
+// ForgetAskers forgets the recent requesters, because names are about to be erased. Recall reads them again.
 func (x *Index) ForgetAskers() {
-	x.askers.mu.Lock()
-	defer x.askers.mu.Unlock()
-	x.askers.seen = nil
-	x.askers.unread = x.last
+	x.requesters.mu.Lock()
+	defer x.requesters.mu.Unlock()
+	x.requesters.byPool = nil
+	x.requesters.unreadUpTo = x.last
 }
 
-// Recall adds the askers of the recent rows that Update did not read: the rows of packed files after a start, and
-// all rows after ForgetAskers. Only the goroutine that calls Update may call it.
+// Recall adds the requesters of the recent entries that Update did not read: the entries of packed files after a start,
+// and all entries after an erasure. Only the goroutine that calls Update may call it.
 func (x *Index) Recall(dir string, nowMs int64, yield func() error) error {
-	upTo := x.askers.unread
+	upTo := x.requesters.unreadUpTo
 	if upTo == 0 {
 		return nil
 	}
-	list, _, err := files(dir)
+	list, _, err := ListFiles(dir)
 	if err != nil {
 		return err
 	}
-	var stopped error
-	last := rowsBefore(list, nowMs-Recent.Milliseconds(), nil)
-	err = Walk(dir, last, func(w *trail.Write, _ *Hash) bool {
-		x.askers.follows(last, w)
-		last = w.Seq
-		if !Heartbeat(w) {
-			o, _ := w.DecodeOutcome() // a row that can't be read names nobody
-			x.askers.take(w, o)
+	var yieldErr error
+	last := lastSeqOfFilesBefore(list, nowMs-RecentPeriod.Milliseconds(), nil)
+	err = Walk(dir, last, func(entry *trail.Write, _ *Hash) bool {
+		x.requesters.recordGap(last, entry)
+		last = entry.Seq
+		if !IsHeartbeat(entry) {
+			outcome, _ := entry.DecodeOutcome() // an entry that can't be read names nobody
+			x.requesters.addEntry(entry, outcome)
 		}
-		stopped = yield()
-		return stopped == nil && w.Seq < upTo
+		yieldErr = yield()
+		return yieldErr == nil && entry.Seq < upTo
 	})
-	if err = errors.Join(err, stopped); err == nil {
-		x.askers.setUnread(0)
+	if err = errors.Join(err, yieldErr); err == nil {
+		x.requesters.setUnread(0)
 	}
 	return err
 }
 
-// rowsBefore returns the last row of the files that were closed before a time, or 0.
-func rowsBefore(list []file, ms int64, known *layouts) uint64 {
-	later, _ := slices.BinarySearchFunc(list, ms, func(f file, ms int64) int {
-		if _, began := f.begin(known); began != 0 && began < ms {
+// lastSeqOfFilesBefore returns the last entry of the files that were closed before a time, or 0.
+func lastSeqOfFilesBefore(list []File, ms int64, cache *LayoutCache) uint64 {
+	later, _ := slices.BinarySearchFunc(list, ms, func(f File, ms int64) int {
+		if _, startMs := f.ReadStart(cache); startMs != 0 && startMs < ms {
 			return -1
 		}
 		return 1
@@ -317,58 +321,61 @@ func rowsBefore(list []file, ms int64, known *layouts) uint64 {
 	if later == 0 {
 		return 0
 	}
-	return list[later-1].first - 1
+	return list[later-1].First - 1
 }
 
-// RowsBefore returns a row up to which all rows are older than a time; some later ones are, too. It
-// reads only the beginnings of a few files.
-func (s *Search) RowsBefore(ms int64) uint64 { return rowsBefore(s.list, ms, s.layouts) }
+// RowsBefore returns a number up to which all entries are older than a time. Some later entries may be older too,
+// because it reads only the beginnings of a few files.
+func (s *Search) RowsBefore(ms int64) uint64 { return lastSeqOfFilesBefore(s.files, ms, s.layouts) }
 
-// Sighted lists all recent rows of one person in some pools, between two rows. The filters can't tell them from those
-// of a namesake in other pools. The zero value knows nothing.
-type Sighted struct {
-	rows        []uint64
+// UserEntries lists the numbers of one user's recent audit entries in some pools, so that a search can skip all others.
+// The Bloom filters can't tell this user from a namesake in other pools. The zero value skips nothing.
+type UserEntries struct {
+	seqs []uint64
+	// The list is complete for the entries from after+1 to last.
 	after, last uint64
 }
 
-// Sighted returns the recent rows of a user, whose name is a names.Key.
-func (x *Index) Sighted(pools []string, user string) Sighted {
-	r := &x.askers
-	r.mu.RLock()
-	defer r.mu.RUnlock()
-	s := Sighted{after: max(r.unread, r.lost), last: r.last}
+// Sighted returns the recent entries of a user, whose name is a names.Key.
+func (x *Index) Sighted(pools []string, user string) UserEntries {
+	recent := &x.requesters
+	recent.mu.RLock()
+	defer recent.mu.RUnlock()
+	found := UserEntries{after: max(recent.unreadUpTo, recent.incompleteUpTo), last: recent.last}
 	for _, pool := range pools {
-		s.after = max(s.after, r.evicted[r.ownerOf(pool)])
+		found.after = max(found.after, recent.evictedUpTo[recent.ownerOf(pool)])
 	}
-	r.each(pools, func(a Asker, seen sighting) {
-		if names.Key(a.User) != user {
+	recent.forEach(pools, func(requester Requester, record requesterRecord) {
+		if names.Key(requester.User) != user {
 			return
 		}
-		s.rows = append(append(s.rows, seen.earlier...), seen.last)
-		if len(seen.earlier) == maxSighted-1 {
-			s.after = max(s.after, seen.earlier[0]-1)
+		found.seqs = append(found.seqs, record.earlier...)
+		found.seqs = append(found.seqs, record.last)
+		if len(record.earlier) == maxEntriesPerRequester-1 {
+			found.after = max(found.after, record.earlier[0]-1)
 		}
 	})
-	slices.Sort(s.rows)
-	return s
+	slices.Sort(found.seqs)
+	return found
 }
 
-// Expect tells a search about rows that have its terms, so that it needs no filters for them.
-func (s *Search) Expect(x Sighted) { s.expected = x.rows }
+// Expect tells a search about entries that have its terms, so that it needs no filters for them.
+func (s *Search) Expect(known UserEntries) { s.expected = known.seqs }
 
-// Part narrows the part that holds a row, for a search that goes backwards.
-func (s Sighted) Part(row uint64, partOf func(uint64) Part) Part {
-	i, listed := slices.BinarySearch(s.rows, row)
-	if !listed && s.after < row && row <= s.last {
-		p := Part{From: s.after + 1, To: row, Lacks: true}
+// Part returns the part that holds an entry, for a search that goes backwards. A range without entries of the user is
+// marked to be skipped. For other entries, Part narrows the result of partOf.
+func (s UserEntries) Part(seq uint64, partOf func(uint64) Part) Part {
+	i, listed := slices.BinarySearch(s.seqs, seq)
+	if !listed && s.after < seq && seq <= s.last {
+		part := Part{From: s.after + 1, To: seq, Lacks: true}
 		if i > 0 {
-			p.From = max(p.From, s.rows[i-1]+1)
+			part.From = max(part.From, s.seqs[i-1]+1)
 		}
-		return p
+		return part
 	}
-	p := partOf(row)
-	if row > s.after {
-		p.From = max(p.From, min(row, s.last+1))
+	part := partOf(seq)
+	if seq > s.after {
+		part.From = max(part.From, min(seq, s.last+1))
 	}
-	return p
+	return part
 }

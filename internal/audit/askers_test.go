@@ -10,35 +10,35 @@ import (
 
 // A node that starts finds those who were only refused, although their rows are packed.
 func TestTheIndexKnowsWhoAskedLately(t *testing.T) {
-	o, options := newOffice(t, rules.Newest), packing(t, 1<<20)
-	o.work(10)
-	o.ask(0, o.checkout("only-refused"))
-	o.packAll(options)
+	o, options := NewOffice(t, rules.Newest), PackOptions(t, 1<<20)
+	o.Work(10)
+	o.Request(0, o.CheckoutCommand("only-refused"))
+	o.PackAll(options)
 
-	write(t, options, o.work(1))
+	WriteView(t, options, o.Work(1))
 	var index audit.Index
 	knows := func(user string) (known bool) {
-		index.Askers(nil, func(a audit.Asker, _ int64) { known = known || a.User == user })
+		index.Askers(nil, func(a audit.Requester, _ int64) { known = known || a.User == user })
 		return known
 	}
 	recall := func(nowMs int64) {
 		t.Helper()
-		err := errors.Join(index.Update(options.Dir, nil, uint64(len(o.rows)), t.Context().Err),
+		err := errors.Join(index.Update(options.Dir, nil, uint64(len(o.Entries)), t.Context().Err),
 			index.Recall(options.Dir, nowMs, t.Context().Err))
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	recall(o.now)
+	recall(o.NowMs)
 	if !knows("only-refused") || !knows("script") {
 		t.Error("after a start, somebody is not known")
 	}
-	index.Askers([]string{"another"}, func(a audit.Asker, _ int64) { t.Errorf("%v is of a pool that nobody asked about", a) })
+	index.Askers([]string{"another"}, func(a audit.Requester, _ int64) { t.Errorf("%v is of a pool that nobody asked about", a) })
 	index.ForgetAskers()
 	if knows("script") {
 		t.Error("a name stays although it may be erased")
 	}
-	recall(o.now + audit.Recent.Milliseconds() + 1)
+	recall(o.NowMs + audit.RecentPeriod.Milliseconds() + 1)
 	if knows("only-refused") || !knows("script") {
 		t.Error("files of more than a month ago must be passed over, and the newest must not")
 	}

@@ -17,20 +17,20 @@ import (
 	"github.com/licet/licet/internal/audit"
 )
 
-// history is a state that writes are made in.
-type history struct {
+// History is a state that writes are made in.
+type History struct {
 	t     testing.TB
-	state *fsm.State
+	State *fsm.State
 	index uint64
 	ids   int
-	now   int64
+	NowMs int64
 }
 
-func newHistory(t testing.TB) *history {
+func NewHistory(t testing.TB) *History {
 	t.Helper()
 	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)).Public().(ed25519.PublicKey)
-	h := &history{t: t, state: fsm.New(), now: time.Date(2026, 6, 1, 12, 0, 0, 0, time.UTC).UnixMilli()}
-	h.entry(0, &fsmpb.Body{
+	h := &History{t: t, State: fsm.New(), NowMs: time.Date(2026, 6, 1, 12, 0, 0, 0, time.UTC).UnixMilli()}
+	h.Apply(0, &fsmpb.Body{
 		Kind: &fsmpb.Body_Initialise{
 			Initialise: &fsmpb.Initialise{ClusterId: "c", VendorKeys: [][]byte{key}, SigningKey: key},
 		},
@@ -38,11 +38,11 @@ func newHistory(t testing.TB) *history {
 	return h
 }
 
-// entry applies one entry, in which each body is a write, after some time.
-func (h *history) entry(after time.Duration, bodies ...*fsmpb.Body) {
+// Apply applies one entry, in which each body is a write, after some time.
+func (h *History) Apply(after time.Duration, bodies ...*fsmpb.Body) {
 	h.t.Helper()
-	h.now += after.Milliseconds()
-	e := &fsmpb.Entry{Term: 1, WallMs: h.now}
+	h.NowMs += after.Milliseconds()
+	e := &fsmpb.Entry{Term: 1, WallMs: h.NowMs}
 	for _, body := range bodies {
 		h.ids++
 		c, err := fsm.NewCommand(fmt.Sprintf("actor-%d", h.ids%3), fmt.Sprint("id-", h.ids), body)
@@ -56,35 +56,37 @@ func (h *history) entry(after time.Duration, bodies ...*fsmpb.Body) {
 		h.t.Fatal(err)
 	}
 	h.index++
-	if _, err := h.state.Apply(h.index, 1, data); err != nil {
+	if _, err := h.State.Apply(h.index, 1, data); err != nil {
 		h.t.Fatal(err)
 	}
 }
 
-// writes makes n refused writes, and returns the view after them.
-func (h *history) writes(n int) *fsm.View {
+// AddDenials makes n refused writes, and returns the view after them.
+func (h *History) AddDenials(n int) *fsm.View {
 	h.t.Helper()
 	for i := range n {
-		h.entry(time.Second, &fsmpb.Body{Kind: &fsmpb.Body_RemoveInstance{RemoveInstance: &fsmpb.RemoveInstance{Serial: uint64(i + 1)}}})
+		h.Apply(time.Second, &fsmpb.Body{Kind: &fsmpb.Body_RemoveInstance{RemoveInstance: &fsmpb.RemoveInstance{Serial: uint64(i + 1)}}})
 	}
-	return h.state.View()
+	return h.State.View()
 }
 
-// forget has the state forget all but the newest rows.
-func (h *history) forget() {
+// ForgetOldEntries has the state forget all but the newest rows.
+func (h *History) ForgetOldEntries() {
 	h.t.Helper()
-	for h.state.View().WriteCount() > 1 {
-		h.entry(2*time.Hour, expire())
+	for h.State.View().WriteCount() > 1 {
+		h.Apply(2*time.Hour, ExpireCommand())
 	}
 }
 
-func expire() *fsmpb.Body { return &fsmpb.Body{Kind: &fsmpb.Body_Expire{Expire: &fsmpb.Expire{}}} }
+func ExpireCommand() *fsmpb.Body {
+	return &fsmpb.Body{Kind: &fsmpb.Body_Expire{Expire: &fsmpb.Expire{}}}
+}
 
-func options(dir string) audit.Options {
+func SmallFileOptions(dir string) audit.Options {
 	return audit.Options{Dir: dir, Node: "lyon", FileBytes: 4 << 10, TotalBytes: 1 << 20}
 }
 
-func open(t testing.TB, o audit.Options) *audit.Writer {
+func OpenWriter(t testing.TB, o audit.Options) *audit.Writer {
 	t.Helper()
 	w, repairs, err := audit.Open(o)
 	if err != nil || len(repairs) > 0 {
@@ -93,10 +95,10 @@ func open(t testing.TB, o audit.Options) *audit.Writer {
 	return w
 }
 
-// write has all rows of a view written, in a run of the node of its own.
-func write(t testing.TB, o audit.Options, v *fsm.View) *audit.Gap {
+// WriteView has all rows of a view written, in a run of the node of its own.
+func WriteView(t testing.TB, o audit.Options, v *fsm.View) *audit.Gap {
 	t.Helper()
-	w := open(t, o)
+	w := OpenWriter(t, o)
 	gap, err := w.Append(v)
 	if err := errors.Join(err, w.Close()); err != nil {
 		t.Fatal(err)
@@ -104,8 +106,8 @@ func write(t testing.TB, o audit.Options, v *fsm.View) *audit.Gap {
 	return gap
 }
 
-// names lists what is in a directory.
-func names(t testing.TB, dir string) []string {
+// FileNames lists what is in a directory.
+func FileNames(t testing.TB, dir string) []string {
 	t.Helper()
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -118,8 +120,8 @@ func names(t testing.TB, dir string) []string {
 	return list
 }
 
-// sound checks a directory in which nothing is to be found.
-func sound(t testing.TB, dir string, first, last uint64) *audit.Report {
+// WantEntries checks a directory in which nothing is to be found.
+func WantEntries(t testing.TB, dir string, first, last uint64) *audit.Report {
 	t.Helper()
 	r, err := audit.Check(dir, nil)
 	if err != nil {
@@ -132,15 +134,15 @@ func sound(t testing.TB, dir string, first, last uint64) *audit.Report {
 }
 
 func TestFilesFollowEachOther(t *testing.T) {
-	h, o := newHistory(t), options(t.TempDir())
-	v := h.writes(99)
-	write(t, o, v)
+	h, o := NewHistory(t), SmallFileOptions(t.TempDir())
+	v := h.AddDenials(99)
+	WriteView(t, o, v)
 	last, head, _ := v.Chain()
-	r := sound(t, o.Dir, 1, last)
+	r := WantEntries(t, o.Dir, 1, last)
 	if r.Chain != fmt.Sprintf("%x", head) {
 		t.Errorf("the files end with chain %s, the state with %x", r.Chain, head)
 	}
-	list := names(t, o.Dir)
+	list := FileNames(t, o.Dir)
 	if len(list) < 5 || list[0] != "00000000000000000001.jsonl" {
 		t.Errorf("files %v", list)
 	}
@@ -151,7 +153,7 @@ func TestFilesFollowEachOther(t *testing.T) {
 		}
 	}
 	for _, after := range []uint64{0, 1, 17, 50, 98, 99, 100} {
-		rows, err := audit.Rows(o.Dir, after, 10)
+		rows, err := audit.ReadEntries(o.Dir, after, 10)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -164,15 +166,15 @@ func TestFilesFollowEachOther(t *testing.T) {
 
 // Long files are searched by halves.
 func TestRowsOfALongFile(t *testing.T) {
-	h, o := newHistory(t), options(t.TempDir())
+	h, o := NewHistory(t), SmallFileOptions(t.TempDir())
 	o.FileBytes = 1 << 30
-	v := h.writes(1999)
-	write(t, o, v)
-	if list := names(t, o.Dir); len(list) != 1 {
+	v := h.AddDenials(1999)
+	WriteView(t, o, v)
+	if list := FileNames(t, o.Dir); len(list) != 1 {
 		t.Fatalf("files %v", list)
 	}
 	for after := uint64(0); after < 2000; after += 37 {
-		rows, err := audit.Rows(o.Dir, after, 1)
+		rows, err := audit.ReadEntries(o.Dir, after, 1)
 		if err != nil || len(rows) != 1 || rows[0].Seq != after+1 {
 			t.Fatalf("after %d: %v %v", after, rows, err)
 		}
@@ -181,15 +183,15 @@ func TestRowsOfALongFile(t *testing.T) {
 
 // A node that starts again goes on, and writes nothing twice, whatever it replays.
 func TestReplayWritesNothingTwice(t *testing.T) {
-	h, o := newHistory(t), options(t.TempDir())
-	early := h.writes(10)
-	write(t, o, h.writes(10))
-	write(t, o, early)
-	w := open(t, o)
+	h, o := NewHistory(t), SmallFileOptions(t.TempDir())
+	early := h.AddDenials(10)
+	WriteView(t, o, h.AddDenials(10))
+	WriteView(t, o, early)
+	w := OpenWriter(t, o)
 	if w.Last() != 21 {
 		t.Errorf("it goes on after row %d", w.Last())
 	}
-	for _, v := range []*fsm.View{fsm.New().View(), early, h.state.View(), h.writes(5), early, h.writes(5)} {
+	for _, v := range []*fsm.View{fsm.New().View(), early, h.State.View(), h.AddDenials(5), early, h.AddDenials(5)} {
 		if _, err := w.Append(v); err != nil {
 			t.Fatal(err)
 		}
@@ -197,19 +199,19 @@ func TestReplayWritesNothingTwice(t *testing.T) {
 	if err := w.Close(); err != nil {
 		t.Fatal(err)
 	}
-	sound(t, o.Dir, 1, 31)
+	WantEntries(t, o.Dir, 1, 31)
 }
 
 func TestTotalIsBounded(t *testing.T) {
-	h, o := newHistory(t), options(t.TempDir())
+	h, o := NewHistory(t), SmallFileOptions(t.TempDir())
 	o.TotalBytes = 4 * o.FileBytes
-	w := open(t, o)
+	w := OpenWriter(t, o)
 	for range 40 {
-		if _, err := w.Append(h.writes(10)); err != nil {
+		if _, err := w.Append(h.AddDenials(10)); err != nil {
 			t.Fatal(err)
 		}
 		var total int64
-		for _, name := range names(t, o.Dir) {
+		for _, name := range FileNames(t, o.Dir) {
 			info, err := os.Stat(filepath.Join(o.Dir, name))
 			if err != nil {
 				t.Fatal(err)
@@ -227,17 +229,17 @@ func TestTotalIsBounded(t *testing.T) {
 	if err != nil || r.First < 100 {
 		t.Fatalf("verification: got %+v, %v; want the entries below 100 deleted", r, err)
 	}
-	sound(t, o.Dir, r.First, 401)
+	WantEntries(t, o.Dir, r.First, 401)
 }
 
 // What the last write before a crash left is cut off, and written again.
 func TestTornTail(t *testing.T) {
-	h := newHistory(t)
-	v := h.writes(20)
-	whole := options(t.TempDir())
+	h := NewHistory(t)
+	v := h.AddDenials(20)
+	whole := SmallFileOptions(t.TempDir())
 	whole.FileBytes = 1 << 20
-	write(t, whole, v)
-	text, err := os.ReadFile(filepath.Join(whole.Dir, names(t, whole.Dir)[0]))
+	WriteView(t, whole, v)
+	text, err := os.ReadFile(filepath.Join(whole.Dir, FileNames(t, whole.Dir)[0]))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -266,19 +268,19 @@ func TestTornTail(t *testing.T) {
 			if err := w.Close(); err != nil {
 				t.Fatal(err)
 			}
-			sound(t, o.Dir, 1, 21)
+			WantEntries(t, o.Dir, 1, 21)
 		}
 	}
 }
 
 // Damage in front of whole rows is not what a crash leaves: a copy is kept before it is repaired.
 func TestDamageIsKeptAside(t *testing.T) {
-	h, o := newHistory(t), options(t.TempDir())
+	h, o := NewHistory(t), SmallFileOptions(t.TempDir())
 	o.FileBytes = 1 << 20
-	v := h.writes(20)
-	write(t, o, v)
-	path := filepath.Join(o.Dir, names(t, o.Dir)[0])
-	edit(t, path, func(lines []string) []string {
+	v := h.AddDenials(20)
+	WriteView(t, o, v)
+	path := filepath.Join(o.Dir, FileNames(t, o.Dir)[0])
+	EditLines(t, path, func(lines []string) []string {
 		lines[10] = strings.Replace(lines[10], "remove_instance", "create_instance", 1)
 		return lines
 	})
@@ -295,24 +297,24 @@ func TestDamageIsKeptAside(t *testing.T) {
 	if err := w.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if r := sound(t, o.Dir, 1, 21); len(r.Aside) != 1 {
+	if r := WantEntries(t, o.Dir, 1, 21); len(r.Aside) != 1 {
 		t.Errorf("verification: got %+v, want one copy of a damaged file", r)
 	}
 }
 
 // Rows that neither state nor files have are told as a gap, not as damage.
 func TestGap(t *testing.T) {
-	h, o := newHistory(t), options(t.TempDir())
-	write(t, o, h.writes(5))
-	h.writes(10)
-	h.forget()
-	v := h.state.View()
-	gap := write(t, o, v)
+	h, o := NewHistory(t), SmallFileOptions(t.TempDir())
+	WriteView(t, o, h.AddDenials(5))
+	h.AddDenials(10)
+	h.ForgetOldEntries()
+	v := h.State.View()
+	gap := WriteView(t, o, v)
 	oldest := v.OldestWrite()
 	if gap == nil || gap.From != 7 || gap.To != oldest-1 || gap.String() != fmt.Sprintf("entries 7 to %d", oldest-1) {
 		t.Fatalf("gap %+v", gap)
 	}
-	if gap := write(t, o, h.writes(5)); gap != nil {
+	if gap := WriteView(t, o, h.AddDenials(5)); gap != nil {
 		t.Errorf("a second gap %+v", gap)
 	}
 	r, err := audit.Check(o.Dir, nil)
@@ -321,52 +323,52 @@ func TestGap(t *testing.T) {
 			r, err)
 	}
 	// A node that joins by a snapshot has none of the rows before.
-	fresh := options(t.TempDir())
-	if gap := write(t, fresh, v); gap == nil || gap.From != 1 {
+	fresh := SmallFileOptions(t.TempDir())
+	if gap := WriteView(t, fresh, v); gap == nil || gap.From != 1 {
 		t.Errorf("gap %+v", gap)
 	}
-	if list := names(t, fresh.Dir); list[0] != "00000000000000000001.jsonl" {
+	if list := FileNames(t, fresh.Dir); list[0] != "00000000000000000001.jsonl" {
 		t.Errorf("files %v", list)
 	}
 }
 
 // Files of another history are not gone on with.
 func TestForeignFiles(t *testing.T) {
-	h, o := newHistory(t), options(t.TempDir())
-	write(t, o, h.writes(5))
-	other := newHistory(t)
-	other.entry(time.Minute, expire())
-	w := open(t, o)
+	h, o := NewHistory(t), SmallFileOptions(t.TempDir())
+	WriteView(t, o, h.AddDenials(5))
+	other := NewHistory(t)
+	other.Apply(time.Minute, ExpireCommand())
+	w := OpenWriter(t, o)
 	defer w.Close()
-	if _, err := w.Append(other.writes(9)); err == nil || !strings.Contains(err.Error(), "entry 7 of the node's state does not follow") {
+	if _, err := w.Append(other.AddDenials(9)); err == nil || !strings.Contains(err.Error(), "entry 7 of the node's state does not follow") {
 		t.Errorf("appending another cluster's entries: got %v, want an error that entry 7 does not follow", err)
 	}
 }
 
 func TestUnwritableDirectory(t *testing.T) {
-	h, o := newHistory(t), options(t.TempDir())
-	w := open(t, o)
-	if _, err := w.Append(h.writes(1)); err != nil {
+	h, o := NewHistory(t), SmallFileOptions(t.TempDir())
+	w := OpenWriter(t, o)
+	if _, err := w.Append(h.AddDenials(1)); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.RemoveAll(o.Dir); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := w.Append(h.writes(100)); !errors.Is(err, os.ErrNotExist) {
+	if _, err := w.Append(h.AddDenials(100)); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("appending without a directory: got %v, want os.ErrNotExist", err)
 	}
 }
 
 // Rows are in the files once they are appended: readers don't wait for the disk.
 func TestAppendedRowsAreReadable(t *testing.T) {
-	h, o := newHistory(t), options(t.TempDir())
-	w := open(t, o)
-	v := h.writes(3)
+	h, o := NewHistory(t), SmallFileOptions(t.TempDir())
+	w := OpenWriter(t, o)
+	v := h.AddDenials(3)
 	if _, err := w.Append(v); err != nil {
 		t.Fatal(err)
 	}
 	last, _, _ := v.Chain()
-	if rows, err := audit.Rows(o.Dir, 0, 100); err != nil || uint64(len(rows)) != last {
+	if rows, err := audit.ReadEntries(o.Dir, 0, 100); err != nil || uint64(len(rows)) != last {
 		t.Errorf("%d rows of %d, %v", len(rows), last, err)
 	}
 	if err := w.Close(); err != nil {

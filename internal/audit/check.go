@@ -7,61 +7,63 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
-// checker follows the chain over the lines of files.
-type checker struct {
-	// next is the expected row. If known is set, chain is the chain before it.
-	next  uint64
-	chain Hash
-	known bool
+// ChainChecker verifies the hash chain of the audit trail, one line at a time. Each entry stores a hash of its own
+// content and of the previous entry's hash.
+type ChainChecker struct {
+	// Next is the number of the expected entry.
+	Next uint64
+	// Head is the hash of the entry before Next. It is valid only if HeadKnown is set.
+	Head      Hash
+	HeadKnown bool
 }
 
-// follows reports whether a row with the expected number fits the chain, and advances past it.
-func (c *checker) follows(w *trail.Write) bool {
-	if w.FirstSeq() < w.Seq {
-		c.chain = w.Fold.Before
-		c.known = true
+// Advance moves past the expected entry, and reports whether the entry matches the chain.
+func (c *ChainChecker) Advance(entry *trail.Write) bool {
+	if entry.FirstSeq() < entry.Seq {
+		c.Head = entry.Fold.Before
+		c.HeadKnown = true
 	}
-	fits := !c.known || trail.NextChain(c.chain, w.Proto()) == w.Chain
-	c.next = w.Seq + 1
-	c.chain = w.Chain
-	c.known = true
-	return fits
+	matches := !c.HeadKnown || trail.NextChain(c.Head, entry.Proto()) == entry.Chain
+	c.Next = entry.Seq + 1
+	c.Head = entry.Chain
+	c.HeadKnown = true
+	return matches
 }
 
-// skip advances past a gap.
-func (c *checker) skip(g *Gap) {
-	c.next = g.To + 1
-	c.known = g.after != nil
-	if c.known {
-		c.chain = *g.after
+// SkipGap advances past a gap.
+func (c *ChainChecker) SkipGap(gap *Gap) {
+	c.Next = gap.To + 1
+	c.HeadKnown = gap.After != nil
+	if c.HeadKnown {
+		c.Head = *gap.After
 	}
 }
 
-// strict checks the next line of a file, whose first line must be a header. x and err are the results of decoding
-// the line.
-func (c *checker) strict(l *lines, x line, err error) error {
+// CheckLine checks the scanner's current line. The first line of a file must be its header. record and err are the
+// results of decoding the line.
+func (c *ChainChecker) CheckLine(scanner *LineScanner, record Record, err error) error {
 	switch {
-	case !l.whole:
+	case !scanner.Complete:
 		return errors.New("the line is incomplete")
 	case err != nil:
 		return err
-	case (x.header != nil) != (l.n == 1):
+	case (record.Header != nil) != (scanner.Number == 1):
 		return errors.New("the header is missing, or is not on the first line")
-	case x.header != nil:
-		if x.header.First != c.next {
-			return fmt.Errorf("the header belongs to a file that starts with entry %d", x.header.First)
+	case record.Header != nil:
+		if record.Header.First != c.Next {
+			return fmt.Errorf("the header belongs to a file that starts with entry %d", record.Header.First)
 		}
-		c.chain = Hash(x.header.Before)
-		c.known = true
-	case x.gap != nil:
-		if x.gap.From != c.next {
-			return fmt.Errorf("found a gap starting at entry %d where entry %d was expected", x.gap.From, c.next)
+		c.Head = Hash(record.Header.Before)
+		c.HeadKnown = true
+	case record.Gap != nil:
+		if record.Gap.From != c.Next {
+			return fmt.Errorf("found a gap starting at entry %d where entry %d was expected", record.Gap.From, c.Next)
 		}
-		c.skip(x.gap)
-	case x.row.Seq != c.next:
-		return fmt.Errorf("found entry %d where entry %d was expected", x.row.Seq, c.next)
-	case x.row.Fold != nil || !c.follows(x.row):
-		return fmt.Errorf("entry %d does not match the hash chain", x.row.Seq)
+		c.SkipGap(record.Gap)
+	case record.Entry.Seq != c.Next:
+		return fmt.Errorf("found entry %d where entry %d was expected", record.Entry.Seq, c.Next)
+	case record.Entry.Fold != nil || !c.Advance(record.Entry):
+		return fmt.Errorf("entry %d does not match the hash chain", record.Entry.Seq)
 	}
 	return nil
 }

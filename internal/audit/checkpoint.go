@@ -18,13 +18,14 @@ import (
 	"github.com/licet/licet/internal/atomicfile"
 )
 
+// A checkpoint is a document in which a node signs the hash chain up to an entry.
 const (
 	// checkpointFile has a directory's checkpoints, one signed document per line. When it is full, it is renamed to
 	// olderCheckpoints.
 	checkpointFile   = "checkpoints"
 	olderCheckpoints = "checkpoints.1"
-	// maxCheckpoints bounds each of the two, in bytes; some 2,500 checkpoints.
-	maxCheckpoints = 1 << 20
+	// maxCheckpointBytes bounds each of the two files. It is enough for about 2,500 checkpoints.
+	maxCheckpointBytes = 1 << 20
 	// MaxCheckpointFile bounds a file of checkpoints that was kept elsewhere, in bytes.
 	MaxCheckpointFile = 16 << 20
 )
@@ -32,28 +33,28 @@ const (
 // Anchors prove that a chain is the cluster's own. The chain alone can't, because a trail that was forged as a whole
 // has a consistent chain too.
 type Anchors struct {
-	// Keys are the cluster's public signing keys, also those that were replaced.
+	// Keys are the cluster's public signing keys, including replaced ones.
 	Keys []ed25519.PublicKey
-	// Kept are checkpoints that were kept elsewhere, beside those of the directories.
+	// Kept has checkpoints that were stored outside the audit directories.
 	Kept []string
 }
 
-// Signed is how far a directory's rows are certified.
+// Signed says up to which entry signed checkpoints certify a directory.
 type Signed struct {
-	// Row is the last row that a checkpoint certifies. Node signed that checkpoint at Issued.
+	// Row is the last entry that a checkpoint certifies. Node signed that checkpoint at Issued.
 	Row    uint64    `json:"row"`
 	Issued time.Time `json:"issued"`
 	Node   string    `json:"node"`
-	// Checkpoints counts the checkpoints that match the rows.
+	// Checkpoints counts the checkpoints that match the entries.
 	Checkpoints int `json:"checkpoints"`
 }
 
-// AppendCheckpoint adds a document to those of a directory; it is on disk when it returns.
+// AppendCheckpoint adds a signed checkpoint to a directory, and syncs it to disk.
 func AppendCheckpoint(dir, document string) error {
-	swapping.Lock()
-	defer swapping.Unlock()
+	replaceMu.Lock()
+	defer replaceMu.Unlock()
 	path := filepath.Join(dir, checkpointFile)
-	if info, err := os.Stat(path); err == nil && info.Size() >= maxCheckpoints {
+	if info, err := os.Stat(path); err == nil && info.Size() >= maxCheckpointBytes {
 		if err := os.Rename(path, filepath.Join(dir, olderCheckpoints)); err != nil {
 			return err
 		}
@@ -62,110 +63,112 @@ func AppendCheckpoint(dir, document string) error {
 	if err != nil {
 		return err
 	}
-	text, err := io.ReadAll(io.LimitReader(f, maxCheckpoints))
+	text, err := io.ReadAll(io.LimitReader(f, maxCheckpointBytes))
 	if err == nil {
 		// Overwrite a line that a crash left unfinished.
-		err = f.Truncate(int64(len(completeLines(text))))
+		err = f.Truncate(int64(len(CompleteLines(text))))
 	}
 	if err == nil {
-		_, err = f.WriteAt([]byte(document+"\n"), int64(len(completeLines(text))))
+		_, err = f.WriteAt([]byte(document+"\n"), int64(len(CompleteLines(text))))
 	}
 	return errors.Join(err, f.Sync(), f.Close(), atomicfile.SyncDir(dir))
 }
 
-// completeLines returns a text without its unfinished last line.
-func completeLines(text []byte) []byte { return text[:bytes.LastIndexByte(text, '\n')+1] }
+// CompleteLines returns a text without its unfinished last line.
+func CompleteLines(text []byte) []byte { return text[:bytes.LastIndexByte(text, '\n')+1] }
 
-// checkpoints reads a directory's own checkpoints.
-func checkpoints(dir string) (list []string, err error) {
-	for _, name := range []string{cutFile, olderCheckpoints, checkpointFile} {
+// ReadCheckpoints reads a directory's own checkpoints.
+func ReadCheckpoints(dir string) (list []string, err error) {
+	for _, name := range []string{CutFile, olderCheckpoints, checkpointFile} {
 		text, err := os.ReadFile(filepath.Join(dir, name))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
 		}
-		list = append(list, SplitCheckpoints(string(completeLines(text)))...)
+		list = append(list, SplitCheckpoints(string(CompleteLines(text)))...)
 	}
 	return list, nil
 }
 
-// SplitCheckpoints returns the documents of a file, one a line.
+// SplitCheckpoints splits the text of a checkpoint file into its documents, one for each line.
 func SplitCheckpoints(text string) []string {
 	return strings.FieldsFunc(text, func(r rune) bool { return r == '\n' || r == '\r' })
 }
 
-// checkCheckpoints compares a directory's rows with its own checkpoints, which were read before the rows, and with
+// checkCheckpoints compares a directory's entries with its own checkpoints, which were read before the entries, and with
 // those that were kept elsewhere. Without keys, the checkpoints certify nothing, but a mismatch still shows that
-// rows were altered or removed.
-func (r *Report) checkCheckpoints(own []string, a *Anchors) error {
-	for i, document := range slices.Concat(own, a.Kept) {
-		if err := r.checkCheckpoint(document, i < len(own), a.Keys); err != nil {
+// entries were altered or removed.
+func (r *Report) checkCheckpoints(own []string, anchors *Anchors) error {
+	for i, document := range slices.Concat(own, anchors.Kept) {
+		if err := r.checkCheckpoint(document, i < len(own), anchors.Keys); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// readCheckpoint verifies the signature if there are keys.
-func readCheckpoint(document string, keys []ed25519.PublicKey) (*signed.Checkpoint, error) {
+// parseCheckpoint decodes a checkpoint, and verifies its signature if there are keys.
+func parseCheckpoint(document string, keys []ed25519.PublicKey) (*signed.Checkpoint, error) {
 	if keys == nil {
 		return signed.ReadCheckpoint(document)
 	}
 	return signed.VerifyCheckpoint(document, keys)
 }
 
+// checkCheckpoint records a fault if a checkpoint is invalid or contradicts the entries. own is set for a checkpoint
+// from the directory itself.
 func (r *Report) checkCheckpoint(document string, own bool, keys []ed25519.PublicKey) error {
-	c, err := readCheckpoint(document, keys)
+	checkpoint, err := parseCheckpoint(document, keys)
 	switch {
 	case err != nil:
-		r.fault(Fault{Text: fmt.Sprintf("a checkpoint is invalid: %v", err)})
+		r.addFault(Fault{Text: fmt.Sprintf("a checkpoint is invalid: %v", err)})
 		return nil
 	// A copy may have been made before the checkpoint.
-	case c.Row > r.Last && (own || c.Node == r.Node) && !r.copied:
-		r.fault(Fault{Row: c.Row, Text: fmt.Sprintf(
+	case checkpoint.Row > r.Last && (own || checkpoint.Node == r.Node) && !r.exported:
+		r.addFault(Fault{Row: checkpoint.Row, Text: fmt.Sprintf(
 			"%s missing at the end: the checkpoint of %s covers entries up to %d",
-			isAre(Gap{From: r.Last + 1, To: c.Row}), c.Issued.Format(time.RFC3339), c.Row)})
+			rangeWithVerb(Gap{From: r.Last + 1, To: checkpoint.Row}), checkpoint.Issued.Format(time.RFC3339), checkpoint.Row)})
 		return nil
-	case c.Row > r.Last || c.Row < r.First:
+	case checkpoint.Row > r.Last || checkpoint.Row < r.First:
 		return nil
 	}
-	return r.checkRow(c, keys != nil)
+	return r.compareWithEntry(checkpoint, keys != nil)
 }
 
-// checkRow compares a checkpoint with the row that it names.
-func (r *Report) checkRow(c *signed.Checkpoint, genuine bool) error {
-	if r.contradictsSeal(c) {
-		r.fault(Fault{Row: c.Row, Text: fmt.Sprintf(
+// compareWithEntry compares a checkpoint with the entry that it names.
+func (r *Report) compareWithEntry(checkpoint *signed.Checkpoint, signatureVerified bool) error {
+	if r.contradictsSeal(checkpoint) {
+		r.addFault(Fault{Row: checkpoint.Row, Text: fmt.Sprintf(
 			"the compacted entries up to entry %d differ from those that the node signed at %s",
-			c.Row, c.Issued.Format(time.RFC3339))})
+			checkpoint.Row, checkpoint.Issued.Format(time.RFC3339))})
 		return nil
 	}
-	chain, known, err := ChainAt(r.Dir, c.Row)
+	chain, known, err := ChainAt(r.Dir, checkpoint.Row)
 	if err != nil || !known {
 		return err
 	}
-	if hex.EncodeToString(chain[:]) != c.Chain {
-		r.fault(Fault{Row: c.Row, Text: fmt.Sprintf("the entries up to entry %d don't match the checkpoint of %s: "+
+	if hex.EncodeToString(chain[:]) != checkpoint.Chain {
+		r.addFault(Fault{Row: checkpoint.Row, Text: fmt.Sprintf("the entries up to entry %d don't match the checkpoint of %s: "+
 			"an entry was altered, and the hash chain after it was recomputed",
-			c.Row, c.Issued.Format(time.RFC3339))})
+			checkpoint.Row, checkpoint.Issued.Format(time.RFC3339))})
 		return nil
 	}
-	if !genuine {
+	if !signatureVerified {
 		return nil
 	}
 	if r.Signed == nil {
 		r.Signed = new(Signed)
 	}
 	r.Signed.Checkpoints++
-	if c.Row >= r.Signed.Row {
-		r.Signed.Row = c.Row
-		r.Signed.Issued = c.Issued
-		r.Signed.Node = c.Node
+	if checkpoint.Row >= r.Signed.Row {
+		r.Signed.Row = checkpoint.Row
+		r.Signed.Issued = checkpoint.Issued
+		r.Signed.Node = checkpoint.Node
 	}
 	return nil
 }
 
-func (r *Report) fault(f Fault) {
-	if len(r.Damage) == maxDamage {
+func (r *Report) addFault(f Fault) {
+	if len(r.Damage) == maxFaults {
 		r.MoreDamage++
 		return
 	}

@@ -16,12 +16,12 @@ import (
 )
 
 var (
-	clusterKey  = ed25519.NewKeyFromSeed(bytes.Repeat([]byte{7}, ed25519.SeedSize))
-	strangerKey = ed25519.NewKeyFromSeed(bytes.Repeat([]byte{8}, ed25519.SeedSize))
+	ClusterKey  = ed25519.NewKeyFromSeed(bytes.Repeat([]byte{7}, ed25519.SeedSize))
+	StrangerKey = ed25519.NewKeyFromSeed(bytes.Repeat([]byte{8}, ed25519.SeedSize))
 )
 
-// checkpoint certifies the rows of a view in the name of a node.
-func checkpoint(t testing.TB, v *fsm.View, node string, key ed25519.PrivateKey) string {
+// SignCheckpoint certifies the rows of a view in the name of a node.
+func SignCheckpoint(t testing.TB, v *fsm.View, node string, key ed25519.PrivateKey) string {
 	t.Helper()
 	last, head, _ := v.Chain()
 	c := &signed.Checkpoint{
@@ -35,26 +35,26 @@ func checkpoint(t testing.TB, v *fsm.View, node string, key ed25519.PrivateKey) 
 	return document
 }
 
-func keep(t testing.TB, dir, document string) {
+func AddCheckpoint(t testing.TB, dir, document string) {
 	t.Helper()
 	if err := audit.AppendCheckpoint(dir, document); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func anchors(kept ...string) *audit.Anchors {
-	return &audit.Anchors{Keys: []ed25519.PublicKey{clusterKey.Public().(ed25519.PublicKey)}, Kept: kept}
+func ClusterAnchors(kept ...string) *audit.Anchors {
+	return &audit.Anchors{Keys: []ed25519.PublicKey{ClusterKey.Public().(ed25519.PublicKey)}, Kept: kept}
 }
 
 // What the chain alone can't show, as whoever has the files can make it anew, checkpoints do.
 func TestCheckpoints(t *testing.T) {
 	const checkpoints = "checkpoints"
 	anew := func(t *testing.T, dir string) {
-		other := newHistory(t)
-		other.now += 5
-		elsewhere := options(t.TempDir())
-		write(t, elsewhere, other.writes(30))
-		for _, name := range names(t, elsewhere.Dir) {
+		other := NewHistory(t)
+		other.NowMs += 5
+		elsewhere := SmallFileOptions(t.TempDir())
+		WriteView(t, elsewhere, other.AddDenials(30))
+		for _, name := range FileNames(t, elsewhere.Dir) {
 			text, err := os.ReadFile(filepath.Join(elsewhere.Dir, name))
 			if err != nil {
 				t.Fatal(err)
@@ -65,12 +65,12 @@ func TestCheckpoints(t *testing.T) {
 		}
 	}
 	cut := func(t *testing.T, dir string) {
-		files := names(t, dir)
-		edit(t, filepath.Join(dir, files[len(files)-2]), func(l []string) []string { return l[:len(l)-1] })
+		files := FileNames(t, dir)
+		EditLines(t, filepath.Join(dir, files[len(files)-2]), func(l []string) []string { return l[:len(l)-1] })
 	}
 	change := func(from, to string) func(*testing.T, string) {
 		return func(t *testing.T, dir string) {
-			edit(t, filepath.Join(dir, checkpoints), func(l []string) []string {
+			EditLines(t, filepath.Join(dir, checkpoints), func(l []string) []string {
 				changed := strings.Replace(l[len(l)-1], from, to, 1)
 				if changed == l[len(l)-1] {
 					t.Fatalf("%q is not in %s", from, changed)
@@ -110,28 +110,28 @@ func TestCheckpoints(t *testing.T) {
 		{"the end cut off, and one kept elsewhere", both(cut, without), true, "entry 31 is missing at the end", 0, false},
 		{"an altered checkpoint", change(".ey", ".eY"), false, "a checkpoint is invalid: signature does not match", 0, true},
 		{"a stranger's", func(t *testing.T, dir string) {
-			keep(t, dir, checkpoint(t, newHistory(t).writes(3), "lyon", strangerKey))
+			AddCheckpoint(t, dir, SignCheckpoint(t, NewHistory(t).AddDenials(3), "lyon", StrangerKey))
 		}, false, "a checkpoint is invalid: signed by an unknown key", 0, false},
-		{"no document", func(t *testing.T, dir string) { keep(t, dir, "hello") }, false, "a checkpoint is invalid: malformed", 0, true},
+		{"no document", func(t *testing.T, dir string) { AddCheckpoint(t, dir, "hello") }, false, "a checkpoint is invalid: malformed", 0, true},
 		{"the last one unfinished", change("\n", ""), false, "", 11, false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			o, h := options(t.TempDir()), newHistory(t)
+			o, h := SmallFileOptions(t.TempDir()), NewHistory(t)
 			keepAfter := func(n int) string {
-				v := h.writes(n)
-				write(t, o, v)
-				document := checkpoint(t, v, "lyon", clusterKey)
-				keep(t, o.Dir, document)
+				v := h.AddDenials(n)
+				WriteView(t, o, v)
+				document := SignCheckpoint(t, v, "lyon", ClusterKey)
+				AddCheckpoint(t, o.Dir, document)
 				return document
 			}
 			keepAfter(10)
 			last := keepAfter(20)
 			tt.do(t, o.Dir)
-			a := anchors()
+			a := ClusterAnchors()
 			if tt.kept {
-				a = anchors(last)
+				a = ClusterAnchors(last)
 			}
-			s, err := audit.Verify([]string{o.Dir}, a)
+			s, err := audit.All([]string{o.Dir}, a)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -143,7 +143,7 @@ func TestCheckpoints(t *testing.T) {
 			if found := fmt.Sprint(r.Damage); tt.want == "" && (len(r.Damage) > 0 || row != tt.row) || !strings.Contains(found, tt.want) {
 				t.Errorf("signed up to %d, %s", row, found)
 			}
-			without, err := audit.Verify([]string{o.Dir}, nil)
+			without, err := audit.All([]string{o.Dir}, nil)
 			if err != nil || without.Reports[0].Signed != nil || without.Damaged() != tt.blind {
 				t.Errorf("without a key: %+v, %v", without.Reports[0], err)
 			}
@@ -153,15 +153,15 @@ func TestCheckpoints(t *testing.T) {
 
 // A node that lags has less than another has certified.
 func TestCheckpointOfAnotherNode(t *testing.T) {
-	lyon, paris, h := options(t.TempDir()), options(t.TempDir()), newHistory(t)
+	lyon, paris, h := SmallFileOptions(t.TempDir()), SmallFileOptions(t.TempDir()), NewHistory(t)
 	paris.Node = "paris"
-	early := h.writes(10)
-	late := h.writes(10)
-	write(t, lyon, late)
-	write(t, paris, early)
-	kept := checkpoint(t, late, "lyon", clusterKey)
-	keep(t, lyon.Dir, kept)
-	s, err := audit.Verify([]string{lyon.Dir, paris.Dir}, anchors(kept))
+	early := h.AddDenials(10)
+	late := h.AddDenials(10)
+	WriteView(t, lyon, late)
+	WriteView(t, paris, early)
+	kept := SignCheckpoint(t, late, "lyon", ClusterKey)
+	AddCheckpoint(t, lyon.Dir, kept)
+	s, err := audit.All([]string{lyon.Dir, paris.Dir}, ClusterAnchors(kept))
 	if err != nil || s.Damaged() || s.Reports[0].Signed == nil || s.Reports[1].Signed != nil {
 		t.Errorf("verification: got %+v, %v; want no damage, and only lyon certified", s, err)
 	}
@@ -174,23 +174,23 @@ func TestCheckpointFile(t *testing.T) {
 	if err := os.WriteFile(path, []byte("one\ntw"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	keep(t, dir, "two")
+	AddCheckpoint(t, dir, "two")
 	if text, err := os.ReadFile(path); err != nil || string(text) != "one\ntwo\n" {
 		t.Errorf("checkpoint file: got %q, %v; want the lines one and two", text, err)
 	}
 	document := strings.Repeat("x", 300<<10)
 	for range 12 {
-		keep(t, dir, document)
+		AddCheckpoint(t, dir, document)
 	}
 	var total int64
-	for _, name := range names(t, dir) {
+	for _, name := range FileNames(t, dir) {
 		info, err := os.Stat(filepath.Join(dir, name))
 		if err != nil {
 			t.Fatal(err)
 		}
 		total += info.Size()
 	}
-	if list := names(t, dir); len(list) != 2 || total > 3<<20 {
+	if list := FileNames(t, dir); len(list) != 2 || total > 3<<20 {
 		t.Errorf("%q take %d bytes", list, total)
 	}
 }

@@ -17,10 +17,10 @@ import (
 )
 
 const (
-	// copyRows and copyBytes roughly bound what a copier holds in memory.
-	copyRows  = 256
-	copyBytes = 1 << 20
-	// pollInterval is how often a copier looks for rows.
+	// maxBatchEntries and maxBatchBytes roughly bound what a copier holds in memory.
+	maxBatchEntries = 256
+	maxBatchBytes   = 1 << 20
+	// pollInterval is how often a copier looks for entries.
 	pollInterval = 250 * time.Millisecond
 	// saveInterval is how often a copier saves its position.
 	saveInterval = 5 * time.Second
@@ -33,54 +33,54 @@ const (
 	maxBackoff = 15 * time.Second
 )
 
-// Target is where a Copier sends rows, from one goroutine. A target that has failed is closed and opened again.
+// Target is where a Copier sends entries, from one goroutine. A target that has failed is closed and opened again.
 type Target interface {
-	// Open prepares the target, and returns the last row that it holds; 0 if it can't tell, or holds none.
+	// Open prepares the target, and returns the last entry that it holds; 0 if it can't tell, or holds none.
 	Open(ctx context.Context) (last uint64, err error)
-	// Write sends rows, and fails if that takes longer than within.
-	Write(rows []Passed, within time.Duration) error
-	// Durable returns the last row that can no longer be lost.
+	// Write sends entries, and fails after the timeout.
+	Write(entries []Outgoing, timeout time.Duration) error
+	// Durable returns the last entry that can no longer be lost.
 	Durable() (uint64, error)
-	// Close closes the target, after waiting up to within for rows in flight.
-	Close(within time.Duration)
+	// Close closes the target, after waiting up to timeout for entries in flight.
+	Close(timeout time.Duration)
 }
 
-// Passed is a row on its way to a target.
-type Passed struct {
+// Outgoing is an entry on its way to a target.
+type Outgoing struct {
 	*trail.Write
-	// Before is the hash chain before the row, or nil if it is not known.
+	// Before is the hash chain before the entry, or nil if it is not known.
 	Before *Hash
 }
 
-// Copier copies the rows of a directory to a target, in order and each at least once. The directory's files are its only
-// buffer. So a slow or absent target holds up nobody, and misses no row until old files are deleted for room. The copier
+// Copier copies the entries of a directory to a target, in order and each at least once. The directory's files are its only
+// buffer. So a slow or absent target holds up nobody, and misses no entry until old files are deleted for room. The copier
 // saves its position in the directory.
 type Copier struct {
-	// Dir is the directory of the rows. Name names the file that holds the position.
+	// Dir is the directory of the entries. Name names the file that holds the position.
 	Dir, Name string
 	Target    Target
-	// Folds leaves out heartbeats and repeated refusals, once the node folds its own files.
+	// Folds leaves out heartbeats and repeated denials, once the node also leaves them out of its own files.
 	Folds bool
-	// Failed is called for the first of a series of failures, and Recovered once rows sent since then are durable. Lost is
-	// called for rows that were deleted before they were copied.
+	// Failed is called for the first of a series of failures, and Recovered once entries sent since then are durable. Lost is
+	// called for entries that were deleted before they were copied.
 	Failed    func(error)
 	Recovered func()
 	Lost      func(from, to uint64)
 
-	mu    sync.Mutex
-	state Copied
+	mu       sync.Mutex
+	progress Progress
 
 	opened bool
-	// lastSent is the last row that the target accepted.
+	// lastSent is the last entry that the target accepted.
 	lastSent uint64
-	// gapsCountedTo is the row up to which lost rows have been counted, so that a retry doesn't count them again.
+	// gapsCountedTo is the entry up to which lost entries have been counted, so that a retry doesn't count them again.
 	gapsCountedTo uint64
-	// lastRead is the last row that was read from the directory.
+	// lastRead is the last entry that was read from the directory.
 	lastRead uint64
-	// firstSkipped is the first of the rows up to lastRead that were left out, or 0 if there are none. The next row
+	// firstSkipped is the first of the entries up to lastRead that were left out, or 0 if there are none. The next entry
 	// that is sent accounts for them.
 	firstSkipped uint64
-	repeats      repeats
+	repeats      RepeatDetector
 	savedAt      time.Time
 	// backoff is the delay before the next attempt, or 0 after a success.
 	backoff time.Duration
@@ -88,27 +88,27 @@ type Copier struct {
 	failureReported bool
 }
 
-// Copied is a copier's progress.
-type Copied struct {
-	// Sent is the last row that the target accepted or that was left out.
+// Progress says how far a copier has come.
+type Progress struct {
+	// Sent is the last entry that the target accepted or that was left out.
 	Sent uint64
-	// Lost counts the rows that were deleted before they were copied, since Run began.
+	// Lost counts the entries that were deleted before they were copied, since Run began.
 	Lost    uint64
 	Failing bool
 }
 
-// Copied is safe for concurrent use.
-func (c *Copier) Copied() Copied {
+// Copied returns the copier's progress. It is safe for concurrent use.
+func (c *Copier) Copied() Progress {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.state
+	return c.progress
 }
 
-// Run copies until ctx ends. It then takes a few seconds at most to copy the remaining rows.
+// Run copies until ctx ends. It then takes a few seconds at most to copy the remaining entries.
 func (c *Copier) Run(ctx context.Context) {
-	last, err := c.load()
+	last, err := c.loadPosition()
 	if err != nil {
-		// Start from the oldest row: a row copied twice is better than one never copied.
+		// Start from the oldest entry: an entry copied twice is better than one never copied.
 		c.Failed(fmt.Errorf(
 			"can't read the saved position of the copy, so copying starts again from the oldest entry: %w", err))
 	}
@@ -116,7 +116,7 @@ func (c *Copier) Run(ctx context.Context) {
 	c.gapsCountedTo = last
 	c.savedAt = time.Now()
 	for ctx.Err() == nil {
-		more := c.step(ctx, writeTimeout)
+		more := c.copyBatch(ctx, writeTimeout)
 		wait := pollInterval
 		if c.backoff > 0 {
 			wait = c.backoff
@@ -128,10 +128,10 @@ func (c *Copier) Run(ctx context.Context) {
 		case <-time.After(wait):
 		}
 	}
-	// ctx has ended, so the remaining rows get a deadline of their own.
-	end, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTimeout)
+	// ctx has ended, so the remaining entries get a deadline of their own.
+	stopCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTimeout)
 	defer cancel()
-	for end.Err() == nil && c.step(end, stopTimeout) {
+	for stopCtx.Err() == nil && c.copyBatch(stopCtx, stopTimeout) {
 	}
 	if c.opened {
 		err := c.savePosition()
@@ -142,16 +142,16 @@ func (c *Copier) Run(ctx context.Context) {
 	}
 }
 
-// step copies some rows, and says whether there may be more.
-func (c *Copier) step(ctx context.Context, within time.Duration) (more bool) {
-	if err := c.open(ctx); err != nil {
+// copyBatch copies some entries, and says whether there may be more.
+func (c *Copier) copyBatch(ctx context.Context, timeout time.Duration) (more bool) {
+	if err := c.openTarget(ctx); err != nil {
 		return c.handleFailure(err)
 	}
-	rows, more, err := c.read()
-	if err == nil && len(rows) > 0 {
-		c.countLost(rows[0].FirstSeq())
-		if err = c.Target.Write(rows, within); err == nil {
-			c.lastSent = rows[len(rows)-1].Seq
+	entries, more, err := c.readBatch()
+	if err == nil && len(entries) > 0 {
+		c.countLost(entries[0].FirstSeq())
+		if err = c.Target.Write(entries, timeout); err == nil {
+			c.lastSent = entries[len(entries)-1].Seq
 			c.gapsCountedTo = max(c.gapsCountedTo, c.lastSent)
 		}
 	}
@@ -166,7 +166,7 @@ func (c *Copier) step(ctx context.Context, within time.Duration) (more bool) {
 	return more
 }
 
-func (c *Copier) open(ctx context.Context) error {
+func (c *Copier) openTarget(ctx context.Context) error {
 	if c.opened {
 		return nil
 	}
@@ -180,69 +180,69 @@ func (c *Copier) open(ctx context.Context) error {
 	}
 	c.lastRead = c.lastSent
 	c.firstSkipped = 0
-	c.repeats = repeats{}
+	c.repeats = RepeatDetector{}
 	return nil
 }
 
-// read returns the next rows to send, and whether there may be more.
-func (c *Copier) read() (rows []Passed, more bool, err error) {
+// readBatch returns the next entries to send, and whether there may be more.
+func (c *Copier) readBatch() (entries []Outgoing, more bool, err error) {
 	folding := false
 	if c.Folds {
-		list, _, _ := files(c.Dir) // Walk reports what is wrong with the directory
-		folding = folds(list)
+		list, _, _ := ListFiles(c.Dir) // Walk reports what is wrong with the directory
+		folding = AllowsFolding(list)
 	}
 	size := 0
-	err = Walk(c.Dir, c.lastRead, func(w *trail.Write, before *Hash) bool {
-		if w.FirstSeq() != c.lastRead+1 {
+	err = Walk(c.Dir, c.lastRead, func(entry *trail.Write, before *Hash) bool {
+		if entry.FirstSeq() != c.lastRead+1 {
 			c.firstSkipped = 0
 		}
 		more = true
-		c.lastRead = w.Seq
-		size += len(w.Body()) + len(w.Outcome())
-		if folding && w.Occurrences() == 1 && (Heartbeat(w) || c.repeats.of(w) != nil) {
-			c.firstSkipped = cmp.Or(c.firstSkipped, w.FirstSeq())
+		c.lastRead = entry.Seq
+		size += len(entry.Body()) + len(entry.Outcome())
+		if folding && entry.Occurrences() == 1 && c.repeats.CanSkip(entry) {
+			c.firstSkipped = cmp.Or(c.firstSkipped, entry.FirstSeq())
 		} else {
-			rows = append(rows, c.withSkipped(w, before))
+			entries = append(entries, c.withSkipped(entry, before))
 		}
-		return len(rows) < copyRows && size < copyBytes
+		return len(entries) < maxBatchEntries && size < maxBatchBytes
 	})
-	return rows, more, err
+	return entries, more, err
 }
 
-// withSkipped prepares a row for sending, and records in it the rows that were left out before it.
-func (c *Copier) withSkipped(w *trail.Write, before *Hash) Passed {
+// withSkipped prepares an entry for sending, and records in it the entries that were left out before it.
+func (c *Copier) withSkipped(entry *trail.Write, before *Hash) Outgoing {
 	first := c.firstSkipped
 	c.firstSkipped = 0
-	if w.FirstSeq() < w.Seq && first != 0 {
-		before = &w.Fold.Before
+	if entry.FirstSeq() < entry.Seq && first != 0 {
+		before = &entry.Fold.Before
 	}
 	if first == 0 || before == nil {
-		return Passed{w, before}
+		return Outgoing{entry, before}
 	}
-	w.Fold = &trail.Fold{Rows: w.Seq - first, Before: *before, Repeats: w.Occurrences() - 1}
-	return Passed{w, nil}
+	entry.Fold = &trail.Fold{Rows: entry.Seq - first, Before: *before, Repeats: entry.Occurrences() - 1}
+	return Outgoing{entry, nil}
 }
 
-// countLost counts the rows before first that were deleted before they were copied. Rows from before the very first
+// countLost counts the entries before first that were deleted before they were copied. Entries from before the very first
 // copy do not count.
 func (c *Copier) countLost(first uint64) {
 	if from := max(c.lastSent, c.gapsCountedTo) + 1; c.lastSent != 0 && first > from {
 		c.Lost(from, first-1)
 		c.mu.Lock()
-		c.state.Lost += first - from
+		c.progress.Lost += first - from
 		c.mu.Unlock()
 	}
 	c.gapsCountedTo = max(c.gapsCountedTo, first-1)
 }
 
-// handleFailure closes the target and goes back to the saved position. It returns false, as the result of step.
+// handleFailure closes the target and goes back to the saved position. It returns false, as the result of copyBatch.
 func (c *Copier) handleFailure(err error) bool {
 	if c.opened {
 		c.Target.Close(0)
 	}
 	c.opened = false
-	// Rows that the target took may not have arrived.
-	if last, loadErr := c.load(); loadErr == nil {
+	// Entries that the target took may not have arrived.
+	if last, loadErr := c.loadPosition(); loadErr == nil {
 		c.lastSent = last
 	}
 	if !c.failureReported {
@@ -258,10 +258,10 @@ func (c *Copier) handleFailure(err error) bool {
 func (c *Copier) publishProgress() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.state.Sent = c.lastSent
-	c.state.Failing = c.failureReported
+	c.progress.Sent = c.lastSent
+	c.progress.Failing = c.failureReported
 	if c.opened {
-		c.state.Sent = max(c.lastSent, c.lastRead)
+		c.progress.Sent = max(c.lastSent, c.lastRead)
 	}
 }
 
@@ -270,10 +270,10 @@ type position struct {
 	Row uint64 `json:"row"`
 }
 
-func (c *Copier) path() string { return filepath.Join(c.Dir, "copied-"+c.Name) }
+func (c *Copier) positionPath() string { return filepath.Join(c.Dir, "copied-"+c.Name) }
 
-func (c *Copier) load() (uint64, error) {
-	text, err := os.ReadFile(c.path())
+func (c *Copier) loadPosition() (uint64, error) {
+	text, err := os.ReadFile(c.positionPath())
 	if errors.Is(err, fs.ErrNotExist) {
 		return 0, nil
 	}
@@ -288,7 +288,7 @@ func (c *Copier) load() (uint64, error) {
 	return p.Row, nil
 }
 
-// savePosition stores the last row that is durable at the target.
+// savePosition stores the last entry that is durable at the target.
 func (c *Copier) savePosition() error {
 	c.savedAt = time.Now()
 	last, err := c.Target.Durable()
@@ -302,14 +302,14 @@ func (c *Copier) savePosition() error {
 	if last == 0 {
 		return nil
 	}
-	if kept, err := c.load(); err == nil && kept == last {
+	if saved, err := c.loadPosition(); err == nil && saved == last {
 		return nil
 	}
 	text, err := json.Marshal(position{last})
 	if err != nil {
 		return err
 	}
-	if err := atomicfile.Write(c.path(), append(text, '\n')); err != nil {
+	if err := atomicfile.Write(c.positionPath(), append(text, '\n')); err != nil {
 		return err
 	}
 	return atomicfile.SyncDir(c.Dir)

@@ -38,7 +38,7 @@ func TestFailedSaveKeepsThePosition(t *testing.T) {
 	if err := c.savePosition(); !errors.Is(err, syscall.EFBIG) {
 		t.Fatalf("saving returns %v, want a write error", err)
 	}
-	if row, err := c.load(); row != 7 || err != nil {
+	if row, err := c.loadPosition(); row != 7 || err != nil {
 		t.Errorf("the saved position is %d (%v), want 7", row, err)
 	}
 	if entries, err := os.ReadDir(c.Dir); len(entries) != 1 || err != nil {

@@ -52,13 +52,13 @@ func startCopying(t testing.TB, dir, name string, target audit.Target) *copying 
 
 func (c *copying) end() { c.stop(); <-c.done }
 
-func (c *copying) said() string {
+func (c *copying) reports() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return strings.Join(c.events, "\n")
 }
 
-func until(t testing.TB, what string, is func() bool) {
+func waitUntil(t testing.TB, what string, is func() bool) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
@@ -85,13 +85,13 @@ func copyOf(t testing.TB, path string, first, last uint64) {
 // Rows come to the file whole and in their order, over restarts, after a crash in the middle of a row, and when the file is moved away.
 func TestCopyToAFile(t *testing.T) {
 	t.Parallel()
-	h, o := newHistory(t), options(t.TempDir())
+	h, o := NewHistory(t), SmallFileOptions(t.TempDir())
 	path := filepath.Join(t.TempDir(), "audit.jsonl")
-	write(t, o, h.writes(9))
-	c := startCopying(t, o.Dir, "file", &audit.CopyFile{Path: path, Node: "lyon"})
-	until(t, "10 rows", func() bool { return c.Copied().Sent == 10 })
+	WriteView(t, o, h.AddDenials(9))
+	c := startCopying(t, o.Dir, "file", &audit.FileTarget{Path: path, Node: "lyon"})
+	waitUntil(t, "10 rows", func() bool { return c.Copied().Sent == 10 })
 	copyOf(t, path, 1, 10)
-	write(t, o, h.writes(600))
+	WriteView(t, o, h.AddDenials(600))
 	c.end() // what is left is copied at the end
 	copyOf(t, path, 1, 610)
 
@@ -103,24 +103,24 @@ func TestCopyToAFile(t *testing.T) {
 	if err := os.WriteFile(path, text[:len(text)-40], 0o600); err != nil {
 		t.Fatal(err)
 	}
-	write(t, o, h.writes(5))
-	c = startCopying(t, o.Dir, "file", &audit.CopyFile{Path: path, Node: "lyon"})
-	until(t, "615 rows", func() bool { return c.Copied().Sent == 615 })
+	WriteView(t, o, h.AddDenials(5))
+	c = startCopying(t, o.Dir, "file", &audit.FileTarget{Path: path, Node: "lyon"})
+	waitUntil(t, "615 rows", func() bool { return c.Copied().Sent == 615 })
 	copyOf(t, path, 1, 615)
 
 	// logrotate: moved away, and cut to nothing.
 	if err := os.Rename(path, path+".1"); err != nil {
 		t.Fatal(err)
 	}
-	write(t, o, h.writes(5))
-	until(t, "620 rows", func() bool { return c.Copied().Sent == 620 })
+	WriteView(t, o, h.AddDenials(5))
+	waitUntil(t, "620 rows", func() bool { return c.Copied().Sent == 620 })
 	copyOf(t, path+".1", 1, 615)
 	copyOf(t, path, 616, 620)
 	if err := os.Truncate(path, 0); err != nil {
 		t.Fatal(err)
 	}
-	write(t, o, h.writes(5))
-	until(t, "625 rows", func() bool { return c.Copied().Sent == 625 })
+	WriteView(t, o, h.AddDenials(5))
+	waitUntil(t, "625 rows", func() bool { return c.Copied().Sent == 625 })
 	copyOf(t, path, 621, 625)
 	c.end()
 
@@ -128,11 +128,11 @@ func TestCopyToAFile(t *testing.T) {
 	if err := os.Rename(path, path+".2"); err != nil {
 		t.Fatal(err)
 	}
-	write(t, o, h.writes(5))
-	c = startCopying(t, o.Dir, "file", &audit.CopyFile{Path: path, Node: "lyon"})
-	until(t, "630 rows", func() bool { return c.Copied().Sent == 630 })
+	WriteView(t, o, h.AddDenials(5))
+	c = startCopying(t, o.Dir, "file", &audit.FileTarget{Path: path, Node: "lyon"})
+	waitUntil(t, "630 rows", func() bool { return c.Copied().Sent == 630 })
 	copyOf(t, path, 626, 630)
-	if said := c.said(); said != "" || c.Copied().Lost != 0 {
+	if said := c.reports(); said != "" || c.Copied().Lost != 0 {
 		t.Errorf("the copier reported %q with progress %+v, want no report or loss", said, c.Copied())
 	}
 	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o600 {
@@ -144,24 +144,24 @@ func TestCopyToAFile(t *testing.T) {
 func TestCopyLeavesOtherFilesAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, text := range []string{"root:x:0:0\n", "secret", "{\"a\":1}\n"} {
-			h, o := newHistory(t), options(t.TempDir())
+			h, o := NewHistory(t), SmallFileOptions(t.TempDir())
 			path := filepath.Join(t.TempDir(), "audit.jsonl")
 			if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			write(t, o, h.writes(9))
-			c := startCopying(t, o.Dir, "file", &audit.CopyFile{Path: path, Node: "lyon"})
-			until(t, "a failure", func() bool { return c.Copied().Failing })
+			WriteView(t, o, h.AddDenials(9))
+			c := startCopying(t, o.Dir, "file", &audit.FileTarget{Path: path, Node: "lyon"})
+			waitUntil(t, "a failure", func() bool { return c.Copied().Failing })
 			if now, err := os.ReadFile(path); err != nil || string(now) != text {
 				t.Fatalf("the foreign file has %q, %v; want %q unchanged", now, err, text)
 			}
 			if err := os.Remove(path); err != nil {
 				t.Fatal(err)
 			}
-			until(t, "recovery", func() bool { return strings.HasSuffix(c.said(), "recovered") })
+			waitUntil(t, "recovery", func() bool { return strings.HasSuffix(c.reports(), "recovered") })
 			copyOf(t, path, 1, 10)
-			if strings.Count(c.said(), "failed") != 1 || !strings.Contains(c.said(), "is not a copy of the audit trail") {
-				t.Errorf("the copier reported %q, want one failure about a foreign file", c.said())
+			if strings.Count(c.reports(), "failed") != 1 || !strings.Contains(c.reports(), "is not a copy of the audit trail") {
+				t.Errorf("the copier reported %q, want one failure about a foreign file", c.reports())
 			}
 		}
 	})
@@ -170,28 +170,28 @@ func TestCopyLeavesOtherFilesAlone(t *testing.T) {
 // Rows that have given way to the bound before they were copied are counted, and stand in the copy as a gap.
 func TestCopyTellsOfLostRows(t *testing.T) {
 	t.Parallel()
-	h, o := newHistory(t), options(t.TempDir())
+	h, o := NewHistory(t), SmallFileOptions(t.TempDir())
 	path := filepath.Join(t.TempDir(), "audit.jsonl")
-	write(t, o, h.writes(9))
-	c := startCopying(t, o.Dir, "file", &audit.CopyFile{Path: path, Node: "lyon"})
-	until(t, "10 rows", func() bool { return c.Copied().Sent == 10 })
+	WriteView(t, o, h.AddDenials(9))
+	c := startCopying(t, o.Dir, "file", &audit.FileTarget{Path: path, Node: "lyon"})
+	waitUntil(t, "10 rows", func() bool { return c.Copied().Sent == 10 })
 	c.end()
-	write(t, o, h.writes(60))
-	files := names(t, o.Dir)
+	WriteView(t, o, h.AddDenials(60))
+	files := FileNames(t, o.Dir)
 	for _, name := range files[:len(files)-2] { // the last one is how far the copy is
 		if err := os.Remove(filepath.Join(o.Dir, name)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	c = startCopying(t, o.Dir, "file", &audit.CopyFile{Path: path, Node: "lyon"})
-	until(t, "70 rows", func() bool { return c.Copied().Sent == 70 })
+	c = startCopying(t, o.Dir, "file", &audit.FileTarget{Path: path, Node: "lyon"})
+	waitUntil(t, "70 rows", func() bool { return c.Copied().Sent == 70 })
 	r, err := audit.Check(path, nil)
 	if err != nil || len(r.Damage) > 0 || len(r.Gaps) != 1 || r.Gaps[0].From != 11 || r.Last != 70 {
 		t.Fatalf("verification: got %+v, %v; want no damage, one gap from 11, and last entry 70", r, err)
 	}
 	lost := r.Gaps[0].To - 10
-	if c.Copied().Lost != lost || c.said() != fmt.Sprintf("lost 11 to %d", r.Gaps[0].To) {
-		t.Errorf("want %d entries from 11 reported as lost, got %+v and %q", lost, c.Copied(), c.said())
+	if c.Copied().Lost != lost || c.reports() != fmt.Sprintf("lost 11 to %d", r.Gaps[0].To) {
+		t.Errorf("want %d entries from 11 reported as lost, got %+v and %q", lost, c.Copied(), c.reports())
 	}
 }
 
@@ -296,37 +296,37 @@ func syslogTo(address net.Addr) *audit.Syslog {
 // Rows come to a receiver of syslog in their order and without a gap, also after it was down and after a restart. Some come twice.
 func TestCopyToSyslog(t *testing.T) {
 	t.Parallel()
-	h, o := newHistory(t), options(t.TempDir())
+	h, o := NewHistory(t), SmallFileOptions(t.TempDir())
 	r := startReceiver(t, "127.0.0.1:0", true)
 	address := r.Addr()
-	write(t, o, h.writes(9))
+	WriteView(t, o, h.AddDenials(9))
 	c := startCopying(t, o.Dir, "syslog", syslogTo(address))
-	until(t, "10 rows", r.has(t, 10))
+	waitUntil(t, "10 rows", r.has(t, 10))
 	lines, all := r.rows(t)
-	copyOf(t, save(t, lines), 1, 10)
+	copyOf(t, SaveTemp(t, lines), 1, 10)
 	if all != 10 {
 		t.Errorf("%d messages", all)
 	}
 	// The receiver goes. What is decided meanwhile waits in the files.
 	r.end()
-	write(t, o, h.writes(300))
-	until(t, "a failure", func() bool { return c.Copied().Failing })
+	WriteView(t, o, h.AddDenials(300))
+	waitUntil(t, "a failure", func() bool { return c.Copied().Failing })
 	back := startReceiver(t, address.String(), true)
-	until(t, "310 rows", back.has(t, 310))
+	waitUntil(t, "310 rows", back.has(t, 310))
 	lines, _ = back.rows(t)
-	copyOf(t, save(t, lines), 1, 310) // all of it: nothing said that the first ten had been read
-	until(t, "recovery", func() bool { return strings.HasSuffix(c.said(), "recovered") })
-	if strings.Count(c.said(), "failed") != 1 {
-		t.Errorf("the copier reported %q, want one failure", c.said())
+	copyOf(t, SaveTemp(t, lines), 1, 310) // all of it: nothing said that the first ten had been read
+	waitUntil(t, "recovery", func() bool { return strings.HasSuffix(c.reports(), "recovered") })
+	if strings.Count(c.reports(), "failed") != 1 {
+		t.Errorf("the copier reported %q, want one failure", c.reports())
 	}
 	// A stop that the receiver sees to its end needs no repetition.
 	c.end()
 	_, before := back.rows(t)
-	write(t, o, h.writes(5))
+	WriteView(t, o, h.AddDenials(5))
 	startCopying(t, o.Dir, "syslog", syslogTo(address))
-	until(t, "315 rows", back.has(t, 315))
+	waitUntil(t, "315 rows", back.has(t, 315))
 	lines, all = back.rows(t)
-	copyOf(t, save(t, lines), 1, 315)
+	copyOf(t, SaveTemp(t, lines), 1, 315)
 	if all != before+5 {
 		t.Errorf("%d messages after the restart", all-before)
 	}
@@ -335,14 +335,14 @@ func TestCopyToSyslog(t *testing.T) {
 // A receiver that takes nothing holds up nobody: rows go on into the files, and a stop ends.
 func TestHungSyslogHoldsUpNobody(t *testing.T) {
 	t.Parallel()
-	h, o := newHistory(t), options(t.TempDir())
+	h, o := NewHistory(t), SmallFileOptions(t.TempDir())
 	o.FileBytes, o.TotalBytes = 1<<20, 64<<20
 	r := startReceiver(t, "127.0.0.1:0", false)
 	c := startCopying(t, o.Dir, "syslog", syslogTo(r.Addr()))
-	w := open(t, o)
+	w := OpenWriter(t, o)
 	began := time.Now()
 	for range 20 {
-		if _, err := w.Append(h.writes(1000)); err != nil {
+		if _, err := w.Append(h.AddDenials(1000)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -352,11 +352,11 @@ func TestHungSyslogHoldsUpNobody(t *testing.T) {
 	if took := time.Since(began); took > 20*time.Second {
 		t.Errorf("20,000 rows took %s", took)
 	}
-	until(t, "the failure is told", func() bool { return c.Copied().Failing })
-	if !strings.Contains(c.said(), "i/o timeout") {
-		t.Errorf("the copier reported %q, want a timeout", c.said())
+	waitUntil(t, "the failure is told", func() bool { return c.Copied().Failing })
+	if !strings.Contains(c.reports(), "i/o timeout") {
+		t.Errorf("the copier reported %q, want a timeout", c.reports())
 	}
-	sound(t, o.Dir, 1, 20001)
+	WantEntries(t, o.Dir, 1, 20001)
 }
 
 // Datagrams: one a row, and what is too long for one goes without its long parts.
@@ -385,9 +385,9 @@ func TestCopyInDatagrams(t *testing.T) {
 	} {
 		t.Run(x.to.Scheme, func(t *testing.T) {
 			defer func() { _ = x.socket.Close() }()
-			h, o := newHistory(t), options(t.TempDir())
-			h.entry(0, longBulk())
-			write(t, o, h.writes(3))
+			h, o := NewHistory(t), SmallFileOptions(t.TempDir())
+			h.Apply(0, LongBulkCommand())
+			WriteView(t, o, h.AddDenials(3))
 			startCopying(t, o.Dir, "syslog", &audit.Syslog{URL: &x.to, Node: "lyon"})
 			checkDatagrams(t, x.socket)
 		})
@@ -428,13 +428,13 @@ func TestDatagramsToNobody(t *testing.T) {
 	if err := socket.Close(); err != nil {
 		t.Fatal(err)
 	}
-	h, o := newHistory(t), options(t.TempDir())
+	h, o := NewHistory(t), SmallFileOptions(t.TempDir())
 	c := startCopying(t, o.Dir, "syslog", &audit.Syslog{URL: &to, Node: "lyon"})
-	until(t, "a failure, as the machine says that nobody listens", func() bool {
-		write(t, o, h.writes(1))
+	waitUntil(t, "a failure, as the machine says that nobody listens", func() bool {
+		WriteView(t, o, h.AddDenials(1))
 		return c.Copied().Failing
 	})
-	if !strings.Contains(c.said(), "refused") {
-		t.Errorf("the copier reported %q, want a refused connection", c.said())
+	if !strings.Contains(c.reports(), "refused") {
+		t.Errorf("the copier reported %q, want a refused connection", c.reports())
 	}
 }

@@ -13,94 +13,99 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
-// Copy formats rows as the lines of a copy, which can be read and verified on its own: each line also has the hash
-// chain, the request, and the facts of a refusal. The zero value starts with whichever row comes first. Not safe for
+// ExportEncoder formats entries as the lines of an exported file, which can be read and verified on its own: each line
+// also has the hash chain, the request, and the facts of a denial. The zero value is ready. It is not safe for
 // concurrent use.
-type Copy struct {
-	// Node is the node that the rows come from.
+type ExportEncoder struct {
+	// Node is the node that the entries come from.
 	Node string
-	// Next is the row that comes next; 0 takes any.
+	// Next is the number of the expected entry, or 0 if any entry may come next.
 	Next uint64
 }
 
-// Header appends the first line of a file. It has the first row's number and the chain before that row, so that the
-// row can be verified.
-func (c *Copy) Header(b []byte, first uint64, before Hash) []byte {
-	return appendHeader(b, header{Version: firstVersion, Node: c.Node, First: first, Before: hexHash(before), Oldest: first})
+// Header appends the first line of a file. It has the first entry's number and the chain before that entry, so that the
+// entry can be verified.
+func (c *ExportEncoder) Header(b []byte, first uint64, before Hash) []byte {
+	h := Header{Version: FirstVersion, Node: c.Node, First: first, Before: HexHash(before), Oldest: first}
+	return AppendHeader(b, h)
 }
 
-// Row appends the line of a row, preceded by a gap record if rows are missing. before is the chain before w.First(),
-// or nil if it is not known.
-func (c *Copy) Row(b []byte, w *trail.Write, before *Hash) ([]byte, error) {
-	if c.Next != 0 && w.FirstSeq() > c.Next {
-		b = appendGap(b, Gap{From: c.Next, To: w.FirstSeq() - 1, after: before})
+// Row appends the line of an entry, preceded by a gap record if entries are missing. before is the chain before
+// entry.FirstSeq(), or nil if it is not known.
+func (c *ExportEncoder) Row(b []byte, entry *trail.Write, before *Hash) ([]byte, error) {
+	if c.Next != 0 && entry.FirstSeq() > c.Next {
+		b = AppendGap(b, Gap{From: c.Next, To: entry.FirstSeq() - 1, After: before})
 	}
-	c.Next = w.Seq + 1
-	return appendCopy(b, w, subject.Of, nil)
+	c.Next = entry.Seq + 1
+	return appendExportLine(b, entry, subject.Of, nil)
 }
 
-// appendCopy appends a row as a line of a copy. If this build can't decode the request, the line gets fallback as
-// its subject.
-func appendCopy(
-	b []byte, w *trail.Write, about func(*trail.Write) (json.RawMessage, error), fallback json.RawMessage,
+// appendExportLine appends an entry as a line of an exported file. If this build can't decode the request, the line
+// gets fallback as its subject.
+func appendExportLine(
+	b []byte, entry *trail.Write, subjectOf func(*trail.Write) (json.RawMessage, error), fallback json.RawMessage,
 ) ([]byte, error) {
-	o, err := w.DecodeOutcome()
+	outcome, err := entry.DecodeOutcome()
 	if err != nil {
 		return nil, err
 	}
-	l := rowLine{
-		Seq:       w.Seq,
-		Time:      timeOf(w),
-		Index:     w.Index,
-		Actor:     w.Actor(),
-		RequestID: w.RequestID(),
-		Kind:      kindOf(w),
-		Outcome:   outcomeOf(w),
-		Facts:     facts(o.GetRefusal()),
-		Chain:     hex.EncodeToString(w.Chain[:]),
-		Row:       new(trail.RowEncoder).Encode(w),
+	fields := entryLine{
+		Seq:       entry.Seq,
+		Time:      FormatTime(entry),
+		Index:     entry.Index,
+		Actor:     entry.Actor(),
+		RequestID: entry.RequestID(),
+		Kind:      kindName(entry),
+		Outcome:   OutcomeCode(entry),
+		Facts:     denialFacts(outcome.GetRefusal()),
+		Chain:     hex.EncodeToString(entry.Chain[:]),
+		Row:       new(trail.RowEncoder).Encode(entry),
 	}
-	l.Folded, l.Repeats = w.Seq-w.FirstSeq(), w.Occurrences()-1
-	if l.Folded > 0 {
-		l.Before = (*hexHash)(&w.Fold.Before)
+	fields.Folded = entry.Seq - entry.FirstSeq()
+	fields.Repeats = entry.Occurrences() - 1
+	if fields.Folded > 0 {
+		fields.Before = (*HexHash)(&entry.Fold.Before)
 	}
-	if l.Subject, err = about(w); errors.Is(err, store.ErrUnknown) {
-		l.Subject = fallback
+	if fields.Subject, err = subjectOf(entry); errors.Is(err, store.ErrUnknown) {
+		fields.Subject = fallback
 		err = nil
 	}
-	if err == nil && l.Subject != nil && !json.Valid(l.Subject) {
-		err = fmt.Errorf("entry %d: its request is not valid JSON", w.Seq)
+	if err == nil && fields.Subject != nil && !json.Valid(fields.Subject) {
+		err = fmt.Errorf("entry %d: its request is not valid JSON", entry.Seq)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return appendJSON(b, l), nil
+	return appendJSON(b, fields), nil
 }
 
-func timeOf(w *trail.Write) string { return time.UnixMilli(w.WallMs).UTC().Format(timeLayout) }
+// FormatTime returns an entry's time in the format of audit files.
+func FormatTime(entry *trail.Write) string {
+	return time.UnixMilli(entry.WallMs).UTC().Format(timeLayout)
+}
 
-// shortCopy returns a row's line without the newline, the request and the encoded row. The chain still identifies
-// the row.
-func shortCopy(w *trail.Write) []byte {
-	text := appendJSON(nil, rowLine{
-		Seq: w.Seq, Time: timeOf(w), Index: w.Index, Actor: w.Actor(), RequestID: w.RequestID(),
-		Kind: kindOf(w), Outcome: outcomeOf(w), Chain: hex.EncodeToString(w.Chain[:]), Row: []byte{},
+// ShortExportLine returns an entry's line without the newline, the request and the encoded entry. The chain still identifies
+// the entry.
+func ShortExportLine(entry *trail.Write) []byte {
+	text := appendJSON(nil, entryLine{
+		Seq: entry.Seq, Time: FormatTime(entry), Index: entry.Index, Actor: entry.Actor(), RequestID: entry.RequestID(),
+		Kind: kindName(entry), Outcome: OutcomeCode(entry), Chain: hex.EncodeToString(entry.Chain[:]), Row: []byte{},
 	})
 	return text[:len(text)-1]
 }
 
-// facts are nil if nothing was refused.
-func facts(r *fsmpb.Refusal) map[string]any {
-	all := make(map[string]any)
-	for _, f := range r.GetFacts() {
-		if n, ok := f.Value.(*fsmpb.Fact_Number); ok {
-			all[f.Name] = n.Number
+// denialFacts returns the facts of a denial by name, or nil if there are none.
+func denialFacts(denial *fsmpb.Refusal) map[string]any {
+	values := make(map[string]any)
+	for _, fact := range denial.GetFacts() {
+		if n, ok := fact.Value.(*fsmpb.Fact_Number); ok {
+			values[fact.Name] = n.Number
 		} else {
-			all[f.Name] = f.GetText()
+			values[fact.Name] = fact.GetText()
 		}
 	}
-	if len(all) == 0 {
+	if len(values) == 0 {
 		return nil
 	}
-	return all
+	return values
 }

@@ -15,11 +15,11 @@ import (
 	"github.com/licet/licet/internal/audit"
 )
 
-// copied is what a file of copied rows holds: those of a directory that come after one and not after another.
-func copied(t testing.TB, dir string, after, last uint64, header bool) []byte {
+// ExportRange is what a file of copied rows holds: those of a directory that come after one and not after another.
+func ExportRange(t testing.TB, dir string, after, last uint64, header bool) []byte {
 	t.Helper()
 	var text []byte
-	c := audit.Copy{Node: "lyon"}
+	c := audit.ExportEncoder{Node: "lyon"}
 	err := audit.Walk(dir, after, func(w *trail.Write, before *audit.Hash) bool {
 		if w.Seq > last {
 			return false
@@ -39,7 +39,7 @@ func copied(t testing.TB, dir string, after, last uint64, header bool) []byte {
 	return text
 }
 
-func save(t testing.TB, text []byte) string {
+func SaveTemp(t testing.TB, text []byte) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "audit.jsonl")
 	if err := os.WriteFile(path, text, 0o600); err != nil {
@@ -48,47 +48,47 @@ func save(t testing.TB, text []byte) string {
 	return path
 }
 
-// trailOf is a directory with the rows 1 to 30, in several files.
-func trailOf(t testing.TB) string {
+// SampleTrail is a directory with the rows 1 to 30, in several files.
+func SampleTrail(t testing.TB) string {
 	t.Helper()
-	o := options(t.TempDir())
-	write(t, o, newHistory(t).writes(29))
+	o := SmallFileOptions(t.TempDir())
+	WriteView(t, o, NewHistory(t).AddDenials(29))
 	return o.Dir
 }
 
 // A copy proves itself as the files do that it was made of.
 func TestCopyIsWhole(t *testing.T) {
-	dir := trailOf(t)
+	dir := SampleTrail(t)
 	for _, header := range []bool{true, false} {
-		r, err := audit.Check(save(t, copied(t, dir, 7, 24, header)), nil)
+		r, err := audit.Check(SaveTemp(t, ExportRange(t, dir, 7, 24, header)), nil)
 		if err != nil || len(r.Damage) > 0 || r.First != 8 || r.Last != 24 || r.Rows != 17 {
 			t.Errorf("header %v: %+v %v", header, r, err)
 		}
 	}
 	// Its parts, and the directory, are of one history.
 	parts := []string{
-		dir, save(t, copied(t, dir, 0, 10, true)), save(t, copied(t, dir, 10, 20, false)),
-		save(t, copied(t, dir, 17, 30, true)),
+		dir, SaveTemp(t, ExportRange(t, dir, 0, 10, true)), SaveTemp(t, ExportRange(t, dir, 10, 20, false)),
+		SaveTemp(t, ExportRange(t, dir, 17, 30, true)),
 	}
-	if s, err := audit.Verify(parts, nil); err != nil || s.Damaged() || s.Incomplete() || s.First != 1 || s.Last != 30 {
+	if s, err := audit.All(parts, nil); err != nil || s.Damaged() || s.Incomplete() || s.First != 1 || s.Last != 30 {
 		t.Errorf("verifying all parts: got %+v, %v; want entries 1 to 30 intact", s, err)
 	}
-	if s, err := audit.Verify(parts[1:3], nil); err != nil || s.Damaged() || s.Incomplete() || s.First != 1 || s.Last != 20 {
+	if s, err := audit.All(parts[1:3], nil); err != nil || s.Damaged() || s.Incomplete() || s.First != 1 || s.Last != 20 {
 		t.Errorf("verifying two parts: got %+v, %v; want entries 1 to 20 intact", s, err)
 	}
-	s, err := audit.Verify([]string{parts[1], save(t, copied(t, dir, 14, 30, true))}, nil)
+	s, err := audit.All([]string{parts[1], SaveTemp(t, ExportRange(t, dir, 14, 30, true))}, nil)
 	if err != nil || s.Damaged() || len(s.Gaps) != 1 || s.Gaps[0].From != 11 || s.Gaps[0].To != 14 {
 		t.Errorf("rows between two parts: %+v %v", s, err)
 	}
 }
 
 func TestDamageOfCopies(t *testing.T) {
-	dir := trailOf(t)
-	other := newHistory(t)
-	other.now += 5
-	elsewhere := options(t.TempDir())
-	write(t, elsewhere, other.writes(29))
-	swapped := strings.SplitAfter(string(copied(t, elsewhere.Dir, 12, 13, false)), "\n")[0]
+	dir := SampleTrail(t)
+	other := NewHistory(t)
+	other.NowMs += 5
+	elsewhere := SmallFileOptions(t.TempDir())
+	WriteView(t, elsewhere, other.AddDenials(29))
+	swapped := strings.SplitAfter(string(ExportRange(t, elsewhere.Dir, 12, 13, false)), "\n")[0]
 	for _, tt := range []struct {
 		name   string
 		change func([]string) []string
@@ -117,7 +117,7 @@ func TestDamageOfCopies(t *testing.T) {
 		}, "entry 13 is altered"},
 		{"another history's row", func(l []string) []string { l[3] = swapped; return l }, "entry 13 is altered: it does not follow"},
 		{"the first row", func(l []string) []string {
-			l[1] = strings.SplitAfter(string(copied(t, elsewhere.Dir, 10, 11, false)), "\n")[0]
+			l[1] = strings.SplitAfter(string(ExportRange(t, elsewhere.Dir, 10, 11, false)), "\n")[0]
 			return l
 		}, "entry 11 is altered: it does not follow"},
 		{"a row is missing", func(l []string) []string { return slices.Delete(l, 3, 4) }, "entry 13 is missing"},
@@ -125,9 +125,9 @@ func TestDamageOfCopies(t *testing.T) {
 		{"twice", func(l []string) []string { return slices.Insert(l, 4, l[3]) }, "entry 13 appears twice"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			path := save(t, copied(t, dir, 10, 30, true))
+			path := SaveTemp(t, ExportRange(t, dir, 10, 30, true))
 			before, _ := os.ReadFile(path)
-			edit(t, path, tt.change)
+			EditLines(t, path, tt.change)
 			if after, _ := os.ReadFile(path); bytes.Equal(before, after) {
 				t.Fatal("nothing was changed")
 			}
@@ -138,22 +138,22 @@ func TestDamageOfCopies(t *testing.T) {
 		})
 	}
 	// Parts that do not belong together.
-	s, err := audit.Verify([]string{save(t, copied(t, dir, 0, 10, true)), save(t, copied(t, elsewhere.Dir, 10, 20, true))}, nil)
+	s, err := audit.All([]string{SaveTemp(t, ExportRange(t, dir, 0, 10, true)), SaveTemp(t, ExportRange(t, elsewhere.Dir, 10, 20, true))}, nil)
 	if err != nil || len(s.Conflicts) != 1 || !strings.Contains(s.Conflicts[0].Text, "does not follow from entry 10") {
 		t.Errorf("parts of two trails: got %+v, %v; want one conflict after entry 10", s, err)
 	}
 	// A copy that ends in the middle of a row.
-	text := copied(t, dir, 10, 30, true)
-	if r, err := audit.Check(save(t, text[:len(text)-9]), nil); err != nil || len(r.Damage) > 0 || r.Unfinished != 30 || r.Last != 29 {
+	text := ExportRange(t, dir, 10, 30, true)
+	if r, err := audit.Check(SaveTemp(t, text[:len(text)-9]), nil); err != nil || len(r.Damage) > 0 || r.Unfinished != 30 || r.Last != 29 {
 		t.Errorf("truncated copy: got %+v, %v; want entry 29 intact and entry 30 unfinished", r, err)
 	}
 }
 
 // Rows that were not there when the copy was made are a gap, which another copy fills.
 func TestGapOfACopy(t *testing.T) {
-	dir := trailOf(t)
+	dir := SampleTrail(t)
 	var text []byte
-	c := audit.Copy{Node: "lyon", Next: 5}
+	c := audit.ExportEncoder{Node: "lyon", Next: 5}
 	err := audit.Walk(dir, 9, func(w *trail.Write, before *audit.Hash) (more bool) {
 		var err error
 		if text, err = c.Row(text, w, before); err != nil {
@@ -168,12 +168,12 @@ func TestGapOfACopy(t *testing.T) {
 		text,
 		bytes.Replace(text, text[bytes.Index(text, []byte(`,"after"`)):bytes.Index(text, []byte("}}\n"))], nil, 1),
 	} {
-		path := save(t, text)
-		s, err := audit.Verify([]string{path}, nil)
+		path := SaveTemp(t, text)
+		s, err := audit.All([]string{path}, nil)
 		if err != nil || s.Damaged() || len(s.Gaps) != 1 || s.Gaps[0].From != 5 || s.Gaps[0].To != 9 || s.Last != 30 {
 			t.Errorf("the copy alone: got %+v, %v; want no damage, a gap from 5 to 9, and last entry 30", s, err)
 		}
-		if s, err = audit.Verify([]string{path, dir}, nil); err != nil || s.Damaged() || s.Incomplete() {
+		if s, err = audit.All([]string{path, dir}, nil); err != nil || s.Damaged() || s.Incomplete() {
 			t.Errorf("the copy with its directory: got %+v, %v; want no damage or gap", s, err)
 		}
 	}
@@ -181,37 +181,37 @@ func TestGapOfACopy(t *testing.T) {
 
 // Checkpoints certify a copy, too; one that is newer than the copy says nothing against it.
 func TestCheckpointsOfACopy(t *testing.T) {
-	o := options(t.TempDir())
-	h := newHistory(t)
-	v := h.writes(20)
-	early := checkpoint(t, v, "lyon", clusterKey)
-	write(t, o, h.writes(9))
-	late := checkpoint(t, h.writes(3), "lyon", clusterKey)
-	path := save(t, copied(t, o.Dir, 0, 30, true))
-	s, err := audit.Verify([]string{path}, anchors(early, late))
+	o := SmallFileOptions(t.TempDir())
+	h := NewHistory(t)
+	v := h.AddDenials(20)
+	early := SignCheckpoint(t, v, "lyon", ClusterKey)
+	WriteView(t, o, h.AddDenials(9))
+	late := SignCheckpoint(t, h.AddDenials(3), "lyon", ClusterKey)
+	path := SaveTemp(t, ExportRange(t, o.Dir, 0, 30, true))
+	s, err := audit.All([]string{path}, ClusterAnchors(early, late))
 	if err != nil || s.Damaged() || s.Reports[0].Signed == nil || s.Reports[0].Signed.Row != 21 {
 		t.Errorf("verification: got %+v, %v; want the copy certified up to entry 21", s.Reports[0], err)
 	}
-	other := newHistory(t)
-	other.now += 5
-	elsewhere := options(t.TempDir())
-	write(t, elsewhere, other.writes(29))
-	if s, err = audit.Verify([]string{save(t, copied(t, elsewhere.Dir, 0, 30, true))}, anchors(early)); err != nil || !s.Damaged() {
+	other := NewHistory(t)
+	other.NowMs += 5
+	elsewhere := SmallFileOptions(t.TempDir())
+	WriteView(t, elsewhere, other.AddDenials(29))
+	if s, err = audit.All([]string{SaveTemp(t, ExportRange(t, elsewhere.Dir, 0, 30, true))}, ClusterAnchors(early)); err != nil || !s.Damaged() {
 		t.Errorf("copy of another trail: got %+v, %v; want damage", s.Reports[0], err)
 	}
 }
 
 // Whatever stands in a row, it is one line, and holds no handle where it can be read.
 func TestCopyIsOneLineARow(t *testing.T) {
-	h := newHistory(t)
+	h := NewHistory(t)
 	holder := []byte("0123456789abcdef")
 	hostile := "a\r\n<13>1 - - - - - - {\"seq\":1}\x00\u2028\x1b[2J\"\\"
-	h.entry(0,
+	h.Apply(0,
 		&fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{Lease: 7, Holder: holder}}},
 		&fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: 7, Reason: hostile}}})
-	o := options(t.TempDir())
-	write(t, o, h.state.View())
-	text := copied(t, o.Dir, 1, 3, false)
+	o := SmallFileOptions(t.TempDir())
+	WriteView(t, o, h.State.View())
+	text := ExportRange(t, o.Dir, 1, 3, false)
 	lines := bytes.Split(bytes.TrimSuffix(text, []byte("\n")), []byte("\n"))
 	if len(lines) != 2 {
 		t.Fatalf("%d lines: %q", len(lines), text)
@@ -231,13 +231,13 @@ func TestCopyIsOneLineARow(t *testing.T) {
 			t.Errorf("a handle: %s", l)
 		}
 	}
-	if r, err := audit.Check(save(t, text), nil); err != nil || len(r.Damage) > 0 || r.Rows != 2 {
+	if r, err := audit.Check(SaveTemp(t, text), nil); err != nil || len(r.Damage) > 0 || r.Rows != 2 {
 		t.Errorf("verification: got %+v, %v; want two intact entries", r, err)
 	}
 }
 
-// longBulk is a command whose outcome is long.
-func longBulk() *fsmpb.Body {
+// LongBulkCommand is a command whose outcome is long.
+func LongBulkCommand() *fsmpb.Body {
 	item := &fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{Lease: 7, Holder: []byte("0123456789abcdef")}}}
 	return &fsmpb.Body{Kind: &fsmpb.Body_Bulk{Bulk: &fsmpb.Bulk{Items: slices.Repeat([]*fsmpb.Body{item}, 1000)}}}
 }

@@ -42,27 +42,27 @@ func copyOverTLS(t *testing.T, dir, host string, authority *x509.CertPool) *copy
 
 // Rows come over TLS as they do over TCP, and go on after a restart.
 func TestCopyOverTLS(t *testing.T) {
-	h, o := newHistory(t), options(t.TempDir())
+	h, o := NewHistory(t), SmallFileOptions(t.TempDir())
 	r, authority := tlsReceiver(t)
-	write(t, o, h.writes(9))
+	WriteView(t, o, h.AddDenials(9))
 	c := copyOverTLS(t, o.Dir, r.Addr().String(), authority)
-	until(t, "10 rows", r.has(t, 10))
+	waitUntil(t, "10 rows", r.has(t, 10))
 	// A stop that the receiver sees to its end needs no repetition.
 	c.end()
-	write(t, o, h.writes(5))
+	WriteView(t, o, h.AddDenials(5))
 	copyOverTLS(t, o.Dir, r.Addr().String(), authority)
-	until(t, "15 rows", r.has(t, 15))
+	waitUntil(t, "15 rows", r.has(t, 15))
 	lines, all := r.rows(t)
-	copyOf(t, save(t, lines), 1, 15)
-	if all != 15 || strings.Contains(c.said(), "failed") {
-		t.Errorf("%d messages; %s", all, c.said())
+	copyOf(t, SaveTemp(t, lines), 1, 15)
+	if all != 15 || strings.Contains(c.reports(), "failed") {
+		t.Errorf("%d messages; %s", all, c.reports())
 	}
 }
 
 // A receiver that can't prove who it is gets no row.
 func TestCopyOverTLSToAStranger(t *testing.T) {
-	h, o := newHistory(t), options(t.TempDir())
-	write(t, o, h.writes(9))
+	h, o := NewHistory(t), SmallFileOptions(t.TempDir())
+	WriteView(t, o, h.AddDenials(9))
 	r, authority := tlsReceiver(t)
 	_, port, err := net.SplitHostPort(r.Addr().String())
 	if err != nil {
@@ -78,18 +78,18 @@ func TestCopyOverTLSToAStranger(t *testing.T) {
 		{"another name", net.JoinHostPort("localhost", port), authority, "not localhost"},
 	} {
 		c := copyOverTLS(t, o.Dir, x.host, x.authority)
-		until(t, x.what+" is told", func() bool { return c.Copied().Failing })
+		waitUntil(t, x.what+" is told", func() bool { return c.Copied().Failing })
 		c.end()
-		if _, all := r.rows(t); all != 0 || !strings.Contains(c.said(), x.fault) {
-			t.Errorf("%s: %d messages, %s", x.what, all, c.said())
+		if _, all := r.rows(t); all != 0 || !strings.Contains(c.reports(), x.fault) {
+			t.Errorf("%s: %d messages, %s", x.what, all, c.reports())
 		}
 	}
 }
 
 // A receiver that speaks no TLS sees nothing of a row.
 func TestCopyOverTLSNeverGoesInTheClear(t *testing.T) {
-	h, o := newHistory(t), options(t.TempDir())
-	write(t, o, h.writes(9))
+	h, o := NewHistory(t), SmallFileOptions(t.TempDir())
+	WriteView(t, o, h.AddDenials(9))
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -112,7 +112,7 @@ func TestCopyOverTLSNeverGoesInTheClear(t *testing.T) {
 		}
 	})
 	c := copyOverTLS(t, o.Dir, l.Addr().String(), nil)
-	until(t, "the failure is told", func() bool { return c.Copied().Failing })
+	waitUntil(t, "the failure is told", func() bool { return c.Copied().Failing })
 	c.end()
 	_ = l.Close()
 	readers.Wait()

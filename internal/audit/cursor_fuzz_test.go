@@ -13,7 +13,7 @@ type taking struct{ rows []uint64 }
 
 func (x *taking) Open(context.Context) (uint64, error) { return 0, nil }
 
-func (x *taking) Write(rows []Passed, _ time.Duration) error {
+func (x *taking) Write(rows []Outgoing, _ time.Duration) error {
 	for _, row := range rows {
 		x.rows = append(x.rows, row.Seq)
 	}
@@ -33,7 +33,7 @@ func (x *taking) Close(time.Duration) {}
 // the next one goes on behind what was copied.
 func FuzzCursor(f *testing.F) {
 	dir := f.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, fileName(1)), sample(f), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, FileName(1)), SampleFile(f), 0o600); err != nil {
 		f.Fatal(err)
 	}
 	for _, seed := range []string{
@@ -50,10 +50,10 @@ func FuzzCursor(f *testing.F) {
 			Dir: dir, Name: "fuzz", Target: target,
 			Failed: func(error) { faults++ }, Recovered: func() {}, Lost: func(uint64, uint64) {},
 		}
-		if err := os.WriteFile(c.path(), text, 0o600); err != nil {
+		if err := os.WriteFile(c.positionPath(), text, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		last, err := c.load()
+		last, err := c.loadPosition()
 		c.Run(ended) // it copies what there is
 		if err != nil && last != 0 || (err != nil) != (faults > 0) {
 			t.Errorf("row %d, %v, told %d times", last, err, faults)
@@ -68,7 +68,7 @@ func FuzzCursor(f *testing.F) {
 		if want != 9 && last < 8 {
 			t.Errorf("%d rows were copied after row %d", len(target.rows), last)
 		}
-		if next, err := c.load(); len(target.rows) > 0 && (err != nil || next != 8) {
+		if next, err := c.loadPosition(); len(target.rows) > 0 && (err != nil || next != 8) {
 			t.Errorf("the next copy begins after row %d: %v", next, err)
 		}
 	})

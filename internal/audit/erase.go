@@ -16,79 +16,83 @@ import (
 	"github.com/licet/licet/internal/atomicfile"
 )
 
-// cutFile has the signed checkpoint of the last row that was deleted because its time was over.
-const cutFile = "cut"
+// CutFile holds the signed checkpoint of the last entry that was deleted at the end of its retention period.
+const CutFile = "cut"
 
-// readCut is empty if there is none that can be read. The rows before the first file are missing then.
-func readCut(dir string) signed.Checkpoint {
-	text, _ := os.ReadFile(filepath.Join(dir, cutFile))
+// ReadCut returns the checkpoint in CutFile. If it can't be read, the result is empty, and verification reports the
+// deleted entries as missing.
+func ReadCut(dir string) signed.Checkpoint {
+	text, _ := os.ReadFile(filepath.Join(dir, CutFile))
 	if c, err := signed.ReadCheckpoint(strings.TrimSpace(string(text))); err == nil {
 		return *c
 	}
 	return signed.Checkpoint{}
 }
 
-// Erasure says what Erase takes out of a directory.
+// Erasure says what Erase removes from a directory: entries past their retention period, and the names of people who
+// are to be forgotten.
 type Erasure struct {
-	// BeforeMs is the time before which rows are deleted (rule R3). SignCut certifies the last of them.
+	// BeforeMs is the time before which entries are deleted (rule R3). SignCut certifies the last of them.
 	BeforeMs int64
 	SignCut  func(last *trail.Write) (string, error)
-	// Setbacks correct the times of rows.
+	// Setbacks correct the times of entries.
 	Setbacks base.ClockSetbacks
-	// Names are taken out of the rows that stay, and Key seals these (rule R4).
+	// Names erases names from the remaining entries, and Key signs each changed entry (rule R4).
 	Names *trail.Eraser
 	Key   ed25519.PrivateKey
-	// Keys may have sealed rows before.
+	// Keys verify the signatures of earlier erasures.
 	Keys []ed25519.PublicKey
-	// Yield is called between rows. Its error ends the work.
+	// Yield is called between entries. Its error ends the work.
 	Yield func() error
 }
 
-// Erase rewrites the files of a directory but the newest, while its Writer goes on, and returns the last row that it
-// deleted. After an error or a crash, another call completes the work.
-func Erase(dir string, e Erasure) (cut uint64, err error) {
-	list, damaged, err := files(dir)
+// Erase applies an erasure to all files of a directory except the newest, and returns the number of the last deleted
+// entry. The Writer may run meanwhile. After an error or a crash, another call completes the work.
+func Erase(dir string, e Erasure) (lastDeleted uint64, err error) {
+	list, damaged, err := ListFiles(dir)
 	if err != nil || len(list) == 0 {
 		return 0, err
 	}
 	if err := dropSuperseded(dir, list); err != nil {
 		return 0, err
 	}
-	read := func(after uint64, limit int) ([]*trail.Write, error) { return Rows(dir, after, limit) }
-	lastClosed := list[len(list)-1].first - 1
+	read := func(after uint64, limit int) ([]*trail.Write, error) { return ReadEntries(dir, after, limit) }
+	lastClosed := list[len(list)-1].First - 1
 	last, err := LastBefore(e.BeforeMs, lastClosed, e.Setbacks, read)
 	if last != nil {
-		cut, err = last.Seq, e.cut(dir, list, last)
+		lastDeleted = last.Seq
+		err = e.deleteUpTo(dir, list, last)
 	}
 	if err != nil {
 		return 0, err
 	}
 	for _, f := range damaged {
-		// What can't be read can't be searched for names.
-		if f.first <= max(cut, e.Names.Last()) {
-			err = errors.Join(err, remove(f.path))
+		// A damaged file can't be searched for names, so it is deleted.
+		if f.First <= max(lastDeleted, e.Names.Last()) {
+			err = errors.Join(err, RemoveIfExists(f.Path))
 		}
 	}
-	return cut, errors.Join(err, dropOldSaves(dir), e.inRows(dir), e.inSaves(dir), atomicfile.SyncDir(dir))
+	return lastDeleted, errors.Join(err, dropOldSnapshots(dir), e.eraseNamesInFiles(dir), e.eraseNamesInSnapshots(dir), atomicfile.SyncDir(dir))
 }
 
-// cut deletes the rows up to the last one. The checkpoint comes first, so that no row is ever missing without it.
-func (e Erasure) cut(dir string, list []file, last *trail.Write) error {
+// deleteUpTo deletes the entries up to last. It first stores a checkpoint that certifies the deletion, so that no entry
+// is ever missing without one.
+func (e Erasure) deleteUpTo(dir string, list []File, last *trail.Write) error {
 	document, err := e.SignCut(last)
 	if err != nil {
 		return err
 	}
-	if err := replace(filepath.Join(dir, cutFile), func(w io.Writer) error {
-		_, err := io.WriteString(w, document+"\n")
+	if err := Replace(filepath.Join(dir, CutFile), func(entry io.Writer) error {
+		_, err := io.WriteString(entry, document+"\n")
 		return err
 	}); err != nil {
 		return err
 	}
-	for i := 0; i+1 < len(list) && list[i].first <= last.Seq; i++ {
-		if list[i+1].first > last.Seq+1 {
-			err = e.rewrite(list[i], last, func(w *trail.Write) *trail.Write { return w })
+	for i := 0; i+1 < len(list) && list[i].First <= last.Seq; i++ {
+		if list[i+1].First > last.Seq+1 {
+			err = e.rewriteFile(list[i], last, func(entry *trail.Write) *trail.Write { return entry })
 		} else {
-			err = list[i].delete()
+			err = list[i].Delete()
 		}
 		if err != nil {
 			return err
@@ -97,31 +101,31 @@ func (e Erasure) cut(dir string, list []file, last *trail.Write) error {
 	return nil
 }
 
-func (e Erasure) inRows(dir string) error {
-	list, _, err := files(dir)
-	for i := 0; err == nil && i+1 < len(list) && list[i].first < e.Names.Last(); i++ {
-		err = e.rewrite(list[i], nil, e.row)
+func (e Erasure) eraseNamesInFiles(dir string) error {
+	list, _, err := ListFiles(dir)
+	for i := 0; err == nil && i+1 < len(list) && list[i].First < e.Names.Last(); i++ {
+		err = e.rewriteFile(list[i], nil, e.eraseNames)
 	}
 	return err
 }
 
-// row returns a row with its names erased. A row that somebody has altered still fails verification afterwards.
-func (e Erasure) row(w *trail.Write) *trail.Write {
-	next := e.Names.EraseRow(w)
-	if next == w {
-		return w
+// entry returns an entry with its names erased. An entry that somebody has altered still fails verification afterwards.
+func (e Erasure) eraseNames(entry *trail.Write) *trail.Write {
+	erased := e.Names.EraseRow(entry)
+	if erased == entry {
+		return entry
 	}
-	// Do not seal an erased row whose earlier seal is invalid, because that would make a forgery look genuine.
-	if !w.Erased() || w.SealedBy(e.Keys) {
-		next = next.Sealed(e.Key)
+	// Do not seal an erased entry whose earlier seal is invalid, because that would make a forgery look genuine.
+	if !entry.Erased() || entry.SealedBy(e.Keys) {
+		erased = erased.Sealed(e.Key)
 	}
-	next.Fold = w.Fold
-	return next
+	erased.Fold = entry.Fold
+	return erased
 }
 
-// rewriting is the work on one file.
-type rewriting struct {
-	// cut is the last row that is left out; nil if none is.
+// fileRewriter copies one audit file, dropping its expired entries and passing the others through change.
+type fileRewriter struct {
+	// cut is the last entry that is left out; nil if none is.
 	cut     *trail.Write
 	change  func(*trail.Write) *trail.Write
 	yield   func() error
@@ -131,37 +135,37 @@ type rewriting struct {
 // errUnchanged says that a file can stay as it is.
 var errUnchanged = errors.New("nothing has changed")
 
-// rewrite passes the rows of a file through change, and leaves out those up to cut.
-func (e Erasure) rewrite(f file, cut *trail.Write, change func(*trail.Write) *trail.Write) error {
+// rewriteFile passes the entries of a file through change, and leaves out those up to cut.
+func (e Erasure) rewriteFile(f File, cut *trail.Write, change func(*trail.Write) *trail.Write) error {
 	for {
-		source, packed, err := f.open()
+		source, packed, err := f.Open()
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil // it was deleted meanwhile to make room
 		} else if err != nil {
 			return err
 		}
-		r := &rewriting{cut: cut, change: change, yield: e.Yield, changed: cut != nil}
-		to := file{path: source.Name()}
-		pass := r.plain
+		rewriter := &fileRewriter{cut: cut, change: change, yield: e.Yield, changed: cut != nil}
+		target := File{Path: source.Name()}
+		copyEntries := rewriter.rewritePlain
 		if cut != nil {
-			to.path = filepath.Join(filepath.Dir(f.path), fileName(cut.Seq+1))
+			target.Path = filepath.Join(filepath.Dir(f.Path), FileName(cut.Seq+1))
 		}
 		if packed {
-			to.path = to.packedPath()
-			pass = r.pack
+			target.Path = target.PackedPath()
+			copyEntries = rewriter.rewritePacked
 		}
-		err = supersede(source, to.path, unfinished, func(out io.Writer) error {
-			if err := pass(source, out); err != nil || r.changed {
+		err = Supersede(source, target.Path, TempName, func(out io.Writer) error {
+			if err := copyEntries(source, out); err != nil || rewriter.changed {
 				return err
 			}
-			return cmp.Or(inPlace(source), errUnchanged)
+			return cmp.Or(CheckNotReplaced(source), errUnchanged)
 		})
 		_ = source.Close() // it was only read
 		switch {
 		case errors.Is(err, errUnchanged):
 			return nil
-		case errors.Is(err, errDamaged):
-			return f.delete() // what can't be read can't be searched for names
+		case errors.Is(err, ErrDamaged):
+			return f.Delete() // a damaged file can't be searched for names
 		case !errors.Is(err, fs.ErrNotExist):
 			return err
 		}
@@ -169,11 +173,11 @@ func (e Erasure) rewrite(f file, cut *trail.Write, change func(*trail.Write) *tr
 	}
 }
 
-// omits reports whether the line of a row is left out.
-func (r *rewriting) omits(row uint64) bool { return r.cut != nil && row <= r.cut.Seq }
+// omits reports whether the line of an entry is left out.
+func (r *fileRewriter) omits(seq uint64) bool { return r.cut != nil && seq <= r.cut.Seq }
 
-// header returns a file's header, adjusted to the cut.
-func (r *rewriting) header(h header) header {
+// adjustHeader returns a file's header, adjusted to the cut.
+func (r *fileRewriter) adjustHeader(h Header) Header {
 	if r.cut != nil {
 		h.First = r.cut.Seq + 1
 		h.Oldest = h.First
@@ -182,30 +186,31 @@ func (r *rewriting) header(h header) header {
 	return h
 }
 
-func (r *rewriting) row(w *trail.Write) *trail.Write {
-	next := r.change(w)
-	r.changed = r.changed || next != w
+func (r *fileRewriter) changeEntry(entry *trail.Write) *trail.Write {
+	next := r.change(entry)
+	r.changed = r.changed || next != entry
 	return next
 }
 
-func (r *rewriting) plain(source *os.File, out io.Writer) error {
-	var lines rowLines
-	for l := newLines(source); ; {
-		if err := l.scan(); errors.Is(err, io.EOF) {
+// rewritePlain copies a file of JSON lines. Unreadable lines are copied unchanged.
+func (r *fileRewriter) rewritePlain(source *os.File, out io.Writer) error {
+	var encoder LineEncoder
+	for scanner := NewLineScanner(source); ; {
+		if err := scanner.Scan(); errors.Is(err, io.EOF) {
 			return nil
 		} else if err != nil {
 			return err
 		}
-		text := ended(l.text)
-		switch x, err := skim(l.text); {
-		case number(l.text) > 0 && r.omits(number(l.text)):
+		text := WithNewline(scanner.Text)
+		switch record, err := SkimLine(scanner.Text); {
+		case PeekSeq(scanner.Text) > 0 && r.omits(PeekSeq(scanner.Text)):
 			continue
 		case err != nil:
-		case x.header != nil:
-			text = appendHeader(nil, r.header(*x.header))
-		case x.row != nil:
-			if next := r.row(x.row); next != x.row {
-				text = lines.append(nil, next)
+		case record.Header != nil:
+			text = AppendHeader(nil, r.adjustHeader(*record.Header))
+		case record.Entry != nil:
+			if next := r.changeEntry(record.Entry); next != record.Entry {
+				text = encoder.Append(nil, next)
 			}
 		}
 		_, err := out.Write(text)
@@ -215,42 +220,43 @@ func (r *rewriting) plain(source *os.File, out io.Writer) error {
 	}
 }
 
-// pack keeps the seal, which neither erasing nor cutting breaks.
-func (r *rewriting) pack(source *os.File, out io.Writer) error {
-	p, err := readPack(source, nil)
+// rewritePacked copies a packed file. Its signature stays valid when names are erased or the oldest entries are
+// dropped.
+func (r *fileRewriter) rewritePacked(source *os.File, out io.Writer) error {
+	reader, err := NewPackReader(source, nil)
 	if err != nil {
 		return err
 	}
-	next, err := newPackWriter(out, p.contents)
+	writer, err := NewPackWriter(out, reader.Contents)
 	if err != nil {
 		return err
 	}
-	next.header = r.header(p.header)
-	for i := range p.Blocks {
-		list, err := p.block(i)
-		if errors.Is(err, errDamaged) {
-			r.changed = true // the block goes, and Verify reports its rows as missing
+	writer.Header = r.adjustHeader(reader.Header)
+	for i := range reader.Blocks {
+		records, err := reader.ReadBlock(i)
+		if errors.Is(err, ErrDamaged) {
+			r.changed = true // the block is dropped, and verification reports its entries as missing
 		} else if err != nil {
 			return err
 		}
-		for _, x := range list {
-			if err := cmp.Or(r.entry(x, next), r.yield()); err != nil {
+		for _, record := range records {
+			if err := cmp.Or(r.rewriteRecord(record, writer), r.yield()); err != nil {
 				return err
 			}
 		}
 	}
-	return next.close()
+	return writer.Close()
 }
 
-func (r *rewriting) entry(x line, next *packWriter) error {
-	if r.omits(x.last()) {
-		next.KeptBefore = nextKept(next.KeptBefore, x)
-		next.FromMs = 0
+func (r *fileRewriter) rewriteRecord(record Record, writer *PackWriter) error {
+	if r.omits(record.LastSeq()) {
+		writer.KeptBefore = NextKeptHash(writer.KeptBefore, record)
+		writer.FromMs = 0
 		return nil
 	}
-	if x.row != nil {
-		next.FromMs = cmp.Or(next.FromMs, x.row.WallMs)
-		x.row = r.row(x.row)
+	if record.Entry != nil {
+		writer.FromMs = cmp.Or(writer.FromMs, record.Entry.WallMs)
+		record.Entry = r.changeEntry(record.Entry)
 	}
-	return next.put(x)
+	return writer.Add(record)
 }

@@ -23,12 +23,12 @@ func TestErase(t *testing.T) {
 	for name, x := range map[string]struct{ cuts, seals ed25519.PrivateKey }{
 		"genuine": {key, key}, "cut": {stranger, key}, "seal": {key, stranger},
 	} {
-		h, dir := newHistory(t), t.TempDir()
-		last, _, _ := h.writes(50).Chain()
-		from := h.now + 1
-		h.entry(time.Second, &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: &fsmpb.Checkout{User: "quist"}}})
-		w := open(t, options(dir))
-		_, err := w.Append(h.writes(50))
+		h, dir := NewHistory(t), t.TempDir()
+		last, _, _ := h.AddDenials(50).Chain()
+		from := h.NowMs + 1
+		h.Apply(time.Second, &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: &fsmpb.Checkout{User: "quist"}}})
+		w := OpenWriter(t, SmallFileOptions(dir))
+		_, err := w.Append(h.AddDenials(50))
 		if err := errors.Join(err, w.Rotate(), w.Close()); err != nil {
 			t.Fatal(err)
 		}
@@ -45,8 +45,8 @@ func TestErase(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		write(t, options(dir), h.writes(1))
-		sum, err := audit.Verify([]string{dir}, &audit.Anchors{Keys: keys})
+		WriteView(t, SmallFileOptions(dir), h.AddDenials(1))
+		sum, err := audit.All([]string{dir}, &audit.Anchors{Keys: keys})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -64,31 +64,31 @@ func TestErase(t *testing.T) {
 }
 
 func TestSearchesReadLittle(t *testing.T) {
-	h, o := newHistory(t), options(t.TempDir())
+	h, o := NewHistory(t), SmallFileOptions(t.TempDir())
 	o.FileBytes, o.TotalBytes = 1<<20, 1<<30
 	var index audit.Index
 	for range 4 {
-		v := h.writes(1300)
+		v := h.AddDenials(1300)
 		last, _, _ := v.Chain()
-		write(t, o, v)
+		WriteView(t, o, v)
 		if err := index.Update(o.Dir, nil, last, t.Context().Err); err != nil {
 			t.Fatal(err)
 		}
 	}
-	rows, _ := audit.Rows(o.Dir, 0, 6000)
+	rows, _ := audit.ReadEntries(o.Dir, 0, 6000)
 	unknown := index.Search("unknown-id")
 	defer unknown.Close()
 	for _, w := range rows {
 		if w.Seq%100 <= 1 &&
 			(index.Search(w.RequestID(), w.Actor(), w.KindName()).Part(w.Seq).Lacks ||
-				unknown.Part(w.Seq).Lacks != (w.Seq <= 5*audit.Block)) {
+				unknown.Part(w.Seq).Lacks != (w.Seq <= 5*audit.BlockEntries)) {
 			t.Fatalf("the index is wrong about row %d", w.Seq)
 		}
 	}
 	read := 0
 	w, err := audit.LastBefore(rows[4321].WallMs, 6000, nil, func(after uint64, limit int) ([]*trail.Write, error) {
 		read += limit
-		return audit.Rows(o.Dir, after, limit)
+		return audit.ReadEntries(o.Dir, after, limit)
 	})
 	if err != nil || w.Seq != rows[4320].Seq || read > 13 {
 		t.Errorf("%v, %v after %d rows", w, err, read)

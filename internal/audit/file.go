@@ -1,14 +1,3 @@
-// Package audit keeps the audit trail in files of a node and verifies it.
-//
-// The state holds the newest rows; here is what it has forgotten. A directory has
-// files of JSON lines, named after the first row in them: a header, then rows, and
-// gaps where the node never had the rows. Each row holds the hash of all before it,
-// so that files can be verified without the node, and those of several nodes against
-// each other.
-//
-// A Packer turns closed files into packed ones, which are compressed and indexed. It
-// leaves out heartbeats and repeated refusals; the next row that stays accounts for
-// them (trail.Fold). A signed hash of the rows that stay takes the place of the chain there.
 package audit
 
 import (
@@ -30,74 +19,85 @@ import (
 )
 
 const (
-	suffix, packedSuffix = ".jsonl", ".pack"
-	// aside is the ending of a damaged file's copy.
-	aside = ".damaged"
-	// maxLine is more than any row takes: a Raft entry has 4 MiB at most.
-	maxLine = 16 << 20
-	// stride is how many bytes are read at once. A binary search for a row stops at this size.
-	stride = 64 << 10
+	plainSuffix  = ".jsonl"
+	packedSuffix = ".pack"
+	// DamagedSuffix is added to the name of a damaged file's copy.
+	DamagedSuffix = ".damaged"
+	// nameDigits is the length of the entry number with which a file's name begins.
+	nameDigits = 20
 )
 
-// Directory is where a node has its files, below its data directory.
+const (
+	// MaxLineBytes is more than any line takes, because a Raft entry has at most 4 MiB.
+	MaxLineBytes = 16 << 20
+	// BufferBytes is how much is read or written at once. A binary search for an entry stops at this size.
+	BufferBytes = 64 << 10
+)
+
+// Directory returns the audit directory within a node's data directory.
 func Directory(dataDir string) string { return filepath.Join(dataDir, "audit") }
 
-// file is one file of a directory.
-type file struct {
-	path  string
-	first uint64
-	// copied is set for a standalone file of rows that were exported or copied.
-	copied bool
+// File is one file of an audit trail: either plain JSON lines, or packed.
+type File struct {
+	Path string
+	// First is the number of the file's first entry.
+	First uint64
+	// Exported is set for a standalone file of exported entries.
+	Exported bool
 }
 
-func fileName(first uint64) string { return fmt.Sprintf("%020d%s", first, suffix) }
+// FileName returns the name of the plain file that begins with an entry.
+func FileName(first uint64) string { return fmt.Sprintf("%0*d%s", nameDigits, first, plainSuffix) }
 
-func (f file) packed() bool { return !f.copied && strings.HasSuffix(f.path, packedSuffix) }
+// IsPacked reports whether the file was packed when it was listed.
+func (f File) IsPacked() bool { return !f.Exported && strings.HasSuffix(f.Path, packedSuffix) }
 
-func (f file) packedPath() string {
-	return strings.TrimSuffix(f.path, filepath.Ext(f.path)) + packedSuffix
+// PackedPath returns the path that the file has once it is packed.
+func (f File) PackedPath() string {
+	return strings.TrimSuffix(f.Path, filepath.Ext(f.Path)) + packedSuffix
 }
 
-// size is 0 for a file that is gone.
-func (f file) size() int64 {
-	info, err := os.Stat(f.path)
+// Size returns the file's size in bytes, or 0 if the file no longer exists.
+func (f File) Size() int64 {
+	info, err := os.Stat(f.Path)
 	if err != nil {
 		return 0
 	}
 	return info.Size()
 }
 
-// open opens the file, or the packed one that has replaced it since it was listed.
-func (f file) open() (source *os.File, packed bool, err error) {
-	source, err = os.Open(f.path)
-	if errors.Is(err, fs.ErrNotExist) && !f.copied {
-		source, err = os.Open(f.packedPath())
+// Open opens the file, or the packed one that has replaced it since it was listed.
+func (f File) Open() (source *os.File, packed bool, err error) {
+	source, err = os.Open(f.Path)
+	if errors.Is(err, fs.ErrNotExist) && !f.Exported {
+		source, err = os.Open(f.PackedPath())
 		return source, true, err
 	}
-	return source, f.packed(), err
+	return source, f.IsPacked(), err
 }
 
-// begin returns the version of a node's file and the time of its first row; 0 for what it can't tell.
-func (f file) begin(known *layouts) (version int, ms int64) {
-	source, packed, err := f.open()
+// ReadStart returns the format version of a node's file and the time of its first entry. Each is 0 if it can't be read.
+// cache may be nil.
+func (f File) ReadStart(cache *LayoutCache) (version int, ms int64) {
+	source, packed, err := f.Open()
 	if err != nil {
 		return 0, 0
 	}
 	defer func() { _ = source.Close() }() // it was only read
 	if packed {
-		if p, err := readPack(source, known); err == nil {
+		if p, err := NewPackReader(source, cache); err == nil {
 			return p.Version, p.FromMs
 		}
 		return 0, 0
 	}
-	for l := newLines(source); l.scan() == nil; {
-		switch x, err := skim(l.text); {
+	for scanner := NewLineScanner(source); scanner.Scan() == nil; {
+		switch record, err := SkimLine(scanner.Text); {
 		case err != nil:
 			return version, 0
-		case x.header != nil:
-			version = x.header.Version
-		case x.row != nil:
-			return version, x.row.WallMs
+		case record.Header != nil:
+			version = record.Header.Version
+		case record.Entry != nil:
+			return version, record.Entry.WallMs
 		}
 	}
 	return version, 0
@@ -105,16 +105,16 @@ func (f file) begin(known *layouts) (version int, ms int64) {
 
 // HasFiles reports whether a directory holds files of an audit trail.
 func HasFiles(dir string) (bool, error) {
-	list, _, err := files(dir)
-	return len(list) > 0 && !list[0].copied, err
+	list, _, err := ListFiles(dir)
+	return len(list) > 0 && !list[0].Exported, err
 }
 
-// files lists a directory's files in the order of their rows, and the copies of damaged ones. In place of a directory it takes a
-// file of copied rows.
-func files(dir string) (list, damaged []file, err error) {
+// ListFiles returns a directory's files in the order of their entries, and separately the copies of damaged files. dir
+// may also be the path of one exported file.
+func ListFiles(dir string) (list, damaged []File, err error) {
 	if info, err := os.Stat(dir); err == nil && info.Mode().IsRegular() {
-		first, err := firstNumber(dir)
-		return []file{{path: dir, first: first, copied: true}}, nil, err
+		first, err := readFirstSeq(dir)
+		return []File{{Path: dir, First: first, Exported: true}}, nil, err
 	}
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -123,18 +123,18 @@ func files(dir string) (list, damaged []file, err error) {
 	for _, e := range entries {
 		digits, _, _ := strings.Cut(e.Name(), ".")
 		first, err := strconv.ParseUint(digits, 10, 64)
-		if err != nil || len(digits) != 20 {
+		if err != nil || len(digits) != nameDigits {
 			continue
 		}
-		f := file{path: filepath.Join(dir, e.Name()), first: first}
+		f := File{Path: filepath.Join(dir, e.Name()), First: first}
 		switch e.Name()[len(digits):] {
-		case suffix + aside:
+		case plainSuffix + DamagedSuffix:
 			damaged = append(damaged, f)
-		case suffix:
+		case plainSuffix:
 			list = append(list, f)
 		case packedSuffix:
-			// Entries are sorted by name. While a file is being replaced, both are there.
-			if n := len(list); n > 0 && list[n-1].first == first {
+			// ReadDir sorts by name. While a file is being packed, both forms exist, and the packed one is used.
+			if n := len(list); n > 0 && list[n-1].First == first {
 				list = list[:n-1]
 			}
 			list = append(list, f)
@@ -143,142 +143,147 @@ func files(dir string) (list, damaged []file, err error) {
 	return list, damaged, nil
 }
 
-// read returns the file's text. An exported file may have been saved again, with other line endings or in another
+// TextReader returns the file's text. An exported file may have been saved again, with other line endings or in another
 // encoding.
-func (f file) read(source io.Reader) io.Reader {
-	if f.copied {
+func (f File) TextReader(source io.Reader) io.Reader {
+	if f.Exported {
 		return text.NewReader(source)
 	}
 	return source
 }
 
-// lines reads a file line by line.
-type lines struct {
+// LineScanner reads a file line by line. Unlike bufio.Scanner, it reports offsets and an unfinished last line.
+type LineScanner struct {
 	source *bufio.Reader
-	// text is the present line without its end; offset is where it begins, n its number.
-	text   []byte
-	offset int64
-	n      int
-	// whole is false for a last line without an end: it was cut off, or is being written.
-	whole bool
-	next  int64
+	// Text is the current line without its newline.
+	Text []byte
+	// Number counts the lines from 1.
+	Number int
+	// Complete is false for a last line without a newline, which was truncated or is still being written.
+	Complete bool
+	// NextOffset is where the next line begins.
+	NextOffset int64
 }
 
-func newLines(source io.Reader) *lines { return &lines{source: bufio.NewReaderSize(source, stride)} }
+// NewLineScanner returns a scanner that is positioned before the first line.
+func NewLineScanner(source io.Reader) *LineScanner {
+	return &LineScanner{source: bufio.NewReaderSize(source, BufferBytes)}
+}
 
-// scan goes on to the next line; io.EOF says that there is none.
-func (l *lines) scan() error {
-	l.offset = l.next
-	l.text = l.text[:0]
-	l.n++
+// Scan advances to the next line. It returns io.EOF if there is none.
+func (s *LineScanner) Scan() error {
+	s.Text = s.Text[:0]
+	s.Number++
 	for {
-		part, err := l.source.ReadSlice('\n')
-		l.text = append(l.text, part...)
-		l.next += int64(len(part))
+		part, err := s.source.ReadSlice('\n')
+		s.Text = append(s.Text, part...)
+		s.NextOffset += int64(len(part))
 		switch {
 		case err == nil:
-			l.text = l.text[:len(l.text)-1]
-			l.whole = true
+			s.Text = s.Text[:len(s.Text)-1]
+			s.Complete = true
 			return nil
-		case errors.Is(err, io.EOF) && len(l.text) > 0:
-			l.whole = false
+		case errors.Is(err, io.EOF) && len(s.Text) > 0:
+			s.Complete = false
 			return nil
 		case !errors.Is(err, bufio.ErrBufferFull):
 			return err
-		case len(l.text) > maxLine:
-			return fmt.Errorf("line %d has more than %d bytes", l.n, maxLine)
+		case len(s.Text) > MaxLineBytes:
+			return fmt.Errorf("line %d has more than %d bytes", s.Number, MaxLineBytes)
 		}
 	}
 }
 
-// firstNumber is the row with which a file of copied rows begins; 0 if that can't be told.
-func firstNumber(path string) (uint64, error) {
+// readFirstSeq returns the number of the first entry of an exported file, or 0 if it is unknown.
+func readFirstSeq(path string) (uint64, error) {
 	source, err := os.Open(path)
 	if err != nil {
 		return 0, err
 	}
 	defer func() { _ = source.Close() }() // it was only read
-	l := newLines(file{copied: true}.read(source))
-	if err := l.scan(); err != nil {
+	scanner := NewLineScanner(File{Exported: true}.TextReader(source))
+	if err := scanner.Scan(); err != nil {
 		if errors.Is(err, io.EOF) {
 			err = nil
 		}
 		return 0, err
 	}
-	switch x, err := decode(l.text); {
+	switch record, err := DecodeLine(scanner.Text); {
 	case err != nil:
-	case x.header != nil:
-		return x.header.First, nil
-	case x.row != nil:
-		return x.row.FirstSeq(), nil
+	case record.Header != nil:
+		return record.Header.First, nil
+	case record.Entry != nil:
+		return record.Entry.FirstSeq(), nil
 	}
-	return number(l.text), nil
+	return PeekSeq(scanner.Text), nil
 }
 
-// Rows returns up to limit rows of a directory, or of a file of copied rows, whose numbers come after the given one. Rows that
-// are not there, and lines that can't be read, are passed over. It may be called while a Writer works.
-func Rows(dir string, after uint64, limit int) ([]*trail.Write, error) {
-	var rows []*trail.Write
+// ReadEntries returns up to limit of the entries that Walk would visit.
+func ReadEntries(dir string, after uint64, limit int) ([]*trail.Write, error) {
+	var entries []*trail.Write
 	if limit <= 0 {
 		return nil, nil
 	}
-	err := Walk(dir, after, func(w *trail.Write, _ *Hash) bool {
-		rows = append(rows, w)
-		return len(rows) < limit
+	err := Walk(dir, after, func(entry *trail.Write, _ *Hash) bool {
+		entries = append(entries, entry)
+		return len(entries) < limit
 	})
-	return rows, err
+	return entries, err
 }
 
-// Beginning remembers the first row of a directory, so that not every report unpacks a block for it. The zero value
+// FirstEntryCache remembers the first entry of a directory, so that not every report unpacks a block for it. The zero value
 // is ready. It is safe for concurrent use.
-type Beginning struct{ kept atomic.Pointer[firstRow] }
+type FirstEntryCache struct{ cached atomic.Pointer[cachedEntry] }
 
-type firstRow struct {
-	file fs.FileInfo
-	row  *trail.Write
+// cachedEntry is valid as long as its file is unchanged.
+type cachedEntry struct {
+	file  fs.FileInfo
+	entry *trail.Write
 }
 
-// Row returns the number, time and fold of the first of Rows, or nil if there is none. The caller must not change it.
-func (b *Beginning) Row(dir string) (*trail.Write, error) {
-	var now firstRow
-	if list, _, _ := files(dir); len(list) > 0 { // Rows reports what is wrong
-		now.file, _ = os.Stat(list[0].path)
-		if x := b.kept.Load(); x != nil && os.SameFile(x.file, now.file) && x.file.ModTime().Equal(now.file.ModTime()) {
-			return x.row, nil
+// Row returns the directory's first entry, with only its number, time and fold, or nil if there is none. The caller
+// must not change it.
+func (c *FirstEntryCache) Row(dir string) (*trail.Write, error) {
+	var current cachedEntry
+	if list, _, _ := ListFiles(dir); len(list) > 0 { // ReadEntries reports the error below
+		current.file, _ = os.Stat(list[0].Path)
+		cached := c.cached.Load()
+		if cached != nil && os.SameFile(cached.file, current.file) && cached.file.ModTime().Equal(current.file.ModTime()) {
+			return cached.entry, nil
 		}
 	}
-	rows, err := Rows(dir, 0, 1)
-	if err != nil || len(rows) == 0 {
+	entries, err := ReadEntries(dir, 0, 1)
+	if err != nil || len(entries) == 0 {
 		return nil, err
 	}
-	now.row = (&trail.Write{Seq: rows[0].Seq, WallMs: rows[0].WallMs, Fold: rows[0].Fold})
-	if now.file != nil {
-		b.kept.Store(&now)
+	current.entry = &trail.Write{Seq: entries[0].Seq, WallMs: entries[0].WallMs, Fold: entries[0].Fold}
+	if current.file != nil {
+		c.cached.Store(&current)
 	}
-	return now.row, nil
+	return current.entry, nil
 }
 
-// Walk visits the rows of a directory, or of a file of copied rows, that come after a number, until
-// visit returns false. It passes the chain before w.First(), or nil where that is not known; the
-// first row accounts for no row up to the number. Rows that are not there, and lines that can't be
-// read, are passed over. It may be called while a Writer or a Packer works.
+// Walk visits the entries of a directory or an exported file whose numbers are greater than after, until visit returns
+// false. It skips missing entries and unreadable lines, and may run while the files are written or packed. An entry may
+// stand for folded entries before it (see trail.Fold), but never for one up to after. visit also gets the hash chain
+// before the entry's FirstSeq, or nil if that is unknown.
 func Walk(dir string, after uint64, visit func(w *trail.Write, before *Hash) bool) error {
-	list, _, err := files(dir)
+	list, _, err := ListFiles(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	at := 0
+	start := 0
 	for i, f := range list {
-		if f.first <= after+1 {
-			at = i
+		if f.First <= after+1 {
+			start = i
 		}
 	}
-	w := walk{after: after, visit: visit}
-	for _, f := range list[min(at, len(list)):] {
-		if err := w.file(f); err != nil && !unreadable(err) {
+	w := walker{after: after, visit: visit}
+	for _, f := range list[min(start, len(list)):] {
+		if err := w.walkFile(f); err != nil && !IsUnreadable(err) {
 			return err
 		}
 		if w.done {
@@ -288,93 +293,93 @@ func Walk(dir string, after uint64, visit func(w *trail.Write, before *Hash) boo
 	return nil
 }
 
-// Follow is Walk for a node's own trail. It takes the rows from a view of the node if that still has
-// them, which saves reading and decoding them. v may be nil.
-func Follow(dir string, v *fsm.View, after uint64, visit func(*trail.Write) bool) error {
-	for v != nil && v.OldestWrite() <= after+1 {
-		rows := v.WritesAfter(after, batch)
-		if len(rows) == 0 {
+// Follow is like Walk, for a node's own trail. It takes entries from a view of the state if the view still has them,
+// which saves reading and decoding them. view may be nil.
+func Follow(dir string, view *fsm.View, after uint64, visit func(*trail.Write) bool) error {
+	for view != nil && view.OldestWrite() <= after+1 {
+		entries := view.WritesAfter(after, ViewBatch)
+		if len(entries) == 0 {
 			break
 		}
-		for _, w := range rows {
-			after = w.Seq
-			if !visit(w) {
+		for _, entry := range entries {
+			after = entry.Seq
+			if !visit(entry) {
 				return nil
 			}
 		}
 	}
-	return Walk(dir, after, func(w *trail.Write, _ *Hash) bool { return visit(w) })
+	return Walk(dir, after, func(entry *trail.Write, _ *Hash) bool { return visit(entry) })
 }
 
-// walk goes through the files of a directory.
-type walk struct {
+// walker holds the state of one call of Walk.
+type walker struct {
 	after uint64
 	visit func(*trail.Write, *Hash) bool
 	done  bool
-	// text is the line before the present one, row the row in it if it was visited.
-	text []byte
-	row  *trail.Write
+	// previousLine is the line before the current one. previousEntry is its entry, if that was visited.
+	previousLine  []byte
+	previousEntry *trail.Write
 }
 
-func (w *walk) file(f file) error {
-	source, packed, err := f.open()
+func (w *walker) walkFile(f File) error {
+	source, packed, err := f.Open()
 	if err != nil {
 		return err
 	}
 	defer func() { _ = source.Close() }() // it was only read
 	if packed {
-		return w.pack(source)
+		return w.walkPacked(source)
 	}
-	return w.plain(source, f)
+	return w.walkPlain(source, f)
 }
 
-func (w *walk) pack(source *os.File) error {
-	p, err := readPack(source, nil)
+func (w *walker) walkPacked(source *os.File) error {
+	reader, err := NewPackReader(source, nil)
 	if err != nil {
 		return err
 	}
-	// The block with the row before tells the chain.
-	first := p.find(w.after)
+	// Start in the block of the preceding entry, which has the hash chain so far.
+	first := reader.FindBlock(w.after)
 	var before *Hash
 	if first == 0 {
-		before = (*Hash)(&p.Before)
+		before = (*Hash)(&reader.Before)
 	}
-	for i := first; i < len(p.Blocks) && !w.done; i++ {
-		list, err := p.block(i)
-		if unreadable(err) {
+	for i := first; i < len(reader.Blocks) && !w.done; i++ {
+		records, err := reader.ReadBlock(i)
+		if IsUnreadable(err) {
 			before = nil
 		} else if err != nil {
 			return fmt.Errorf("%s: %w", source.Name(), err)
 		}
-		for _, x := range list {
-			if x.gap != nil {
-				before = x.gap.after
+		for _, record := range records {
+			if record.Gap != nil {
+				before = record.Gap.After
 				continue
 			}
-			if x.row.Seq > w.after && !w.done {
-				w.take(x.row, before)
+			if record.Entry.Seq > w.after && !w.done {
+				w.visitEntry(record.Entry, before)
 			}
-			before = &x.row.Chain
+			before = &record.Entry.Chain
 		}
 	}
 	return nil
 }
 
-// take visits a row, without those folded rows that the caller did not ask for.
-func (w *walk) take(row *trail.Write, before *Hash) {
-	if row.FirstSeq() <= w.after {
-		row.Fold.Rows = row.Seq - w.after - 1
+// visitEntry visits an entry, without those folded entries that the caller did not ask for.
+func (w *walker) visitEntry(entry *trail.Write, before *Hash) {
+	if entry.FirstSeq() <= w.after {
+		entry.Fold.Rows = entry.Seq - w.after - 1
 		before = nil
-		if row.Fold.Rows == 0 {
-			before = &row.Fold.Before
+		if entry.Fold.Rows == 0 {
+			before = &entry.Fold.Before
 		}
 	}
-	w.done = !w.visit(row, before)
+	w.done = !w.visit(entry, before)
 }
 
-func (w *walk) plain(source *os.File, f file) error {
-	if !f.copied {
-		start, err := seek(source, w.after)
+func (w *walker) walkPlain(source *os.File, f File) error {
+	if !f.Exported {
+		start, err := findOffset(source, w.after)
 		if err != nil {
 			return err
 		}
@@ -382,64 +387,65 @@ func (w *walk) plain(source *os.File, f file) error {
 			return err
 		}
 	}
-	for l := newLines(f.read(source)); !w.done; w.text = append(w.text[:0], l.text...) {
-		if err := l.scan(); errors.Is(err, io.EOF) {
+	for scanner := NewLineScanner(f.TextReader(source)); !w.done; w.previousLine = append(w.previousLine[:0], scanner.Text...) {
+		if err := scanner.Scan(); errors.Is(err, io.EOF) {
 			return nil
 		} else if err != nil {
-			return fmt.Errorf("%s: %w", f.path, err)
+			return fmt.Errorf("%s: %w", f.Path, err)
 		}
-		if number(l.text) <= w.after || !l.whole && !f.copied {
+		if PeekSeq(scanner.Text) <= w.after || !scanner.Complete && !f.Exported {
 			continue
 		}
-		x, err := skim(l.text)
-		if err == nil && x.row != nil {
-			w.take(x.row, w.before(x.row))
+		record, err := SkimLine(scanner.Text)
+		if err == nil && record.Entry != nil {
+			w.visitEntry(record.Entry, w.chainBefore(record.Entry))
 		}
-		w.row = x.row
+		w.previousEntry = record.Entry
 	}
 	return nil
 }
 
-// before is the chain before a row, as the line before it tells it.
-func (w *walk) before(row *trail.Write) *Hash {
-	x := line{row: w.row}
-	err := error(nil)
-	if w.row == nil {
-		x, err = decode(w.text)
+// chainBefore returns the hash chain before an entry according to the previous line, or nil if it is unknown.
+func (w *walker) chainBefore(entry *trail.Write) *Hash {
+	previous := Record{Entry: w.previousEntry}
+	var err error
+	if w.previousEntry == nil {
+		previous, err = DecodeLine(w.previousLine)
 	}
 	switch {
-	case row.FirstSeq() == 1:
+	case entry.FirstSeq() == 1:
 		return new(Hash)
 	case err != nil:
-	case x.header != nil && x.header.First == row.FirstSeq():
-		return (*Hash)(&x.header.Before)
-	case x.gap != nil && x.gap.To+1 == row.FirstSeq():
-		return x.gap.after
-	case x.row != nil && x.row.Seq+1 == row.FirstSeq():
-		return &x.row.Chain
+	case previous.Header != nil && previous.Header.First == entry.FirstSeq():
+		return (*Hash)(&previous.Header.Before)
+	case previous.Gap != nil && previous.Gap.To+1 == entry.FirstSeq():
+		return previous.Gap.After
+	case previous.Entry != nil && previous.Entry.Seq+1 == entry.FirstSeq():
+		return &previous.Entry.Chain
 	}
 	return nil
 }
 
-// seek returns the offset of a line at or before the first row after a number. Rows are in order, so it uses a
+// findOffset returns the offset of a line at or before the first entry after a number. Entries are in order, so it uses a
 // binary search.
-func seek(source *os.File, after uint64) (int64, error) {
+func findOffset(source *os.File, after uint64) (int64, error) {
 	info, err := source.Stat()
 	if err != nil {
 		return 0, err
 	}
-	low, high := int64(0), info.Size()
-	buffer := make([]byte, stride)
-	for high-low > stride {
+	low := int64(0)
+	high := info.Size()
+	buffer := make([]byte, BufferBytes)
+	for high-low > BufferBytes {
 		middle := low + (high-low)/2
 		n, err := source.ReadAt(buffer, middle)
 		if err != nil && !errors.Is(err, io.EOF) {
 			return 0, err
 		}
 		_, rest, found := bytes.Cut(buffer[:n], []byte{'\n'})
-		first, _, whole := bytes.Cut(rest, []byte{','})
-		// Where a line is longer than the buffer, what is before it is read from its beginning.
-		if found && whole && number(first) <= after {
+		seqField, _, complete := bytes.Cut(rest, []byte{','})
+		// If no line begins within the buffer, continue in the lower half, which is always safe.
+		if found && complete && PeekSeq(seqField) <= after {
 			low = middle + int64(n-len(rest))
 		} else {
 			high = middle

@@ -10,14 +10,15 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// filter is a Bloom filter over the terms of a block of rows. It has two bytes for each term, and
-// wrongly claims about one term in 2,000. Packed files store it, so its hashing must not change.
-type filter []byte
+// Filter is a Bloom filter over the search terms of a block of entries. It has two bytes for each term, and about one
+// false positive in 2,000. Packed files store it, so its hashing must not change.
+type Filter []byte
 
-// probe is the hash of a term.
-type probe [8]uint32
+// Probe is the hash of a term: the positions of its eight bits in a Filter.
+type Probe [8]uint32
 
-func probeOf(term string) (p probe) {
+// ProbeOf hashes a term for the filters of packed files.
+func ProbeOf(term string) (p Probe) {
 	sum := sha256.Sum256([]byte(names.Key(term)))
 	for i := range p {
 		p[i] = binary.LittleEndian.Uint32(sum[4*i:])
@@ -25,79 +26,87 @@ func probeOf(term string) (p probe) {
 	return p
 }
 
-func newFilter(terms int) filter { return make(filter, 2*terms+8) }
+// NewFilter returns an empty filter with room for a number of terms.
+func NewFilter(termCount int) Filter { return make(Filter, 2*termCount+8) }
 
-func (f filter) set(p probe) {
-	for _, n := range &p {
-		*f.byteOf(n) |= 1 << (n % 8)
+// Add sets the bits of a term.
+func (f Filter) Add(p Probe) {
+	for _, bit := range &p {
+		*f.byteOf(bit) |= 1 << (bit % 8)
 	}
 }
 
-func (f filter) byteOf(n uint32) *byte { return &f[n/8%uint32(len(f))] } //nolint:gosec // G115: a filter has some megabytes at most
-
-// lacks reports that the block lacks at least one of the terms.
-func (f filter) lacks(probes []probe) bool {
-	return len(f) > 0 && slices.ContainsFunc(probes, func(p probe) bool {
-		return slices.ContainsFunc(p[:], func(n uint32) bool { return *f.byteOf(n)&(1<<(n%8)) == 0 })
-	})
+func (f Filter) byteOf(bit uint32) *byte {
+	return &f[bit/8%uint32(len(f))] //nolint:gosec // G115: a filter has some megabytes at most
 }
 
-// terms holds those of a block of a packed file.
-type terms map[string]struct{}
+// Lacks reports whether the block certainly lacks at least one of the terms. An empty filter rules nothing out.
+func (f Filter) Lacks(probes []Probe) bool {
+	if len(f) == 0 {
+		return false
+	}
+	isClear := func(bit uint32) bool { return *f.byteOf(bit)&(1<<(bit%8)) == 0 }
+	return slices.ContainsFunc(probes, func(p Probe) bool { return slices.ContainsFunc(p[:], isClear) })
+}
 
-func (t terms) add(w *trail.Write) {
-	eachTerm(w, func(term []byte) {
-		// Most are there already, and looking one up makes no copy of it.
+// termSet collects the terms of one block of a packed file.
+type termSet map[string]struct{}
+
+func (t termSet) add(entry *trail.Write) {
+	VisitTerms(entry, func(term []byte) {
+		// Most terms are already in the set, and a lookup doesn't allocate a string as an assignment does.
 		if _, known := t[string(term)]; !known {
 			t[string(term)] = struct{}{}
 		}
 	})
 }
 
-func (t terms) filter() filter {
-	f := newFilter(len(t))
+func (t termSet) buildFilter() Filter {
+	f := NewFilter(len(t))
 	for term := range t {
-		f.set(probeOf(term))
+		f.Add(ProbeOf(term))
 	}
 	return f
 }
 
-// hashedTerms holds those of a block of the newest files. Each node hashes them for each write, and stores nothing of
-// it, so they have a cheaper hash than probeOf.
+// hashedTerms collects the search terms of one block of entries for a Bloom filter in memory. Every node hashes the
+// terms of every write, and these filters are never stored, so the hash is cheaper than that of packed files.
 type hashedTerms struct {
 	hashes []uint64
-	// recent weeds out most repeats. The others only make the filter two bytes longer.
+	// recent catches most duplicates. Each one that it misses only makes the filter two bytes longer.
 	recent [4096]uint64
 }
 
 var termSeed = maphash.MakeSeed()
 
-func hashOf(term []byte) uint64 {
+// hashTerm returns the same hash for all spellings of a name.
+func hashTerm(term []byte) uint64 {
 	if !names.IsKey(term) {
 		return maphash.String(termSeed, names.Key(string(term)))
 	}
 	return maphash.Bytes(termSeed, term)
 }
 
-// spread makes a probe of one hash (Kirsch and Mitzenmacher 2006).
-func spread(hash uint64) (p probe) {
+// probeFromHash derives all bit positions from one hash (Kirsch and Mitzenmacher 2006).
+func probeFromHash(hash uint64) (p Probe) {
 	for i := range uint32(len(p)) {
 		p[i] = uint32(hash) + i*uint32(hash>>32) //nolint:gosec // G115: these are its two halves
 	}
 	return p
 }
 
-func (t *hashedTerms) put(term []byte) {
-	hash := hashOf(term)
-	if place := &t.recent[hash%uint64(len(t.recent))]; *place != hash {
-		*place, t.hashes = hash, append(t.hashes, hash)
+func (t *hashedTerms) add(term []byte) {
+	hash := hashTerm(term)
+	if slot := &t.recent[hash%uint64(len(t.recent))]; *slot != hash {
+		*slot = hash
+		t.hashes = append(t.hashes, hash)
 	}
 }
 
-func (t *hashedTerms) filter() filter {
-	f := newFilter(len(t.hashes))
+func (t *hashedTerms) buildFilter() Filter {
+	f := NewFilter(len(t.hashes))
 	for _, hash := range t.hashes {
-		f.set(spread(hash))
+		f.Add(probeFromHash(hash))
 	}
 	return f
 }

@@ -13,38 +13,43 @@ import (
 )
 
 const (
-	// seriesSpan is the longest series of equal refusals. Series end on the quarter hour, so that
+	// seriesSpan is the longest series of equal denials. Series end on the quarter hour, so that
 	// counts by the hour are exact in every time zone.
 	seriesSpan = 15 * time.Minute
-	// maxPending bounds the rows and series that folding holds in memory.
+	// maxPending bounds the entries and series that folding holds in memory.
 	maxPending = 20_000
 )
 
-// Heartbeat reports whether a row only kept leases, tickets or an observation alive.
-func Heartbeat(w *trail.Write) bool { return heartbeat(w, nil) }
+// IsHeartbeat reports whether an entry only kept leases, tickets or an observation alive.
+func IsHeartbeat(entry *trail.Write) bool { return IsHeartbeatCached(entry, nil) }
 
-func heartbeat(w *trail.Write, outcomes *Outcomes) bool {
-	switch w.KindName() {
+// IsHeartbeatCached is like IsHeartbeat, but takes the decoded outcome from a cache, which may be nil.
+func IsHeartbeatCached(entry *trail.Write, outcomes *OutcomeCache) bool {
+	switch entry.KindName() {
 	case "renew", "keep_ticket":
-		return outcomeOf(w) == "ok" && !changesSeats(w.Outcome())
+		return OutcomeCode(entry) == "ok" && !changesSeats(entry.Outcome())
 	case "observe":
-		o, err := outcomes.Of(w)
-		return err == nil && o.Refusal == nil && len(o.SeatChanges)+len(o.Watched) == 0
+		outcome, err := outcomes.Of(entry)
+		return err == nil && outcome.Refusal == nil && len(outcome.SeatChanges)+len(outcome.Watched) == 0
 	case "bulk":
-		// The body of a long bulk is not in the row, but only a renewal answers with a renewed lease.
-		o, err := outcomes.Of(w)
-		items := o.GetBulk().GetOutcomes()
-		return err == nil && len(items) > 0 && !slices.ContainsFunc(items, func(x *fsmpb.Outcome) bool {
-			return x.GetLease().GetLease().GetRenewals() == 0 || len(x.SeatChanges)+len(x.Followed) > 0
+		// The body of a long bulk is not in the entry, but only a renewal answers with a renewed lease.
+		outcome, err := outcomes.Of(entry)
+		items := outcome.GetBulk().GetOutcomes()
+		return err == nil && len(items) > 0 && !slices.ContainsFunc(items, func(item *fsmpb.Outcome) bool {
+			return item.GetLease().GetLease().GetRenewals() == 0 || len(item.SeatChanges)+len(item.Followed) > 0
 		})
 	}
 	return false
 }
 
-// changesSeats reports whether an encoded outcome has changed seats or pools. Most rows are renewals, so it
+// changesSeats reports whether an encoded outcome has changed seats or pools. Most entries are renewals, so it
 // decodes nothing.
 func changesSeats(outcome []byte) bool {
-	const seatChanges, followed = 6, 211
+	// Field numbers of fsmpb.Outcome.
+	const (
+		seatChanges = 6
+		followed    = 211
+	)
 	for {
 		number, _, n := protowire.ConsumeField(outcome)
 		if n < 0 || number == seatChanges || number == followed {
@@ -54,143 +59,159 @@ func changesSeats(outcome []byte) bool {
 	}
 }
 
-// refusalsOf returns the codes of an outcome that refused everything, with the pools that licet
-// chose; otherwise it is empty.
-func refusalsOf(o *fsmpb.Outcome) (codes string) {
-	for _, x := range itemsOf(o) {
-		if x.GetRefusal() == nil || len(x.SeatChanges) > 0 {
+// denialCodes returns the code and the pool of each denial in an outcome, or "" unless everything was denied.
+func denialCodes(outcome *fsmpb.Outcome) (codes string) {
+	for _, item := range OutcomeItems(outcome) {
+		if item.GetRefusal() == nil || len(item.SeatChanges) > 0 {
 			return ""
 		}
-		codes += x.Refusal.Code + " " + x.GetAsk().GetPool() + " "
+		codes += item.Refusal.Code + " " + item.GetAsk().GetPool() + " "
 	}
 	return codes
 }
 
-func itemsOf(o *fsmpb.Outcome) []*fsmpb.Outcome {
-	if bulk := o.GetBulk(); bulk != nil {
+// OutcomeItems returns the items of a bulk outcome, or else the outcome itself.
+func OutcomeItems(outcome *fsmpb.Outcome) []*fsmpb.Outcome {
+	if bulk := outcome.GetBulk(); bulk != nil {
 		return bulk.Outcomes
 	}
-	return []*fsmpb.Outcome{o}
+	return []*fsmpb.Outcome{outcome}
 }
 
-// foldable reports whether any node may have folded a row.
-func foldable(w *trail.Write) bool {
-	o, err := w.DecodeOutcome()
-	return Heartbeat(w) || err == nil && refusalsOf(o) != ""
+// IsFoldable reports whether any node may have folded an entry.
+func IsFoldable(entry *trail.Write) bool {
+	outcome, err := entry.DecodeOutcome()
+	return IsHeartbeat(entry) || err == nil && denialCodes(outcome) != ""
 }
 
-// series is a request that is refused again and again for the same reason.
-type series struct {
+// denialSeries is a request that is denied again and again for the same reason.
+type denialSeries struct {
 	// last is the newest repeat, which the next one may replace.
-	last *pending
+	last *pendingEntry
 }
 
-// repeats finds the series in consecutive rows. The zero value is ready.
-type repeats struct {
-	span   int64
-	series map[string]*series
-	// grants counts the leases of each user and product that was refused. A grant ends their series,
-	// because reports ask whether somebody got a seat soon after a refusal.
+// RepeatDetector recognises repeated denials in consecutive audit entries, such as those of a client that polls for a
+// seat. The zero value is ready.
+type RepeatDetector struct {
+	quarterHour int64
+	series      map[string]*denialSeries
+	// grants counts the grants to each user and product that had a denial. A grant ends the series, because reports
+	// need to know whether somebody got a seat soon after a denial.
 	grants map[[2]string]uint64
 }
 
-// of returns the series that a row continues, or nil if the row is no repeat.
-func (r *repeats) of(w *trail.Write) *series {
-	o, _ := w.DecodeOutcome() // a row that can't be read is no repeat
-	return r.ofDecided(w, o)
+// findSeries returns the series that an entry continues, or nil if the entry is no repeat.
+func (r *RepeatDetector) findSeries(entry *trail.Write) *denialSeries {
+	outcome, _ := entry.DecodeOutcome() // an entry that can't be read is no repeat
+	return r.findSeriesByOutcome(entry, outcome)
 }
 
-// ofDecided is like of, for a row whose outcome is at hand.
-func (r *repeats) ofDecided(w *trail.Write, o *fsmpb.Outcome) *series {
-	if span := w.WallMs / seriesSpan.Milliseconds(); r.series == nil || span != r.span || len(r.series)+len(r.grants) >= maxPending {
-		*r = repeats{span: span, series: map[string]*series{}, grants: map[[2]string]uint64{}}
+// IsRepeat records an entry with its outcome, and reports whether it repeats an earlier denial.
+func (r *RepeatDetector) IsRepeat(entry *trail.Write, outcome *fsmpb.Outcome) bool {
+	return r.findSeriesByOutcome(entry, outcome) != nil
+}
+
+// CanSkip records an entry, and reports whether it is a heartbeat or repeats an earlier denial.
+func (r *RepeatDetector) CanSkip(entry *trail.Write) bool {
+	return IsHeartbeat(entry) || r.findSeries(entry) != nil
+}
+
+// findSeriesByOutcome is like findSeries, for an entry whose outcome is already decoded.
+func (r *RepeatDetector) findSeriesByOutcome(entry *trail.Write, outcome *fsmpb.Outcome) *denialSeries {
+	quarterHour := entry.WallMs / seriesSpan.Milliseconds()
+	if r.series == nil || quarterHour != r.quarterHour || len(r.series)+len(r.grants) >= maxPending {
+		*r = RepeatDetector{quarterHour: quarterHour, series: map[string]*denialSeries{}, grants: map[[2]string]uint64{}}
 	}
-	codes := refusalsOf(o)
+	codes := denialCodes(outcome)
 	if codes == "" {
-		for _, x := range itemsOf(o) {
-			if lease := x.GetLease().GetLease(); lease != nil && len(r.grants) > 0 {
+		for _, item := range OutcomeItems(outcome) {
+			if lease := item.GetLease().GetLease(); lease != nil && len(r.grants) > 0 {
 				key := [2]string{names.Key(lease.User), lease.Product}
-				if n, refused := r.grants[key]; refused {
+				if n, denied := r.grants[key]; denied {
 					r.grants[key] = n + 1
 				}
 			}
 		}
 		return nil
 	}
-	key := codes + w.Actor() + "\x00" + r.request(w)
-	s := r.series[key]
-	if s == nil {
-		r.series[key] = new(series)
+	key := codes + entry.Actor() + "\x00" + r.requestKey(entry)
+	existing := r.series[key]
+	if existing == nil {
+		r.series[key] = new(denialSeries)
 	}
-	return s
+	return existing
 }
 
-// request is the same for two rows that ask for the same thing.
-func (r *repeats) request(w *trail.Write) string {
+// requestKey returns the same key for two entries with the same request, unless the user was granted a seat between
+// them.
+func (r *RepeatDetector) requestKey(entry *trail.Write) string {
 	body := new(fsmpb.Body)
-	if len(w.Body()) == 0 || body.UnmarshalVT(w.Body()) != nil {
-		return string(w.Fingerprint[:])
+	if len(entry.Body()) == 0 || body.UnmarshalVT(entry.Body()) != nil {
+		return string(entry.Fingerprint[:])
 	}
 	var grants uint64
 	for _, item := range append([]*fsmpb.Body{body}, body.GetBulk().GetItems()...) {
-		if ask := item.GetCheckout(); ask != nil {
-			ask.Holder = nil // each attempt has its own
-			key := [2]string{names.Key(ask.User), ask.Product}
+		if checkout := item.GetCheckout(); checkout != nil {
+			checkout.Holder = nil // each attempt has its own
+			key := [2]string{names.Key(checkout.User), checkout.Product}
 			n := r.grants[key]
-			r.grants[key], grants = n, grants+n
+			r.grants[key] = n // the key's presence starts the counting
+			grants += n
 		}
 	}
 	text, err := proto.MarshalOptions{Deterministic: true}.Marshal(body)
 	if err != nil {
-		return string(w.Fingerprint[:])
+		return string(entry.Fingerprint[:])
 	}
 	return string(protowire.AppendVarint(text, grants))
 }
 
-// pending is a row that stays unless a later repeat replaces it.
-type pending struct {
-	// row is nil once it was replaced.
-	row     *trail.Write
+// pendingEntry is an entry that is kept unless a later repeat of the same denial replaces it.
+type pendingEntry struct {
+	// entry is nil once it was replaced.
+	entry   *trail.Write
 	before  Hash
 	repeats uint64
 }
 
-// folder passes on the rows that stay, each with what was folded before it.
-type folder struct {
-	put func(line) error
-	// next is the first row that is not accounted for yet.
-	next    uint64
-	repeats repeats
-	pending []*pending
+// Folder drops heartbeats and repeated denials from a stream of audit entries. Each entry that it keeps records in a
+// trail.Fold how many entries were dropped before it.
+type Folder struct {
+	// Emit receives the entries and gaps that are kept.
+	Emit func(Record) error
+	// Next is the first entry that is not accounted for yet.
+	Next    uint64
+	repeats RepeatDetector
+	pending []*pendingEntry
 }
 
-// row takes the next row and the chain before it. With keep, the row stays whatever it is.
-func (f *folder) row(w *trail.Write, before Hash, keep bool) error {
-	// The chain does not prove what an erased row says, so folding it could hide a forgery.
-	keep = keep || w.Erased()
-	beat := Heartbeat(w)
-	if beat && !keep {
+// AddEntry adds the next entry, with the hash chain before it. If keep is set, the entry is never dropped.
+func (f *Folder) AddEntry(entry *trail.Write, before Hash, keep bool) error {
+	// The chain does not prove what an erased entry says, so folding it could hide a forgery.
+	keep = keep || entry.Erased()
+	isHeartbeat := IsHeartbeat(entry)
+	if isHeartbeat && !keep {
 		return nil
 	}
-	p := &pending{row: w, before: before}
+	p := &pendingEntry{entry: entry, before: before}
 	f.pending = append(f.pending, p)
-	if !beat {
-		f.repeats.of(w).add(p, keep)
+	if !isHeartbeat {
+		f.repeats.findSeries(entry).add(p, keep)
 	}
 	if len(f.pending) >= maxPending {
-		return f.flush()
+		return f.Flush()
 	}
 	return nil
 }
 
-// add makes a row the newest repeat. A nil series takes nothing.
-func (s *series) add(p *pending, keep bool) {
+// add makes an entry the newest repeat, and drops the previous one. It does nothing on a nil series.
+func (s *denialSeries) add(p *pendingEntry, keep bool) {
 	if s == nil {
 		return
 	}
 	if s.last != nil {
 		p.repeats = s.last.repeats + 1
-		s.last.row = nil
+		s.last.entry = nil
 	}
 	s.last = p
 	if keep {
@@ -198,29 +219,30 @@ func (s *series) add(p *pending, keep bool) {
 	}
 }
 
-// gap takes a gap. The row before it must have been kept.
-func (f *folder) gap(g *Gap) error {
-	if err := f.flush(); err != nil {
+// AddGap adds a gap. The entry before the gap must have been kept.
+func (f *Folder) AddGap(g *Gap) error {
+	if err := f.Flush(); err != nil {
 		return err
 	}
-	f.next = g.To + 1
-	return f.put(line{gap: g})
+	f.Next = g.To + 1
+	return f.Emit(Record{Gap: g})
 }
 
-func (f *folder) flush() error {
+// Flush emits the pending entries, and ends all series of denials.
+func (f *Folder) Flush() error {
 	for _, p := range f.pending {
-		if p.row == nil {
+		if p.entry == nil {
 			continue
 		}
-		if p.row.Seq > f.next || p.repeats > 0 {
-			p.row.Fold = &trail.Fold{Rows: p.row.Seq - f.next, Before: p.before, Repeats: p.repeats}
+		if p.entry.Seq > f.Next || p.repeats > 0 {
+			p.entry.Fold = &trail.Fold{Rows: p.entry.Seq - f.Next, Before: p.before, Repeats: p.repeats}
 		}
-		f.next = p.row.Seq + 1
-		if err := f.put(line{row: p.row}); err != nil {
+		f.Next = p.entry.Seq + 1
+		if err := f.Emit(Record{Entry: p.entry}); err != nil {
 			return err
 		}
 	}
 	f.pending = nil
-	f.repeats = repeats{}
+	f.repeats = RepeatDetector{}
 	return nil
 }

@@ -13,15 +13,15 @@ import (
 
 // Follow gives each row once, whether the view has it, has forgotten it, or doesn't have it yet.
 func TestFollowJoinsViewAndFiles(t *testing.T) {
-	o, options := newOffice(t, rules.OfYears), packing(t, 1<<20)
-	early := o.work(300)
-	write(t, options, early)
-	for o.state.View().WriteCount() > 1 {
-		o.entry(2*time.Hour, expire())
-		write(t, options, o.state.View())
+	o, options := NewOffice(t, rules.OfYears), PackOptions(t, 1<<20)
+	early := o.Work(300)
+	WriteView(t, options, early)
+	for o.State.View().WriteCount() > 1 {
+		o.Apply(2*time.Hour, ExpireCommand())
+		WriteView(t, options, o.State.View())
 	}
-	late := o.writes(10)
-	write(t, options, late)
+	late := o.AddDenials(10)
+	WriteView(t, options, late)
 	last, _, _ := late.Chain()
 	if late.OldestWrite() < 500 {
 		t.Fatalf("the view still has row %d", late.OldestWrite())

@@ -11,12 +11,12 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
-// sample is a file with a header, a gap and rows that follow from each other.
-func sample(t testing.TB) []byte {
+// SampleFile is a file with a header, a gap and rows that follow from each other.
+func SampleFile(t testing.TB) []byte {
 	t.Helper()
 	before := Hash{7}
-	text := appendHeader(nil, header{Version: Version, Node: "lyon", First: 1, Oldest: 1})
-	text = appendGap(text, Gap{From: 1, To: 4, after: new(before)})
+	text := AppendHeader(nil, Header{Version: Version, Node: "lyon", First: 1, Oldest: 1})
+	text = AppendGap(text, Gap{From: 1, To: 4, After: new(before)})
 	for seq := uint64(5); seq < 9; seq++ {
 		p := &fsmpb.WriteRecord{
 			Seq: seq, Index: 10 + seq, WallMs: 1_780_000_000_000, Actor: "operator", RequestId: "a\"\\\x7fé", Kind: 7,
@@ -28,19 +28,19 @@ func sample(t testing.TB) []byte {
 		if err != nil {
 			t.Fatal(err)
 		}
-		text = new(rowLines).append(text, w)
+		text = new(LineEncoder).Append(text, w)
 	}
 	return text
 }
 
 // Lines that can be read are, written again, the same bytes: nothing in them is read otherwise than it stands there.
 func FuzzLine(f *testing.F) {
-	for _, text := range bytes.SplitAfter(sample(f), []byte("\n")) {
+	for _, text := range bytes.SplitAfter(SampleFile(f), []byte("\n")) {
 		f.Add(bytes.TrimSuffix(text, []byte("\n")))
 	}
-	for _, text := range bytes.SplitAfter(sample(f), []byte("\n")) {
-		if x, err := decode(bytes.TrimSuffix(text, []byte("\n"))); err == nil && x.row != nil {
-			copied, err := new(Copy).Row(nil, x.row, nil)
+	for _, text := range bytes.SplitAfter(SampleFile(f), []byte("\n")) {
+		if x, err := DecodeLine(bytes.TrimSuffix(text, []byte("\n"))); err == nil && x.Entry != nil {
+			copied, err := new(ExportEncoder).Row(nil, x.Entry, nil)
 			if err != nil {
 				f.Fatal(err)
 			}
@@ -50,28 +50,28 @@ func FuzzLine(f *testing.F) {
 	f.Add([]byte(`{"seq":18446744073709551615,"row":""}`))
 	f.Add([]byte(`{"gap":{"from":2,"to":1}}`))
 	f.Fuzz(func(t *testing.T, text []byte) {
-		x, err := decode(text)
+		x, err := DecodeLine(text)
 		if err != nil {
 			return
 		}
 		var again []byte
 		switch {
-		case x.header != nil:
-			again = appendHeader(nil, *x.header)
-		case x.gap != nil:
-			again = appendGap(nil, *x.gap)
+		case x.Header != nil:
+			again = AppendHeader(nil, *x.Header)
+		case x.Gap != nil:
+			again = AppendGap(nil, *x.Gap)
 		default:
-			again = new(rowLines).append(nil, x.row)
-			if bytes.Contains(text, []byte(`"chain":"`)) && !bytes.Equal(again, ended(text)) {
-				if again, err = appendCopy(nil, x.row, subject.Of, nil); err != nil {
+			again = new(LineEncoder).Append(nil, x.Entry)
+			if bytes.Contains(text, []byte(`"chain":"`)) && !bytes.Equal(again, WithNewline(text)) {
+				if again, err = new(ExportEncoder).Row(nil, x.Entry, nil); err != nil {
 					t.Fatal(err)
 				}
 			}
-			if _, err := subject.Of(x.row); x.row.KindName() == "" || err != nil {
+			if _, err := subject.Of(x.Entry); x.Entry.KindName() == "" || err != nil {
 				return
 			}
 		}
-		if !bytes.Equal(again, ended(text)) {
+		if !bytes.Equal(again, WithNewline(text)) {
 			t.Errorf("%q is read as %q", text, again)
 		}
 	})
@@ -79,7 +79,7 @@ func FuzzLine(f *testing.F) {
 
 // Whatever a file holds, a node that starts with it repairs it so that nothing is wrong with what is left.
 func FuzzFile(f *testing.F) {
-	text := sample(f)
+	text := SampleFile(f)
 	f.Add(text)
 	f.Add(text[:len(text)-9])
 	f.Add(bytes.Replace(text, []byte(`"seq":6`), []byte(`"seq":5`), 1))
@@ -87,7 +87,7 @@ func FuzzFile(f *testing.F) {
 	f.Add([]byte{})
 	f.Fuzz(func(t *testing.T, text []byte) {
 		o := Options{Dir: t.TempDir(), Node: "lyon", FileBytes: 1 << 20, TotalBytes: 8 << 20}
-		if err := os.WriteFile(filepath.Join(o.Dir, fileName(1)), text, 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(o.Dir, FileName(1)), text, 0o600); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := Check(o.Dir, nil); err != nil {
@@ -97,7 +97,7 @@ func FuzzFile(f *testing.F) {
 		if err != nil {
 			return
 		}
-		w.dirty = false // what counts here is not whether it outlives a power loss
+		w.SkipSync()
 		if err := w.Close(); err != nil {
 			t.Fatal(err)
 		}

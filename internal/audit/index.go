@@ -5,27 +5,25 @@ import (
 	"maps"
 	"sync"
 
-	lru "github.com/hashicorp/golang-lru/v2"
-
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/trail"
 )
 
-// LastBefore returns the last row before a time, among the rows up to upTo, or nil if there is none. Corrected times
+// LastBefore returns the last entry before a time, among the entries up to upTo, or nil if there is none. Corrected times
 // never go back, so it uses a binary search.
 func LastBefore(
 	ms int64, upTo uint64, setbacks base.ClockSetbacks, read func(after uint64, limit int) ([]*trail.Write, error),
 ) (last *trail.Write, err error) {
 	for low, high := uint64(0), upTo; low < high; {
 		middle := low + (high-low)/2
-		rows, err := read(middle, 1)
+		entries, err := read(middle, 1)
 		switch {
 		case err != nil:
 			return nil, err
-		case len(rows) > 0 && rows[0].Seq <= high && Dated(rows[0], setbacks).WallMs < ms:
-			last = rows[0]
-			low = rows[0].Seq
+		case len(entries) > 0 && entries[0].Seq <= high && WithCorrectedTime(entries[0], setbacks).WallMs < ms:
+			last = entries[0]
+			low = entries[0].Seq
 		default:
 			high = middle
 		}
@@ -33,102 +31,103 @@ func LastBefore(
 	return last, nil
 }
 
-// Block is how many rows the index sums up together. Block n has the rows after n*Block.
-const Block = 1000
+// BlockEntries is how many entries share one Bloom filter. Block n begins after entry n*BlockEntries.
+const BlockEntries = 1000
 
-// Index knows which blocks of the newest files lack a term; packed files know that of themselves.
-// It takes about 4 bytes of memory a row. The zero value knows nothing yet. One goroutine updates
-// it, and any may search.
+// Index lets a search skip blocks of audit entries that lack a term. It keeps Bloom filters for the plain files, at
+// about 4 bytes of memory for each entry; packed files store their own. The zero value is an empty index. One goroutine
+// updates it, and any may search it.
 type Index struct {
 	// Outcomes may be set before the first update.
-	Outcomes *Outcomes
+	Outcomes *OutcomeCache
 
 	mu  sync.RWMutex
 	dir string
 	// blocks has the filter of each complete block, by its number.
-	blocks  map[uint64]filter
-	layouts *layouts
+	blocks  map[uint64]Filter
+	layouts *LayoutCache
 
-	// last is the last row that was indexed. terms has the terms of its block so far, and rows counts that block's
-	// rows.
-	last  uint64
-	terms hashedTerms
-	rows  int
-	// packedBytes estimates what each plain file will take once it is packed, by its first row.
+	// last is the last entry that was indexed. terms has the terms of its block so far, and entries counts that block's
+	// entries.
+	last    uint64
+	terms   hashedTerms
+	entries int
+	// packedBytes estimates what each plain file will take once it is packed, by its first entry.
 	packedBytes map[uint64]int64
-	repeats     repeats
-	askers      recentAskers
+	repeats     RepeatDetector
+	requesters  recentRequesters
 }
 
-// Update takes in the rows of a directory up to one, and forgets those that are packed or gone. v is
-// as for Follow.
-func (x *Index) Update(dir string, v *fsm.View, last uint64, yield func() error) error {
+// Update indexes a directory's entries up to last, and forgets the packed and deleted ones. view may be nil; it saves
+// reading the newest entries from disk. yield is called after each entry, and its error ends the work.
+func (x *Index) Update(dir string, view *fsm.View, last uint64, yield func() error) error {
 	if last <= x.last {
 		return nil
 	}
-	plain, err := x.trim(dir)
+	plain, err := x.trimToPlainFiles(dir)
 	if err != nil || len(plain) == 0 {
 		return err
 	}
-	if packed := plain[0].first - 1; packed > x.last {
-		x.askers.setUnread(packed)
+	if lastPacked := plain[0].First - 1; lastPacked > x.last {
+		x.requesters.setUnread(lastPacked)
 	}
 	var owners func(string) string
-	if v != nil {
-		owners = v.OwnerOfName
+	if view != nil {
+		owners = view.OwnerOfName
 	}
-	x.askers.reached(x.last, owners)
-	defer func() { x.askers.reached(x.last, owners) }()
-	var stopped error
-	after := max(x.last, plain[0].first-1)
-	err = Follow(dir, v, after, func(w *trail.Write) bool {
-		x.askers.follows(max(after, x.last), w)
-		for len(plain) > 1 && plain[1].first <= w.Seq {
+	x.requesters.setProgress(x.last, owners)
+	defer func() { x.requesters.setProgress(x.last, owners) }()
+	var yieldErr error
+	after := max(x.last, plain[0].First-1)
+	err = Follow(dir, view, after, func(entry *trail.Write) bool {
+		x.requesters.recordGap(max(after, x.last), entry)
+		for len(plain) > 1 && plain[1].First <= entry.Seq {
 			plain = plain[1:]
 		}
-		if !heartbeat(w, x.Outcomes) {
-			o, _ := x.Outcomes.Of(w) // a row that can't be read is no repeat, and names nobody
-			x.askers.take(w, o)
-			if x.repeats.ofDecided(w, o) == nil {
-				x.packedBytes[plain[0].first] += packedBytes(w)
+		if !IsHeartbeatCached(entry, x.Outcomes) {
+			outcome, _ := x.Outcomes.Of(entry) // an entry that can't be read is no repeat, and names nobody
+			x.requesters.addEntry(entry, outcome)
+			if !x.repeats.IsRepeat(entry, outcome) {
+				x.packedBytes[plain[0].First] += estimatePackedBytes(entry)
 			}
 		}
-		x.take(w)
-		stopped = yield()
-		return stopped == nil && w.Seq < last
+		x.addTerms(entry)
+		yieldErr = yield()
+		return yieldErr == nil && entry.Seq < last
 	})
-	return errors.Join(err, stopped)
+	return errors.Join(err, yieldErr)
 }
 
-func (x *Index) take(w *trail.Write) {
-	if w.Seq%Block == 1 || w.Seq != x.last+1 {
+// addTerms adds an entry's terms to the current block, and publishes the block's filter once the block is complete.
+func (x *Index) addTerms(entry *trail.Write) {
+	if entry.Seq%BlockEntries == 1 || entry.Seq != x.last+1 {
 		x.terms = hashedTerms{hashes: make([]uint64, 0, len(x.terms.hashes))}
-		x.rows = 0
+		x.entries = 0
 	}
-	eachTerm(w, x.terms.put)
-	x.last = w.Seq
-	x.rows = x.rows + 1
-	if x.rows == Block {
-		f := x.terms.filter()
+	VisitTerms(entry, x.terms.add)
+	x.last = entry.Seq
+	x.entries++
+	if x.entries == BlockEntries {
+		f := x.terms.buildFilter()
 		x.mu.Lock()
 		defer x.mu.Unlock()
-		x.blocks[(w.Seq-1)/Block] = f
+		x.blocks[(entry.Seq-1)/BlockEntries] = f
 	}
 }
 
-// Trim forgets the blocks of which rows were deleted, so that a search says that they are missing.
+// Trim forgets the blocks with deleted entries, so that a search reports the entries as missing.
 func (x *Index) Trim(dir string) error {
-	_, err := x.trim(dir)
+	_, err := x.trimToPlainFiles(dir)
 	return err
 }
 
-// trim returns the files after the last packed one, and forgets all others.
-func (x *Index) trim(dir string) (plain []file, err error) {
-	if plain, _, err = files(dir); err != nil {
+// trimToPlainFiles returns the files after the last packed one, and forgets all others.
+func (x *Index) trimToPlainFiles(dir string) (plain []File, err error) {
+	if plain, _, err = ListFiles(dir); err != nil {
 		return nil, err
 	}
 	for i := len(plain) - 1; i >= 0; i-- {
-		if plain[i].packed() {
+		if plain[i].IsPacked() {
 			plain = plain[i+1:]
 			break
 		}
@@ -137,13 +136,13 @@ func (x *Index) trim(dir string) (plain []file, err error) {
 	defer x.mu.Unlock()
 	x.dir = dir
 	if x.blocks == nil {
-		x.blocks = map[uint64]filter{}
+		x.blocks = map[uint64]Filter{}
 		x.packedBytes = map[uint64]int64{}
-		x.layouts, _ = lru.New[packMark, layout](maxLayouts) // it fails only for a size below 1
+		x.layouts = NewLayoutCache()
 	}
 	if len(plain) > 0 {
-		maps.DeleteFunc(x.blocks, func(n uint64, _ filter) bool { return n*Block+1 < plain[0].first })
-		maps.DeleteFunc(x.packedBytes, func(first uint64, _ int64) bool { return first < plain[0].first })
+		maps.DeleteFunc(x.blocks, func(n uint64, _ Filter) bool { return n*BlockEntries+1 < plain[0].First })
+		maps.DeleteFunc(x.packedBytes, func(first uint64, _ int64) bool { return first < plain[0].First })
 	}
 	return plain, nil
 }

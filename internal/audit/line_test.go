@@ -16,12 +16,12 @@ func TestLinesTakeNoMemory(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var l rowLines
-	line := l.append(nil, row)
-	if n := testing.AllocsPerRun(10, func() { line = l.append(line[:0], row) }); n != 0 {
+	var l LineEncoder
+	line := l.Append(nil, row)
+	if n := testing.AllocsPerRun(10, func() { line = l.Append(line[:0], row) }); n != 0 {
 		t.Errorf("%.0f allocations for a row", n)
 	}
-	if x, err := decode(line[:len(line)-1]); err != nil || x.row == nil || x.row.RequestID() != "01K" {
+	if x, err := DecodeLine(line[:len(line)-1]); err != nil || x.Entry == nil || x.Entry.RequestID() != "01K" {
 		t.Errorf("decoding %q: error %v, want an entry with request id 01K", line, err)
 	}
 }

@@ -9,69 +9,72 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
-// maxOutcomes bounds the outcomes, items of bulks and changes of seats that wait in memory, of up to 1 KiB each.
+// maxOutcomes bounds the cache. It counts outcomes, items of bulks and seat changes, which take up to 1 KiB each.
 const maxOutcomes = 50_000
 
-// Outcomes keeps what the state machine has decided until the index and the hourly figures have taken it in, so that
-// they need not decode it from the rows again. The zero value is ready, and nil keeps nothing. Safe for concurrent use.
-type Outcomes struct {
+// OutcomeCache holds the state machine's decoded outcomes until the index and the hourly statistics have processed
+// them, which saves decoding them from the audit entries. The zero value is ready. It is safe for concurrent use.
+type OutcomeCache struct {
 	mu      sync.Mutex
-	entries []decidedEntry
+	entries []logEntryOutcomes
 	size    int
 }
 
-// decidedEntry has the outcomes of a log entry, by the position of their commands.
-type decidedEntry struct {
+// logEntryOutcomes has the outcomes of a log entry, by the position of their commands.
+type logEntryOutcomes struct {
 	index    uint64
 	outcomes []*fsmpb.Outcome
 	size     int
 }
 
-// Keep takes the outcomes of the next log entry, if there is room. Nobody may change them afterwards.
-func (x *Outcomes) Keep(index uint64, outcomes []*fsmpb.Outcome) {
-	e := decidedEntry{index: index, outcomes: outcomes}
+// Keep caches the outcomes of the next Raft log entry, if there is room. Nobody may change them afterwards.
+func (c *OutcomeCache) Keep(index uint64, outcomes []*fsmpb.Outcome) {
+	e := logEntryOutcomes{index: index, outcomes: outcomes}
 	for _, o := range outcomes {
 		e.size += max(1, len(o.SeatChanges), len(o.GetBulk().GetOutcomes()))
 	}
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	if e.size > 0 && x.size+e.size <= maxOutcomes {
-		x.entries = append(x.entries, e)
-		x.size += e.size
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if e.size > 0 && c.size+e.size <= maxOutcomes {
+		c.entries = append(c.entries, e)
+		c.size += e.size
 	}
 }
 
 // Forget drops the outcomes of the log entries up to an index. It returns how many there were.
-func (x *Outcomes) Forget(index uint64) (dropped int) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	x.entries = slices.DeleteFunc(x.entries, func(e decidedEntry) bool {
+func (c *OutcomeCache) Forget(index uint64) (dropped int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.entries = slices.DeleteFunc(c.entries, func(e logEntryOutcomes) bool {
 		if e.index <= index {
 			dropped += e.size
 		}
 		return e.index <= index
 	})
-	x.size -= dropped
+	c.size -= dropped
 	return dropped
 }
 
-// Of returns the outcome of a row. The caller must not change it.
-func (x *Outcomes) Of(w *trail.Write) (*fsmpb.Outcome, error) {
-	// What is kept here still has the names that were erased from a row.
-	if x != nil && !w.Erased() {
-		if o := x.kept(w); o != nil {
+// Of returns the outcome of an audit entry, and decodes it if it isn't cached or the cache is nil. The caller must not
+// change the result.
+func (c *OutcomeCache) Of(entry *trail.Write) (*fsmpb.Outcome, error) {
+	// A cached outcome still has the names that were erased from its entry.
+	if c != nil && !entry.Erased() {
+		if o := c.lookUp(entry); o != nil {
 			return o, nil
 		}
 	}
-	return w.DecodeOutcome()
+	return entry.DecodeOutcome()
 }
 
-func (x *Outcomes) kept(w *trail.Write) *fsmpb.Outcome {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	i, found := slices.BinarySearchFunc(x.entries, w.Index, func(e decidedEntry, index uint64) int { return cmp.Compare(e.index, index) })
-	if !found || int(w.Position) >= len(x.entries[i].outcomes) {
+func (c *OutcomeCache) lookUp(entry *trail.Write) *fsmpb.Outcome {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	i, found := slices.BinarySearchFunc(c.entries, entry.Index, func(e logEntryOutcomes, index uint64) int {
+		return cmp.Compare(e.index, index)
+	})
+	if !found || int(entry.Position) >= len(c.entries[i].outcomes) {
 		return nil
 	}
-	return x.entries[i].outcomes[w.Position]
+	return c.entries[i].outcomes[entry.Position]
 }

@@ -8,7 +8,7 @@ import (
 )
 
 func TestOutcomes(t *testing.T) {
-	var x Outcomes
+	var x OutcomeCache
 	hash := make([]byte, 32)
 	kept := func(index uint64, position uint32, original []byte) string {
 		t.Helper()

@@ -16,80 +16,76 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
-const (
-	// heartbeatRetention is how long a closed file keeps its heartbeats, so that running copies and
-	// readers of events can catch up.
-	heartbeatRetention = time.Hour
-	// plainShare says that closed files may take an eighth of the room before they are packed.
-	plainShare = 8
-)
+// heartbeatRetention is how long a closed file keeps its heartbeats, so that exports and readers of events can
+// catch up.
+const heartbeatRetention = time.Hour
 
-// errUnsealed says that the node has no signing key yet.
-var errUnsealed = errors.New("there is no key to sign it with")
+// errNoSigningKey says that the node has no signing key yet.
+var errNoSigningKey = errors.New("there is no key to sign it with")
 
-// Seal signs a checkpoint of a row, with the chain after it and the hash of the rows that were
-// kept. Index is that of the row's log entry. The document is empty while the node has no key.
-type Seal func(row, index uint64, chain, kept Hash) (document string, err error)
+// SealFunc signs the checkpoint that seals a packed file. It gets the number of the last entry, that entry's Raft
+// index, the hash chain, and the hash of the kept entries. The document is empty while the node has no key.
+type SealFunc func(seq, index uint64, chain, kept Hash) (document string, err error)
 
-// Packer turns the closed files of a directory into packed ones: it folds heartbeats and repeated
-// refusals, compresses the rest, and seals it. It works beside the directory's Writer, but not
-// beside Erase or SaveSeats. Not safe for concurrent use.
+// Packer compacts the closed files of a directory into packed files: it drops ("folds") heartbeats and repeated
+// denials, compresses the rest, and signs the result. It may run at the same time as the directory's Writer, but not as
+// Erase or SaveSeats. It is not safe for concurrent use.
 type Packer struct {
-	// Options are those of the Writer.
+	// Options must be the same as the Writer's.
 	Options
 	// damaged has the files that failed their check. They stay as they are, for Verify to report.
 	damaged map[uint64]bool
-	// temporary is the name under which a file is written.
-	temporary string
+	// tempName is the name under which a file is written.
+	tempName string
 }
 
 // Pack packs the files that were closed an hour before a time, and more if they take too much room.
 // It does nothing until the cluster has adopted rules that earlier releases lack, because these
 // cannot read packed files. An error of yield ends the work.
 func (p *Packer) Pack(nowMs int64, yield func() error) error {
-	list, _, err := files(p.Dir)
-	if err != nil || len(list) < 2 || !folds(list) {
+	list, _, err := ListFiles(p.Dir)
+	if err != nil || len(list) < 2 || !AllowsFolding(list) {
 		return err
 	}
 	return p.packWhile(list[:len(list)-1], yield, func(i int) bool {
-		_, closedMs := list[i+1].begin(nil)
+		_, closedMs := list[i+1].ReadStart(nil)
 		// After the clock was set back, the file seems to be closed in the future.
 		return closedMs != 0 && max(nowMs-closedMs, closedMs-nowMs) >= heartbeatRetention.Milliseconds()
 	})
 }
 
 // packWhile packs closed files, the oldest first, while they are due or take too much room.
-func (p *Packer) packWhile(closed []file, yield func() error, due func(i int) bool) error {
-	waits := func(f file) bool { return !f.packed() && !p.damaged[f.first] }
-	var plain int64
+func (p *Packer) packWhile(closed []File, yield func() error, due func(i int) bool) error {
+	needsPacking := func(f File) bool { return !f.IsPacked() && !p.damaged[f.First] }
+	var plainBytes int64
 	for _, f := range closed {
-		if waits(f) {
-			plain += f.size()
+		if needsPacking(f) {
+			plainBytes += f.Size()
 		}
 	}
 	for i, f := range closed {
-		if !waits(f) {
+		if !needsPacking(f) {
 			continue
 		}
-		if p.Seal == nil || plain <= p.TotalBytes/plainShare && !due(i) {
+		if p.Seal == nil || plainBytes <= p.MaxUnpackedBytes() && !due(i) {
 			break
 		}
-		plain -= f.size()
-		var before contents
+		plainBytes -= f.Size()
+		var previous Contents
 		if i > 0 {
-			// Without the file before, the hash of kept rows begins anew.
-			before, _ = readContents(closed[i-1].packedPath())
+			// If the previous file can't be read, the hash of kept entries starts again from zero.
+			previous, _ = ReadContents(closed[i-1].PackedPath())
 		}
-		switch err := p.pack(f, before, yield); {
-		case errors.Is(err, errUnsealed):
+		switch err := p.packFile(f, previous, yield); {
+		case errors.Is(err, errNoSigningKey):
 			return nil
 		case errors.Is(err, fs.ErrNotExist): // it was packed, erased or deleted meanwhile
-		case errors.Is(err, errDamaged):
+		case errors.Is(err, ErrDamaged):
 			if p.damaged == nil {
 				p.damaged = map[uint64]bool{}
 			}
-			p.damaged[f.first] = true
-			return fmt.Errorf("%s was not compacted, because %w; check it with `licet audit verify`", f.path, err)
+			p.damaged[f.First] = true
+			return fmt.Errorf("%s was not compacted, because %w; check it with `licet audit verify`", f.Path, err)
 		case err != nil:
 			return err
 		}
@@ -97,153 +93,157 @@ func (p *Packer) packWhile(closed []file, yield func() error, due func(i int) bo
 	return nil
 }
 
-func (p *Packer) pack(f file, before contents, yield func() error) error {
-	source, err := os.Open(f.path)
+// packFile replaces one plain file with a packed one. previous describes the packed file before it.
+func (p *Packer) packFile(f File, previous Contents, yield func() error) error {
+	source, err := os.Open(f.Path)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = source.Close() }() // it was only read
-	job := &packing{check: checker{next: f.first}, yield: yield}
-	if job.signed, err = signedRows(p.Dir); err != nil {
+	job := &packJob{checker: ChainChecker{Next: f.First}, yield: yield}
+	if job.checkpointed, err = checkpointedSeqs(p.Dir); err != nil {
 		return err
 	}
-	if err := supersede(source, f.packedPath(), cmp.Or(p.temporary, unfinished), func(out io.Writer) (err error) {
-		start := contents{KeptBefore: before.Kept, Kept: before.Kept, Broken: before.Broken}
-		if job.out, err = newPackWriter(out, start); err != nil {
+	if err := Supersede(source, f.PackedPath(), cmp.Or(p.tempName, TempName), func(out io.Writer) (err error) {
+		start := Contents{KeptBefore: previous.Kept, Kept: previous.Kept, Broken: previous.Broken}
+		if job.out, err = NewPackWriter(out, start); err != nil {
 			return err
 		}
-		job.folder = folder{put: job.put, next: f.first}
-		if err := job.read(source); err != nil {
+		job.folder = Folder{Emit: job.writeRecord, Next: f.First}
+		if err := job.readPlainFile(source); err != nil {
 			return err
 		}
-		return job.seal(p.Seal)
+		return job.sealAndClose(p.Seal)
 	}); err != nil {
 		return err
 	}
-	return errors.Join(AppendCheckpoint(p.Dir, job.out.Seal), thinSaves(p.Dir, &job.out.contents))
+	return errors.Join(AppendCheckpoint(p.Dir, job.out.Seal), thinSnapshots(p.Dir, &job.out.Contents))
 }
 
-// signedRows are the rows that the directory's checkpoints name. They are never folded.
-func signedRows(dir string) (map[uint64]bool, error) {
-	list, err := checkpoints(dir)
-	rows := make(map[uint64]bool, len(list))
-	for _, document := range list {
+// checkpointedSeqs returns the numbers of the entries that the directory's checkpoints refer to. These entries are
+// never folded.
+func checkpointedSeqs(dir string) (map[uint64]bool, error) {
+	documents, err := ReadCheckpoints(dir)
+	seqs := make(map[uint64]bool, len(documents))
+	for _, document := range documents {
 		if c, err := signed.ReadCheckpoint(document); err == nil {
-			rows[c.Row] = true
+			seqs[c.Row] = true
 		}
 	}
-	return rows, err
+	return seqs, err
 }
 
-// packing is the work on one file. It follows the chain over every row, because the seal vouches
-// for what is folded.
-type packing struct {
-	check  checker
-	folder folder
-	out    *packWriter
-	signed map[uint64]bool
-	yield  func() error
-	// held is the last row that was read, and before the chain before it. Whether it can be folded
-	// depends on the next line: only a row can account for it.
+// packJob packs one file. It verifies the hash chain of every entry, because the file's signature also vouches for the
+// entries that are dropped.
+type packJob struct {
+	checker      ChainChecker
+	folder       Folder
+	out          *PackWriter
+	checkpointed map[uint64]bool
+	yield        func() error
+	// held is the last entry that was read, and before is the chain before it. It can be folded only if another entry
+	// follows to record the fold, so it waits for the next line.
 	held   *trail.Write
 	before Hash
-	// index is the log entry of the last row.
-	index uint64
-	lines rowLines
-	text  []byte
+	// index is the Raft index of the last entry.
+	index   uint64
+	encoder LineEncoder
+	text    []byte
 }
 
-func (j *packing) read(source io.Reader) error {
-	for l := newLines(source); ; {
-		if err := l.scan(); errors.Is(err, io.EOF) {
-			return cmp.Or(j.release(true), j.folder.flush())
+func (j *packJob) readPlainFile(source io.Reader) error {
+	for scanner := NewLineScanner(source); ; {
+		if err := scanner.Scan(); errors.Is(err, io.EOF) {
+			return cmp.Or(j.releaseHeld(true), j.folder.Flush())
 		} else if err != nil {
 			return err
 		}
-		before := j.check.chain
-		x, err := j.decode(l.text)
-		if err = j.check.strict(l, x, err); err != nil {
-			return fmt.Errorf("%w on line %d: %w", errDamaged, l.n, err)
+		before := j.checker.Head
+		record, err := j.decodeLine(scanner.Text)
+		if err = j.checker.CheckLine(scanner, record, err); err != nil {
+			return fmt.Errorf("%w on line %d: %w", ErrDamaged, scanner.Number, err)
 		}
-		if err := cmp.Or(j.release(x.row == nil), j.yield()); err != nil {
+		if err := cmp.Or(j.releaseHeld(record.Entry == nil), j.yield()); err != nil {
 			return err
 		}
 		switch {
-		case x.header != nil:
-			j.out.header = *x.header
-		case x.gap != nil:
-			if err := j.folder.gap(x.gap); err != nil {
+		case record.Header != nil:
+			j.out.Header = *record.Header
+		case record.Gap != nil:
+			if err := j.folder.AddGap(record.Gap); err != nil {
 				return err
 			}
 		default:
-			j.held = x.row
+			j.held = record.Entry
 			j.before = before
-			j.index = x.row.Index
-			j.out.FromMs = cmp.Or(j.out.FromMs, x.row.WallMs)
+			j.index = record.Entry.Index
+			j.out.FromMs = cmp.Or(j.out.FromMs, record.Entry.WallMs)
 		}
 	}
 }
 
-// decode is like the package's decode, but much faster for a row in the form that this build writes.
-func (j *packing) decode(text []byte) (line, error) {
-	if x, err := skim(text); err == nil && x.row != nil {
-		j.text = j.lines.append(j.text[:0], x.row)
+// decodeLine is like auditfile.DecodeLine, but much faster for an entry in the form that this build writes.
+func (j *packJob) decodeLine(text []byte) (Record, error) {
+	if record, err := SkimLine(text); err == nil && record.Entry != nil {
+		j.text = j.encoder.Append(j.text[:0], record.Entry)
 		if bytes.Equal(j.text[:len(j.text)-1], text) {
-			return x, nil
+			return record, nil
 		}
 	}
-	return decode(text)
+	return DecodeLine(text)
 }
 
-func (j *packing) release(keep bool) error {
-	w := j.held
-	if w == nil {
+// releaseHeld passes the held entry to the folder. If keep is set, the entry is not folded.
+func (j *packJob) releaseHeld(keep bool) error {
+	entry := j.held
+	if entry == nil {
 		return nil
 	}
 	j.held = nil
-	// Reports work out from the heartbeats of earlier releases when leases and tickets ended.
-	return j.folder.row(w, j.before, keep || j.signed[w.Seq] || j.out.Version < foldingVersion)
+	// In files of earlier releases, reports need the heartbeats to work out when leases and tickets ended.
+	return j.folder.AddEntry(entry, j.before, keep || j.checkpointed[entry.Seq] || j.out.Version < FoldingVersion)
 }
 
-func (j *packing) put(x line) error {
-	if x.gap != nil || x.row.RestoredJSON() != nil {
-		j.out.Broken = x.last()
+func (j *packJob) writeRecord(record Record) error {
+	if record.Gap != nil || record.Entry.RestoredJSON() != nil {
+		j.out.Broken = record.LastSeq()
 	}
-	j.out.Kept = nextKept(j.out.Kept, x)
-	return j.out.put(x)
+	j.out.Kept = NextKeptHash(j.out.Kept, record)
+	return j.out.Add(record)
 }
 
-func (j *packing) seal(sign Seal) (err error) {
-	if j.check.next <= j.out.First || j.out.First == 0 {
-		return fmt.Errorf("%w: it has no entries", errDamaged)
+func (j *packJob) sealAndClose(sign SealFunc) (err error) {
+	if j.checker.Next <= j.out.First || j.out.First == 0 {
+		return fmt.Errorf("%w: it has no entries", ErrDamaged)
 	}
-	j.out.Last, j.out.Chain = j.check.next-1, j.check.chain
+	j.out.Last = j.checker.Next - 1
+	j.out.Chain = j.checker.Head
 	// A file that holds only a gap has no log entry, but a checkpoint must name one.
-	if j.out.Seal, err = sign(j.out.Last, max(j.index, 1), j.check.chain, j.out.Kept); err != nil {
+	if j.out.Seal, err = sign(j.out.Last, max(j.index, 1), j.checker.Head, j.out.Kept); err != nil {
 		return err
 	}
 	if j.out.Seal == "" {
-		return errUnsealed
+		return errNoSigningKey
 	}
-	return j.out.close()
+	return j.out.Close()
 }
 
-// folds reports whether the newest of a directory's files was begun under rules that allow folding.
-func folds(list []file) bool {
+// AllowsFolding reports whether the newest of a directory's files was begun under rules that allow folding.
+func AllowsFolding(list []File) bool {
 	for _, f := range slices.Backward(list) {
 		// The header of the newest file may not be written yet.
-		if version, _ := f.begin(nil); version != 0 {
-			return version >= foldingVersion
+		if version, _ := f.ReadStart(nil); version != 0 {
+			return version >= FoldingVersion
 		}
 	}
 	return false
 }
 
 // dropSuperseded removes the plain files that a crash left beside their packed ones.
-func dropSuperseded(dir string, list []file) (err error) {
+func dropSuperseded(dir string, list []File) (err error) {
 	for _, f := range list {
-		if f.packed() {
-			err = errors.Join(err, remove(filepath.Join(dir, fileName(f.first))))
+		if f.IsPacked() {
+			err = errors.Join(err, RemoveIfExists(filepath.Join(dir, FileName(f.First))))
 		}
 	}
 	return err

@@ -11,67 +11,69 @@ const (
 	day = 24 * time.Hour
 	// rateSpan is the time over which the growth is measured: a whole week, with its weekend.
 	rateSpan = 7 * day
-	// maxReach is the reach of a trail that hardly grows.
-	maxReach = 36500 * day
+	// maxRetention caps the estimate for a trail that hardly grows.
+	maxRetention = 36500 * day
 )
 
-// Reach says how far back a directory's rows go.
-type Reach struct {
-	// Since is the time of the oldest row; zero if there is none.
+// Retention says how much history an audit directory holds, and how much will fit within its size limit.
+type Retention struct {
+	// Since is the time of the oldest entry; zero if there is none.
 	Since time.Time
-	// Expected is how far back they will go once the room is used up, at the rate of the last week.
+	// Expected is how much history the directory will hold when it is full, at the growth rate of the last week.
 	Expected time.Duration
 	// Folds is false while the rules of an earlier release keep heartbeats in the files.
 	Folds bool
 }
 
-// packedBytes estimates what a row takes in a packed file. Its hashes and its request id do not
+// estimatePackedBytes estimates what an entry takes in a packed file. Its hashes and its request id do not
 // compress, and the rest shrinks to about a third.
-func packedBytes(w *trail.Write) int64 { return int64(140 + (len(w.Body())+len(w.Outcome()))/3) }
-
-// Reach works out the reach of the directory that the index was updated with. Only the goroutine
-// that updates the index may call it.
-func (x *Index) Reach(o Options, nowMs int64) (Reach, error) {
-	list, _, err := files(o.Dir)
-	if err != nil || len(list) == 0 {
-		return Reach{Expected: maxReach, Folds: true}, err
-	}
-	r := Reach{Folds: folds(list)}
-	if _, ms := list[0].begin(nil); ms != 0 {
-		r.Since = time.UnixMilli(ms).UTC()
-	}
-	grown, waiting, span := x.growth(list, r.Folds, nowMs)
-	// Room is kept for the open file, and for the closed ones that wait to be packed.
-	room := o.TotalBytes - o.FileBytes - min(waiting, o.TotalBytes/plainShare)
-	if grown < room/2 {
-		// The first minutes of a trail say nothing about its days, unless they already fill it.
-		span = max(span, day)
-	}
-	expected := float64(span) * float64(room) / float64(max(grown, 1))
-	r.Expected = time.Duration(min(expected, float64(maxReach)))
-	return r, nil
+func estimatePackedBytes(entry *trail.Write) int64 {
+	const incompressibleBytes = 140
+	return int64(incompressibleBytes + (len(entry.Body())+len(entry.Outcome()))/3)
 }
 
-// growth returns how many bytes the newest files will take for good, how many the closed ones
-// among them take until they are packed, and which time they span.
-func (x *Index) growth(list []file, folding bool, nowMs int64) (grown, waiting int64, span time.Duration) {
+// Reach estimates the retention of the indexed directory. Only the goroutine that updates the index may call it.
+func (x *Index) Reach(options Options, nowMs int64) (Retention, error) {
+	list, _, err := ListFiles(options.Dir)
+	if err != nil || len(list) == 0 {
+		return Retention{Expected: maxRetention, Folds: true}, err
+	}
+	retention := Retention{Folds: AllowsFolding(list)}
+	if _, ms := list[0].ReadStart(nil); ms != 0 {
+		retention.Since = time.UnixMilli(ms).UTC()
+	}
+	finalBytes, unpackedBytes, span := x.measureGrowth(list, retention.Folds, nowMs)
+	// Room is kept for the open file, and for the closed ones that wait to be packed.
+	capacity := options.TotalBytes - options.FileBytes - min(unpackedBytes, options.MaxUnpackedBytes())
+	if finalBytes < capacity/2 {
+		// Don't extrapolate from a trail's first minutes, unless they have already filled half of the space.
+		span = max(span, day)
+	}
+	expected := float64(span) * float64(capacity) / float64(max(finalBytes, 1))
+	retention.Expected = time.Duration(min(expected, float64(maxRetention)))
+	return retention, nil
+}
+
+// measureGrowth looks at the files of about the last week. It returns their size after packing, the current size of the
+// closed files that are not packed yet, and the time that the files cover.
+func (x *Index) measureGrowth(list []File, folding bool, nowMs int64) (finalBytes, unpackedBytes int64, span time.Duration) {
 	for i, f := range slices.Backward(list) {
-		version, fromMs := f.begin(nil)
+		version, fromMs := f.ReadStart(nil)
 		if fromMs == 0 {
 			continue
 		}
-		if folding && version < foldingVersion || span >= rateSpan {
+		if folding && version < FoldingVersion || span >= rateSpan {
 			break
 		}
 		span = max(span, time.Duration(nowMs-fromMs)*time.Millisecond)
-		if f.packed() || !folding {
-			grown += f.size()
+		if f.IsPacked() || !folding {
+			finalBytes += f.Size()
 			continue
 		}
-		grown += x.packedBytes[f.first]
+		finalBytes += x.packedBytes[f.First]
 		if i < len(list)-1 {
-			waiting += f.size()
+			unpackedBytes += f.Size()
 		}
 	}
-	return grown, waiting, span
+	return finalBytes, unpackedBytes, span
 }

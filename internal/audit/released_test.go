@@ -27,30 +27,30 @@ func TestTrailsOfReleases(t *testing.T) {
 		// It has a hosted customer's orders, locked borrows, and changes of the customer's record.
 		"bebea40": {Node: "lyon", Rows: 40, Chain: "6e8912218e0593973a28edefc983ca92861c1c88f4839c1567bd93a8ef6f8d7d"},
 	} {
-		original, o := filepath.Join("testdata", "released", release), packing(t, 1<<20)
+		original, o := filepath.Join("testdata", "released", release), PackOptions(t, 1<<20)
 		o.TotalBytes = 1 // everything is due
 		files, _ := filepath.Glob(filepath.Join(original, "*.jsonl"))
 		next := fmt.Sprintf(`{"licet_audit":2,"node":%q,"first":%d,"before":%q,"oldest":1}`+"\n", want.Node, want.Rows+1, want.Chain)
 		err := errors.Join(os.CopyFS(o.Dir, os.DirFS(original)),
 			os.WriteFile(filepath.Join(o.Dir, fmt.Sprintf("%020d.jsonl", want.Rows+1)), []byte(next), 0o600))
 		err = errors.Join(err, (&audit.Packer{Options: o}).Pack(0, t.Context().Err))
-		if err != nil || len(packs(t, o.Dir)) != len(files) {
-			t.Fatalf("packing the trail of %s: got %v, %v; want all its files packed", release, names(t, o.Dir), err)
+		if err != nil || len(PackedFiles(t, o.Dir)) != len(files) {
+			t.Fatalf("packing the trail of %s: got %v, %v; want all its files packed", release, FileNames(t, o.Dir), err)
 		}
-		sum := verified(t, nil, original, o.Dir)
+		sum := MustVerify(t, nil, original, o.Dir)
 		for _, r := range sum.Reports {
 			complete := r.Rows+r.Folded == want.Rows && r.Erased == want.Erased && r.Chain == want.Chain
 			if sum.Damaged() || sum.Incomplete() || !complete {
 				t.Errorf("trail of %s: got %+v, want it intact with the entries and chain of %+v", release, r, want)
 			}
 		}
-		before, _ := audit.Rows(original, 0, 100)
+		before, _ := audit.ReadEntries(original, 0, 100)
 		for _, row := range before {
 			if _, err := row.DecodeOutcome(); err != nil {
 				t.Errorf("%s, row %d: %v", release, row.Seq, err)
 			}
 		}
-		after, err := audit.Rows(o.Dir, 0, 100)
+		after, err := audit.ReadEntries(o.Dir, 0, 100)
 		if err != nil || uint64(len(after)) != want.Rows-want.Folded {
 			t.Fatalf("%s: packing has left %d rows: %v", release, len(after), err)
 		}
@@ -66,7 +66,7 @@ func TestTrailsOfReleases(t *testing.T) {
 // Nodes keep packed files for years, so their layout, their seal and their filters must not change.
 func TestAStoredPackedFile(t *testing.T) {
 	dir := filepath.Join("testdata", "packed")
-	r := whole(t, dir)
+	r := WantIntact(t, dir)
 	var index audit.Index
 	if err := index.Update(dir, nil, r.Last, t.Context().Err); err != nil || r.Folded == 0 {
 		t.Fatalf("indexing: got %+v, %v; want folded entries and no error", r, err)

@@ -12,46 +12,49 @@ import (
 	"github.com/licet/licet/internal/atomicfile"
 )
 
+// A file is written under a temporary name and then renamed. The names are fixed, so that a file left by a crash, which
+// may hold names that must be erased, is overwritten or removed later.
 const (
-	// unfinished is the file that the upkeep of a directory writes before it puts it in place. The
-	// next one overwrites what a crash left. The Writer has a name of its own for that.
-	unfinished         = "unfinished"
-	unfinishedByWriter = "unfinished-by-writer"
+	// TempName is used by background maintenance: packing, erasing and saving seats.
+	TempName = "unfinished"
+	// WriterTempName is used by the writer, which may pack a file at the same time.
+	WriterTempName = "unfinished-by-writer"
 )
 
-// swapping is held while a closed file is replaced or deleted, as the Writer and the upkeep both do that.
-var swapping sync.Mutex
+// replaceMu is held while a closed file is replaced or deleted, because the writer and background maintenance both do
+// so.
+var replaceMu sync.Mutex
 
-// replace puts a file in place whole or not at all.
-func replace(path string, write func(io.Writer) error) error {
-	next := filepath.Join(filepath.Dir(path), unfinished)
-	if err := writeWhole(next, write); err != nil {
+// Replace creates or replaces a file atomically and durably.
+func Replace(path string, write func(io.Writer) error) error {
+	tempPath := filepath.Join(filepath.Dir(path), TempName)
+	if err := writeAndSync(tempPath, write); err != nil {
 		return err
 	}
-	return atomicfile.RenameDurably(next, path)
+	return atomicfile.RenameDurably(tempPath, path)
 }
 
-// supersede puts a new file in the place of an open one, under the same path or another. If the
+// Supersede puts a new file in the place of an open one, under the same path or another. If the
 // old one was replaced or deleted meanwhile, it changes nothing and returns fs.ErrNotExist.
-func supersede(old *os.File, path, temporary string, write func(io.Writer) error) error {
+func Supersede(old *os.File, path, tempName string, write func(io.Writer) error) error {
 	dir := filepath.Dir(path)
-	next := filepath.Join(dir, temporary)
-	if err := writeWhole(next, write); err != nil {
+	tempPath := filepath.Join(dir, tempName)
+	if err := writeAndSync(tempPath, write); err != nil {
 		return err
 	}
-	swapping.Lock()
-	defer swapping.Unlock()
-	if err := inPlace(old); err != nil {
-		return errors.Join(err, remove(next))
+	replaceMu.Lock()
+	defer replaceMu.Unlock()
+	if err := CheckNotReplaced(old); err != nil {
+		return errors.Join(err, RemoveIfExists(tempPath))
 	}
-	if err := atomicfile.RenameDurably(next, path); err != nil || old.Name() == path {
+	if err := atomicfile.RenameDurably(tempPath, path); err != nil || old.Name() == path {
 		return err
 	}
-	return remove(old.Name())
+	return RemoveIfExists(old.Name())
 }
 
-// inPlace fails unless an open file is still the one of its name.
-func inPlace(f *os.File) error {
+// CheckNotReplaced returns fs.ErrNotExist if an open file has been replaced or deleted.
+func CheckNotReplaced(f *os.File) error {
 	opened, err := f.Stat()
 	if err != nil {
 		return err
@@ -63,32 +66,34 @@ func inPlace(f *os.File) error {
 	return err
 }
 
-func writeWhole(path string, write func(io.Writer) error) error {
+// writeAndSync writes a file to disk, and removes it if that fails.
+func writeAndSync(path string, write func(io.Writer) error) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}
-	w := bufio.NewWriterSize(f, stride)
+	w := bufio.NewWriterSize(f, BufferBytes)
 	if err = write(w); err == nil {
 		err = errors.Join(w.Flush(), f.Sync())
 	}
 	if err = errors.Join(err, f.Close()); err != nil {
-		return errors.Join(err, remove(path))
+		return errors.Join(err, RemoveIfExists(path))
 	}
 	return nil
 }
 
-// delete removes a file, also if it was packed since it was listed.
-func (f file) delete() error {
-	swapping.Lock()
-	defer swapping.Unlock()
-	if filepath.Ext(f.path) == suffix {
-		return errors.Join(remove(f.path), remove(f.packedPath()))
+// Delete removes the file, even if it has been packed since it was listed.
+func (f File) Delete() error {
+	replaceMu.Lock()
+	defer replaceMu.Unlock()
+	if filepath.Ext(f.Path) == plainSuffix {
+		return errors.Join(RemoveIfExists(f.Path), RemoveIfExists(f.PackedPath()))
 	}
-	return remove(f.path)
+	return RemoveIfExists(f.Path)
 }
 
-func remove(path string) error {
+// RemoveIfExists is like os.Remove, but a missing file is not an error.
+func RemoveIfExists(path string) error {
 	if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}

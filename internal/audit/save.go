@@ -20,141 +20,153 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
-// saveName is that of a Save's file: gzip of outcomes, each after its length.
-const saveName = "seats-%020d-%d.gz"
+// snapshotName is the format of a snapshot's file name. The file has length-prefixed outcomes, compressed with gzip.
+const snapshotName = "seats-%020d-%d.gz"
 
-// Save has the pools, leases and tickets as they were after a row, so that a report needs only the rows after it.
-type Save struct {
+// SeatSnapshot is a file with the pools, leases and tickets as they were after an audit entry. A report starts from a
+// snapshot, and so needs only the later entries.
+type SeatSnapshot struct {
+	// Row and WallMs are the number and the time of that entry.
 	Row    uint64
 	WallMs int64
 	dir    string
-	// wrongBy is how much later the time in the name of the file is.
-	wrongBy int64
+	// correctionMs is how much later than WallMs the time in the file's name is.
+	correctionMs int64
 }
 
-// Dated returns the save with its corrected time (rule D5).
-func (x Save) Dated(setbacks base.ClockSetbacks) Save {
-	ms := setbacks.CorrectedMs(x.Row, x.WallMs)
-	x.WallMs, x.wrongBy = ms, x.wrongBy+x.WallMs-ms
-	return x
+// Dated returns the snapshot with its time corrected for clock setbacks (rule D5).
+func (s SeatSnapshot) Dated(setbacks base.ClockSetbacks) SeatSnapshot {
+	ms := setbacks.CorrectedMs(s.Row, s.WallMs)
+	s.correctionMs += s.WallMs - ms
+	s.WallMs = ms
+	return s
 }
 
-func (x Save) path() string {
-	return filepath.Join(x.dir, fmt.Sprintf(saveName, x.Row, x.WallMs+x.wrongBy))
+func (s SeatSnapshot) path() string {
+	return filepath.Join(s.dir, fmt.Sprintf(snapshotName, s.Row, s.WallMs+s.correctionMs))
 }
 
-// Saves lists those of a directory, the oldest first. A file of copied rows has none.
-func Saves(dir string) (list []Save) {
-	entries, _ := os.ReadDir(dir) // whoever reads the rows reports what is wrong with the directory
+// ListSeatSnapshots returns the snapshots in a directory, the oldest first. An exported file has none.
+func ListSeatSnapshots(dir string) (list []SeatSnapshot) {
+	entries, _ := os.ReadDir(dir) // reading the entries will report the error
 	for _, e := range entries {
-		x := Save{dir: dir}
+		snapshot := SeatSnapshot{dir: dir}
 		if !strings.HasPrefix(e.Name(), "seats-") {
 			continue
 		}
-		if _, err := fmt.Sscanf(e.Name(), saveName, &x.Row, &x.WallMs); err == nil && filepath.Base(x.path()) == e.Name() {
-			list = append(list, x)
+		_, err := fmt.Sscanf(e.Name(), snapshotName, &snapshot.Row, &snapshot.WallMs)
+		if err == nil && filepath.Base(snapshot.path()) == e.Name() {
+			list = append(list, snapshot)
 		}
 	}
 	return list
 }
 
-// SaveSeats saves those of a view, and drops the saves whose rows are gone. It must not run beside Erase.
-func SaveSeats(dir string, v *fsm.View, yield func() error) (Save, error) {
-	x := Save{WallMs: v.Clock().WallMs, dir: dir}
-	x.Row, _, _ = v.Chain()
-	return x, errors.Join(dropOldSaves(dir), x.write(func(put func(*fsmpb.Outcome) error) error {
-		for o := range v.Seats {
-			if err := cmp.Or(put(o), yield()); err != nil {
+// SaveSeats writes a snapshot of a view, and deletes the snapshots whose entries are gone. It must not run at the same
+// time as Erase.
+func SaveSeats(dir string, view *fsm.View, yield func() error) (SeatSnapshot, error) {
+	snapshot := SeatSnapshot{WallMs: view.Clock().WallMs, dir: dir}
+	snapshot.Row, _, _ = view.Chain()
+	dropErr := dropOldSnapshots(dir)
+	writeErr := snapshot.write(func(put func(*fsmpb.Outcome) error) error {
+		for outcome := range view.Seats {
+			if err := cmp.Or(put(outcome), yield()); err != nil {
 				return err
 			}
 		}
 		return nil
-	}))
+	})
+	return snapshot, errors.Join(dropErr, writeErr)
 }
 
-func (x Save) write(each func(put func(*fsmpb.Outcome) error) error) error {
-	return replace(x.path(), func(w io.Writer) error {
-		packed, err := gzip.NewWriterLevel(w, gzip.BestSpeed)
+// write replaces the snapshot's file with the outcomes that produce passes to put.
+func (s SeatSnapshot) write(produce func(put func(*fsmpb.Outcome) error) error) error {
+	return Replace(s.path(), func(w io.Writer) error {
+		compressor, err := gzip.NewWriterLevel(w, gzip.BestSpeed)
 		if err != nil {
 			return err
 		}
 		var b []byte
-		return errors.Join(each(func(o *fsmpb.Outcome) (err error) {
-			size := o.SizeVT()
-			b = slices.Grow(protowire.AppendVarint(b[:0], uint64(size)), size) //nolint:gosec // G115: a length is not negative
-			if _, err = o.MarshalToSizedBufferVTStrict(b[len(b) : len(b)+size]); err == nil {
-				_, err = packed.Write(b[:len(b)+size])
+		err = produce(func(outcome *fsmpb.Outcome) (err error) {
+			size := outcome.SizeVT()
+			b = protowire.AppendVarint(b[:0], uint64(size)) //nolint:gosec // G115: a length is not negative
+			b = slices.Grow(b, size)
+			if _, err = outcome.MarshalToSizedBufferVTStrict(b[len(b) : len(b)+size]); err == nil {
+				_, err = compressor.Write(b[:len(b)+size])
 			}
 			return err
-		}), packed.Close())
+		})
+		return errors.Join(err, compressor.Close())
 	})
 }
 
-// Read visits what fsm.View.Seats yielded.
-func (x Save) Read(visit func(*fsmpb.Outcome) error) error {
-	source, err := os.Open(x.path())
+// Read visits the snapshot's pools, leases and tickets, in the form that fsm.View.Seats yields.
+func (s SeatSnapshot) Read(visit func(*fsmpb.Outcome) error) error {
+	source, err := os.Open(s.path())
 	if err != nil {
 		return err
 	}
 	defer func() { _ = source.Close() }() // it was only read
-	packed, err := gzip.NewReader(source)
+	decompressor, err := gzip.NewReader(source)
 	if err != nil {
-		return fmt.Errorf("%s: %w; delete the file", x.path(), err)
+		return fmt.Errorf("%s: %w; delete the file", s.path(), err)
 	}
-	for in := bufio.NewReader(packed); ; {
-		o := new(fsmpb.Outcome)
-		if err := protodelim.UnmarshalFrom(in, o); errors.Is(err, io.EOF) {
+	for in := bufio.NewReader(decompressor); ; {
+		outcome := new(fsmpb.Outcome)
+		if err := protodelim.UnmarshalFrom(in, outcome); errors.Is(err, io.EOF) {
 			return nil
 		} else if err != nil {
-			return fmt.Errorf("%s: %w; delete the file", x.path(), err)
+			return fmt.Errorf("%s: %w; delete the file", s.path(), err)
 		}
-		if err := visit(o); err != nil {
+		if err := visit(outcome); err != nil {
 			return err
 		}
 	}
 }
 
-func dropOldSaves(dir string) error {
-	list, _, err := files(dir)
+func dropOldSnapshots(dir string) error {
+	list, _, err := ListFiles(dir)
 	if err != nil || len(list) == 0 {
 		return err
 	}
-	return dropSaves(dir, func(x Save) bool { return x.Row+1 < list[0].first })
+	return dropSnapshots(dir, func(s SeatSnapshot) bool { return s.Row+1 < list[0].First })
 }
 
-// thinSaves leaves one save a day among the rows of a packed file, and those that follow a gap or
-// a restored backup. Without their heartbeats, the rows of a day are quick to read.
-func thinSaves(dir string, c *contents) (err error) {
-	var kept Save
-	for _, x := range Saves(dir) {
-		if x.Row < c.First || x.Row > c.Last || kept.Row == 0 || kept.Row < c.Broken || dayOf(kept.WallMs) != dayOf(x.WallMs) {
-			kept = x
+// thinSnapshots keeps one snapshot a day within the range of a packed file, and the snapshots that follow a gap or a
+// restored backup. Without heartbeats, the entries of a day are quick to read.
+func thinSnapshots(dir string, packed *Contents) (err error) {
+	var kept SeatSnapshot
+	for _, snapshot := range ListSeatSnapshots(dir) {
+		outsideFile := snapshot.Row < packed.First || snapshot.Row > packed.Last
+		firstOfDay := kept.Row == 0 || dayOf(kept.WallMs) != dayOf(snapshot.WallMs)
+		if outsideFile || firstOfDay || kept.Row < packed.Broken {
+			kept = snapshot
 		} else {
-			err = errors.Join(err, remove(x.path()))
+			err = errors.Join(err, RemoveIfExists(snapshot.path()))
 		}
 	}
 	return err
 }
 
-func dropSaves(dir string, drop func(Save) bool) error {
-	err := remove(filepath.Join(dir, unfinished))
-	for _, x := range Saves(dir) {
-		if drop(x) {
-			err = errors.Join(err, remove(x.path()))
+func dropSnapshots(dir string, drop func(SeatSnapshot) bool) error {
+	err := RemoveIfExists(filepath.Join(dir, TempName))
+	for _, snapshot := range ListSeatSnapshots(dir) {
+		if drop(snapshot) {
+			err = errors.Join(err, RemoveIfExists(snapshot.path()))
 		}
 	}
 	return err
 }
 
-func (e Erasure) inSaves(dir string) error {
-	for _, x := range Saves(dir) {
-		if x.Row >= e.Names.Last() {
+func (e Erasure) eraseNamesInSnapshots(dir string) error {
+	for _, snapshot := range ListSeatSnapshots(dir) {
+		if snapshot.Row >= e.Names.Last() {
 			break
 		}
-		if err := x.write(func(put func(*fsmpb.Outcome) error) error {
-			return x.Read(func(o *fsmpb.Outcome) error {
-				e.Names.EraseOutcome(o, x.Row)
-				return cmp.Or(put(o), e.Yield())
+		if err := snapshot.write(func(put func(*fsmpb.Outcome) error) error {
+			return snapshot.Read(func(outcome *fsmpb.Outcome) error {
+				e.Names.EraseOutcome(outcome, snapshot.Row)
+				return cmp.Or(put(outcome), e.Yield())
 			})
 		}); err != nil {
 			return err

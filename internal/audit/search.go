@@ -5,141 +5,143 @@ import (
 	"io/fs"
 	"slices"
 	"sort"
-	"strings"
 
 	"github.com/licet/licet/fsm/trail"
 )
 
-// Search says which parts of a directory can hold rows with some terms. It keeps one packed file
-// open, so it must be closed. Not safe for concurrent use.
+// Search uses Bloom filters to find the parts of an audit directory that may have entries with some terms. It keeps one
+// packed file open, so it must be closed. It is not safe for concurrent use.
 type Search struct {
 	index *Index
-	// probes are for packed files, and quick has the same terms for the index.
-	probes, quick []probe
-	expected      []uint64
-	list          []file
-	layouts       *layouts
-	room          unpacker
-	// open is the file list[at]; nil if that is not packed or cannot be read.
-	open *pack
-	at   int
-	// filters are those of open, nil until they are needed.
-	filters []filter
+	// packProbes and indexProbes are the terms, hashed for the filters of packed files and of the index.
+	packProbes, indexProbes []Probe
+	// expected has the sorted numbers of entries that are known to match.
+	expected []uint64
+	files    []File
+	layouts  *LayoutCache
+	unpacker Unpacker
+	// reader reads files[current]. It is nil if that file is not packed or can't be read.
+	reader  *PackReader
+	current int
+	// filters has the filters of the current file, or nil until they are needed.
+	filters []Filter
 }
 
-// Part is a range of rows that a search takes or passes over together.
+// Part is a range of entries that a search reads or skips as a whole.
 type Part struct {
 	From, To uint64
-	// Lacks says that no row in it has all the terms.
+	// Lacks says that no entry in it has all the terms.
 	Lacks bool
-	// Rows returns the rows of a packed part that cover a range. It is nil for others, and valid until the next Part.
+	// Rows returns the entries of a packed part that cover a range. It is nil for others, and valid until the next Part.
 	Rows func(from, to uint64) ([]*trail.Write, error)
 }
 
-// Search begins a search for rows with all of the terms: request ids, actors, kinds, outcomes,
+// Search begins a search for entries with all of the terms: request ids, actors, kinds, outcomes,
 // pools, people, or a LeaseTerm. Empty terms don't count.
 func (x *Index) Search(terms ...string) *Search {
-	s := &Search{index: x, at: -1}
+	s := &Search{index: x, current: -1}
 	for _, term := range terms {
-		// Erasing puts this word into rows that are indexed already.
-		if term != "" && !strings.HasPrefix(term, "forgotten") {
-			s.probes = append(s.probes, probeOf(term))
-			s.quick = append(s.quick, spread(hashOf([]byte(term))))
+		// Erasing writes its placeholder into entries that are already indexed, so the filters lack it.
+		if term != "" && !IsErasedName(term) {
+			s.packProbes = append(s.packProbes, ProbeOf(term))
+			s.indexProbes = append(s.indexProbes, probeFromHash(hashTerm([]byte(term))))
 		}
 	}
 	x.mu.RLock()
 	dir := x.dir
 	s.layouts = x.layouts
 	x.mu.RUnlock()
-	s.list, _, _ = files(dir) // whoever reads the rows reports what is wrong with the directory
+	s.files, _, _ = ListFiles(dir) // reading the entries will report the error
 	return s
 }
 
-// Part returns the part that holds a row.
-func (s *Search) Part(row uint64) Part {
-	s.move(sort.Search(len(s.list), func(i int) bool { return s.list[i].first > row }) - 1)
-	if p := s.open; p != nil {
-		if i := p.find(row); i < len(p.Blocks) && p.span(i).From <= row {
+// Part returns the part that holds an entry.
+func (s *Search) Part(seq uint64) Part {
+	nextFile := sort.Search(len(s.files), func(i int) bool { return s.files[i].First > seq })
+	s.selectFile(nextFile - 1)
+	if reader := s.reader; reader != nil {
+		if i := reader.FindBlock(seq); i < len(reader.Blocks) && reader.BlockRange(i).From <= seq {
 			return Part{
-				From: p.span(i).From, To: p.span(i).To, Lacks: s.lacks(i, row),
-				Rows: func(from, to uint64) ([]*trail.Write, error) { return p.rows(i, from, to) },
+				From: reader.BlockRange(i).From, To: reader.BlockRange(i).To, Lacks: s.canSkipBlock(i, seq),
+				Rows: func(from, to uint64) ([]*trail.Write, error) { return reader.ReadEntries(i, from, to) },
 			}
 		}
 	}
-	n := (row - 1) / Block
-	from := n*Block + 1
-	if s.open == nil && s.at > 0 && s.list[s.at-1].packed() {
-		from = max(from, s.list[s.at].first) // the rows before have parts of their own
+	blockNumber := (seq - 1) / BlockEntries
+	from := blockNumber*BlockEntries + 1
+	if s.reader == nil && s.current > 0 && s.files[s.current-1].IsPacked() {
+		from = max(from, s.files[s.current].First) // the entries before have parts of their own
 	}
 	s.index.mu.RLock()
 	defer s.index.mu.RUnlock()
-	return Part{From: from, To: (n + 1) * Block, Lacks: s.index.blocks[n].lacks(s.quick)}
+	return Part{From: from, To: (blockNumber + 1) * BlockEntries, Lacks: s.index.blocks[blockNumber].Lacks(s.indexProbes)}
 }
 
-// lacks asks the filter of the open file's block that holds a row.
-func (s *Search) lacks(block int, row uint64) bool {
-	if _, expected := slices.BinarySearch(s.expected, row); expected || len(s.probes) == 0 {
+// canSkipBlock reports whether a block of the current file lacks one of the terms. seq is the entry that the search has
+// reached.
+func (s *Search) canSkipBlock(block int, seq uint64) bool {
+	if _, expected := slices.BinarySearch(s.expected, seq); expected || len(s.packProbes) == 0 {
 		return false
 	}
 	if s.filters == nil {
 		var err error
-		if s.filters, err = s.open.filters(); err != nil {
-			s.filters = make([]filter, len(s.open.Blocks)) // without them, every block is read
+		if s.filters, err = s.reader.ReadFilters(); err != nil {
+			s.filters = make([]Filter, len(s.reader.Blocks)) // without them, every block is read
 		}
 	}
-	return s.filters[block].lacks(s.probes)
+	return s.filters[block].Lacks(s.packProbes)
 }
 
-// move opens another file if it is packed.
-func (s *Search) move(to int) {
-	if to == s.at {
+// selectFile makes file i the current one, and opens it if it is packed.
+func (s *Search) selectFile(i int) {
+	if i == s.current {
 		return
 	}
 	s.Close()
-	s.at = to
-	if to < 0 {
+	s.current = i
+	if i < 0 {
 		return
 	}
-	source, packed, err := s.list[to].open()
+	source, packed, err := s.files[i].Open()
 	if err != nil {
 		return
 	}
 	if packed {
-		s.open, _ = readPack(source, s.layouts)
+		s.reader, _ = NewPackReader(source, s.layouts)
 	}
-	if s.open == nil {
+	if s.reader == nil {
 		_ = source.Close() // it was only read
 	} else {
-		s.open.unpacker = &s.room
+		s.reader.Unpacker = &s.unpacker
 	}
 }
 
 // Close ends the search.
 func (s *Search) Close() {
-	if s.open != nil {
-		_ = s.open.source.Close() // it was only read
+	if s.reader != nil {
+		_ = s.reader.Source.Close() // it was only read
 	}
-	s.open = nil
+	s.reader = nil
 	s.filters = nil
-	s.at = -1
+	s.current = -1
 }
 
-// rows returns some rows of a block; none if it cannot be decoded.
-func (p *pack) rows(i int, from, to uint64) (rows []*trail.Write, err error) {
-	list, err := p.within(i, from, to)
-	if unreadable(err) {
+// ReadEntries returns the entries of block i that cover a range, or none if the block can't be decoded.
+func (p *PackReader) ReadEntries(i int, from, to uint64) (entries []*trail.Write, err error) {
+	records, err := p.readRange(i, from, to)
+	if IsUnreadable(err) {
 		return nil, nil
 	}
-	for _, x := range list {
-		if x.row != nil {
-			rows = append(rows, x.row)
+	for _, record := range records {
+		if record.Entry != nil {
+			entries = append(entries, record.Entry)
 		}
 	}
-	return rows, err
+	return entries, err
 }
 
-// unreadable reports that an error is about what a file holds, or that the file is gone. Readers
-// of rows pass over such parts.
-func unreadable(err error) bool {
-	return errors.Is(err, errDamaged) || errors.Is(err, errNewer) || errors.Is(err, fs.ErrNotExist)
+// IsUnreadable reports whether an error means that a file is damaged, too new or deleted. Readers skip such files and
+// blocks.
+func IsUnreadable(err error) bool {
+	return errors.Is(err, ErrDamaged) || errors.Is(err, ErrNewer) || errors.Is(err, fs.ErrNotExist)
 }

@@ -12,22 +12,23 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
-// maxDepth is deeper than any message of a row, and stops a forged one.
+// maxDepth bounds the nesting of messages. Only a forged entry can reach it.
 const maxDepth = 16
 
-// LeaseTerm is the term under which a search finds the rows of a lease.
+// LeaseTerm is the term under which a search finds the entries of a lease.
 func LeaseTerm(lease uint64) string { return strconv.FormatUint(lease, 10) }
 
-// unsearched are the fields of most rows for which no search asks. Packed files store their filters, so a search for
-// one of these would have to read all blocks.
-var unsearched = []protoreflect.Name{"product", "client", "contract", "machine", "job"}
+// unindexedFields are common fields that no search uses. Packed files store their filters, so a future search for one
+// of these fields would have to read all blocks.
+var unindexedFields = []protoreflect.Name{"product", "client", "contract", "machine", "job"}
 
-// termFields says by field number where a message has terms. The descriptors are too slow to ask for each row.
+// termFields says, by field number, which fields of a protobuf message hold search terms. It is computed once, because
+// the descriptors are too slow to consult for each entry.
 type termFields []termField
 
 type termField struct {
-	text, leases bool
-	message      *termFields
+	isText, isLeaseID bool
+	message           *termFields
 }
 
 var (
@@ -37,89 +38,93 @@ var (
 
 func lazyFields(m protoreflect.ProtoMessage) func() *termFields {
 	return sync.OnceValue(func() *termFields {
-		return fieldsOf(m.ProtoReflect().Descriptor(), map[protoreflect.FullName]*termFields{})
+		return findTermFields(m.ProtoReflect().Descriptor(), map[protoreflect.FullName]*termFields{})
 	})
 }
 
-func fieldsOf(m protoreflect.MessageDescriptor, known map[protoreflect.FullName]*termFields) *termFields {
-	if known[m.FullName()] != nil {
-		return known[m.FullName()]
+// findTermFields builds the table for a message type. known has the tables so far, because types can be recursive.
+func findTermFields(message protoreflect.MessageDescriptor, known map[protoreflect.FullName]*termFields) *termFields {
+	if known[message.FullName()] != nil {
+		return known[message.FullName()]
 	}
-	list := new(termFields)
-	known[m.FullName()] = list
-	for i := range m.Fields().Len() {
-		f := m.Fields().Get(i)
-		x := termField{
-			text:   f.Kind() == protoreflect.StringKind && !slices.Contains(unsearched, f.Name()),
-			leases: f.Kind() == protoreflect.Uint64Kind && (f.Name() == "id" || f.Name() == "lease" || f.Name() == "leases"),
+	fields := new(termFields)
+	known[message.FullName()] = fields
+	for i := range message.Fields().Len() {
+		descriptor := message.Fields().Get(i)
+		namesLease := descriptor.Name() == "id" || descriptor.Name() == "lease" || descriptor.Name() == "leases"
+		field := termField{
+			isText:    descriptor.Kind() == protoreflect.StringKind && !slices.Contains(unindexedFields, descriptor.Name()),
+			isLeaseID: descriptor.Kind() == protoreflect.Uint64Kind && namesLease,
 		}
-		if f.Kind() == protoreflect.MessageKind {
-			x.message = fieldsOf(f.Message(), known)
+		if descriptor.Kind() == protoreflect.MessageKind {
+			field.message = findTermFields(descriptor.Message(), known)
 		}
-		*list = append(*list, make(termFields, max(0, int(f.Number())+1-len(*list)))...)
-		(*list)[f.Number()] = x
+		for len(*fields) <= int(descriptor.Number()) {
+			*fields = append(*fields, termField{})
+		}
+		(*fields)[descriptor.Number()] = field
 	}
-	return list
+	return fields
 }
 
-// eachTerm visits what a search can ask of a row: its request id, actor, kind and outcome, the numbers of leases, and
-// all texts in its command or outcome but the unsearched ones. That keeps stored filters right when a later search
-// looks for people or pools in further fields. A term is valid during its visit.
-func eachTerm(w *trail.Write, visit func([]byte)) {
-	t := termWalk{visit: visit, room: make([]byte, 0, 64)}
-	for _, term := range [...]string{w.RequestID(), w.Actor(), kindOf(w), outcomeOf(w)} {
-		visit(append(t.room, term...))
+// VisitTerms visits the terms by which a search can find an entry: its request id, actor, kind and outcome, lease ids,
+// and all strings in its command and outcome except unindexedFields. Including all strings keeps stored filters valid
+// when a later release searches more fields. A term is valid only during its visit.
+func VisitTerms(entry *trail.Write, visit func([]byte)) {
+	t := termScanner{visit: visit, buffer: make([]byte, 0, 64)}
+	for _, term := range [...]string{entry.RequestID(), entry.Actor(), kindName(entry), OutcomeCode(entry)} {
+		visit(append(t.buffer, term...))
 	}
-	t.message(w.Body(), *bodyFields(), maxDepth)
-	t.message(w.Outcome(), *outcomeFields(), maxDepth)
+	t.scanMessage(entry.Body(), *bodyFields(), maxDepth)
+	t.scanMessage(entry.Outcome(), *outcomeFields(), maxDepth)
 }
 
-type termWalk struct {
-	visit func([]byte)
-	room  []byte
-	// number is the last one that was visited. An outcome names its lease several times in a row.
-	number uint64
+type termScanner struct {
+	visit  func([]byte)
+	buffer []byte
+	// lastLease is the lease id that was visited last. An outcome often repeats its lease's id.
+	lastLease uint64
 }
 
-// message reads the wire format, which is several times faster than reflection on a decoded row.
-func (t *termWalk) message(b []byte, fields termFields, depth int) {
+// scanMessage reads the wire format, which is several times faster than reflection on a decoded entry.
+func (t *termScanner) scanMessage(b []byte, fields termFields, depth int) {
 	for len(b) > 0 && depth > 0 {
-		number, wire, tag := protowire.ConsumeTag(b)
-		if tag < 0 {
+		number, wireType, tagSize := protowire.ConsumeTag(b)
+		if tagSize < 0 {
 			return
 		}
 		var value []byte
 		var size int
-		if wire == protowire.BytesType {
-			value, size = protowire.ConsumeBytes(b[tag:])
+		if wireType == protowire.BytesType {
+			value, size = protowire.ConsumeBytes(b[tagSize:])
 		} else {
-			size = protowire.ConsumeFieldValue(number, wire, b[tag:])
-			value = b[tag : tag+max(size, 0)]
+			size = protowire.ConsumeFieldValue(number, wireType, b[tagSize:])
+			value = b[tagSize : tagSize+max(size, 0)]
 		}
 		if size < 0 {
 			return
 		}
-		b = b[tag+size:]
+		b = b[tagSize+size:]
 		if int(number) >= len(fields) {
 			continue
 		}
 		switch f := fields[number]; {
 		case f.message != nil:
-			t.message(value, *f.message, depth-1)
-		case f.text:
+			t.scanMessage(value, *f.message, depth-1)
+		case f.isText:
 			t.visit(value)
-		case f.leases:
-			t.numbers(value)
+		case f.isLeaseID:
+			t.scanLeaseIDs(value)
 		}
 	}
 }
 
-func (t *termWalk) numbers(b []byte) {
-	for n, size := protowire.ConsumeVarint(b); size > 0; n, size = protowire.ConsumeVarint(b) {
+func (t *termScanner) scanLeaseIDs(b []byte) {
+	for id, size := protowire.ConsumeVarint(b); size > 0; id, size = protowire.ConsumeVarint(b) {
 		b = b[size:]
-		if n != t.number {
-			t.number = n
-			t.visit(strconv.AppendUint(t.room, n, 10))
+		if id != t.lastLease {
+			t.lastLease = id
+			t.visit(strconv.AppendUint(t.buffer, id, 10))
 		}
 	}
 }

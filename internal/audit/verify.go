@@ -16,14 +16,14 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
-// maxDamage is how many faults are reported for a directory. An altered file could have one on each line.
-const maxDamage = 100
+// maxFaults is how many faults are reported for a directory. An altered file could have one on each line.
+const maxFaults = 100
 
-// Fault is something that is wrong with files.
+// Fault is a sign that audit files were altered or damaged.
 type Fault struct {
-	// Row is the row that it is about, 0 if that can't be told.
+	// Row is the number of the affected entry, or 0 if it is unknown.
 	Row uint64 `json:"row,omitempty"`
-	// File and Line are where, if it is at one place.
+	// File and Line locate the fault, if it has a single location.
 	File string `json:"file,omitempty"`
 	Line int    `json:"line,omitempty"`
 	Text string `json:"text"`
@@ -39,293 +39,298 @@ func (f Fault) String() string {
 	return fmt.Sprintf("%s, line %d: %s", f.File, f.Line, f.Text)
 }
 
-// Report is what one directory was found to hold.
+// Report is the result of verifying one audit directory or exported file.
 type Report struct {
 	Dir  string `json:"dir"`
 	Node string `json:"node,omitempty"`
-	// First and Last are the first and last row; both are 0 if there is none.
+	// First and Last are the first and last entry; both are 0 if there is none.
 	First uint64 `json:"first"`
 	Last  uint64 `json:"last"`
 	Rows  uint64 `json:"rows"`
-	// Chain is the chain after the last row, in hexadecimal digits.
+	// Chain is the chain after the last entry, in hexadecimal digits.
 	Chain string `json:"chain,omitempty"`
-	// Gaps are the rows that the node never had, according to its own records.
+	// Gaps are the entries that the node never had, according to its own records.
 	Gaps []Gap `json:"gaps,omitempty"`
-	// Unfinished is the row in the middle of which the last file ends, 0 if there is none. It is being written, or
-	// the node was killed meanwhile; it completes the row when it starts.
+	// Unfinished is the entry in the middle of which the last file ends, 0 if there is none. It is being written, or
+	// the node was killed meanwhile; it completes the entry when it starts.
 	Unfinished uint64 `json:"unfinished,omitempty"`
-	// Aside are copies of files that the node found damaged when it started.
+	// Aside lists the copies of files that the node found damaged when it started.
 	Aside []string `json:"aside,omitempty"`
-	// Signed is how far checkpoints certify the rows; nil if none does, or none was to be looked at.
+	// Signed says how far checkpoints certify the entries. It is nil if no checkpoint's signature was verified.
 	Signed *Signed `json:"signed,omitempty"`
-	// Folded is how many heartbeats and repeated refusals were left out; Rows does not count them.
-	// In a node's files, the cluster's keys prove that nothing else was. In a copy, only comparing
-	// it with a node's files does.
+	// Folded counts the heartbeats and repeated denials that packing dropped; Rows excludes them. In a node's files,
+	// signatures prove that nothing else was dropped. For an exported file, only a comparison with a node's files
+	// proves it.
 	Folded uint64 `json:"folded,omitempty"`
-	// Erased is how many rows had names taken out. Only the cluster's keys prove what these rows say.
+	// Erased is how many entries had names taken out. Only the cluster's keys prove what these entries say.
 	Erased uint64 `json:"erased,omitempty"`
-	// Cut is the last row that the node deleted because its time was over, as a checkpoint says.
+	// Cut is the last entry that was deleted at the end of its retention period, according to a checkpoint.
 	Cut uint64 `json:"cut,omitempty"`
-	// Damage is empty if every row follows from the one before.
+	// Damage is empty if every entry follows from the one before.
 	Damage []Fault `json:"damage,omitempty"`
 	// MoreDamage counts the faults that Damage has no room for.
 	MoreDamage int `json:"more_damage,omitempty"`
 
-	// runs are the rows that were seen to follow from each other.
-	runs []Gap
-	// copied is set for a file of copied rows.
-	copied bool
-	packs  []sealed
+	// verifiedRanges are the ranges of entries whose hash chain is intact.
+	verifiedRanges []Gap
+	// exported is set for an exported file.
+	exported bool
+	packs    []packSummary
 }
 
-// Copied reports whether it is about a file of copied rows.
-func (r *Report) Copied() bool { return r.copied }
+// Copied reports whether an exported file was verified, rather than a directory.
+func (r *Report) Copied() bool { return r.exported }
 
-// Check follows the chain over the files of one directory, also of a node that runs, or over one file of copied rows.
-// With keys, it also verifies the seals of erased rows.
+// Check verifies the hash chain of one audit directory or exported file. The node may be running. With keys, it also
+// verifies the signatures of packed files and of entries whose names were erased.
 func Check(dir string, keys []ed25519.PublicKey) (*Report, error) {
-	list, damaged, err := files(dir)
+	list, damaged, err := ListFiles(dir)
 	if err != nil {
 		return nil, err
 	}
-	v := &verifier{Report: Report{Dir: dir}, keys: keys, cut: readCut(dir)}
+	v := &verifier{Report: Report{Dir: dir}, keys: keys, cut: ReadCut(dir)}
 	for _, f := range damaged {
-		v.Aside = append(v.Aside, filepath.Base(f.path))
+		v.Aside = append(v.Aside, filepath.Base(f.Path))
 	}
 	for i, f := range list {
-		v.copied = f.copied
-		err := v.file(f, i == len(list)-1)
-		if errors.Is(err, fs.ErrNotExist) && !v.begun {
-			v.vanished = true // it was deleted meanwhile to make room
+		v.exported = f.Exported
+		err := v.checkFile(f, i == len(list)-1)
+		if errors.Is(err, fs.ErrNotExist) && !v.started {
+			v.oldestFileDeleted = true // it was deleted meanwhile to make room
 			continue
 		}
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w", f.path, err)
+			return nil, fmt.Errorf("%s: %w", f.Path, err)
 		}
 	}
 	v.finish()
 	return &v.Report, nil
 }
 
-// verifier goes through a directory and, unlike a checker, goes on after a fault.
+// verifier fills in a Report while it reads a directory. It records each fault and continues.
 type verifier struct {
 	Report
-	checker
-	begun, vanished bool
-	keys            []ed25519.PublicKey
-	cut             signed.Checkpoint
-	// oldest is what the newest header says the first row of all files is.
+	ChainChecker
+	started, oldestFileDeleted bool
+	keys                       []ed25519.PublicKey
+	// cut certifies the deletion of entries at the end of their retention period.
+	cut signed.Checkpoint
+	// oldest is the entry with which the directory should begin, according to the newest header.
 	oldest uint64
 	// first is where the first file begins.
 	first   uint64
 	missing []Gap
-	at      string
-	line    int
+	// FileName and line are the current position, for faults.
+	fileName string
+	line     int
 }
 
-func (v *verifier) fault(row uint64, format string, args ...any) {
-	v.Report.fault(Fault{row, v.at, v.line, fmt.Sprintf(format, args...)})
+func (v *verifier) addFaultf(seq uint64, format string, args ...any) {
+	v.Report.addFault(Fault{seq, v.fileName, v.line, fmt.Sprintf(format, args...)})
 }
 
-func (v *verifier) file(f file, newest bool) error {
-	source, packed, err := f.open()
+func (v *verifier) checkFile(f File, newest bool) error {
+	source, packed, err := f.Open()
 	if err != nil {
 		return err
 	}
 	defer func() { _ = source.Close() }() // it was only read
-	v.at = filepath.Base(source.Name())
-	if !v.begun {
-		v.begun = true
-		v.next, v.first = f.first, f.first
+	v.fileName = filepath.Base(source.Name())
+	if !v.started {
+		v.started = true
+		v.Next = f.First
+		v.first = f.First
 	}
 	if packed {
-		return v.pack(source, f)
+		return v.checkPacked(source, f)
 	}
-	l := newLines(f.read(source))
+	scanner := NewLineScanner(f.TextReader(source))
 	for {
-		if err := l.scan(); errors.Is(err, io.EOF) {
+		if err := scanner.Scan(); errors.Is(err, io.EOF) {
 			break
 		} else if err != nil {
 			return err
 		}
-		v.line = l.n
-		if err := v.take(l, f, newest); err != nil {
+		v.line = scanner.Number
+		if err := v.checkPlainLine(scanner, f, newest); err != nil {
 			return err
 		}
 	}
 	switch {
-	case l.next > 0:
+	case scanner.NextOffset > 0:
 	case newest:
-		v.Unfinished = v.next
+		v.Unfinished = v.Next
 	default:
-		v.fault(f.first, "the file is empty; it should start with entry %d", f.first)
+		v.addFaultf(f.First, "the file is empty; it should start with entry %d", f.First)
 	}
 	return nil
 }
 
-func (v *verifier) take(l *lines, f file, newest bool) error {
-	x, err := decode(l.text)
+func (v *verifier) checkPlainLine(scanner *LineScanner, f File, newest bool) error {
+	record, err := DecodeLine(scanner.Text)
 	switch {
-	case errors.Is(err, errNewer):
-		return fmt.Errorf("line %d: %w", l.n, err)
-	case f.copied && len(bytes.TrimSpace(l.text)) == 0:
-	case !l.whole && newest && (err != nil || !f.copied):
-		v.Unfinished = v.next
+	case errors.Is(err, ErrNewer):
+		return fmt.Errorf("line %d: %w", scanner.Number, err)
+	case f.Exported && len(bytes.TrimSpace(scanner.Text)) == 0:
+	case !scanner.Complete && newest && (err != nil || !f.Exported):
+		v.Unfinished = v.Next
 	case err != nil:
-		v.unreadable(number(l.text), err)
-	case x.header != nil:
-		v.header(x.header, f)
+		v.reportUnreadable(PeekSeq(scanner.Text), err)
+	case record.Header != nil:
+		v.checkHeader(record.Header, f)
 	default:
-		v.entry(x, f)
+		v.checkPlainRecord(record, f)
 	}
 	return nil
 }
 
-// entry takes a row or gap of a file that is not packed.
-func (v *verifier) entry(x line, f file) {
-	if v.line == 1 && !f.copied {
-		v.fault(f.first, "the file has no header; it should start with entry %d", f.first)
+// checkPlainRecord checks an entry or a gap of a file that is not packed.
+func (v *verifier) checkPlainRecord(record Record, f File) {
+	if v.line == 1 && !f.Exported {
+		v.addFaultf(f.First, "the file has no header; it should start with entry %d", f.First)
 	}
 	switch {
-	case x.gap != nil:
-		v.gap(x.gap)
-	case x.row.Fold != nil && !f.copied:
-		v.unreadable(x.row.Seq, errors.New("it refers to compacted entries, which only a compacted file can have"))
+	case record.Gap != nil:
+		v.checkGap(record.Gap)
+	case record.Entry.Fold != nil && !f.Exported:
+		v.reportUnreadable(record.Entry.Seq, errors.New("it refers to compacted entries, which only a compacted file can have"))
 	default:
-		v.row(x.row)
+		v.checkEntry(record.Entry)
 	}
 }
 
-// unreadable reports a line that has changed since it was written.
-func (v *verifier) unreadable(row uint64, err error) {
-	if row == v.next {
-		v.fault(row, "entry %d is altered: %v", row, err)
-		v.next = v.next + 1
-		v.known = false
+// reportUnreadable reports a line that has changed since it was written.
+func (v *verifier) reportUnreadable(seq uint64, err error) {
+	if seq == v.Next {
+		v.addFaultf(seq, "entry %d is altered: %v", seq, err)
+		v.Next++
+		v.HeadKnown = false
 		return
 	}
-	v.fault(row, "the line can't be read: %v", err)
+	v.addFaultf(seq, "the line can't be read: %v", err)
 }
 
-func (v *verifier) header(h *header, f file) {
-	if h.First != f.first || v.line > 1 {
-		v.fault(h.First, "the header belongs to a file that starts with entry %d", h.First)
+func (v *verifier) checkHeader(h *Header, f File) {
+	if h.First != f.First || v.line > 1 {
+		v.addFaultf(h.First, "the header belongs to a file that starts with entry %d", h.First)
 		return
 	}
 	v.Node = h.Node
 	v.oldest = h.Oldest
 	if v.cut.Cut && v.cut.Row+1 == h.First && v.cut.Chain != hex.EncodeToString(h.Before[:]) {
-		v.fault(h.First, "the file does not continue from the signed record of the deletion of entries up to %d",
+		v.addFaultf(h.First, "the file does not continue from the signed record of the deletion of entries up to %d",
 			v.cut.Row)
 	}
-	v.expect(h.First)
-	if v.known && v.chain != Hash(h.Before) {
-		v.fault(h.First, "the file does not continue where the previous file ends: entry %d or the header is altered",
+	v.skipTo(h.First)
+	if v.HeadKnown && v.Head != Hash(h.Before) {
+		v.addFaultf(h.First, "the file does not continue where the previous file ends: entry %d or the header is altered",
 			h.First-1)
 	}
-	if !v.known {
-		v.chain = Hash(h.Before)
-		v.known = true
+	if !v.HeadKnown {
+		v.Head = Hash(h.Before)
+		v.HeadKnown = true
 	}
 }
 
-// expect notes the rows that should have come before a number.
-func (v *verifier) expect(n uint64) {
-	if n > v.next {
-		v.missing = append(v.missing, Gap{From: v.next, To: n - 1})
-		v.next = n
-		v.known = false
+// skipTo advances to an entry, and records any skipped entries as missing.
+func (v *verifier) skipTo(seq uint64) {
+	if seq > v.Next {
+		v.missing = append(v.missing, Gap{From: v.Next, To: seq - 1})
+		v.Next = seq
+		v.HeadKnown = false
 	}
 }
 
-func (v *verifier) gap(g *Gap) {
-	v.expect(g.From)
-	if g.From < v.next {
-		v.fault(g.From, "a gap starting at entry %d appears after entry %d", g.From, v.next-1)
+func (v *verifier) checkGap(g *Gap) {
+	v.skipTo(g.From)
+	if g.From < v.Next {
+		v.addFaultf(g.From, "a gap starting at entry %d appears after entry %d", g.From, v.Next-1)
 		return
 	}
 	v.Gaps = append(v.Gaps, *g)
-	v.skip(g)
+	v.SkipGap(g)
 }
 
-func (v *verifier) row(w *trail.Write) {
-	v.expect(w.FirstSeq())
-	if w.Seq < v.next {
-		v.late(w.Seq)
+func (v *verifier) checkEntry(entry *trail.Write) {
+	v.skipTo(entry.FirstSeq())
+	if entry.Seq < v.Next {
+		v.reportOutOfOrder(entry.Seq)
 		return
 	}
-	// A copy that was sent again may account for some rows twice.
-	first := v.next
+	// A copy that was sent again may account for some entries twice.
+	first := v.Next
 	v.Rows++
-	v.Folded += w.Seq - first
-	if w.Erased() {
+	v.Folded += entry.Seq - first
+	if entry.Erased() {
 		v.Erased++
-		if v.keys != nil && !w.SealedBy(v.keys) {
-			v.fault(w.Seq,
+		if v.keys != nil && !entry.SealedBy(v.keys) {
+			v.addFaultf(entry.Seq,
 				"entry %d is altered: it claims that names were erased, but no key of the cluster signed the erasure",
-				w.Seq)
+				entry.Seq)
 		}
 	}
 	if v.First == 0 {
 		v.First = first
 	}
-	v.Last = w.Seq
-	v.Chain = fmt.Sprintf("%x", w.Chain)
-	sound := v.known || first < w.Seq
-	if !v.follows(w) {
-		v.fault(w.Seq, "entry %d is altered: it does not follow from entry %d", w.Seq, w.Seq-1)
+	v.Last = entry.Seq
+	v.Chain = fmt.Sprintf("%x", entry.Chain)
+	verifiable := v.HeadKnown || first < entry.Seq
+	if !v.Advance(entry) {
+		v.addFaultf(entry.Seq, "entry %d is altered: it does not follow from entry %d", entry.Seq, entry.Seq-1)
 		return
 	}
-	switch end := len(v.runs) - 1; {
-	case !sound:
-	case end >= 0 && v.runs[end].To == first-1:
-		v.runs[end].To = w.Seq
+	switch end := len(v.verifiedRanges) - 1; {
+	case !verifiable:
+	case end >= 0 && v.verifiedRanges[end].To == first-1:
+		v.verifiedRanges[end].To = entry.Seq
 	default:
-		v.runs = append(v.runs, Gap{From: first, To: w.Seq})
+		v.verifiedRanges = append(v.verifiedRanges, Gap{From: first, To: entry.Seq})
 	}
 }
 
-// late reports a row that appears after later ones.
-func (v *verifier) late(row uint64) {
-	for i, m := range v.missing {
-		if m.From <= row && row <= m.To {
-			v.missing = slices.Replace(v.missing, i, i+1, without(m, Gap{From: row, To: row})...)
-			v.fault(row, "entry %d is out of order: it appears after entry %d", row, v.next-1)
+// reportOutOfOrder reports an entry that appears after later ones.
+func (v *verifier) reportOutOfOrder(seq uint64) {
+	for i, gap := range v.missing {
+		if gap.From <= seq && seq <= gap.To {
+			v.missing = slices.Replace(v.missing, i, i+1, subtractRange(gap, Gap{From: seq, To: seq})...)
+			v.addFaultf(seq, "entry %d is out of order: it appears after entry %d", seq, v.Next-1)
 			return
 		}
 	}
-	v.fault(row, "entry %d appears twice", row)
+	v.addFaultf(seq, "entry %d appears twice", seq)
 }
 
-// without is what is left of a range when another one is taken out.
-func without(from, out Gap) []Gap {
+// subtractRange returns the parts of base that are outside removed.
+func subtractRange(base, removed Gap) []Gap {
 	var rest []Gap
-	if from.From < out.From {
-		rest = append(rest, Gap{From: from.From, To: min(from.To, out.From-1)})
+	if base.From < removed.From {
+		rest = append(rest, Gap{From: base.From, To: min(base.To, removed.From-1)})
 	}
-	if from.To > out.To {
-		rest = append(rest, Gap{From: max(from.From, out.To+1), To: from.To})
+	if base.To > removed.To {
+		rest = append(rest, Gap{From: max(base.From, removed.To+1), To: base.To})
 	}
 	return rest
 }
 
+// finish reports the missing entries, and sorts the faults.
 func (v *verifier) finish() {
-	v.at = ""
+	v.fileName = ""
 	v.line = 0
 	if v.cut.Cut {
 		v.Cut = v.cut.Row
 		v.oldest = max(v.oldest, v.cut.Row+1)
 	}
-	if v.oldest != 0 && v.oldest < v.first && !v.vanished {
+	if v.oldest != 0 && v.oldest < v.first && !v.oldestFileDeleted {
 		v.missing = append(v.missing, Gap{From: v.oldest, To: v.first - 1})
 	}
-	for _, m := range v.missing {
-		v.fault(m.From, "%s missing", isAre(m))
+	for _, gap := range v.missing {
+		v.addFaultf(gap.From, "%s missing", rangeWithVerb(gap))
 	}
 	slices.SortStableFunc(v.Damage, func(a, b Fault) int { return cmp.Compare(a.Row, b.Row) })
 }
 
-func isAre(g Gap) string {
+// rangeWithVerb begins a sentence: "entry 7 is" or "entries 7 to 9 are".
+func rangeWithVerb(g Gap) string {
 	if g.From == g.To {
 		return g.String() + " is"
 	}

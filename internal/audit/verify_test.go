@@ -10,8 +10,8 @@ import (
 	"github.com/licet/licet/internal/audit"
 )
 
-// edit changes the lines of a file.
-func edit(t testing.TB, path string, change func([]string) []string) {
+// EditLines changes the lines of a file.
+func EditLines(t testing.TB, path string, change func([]string) []string) {
 	t.Helper()
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -38,11 +38,11 @@ func swapRow(t testing.TB, other string) func([]string) []string {
 
 // Whatever is done to the files, the row is named.
 func TestDamageIsNamed(t *testing.T) {
-	other := options(t.TempDir())
+	other := SmallFileOptions(t.TempDir())
 	other.FileBytes = 1 << 20
-	elsewhere := newHistory(t)
-	elsewhere.now += 5
-	write(t, other, elsewhere.writes(30))
+	elsewhere := NewHistory(t)
+	elsewhere.NowMs += 5
+	WriteView(t, other, elsewhere.AddDenials(30))
 	for _, tt := range []struct {
 		name string
 		// file is which one is changed; line 0 is the header, so that line n of file 0 is row n.
@@ -87,10 +87,10 @@ func TestDamageIsNamed(t *testing.T) {
 		{"header gone", 1, func(l []string) []string { return l[1:] }, []string{"the file has no header"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			o := options(t.TempDir())
-			write(t, o, newHistory(t).writes(30))
-			path := filepath.Join(o.Dir, names(t, o.Dir)[tt.file])
-			edit(t, path, tt.change)
+			o := SmallFileOptions(t.TempDir())
+			WriteView(t, o, NewHistory(t).AddDenials(30))
+			path := filepath.Join(o.Dir, FileNames(t, o.Dir)[tt.file])
+			EditLines(t, path, tt.change)
 			r, err := audit.Check(o.Dir, nil)
 			if err != nil || len(r.Damage) != len(tt.want) {
 				t.Fatalf("verification: got %+v, %v; want the faults %q", r, err, tt.want)
@@ -106,9 +106,9 @@ func TestDamageIsNamed(t *testing.T) {
 
 func TestFilesTakenAway(t *testing.T) {
 	for file, want := range map[int]string{0: "entries 1 to ", 1: "are missing"} {
-		o := options(t.TempDir())
-		write(t, o, newHistory(t).writes(30))
-		if err := os.Remove(filepath.Join(o.Dir, names(t, o.Dir)[file])); err != nil {
+		o := SmallFileOptions(t.TempDir())
+		WriteView(t, o, NewHistory(t).AddDenials(30))
+		if err := os.Remove(filepath.Join(o.Dir, FileNames(t, o.Dir)[file])); err != nil {
 			t.Fatal(err)
 		}
 		r, err := audit.Check(o.Dir, nil)
@@ -120,44 +120,44 @@ func TestFilesTakenAway(t *testing.T) {
 
 // The node's own gap is none where another node has the rows.
 func TestGapsAreFilled(t *testing.T) {
-	h := newHistory(t)
-	early := h.writes(20)
-	full, late := options(t.TempDir()), options(t.TempDir())
-	write(t, full, early)
-	h.forget()
-	v := h.state.View()
-	write(t, late, v)
-	alone, err := audit.Verify([]string{late.Dir}, nil)
+	h := NewHistory(t)
+	early := h.AddDenials(20)
+	full, late := SmallFileOptions(t.TempDir()), SmallFileOptions(t.TempDir())
+	WriteView(t, full, early)
+	h.ForgetOldEntries()
+	v := h.State.View()
+	WriteView(t, late, v)
+	alone, err := audit.All([]string{late.Dir}, nil)
 	if err != nil || alone.Damaged() || !alone.Incomplete() || len(alone.Gaps) != 1 || alone.Gaps[0].From != 1 ||
 		alone.Gaps[0].To != v.OldestWrite()-1 {
 		t.Fatalf("the late node alone: got %+v, %v; want no damage, and one gap from 1 up to its oldest entry",
 			alone, err)
 	}
-	both, err := audit.Verify([]string{late.Dir, full.Dir}, nil)
+	both, err := audit.All([]string{late.Dir, full.Dir}, nil)
 	if err != nil || both.Damaged() || len(both.Gaps) != 1 || both.Gaps[0].From != 22 {
 		t.Fatalf("both nodes: got %+v, %v; want no damage, and one gap from 22", both, err)
 	}
 	// And when the other one has them all, nothing is left.
-	h = newHistory(t)
-	full, late = options(t.TempDir()), options(t.TempDir())
-	w := open(t, full)
+	h = NewHistory(t)
+	full, late = SmallFileOptions(t.TempDir()), SmallFileOptions(t.TempDir())
+	w := OpenWriter(t, full)
 	for range 5 {
-		if _, err := w.Append(h.writes(7)); err != nil {
+		if _, err := w.Append(h.AddDenials(7)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	h.entry(0)
-	for h.state.View().WriteCount() > 1 {
-		h.entry(7200e9, expire())
-		if _, err := w.Append(h.state.View()); err != nil {
+	h.Apply(0)
+	for h.State.View().WriteCount() > 1 {
+		h.Apply(7200e9, ExpireCommand())
+		if _, err := w.Append(h.State.View()); err != nil {
 			t.Fatal(err)
 		}
 	}
 	if err := w.Close(); err != nil {
 		t.Fatal(err)
 	}
-	write(t, late, h.state.View())
-	both, err = audit.Verify([]string{full.Dir, late.Dir}, nil)
+	WriteView(t, late, h.State.View())
+	both, err = audit.All([]string{full.Dir, late.Dir}, nil)
 	if err != nil || both.Damaged() || both.Incomplete() || both.First != 1 {
 		t.Fatalf("both nodes: got %+v, %v; want an intact trail from entry 1", both, err)
 	}
@@ -165,16 +165,16 @@ func TestGapsAreFilled(t *testing.T) {
 
 // Two directories that are each sound and yet not of one history.
 func TestConflict(t *testing.T) {
-	one, other := options(t.TempDir()), options(t.TempDir())
-	h := newHistory(t)
-	write(t, one, h.writes(10))
-	write(t, other, h.state.View())
-	write(t, one, h.writes(10))
-	h = newHistory(t)
-	h.writes(10)
-	h.entry(5, expire())
-	write(t, other, h.writes(12))
-	s, err := audit.Verify([]string{one.Dir, other.Dir}, nil)
+	one, other := SmallFileOptions(t.TempDir()), SmallFileOptions(t.TempDir())
+	h := NewHistory(t)
+	WriteView(t, one, h.AddDenials(10))
+	WriteView(t, other, h.State.View())
+	WriteView(t, one, h.AddDenials(10))
+	h = NewHistory(t)
+	h.AddDenials(10)
+	h.Apply(5, ExpireCommand())
+	WriteView(t, other, h.AddDenials(12))
+	s, err := audit.All([]string{one.Dir, other.Dir}, nil)
 	if err != nil || !s.Damaged() || len(s.Conflicts) != 1 || s.Conflicts[0].Row != 12 {
 		t.Errorf("different trails: got %+v, %v; want one conflict at entry 12", s, err)
 	}

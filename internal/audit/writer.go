@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/rules"
@@ -16,244 +17,250 @@ import (
 	"github.com/licet/licet/internal/atomicfile"
 )
 
-// batch is how many rows are taken from the state at once.
-const batch = 512
+// ViewBatch is how many entries are read from a view of the state at once.
+const ViewBatch = 512
 
-// Options say where a Writer writes and how much. All but the functions are required.
+// Options configure a node's audit directory. All fields except the functions are required.
 type Options struct {
 	Dir string
 	// Node is the node that owns the files.
 	Node string
 	// FileBytes is the size at which a file is followed by the next one; TotalBytes bounds all files together.
 	FileBytes, TotalBytes int64
-	// Key seals rows whose names the state has erased before they were written.
+	// Key returns the key that signs entries whose names were erased before they were written.
 	Key func(*fsm.View) ed25519.PrivateKey
-	// Seal seals packed files. Without it, nothing is packed.
-	Seal Seal
-	// Removed is called with the last row of the files that were deleted to stay within TotalBytes.
+	// Seal signs packed files. If it is nil, nothing is packed.
+	Seal SealFunc
+	// Removed is called with the last entry of the files that were deleted to stay within TotalBytes.
 	Removed func(upTo uint64)
-	// Broken is called for a row from which earlier rows no longer show who has seats: the end of a gap, or a
-	// restored backup.
-	Broken func(row uint64)
+	// Broken is called at the end of a gap and for a restored backup, where earlier entries no longer show who has
+	// seats.
+	Broken func(seq uint64)
 }
 
-// Recovery is what Open repaired.
+// MaxUnpackedBytes returns how much space closed files may take before they are packed early.
+func (o Options) MaxUnpackedBytes() int64 { return o.TotalBytes / 8 }
+
+// Recovery describes a file that Open repaired.
 type Recovery struct {
-	// Cut is how many bytes of unfinished lines were cut off, from File.
+	// Cut is how many bytes were removed from the end of File.
 	Cut  int64
 	File string
-	// Aside is the path of a copy of the file, if complete rows followed the damage. Reason says why the file was
+	// Aside is the path of a copy of the file, if complete entries followed the damage. Reason says why the file was
 	// cut.
 	Aside  string
 	Reason error
 }
 
-// Writer appends rows to the newest file of a directory. Not safe for concurrent use.
+// Writer copies new audit entries from the state to the newest file of a directory. It starts a new file when one is
+// full, and deletes the oldest files at the size limit. It is not safe for concurrent use.
 type Writer struct {
 	Options
 	file *os.File
-	// size is the file's, with what is still in the buffer.
+	// size is the size of the file, including the buffer.
 	size   int64
 	buffer []byte
-	// line is the memory of the row that is being added, lines what makes it.
-	line  []byte
-	lines rowLines
-	// last is the last row that is accounted for, chain the chain after it.
+	// line is a reusable buffer for the encoder.
+	line    []byte
+	encoder LineEncoder
+	// last is the last entry that is accounted for, chain the chain after it.
 	last  uint64
 	chain Hash
-	// follows is set once a row was seen to follow from the one before it.
-	follows bool
-	dirty   bool
-	// version is that of the file, and wanted the one that the cluster's rules allow.
-	version, wanted int
-	// day is that of the file's last row, counted from 1970; 0 if it has none.
+	// chainChecked is set once an entry of the state has been checked against the chain in the files.
+	chainChecked bool
+	needsSync    bool
+	// version is the format of the current file, and allowedVersion is the newest that the cluster's rules allow.
+	version, allowedVersion int
+	// day is the day of the file's last entry, counted from 1970, or 0 if the file has none.
 	day int64
 	// packer makes room when the directory's own Packer is behind.
 	packer Packer
 }
 
-// Open continues after the last complete row in the directory, which it creates if necessary. It returns what it had
-// to repair.
-func Open(o Options) (*Writer, []Recovery, error) {
-	w := &Writer{Options: o, wanted: firstVersion, packer: Packer{Options: o, temporary: unfinishedByWriter}}
-	if err := os.MkdirAll(o.Dir, 0o700); err != nil {
+// Open returns a Writer that continues after the last complete entry in the directory, which it creates if necessary.
+// It also returns the repairs that it made after a crash or damage.
+func Open(options Options) (*Writer, []Recovery, error) {
+	w := &Writer{Options: options, allowedVersion: FirstVersion, packer: Packer{Options: options, tempName: WriterTempName}}
+	if err := os.MkdirAll(options.Dir, 0o700); err != nil {
 		return nil, nil, err
 	}
-	list, _, err := files(o.Dir)
+	list, _, err := ListFiles(options.Dir)
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := errors.Join(dropSuperseded(o.Dir, list), remove(filepath.Join(o.Dir, unfinishedByWriter))); err != nil {
+	if err := errors.Join(dropSuperseded(options.Dir, list), RemoveIfExists(filepath.Join(options.Dir, WriterTempName))); err != nil {
 		return nil, nil, err
 	}
 	var repairs []Recovery
 	for len(list) > 0 && w.file == nil {
 		newest := list[len(list)-1]
-		if newest.packed() {
-			c, err := readContents(newest.path)
+		if newest.IsPacked() {
+			packed, err := ReadContents(newest.Path)
 			if err != nil {
-				return nil, repairs, fmt.Errorf("%s: %w; move it elsewhere", newest.path, err)
+				return nil, repairs, fmt.Errorf("%s: %w; move it elsewhere", newest.Path, err)
 			}
-			w.last = c.Last
-			w.chain = c.Chain
-			w.wanted = foldingVersion
+			w.last = packed.Last
+			w.chain = packed.Chain
+			w.allowedVersion = FoldingVersion
 			break
 		}
-		found, err := w.resume(newest)
+		repair, err := w.resumeFile(newest)
 		if err != nil {
-			return nil, repairs, fmt.Errorf("%s: %w", newest.path, err)
+			return nil, repairs, fmt.Errorf("%s: %w", newest.Path, err)
 		}
-		if found.Cut > 0 {
-			repairs = append(repairs, found)
+		if repair.Cut > 0 {
+			repairs = append(repairs, repair)
 		}
 		list = list[:len(list)-1]
 	}
-	// The rows of a process that was killed may not be on disk yet.
-	w.dirty = w.file != nil
-	return w, repairs, dropSaves(o.Dir, func(x Save) bool { return x.Row > w.last })
+	// The entries of a process that was killed may not be on disk yet.
+	w.needsSync = w.file != nil
+	return w, repairs, dropSnapshots(options.Dir, func(s SeatSnapshot) bool { return s.Row > w.last })
 }
 
-// resume opens the newest file for appending after its last complete row. A file with an invalid header is removed,
+// resumeFile opens the newest file for appending after its last complete entry. A file with an invalid header is removed,
 // so that the one before it becomes the newest.
-func (w *Writer) resume(f file) (found Recovery, err error) {
-	source, err := os.OpenFile(f.path, os.O_RDWR, 0)
+func (w *Writer) resumeFile(f File) (repair Recovery, err error) {
+	source, err := os.OpenFile(f.Path, os.O_RDWR, 0)
 	if err != nil {
-		return found, err
+		return repair, err
 	}
 	defer func() {
 		if w.file != source {
 			err = errors.Join(err, source.Close())
 		}
 	}()
-	end, more, reason, err := w.replay(source, f.first)
+	end, entriesFollow, reason, err := w.scanValidLines(source, f.First)
 	if err != nil {
-		return found, err
+		return repair, err
 	}
-	size := f.size()
+	size := f.Size()
 	if end == size && end > 0 {
 		w.file = source
 		w.size = end
-		return found, nil
+		return repair, nil
 	}
-	found = Recovery{Cut: size - end, File: f.path, Reason: reason}
-	if more {
-		found.Aside = f.path + aside
-		if err := copyFile(found.Aside, f.path); err != nil {
-			return found, err
+	repair = Recovery{Cut: size - end, File: f.Path, Reason: reason}
+	if entriesFollow {
+		repair.Aside = f.Path + DamagedSuffix
+		if err := copyFile(repair.Aside, f.Path); err != nil {
+			return repair, err
 		}
 	}
 	if end == 0 {
-		return found, os.Remove(f.path)
+		return repair, os.Remove(f.Path)
 	}
 	w.file = source
 	w.size = end
-	return found, source.Truncate(end)
+	return repair, source.Truncate(end)
 }
 
-// replay reads a file up to the first invalid line, which begins at end. more reports that complete rows follow that
-// line, which an interrupted write cannot explain.
-func (w *Writer) replay(source io.Reader, first uint64) (end int64, more bool, reason, err error) {
-	c := &checker{next: first}
-	l := newLines(source)
+// scanValidLines reads a file up to the first invalid line, which begins at end and is invalid for reason.
+// entriesFollow reports that complete entries follow that line, which an interrupted write cannot explain.
+func (w *Writer) scanValidLines(source io.Reader, first uint64) (end int64, entriesFollow bool, reason, err error) {
+	chain := &ChainChecker{Next: first}
+	scanner := NewLineScanner(source)
 	for {
-		switch err := l.scan(); {
+		switch err := scanner.Scan(); {
 		case errors.Is(err, io.EOF):
-			return end, more, reason, nil
+			return end, entriesFollow, reason, nil
 		case err != nil:
-			return end, more, reason, err
+			return end, entriesFollow, reason, err
 		}
-		x, err := decode(l.text)
+		record, err := DecodeLine(scanner.Text)
 		if reason != nil {
-			if l.whole && err == nil && x.row != nil {
+			if scanner.Complete && err == nil && record.Entry != nil {
 				return end, true, reason, nil
 			}
 			continue
 		}
-		reason = c.strict(l, x, err)
-		if errors.Is(reason, errNewer) {
+		reason = chain.CheckLine(scanner, record, err)
+		if errors.Is(reason, ErrNewer) {
 			return end, false, reason, reason
 		}
 		if reason == nil {
-			end = l.next
-			w.last = c.next - 1
-			w.chain = c.chain
-			w.note(x)
+			end = scanner.NextOffset
+			w.last = chain.Next - 1
+			w.chain = chain.Head
+			w.trackVersionAndDay(record)
 		}
 	}
 }
 
-// note records the version and the day of the newest file, which decide when that file ends.
-func (w *Writer) note(x line) {
-	if x.header != nil {
-		w.version = x.header.Version
-		w.wanted = x.header.Version
+// trackVersionAndDay records the version and the day of the newest file, which decide when that file ends.
+func (w *Writer) trackVersionAndDay(record Record) {
+	if record.Header != nil {
+		w.version = record.Header.Version
+		w.allowedVersion = record.Header.Version
 		w.day = 0
-	} else if x.row != nil {
-		w.day = dayOf(x.row.WallMs)
+	} else if record.Entry != nil {
+		w.day = dayOf(record.Entry.WallMs)
 	}
 }
 
-func dayOf(ms int64) int64 { return ms / day.Milliseconds() }
+func dayOf(ms int64) int64 { return ms / (24 * time.Hour).Milliseconds() }
 
-// Last is the number of the last row that is accounted for.
+// Last is the number of the last entry that is accounted for.
 func (w *Writer) Last() uint64 { return w.last }
 
-// Append writes the rows of a view that the files lack. Rows that neither has become a gap, which it returns.
-func (w *Writer) Append(v *fsm.View) (gap *Gap, err error) {
-	if v.Follows(rules.HistoryIsPacked) {
-		w.wanted = foldingVersion
+// Append writes the entries of a view that the files lack. If the view no longer has some of them, Append records a gap
+// and returns it.
+func (w *Writer) Append(view *fsm.View) (gap *Gap, err error) {
+	if view.Follows(rules.HistoryIsPacked) {
+		w.allowedVersion = FoldingVersion
 	}
 	for {
-		rows := v.WritesAfter(w.last, batch)
-		if len(rows) == 0 {
+		entries := view.WritesAfter(w.last, ViewBatch)
+		if len(entries) == 0 {
 			return gap, w.flush()
 		}
-		if rows[0].Seq != w.last+1 {
-			_, _, before := v.Chain()
-			gap = &Gap{From: w.last + 1, To: rows[0].Seq - 1, after: &before}
-			w.broken(gap.To)
-			if err := w.add(appendGap(nil, *gap), gap.To, before); err != nil {
+		if entries[0].Seq != w.last+1 {
+			_, _, before := view.Chain()
+			gap = &Gap{From: w.last + 1, To: entries[0].Seq - 1, After: &before}
+			w.reportDiscontinuity(gap.To)
+			if err := w.appendLine(AppendGap(nil, *gap), gap.To, before); err != nil {
 				return gap, err
 			}
 		}
-		for _, row := range rows {
-			if row.Erased() && w.Key != nil {
-				row = row.Sealed(w.Key(v))
+		for _, entry := range entries {
+			if entry.Erased() && w.Key != nil {
+				entry = entry.Sealed(w.Key(view))
 			}
-			if err := w.row(row); err != nil {
+			if err := w.appendEntry(entry); err != nil {
 				return gap, err
 			}
 		}
 	}
 }
 
-func (w *Writer) row(row *trail.Write) error {
-	// The state has computed the chain between its rows, so only the first row needs checking against the files.
-	if !w.follows && trail.NextChain(w.chain, row.Proto()) != row.Chain {
+func (w *Writer) appendEntry(entry *trail.Write) error {
+	// The state has computed the chain between its entries, so only the first entry needs checking against the files.
+	if !w.chainChecked && trail.NextChain(w.chain, entry.Proto()) != entry.Chain {
 		return fmt.Errorf("the audit trail in %s ends with entry %d, and entry %d of the node's state does not "+
 			"follow from it: the files belong to another cluster or were altered; "+
-			"move them elsewhere and start the node without them", w.Dir, w.last, row.Seq)
+			"move them elsewhere and start the node without them", w.Dir, w.last, entry.Seq)
 	}
-	w.follows = true
-	if row.RestoredJSON() != nil {
-		w.broken(row.Seq)
+	w.chainChecked = true
+	if entry.RestoredJSON() != nil {
+		w.reportDiscontinuity(entry.Seq)
 	}
 	// Only closed files are packed, so a quiet cluster closes one each day.
-	if w.wanted >= foldingVersion && (w.version < w.wanted || w.day != 0 && w.day != dayOf(row.WallMs)) {
+	newDay := w.day != 0 && w.day != dayOf(entry.WallMs)
+	if w.allowedVersion >= FoldingVersion && (w.version < w.allowedVersion || newDay) {
 		if err := w.Rotate(); err != nil {
 			return err
 		}
 	}
-	w.line = w.lines.append(w.line[:0], row)
-	err := w.add(w.line, row.Seq, row.Chain)
-	w.day = dayOf(row.WallMs)
+	w.line = w.encoder.Append(w.line[:0], entry)
+	err := w.appendLine(w.line, entry.Seq, entry.Chain)
+	w.day = dayOf(entry.WallMs)
 	return err
 }
 
-// add adds a line, to the next file if this one is full.
-func (w *Writer) add(text []byte, last uint64, chain Hash) error {
-	if w.file == nil || w.size > 0 && w.size+int64(len(text)) > w.FileBytes && w.hasRows() {
-		if err := w.rotate(); err != nil {
+// appendLine buffers a line, after starting a new file if the current one is full.
+func (w *Writer) appendLine(text []byte, last uint64, chain Hash) error {
+	if w.file == nil || w.size > 0 && w.size+int64(len(text)) > w.FileBytes && w.hasEntries() {
+		if err := w.startNextFile(); err != nil {
 			return err
 		}
 	}
@@ -261,31 +268,31 @@ func (w *Writer) add(text []byte, last uint64, chain Hash) error {
 	w.size += int64(len(text))
 	w.last = last
 	w.chain = chain
-	if len(w.buffer) >= stride {
+	if len(w.buffer) >= BufferBytes {
 		return w.flush()
 	}
 	return nil
 }
 
-// hasRows reports whether the file has more than its header. A file without rows takes a row of any length.
-func (w *Writer) hasRows() bool { return w.file.Name() != filepath.Join(w.Dir, fileName(w.last+1)) }
+// hasEntries reports whether the file has more than its header. A file without entries takes an entry of any length.
+func (w *Writer) hasEntries() bool { return w.file.Name() != filepath.Join(w.Dir, FileName(w.last+1)) }
 
-func (w *Writer) broken(row uint64) {
+func (w *Writer) reportDiscontinuity(seq uint64) {
 	if w.Broken != nil {
-		w.Broken(row)
+		w.Broken(seq)
 	}
 }
 
-// Rotate begins a new file, so that all rows so far are in files that the writer does not touch again.
+// Rotate begins a new file, so that all entries so far are in files that the writer does not touch again.
 func (w *Writer) Rotate() error {
-	if w.file == nil || !w.hasRows() {
+	if w.file == nil || !w.hasEntries() {
 		return nil
 	}
-	return w.rotate()
+	return w.startNextFile()
 }
 
-// rotate closes the file and starts the next one. It then deletes the oldest files that exceed TotalBytes.
-func (w *Writer) rotate() error {
+// startNextFile closes the file and starts the next one. It then deletes the oldest files that exceed TotalBytes.
+func (w *Writer) startNextFile() error {
 	if w.file != nil {
 		if err := errors.Join(w.Sync(), w.file.Close()); err != nil {
 			return err
@@ -300,18 +307,18 @@ func (w *Writer) rotate() error {
 	// Damaged copies are deleted first.
 	deleted := max(0, excess-len(damaged))
 	if deleted < len(list) {
-		oldest = list[deleted].first
+		oldest = list[deleted].First
 	}
-	path := filepath.Join(w.Dir, fileName(w.last+1))
+	path := filepath.Join(w.Dir, FileName(w.last+1))
 	if w.file, err = os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600); err != nil {
 		return err
 	}
-	h := header{Version: w.wanted, Node: w.Node, First: w.last + 1, Before: hexHash(w.chain), Oldest: oldest}
-	w.buffer = appendHeader(w.buffer[:0], h)
+	h := Header{Version: w.allowedVersion, Node: w.Node, First: w.last + 1, Before: HexHash(w.chain), Oldest: oldest}
+	w.buffer = AppendHeader(w.buffer[:0], h)
 	w.size = int64(len(w.buffer))
-	w.version = w.wanted
+	w.version = w.allowedVersion
 	w.day = 0
-	// The new file's header names the oldest row, so it must be on disk before older files are deleted.
+	// The new file's header names the oldest entry, so it must be on disk before older files are deleted.
 	if err := errors.Join(w.Sync(), atomicfile.SyncDir(w.Dir)); err != nil {
 		return err
 	}
@@ -319,37 +326,40 @@ func (w *Writer) rotate() error {
 		w.Removed(oldest - 1)
 	}
 	for _, f := range append(damaged, list...)[:excess] {
-		if err := f.delete(); err != nil {
+		if err := f.Delete(); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// makeRoom lists the files, which are all closed, and says how many must go. It first packs what
-// waits for that, so that a burst of heartbeats never pushes decisions out.
-func (w *Writer) makeRoom() (list, damaged []file, excess int, err error) {
-	if list, damaged, excess, err = w.measure(); err != nil || excess == 0 || w.wanted < foldingVersion {
+// makeRoom is like auditdir.ListExcess, but packs files first if space is short, so that a burst of heartbeats never
+// displaces other entries. All files must be closed.
+func (w *Writer) makeRoom() (list, damaged []File, excess int, err error) {
+	list, damaged, excess, err = ListExcess(w.Options)
+	if err != nil || excess == 0 || w.allowedVersion < FoldingVersion {
 		return list, damaged, excess, err
 	}
-	// The node must go on if this fails. The directory's own Packer meets the same error, and reports it.
-	_ = w.packer.packWhile(list, func() error { return nil }, func(int) bool { return false })
-	return w.measure()
+	noYield := func() error { return nil }
+	neverDue := func(int) bool { return false }
+	// The node must continue if this fails. The background Packer meets the same error, and reports it.
+	_ = w.packer.packWhile(list, noYield, neverDue)
+	return ListExcess(w.Options)
 }
 
-// measure lists the files. excess is how many of them, from the first damaged one on, must go so
-// that one more fits.
-func (w *Writer) measure() (list, damaged []file, excess int, err error) {
-	swapping.Lock()
-	defer swapping.Unlock()
-	list, damaged, err = files(w.Dir)
+// ListExcess is like ListFiles, and also returns how many files must be deleted so that a new one fits. The count
+// begins with the damaged copies, followed by the oldest files.
+func ListExcess(options Options) (list, damaged []File, excess int, err error) {
+	replaceMu.Lock()
+	defer replaceMu.Unlock()
+	list, damaged, err = ListFiles(options.Dir)
 	all := slices.Concat(damaged, list)
-	total := w.FileBytes
+	total := options.FileBytes
 	for _, f := range all {
-		total += f.size()
+		total += f.Size()
 	}
-	for ; excess < len(all) && total > w.TotalBytes; excess++ {
-		total -= all[excess].size()
+	for ; excess < len(all) && total > options.TotalBytes; excess++ {
+		total -= all[excess].Size()
 	}
 	return list, damaged, excess, err
 }
@@ -358,22 +368,22 @@ func (w *Writer) flush() error {
 	if len(w.buffer) == 0 {
 		return nil
 	}
-	w.dirty = true
+	w.needsSync = true
 	// gofail: var beforeTrailWrite struct{}
 	_, err := w.file.WriteAt(w.buffer, w.size-int64(len(w.buffer)))
 	w.buffer = w.buffer[:0]
 	return err
 }
 
-// Sync returns once all rows are on disk.
+// Sync returns once all entries are on disk.
 func (w *Writer) Sync() error {
 	if w.file == nil {
 		return nil
 	}
-	if err := w.flush(); err != nil || !w.dirty {
+	if err := w.flush(); err != nil || !w.needsSync {
 		return err
 	}
-	w.dirty = false
+	w.needsSync = false
 	// gofail: var beforeTrailSync struct{}
 	return w.file.Sync()
 }
