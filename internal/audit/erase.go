@@ -8,26 +8,13 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"github.com/licet/licet/fsm/base"
-	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/atomicfile"
+	"github.com/licet/licet/internal/audit/auditdir"
+	"github.com/licet/licet/internal/audit/auditfile"
 )
-
-// CutFile holds the signed checkpoint of the last entry that was deleted at the end of its retention period.
-const CutFile = "cut"
-
-// ReadCut returns the checkpoint in CutFile. If it can't be read, the result is empty, and verification reports the
-// deleted entries as missing.
-func ReadCut(dir string) signed.Checkpoint {
-	text, _ := os.ReadFile(filepath.Join(dir, CutFile))
-	if c, err := signed.ReadCheckpoint(strings.TrimSpace(string(text))); err == nil {
-		return *c
-	}
-	return signed.Checkpoint{}
-}
 
 // Erasure says what Erase removes from a directory: entries past their retention period, and the names of people who
 // are to be forgotten.
@@ -49,16 +36,16 @@ type Erasure struct {
 // Erase applies an erasure to all files of a directory except the newest, and returns the number of the last deleted
 // entry. The Writer may run meanwhile. After an error or a crash, another call completes the work.
 func Erase(dir string, e Erasure) (lastDeleted uint64, err error) {
-	list, damaged, err := ListFiles(dir)
+	list, damaged, err := auditdir.ListFiles(dir)
 	if err != nil || len(list) == 0 {
 		return 0, err
 	}
 	if err := dropSuperseded(dir, list); err != nil {
 		return 0, err
 	}
-	read := func(after uint64, limit int) ([]*trail.Write, error) { return ReadEntries(dir, after, limit) }
+	read := func(after uint64, limit int) ([]*trail.Write, error) { return auditdir.ReadEntries(dir, after, limit) }
 	lastClosed := list[len(list)-1].First - 1
-	last, err := LastBefore(e.BeforeMs, lastClosed, e.Setbacks, read)
+	last, err := auditdir.LastBefore(e.BeforeMs, lastClosed, e.Setbacks, read)
 	if last != nil {
 		lastDeleted = last.Seq
 		err = e.deleteUpTo(dir, list, last)
@@ -69,7 +56,7 @@ func Erase(dir string, e Erasure) (lastDeleted uint64, err error) {
 	for _, f := range damaged {
 		// A damaged file can't be searched for names, so it is deleted.
 		if f.First <= max(lastDeleted, e.Names.Last()) {
-			err = errors.Join(err, RemoveIfExists(f.Path))
+			err = errors.Join(err, auditdir.RemoveIfExists(f.Path))
 		}
 	}
 	return lastDeleted, errors.Join(err, dropOldSnapshots(dir), e.eraseNamesInFiles(dir), e.eraseNamesInSnapshots(dir), atomicfile.SyncDir(dir))
@@ -77,12 +64,12 @@ func Erase(dir string, e Erasure) (lastDeleted uint64, err error) {
 
 // deleteUpTo deletes the entries up to last. It first stores a checkpoint that certifies the deletion, so that no entry
 // is ever missing without one.
-func (e Erasure) deleteUpTo(dir string, list []File, last *trail.Write) error {
+func (e Erasure) deleteUpTo(dir string, list []auditdir.File, last *trail.Write) error {
 	document, err := e.SignCut(last)
 	if err != nil {
 		return err
 	}
-	if err := Replace(filepath.Join(dir, CutFile), func(entry io.Writer) error {
+	if err := auditdir.Replace(filepath.Join(dir, auditdir.CutFile), func(entry io.Writer) error {
 		_, err := io.WriteString(entry, document+"\n")
 		return err
 	}); err != nil {
@@ -102,7 +89,7 @@ func (e Erasure) deleteUpTo(dir string, list []File, last *trail.Write) error {
 }
 
 func (e Erasure) eraseNamesInFiles(dir string) error {
-	list, _, err := ListFiles(dir)
+	list, _, err := auditdir.ListFiles(dir)
 	for i := 0; err == nil && i+1 < len(list) && list[i].First < e.Names.Last(); i++ {
 		err = e.rewriteFile(list[i], nil, e.eraseNames)
 	}
@@ -136,7 +123,7 @@ type fileRewriter struct {
 var errUnchanged = errors.New("nothing has changed")
 
 // rewriteFile passes the entries of a file through change, and leaves out those up to cut.
-func (e Erasure) rewriteFile(f File, cut *trail.Write, change func(*trail.Write) *trail.Write) error {
+func (e Erasure) rewriteFile(f auditdir.File, cut *trail.Write, change func(*trail.Write) *trail.Write) error {
 	for {
 		source, packed, err := f.Open()
 		if errors.Is(err, fs.ErrNotExist) {
@@ -145,26 +132,26 @@ func (e Erasure) rewriteFile(f File, cut *trail.Write, change func(*trail.Write)
 			return err
 		}
 		rewriter := &fileRewriter{cut: cut, change: change, yield: e.Yield, changed: cut != nil}
-		target := File{Path: source.Name()}
+		target := auditdir.File{Path: source.Name()}
 		copyEntries := rewriter.rewritePlain
 		if cut != nil {
-			target.Path = filepath.Join(filepath.Dir(f.Path), FileName(cut.Seq+1))
+			target.Path = filepath.Join(filepath.Dir(f.Path), auditdir.FileName(cut.Seq+1))
 		}
 		if packed {
 			target.Path = target.PackedPath()
 			copyEntries = rewriter.rewritePacked
 		}
-		err = Supersede(source, target.Path, TempName, func(out io.Writer) error {
+		err = auditdir.Supersede(source, target.Path, auditdir.TempName, func(out io.Writer) error {
 			if err := copyEntries(source, out); err != nil || rewriter.changed {
 				return err
 			}
-			return cmp.Or(CheckNotReplaced(source), errUnchanged)
+			return cmp.Or(auditdir.CheckNotReplaced(source), errUnchanged)
 		})
 		_ = source.Close() // it was only read
 		switch {
 		case errors.Is(err, errUnchanged):
 			return nil
-		case errors.Is(err, ErrDamaged):
+		case errors.Is(err, auditfile.ErrDamaged):
 			return f.Delete() // a damaged file can't be searched for names
 		case !errors.Is(err, fs.ErrNotExist):
 			return err
@@ -177,7 +164,7 @@ func (e Erasure) rewriteFile(f File, cut *trail.Write, change func(*trail.Write)
 func (r *fileRewriter) omits(seq uint64) bool { return r.cut != nil && seq <= r.cut.Seq }
 
 // adjustHeader returns a file's header, adjusted to the cut.
-func (r *fileRewriter) adjustHeader(h Header) Header {
+func (r *fileRewriter) adjustHeader(h auditfile.Header) auditfile.Header {
 	if r.cut != nil {
 		h.First = r.cut.Seq + 1
 		h.Oldest = h.First
@@ -194,20 +181,20 @@ func (r *fileRewriter) changeEntry(entry *trail.Write) *trail.Write {
 
 // rewritePlain copies a file of JSON lines. Unreadable lines are copied unchanged.
 func (r *fileRewriter) rewritePlain(source *os.File, out io.Writer) error {
-	var encoder LineEncoder
-	for scanner := NewLineScanner(source); ; {
+	var encoder auditfile.LineEncoder
+	for scanner := auditfile.NewLineScanner(source); ; {
 		if err := scanner.Scan(); errors.Is(err, io.EOF) {
 			return nil
 		} else if err != nil {
 			return err
 		}
-		text := WithNewline(scanner.Text)
-		switch record, err := SkimLine(scanner.Text); {
-		case PeekSeq(scanner.Text) > 0 && r.omits(PeekSeq(scanner.Text)):
+		text := auditfile.WithNewline(scanner.Text)
+		switch record, err := auditfile.SkimLine(scanner.Text); {
+		case auditfile.PeekSeq(scanner.Text) > 0 && r.omits(auditfile.PeekSeq(scanner.Text)):
 			continue
 		case err != nil:
 		case record.Header != nil:
-			text = AppendHeader(nil, r.adjustHeader(*record.Header))
+			text = auditfile.AppendHeader(nil, r.adjustHeader(*record.Header))
 		case record.Entry != nil:
 			if next := r.changeEntry(record.Entry); next != record.Entry {
 				text = encoder.Append(nil, next)
@@ -223,18 +210,18 @@ func (r *fileRewriter) rewritePlain(source *os.File, out io.Writer) error {
 // rewritePacked copies a packed file. Its signature stays valid when names are erased or the oldest entries are
 // dropped.
 func (r *fileRewriter) rewritePacked(source *os.File, out io.Writer) error {
-	reader, err := NewPackReader(source, nil)
+	reader, err := auditfile.NewPackReader(source, nil)
 	if err != nil {
 		return err
 	}
-	writer, err := NewPackWriter(out, reader.Contents)
+	writer, err := auditfile.NewPackWriter(out, reader.Contents)
 	if err != nil {
 		return err
 	}
 	writer.Header = r.adjustHeader(reader.Header)
 	for i := range reader.Blocks {
 		records, err := reader.ReadBlock(i)
-		if errors.Is(err, ErrDamaged) {
+		if errors.Is(err, auditfile.ErrDamaged) {
 			r.changed = true // the block is dropped, and verification reports its entries as missing
 		} else if err != nil {
 			return err
@@ -248,9 +235,9 @@ func (r *fileRewriter) rewritePacked(source *os.File, out io.Writer) error {
 	return writer.Close()
 }
 
-func (r *fileRewriter) rewriteRecord(record Record, writer *PackWriter) error {
+func (r *fileRewriter) rewriteRecord(record auditfile.Record, writer *auditfile.PackWriter) error {
 	if r.omits(record.LastSeq()) {
-		writer.KeptBefore = NextKeptHash(writer.KeptBefore, record)
+		writer.KeptBefore = auditfile.NextKeptHash(writer.KeptBefore, record)
 		writer.FromMs = 0
 		return nil
 	}

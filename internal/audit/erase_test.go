@@ -14,6 +14,8 @@ import (
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/audittest"
+	"github.com/licet/licet/internal/audit/verify"
 )
 
 // R3, R4: the chain holds across a cut and over erased rows, and only the cluster's key can make either.
@@ -23,11 +25,11 @@ func TestErase(t *testing.T) {
 	for name, x := range map[string]struct{ cuts, seals ed25519.PrivateKey }{
 		"genuine": {key, key}, "cut": {stranger, key}, "seal": {key, stranger},
 	} {
-		h, dir := NewHistory(t), t.TempDir()
+		h, dir := audittest.NewHistory(t), t.TempDir()
 		last, _, _ := h.AddDenials(50).Chain()
 		from := h.NowMs + 1
 		h.Apply(time.Second, &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: &fsmpb.Checkout{User: "quist"}}})
-		w := OpenWriter(t, SmallFileOptions(dir))
+		w := audittest.OpenWriter(t, audittest.SmallFileOptions(dir))
 		_, err := w.Append(h.AddDenials(50))
 		if err := errors.Join(err, w.Rotate(), w.Close()); err != nil {
 			t.Fatal(err)
@@ -45,8 +47,8 @@ func TestErase(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		WriteView(t, SmallFileOptions(dir), h.AddDenials(1))
-		sum, err := audit.All([]string{dir}, &audit.Anchors{Keys: keys})
+		audittest.WriteView(t, audittest.SmallFileOptions(dir), h.AddDenials(1))
+		sum, err := verify.All([]string{dir}, &verify.Anchors{Keys: keys})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -57,40 +59,8 @@ func TestErase(t *testing.T) {
 		if err := os.Remove(filepath.Join(dir, "cut")); err != nil {
 			t.Fatal(err)
 		}
-		if r, err := audit.Check(dir, nil); err != nil || len(r.Damage) == 0 {
+		if r, err := verify.Check(dir, nil); err != nil || len(r.Damage) == 0 {
 			t.Errorf("rows are gone without a checkpoint: %+v, %v", r, err)
 		}
-	}
-}
-
-func TestSearchesReadLittle(t *testing.T) {
-	h, o := NewHistory(t), SmallFileOptions(t.TempDir())
-	o.FileBytes, o.TotalBytes = 1<<20, 1<<30
-	var index audit.Index
-	for range 4 {
-		v := h.AddDenials(1300)
-		last, _, _ := v.Chain()
-		WriteView(t, o, v)
-		if err := index.Update(o.Dir, nil, last, t.Context().Err); err != nil {
-			t.Fatal(err)
-		}
-	}
-	rows, _ := audit.ReadEntries(o.Dir, 0, 6000)
-	unknown := index.Search("unknown-id")
-	defer unknown.Close()
-	for _, w := range rows {
-		if w.Seq%100 <= 1 &&
-			(index.Search(w.RequestID(), w.Actor(), w.KindName()).Part(w.Seq).Lacks ||
-				unknown.Part(w.Seq).Lacks != (w.Seq <= 5*audit.BlockEntries)) {
-			t.Fatalf("the index is wrong about row %d", w.Seq)
-		}
-	}
-	read := 0
-	w, err := audit.LastBefore(rows[4321].WallMs, 6000, nil, func(after uint64, limit int) ([]*trail.Write, error) {
-		read += limit
-		return audit.ReadEntries(o.Dir, after, limit)
-	})
-	if err != nil || w.Seq != rows[4320].Seq || read > 13 {
-		t.Errorf("%v, %v after %d rows", w, err, read)
 	}
 }

@@ -5,26 +5,28 @@ import (
 	"os"
 
 	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/audit/auditdir"
+	"github.com/licet/licet/internal/audit/auditfile"
 )
 
 // FoldAway forges a packed file: it passes one more row off as folded. With a seal it signs the result.
-func FoldAway(path string, row uint64, seal SealFunc) error {
+func FoldAway(path string, row uint64, seal auditdir.SealFunc) error {
 	source, err := os.Open(path)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = source.Close() }()
-	p, err := NewPackReader(source, nil)
+	p, err := auditfile.NewPackReader(source, nil)
 	if err != nil {
 		return err
 	}
-	return Replace(path, func(out io.Writer) error {
-		job := &packJob{checker: ChainChecker{Next: p.Last + 1, Head: p.Chain}}
-		if job.out, err = NewPackWriter(out, p.Contents); err != nil {
+	return auditdir.Replace(path, func(out io.Writer) error {
+		job := &packJob{checker: auditfile.ChainChecker{Next: p.Last + 1, Head: p.Chain}}
+		if job.out, err = auditfile.NewPackWriter(out, p.Contents); err != nil {
 			return err
 		}
 		job.out.Kept = p.KeptBefore
-		next, before := p.First, Hash(p.Before)
+		next, before := p.First, auditfile.Hash(p.Before)
 		for i := range p.Blocks {
 			rows, _ := p.ReadEntries(i, 0, p.Last)
 			for _, w := range rows {
@@ -33,7 +35,7 @@ func FoldAway(path string, row uint64, seal SealFunc) error {
 				}
 				if w.Seq != row {
 					w.Fold, next = &trail.Fold{Rows: w.Seq - next, Before: before, Repeats: w.Occurrences() - 1}, w.Seq+1
-					_ = job.writeRecord(Record{Entry: w}) // close reports it
+					_ = job.writeRecord(auditfile.Record{Entry: w}) // close reports it
 				}
 				before = w.Chain
 			}

@@ -1,47 +1,96 @@
 package audit
 
-const Recent = RecentPeriod
+import (
+	"github.com/licet/licet/internal/audit/auditdir"
+	"github.com/licet/licet/internal/audit/auditfile"
+	"github.com/licet/licet/internal/audit/auditindex"
+	"github.com/licet/licet/internal/audit/export"
+	"github.com/licet/licet/internal/audit/fold"
+	"github.com/licet/licet/internal/audit/verify"
+)
 
-type Asker = Requester
+type Anchors = verify.Anchors
 
-var Askers = VisitRequesters
+var AppendCheckpoint = auditdir.AppendCheckpoint
 
-var Erased = IsErasedName
+type Asker = auditindex.Requester
 
-type Sighted = UserEntries
+var Askers = auditindex.VisitRequesters
 
-type Passed = Outgoing
+type Beginning = auditdir.FirstEntryCache
 
-type Copied = Progress
+const Block = auditindex.BlockEntries
 
-type Copy = ExportEncoder
+var ChainAt = verify.ChainAt
 
-type CopyFile = FileTarget
+var Check = verify.Check
 
-var Rows = ReadEntries
+type Copier = export.Copier
 
-type Beginning = FirstEntryCache
+type Copy = auditfile.ExportEncoder
 
-var Heartbeat = IsHeartbeat
+type CopyFile = export.FileTarget
 
-const Block = BlockEntries
+var Dated = auditdir.WithCorrectedTime
 
-var DecodeRow = DecodeEntry
+var DecodeRow = auditfile.DecodeEntry
 
-type Outcomes = OutcomeCache
+var Directory = auditdir.Directory
 
-type Seal = SealFunc
+var Erased = auditindex.IsErasedName
 
-type Reach = Retention
+type Fault = verify.Fault
+
+var Follow = auditdir.Follow
+
+type Gap = auditfile.Gap
+
+var HasFiles = auditdir.HasFiles
+
+type Hash = auditfile.Hash
+
+var Heartbeat = fold.IsHeartbeat
+
+type Index = auditindex.Index
+
+var LastBefore = auditdir.LastBefore
+
+var LeaseTerm = auditfile.LeaseTerm
+
+const MaxCheckpointFile = auditdir.MaxCheckpointFile
+
+type Options = auditdir.Options
+
+type Outcomes = fold.OutcomeCache
+
+type Part = auditindex.Part
+
+type Reach = auditindex.Retention
+
+const Recent = auditindex.RecentPeriod
+
+type Report = verify.Report
+
+var Rows = auditdir.ReadEntries
 
 type Save = SeatSnapshot
 
 var Saves = ListSeatSnapshots
 
-var Setbacks = FindSetbacks
+type Search = auditindex.Search
 
-var Dated = WithCorrectedTime
+var Setbacks = auditdir.FindSetbacks
 
-type Sum = Summary
+type Sighted = auditindex.UserEntries
 
-var Verify = All
+var SplitCheckpoints = auditdir.SplitCheckpoints
+
+type Sum = verify.Summary
+
+type Syslog = export.Syslog
+
+type Target = export.Target
+
+var Verify = verify.All
+
+var Walk = auditdir.Walk

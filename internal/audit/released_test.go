@@ -9,12 +9,17 @@ import (
 	"testing"
 
 	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/auditdir"
+	"github.com/licet/licet/internal/audit/auditfile"
+	"github.com/licet/licet/internal/audit/auditindex"
+	"github.com/licet/licet/internal/audit/audittest"
+	"github.com/licet/licet/internal/audit/verify"
 )
 
 // The files in testdata/released were written by nodes of those releases. They verify as they did
 // then, and packing them changes no row that it keeps.
 func TestTrailsOfReleases(t *testing.T) {
-	for release, want := range map[string]audit.Report{
+	for release, want := range map[string]verify.Report{
 		"1793d1a": {Node: "solo", Rows: 26, Chain: "1449f306627cbeb239b5e31e9fc46b112cf748ee8abcae8d93022387ccab81cd"},
 		"b008f8e": {Node: "solo", Rows: 26, Chain: "85e52e948262a2f35b250fa4ccda8507c6fb44d5fb6624f68d4a1f0895c07298"},
 		"552d427": {Node: "lyon", Rows: 16, Chain: "7d29b555986ea806dcfc0153ec0db17cba99fc66b46e4cca4cc66be790a1e87e"},
@@ -27,30 +32,30 @@ func TestTrailsOfReleases(t *testing.T) {
 		// It has a hosted customer's orders, locked borrows, and changes of the customer's record.
 		"bebea40": {Node: "lyon", Rows: 40, Chain: "6e8912218e0593973a28edefc983ca92861c1c88f4839c1567bd93a8ef6f8d7d"},
 	} {
-		original, o := filepath.Join("testdata", "released", release), PackOptions(t, 1<<20)
+		original, o := filepath.Join("testdata", "released", release), audittest.PackOptions(t, 1<<20)
 		o.TotalBytes = 1 // everything is due
 		files, _ := filepath.Glob(filepath.Join(original, "*.jsonl"))
 		next := fmt.Sprintf(`{"licet_audit":2,"node":%q,"first":%d,"before":%q,"oldest":1}`+"\n", want.Node, want.Rows+1, want.Chain)
 		err := errors.Join(os.CopyFS(o.Dir, os.DirFS(original)),
 			os.WriteFile(filepath.Join(o.Dir, fmt.Sprintf("%020d.jsonl", want.Rows+1)), []byte(next), 0o600))
 		err = errors.Join(err, (&audit.Packer{Options: o}).Pack(0, t.Context().Err))
-		if err != nil || len(PackedFiles(t, o.Dir)) != len(files) {
-			t.Fatalf("packing the trail of %s: got %v, %v; want all its files packed", release, FileNames(t, o.Dir), err)
+		if err != nil || len(audittest.PackedFiles(t, o.Dir)) != len(files) {
+			t.Fatalf("packing the trail of %s: got %v, %v; want all its files packed", release, audittest.FileNames(t, o.Dir), err)
 		}
-		sum := MustVerify(t, nil, original, o.Dir)
+		sum := audittest.MustVerify(t, nil, original, o.Dir)
 		for _, r := range sum.Reports {
 			complete := r.Rows+r.Folded == want.Rows && r.Erased == want.Erased && r.Chain == want.Chain
 			if sum.Damaged() || sum.Incomplete() || !complete {
 				t.Errorf("trail of %s: got %+v, want it intact with the entries and chain of %+v", release, r, want)
 			}
 		}
-		before, _ := audit.ReadEntries(original, 0, 100)
+		before, _ := auditdir.ReadEntries(original, 0, 100)
 		for _, row := range before {
 			if _, err := row.DecodeOutcome(); err != nil {
 				t.Errorf("%s, row %d: %v", release, row.Seq, err)
 			}
 		}
-		after, err := audit.ReadEntries(o.Dir, 0, 100)
+		after, err := auditdir.ReadEntries(o.Dir, 0, 100)
 		if err != nil || uint64(len(after)) != want.Rows-want.Folded {
 			t.Fatalf("%s: packing has left %d rows: %v", release, len(after), err)
 		}
@@ -66,12 +71,12 @@ func TestTrailsOfReleases(t *testing.T) {
 // Nodes keep packed files for years, so their layout, their seal and their filters must not change.
 func TestAStoredPackedFile(t *testing.T) {
 	dir := filepath.Join("testdata", "packed")
-	r := WantIntact(t, dir)
-	var index audit.Index
+	r := audittest.WantIntact(t, dir)
+	var index auditindex.Index
 	if err := index.Update(dir, nil, r.Last, t.Context().Err); err != nil || r.Folded == 0 {
 		t.Fatalf("indexing: got %+v, %v; want folded entries and no error", r, err)
 	}
-	for term, lacks := range map[string]bool{"person-9": false, audit.LeaseTerm(9): false, "check_in": false, "person-99": true} {
+	for term, lacks := range map[string]bool{"person-9": false, auditfile.LeaseTerm(9): false, "check_in": false, "person-99": true} {
 		search := index.Search(term)
 		if search.Part(1).Lacks != lacks {
 			t.Errorf("the filter is wrong about %s", term)

@@ -1,13 +1,9 @@
 package backup
 
 import (
-	"bufio"
-	"crypto/ed25519"
 	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -106,45 +102,4 @@ func Prune(dir string, selects func(Stored) bool) error {
 		}
 	}
 	return err
-}
-
-// maxLoadedBytes is the size of the largest backup that Check loads. A second copy of a larger state
-// could take a running node's memory.
-const maxLoadedBytes = 32 << 20
-
-// Check verifies that a backup of the given size is complete and signed by one of the keys. It also loads the state,
-// unless the backup is large.
-func Check(r io.Reader, size int64, keys []ed25519.PublicKey) error {
-	r = bufio.NewReader(r)
-	if size <= maxLoadedBytes {
-		b, err := Read(r)
-		if err != nil {
-			return err
-		}
-		return b.Verify(keys)
-	}
-	in := &frameReader{r: r, sum: sha256.New()}
-	version, err := in.readHeader(new(signed.BackupHeader))
-	if err == nil {
-		_, err = io.Copy(io.Discard, in)
-	}
-	if err == nil && version > plainVersion {
-		_, err = in.readSigningKey()
-	}
-	if err != nil {
-		return err
-	}
-	sum := hex.EncodeToString(in.sum.Sum(nil))
-	document, err := in.readFrame()
-	if err != nil {
-		return err
-	}
-	seal, err := signed.VerifyBackupSeal(string(document), keys)
-	switch {
-	case err != nil:
-		return fmt.Errorf("%w: %w", ErrSeal, err)
-	case seal.SHA256 != sum:
-		return fmt.Errorf("%w: its checksum does not match its signature", ErrDamaged)
-	}
-	return nil
 }

@@ -1,0 +1,81 @@
+package auditdir
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/atomicfile"
+	"github.com/licet/licet/internal/audit/auditfile"
+)
+
+// A checkpoint is a document in which a node signs the hash chain up to an entry.
+const (
+	// checkpointFile has a directory's checkpoints, one signed document per line. When it is full, it is renamed to
+	// olderCheckpoints.
+	checkpointFile   = "checkpoints"
+	olderCheckpoints = "checkpoints.1"
+	// maxCheckpointBytes bounds each of the two files. It is enough for about 2,500 checkpoints.
+	maxCheckpointBytes = 1 << 20
+	// MaxCheckpointFile bounds a file of checkpoints that was kept elsewhere, in bytes.
+	MaxCheckpointFile = 16 << 20
+)
+
+// AppendCheckpoint adds a signed checkpoint to a directory, and syncs it to disk.
+func AppendCheckpoint(dir, document string) error {
+	replaceMu.Lock()
+	defer replaceMu.Unlock()
+	path := filepath.Join(dir, checkpointFile)
+	if info, err := os.Stat(path); err == nil && info.Size() >= maxCheckpointBytes {
+		if err := os.Rename(path, filepath.Join(dir, olderCheckpoints)); err != nil {
+			return err
+		}
+	}
+	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
+	if err != nil {
+		return err
+	}
+	text, err := io.ReadAll(io.LimitReader(f, maxCheckpointBytes))
+	if err == nil {
+		// Overwrite a line that a crash left unfinished.
+		err = f.Truncate(int64(len(auditfile.CompleteLines(text))))
+	}
+	if err == nil {
+		_, err = f.WriteAt([]byte(document+"\n"), int64(len(auditfile.CompleteLines(text))))
+	}
+	return errors.Join(err, f.Sync(), f.Close(), atomicfile.SyncDir(dir))
+}
+
+// ReadCheckpoints reads a directory's own checkpoints.
+func ReadCheckpoints(dir string) (list []string, err error) {
+	for _, name := range []string{CutFile, olderCheckpoints, checkpointFile} {
+		text, err := os.ReadFile(filepath.Join(dir, name))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return nil, err
+		}
+		list = append(list, SplitCheckpoints(string(auditfile.CompleteLines(text)))...)
+	}
+	return list, nil
+}
+
+// SplitCheckpoints splits the text of a checkpoint file into its documents, one for each line.
+func SplitCheckpoints(text string) []string {
+	return strings.FieldsFunc(text, func(r rune) bool { return r == '\n' || r == '\r' })
+}
+
+// CutFile holds the signed checkpoint of the last entry that was deleted at the end of its retention period.
+const CutFile = "cut"
+
+// ReadCut returns the checkpoint in CutFile. If it can't be read, the result is empty, and verification reports the
+// deleted entries as missing.
+func ReadCut(dir string) signed.Checkpoint {
+	text, _ := os.ReadFile(filepath.Join(dir, CutFile))
+	if c, err := signed.ReadCheckpoint(strings.TrimSpace(string(text))); err == nil {
+		return *c
+	}
+	return signed.Checkpoint{}
+}

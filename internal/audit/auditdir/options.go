@@ -1,0 +1,33 @@
+package auditdir
+
+import (
+	"crypto/ed25519"
+
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/internal/audit/auditfile"
+)
+
+// SealFunc signs the checkpoint that seals a packed file. It gets the number of the last entry, that entry's Raft
+// index, the hash chain, and the hash of the kept entries. The document is empty while the node has no key.
+type SealFunc func(seq, index uint64, chain, kept auditfile.Hash) (document string, err error)
+
+// Options configure a node's audit directory. All fields except the functions are required.
+type Options struct {
+	Dir string
+	// Node is the node that owns the files.
+	Node string
+	// FileBytes is the size at which a file is followed by the next one; TotalBytes bounds all files together.
+	FileBytes, TotalBytes int64
+	// Key returns the key that signs entries whose names were erased before they were written.
+	Key func(*fsm.View) ed25519.PrivateKey
+	// Seal signs packed files. If it is nil, nothing is packed.
+	Seal SealFunc
+	// Removed is called with the last entry of the files that were deleted to stay within TotalBytes.
+	Removed func(upTo uint64)
+	// Broken is called at the end of a gap and for a restored backup, where earlier entries no longer show who has
+	// seats.
+	Broken func(seq uint64)
+}
+
+// MaxUnpackedBytes returns how much space closed files may take before they are packed early.
+func (o Options) MaxUnpackedBytes() int64 { return o.TotalBytes / 8 }

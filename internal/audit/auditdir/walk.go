@@ -1,0 +1,221 @@
+package auditdir
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/audit/auditfile"
+)
+
+// ReadEntries returns up to limit of the entries that Walk would visit.
+func ReadEntries(dir string, after uint64, limit int) ([]*trail.Write, error) {
+	var entries []*trail.Write
+	if limit <= 0 {
+		return nil, nil
+	}
+	err := Walk(dir, after, func(entry *trail.Write, _ *auditfile.Hash) bool {
+		entries = append(entries, entry)
+		return len(entries) < limit
+	})
+	return entries, err
+}
+
+// Walk visits the entries of a directory or an exported file whose numbers are greater than after, until visit returns
+// false. It skips missing entries and unreadable lines, and may run while the files are written or packed. An entry may
+// stand for folded entries before it (see trail.Fold), but never for one up to after. visit also gets the hash chain
+// before the entry's FirstSeq, or nil if that is unknown.
+func Walk(dir string, after uint64, visit func(w *trail.Write, before *auditfile.Hash) bool) error {
+	list, _, err := ListFiles(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	start := 0
+	for i, f := range list {
+		if f.First <= after+1 {
+			start = i
+		}
+	}
+	w := walker{after: after, visit: visit}
+	for _, f := range list[min(start, len(list)):] {
+		if err := w.walkFile(f); err != nil && !auditfile.IsUnreadable(err) {
+			return err
+		}
+		if w.done {
+			break
+		}
+	}
+	return nil
+}
+
+// Follow is like Walk, for a node's own trail. It takes entries from a view of the state if the view still has them,
+// which saves reading and decoding them. view may be nil.
+func Follow(dir string, view *fsm.View, after uint64, visit func(*trail.Write) bool) error {
+	for view != nil && view.OldestWrite() <= after+1 {
+		entries := view.WritesAfter(after, ViewBatch)
+		if len(entries) == 0 {
+			break
+		}
+		for _, entry := range entries {
+			after = entry.Seq
+			if !visit(entry) {
+				return nil
+			}
+		}
+	}
+	return Walk(dir, after, func(entry *trail.Write, _ *auditfile.Hash) bool { return visit(entry) })
+}
+
+// walker holds the state of one call of Walk.
+type walker struct {
+	after uint64
+	visit func(*trail.Write, *auditfile.Hash) bool
+	done  bool
+	// previousLine is the line before the current one. previousEntry is its entry, if that was visited.
+	previousLine  []byte
+	previousEntry *trail.Write
+}
+
+func (w *walker) walkFile(f File) error {
+	source, packed, err := f.Open()
+	if err != nil {
+		return err
+	}
+	defer func() { _ = source.Close() }() // it was only read
+	if packed {
+		return w.walkPacked(source)
+	}
+	return w.walkPlain(source, f)
+}
+
+func (w *walker) walkPacked(source *os.File) error {
+	reader, err := auditfile.NewPackReader(source, nil)
+	if err != nil {
+		return err
+	}
+	// Start in the block of the preceding entry, which has the hash chain so far.
+	first := reader.FindBlock(w.after)
+	var before *auditfile.Hash
+	if first == 0 {
+		before = (*auditfile.Hash)(&reader.Before)
+	}
+	for i := first; i < len(reader.Blocks) && !w.done; i++ {
+		records, err := reader.ReadBlock(i)
+		if auditfile.IsUnreadable(err) {
+			before = nil
+		} else if err != nil {
+			return fmt.Errorf("%s: %w", source.Name(), err)
+		}
+		for _, record := range records {
+			if record.Gap != nil {
+				before = record.Gap.After
+				continue
+			}
+			if record.Entry.Seq > w.after && !w.done {
+				w.visitEntry(record.Entry, before)
+			}
+			before = &record.Entry.Chain
+		}
+	}
+	return nil
+}
+
+// visitEntry visits an entry, without those folded entries that the caller did not ask for.
+func (w *walker) visitEntry(entry *trail.Write, before *auditfile.Hash) {
+	if entry.FirstSeq() <= w.after {
+		entry.Fold.Rows = entry.Seq - w.after - 1
+		before = nil
+		if entry.Fold.Rows == 0 {
+			before = &entry.Fold.Before
+		}
+	}
+	w.done = !w.visit(entry, before)
+}
+
+func (w *walker) walkPlain(source *os.File, f File) error {
+	if !f.Exported {
+		start, err := findOffset(source, w.after)
+		if err != nil {
+			return err
+		}
+		if _, err := source.Seek(start, io.SeekStart); err != nil {
+			return err
+		}
+	}
+	for scanner := auditfile.NewLineScanner(f.TextReader(source)); !w.done; w.previousLine = append(w.previousLine[:0], scanner.Text...) {
+		if err := scanner.Scan(); errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil {
+			return fmt.Errorf("%s: %w", f.Path, err)
+		}
+		if auditfile.PeekSeq(scanner.Text) <= w.after || !scanner.Complete && !f.Exported {
+			continue
+		}
+		record, err := auditfile.SkimLine(scanner.Text)
+		if err == nil && record.Entry != nil {
+			w.visitEntry(record.Entry, w.chainBefore(record.Entry))
+		}
+		w.previousEntry = record.Entry
+	}
+	return nil
+}
+
+// chainBefore returns the hash chain before an entry according to the previous line, or nil if it is unknown.
+func (w *walker) chainBefore(entry *trail.Write) *auditfile.Hash {
+	previous := auditfile.Record{Entry: w.previousEntry}
+	var err error
+	if w.previousEntry == nil {
+		previous, err = auditfile.DecodeLine(w.previousLine)
+	}
+	switch {
+	case entry.FirstSeq() == 1:
+		return new(auditfile.Hash)
+	case err != nil:
+	case previous.Header != nil && previous.Header.First == entry.FirstSeq():
+		return (*auditfile.Hash)(&previous.Header.Before)
+	case previous.Gap != nil && previous.Gap.To+1 == entry.FirstSeq():
+		return previous.Gap.After
+	case previous.Entry != nil && previous.Entry.Seq+1 == entry.FirstSeq():
+		return &previous.Entry.Chain
+	}
+	return nil
+}
+
+// findOffset returns the offset of a line at or before the first entry after a number. Entries are in order, so it uses a
+// binary search.
+func findOffset(source *os.File, after uint64) (int64, error) {
+	info, err := source.Stat()
+	if err != nil {
+		return 0, err
+	}
+	low := int64(0)
+	high := info.Size()
+	buffer := make([]byte, auditfile.BufferBytes)
+	for high-low > auditfile.BufferBytes {
+		middle := low + (high-low)/2
+		n, err := source.ReadAt(buffer, middle)
+		if err != nil && !errors.Is(err, io.EOF) {
+			return 0, err
+		}
+		_, rest, found := bytes.Cut(buffer[:n], []byte{'\n'})
+		seqField, _, complete := bytes.Cut(rest, []byte{','})
+		// If no line begins within the buffer, continue in the lower half, which is always safe.
+		if found && complete && auditfile.PeekSeq(seqField) <= after {
+			low = middle + int64(n-len(rest))
+		} else {
+			high = middle
+		}
+	}
+	return low, nil
+}
+
+// ViewBatch is how many entries are read from a view of the state at once.
+const ViewBatch = 512

@@ -1,0 +1,158 @@
+package auditfile
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strconv"
+	"sync"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/subject"
+	"github.com/licet/licet/fsm/trail"
+)
+
+// DecodeLine decodes a line without its newline. It detects edits by encoding the result again and comparing the two.
+func DecodeLine(text []byte) (Record, error) {
+	switch {
+	case bytes.HasPrefix(text, []byte(`{"seq":`)):
+		entry, err := decodeEntryLine(text)
+		return Record{Entry: entry}, err
+	case bytes.HasPrefix(text, []byte(`{"gap":`)):
+		g, err := decodeGap(text)
+		return Record{Gap: g}, err
+	case bytes.HasPrefix(text, []byte(`{"licet_audit":`)):
+		h, err := decodeHeader(text)
+		return Record{Header: h}, err
+	}
+	return Record{}, errors.New("it is neither an entry nor a gap record")
+}
+
+func decodeHeader(text []byte) (*Header, error) {
+	h := new(Header)
+	if err := json.Unmarshal(text, h); err != nil {
+		return nil, err
+	}
+	if h.Version > Version {
+		return nil, ErrNewer
+	}
+	valid := h.Version >= FirstVersion && h.Oldest != 0 && h.Oldest <= h.First
+	if !valid || !bytes.Equal(AppendHeader(nil, *h), WithNewline(text)) {
+		return nil, errors.New("the header is altered or damaged")
+	}
+	return h, nil
+}
+
+func decodeGap(text []byte) (*Gap, error) {
+	var l gapLine
+	if err := json.Unmarshal(text, &l); err != nil {
+		return nil, err
+	}
+	g := &Gap{From: l.Gap.From, To: l.Gap.To, After: (*Hash)(l.Gap.After)}
+	if g.From == 0 || g.To < g.From || !bytes.Equal(AppendGap(nil, *g), WithNewline(text)) {
+		return nil, errors.New("the gap record is altered or damaged")
+	}
+	return g, nil
+}
+
+// decodeEntryLine reads an entry, and checks that the line's readable fields match it.
+func decodeEntryLine(text []byte) (*trail.Write, error) {
+	var fields entryLine
+	if err := json.Unmarshal(text, &fields); err != nil {
+		return nil, err
+	}
+	entry, err := DecodeEntry(fields.Row)
+	if err != nil {
+		return nil, err
+	}
+	if fields.Folded >= max(entry.Seq, 1) || (fields.Folded > 0) != (fields.Before != nil) {
+		return nil, fmt.Errorf("the record of compacted entries in entry %d is altered or damaged", fields.Seq)
+	}
+	if fields.Folded > 0 || fields.Repeats > 0 {
+		entry.Fold = &trail.Fold{Rows: fields.Folded, Before: *cmp.Or(fields.Before, new(HexHash)), Repeats: fields.Repeats}
+	}
+	encoded := new(LineEncoder).Append(nil, entry)
+	if fields.Chain != "" {
+		encoded, err = appendExportLine(nil, entry, subject.Of, fields.Subject)
+		if err == nil && !bytes.Equal(encoded, WithNewline(text)) {
+			// Older builds exported the command as the subject of every entry.
+			encoded, err = appendExportLine(nil, entry, subject.CommandJSON, fields.Subject)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	// Builds that do not know the kind have another name for it.
+	if entry.Seq == 0 || entry.KindName() != "" && !bytes.Equal(encoded, WithNewline(text)) {
+		return nil, fmt.Errorf("the readable fields of entry %d don't match its encoded content", fields.Seq)
+	}
+	return entry, nil
+}
+
+// SkimLine is like DecodeLine, for callers that verify nothing. It skips the readable fields, and so takes a tenth of
+// the time.
+func SkimLine(text []byte) (Record, error) {
+	readable, rest, _ := bytes.Cut(text, []byte(`,"row":"`))
+	if bytes.Contains(readable, []byte(`,"folded":`)) || bytes.Contains(readable, []byte(`,"repeats":`)) {
+		return DecodeLine(text)
+	}
+	decoder := entryDecoders.Get().(*entryDecoder)
+	defer entryDecoders.Put(decoder)
+	var err error
+	if decoder.raw, err = base64.StdEncoding.AppendDecode(decoder.raw[:0], bytes.TrimSuffix(rest, []byte(`"}`))); err == nil {
+		if entry, err := decoder.decode(decoder.raw); err == nil && entry.Seq != 0 && entry.Seq == PeekSeq(text) {
+			return Record{Entry: entry}, nil
+		}
+	}
+	return DecodeLine(text)
+}
+
+// DecodeEntry decodes the field "row" of a line. It does not check the chain.
+func DecodeEntry(encoded []byte) (*trail.Write, error) {
+	decoder := entryDecoders.Get().(*entryDecoder)
+	defer entryDecoders.Put(decoder)
+	return decoder.decode(encoded)
+}
+
+// entryDecoder holds reusable buffers, because a report decodes millions of entries.
+type entryDecoder struct {
+	raw    []byte
+	record fsmpb.WriteRecord
+}
+
+var entryDecoders = sync.Pool{New: func() any { return new(entryDecoder) }}
+
+func (d *entryDecoder) decode(encoded []byte) (*trail.Write, error) {
+	p := &d.record
+	// Only the buffers that WriteFromProto copies may be reused.
+	*p = fsmpb.WriteRecord{Fingerprint: p.Fingerprint[:0], Body: p.Body[:0], Outcome: p.Outcome[:0], Chain: p.Chain[:0]}
+	if err := p.UnmarshalVT(encoded); err != nil {
+		return nil, err
+	}
+	if len(p.ProtoReflect().GetUnknown()) > 0 {
+		return nil, ErrNewer
+	}
+	return trail.WriteFromProto(p)
+}
+
+// WithNewline returns a copy of a line with a newline at its end.
+func WithNewline(text []byte) []byte { return append(text[:len(text):len(text)], '\n') }
+
+// PeekSeq returns the entry number at the start of a line, or 0 if there is none. It ignores the rest of the line.
+func PeekSeq(text []byte) uint64 {
+	for _, prefix := range []string{`{"seq":`, `{"gap":{"from":`} {
+		rest, ok := bytes.CutPrefix(text, []byte(prefix))
+		if !ok {
+			continue
+		}
+		digits, _, _ := bytes.Cut(rest, []byte(","))
+		n, err := strconv.ParseUint(string(digits), 10, 64)
+		if err == nil {
+			return n
+		}
+	}
+	return 0
+}

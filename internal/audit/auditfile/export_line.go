@@ -1,0 +1,111 @@
+package auditfile
+
+import (
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/store"
+	"github.com/licet/licet/fsm/subject"
+	"github.com/licet/licet/fsm/trail"
+)
+
+// ExportEncoder formats entries as the lines of an exported file, which can be read and verified on its own: each line
+// also has the hash chain, the request, and the facts of a denial. The zero value is ready. It is not safe for
+// concurrent use.
+type ExportEncoder struct {
+	// Node is the node that the entries come from.
+	Node string
+	// Next is the number of the expected entry, or 0 if any entry may come next.
+	Next uint64
+}
+
+// Header appends the first line of a file. It has the first entry's number and the chain before that entry, so that the
+// entry can be verified.
+func (c *ExportEncoder) Header(b []byte, first uint64, before Hash) []byte {
+	h := Header{Version: FirstVersion, Node: c.Node, First: first, Before: HexHash(before), Oldest: first}
+	return AppendHeader(b, h)
+}
+
+// Row appends the line of an entry, preceded by a gap record if entries are missing. before is the chain before
+// entry.FirstSeq(), or nil if it is not known.
+func (c *ExportEncoder) Row(b []byte, entry *trail.Write, before *Hash) ([]byte, error) {
+	if c.Next != 0 && entry.FirstSeq() > c.Next {
+		b = AppendGap(b, Gap{From: c.Next, To: entry.FirstSeq() - 1, After: before})
+	}
+	c.Next = entry.Seq + 1
+	return appendExportLine(b, entry, subject.Of, nil)
+}
+
+// appendExportLine appends an entry as a line of an exported file. If this build can't decode the request, the line
+// gets fallback as its subject.
+func appendExportLine(
+	b []byte, entry *trail.Write, subjectOf func(*trail.Write) (json.RawMessage, error), fallback json.RawMessage,
+) ([]byte, error) {
+	outcome, err := entry.DecodeOutcome()
+	if err != nil {
+		return nil, err
+	}
+	fields := entryLine{
+		Seq:       entry.Seq,
+		Time:      FormatTime(entry),
+		Index:     entry.Index,
+		Actor:     entry.Actor(),
+		RequestID: entry.RequestID(),
+		Kind:      kindName(entry),
+		Outcome:   OutcomeCode(entry),
+		Facts:     denialFacts(outcome.GetRefusal()),
+		Chain:     hex.EncodeToString(entry.Chain[:]),
+		Row:       new(trail.RowEncoder).Encode(entry),
+	}
+	fields.Folded = entry.Seq - entry.FirstSeq()
+	fields.Repeats = entry.Occurrences() - 1
+	if fields.Folded > 0 {
+		fields.Before = (*HexHash)(&entry.Fold.Before)
+	}
+	if fields.Subject, err = subjectOf(entry); errors.Is(err, store.ErrUnknown) {
+		fields.Subject = fallback
+		err = nil
+	}
+	if err == nil && fields.Subject != nil && !json.Valid(fields.Subject) {
+		err = fmt.Errorf("entry %d: its request is not valid JSON", entry.Seq)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return appendJSON(b, fields), nil
+}
+
+// FormatTime returns an entry's time in the format of audit files.
+func FormatTime(entry *trail.Write) string {
+	return time.UnixMilli(entry.WallMs).UTC().Format(timeLayout)
+}
+
+// ShortExportLine returns an entry's line without the newline, the request and the encoded entry. The chain still identifies
+// the entry.
+func ShortExportLine(entry *trail.Write) []byte {
+	text := appendJSON(nil, entryLine{
+		Seq: entry.Seq, Time: FormatTime(entry), Index: entry.Index, Actor: entry.Actor(), RequestID: entry.RequestID(),
+		Kind: kindName(entry), Outcome: OutcomeCode(entry), Chain: hex.EncodeToString(entry.Chain[:]), Row: []byte{},
+	})
+	return text[:len(text)-1]
+}
+
+// denialFacts returns the facts of a denial by name, or nil if there are none.
+func denialFacts(denial *fsmpb.Refusal) map[string]any {
+	values := make(map[string]any)
+	for _, fact := range denial.GetFacts() {
+		if n, ok := fact.Value.(*fsmpb.Fact_Number); ok {
+			values[fact.Name] = n.Number
+		} else {
+			values[fact.Name] = fact.GetText()
+		}
+	}
+	if len(values) == 0 {
+		return nil
+	}
+	return values
+}

@@ -1,0 +1,304 @@
+package auditfile
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io/fs"
+	"math"
+	"os"
+	"sort"
+
+	lru "github.com/hashicorp/golang-lru/v2"
+	"github.com/klauspost/compress/zstd"
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/licet/licet/fsm/trail"
+)
+
+// ReadEntries returns the entries of block i that cover a range, or none if the block can't be decoded.
+func (p *PackReader) ReadEntries(i int, from, to uint64) (entries []*trail.Write, err error) {
+	records, err := p.readRange(i, from, to)
+	if IsUnreadable(err) {
+		return nil, nil
+	}
+	for _, record := range records {
+		if record.Entry != nil {
+			entries = append(entries, record.Entry)
+		}
+	}
+	return entries, err
+}
+
+// IsUnreadable reports whether an error means that a file is damaged, too new or deleted. Readers skip such files and
+// blocks.
+func IsUnreadable(err error) bool {
+	return errors.Is(err, ErrDamaged) || errors.Is(err, ErrNewer) || errors.Is(err, fs.ErrNotExist)
+}
+
+// PackReader reads a packed file, in the format that pack.go describes. It is not safe for concurrent use.
+type PackReader struct {
+	layout
+	*Unpacker
+	Source *os.File
+}
+
+// layout has the offsets of the parts of a packed file.
+type layout struct {
+	Contents
+	// starts has the offset of each block, followed by the offset of the filters.
+	starts      []int64
+	filterBytes int64
+}
+
+// Unpacker holds the buffers for unpacking blocks. Several files can use it, one after the other.
+type Unpacker struct {
+	decoder *zstd.Decoder
+	buffer  []byte
+	records []packedRecord
+}
+
+// LayoutCache caches the layouts of the files that were searched last. The busier a cluster is, the more blocks its
+// files list, and a customer's page should not have to parse those of other customers each time. The key is a file's
+// size and its footer, which has the checksum of its contents.
+type LayoutCache = lru.Cache[layoutKey, layout]
+
+type layoutKey struct {
+	size   int64
+	footer [footerBytes]byte
+}
+
+// maxLayouts is more than the days that a person's page looks back.
+const maxLayouts = 64
+
+// NewLayoutCache returns an empty cache.
+func NewLayoutCache() *LayoutCache {
+	cache, _ := lru.New[layoutKey, layout](maxLayouts) // it fails only for a size below 1
+	return cache
+}
+
+// NewPackReader reads the table of contents of a packed file, which the caller closes. cache may be nil.
+func NewPackReader(source *os.File, cache *LayoutCache) (*PackReader, error) {
+	info, err := source.Stat()
+	if err != nil {
+		return nil, err
+	}
+	p := &PackReader{layout{starts: []int64{0}}, new(Unpacker), source}
+	footer, err := p.readAt(info.Size()-footerBytes, footerBytes)
+	if err != nil {
+		return nil, err
+	}
+	key := layoutKey{info.Size(), [footerBytes]byte(footer)}
+	if cache != nil {
+		if l, ok := cache.Get(key); ok {
+			p.layout = l
+			return p, nil
+		}
+	}
+	size := int64(binary.BigEndian.Uint32(footer))
+	start := info.Size() - footerBytes - size
+	text, err := p.readAt(start, size)
+	if err != nil {
+		return nil, err
+	}
+	if crc32.ChecksumIEEE(text) != binary.BigEndian.Uint32(footer[4:]) || json.Unmarshal(text, &p.Contents) != nil {
+		return nil, ErrDamaged
+	}
+	if p.Version > Version {
+		return nil, ErrNewer
+	}
+	for i, b := range p.Blocks {
+		p.starts = append(p.starts, p.starts[i]+int64(b.Bytes))
+		p.filterBytes += int64(b.FilterBytes)
+	}
+	if p.First == 0 || p.starts[len(p.Blocks)]+p.filterBytes != start {
+		return nil, ErrDamaged
+	}
+	if cache != nil {
+		cache.Add(key, p.layout)
+	}
+	return p, nil
+}
+
+// ReadContents reads the contents of the packed file at a path.
+func ReadContents(path string) (Contents, error) {
+	source, err := os.Open(path)
+	if err != nil {
+		return Contents{}, err
+	}
+	defer func() { _ = source.Close() }() // it was only read
+	p, err := NewPackReader(source, nil)
+	if err != nil {
+		return Contents{}, err
+	}
+	return p.Contents, nil
+}
+
+func (p *PackReader) readAt(offset, size int64) ([]byte, error) {
+	if offset < 0 {
+		return nil, ErrDamaged
+	}
+	b := make([]byte, size)
+	_, err := p.Source.ReadAt(b, offset)
+	return b, err
+}
+
+// FindBlock returns the first block that ends at or after an entry, or the number of blocks if none does.
+func (p *PackReader) FindBlock(seq uint64) int {
+	return sort.Search(len(p.Blocks), func(i int) bool { return p.Blocks[i].Last >= seq })
+}
+
+// BlockRange returns the range of entry numbers that block i covers.
+func (p *PackReader) BlockRange(i int) Gap {
+	if i == 0 {
+		return Gap{From: p.First, To: p.Blocks[i].Last}
+	}
+	return Gap{From: p.Blocks[i-1].Last + 1, To: p.Blocks[i].Last}
+}
+
+// ReadFilters returns the Bloom filter of each block.
+func (p *PackReader) ReadFilters() (list []Filter, err error) {
+	data, err := p.readAt(p.starts[len(p.Blocks)], p.filterBytes)
+	if err != nil {
+		return nil, err
+	}
+	if crc32.ChecksumIEEE(data) != p.FiltersCRC {
+		return nil, ErrDamaged
+	}
+	for _, info := range p.Blocks {
+		list = append(list, data[:info.FilterBytes])
+		data = data[info.FilterBytes:]
+	}
+	return list, nil
+}
+
+// unpackBlock decompresses block i and splits it into records, which are valid until the next call.
+func (p *PackReader) unpackBlock(i int) ([]packedRecord, error) {
+	frame, err := p.readAt(p.starts[i], int64(p.Blocks[i].Bytes))
+	if err == nil && p.decoder == nil {
+		p.decoder, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(2*MaxLineBytes))
+	}
+	if err != nil {
+		return nil, err
+	}
+	if p.buffer, err = p.decoder.DecodeAll(frame, p.buffer[:0]); err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
+	}
+	p.records = p.records[:0]
+	in := recordParser{rest: p.buffer}
+	for len(in.rest) > 0 && len(p.records) < blockRecords {
+		p.records = append(p.records, in.next())
+	}
+	if in.truncated || len(in.rest) > 0 {
+		return nil, ErrDamaged
+	}
+	return p.records, nil
+}
+
+// ReadBlock returns the entries and gaps of a block.
+func (p *PackReader) ReadBlock(i int) ([]Record, error) { return p.readRange(i, 0, math.MaxUint64) }
+
+// readRange returns the records of block i that cover the entries in a range. It decodes few other records.
+func (p *PackReader) readRange(i int, from, to uint64) ([]Record, error) {
+	encoded, err := p.unpackBlock(i)
+	if err != nil {
+		return nil, err
+	}
+	if from > p.BlockRange(i).From {
+		start := sort.Search(len(encoded), func(j int) bool {
+			record, err := encoded[j].decode()
+			return err != nil || record.LastSeq() >= from
+		})
+		encoded = encoded[start:]
+	}
+	var records []Record
+	for _, raw := range encoded {
+		record, err := raw.decode()
+		if errors.Is(err, ErrNewer) {
+			return nil, err
+		} else if err != nil {
+			return nil, ErrDamaged
+		}
+		records = append(records, record)
+		if record.LastSeq() >= to && to < p.Blocks[i].Last {
+			return records, nil
+		}
+	}
+	if len(records) == 0 || records[len(records)-1].LastSeq() != p.Blocks[i].Last {
+		return nil, ErrDamaged
+	}
+	return records, nil
+}
+
+// packedRecord is an entry or gap that is not decoded yet.
+type packedRecord struct {
+	tag  uint64
+	fold trail.Fold
+	data []byte
+}
+
+func (e packedRecord) decode() (record Record, err error) {
+	switch e.tag {
+	case tagGap:
+		record.Gap, err = decodeGap(e.data)
+		return record, err
+	case tagEntry:
+		if record.Entry, err = DecodeEntry(e.data); err != nil {
+			return record, err
+		}
+		if e.fold.Rows > 0 || e.fold.Repeats > 0 {
+			record.Entry.Fold = new(e.fold)
+		}
+		if e.fold.Rows < record.Entry.Seq {
+			return record, nil
+		}
+	}
+	return record, ErrDamaged
+}
+
+// recordParser splits a decompressed block into records. If the data ends early, it returns zeros and sets truncated.
+type recordParser struct {
+	rest      []byte
+	truncated bool
+}
+
+func (r *recordParser) next() (record packedRecord) {
+	record.tag = r.readVarint()
+	switch record.tag {
+	case tagGap:
+	case tagEntry:
+		record.fold.Rows = r.readVarint()
+		record.fold.Repeats = r.readVarint()
+		if record.fold.Rows > 0 {
+			copy(record.fold.Before[:], r.readBytes(sha256.Size))
+		}
+	default:
+		r.rest = nil
+	}
+	record.data = r.readBytes(r.readVarint())
+	return record
+}
+
+func (r *recordParser) readVarint() uint64 {
+	n, size := protowire.ConsumeVarint(r.rest)
+	if size < 0 {
+		r.rest = nil
+		r.truncated = true
+		return 0
+	}
+	r.rest = r.rest[size:]
+	return n
+}
+
+func (r *recordParser) readBytes(n uint64) (b []byte) {
+	if n > uint64(len(r.rest)) {
+		r.rest = nil
+		r.truncated = true
+		return nil
+	}
+	b, r.rest = r.rest[:n], r.rest[n:]
+	return b
+}

@@ -1,0 +1,94 @@
+package auditfile
+
+import (
+	"encoding/binary"
+	"hash/crc32"
+	"io"
+	"slices"
+
+	"github.com/klauspost/compress/zstd"
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/licet/licet/fsm/trail"
+)
+
+// PackWriter writes a packed file, in the format that pack.go describes.
+type PackWriter struct {
+	Contents
+	out          io.Writer
+	compressor   *zstd.Encoder
+	entryEncoder trail.RowEncoder
+	// records, count, terms, lastSeq and hasGap describe the current block.
+	records []byte
+	count   int
+	terms   termSet
+	lastSeq uint64
+	hasGap  bool
+	// filters has the Bloom filters of the finished blocks.
+	filters []byte
+}
+
+// NewPackWriter starts a packed file. The caller may change the writer's Contents until it calls Close.
+func NewPackWriter(out io.Writer, c Contents) (*PackWriter, error) {
+	encoder, err := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(blockBytes))
+	c.Blocks = nil
+	return &PackWriter{Contents: c, out: out, compressor: encoder, terms: termSet{}}, err
+}
+
+// Add appends an entry or a gap, and writes the current block if it is full.
+func (p *PackWriter) Add(record Record) error {
+	if entry := record.Entry; entry != nil {
+		p.records = append(p.records, tagEntry)
+		p.records = protowire.AppendVarint(p.records, entry.Seq-entry.FirstSeq())
+		p.records = protowire.AppendVarint(p.records, entry.Occurrences()-1)
+		if entry.FirstSeq() < entry.Seq {
+			p.records = append(p.records, entry.Fold.Before[:]...)
+		}
+		p.records = protowire.AppendBytes(p.records, p.entryEncoder.Encode(entry))
+		p.terms.add(entry)
+	} else {
+		text := AppendGap(nil, *record.Gap)
+		p.hasGap = true
+		p.records = protowire.AppendBytes(append(p.records, tagGap), text[:len(text)-1])
+	}
+	p.lastSeq = record.LastSeq()
+	p.count++
+	if p.count < blockRecords && len(p.records) < blockBytes {
+		return nil
+	}
+	return p.endBlock()
+}
+
+func (p *PackWriter) endBlock() error {
+	if p.count == 0 {
+		return nil
+	}
+	frame := p.compressor.EncodeAll(p.records, nil)
+	bloom := p.terms.buildFilter()
+	if p.hasGap {
+		bloom = nil // a search must read the block to report the missing entries
+		p.hasGap = false
+	}
+	//nolint:gosec // G115: a block has some megabytes at most
+	p.Blocks = append(p.Blocks, blockInfo{Last: p.lastSeq, Bytes: uint32(len(frame)), FilterBytes: uint32(len(bloom))})
+	p.filters = append(p.filters, bloom...)
+	p.records = p.records[:0]
+	p.count = 0
+	clear(p.terms)
+	_, err := p.out.Write(frame)
+	return err
+}
+
+// Close writes the last block, the filters, the contents and the footer. It doesn't close the underlying writer.
+func (p *PackWriter) Close() error {
+	if err := p.endBlock(); err != nil {
+		return err
+	}
+	p.FiltersCRC = crc32.ChecksumIEEE(p.filters)
+	text := appendJSON(nil, p.Contents)
+	//nolint:gosec // G115: a file has some thousand blocks at most
+	footer := binary.BigEndian.AppendUint32(nil, uint32(len(text)))
+	footer = binary.BigEndian.AppendUint32(footer, crc32.ChecksumIEEE(text))
+	_, err := p.out.Write(slices.Concat(p.filters, text, footer))
+	return err
+}

@@ -1,0 +1,61 @@
+package auditfile
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+)
+
+const (
+	// MaxLineBytes is more than any line takes, because a Raft entry has at most 4 MiB.
+	MaxLineBytes = 16 << 20
+	// BufferBytes is how much is read or written at once. A binary search for an entry stops at this size.
+	BufferBytes = 64 << 10
+)
+
+// LineScanner reads a file line by line. Unlike bufio.Scanner, it reports offsets and an unfinished last line.
+type LineScanner struct {
+	source *bufio.Reader
+	// Text is the current line without its newline.
+	Text []byte
+	// Number counts the lines from 1.
+	Number int
+	// Complete is false for a last line without a newline, which was truncated or is still being written.
+	Complete bool
+	// NextOffset is where the next line begins.
+	NextOffset int64
+}
+
+// NewLineScanner returns a scanner that is positioned before the first line.
+func NewLineScanner(source io.Reader) *LineScanner {
+	return &LineScanner{source: bufio.NewReaderSize(source, BufferBytes)}
+}
+
+// Scan advances to the next line. It returns io.EOF if there is none.
+func (s *LineScanner) Scan() error {
+	s.Text = s.Text[:0]
+	s.Number++
+	for {
+		part, err := s.source.ReadSlice('\n')
+		s.Text = append(s.Text, part...)
+		s.NextOffset += int64(len(part))
+		switch {
+		case err == nil:
+			s.Text = s.Text[:len(s.Text)-1]
+			s.Complete = true
+			return nil
+		case errors.Is(err, io.EOF) && len(s.Text) > 0:
+			s.Complete = false
+			return nil
+		case !errors.Is(err, bufio.ErrBufferFull):
+			return err
+		case len(s.Text) > MaxLineBytes:
+			return fmt.Errorf("line %d has more than %d bytes", s.Number, MaxLineBytes)
+		}
+	}
+}
+
+// CompleteLines returns a text without its unfinished last line.
+func CompleteLines(text []byte) []byte { return text[:bytes.LastIndexByte(text, '\n')+1] }

@@ -1,0 +1,131 @@
+// Package auditindex speeds up searches of a node's audit trail. It knows which blocks of entries a search can skip and
+// who requested seats recently, and estimates how much history fits on disk.
+package auditindex
+
+import (
+	"errors"
+	"maps"
+	"sync"
+
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/audit/auditdir"
+	"github.com/licet/licet/internal/audit/auditfile"
+	"github.com/licet/licet/internal/audit/fold"
+)
+
+// BlockEntries is how many entries share one Bloom filter. Block n begins after entry n*BlockEntries.
+const BlockEntries = 1000
+
+// Index lets a search skip blocks of audit entries that lack a term. It keeps Bloom filters for the plain files, at
+// about 4 bytes of memory for each entry; packed files store their own. The zero value is an empty index. One goroutine
+// updates it, and any may search it.
+type Index struct {
+	// Outcomes may be set before the first update.
+	Outcomes *fold.OutcomeCache
+
+	mu  sync.RWMutex
+	dir string
+	// blocks has the filter of each complete block, by its number.
+	blocks  map[uint64]auditfile.Filter
+	layouts *auditfile.LayoutCache
+
+	// last is the last entry that was indexed. terms has the terms of its block so far, and entries counts that block's
+	// entries.
+	last    uint64
+	terms   hashedTerms
+	entries int
+	// packedBytes estimates what each plain file will take once it is packed, by its first entry.
+	packedBytes map[uint64]int64
+	repeats     fold.RepeatDetector
+	requesters  recentRequesters
+}
+
+// Update indexes a directory's entries up to last, and forgets the packed and deleted ones. view may be nil; it saves
+// reading the newest entries from disk. yield is called after each entry, and its error ends the work.
+func (x *Index) Update(dir string, view *fsm.View, last uint64, yield func() error) error {
+	if last <= x.last {
+		return nil
+	}
+	plain, err := x.trimToPlainFiles(dir)
+	if err != nil || len(plain) == 0 {
+		return err
+	}
+	if lastPacked := plain[0].First - 1; lastPacked > x.last {
+		x.requesters.setUnread(lastPacked)
+	}
+	var owners func(string) string
+	if view != nil {
+		owners = view.OwnerOfName
+	}
+	x.requesters.setProgress(x.last, owners)
+	defer func() { x.requesters.setProgress(x.last, owners) }()
+	var yieldErr error
+	after := max(x.last, plain[0].First-1)
+	err = auditdir.Follow(dir, view, after, func(entry *trail.Write) bool {
+		x.requesters.recordGap(max(after, x.last), entry)
+		for len(plain) > 1 && plain[1].First <= entry.Seq {
+			plain = plain[1:]
+		}
+		if !fold.IsHeartbeatCached(entry, x.Outcomes) {
+			outcome, _ := x.Outcomes.Of(entry) // an entry that can't be read is no repeat, and names nobody
+			x.requesters.addEntry(entry, outcome)
+			if !x.repeats.IsRepeat(entry, outcome) {
+				x.packedBytes[plain[0].First] += estimatePackedBytes(entry)
+			}
+		}
+		x.addTerms(entry)
+		yieldErr = yield()
+		return yieldErr == nil && entry.Seq < last
+	})
+	return errors.Join(err, yieldErr)
+}
+
+// addTerms adds an entry's terms to the current block, and publishes the block's filter once the block is complete.
+func (x *Index) addTerms(entry *trail.Write) {
+	if entry.Seq%BlockEntries == 1 || entry.Seq != x.last+1 {
+		x.terms = hashedTerms{hashes: make([]uint64, 0, len(x.terms.hashes))}
+		x.entries = 0
+	}
+	auditfile.VisitTerms(entry, x.terms.add)
+	x.last = entry.Seq
+	x.entries++
+	if x.entries == BlockEntries {
+		f := x.terms.buildFilter()
+		x.mu.Lock()
+		defer x.mu.Unlock()
+		x.blocks[(entry.Seq-1)/BlockEntries] = f
+	}
+}
+
+// Trim forgets the blocks with deleted entries, so that a search reports the entries as missing.
+func (x *Index) Trim(dir string) error {
+	_, err := x.trimToPlainFiles(dir)
+	return err
+}
+
+// trimToPlainFiles returns the files after the last packed one, and forgets all others.
+func (x *Index) trimToPlainFiles(dir string) (plain []auditdir.File, err error) {
+	if plain, _, err = auditdir.ListFiles(dir); err != nil {
+		return nil, err
+	}
+	for i := len(plain) - 1; i >= 0; i-- {
+		if plain[i].IsPacked() {
+			plain = plain[i+1:]
+			break
+		}
+	}
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.dir = dir
+	if x.blocks == nil {
+		x.blocks = map[uint64]auditfile.Filter{}
+		x.packedBytes = map[uint64]int64{}
+		x.layouts = auditfile.NewLayoutCache()
+	}
+	if len(plain) > 0 {
+		maps.DeleteFunc(x.blocks, func(n uint64, _ auditfile.Filter) bool { return n*BlockEntries+1 < plain[0].First })
+		maps.DeleteFunc(x.packedBytes, func(first uint64, _ int64) bool { return first < plain[0].First })
+	}
+	return plain, nil
+}

@@ -1,0 +1,313 @@
+package auditindex
+
+import (
+	"errors"
+	"hash/maphash"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/audit/auditdir"
+	"github.com/licet/licet/internal/audit/auditfile"
+	"github.com/licet/licet/internal/audit/fold"
+)
+
+const (
+	// RecentPeriod is how long the index remembers who requested seats.
+	RecentPeriod = 31 * 24 * time.Hour
+	// maxRequesters bounds recentRequesters. When it is full, the customer with the most requesters loses the older
+	// half of them (rule M6).
+	maxRequesters = 200_000
+	// maxEntriesPerRequester is how many entry numbers are remembered for each requester. It is more than one page of a
+	// person's events needs.
+	maxEntriesPerRequester = 32
+)
+
+// Requester is a user who requested seats from a pool on a host. User may have capitals, and Pool is empty if no pool
+// matched the request.
+type Requester struct{ User, Client, Pool string }
+
+// VisitRequesters visits the people whose seats or requests appear in an audit entry and its outcome.
+func VisitRequesters(entry *trail.Write, outcome *fsmpb.Outcome, visit func(Requester)) {
+	var bodies []*fsmpb.Body
+	for i, item := range fold.OutcomeItems(outcome) {
+		for _, change := range item.GetSeatChanges() {
+			holder := seats.NamesOf(change, item)
+			visit(Requester{holder.GetUser(), holder.GetClient(), holder.GetPool()})
+		}
+		if kind := entry.KindName(); len(item.GetSeatChanges()) > 0 || kind != "checkout" && kind != "bulk" {
+			continue
+		}
+		// Denials, and all entries of earlier rules revisions, have the name only in the command.
+		if bodies == nil {
+			bodies = decodeCommands(entry)
+		}
+		var body *fsmpb.Body
+		if i < len(bodies) {
+			body = bodies[i]
+		}
+		if request := seats.AskOf(body, item); request != nil {
+			visit(Requester{request.User, request.Client, request.Pool})
+		}
+	}
+}
+
+// decodeCommands returns the command of an entry, or the items of a bulk command. An entry may lack them.
+func decodeCommands(entry *trail.Write) []*fsmpb.Body {
+	body := new(fsmpb.Body)
+	if body.UnmarshalVT(entry.Body()) != nil || body.GetBulk() == nil {
+		return []*fsmpb.Body{body}
+	}
+	return body.GetBulk().Items
+}
+
+// recentRequesters remembers who requested seats recently, so that people can be searched by a part of their name. The
+// index's Bloom filters can only test for a whole name.
+type recentRequesters struct {
+	mu sync.RWMutex
+	// byPool has the requesters of each pool, and size counts them all.
+	byPool map[string]*poolRequesters
+	size   int
+	// last is the newest entry that was read.
+	last uint64
+	// unreadUpTo is the last entry that Update skipped. Recall reads the skipped entries.
+	unreadUpTo uint64
+	// incompleteUpTo is the last entry that is missing, or whose requesters were dropped as too old.
+	incompleteUpTo uint64
+	// evictedUpTo is like incompleteUpTo, for each customer whose requesters were dropped to make room.
+	evictedUpTo map[string]uint64
+	prunedMs    int64
+	// owners returns the customer who owns a pool. It may be nil.
+	owners func(pool string) string
+}
+
+func (r *recentRequesters) ownerOf(pool string) string {
+	if r.owners == nil {
+		return ""
+	}
+	return r.owners(pool)
+}
+
+// makeRoom drops the older half of the requesters of the customer who has the most.
+func (r *recentRequesters) makeRoom() {
+	pools := map[string][]string{}
+	sizes := map[string]int{}
+	largest := ""
+	for pool, requesters := range r.byPool {
+		owner := r.ownerOf(pool)
+		pools[owner] = append(pools[owner], pool)
+		sizes[owner] += len(requesters.records)
+		if sizes[owner] > sizes[largest] {
+			largest = owner
+		}
+	}
+	var times []int64
+	r.forEach(pools[largest], func(_ Requester, record requesterRecord) { times = append(times, record.lastMs) })
+	slices.Sort(times)
+	median := times[len(times)/2]
+	lastDropped := r.prune(pools[largest], median+1)
+	r.evictedUpTo[largest] = max(r.evictedUpTo[largest], lastDropped)
+}
+
+// key identifies a requester within a pool. It is a hash, because a large map of names would read them all again each
+// time that it grows. The seed is secret, so in practice the 64 bits never collide.
+func (a Requester) key() uint64 { return maphash.Comparable(termSeed, [2]string{a.User, a.Client}) }
+
+// poolRequesters holds the requesters of one pool. The map has only indexes, so that it stays in the processor's cache.
+type poolRequesters struct {
+	records    []requesterRecord
+	indexByKey map[uint64]int32
+}
+
+func (p *poolRequesters) add(record requesterRecord) (index int32) {
+	index = int32(len(p.records)) //nolint:gosec // G115: it is below maxRequesters
+	p.records = append(p.records, record)
+	p.indexByKey[record.key] = index
+	return index
+}
+
+// requesterRecord lists the audit entries in which one requester appears.
+type requesterRecord struct {
+	key          uint64
+	user, client string
+	// last and lastMs are the number and the time of the newest entry.
+	last   uint64
+	lastMs int64
+	// earlier has the numbers of older entries, in ascending order.
+	earlier []uint64
+}
+
+// addEntry records an entry's number, and drops the oldest number if the list is full. Entries may arrive out of order,
+// because Recall reads older ones than Update.
+func (r *requesterRecord) addEntry(entry *trail.Write) {
+	older := min(r.last, entry.Seq)
+	r.lastMs = max(r.lastMs, entry.WallMs)
+	if r.last == entry.Seq {
+		return
+	}
+	i := len(r.earlier)
+	known := false
+	if entry.Seq < r.last {
+		i, known = slices.BinarySearch(r.earlier, older)
+	}
+	r.last = max(r.last, entry.Seq)
+	switch {
+	case known, older == 0:
+	case len(r.earlier) < maxEntriesPerRequester-1:
+		r.earlier = slices.Insert(r.earlier, i, older)
+	case i > 0:
+		copy(r.earlier, r.earlier[1:i])
+		r.earlier[i-1] = older
+	}
+}
+
+// addEntry records the requesters of an entry. Once a day, it drops the requesters who are no longer recent.
+func (r *recentRequesters) addEntry(entry *trail.Write, outcome *fsmpb.Outcome) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.byPool == nil {
+		r.byPool = map[string]*poolRequesters{}
+		r.evictedUpTo = map[string]uint64{}
+		r.size = 0
+	}
+	VisitRequesters(entry, outcome, func(requester Requester) {
+		if r.size >= maxRequesters {
+			r.makeRoom()
+		}
+		requesters := r.byPool[requester.Pool]
+		if requesters == nil {
+			requesters = &poolRequesters{indexByKey: map[uint64]int32{}}
+			r.byPool[requester.Pool] = requesters
+		}
+		key := requester.key()
+		i, known := requesters.indexByKey[key]
+		if !known {
+			i = requesters.add(requesterRecord{key: key, user: requester.User, client: requester.Client})
+			r.size++
+		}
+		requesters.records[i].addEntry(entry)
+	})
+	if entry.WallMs-r.prunedMs > (24 * time.Hour).Milliseconds() {
+		r.prunedMs = entry.WallMs
+		r.incompleteUpTo = max(r.incompleteUpTo, r.prune(nil, entry.WallMs-RecentPeriod.Milliseconds()))
+	}
+}
+
+// poolsOrAll returns pools, or all known pools if pools is nil.
+func (r *recentRequesters) poolsOrAll(pools []string) []string {
+	if pools == nil {
+		return slices.Collect(maps.Keys(r.byPool))
+	}
+	return pools
+}
+
+// forEach visits the requesters of some pools, or of all pools if pools is nil.
+func (r *recentRequesters) forEach(pools []string, visit func(Requester, requesterRecord)) {
+	for _, pool := range r.poolsOrAll(pools) {
+		if requesters := r.byPool[pool]; requesters != nil {
+			for _, record := range requesters.records {
+				visit(Requester{record.user, record.client, pool}, record)
+			}
+		}
+	}
+}
+
+// prune drops the requesters who were last seen before a time, and returns the number of their newest entry. If pools
+// is nil, it prunes all pools.
+func (r *recentRequesters) prune(pools []string, beforeMs int64) (lastDropped uint64) {
+	for _, pool := range r.poolsOrAll(pools) {
+		requesters := r.byPool[pool]
+		records := requesters.records
+		requesters.records = records[:0]
+		clear(requesters.indexByKey)
+		for _, record := range records {
+			if record.lastMs >= beforeMs {
+				requesters.add(record)
+			} else {
+				r.size--
+				lastDropped = max(lastDropped, record.last)
+			}
+		}
+		clear(records[len(requesters.records):])
+		if len(requesters.records) == 0 {
+			delete(r.byPool, pool)
+		}
+	}
+	return lastDropped
+}
+
+// recordGap records whether entries are missing between last and next.
+func (r *recentRequesters) recordGap(last uint64, next *trail.Write) {
+	if next.FirstSeq() > last+1 {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.incompleteUpTo = max(r.incompleteUpTo, next.FirstSeq()-1)
+	}
+}
+
+func (r *recentRequesters) setUnread(upTo uint64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.unreadUpTo = upTo
+}
+
+func (r *recentRequesters) setProgress(seq uint64, owners func(string) string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.last = seq
+	r.owners = owners
+}
+
+// IsErasedName reports whether a name is the placeholder for an erased name (rule R4).
+func IsErasedName(name string) bool { return strings.HasPrefix(name, "forgotten") }
+
+// Askers visits the recent requesters of some pools, or of all pools if pools is nil, with the time of their last
+// entry. It returns the number of the newest indexed entry.
+func (x *Index) Askers(pools []string, visit func(a Requester, wallMs int64)) (last uint64) {
+	x.requesters.mu.RLock()
+	defer x.requesters.mu.RUnlock()
+	x.requesters.forEach(pools, func(a Requester, record requesterRecord) { visit(a, record.lastMs) })
+	return x.requesters.last
+}
+
+// ForgetAskers forgets the recent requesters, because names are about to be erased. Recall reads them again.
+func (x *Index) ForgetAskers() {
+	x.requesters.mu.Lock()
+	defer x.requesters.mu.Unlock()
+	x.requesters.byPool = nil
+	x.requesters.unreadUpTo = x.last
+}
+
+// Recall adds the requesters of the recent entries that Update did not read: the entries of packed files after a start,
+// and all entries after an erasure. Only the goroutine that calls Update may call it.
+func (x *Index) Recall(dir string, nowMs int64, yield func() error) error {
+	upTo := x.requesters.unreadUpTo
+	if upTo == 0 {
+		return nil
+	}
+	list, _, err := auditdir.ListFiles(dir)
+	if err != nil {
+		return err
+	}
+	var yieldErr error
+	last := lastSeqOfFilesBefore(list, nowMs-RecentPeriod.Milliseconds(), nil)
+	err = auditdir.Walk(dir, last, func(entry *trail.Write, _ *auditfile.Hash) bool {
+		x.requesters.recordGap(last, entry)
+		last = entry.Seq
+		if !fold.IsHeartbeat(entry) {
+			outcome, _ := entry.DecodeOutcome() // an entry that can't be read names nobody
+			x.requesters.addEntry(entry, outcome)
+		}
+		yieldErr = yield()
+		return yieldErr == nil && entry.Seq < upTo
+	})
+	if err = errors.Join(err, yieldErr); err == nil {
+		x.requesters.setUnread(0)
+	}
+	return err
+}

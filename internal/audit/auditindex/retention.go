@@ -1,0 +1,81 @@
+package auditindex
+
+import (
+	"slices"
+	"time"
+
+	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/audit/auditdir"
+	"github.com/licet/licet/internal/audit/auditfile"
+)
+
+const (
+	day = 24 * time.Hour
+	// rateSpan is the time over which the growth is measured: a whole week, with its weekend.
+	rateSpan = 7 * day
+	// maxRetention caps the estimate for a trail that hardly grows.
+	maxRetention = 36500 * day
+)
+
+// Retention says how much history an audit directory holds, and how much will fit within its size limit.
+type Retention struct {
+	// Since is the time of the oldest entry; zero if there is none.
+	Since time.Time
+	// Expected is how much history the directory will hold when it is full, at the growth rate of the last week.
+	Expected time.Duration
+	// Folds is false while the rules of an earlier release keep heartbeats in the files.
+	Folds bool
+}
+
+// estimatePackedBytes estimates what an entry takes in a packed file. Its hashes and its request id do not
+// compress, and the rest shrinks to about a third.
+func estimatePackedBytes(entry *trail.Write) int64 {
+	const incompressibleBytes = 140
+	return int64(incompressibleBytes + (len(entry.Body())+len(entry.Outcome()))/3)
+}
+
+// Reach estimates the retention of the indexed directory. Only the goroutine that updates the index may call it.
+func (x *Index) Reach(options auditdir.Options, nowMs int64) (Retention, error) {
+	list, _, err := auditdir.ListFiles(options.Dir)
+	if err != nil || len(list) == 0 {
+		return Retention{Expected: maxRetention, Folds: true}, err
+	}
+	retention := Retention{Folds: auditdir.AllowsFolding(list)}
+	if _, ms := list[0].ReadStart(nil); ms != 0 {
+		retention.Since = time.UnixMilli(ms).UTC()
+	}
+	finalBytes, unpackedBytes, span := x.measureGrowth(list, retention.Folds, nowMs)
+	// Room is kept for the open file, and for the closed ones that wait to be packed.
+	capacity := options.TotalBytes - options.FileBytes - min(unpackedBytes, options.MaxUnpackedBytes())
+	if finalBytes < capacity/2 {
+		// Don't extrapolate from a trail's first minutes, unless they have already filled half of the space.
+		span = max(span, day)
+	}
+	expected := float64(span) * float64(capacity) / float64(max(finalBytes, 1))
+	retention.Expected = time.Duration(min(expected, float64(maxRetention)))
+	return retention, nil
+}
+
+// measureGrowth looks at the files of about the last week. It returns their size after packing, the current size of the
+// closed files that are not packed yet, and the time that the files cover.
+func (x *Index) measureGrowth(list []auditdir.File, folding bool, nowMs int64) (finalBytes, unpackedBytes int64, span time.Duration) {
+	for i, f := range slices.Backward(list) {
+		version, fromMs := f.ReadStart(nil)
+		if fromMs == 0 {
+			continue
+		}
+		if folding && version < auditfile.FoldingVersion || span >= rateSpan {
+			break
+		}
+		span = max(span, time.Duration(nowMs-fromMs)*time.Millisecond)
+		if f.IsPacked() || !folding {
+			finalBytes += f.Size()
+			continue
+		}
+		finalBytes += x.packedBytes[f.First]
+		if i < len(list)-1 {
+			unpackedBytes += f.Size()
+		}
+	}
+	return finalBytes, unpackedBytes, span
+}

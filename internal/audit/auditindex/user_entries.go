@@ -1,0 +1,59 @@
+package auditindex
+
+import (
+	"slices"
+
+	"github.com/licet/licet/internal/input/names"
+)
+
+// UserEntries lists the numbers of one user's recent audit entries in some pools, so that a search can skip all others.
+// The Bloom filters can't tell this user from a namesake in other pools. The zero value skips nothing.
+type UserEntries struct {
+	seqs []uint64
+	// The list is complete for the entries from after+1 to last.
+	after, last uint64
+}
+
+// Sighted returns the recent entries of a user, whose name is a names.Key.
+func (x *Index) Sighted(pools []string, user string) UserEntries {
+	recent := &x.requesters
+	recent.mu.RLock()
+	defer recent.mu.RUnlock()
+	found := UserEntries{after: max(recent.unreadUpTo, recent.incompleteUpTo), last: recent.last}
+	for _, pool := range pools {
+		found.after = max(found.after, recent.evictedUpTo[recent.ownerOf(pool)])
+	}
+	recent.forEach(pools, func(requester Requester, record requesterRecord) {
+		if names.Key(requester.User) != user {
+			return
+		}
+		found.seqs = append(found.seqs, record.earlier...)
+		found.seqs = append(found.seqs, record.last)
+		if len(record.earlier) == maxEntriesPerRequester-1 {
+			found.after = max(found.after, record.earlier[0]-1)
+		}
+	})
+	slices.Sort(found.seqs)
+	return found
+}
+
+// Expect tells a search about entries that have its terms, so that it needs no filters for them.
+func (s *Search) Expect(known UserEntries) { s.expected = known.seqs }
+
+// Part returns the part that holds an entry, for a search that goes backwards. A range without entries of the user is
+// marked to be skipped. For other entries, Part narrows the result of partOf.
+func (s UserEntries) Part(seq uint64, partOf func(uint64) Part) Part {
+	i, listed := slices.BinarySearch(s.seqs, seq)
+	if !listed && s.after < seq && seq <= s.last {
+		part := Part{From: s.after + 1, To: seq, Lacks: true}
+		if i > 0 {
+			part.From = max(part.From, s.seqs[i-1]+1)
+		}
+		return part
+	}
+	part := partOf(seq)
+	if seq > s.after {
+		part.From = max(part.From, min(seq, s.last+1))
+	}
+	return part
+}

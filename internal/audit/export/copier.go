@@ -1,0 +1,320 @@
+// Package export continuously copies a node's audit trail to a file or a syslog server.
+package export
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/atomicfile"
+	"github.com/licet/licet/internal/audit/auditdir"
+	"github.com/licet/licet/internal/audit/auditfile"
+	"github.com/licet/licet/internal/audit/fold"
+)
+
+const (
+	// maxBatchEntries and maxBatchBytes roughly bound what a copier holds in memory.
+	maxBatchEntries = 256
+	maxBatchBytes   = 1 << 20
+	// pollInterval is how often a copier looks for entries.
+	pollInterval = 250 * time.Millisecond
+	// saveInterval is how often a copier saves its position.
+	saveInterval = 5 * time.Second
+	// writeTimeout bounds one write to a target.
+	writeTimeout = 10 * time.Second
+	// stopTimeout bounds all writes together once the node has stopped.
+	stopTimeout = 2 * time.Second
+	// minBackoff and maxBackoff bound the back-off between attempts.
+	minBackoff = 250 * time.Millisecond
+	maxBackoff = 15 * time.Second
+)
+
+// Target is where a Copier sends entries, from one goroutine. A target that has failed is closed and opened again.
+type Target interface {
+	// Open prepares the target, and returns the last entry that it holds; 0 if it can't tell, or holds none.
+	Open(ctx context.Context) (last uint64, err error)
+	// Write sends entries, and fails after the timeout.
+	Write(entries []Outgoing, timeout time.Duration) error
+	// Durable returns the last entry that can no longer be lost.
+	Durable() (uint64, error)
+	// Close closes the target, after waiting up to timeout for entries in flight.
+	Close(timeout time.Duration)
+}
+
+// Outgoing is an entry on its way to a target.
+type Outgoing struct {
+	*trail.Write
+	// Before is the hash chain before the entry, or nil if it is not known.
+	Before *auditfile.Hash
+}
+
+// Copier copies the entries of a directory to a target, in order and each at least once. The directory's files are its only
+// buffer. So a slow or absent target holds up nobody, and misses no entry until old files are deleted for room. The copier
+// saves its position in the directory.
+type Copier struct {
+	// Dir is the directory of the entries. Name names the file that holds the position.
+	Dir, Name string
+	Target    Target
+	// Folds leaves out heartbeats and repeated denials, once the node also leaves them out of its own files.
+	Folds bool
+	// Failed is called for the first of a series of failures, and Recovered once entries sent since then are durable. Lost is
+	// called for entries that were deleted before they were copied.
+	Failed    func(error)
+	Recovered func()
+	Lost      func(from, to uint64)
+
+	mu       sync.Mutex
+	progress Progress
+
+	opened bool
+	// lastSent is the last entry that the target accepted.
+	lastSent uint64
+	// gapsCountedTo is the entry up to which lost entries have been counted, so that a retry doesn't count them again.
+	gapsCountedTo uint64
+	// lastRead is the last entry that was read from the directory.
+	lastRead uint64
+	// firstSkipped is the first of the entries up to lastRead that were left out, or 0 if there are none. The next entry
+	// that is sent accounts for them.
+	firstSkipped uint64
+	repeats      fold.RepeatDetector
+	savedAt      time.Time
+	// backoff is the delay before the next attempt, or 0 after a success.
+	backoff time.Duration
+	// failureReported is set between a call of Failed and the next call of Recovered.
+	failureReported bool
+}
+
+// Progress says how far a copier has come.
+type Progress struct {
+	// Sent is the last entry that the target accepted or that was left out.
+	Sent uint64
+	// Lost counts the entries that were deleted before they were copied, since Run began.
+	Lost    uint64
+	Failing bool
+}
+
+// Copied returns the copier's progress. It is safe for concurrent use.
+func (c *Copier) Copied() Progress {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.progress
+}
+
+// Run copies until ctx ends. It then takes a few seconds at most to copy the remaining entries.
+func (c *Copier) Run(ctx context.Context) {
+	last, err := c.loadPosition()
+	if err != nil {
+		// Start from the oldest entry: an entry copied twice is better than one never copied.
+		c.Failed(fmt.Errorf(
+			"can't read the saved position of the copy, so copying starts again from the oldest entry: %w", err))
+	}
+	c.lastSent = last
+	c.gapsCountedTo = last
+	c.savedAt = time.Now()
+	for ctx.Err() == nil {
+		more := c.copyBatch(ctx, writeTimeout)
+		wait := pollInterval
+		if c.backoff > 0 {
+			wait = c.backoff
+		} else if more {
+			continue
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(wait):
+		}
+	}
+	// ctx has ended, so the remaining entries get a deadline of their own.
+	stopCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTimeout)
+	defer cancel()
+	for stopCtx.Err() == nil && c.copyBatch(stopCtx, stopTimeout) {
+	}
+	if c.opened {
+		err := c.savePosition()
+		c.Target.Close(stopTimeout)
+		if err = errors.Join(err, c.savePosition()); err != nil {
+			c.Failed(err)
+		}
+	}
+}
+
+// copyBatch copies some entries, and says whether there may be more.
+func (c *Copier) copyBatch(ctx context.Context, timeout time.Duration) (more bool) {
+	if err := c.openTarget(ctx); err != nil {
+		return c.handleFailure(err)
+	}
+	entries, more, err := c.readBatch()
+	if err == nil && len(entries) > 0 {
+		c.countLost(entries[0].FirstSeq())
+		if err = c.Target.Write(entries, timeout); err == nil {
+			c.lastSent = entries[len(entries)-1].Seq
+			c.gapsCountedTo = max(c.gapsCountedTo, c.lastSent)
+		}
+	}
+	if err == nil && time.Since(c.savedAt) >= saveInterval {
+		err = c.savePosition()
+	}
+	if err != nil {
+		return c.handleFailure(err)
+	}
+	c.backoff = 0
+	c.publishProgress()
+	return more
+}
+
+func (c *Copier) openTarget(ctx context.Context) error {
+	if c.opened {
+		return nil
+	}
+	last, err := c.Target.Open(ctx)
+	if err != nil {
+		return err
+	}
+	c.opened = true
+	if last != 0 {
+		c.lastSent = last
+	}
+	c.lastRead = c.lastSent
+	c.firstSkipped = 0
+	c.repeats = fold.RepeatDetector{}
+	return nil
+}
+
+// readBatch returns the next entries to send, and whether there may be more.
+func (c *Copier) readBatch() (entries []Outgoing, more bool, err error) {
+	folding := false
+	if c.Folds {
+		list, _, _ := auditdir.ListFiles(c.Dir) // Walk reports what is wrong with the directory
+		folding = auditdir.AllowsFolding(list)
+	}
+	size := 0
+	err = auditdir.Walk(c.Dir, c.lastRead, func(entry *trail.Write, before *auditfile.Hash) bool {
+		if entry.FirstSeq() != c.lastRead+1 {
+			c.firstSkipped = 0
+		}
+		more = true
+		c.lastRead = entry.Seq
+		size += len(entry.Body()) + len(entry.Outcome())
+		if folding && entry.Occurrences() == 1 && c.repeats.CanSkip(entry) {
+			c.firstSkipped = cmp.Or(c.firstSkipped, entry.FirstSeq())
+		} else {
+			entries = append(entries, c.withSkipped(entry, before))
+		}
+		return len(entries) < maxBatchEntries && size < maxBatchBytes
+	})
+	return entries, more, err
+}
+
+// withSkipped prepares an entry for sending, and records in it the entries that were left out before it.
+func (c *Copier) withSkipped(entry *trail.Write, before *auditfile.Hash) Outgoing {
+	first := c.firstSkipped
+	c.firstSkipped = 0
+	if entry.FirstSeq() < entry.Seq && first != 0 {
+		before = &entry.Fold.Before
+	}
+	if first == 0 || before == nil {
+		return Outgoing{entry, before}
+	}
+	entry.Fold = &trail.Fold{Rows: entry.Seq - first, Before: *before, Repeats: entry.Occurrences() - 1}
+	return Outgoing{entry, nil}
+}
+
+// countLost counts the entries before first that were deleted before they were copied. Entries from before the very first
+// copy do not count.
+func (c *Copier) countLost(first uint64) {
+	if from := max(c.lastSent, c.gapsCountedTo) + 1; c.lastSent != 0 && first > from {
+		c.Lost(from, first-1)
+		c.mu.Lock()
+		c.progress.Lost += first - from
+		c.mu.Unlock()
+	}
+	c.gapsCountedTo = max(c.gapsCountedTo, first-1)
+}
+
+// handleFailure closes the target and goes back to the saved position. It returns false, as the result of copyBatch.
+func (c *Copier) handleFailure(err error) bool {
+	if c.opened {
+		c.Target.Close(0)
+	}
+	c.opened = false
+	// Entries that the target took may not have arrived.
+	if last, loadErr := c.loadPosition(); loadErr == nil {
+		c.lastSent = last
+	}
+	if !c.failureReported {
+		c.Failed(err)
+	}
+	c.failureReported = true
+	c.backoff = max(2*c.backoff, minBackoff)
+	c.backoff = min(c.backoff, maxBackoff)
+	c.publishProgress()
+	return false
+}
+
+func (c *Copier) publishProgress() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.progress.Sent = c.lastSent
+	c.progress.Failing = c.failureReported
+	if c.opened {
+		c.progress.Sent = max(c.lastSent, c.lastRead)
+	}
+}
+
+// position is the stored form of how far a copy has come.
+type position struct {
+	Row uint64 `json:"row"`
+}
+
+func (c *Copier) positionPath() string { return filepath.Join(c.Dir, "copied-"+c.Name) }
+
+func (c *Copier) loadPosition() (uint64, error) {
+	text, err := os.ReadFile(c.positionPath())
+	if errors.Is(err, fs.ErrNotExist) {
+		return 0, nil
+	}
+	var p position
+	if err == nil {
+		err = json.Unmarshal(text, &p)
+	}
+	if err != nil {
+		// Unmarshal may have read a part.
+		return 0, err
+	}
+	return p.Row, nil
+}
+
+// savePosition stores the last entry that is durable at the target.
+func (c *Copier) savePosition() error {
+	c.savedAt = time.Now()
+	last, err := c.Target.Durable()
+	if err != nil {
+		return err
+	}
+	if c.failureReported && last >= c.lastSent {
+		c.failureReported = false
+		c.Recovered()
+	}
+	if last == 0 {
+		return nil
+	}
+	if saved, err := c.loadPosition(); err == nil && saved == last {
+		return nil
+	}
+	text, err := json.Marshal(position{last})
+	if err != nil {
+		return err
+	}
+	if err := atomicfile.Write(c.positionPath(), append(text, '\n')); err != nil {
+		return err
+	}
+	return atomicfile.SyncDir(c.Dir)
+}

@@ -1,0 +1,169 @@
+package export
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/licet/licet/internal/audit/auditfile"
+)
+
+// FileTarget appends audit entries to a file, each once and in order. If the file is moved away or truncated, as
+// logrotate does, FileTarget starts a new one. A new file is readable only by its owner, and an existing one keeps its
+// mode.
+type FileTarget struct {
+	Path string
+	// Node is the node that the entries come from.
+	Node string
+
+	file    *os.File
+	encoder auditfile.ExportEncoder
+	// last is the last entry that was written, durable the last one that is on disk.
+	last, durable uint64
+}
+
+var _ Target = (*FileTarget)(nil)
+
+// Open implements Target. An unfinished line at the end is cut off; a file that holds something else is refused.
+func (f *FileTarget) Open(context.Context) (uint64, error) {
+	if info, err := os.Stat(f.Path); err == nil && !info.Mode().IsRegular() {
+		return 0, fmt.Errorf("%s is not a regular file", f.Path)
+	}
+	file, err := os.OpenFile(f.Path, os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o600)
+	if err != nil {
+		return 0, err
+	}
+	last, err := resumeCopy(file)
+	if err != nil {
+		return 0, errors.Join(fmt.Errorf("%s: %w", f.Path, err), file.Close())
+	}
+	f.file = file
+	f.encoder = auditfile.ExportEncoder{Node: f.Node}
+	if last != 0 {
+		f.last = last
+		f.encoder.Next = last + 1
+	}
+	return last, nil
+}
+
+// resumeCopy removes an unfinished last line from a file, and returns the number of its last entry, or 0.
+func resumeCopy(file *os.File) (last uint64, err error) {
+	info, err := file.Stat()
+	if err != nil || info.Size() == 0 {
+		return 0, err
+	}
+	scanner := auditfile.NewLineScanner(io.NewSectionReader(file, 0, info.Size()))
+	if err := scanner.Scan(); err != nil {
+		return 0, err
+	}
+	if _, err := auditfile.DecodeLine(scanner.Text); err != nil && (scanner.Complete || !startsLikeCopy(scanner.Text)) {
+		return 0, fmt.Errorf("the file is not a copy of the audit trail; move it away, or use another file: %w", err)
+	}
+	size := min(info.Size(), auditfile.MaxLineBytes)
+	tail := make([]byte, size)
+	if _, err := file.ReadAt(tail, info.Size()-size); err != nil {
+		return 0, err
+	}
+	complete := auditfile.CompleteLines(tail)
+	if unfinished := int64(len(tail) - len(complete)); unfinished > 0 {
+		if err := file.Truncate(info.Size() - unfinished); err != nil {
+			return 0, err
+		}
+	}
+	complete = bytes.TrimSuffix(complete, []byte("\n"))
+	record, err := auditfile.DecodeLine(complete[bytes.LastIndexByte(complete, '\n')+1:])
+	switch {
+	case len(complete) == 0:
+		return 0, nil
+	case err != nil:
+		return 0, fmt.Errorf("its last line is not part of an audit trail copy: %w", err)
+	case record.Entry != nil:
+		return record.Entry.Seq, nil
+	case record.Gap != nil:
+		return record.Gap.To, nil
+	}
+	return record.Header.First - 1, nil
+}
+
+// startsLikeCopy reports whether a text could be the beginning of a line of a copy.
+func startsLikeCopy(text []byte) bool {
+	return slices.ContainsFunc([]string{`{"licet_audit":`, `{"gap":`, `{"seq":`}, func(start string) bool {
+		n := min(len(start), len(text))
+		return string(text[:n]) == start[:n]
+	})
+}
+
+// Write implements Target.
+func (f *FileTarget) Write(entries []Outgoing, _ time.Duration) error {
+	if err := f.reopenIfMoved(); err != nil {
+		return err
+	}
+	info, err := f.file.Stat()
+	if err != nil {
+		return err
+	}
+	var text []byte
+	if first := entries[0]; info.Size() == 0 && first.Before != nil {
+		text = f.encoder.Header(text, first.FirstSeq(), *first.Before)
+		f.encoder.Next = first.FirstSeq()
+	}
+	for _, entry := range entries {
+		if text, err = f.encoder.Row(text, entry.Write, entry.Before); err != nil {
+			return err
+		}
+	}
+	if _, err := f.file.Write(text); err != nil {
+		// Half an entry would be in the way of the next one.
+		return errors.Join(err, f.file.Truncate(info.Size()))
+	}
+	f.last = entries[len(entries)-1].Seq
+	return nil
+}
+
+// reopenIfMoved opens a new file if the open one is no longer at Path.
+func (f *FileTarget) reopenIfMoved() error {
+	atPath, err := os.Stat(f.Path)
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return err
+	}
+	opened, openedErr := f.file.Stat()
+	if openedErr != nil || err == nil && os.SameFile(atPath, opened) {
+		return openedErr
+	}
+	if err := errors.Join(f.file.Sync(), f.file.Close()); err != nil {
+		return err
+	}
+	next := f.encoder.Next
+	last := f.last
+	if _, err := f.Open(context.Background()); err != nil {
+		return err
+	}
+	// The new file continues where the old one ended.
+	if f.encoder.Next == 0 {
+		f.encoder.Next = next
+	}
+	f.last = max(f.last, last)
+	return nil
+}
+
+// Durable implements Target.
+func (f *FileTarget) Durable() (uint64, error) {
+	if f.file != nil {
+		if err := f.file.Sync(); err != nil {
+			return 0, err
+		}
+		f.durable = f.last
+	}
+	return f.durable, nil
+}
+
+// Close implements Target.
+func (f *FileTarget) Close(time.Duration) {
+	_ = f.file.Close() // entries that were not synced are written again
+	f.file = nil
+}

@@ -1,0 +1,166 @@
+package export
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/url"
+	"strconv"
+	"time"
+
+	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/audit/auditfile"
+)
+
+const (
+	// dialTimeout bounds connecting, including the TLS handshake.
+	dialTimeout = 5 * time.Second
+	// inFlightFor is how long entries count as in flight after they were sent. Syslog acknowledges nothing, but a
+	// broken connection is noticed within this time.
+	inFlightFor = 10 * time.Second
+	// maxDatagram is the longest message that is sent as a datagram, in bytes. A longer one is sent without the
+	// encoded entry and the request.
+	maxDatagram = 32_000
+	// Facility "log audit" with the severities notice and informational (RFC 5424, section 6.2.1).
+	deniedPriority = "<109>"
+	okPriority     = "<110>"
+)
+
+// Syslog sends one syslog message (RFC 5424) for each entry: over TLS (RFC 5425) or TCP with octet counting (RFC
+// 6587), or as datagrams over UDP (RFC 5426) or a local socket.
+type Syslog struct {
+	// URL is tls://host:port, tcp://host:port, udp://host:port, or unix:///path.
+	URL *url.URL
+	// TLS configures tls:// connections. If it is nil, the system's CAs are trusted.
+	TLS *tls.Config
+	// Node is the name of the host in messages.
+	Node string
+
+	conn net.Conn
+	// peerClosed is closed once the other side has closed the connection.
+	peerClosed chan struct{}
+	encoder    auditfile.ExportEncoder
+	// durable is the last entry that is no longer in flight. marks has the later ones, in order.
+	durable uint64
+	marks   []sentMark
+}
+
+// sentMark records when the entries up to a number were sent.
+type sentMark struct {
+	seq uint64
+	at  time.Time
+}
+
+var _ Target = (*Syslog)(nil)
+
+// Open implements Target.
+func (s *Syslog) Open(ctx context.Context) (uint64, error) {
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+	defer cancel()
+	var err error
+	switch d := new(net.Dialer); s.URL.Scheme {
+	case "unix":
+		s.conn, err = d.DialContext(ctx, "unixgram", s.URL.Path)
+	case "tls":
+		s.conn, err = (&tls.Dialer{NetDialer: d, Config: s.TLS}).DialContext(ctx, "tcp", s.URL.Host)
+	default:
+		s.conn, err = d.DialContext(ctx, s.URL.Scheme, s.URL.Host)
+	}
+	if err != nil {
+		return 0, err
+	}
+	s.peerClosed = make(chan struct{})
+	s.marks = nil
+	if s.isStream() {
+		go watchForClose(s.conn, s.peerClosed)
+	}
+	return 0, nil
+}
+
+// watchForClose closes peerClosed when the receiver closes the connection, which only a read can detect. Receivers send
+// nothing.
+func watchForClose(conn net.Conn, peerClosed chan<- struct{}) {
+	defer close(peerClosed)
+	_, _ = io.Copy(io.Discard, conn)
+}
+
+func (s *Syslog) isStream() bool { return s.URL.Scheme == "tcp" || s.URL.Scheme == "tls" }
+
+// Write implements Target.
+func (s *Syslog) Write(entries []Outgoing, timeout time.Duration) error {
+	select {
+	case <-s.peerClosed:
+		return errors.New("the receiver has closed the connection")
+	default:
+	}
+	if err := s.conn.SetWriteDeadline(time.Now().Add(timeout)); err != nil {
+		return err
+	}
+	var frames []byte
+	for _, entry := range entries {
+		message, err := s.formatMessage(entry.Write)
+		if err != nil {
+			return err
+		}
+		if s.isStream() {
+			frames = append(strconv.AppendInt(frames, int64(len(message)), 10), ' ')
+			frames = append(frames, message...)
+		} else if _, err := s.conn.Write(message); err != nil {
+			return err
+		}
+	}
+	if s.isStream() {
+		if _, err := s.conn.Write(frames); err != nil {
+			return err
+		}
+	}
+	s.marks = append(s.marks, sentMark{entries[len(entries)-1].Seq, time.Now()})
+	return nil
+}
+
+// formatMessage formats an entry as a syslog message. Its text is one line of JSON, so no character of an entry can end the
+// message or start another.
+func (s *Syslog) formatMessage(entry *trail.Write) ([]byte, error) {
+	s.encoder.Next = 0
+	text, err := s.encoder.Row(nil, entry, nil)
+	if err != nil {
+		return nil, err
+	}
+	priority := okPriority
+	if auditfile.OutcomeCode(entry) != "ok" {
+		priority = deniedPriority
+	}
+	head := fmt.Appendf(nil, "%s1 %s %s licet - audit - ", priority, auditfile.FormatTime(entry), s.Node)
+	text = bytes.TrimSuffix(text, []byte("\n"))
+	if !s.isStream() && len(head)+len(text) > maxDatagram {
+		text = auditfile.ShortExportLine(entry)
+	}
+	return append(head, text...), nil
+}
+
+// Durable implements Target.
+func (s *Syslog) Durable() (uint64, error) {
+	for len(s.marks) > 0 && time.Since(s.marks[0].at) >= inFlightFor {
+		s.durable = s.marks[0].seq
+		s.marks = s.marks[1:]
+	}
+	return s.durable, nil
+}
+
+// Close implements Target. If the receiver closes the connection in response to a half-close, it has read all entries.
+func (s *Syslog) Close(timeout time.Duration) {
+	stream, ok := s.conn.(interface{ CloseWrite() error })
+	if ok && timeout > 0 && len(s.marks) > 0 && stream.CloseWrite() == nil {
+		select {
+		case <-s.peerClosed:
+			s.durable = s.marks[len(s.marks)-1].seq
+			s.marks = nil
+		case <-time.After(timeout):
+		}
+	}
+	_ = s.conn.Close()
+}

@@ -1,0 +1,77 @@
+// Package fold decides which audit entries compaction drops: heartbeats, such as lease renewals, and repeated denials.
+// Dropping them is called folding, because the next entry that is kept records them in a trail.Fold.
+package fold
+
+import (
+	"slices"
+
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/audit/auditfile"
+)
+
+// IsHeartbeat reports whether an entry only kept leases, tickets or an observation alive.
+func IsHeartbeat(entry *trail.Write) bool { return IsHeartbeatCached(entry, nil) }
+
+// IsHeartbeatCached is like IsHeartbeat, but takes the decoded outcome from a cache, which may be nil.
+func IsHeartbeatCached(entry *trail.Write, outcomes *OutcomeCache) bool {
+	switch entry.KindName() {
+	case "renew", "keep_ticket":
+		return auditfile.OutcomeCode(entry) == "ok" && !changesSeats(entry.Outcome())
+	case "observe":
+		outcome, err := outcomes.Of(entry)
+		return err == nil && outcome.Refusal == nil && len(outcome.SeatChanges)+len(outcome.Watched) == 0
+	case "bulk":
+		// The body of a long bulk is not in the entry, but only a renewal answers with a renewed lease.
+		outcome, err := outcomes.Of(entry)
+		items := outcome.GetBulk().GetOutcomes()
+		return err == nil && len(items) > 0 && !slices.ContainsFunc(items, func(item *fsmpb.Outcome) bool {
+			return item.GetLease().GetLease().GetRenewals() == 0 || len(item.SeatChanges)+len(item.Followed) > 0
+		})
+	}
+	return false
+}
+
+// changesSeats reports whether an encoded outcome has changed seats or pools. Most entries are renewals, so it
+// decodes nothing.
+func changesSeats(outcome []byte) bool {
+	// Field numbers of fsmpb.Outcome.
+	const (
+		seatChanges = 6
+		followed    = 211
+	)
+	for {
+		number, _, n := protowire.ConsumeField(outcome)
+		if n < 0 || number == seatChanges || number == followed {
+			return n > 0
+		}
+		outcome = outcome[n:]
+	}
+}
+
+// denialCodes returns the code and the pool of each denial in an outcome, or "" unless everything was denied.
+func denialCodes(outcome *fsmpb.Outcome) (codes string) {
+	for _, item := range OutcomeItems(outcome) {
+		if item.GetRefusal() == nil || len(item.SeatChanges) > 0 {
+			return ""
+		}
+		codes += item.Refusal.Code + " " + item.GetAsk().GetPool() + " "
+	}
+	return codes
+}
+
+// OutcomeItems returns the items of a bulk outcome, or else the outcome itself.
+func OutcomeItems(outcome *fsmpb.Outcome) []*fsmpb.Outcome {
+	if bulk := outcome.GetBulk(); bulk != nil {
+		return bulk.Outcomes
+	}
+	return []*fsmpb.Outcome{outcome}
+}
+
+// IsFoldable reports whether any node may have folded an entry.
+func IsFoldable(entry *trail.Write) bool {
+	outcome, err := entry.DecodeOutcome()
+	return IsHeartbeat(entry) || err == nil && denialCodes(outcome) != ""
+}

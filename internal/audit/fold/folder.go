@@ -1,0 +1,87 @@
+package fold
+
+import (
+	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/audit/auditfile"
+)
+
+// pendingEntry is an entry that is kept unless a later repeat of the same denial replaces it.
+type pendingEntry struct {
+	// entry is nil once it was replaced.
+	entry   *trail.Write
+	before  auditfile.Hash
+	repeats uint64
+}
+
+// Folder drops heartbeats and repeated denials from a stream of audit entries. Each entry that it keeps records in a
+// trail.Fold how many entries were dropped before it.
+type Folder struct {
+	// Emit receives the entries and gaps that are kept.
+	Emit func(auditfile.Record) error
+	// Next is the first entry that is not accounted for yet.
+	Next    uint64
+	repeats RepeatDetector
+	pending []*pendingEntry
+}
+
+// AddEntry adds the next entry, with the hash chain before it. If keep is set, the entry is never dropped.
+func (f *Folder) AddEntry(entry *trail.Write, before auditfile.Hash, keep bool) error {
+	// The chain does not prove what an erased entry says, so folding it could hide a forgery.
+	keep = keep || entry.Erased()
+	isHeartbeat := IsHeartbeat(entry)
+	if isHeartbeat && !keep {
+		return nil
+	}
+	p := &pendingEntry{entry: entry, before: before}
+	f.pending = append(f.pending, p)
+	if !isHeartbeat {
+		f.repeats.findSeries(entry).add(p, keep)
+	}
+	if len(f.pending) >= maxPending {
+		return f.Flush()
+	}
+	return nil
+}
+
+// add makes an entry the newest repeat, and drops the previous one. It does nothing on a nil series.
+func (s *denialSeries) add(p *pendingEntry, keep bool) {
+	if s == nil {
+		return
+	}
+	if s.last != nil {
+		p.repeats = s.last.repeats + 1
+		s.last.entry = nil
+	}
+	s.last = p
+	if keep {
+		s.last = nil
+	}
+}
+
+// AddGap adds a gap. The entry before the gap must have been kept.
+func (f *Folder) AddGap(g *auditfile.Gap) error {
+	if err := f.Flush(); err != nil {
+		return err
+	}
+	f.Next = g.To + 1
+	return f.Emit(auditfile.Record{Gap: g})
+}
+
+// Flush emits the pending entries, and ends all series of denials.
+func (f *Folder) Flush() error {
+	for _, p := range f.pending {
+		if p.entry == nil {
+			continue
+		}
+		if p.entry.Seq > f.Next || p.repeats > 0 {
+			p.entry.Fold = &trail.Fold{Rows: p.entry.Seq - f.Next, Before: p.before, Repeats: p.repeats}
+		}
+		f.Next = p.entry.Seq + 1
+		if err := f.Emit(auditfile.Record{Entry: p.entry}); err != nil {
+			return err
+		}
+	}
+	f.pending = nil
+	f.repeats = RepeatDetector{}
+	return nil
+}

@@ -1,0 +1,102 @@
+package fold
+
+import (
+	"time"
+
+	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/input/names"
+)
+
+const (
+	// seriesSpan is the longest series of equal denials. Series end on the quarter hour, so that
+	// counts by the hour are exact in every time zone.
+	seriesSpan = 15 * time.Minute
+	// maxPending bounds the entries and series that folding holds in memory.
+	maxPending = 20_000
+)
+
+// denialSeries is a request that is denied again and again for the same reason.
+type denialSeries struct {
+	// last is the newest repeat, which the next one may replace.
+	last *pendingEntry
+}
+
+// RepeatDetector recognises repeated denials in consecutive audit entries, such as those of a client that polls for a
+// seat. The zero value is ready.
+type RepeatDetector struct {
+	quarterHour int64
+	series      map[string]*denialSeries
+	// grants counts the grants to each user and product that had a denial. A grant ends the series, because reports
+	// need to know whether somebody got a seat soon after a denial.
+	grants map[[2]string]uint64
+}
+
+// findSeries returns the series that an entry continues, or nil if the entry is no repeat.
+func (r *RepeatDetector) findSeries(entry *trail.Write) *denialSeries {
+	outcome, _ := entry.DecodeOutcome() // an entry that can't be read is no repeat
+	return r.findSeriesByOutcome(entry, outcome)
+}
+
+// IsRepeat records an entry with its outcome, and reports whether it repeats an earlier denial.
+func (r *RepeatDetector) IsRepeat(entry *trail.Write, outcome *fsmpb.Outcome) bool {
+	return r.findSeriesByOutcome(entry, outcome) != nil
+}
+
+// CanSkip records an entry, and reports whether it is a heartbeat or repeats an earlier denial.
+func (r *RepeatDetector) CanSkip(entry *trail.Write) bool {
+	return IsHeartbeat(entry) || r.findSeries(entry) != nil
+}
+
+// findSeriesByOutcome is like findSeries, for an entry whose outcome is already decoded.
+func (r *RepeatDetector) findSeriesByOutcome(entry *trail.Write, outcome *fsmpb.Outcome) *denialSeries {
+	quarterHour := entry.WallMs / seriesSpan.Milliseconds()
+	if r.series == nil || quarterHour != r.quarterHour || len(r.series)+len(r.grants) >= maxPending {
+		*r = RepeatDetector{quarterHour: quarterHour, series: map[string]*denialSeries{}, grants: map[[2]string]uint64{}}
+	}
+	codes := denialCodes(outcome)
+	if codes == "" {
+		for _, item := range OutcomeItems(outcome) {
+			if lease := item.GetLease().GetLease(); lease != nil && len(r.grants) > 0 {
+				key := [2]string{names.Key(lease.User), lease.Product}
+				if n, denied := r.grants[key]; denied {
+					r.grants[key] = n + 1
+				}
+			}
+		}
+		return nil
+	}
+	key := codes + entry.Actor() + "\x00" + r.requestKey(entry)
+	existing := r.series[key]
+	if existing == nil {
+		r.series[key] = new(denialSeries)
+	}
+	return existing
+}
+
+// requestKey returns the same key for two entries with the same request, unless the user was granted a seat between
+// them.
+func (r *RepeatDetector) requestKey(entry *trail.Write) string {
+	body := new(fsmpb.Body)
+	if len(entry.Body()) == 0 || body.UnmarshalVT(entry.Body()) != nil {
+		return string(entry.Fingerprint[:])
+	}
+	var grants uint64
+	for _, item := range append([]*fsmpb.Body{body}, body.GetBulk().GetItems()...) {
+		if checkout := item.GetCheckout(); checkout != nil {
+			checkout.Holder = nil // each attempt has its own
+			key := [2]string{names.Key(checkout.User), checkout.Product}
+			n := r.grants[key]
+			r.grants[key] = n // the key's presence starts the counting
+			grants += n
+		}
+	}
+	text, err := proto.MarshalOptions{Deterministic: true}.Marshal(body)
+	if err != nil {
+		return string(entry.Fingerprint[:])
+	}
+	return string(protowire.AppendVarint(text, grants))
+}

@@ -1,0 +1,237 @@
+package audit
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/audit/auditdir"
+	"github.com/licet/licet/internal/audit/auditfile"
+	"github.com/licet/licet/internal/audit/fold"
+)
+
+// heartbeatRetention is how long a closed file keeps its heartbeats, so that exports and readers of events can
+// catch up.
+const heartbeatRetention = time.Hour
+
+// errNoSigningKey says that the node has no signing key yet.
+var errNoSigningKey = errors.New("there is no key to sign it with")
+
+// Packer compacts the closed files of a directory into packed files: it drops ("folds") heartbeats and repeated
+// denials, compresses the rest, and signs the result. It may run at the same time as the directory's Writer, but not as
+// Erase or SaveSeats. It is not safe for concurrent use.
+type Packer struct {
+	// Options must be the same as the Writer's.
+	auditdir.Options
+	// damaged has the files that failed their check. They stay as they are, for Verify to report.
+	damaged map[uint64]bool
+	// tempName is the name under which a file is written.
+	tempName string
+}
+
+// Pack packs the files that were closed an hour before a time, and more if they take too much room.
+// It does nothing until the cluster has adopted rules that earlier releases lack, because these
+// cannot read packed files. An error of yield ends the work.
+func (p *Packer) Pack(nowMs int64, yield func() error) error {
+	list, _, err := auditdir.ListFiles(p.Dir)
+	if err != nil || len(list) < 2 || !auditdir.AllowsFolding(list) {
+		return err
+	}
+	return p.packWhile(list[:len(list)-1], yield, func(i int) bool {
+		_, closedMs := list[i+1].ReadStart(nil)
+		// After the clock was set back, the file seems to be closed in the future.
+		return closedMs != 0 && max(nowMs-closedMs, closedMs-nowMs) >= heartbeatRetention.Milliseconds()
+	})
+}
+
+// packWhile packs closed files, the oldest first, while they are due or take too much room.
+func (p *Packer) packWhile(closed []auditdir.File, yield func() error, due func(i int) bool) error {
+	needsPacking := func(f auditdir.File) bool { return !f.IsPacked() && !p.damaged[f.First] }
+	var plainBytes int64
+	for _, f := range closed {
+		if needsPacking(f) {
+			plainBytes += f.Size()
+		}
+	}
+	for i, f := range closed {
+		if !needsPacking(f) {
+			continue
+		}
+		if p.Seal == nil || plainBytes <= p.MaxUnpackedBytes() && !due(i) {
+			break
+		}
+		plainBytes -= f.Size()
+		var previous auditfile.Contents
+		if i > 0 {
+			// If the previous file can't be read, the hash of kept entries starts again from zero.
+			previous, _ = auditfile.ReadContents(closed[i-1].PackedPath())
+		}
+		switch err := p.packFile(f, previous, yield); {
+		case errors.Is(err, errNoSigningKey):
+			return nil
+		case errors.Is(err, fs.ErrNotExist): // it was packed, erased or deleted meanwhile
+		case errors.Is(err, auditfile.ErrDamaged):
+			if p.damaged == nil {
+				p.damaged = map[uint64]bool{}
+			}
+			p.damaged[f.First] = true
+			return fmt.Errorf("%s was not compacted, because %w; check it with `licet audit verify`", f.Path, err)
+		case err != nil:
+			return err
+		}
+	}
+	return nil
+}
+
+// packFile replaces one plain file with a packed one. previous describes the packed file before it.
+func (p *Packer) packFile(f auditdir.File, previous auditfile.Contents, yield func() error) error {
+	source, err := os.Open(f.Path)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = source.Close() }() // it was only read
+	job := &packJob{checker: auditfile.ChainChecker{Next: f.First}, yield: yield}
+	if job.checkpointed, err = checkpointedSeqs(p.Dir); err != nil {
+		return err
+	}
+	if err := auditdir.Supersede(source, f.PackedPath(), cmp.Or(p.tempName, auditdir.TempName), func(out io.Writer) (err error) {
+		start := auditfile.Contents{KeptBefore: previous.Kept, Kept: previous.Kept, Broken: previous.Broken}
+		if job.out, err = auditfile.NewPackWriter(out, start); err != nil {
+			return err
+		}
+		job.folder = fold.Folder{Emit: job.writeRecord, Next: f.First}
+		if err := job.readPlainFile(source); err != nil {
+			return err
+		}
+		return job.sealAndClose(p.Seal)
+	}); err != nil {
+		return err
+	}
+	return errors.Join(auditdir.AppendCheckpoint(p.Dir, job.out.Seal), thinSnapshots(p.Dir, &job.out.Contents))
+}
+
+// checkpointedSeqs returns the numbers of the entries that the directory's checkpoints refer to. These entries are
+// never folded.
+func checkpointedSeqs(dir string) (map[uint64]bool, error) {
+	documents, err := auditdir.ReadCheckpoints(dir)
+	seqs := make(map[uint64]bool, len(documents))
+	for _, document := range documents {
+		if c, err := signed.ReadCheckpoint(document); err == nil {
+			seqs[c.Row] = true
+		}
+	}
+	return seqs, err
+}
+
+// packJob packs one file. It verifies the hash chain of every entry, because the file's signature also vouches for the
+// entries that are dropped.
+type packJob struct {
+	checker      auditfile.ChainChecker
+	folder       fold.Folder
+	out          *auditfile.PackWriter
+	checkpointed map[uint64]bool
+	yield        func() error
+	// held is the last entry that was read, and before is the chain before it. It can be folded only if another entry
+	// follows to record the fold, so it waits for the next line.
+	held   *trail.Write
+	before auditfile.Hash
+	// index is the Raft index of the last entry.
+	index   uint64
+	encoder auditfile.LineEncoder
+	text    []byte
+}
+
+func (j *packJob) readPlainFile(source io.Reader) error {
+	for scanner := auditfile.NewLineScanner(source); ; {
+		if err := scanner.Scan(); errors.Is(err, io.EOF) {
+			return cmp.Or(j.releaseHeld(true), j.folder.Flush())
+		} else if err != nil {
+			return err
+		}
+		before := j.checker.Head
+		record, err := j.decodeLine(scanner.Text)
+		if err = j.checker.CheckLine(scanner, record, err); err != nil {
+			return fmt.Errorf("%w on line %d: %w", auditfile.ErrDamaged, scanner.Number, err)
+		}
+		if err := cmp.Or(j.releaseHeld(record.Entry == nil), j.yield()); err != nil {
+			return err
+		}
+		switch {
+		case record.Header != nil:
+			j.out.Header = *record.Header
+		case record.Gap != nil:
+			if err := j.folder.AddGap(record.Gap); err != nil {
+				return err
+			}
+		default:
+			j.held = record.Entry
+			j.before = before
+			j.index = record.Entry.Index
+			j.out.FromMs = cmp.Or(j.out.FromMs, record.Entry.WallMs)
+		}
+	}
+}
+
+// decodeLine is like auditfile.DecodeLine, but much faster for an entry in the form that this build writes.
+func (j *packJob) decodeLine(text []byte) (auditfile.Record, error) {
+	if record, err := auditfile.SkimLine(text); err == nil && record.Entry != nil {
+		j.text = j.encoder.Append(j.text[:0], record.Entry)
+		if bytes.Equal(j.text[:len(j.text)-1], text) {
+			return record, nil
+		}
+	}
+	return auditfile.DecodeLine(text)
+}
+
+// releaseHeld passes the held entry to the folder. If keep is set, the entry is not folded.
+func (j *packJob) releaseHeld(keep bool) error {
+	entry := j.held
+	if entry == nil {
+		return nil
+	}
+	j.held = nil
+	// In files of earlier releases, reports need the heartbeats to work out when leases and tickets ended.
+	return j.folder.AddEntry(entry, j.before, keep || j.checkpointed[entry.Seq] || j.out.Version < auditfile.FoldingVersion)
+}
+
+func (j *packJob) writeRecord(record auditfile.Record) error {
+	if record.Gap != nil || record.Entry.RestoredJSON() != nil {
+		j.out.Broken = record.LastSeq()
+	}
+	j.out.Kept = auditfile.NextKeptHash(j.out.Kept, record)
+	return j.out.Add(record)
+}
+
+func (j *packJob) sealAndClose(sign auditdir.SealFunc) (err error) {
+	if j.checker.Next <= j.out.First || j.out.First == 0 {
+		return fmt.Errorf("%w: it has no entries", auditfile.ErrDamaged)
+	}
+	j.out.Last = j.checker.Next - 1
+	j.out.Chain = j.checker.Head
+	// A file that holds only a gap has no log entry, but a checkpoint must name one.
+	if j.out.Seal, err = sign(j.out.Last, max(j.index, 1), j.checker.Head, j.out.Kept); err != nil {
+		return err
+	}
+	if j.out.Seal == "" {
+		return errNoSigningKey
+	}
+	return j.out.Close()
+}
+
+// dropSuperseded removes the plain files that a crash left beside their packed ones.
+func dropSuperseded(dir string, list []auditdir.File) (err error) {
+	for _, f := range list {
+		if f.IsPacked() {
+			err = errors.Join(err, auditdir.RemoveIfExists(filepath.Join(dir, auditdir.FileName(f.First))))
+		}
+	}
+	return err
+}

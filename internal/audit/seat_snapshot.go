@@ -1,0 +1,178 @@
+package audit
+
+import (
+	"bufio"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/klauspost/compress/gzip"
+	"google.golang.org/protobuf/encoding/protodelim"
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/internal/audit/auditdir"
+	"github.com/licet/licet/internal/audit/auditfile"
+)
+
+// snapshotName is the format of a snapshot's file name. The file has length-prefixed outcomes, compressed with gzip.
+const snapshotName = "seats-%020d-%d.gz"
+
+// SeatSnapshot is a file with the pools, leases and tickets as they were after an audit entry. A report starts from a
+// snapshot, and so needs only the later entries.
+type SeatSnapshot struct {
+	// Row and WallMs are the number and the time of that entry.
+	Row    uint64
+	WallMs int64
+	dir    string
+	// correctionMs is how much later than WallMs the time in the file's name is.
+	correctionMs int64
+}
+
+// Dated returns the snapshot with its time corrected for clock setbacks (rule D5).
+func (s SeatSnapshot) Dated(setbacks base.ClockSetbacks) SeatSnapshot {
+	ms := setbacks.CorrectedMs(s.Row, s.WallMs)
+	s.correctionMs += s.WallMs - ms
+	s.WallMs = ms
+	return s
+}
+
+func (s SeatSnapshot) path() string {
+	return filepath.Join(s.dir, fmt.Sprintf(snapshotName, s.Row, s.WallMs+s.correctionMs))
+}
+
+// ListSeatSnapshots returns the snapshots in a directory, the oldest first. An exported file has none.
+func ListSeatSnapshots(dir string) (list []SeatSnapshot) {
+	entries, _ := os.ReadDir(dir) // reading the entries will report the error
+	for _, e := range entries {
+		snapshot := SeatSnapshot{dir: dir}
+		if !strings.HasPrefix(e.Name(), "seats-") {
+			continue
+		}
+		_, err := fmt.Sscanf(e.Name(), snapshotName, &snapshot.Row, &snapshot.WallMs)
+		if err == nil && filepath.Base(snapshot.path()) == e.Name() {
+			list = append(list, snapshot)
+		}
+	}
+	return list
+}
+
+// SaveSeats writes a snapshot of a view, and deletes the snapshots whose entries are gone. It must not run at the same
+// time as Erase.
+func SaveSeats(dir string, view *fsm.View, yield func() error) (SeatSnapshot, error) {
+	snapshot := SeatSnapshot{WallMs: view.Clock().WallMs, dir: dir}
+	snapshot.Row, _, _ = view.Chain()
+	dropErr := dropOldSnapshots(dir)
+	writeErr := snapshot.write(func(put func(*fsmpb.Outcome) error) error {
+		for outcome := range view.Seats {
+			if err := cmp.Or(put(outcome), yield()); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	return snapshot, errors.Join(dropErr, writeErr)
+}
+
+// write replaces the snapshot's file with the outcomes that produce passes to put.
+func (s SeatSnapshot) write(produce func(put func(*fsmpb.Outcome) error) error) error {
+	return auditdir.Replace(s.path(), func(w io.Writer) error {
+		compressor, err := gzip.NewWriterLevel(w, gzip.BestSpeed)
+		if err != nil {
+			return err
+		}
+		var b []byte
+		err = produce(func(outcome *fsmpb.Outcome) (err error) {
+			size := outcome.SizeVT()
+			b = protowire.AppendVarint(b[:0], uint64(size)) //nolint:gosec // G115: a length is not negative
+			b = slices.Grow(b, size)
+			if _, err = outcome.MarshalToSizedBufferVTStrict(b[len(b) : len(b)+size]); err == nil {
+				_, err = compressor.Write(b[:len(b)+size])
+			}
+			return err
+		})
+		return errors.Join(err, compressor.Close())
+	})
+}
+
+// Read visits the snapshot's pools, leases and tickets, in the form that fsm.View.Seats yields.
+func (s SeatSnapshot) Read(visit func(*fsmpb.Outcome) error) error {
+	source, err := os.Open(s.path())
+	if err != nil {
+		return err
+	}
+	defer func() { _ = source.Close() }() // it was only read
+	decompressor, err := gzip.NewReader(source)
+	if err != nil {
+		return fmt.Errorf("%s: %w; delete the file", s.path(), err)
+	}
+	for in := bufio.NewReader(decompressor); ; {
+		outcome := new(fsmpb.Outcome)
+		if err := protodelim.UnmarshalFrom(in, outcome); errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil {
+			return fmt.Errorf("%s: %w; delete the file", s.path(), err)
+		}
+		if err := visit(outcome); err != nil {
+			return err
+		}
+	}
+}
+
+func dropOldSnapshots(dir string) error {
+	list, _, err := auditdir.ListFiles(dir)
+	if err != nil || len(list) == 0 {
+		return err
+	}
+	return dropSnapshots(dir, func(s SeatSnapshot) bool { return s.Row+1 < list[0].First })
+}
+
+// thinSnapshots keeps one snapshot a day within the range of a packed file, and the snapshots that follow a gap or a
+// restored backup. Without heartbeats, the entries of a day are quick to read.
+func thinSnapshots(dir string, packed *auditfile.Contents) (err error) {
+	var kept SeatSnapshot
+	for _, snapshot := range ListSeatSnapshots(dir) {
+		outsideFile := snapshot.Row < packed.First || snapshot.Row > packed.Last
+		firstOfDay := kept.Row == 0 || dayOf(kept.WallMs) != dayOf(snapshot.WallMs)
+		if outsideFile || firstOfDay || kept.Row < packed.Broken {
+			kept = snapshot
+		} else {
+			err = errors.Join(err, auditdir.RemoveIfExists(snapshot.path()))
+		}
+	}
+	return err
+}
+
+func dropSnapshots(dir string, drop func(SeatSnapshot) bool) error {
+	err := auditdir.RemoveIfExists(filepath.Join(dir, auditdir.TempName))
+	for _, snapshot := range ListSeatSnapshots(dir) {
+		if drop(snapshot) {
+			err = errors.Join(err, auditdir.RemoveIfExists(snapshot.path()))
+		}
+	}
+	return err
+}
+
+func (e Erasure) eraseNamesInSnapshots(dir string) error {
+	for _, snapshot := range ListSeatSnapshots(dir) {
+		if snapshot.Row >= e.Names.Last() {
+			break
+		}
+		if err := snapshot.write(func(put func(*fsmpb.Outcome) error) error {
+			return snapshot.Read(func(outcome *fsmpb.Outcome) error {
+				e.Names.EraseOutcome(outcome, snapshot.Row)
+				return cmp.Or(put(outcome), e.Yield())
+			})
+		}); err != nil {
+			return err
+		}
+	}
+	return nil
+}

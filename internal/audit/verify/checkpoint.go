@@ -1,0 +1,104 @@
+package verify
+
+import (
+	"crypto/ed25519"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/audit/auditfile"
+)
+
+// Anchors prove that a chain is the cluster's own. The chain alone can't, because a trail that was forged as a whole
+// has a consistent chain too.
+type Anchors struct {
+	// Keys are the cluster's public signing keys, including replaced ones.
+	Keys []ed25519.PublicKey
+	// Kept has checkpoints that were stored outside the audit directories.
+	Kept []string
+}
+
+// Signed says up to which entry signed checkpoints certify a directory.
+type Signed struct {
+	// Row is the last entry that a checkpoint certifies. Node signed that checkpoint at Issued.
+	Row    uint64    `json:"row"`
+	Issued time.Time `json:"issued"`
+	Node   string    `json:"node"`
+	// Checkpoints counts the checkpoints that match the entries.
+	Checkpoints int `json:"checkpoints"`
+}
+
+// checkCheckpoints compares a directory's entries with its own checkpoints, which were read before the entries, and with
+// those that were kept elsewhere. Without keys, the checkpoints certify nothing, but a mismatch still shows that
+// entries were altered or removed.
+func (r *Report) checkCheckpoints(own []string, anchors *Anchors) error {
+	for i, document := range slices.Concat(own, anchors.Kept) {
+		if err := r.checkCheckpoint(document, i < len(own), anchors.Keys); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// parseCheckpoint decodes a checkpoint, and verifies its signature if there are keys.
+func parseCheckpoint(document string, keys []ed25519.PublicKey) (*signed.Checkpoint, error) {
+	if keys == nil {
+		return signed.ReadCheckpoint(document)
+	}
+	return signed.VerifyCheckpoint(document, keys)
+}
+
+// checkCheckpoint records a fault if a checkpoint is invalid or contradicts the entries. own is set for a checkpoint
+// from the directory itself.
+func (r *Report) checkCheckpoint(document string, own bool, keys []ed25519.PublicKey) error {
+	checkpoint, err := parseCheckpoint(document, keys)
+	switch {
+	case err != nil:
+		r.addFault(Fault{Text: fmt.Sprintf("a checkpoint is invalid: %v", err)})
+		return nil
+	// A copy may have been made before the checkpoint.
+	case checkpoint.Row > r.Last && (own || checkpoint.Node == r.Node) && !r.exported:
+		r.addFault(Fault{Row: checkpoint.Row, Text: fmt.Sprintf(
+			"%s missing at the end: the checkpoint of %s covers entries up to %d",
+			rangeWithVerb(auditfile.Gap{From: r.Last + 1, To: checkpoint.Row}), checkpoint.Issued.Format(time.RFC3339), checkpoint.Row)})
+		return nil
+	case checkpoint.Row > r.Last || checkpoint.Row < r.First:
+		return nil
+	}
+	return r.compareWithEntry(checkpoint, keys != nil)
+}
+
+// compareWithEntry compares a checkpoint with the entry that it names.
+func (r *Report) compareWithEntry(checkpoint *signed.Checkpoint, signatureVerified bool) error {
+	if r.contradictsSeal(checkpoint) {
+		r.addFault(Fault{Row: checkpoint.Row, Text: fmt.Sprintf(
+			"the compacted entries up to entry %d differ from those that the node signed at %s",
+			checkpoint.Row, checkpoint.Issued.Format(time.RFC3339))})
+		return nil
+	}
+	chain, known, err := ChainAt(r.Dir, checkpoint.Row)
+	if err != nil || !known {
+		return err
+	}
+	if hex.EncodeToString(chain[:]) != checkpoint.Chain {
+		r.addFault(Fault{Row: checkpoint.Row, Text: fmt.Sprintf("the entries up to entry %d don't match the checkpoint of %s: "+
+			"an entry was altered, and the hash chain after it was recomputed",
+			checkpoint.Row, checkpoint.Issued.Format(time.RFC3339))})
+		return nil
+	}
+	if !signatureVerified {
+		return nil
+	}
+	if r.Signed == nil {
+		r.Signed = new(Signed)
+	}
+	r.Signed.Checkpoints++
+	if checkpoint.Row >= r.Signed.Row {
+		r.Signed.Row = checkpoint.Row
+		r.Signed.Issued = checkpoint.Issued
+		r.Signed.Node = checkpoint.Node
+	}
+	return nil
+}

@@ -1,0 +1,80 @@
+package verify
+
+import (
+	"fmt"
+
+	"github.com/licet/licet/internal/audit/auditfile"
+)
+
+// maxFaults is how many faults are reported for a directory. An altered file could have one on each line.
+const maxFaults = 100
+
+// Fault is a sign that audit files were altered or damaged.
+type Fault struct {
+	// Row is the number of the affected entry, or 0 if it is unknown.
+	Row uint64 `json:"row,omitempty"`
+	// File and Line locate the fault, if it has a single location.
+	File string `json:"file,omitempty"`
+	Line int    `json:"line,omitempty"`
+	Text string `json:"text"`
+}
+
+func (f Fault) String() string {
+	if f.File == "" {
+		return f.Text
+	}
+	if f.Line == 0 {
+		return f.File + ": " + f.Text
+	}
+	return fmt.Sprintf("%s, line %d: %s", f.File, f.Line, f.Text)
+}
+
+// Report is the result of verifying one audit directory or exported file.
+type Report struct {
+	Dir  string `json:"dir"`
+	Node string `json:"node,omitempty"`
+	// First and Last are the first and last entry; both are 0 if there is none.
+	First uint64 `json:"first"`
+	Last  uint64 `json:"last"`
+	Rows  uint64 `json:"rows"`
+	// Chain is the chain after the last entry, in hexadecimal digits.
+	Chain string `json:"chain,omitempty"`
+	// Gaps are the entries that the node never had, according to its own records.
+	Gaps []auditfile.Gap `json:"gaps,omitempty"`
+	// Unfinished is the entry in the middle of which the last file ends, 0 if there is none. It is being written, or
+	// the node was killed meanwhile; it completes the entry when it starts.
+	Unfinished uint64 `json:"unfinished,omitempty"`
+	// Aside lists the copies of files that the node found damaged when it started.
+	Aside []string `json:"aside,omitempty"`
+	// Signed says how far checkpoints certify the entries. It is nil if no checkpoint's signature was verified.
+	Signed *Signed `json:"signed,omitempty"`
+	// Folded counts the heartbeats and repeated denials that packing dropped; Rows excludes them. In a node's files,
+	// signatures prove that nothing else was dropped. For an exported file, only a comparison with a node's files
+	// proves it.
+	Folded uint64 `json:"folded,omitempty"`
+	// Erased is how many entries had names taken out. Only the cluster's keys prove what these entries say.
+	Erased uint64 `json:"erased,omitempty"`
+	// Cut is the last entry that was deleted at the end of its retention period, according to a checkpoint.
+	Cut uint64 `json:"cut,omitempty"`
+	// Damage is empty if every entry follows from the one before.
+	Damage []Fault `json:"damage,omitempty"`
+	// MoreDamage counts the faults that Damage has no room for.
+	MoreDamage int `json:"more_damage,omitempty"`
+
+	// verifiedRanges are the ranges of entries whose hash chain is intact.
+	verifiedRanges []auditfile.Gap
+	// exported is set for an exported file.
+	exported bool
+	packs    []packSummary
+}
+
+// Copied reports whether an exported file was verified, rather than a directory.
+func (r *Report) Copied() bool { return r.exported }
+
+func (r *Report) addFault(f Fault) {
+	if len(r.Damage) == maxFaults {
+		r.MoreDamage++
+		return
+	}
+	r.Damage = append(r.Damage, f)
+}

@@ -1,0 +1,275 @@
+package verify
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/ed25519"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"path/filepath"
+	"slices"
+
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/audit/auditdir"
+	"github.com/licet/licet/internal/audit/auditfile"
+)
+
+// Check verifies the hash chain of one audit directory or exported file. The node may be running. With keys, it also
+// verifies the signatures of packed files and of entries whose names were erased.
+func Check(dir string, keys []ed25519.PublicKey) (*Report, error) {
+	list, damaged, err := auditdir.ListFiles(dir)
+	if err != nil {
+		return nil, err
+	}
+	v := &verifier{Report: Report{Dir: dir}, keys: keys, cut: auditdir.ReadCut(dir)}
+	for _, f := range damaged {
+		v.Aside = append(v.Aside, filepath.Base(f.Path))
+	}
+	for i, f := range list {
+		v.exported = f.Exported
+		err := v.checkFile(f, i == len(list)-1)
+		if errors.Is(err, fs.ErrNotExist) && !v.started {
+			v.oldestFileDeleted = true // it was deleted meanwhile to make room
+			continue
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", f.Path, err)
+		}
+	}
+	v.finish()
+	return &v.Report, nil
+}
+
+// verifier fills in a Report while it reads a directory. It records each fault and continues.
+type verifier struct {
+	Report
+	auditfile.ChainChecker
+	started, oldestFileDeleted bool
+	keys                       []ed25519.PublicKey
+	// cut certifies the deletion of entries at the end of their retention period.
+	cut signed.Checkpoint
+	// oldest is the entry with which the directory should begin, according to the newest header.
+	oldest uint64
+	// first is where the first file begins.
+	first   uint64
+	missing []auditfile.Gap
+	// FileName and line are the current position, for faults.
+	fileName string
+	line     int
+}
+
+func (v *verifier) addFaultf(seq uint64, format string, args ...any) {
+	v.Report.addFault(Fault{seq, v.fileName, v.line, fmt.Sprintf(format, args...)})
+}
+
+func (v *verifier) checkFile(f auditdir.File, newest bool) error {
+	source, packed, err := f.Open()
+	if err != nil {
+		return err
+	}
+	defer func() { _ = source.Close() }() // it was only read
+	v.fileName = filepath.Base(source.Name())
+	if !v.started {
+		v.started = true
+		v.Next = f.First
+		v.first = f.First
+	}
+	if packed {
+		return v.checkPacked(source, f)
+	}
+	scanner := auditfile.NewLineScanner(f.TextReader(source))
+	for {
+		if err := scanner.Scan(); errors.Is(err, io.EOF) {
+			break
+		} else if err != nil {
+			return err
+		}
+		v.line = scanner.Number
+		if err := v.checkPlainLine(scanner, f, newest); err != nil {
+			return err
+		}
+	}
+	switch {
+	case scanner.NextOffset > 0:
+	case newest:
+		v.Unfinished = v.Next
+	default:
+		v.addFaultf(f.First, "the file is empty; it should start with entry %d", f.First)
+	}
+	return nil
+}
+
+func (v *verifier) checkPlainLine(scanner *auditfile.LineScanner, f auditdir.File, newest bool) error {
+	record, err := auditfile.DecodeLine(scanner.Text)
+	switch {
+	case errors.Is(err, auditfile.ErrNewer):
+		return fmt.Errorf("line %d: %w", scanner.Number, err)
+	case f.Exported && len(bytes.TrimSpace(scanner.Text)) == 0:
+	case !scanner.Complete && newest && (err != nil || !f.Exported):
+		v.Unfinished = v.Next
+	case err != nil:
+		v.reportUnreadable(auditfile.PeekSeq(scanner.Text), err)
+	case record.Header != nil:
+		v.checkHeader(record.Header, f)
+	default:
+		v.checkPlainRecord(record, f)
+	}
+	return nil
+}
+
+// checkPlainRecord checks an entry or a gap of a file that is not packed.
+func (v *verifier) checkPlainRecord(record auditfile.Record, f auditdir.File) {
+	if v.line == 1 && !f.Exported {
+		v.addFaultf(f.First, "the file has no header; it should start with entry %d", f.First)
+	}
+	switch {
+	case record.Gap != nil:
+		v.checkGap(record.Gap)
+	case record.Entry.Fold != nil && !f.Exported:
+		v.reportUnreadable(record.Entry.Seq, errors.New("it refers to compacted entries, which only a compacted file can have"))
+	default:
+		v.checkEntry(record.Entry)
+	}
+}
+
+// reportUnreadable reports a line that has changed since it was written.
+func (v *verifier) reportUnreadable(seq uint64, err error) {
+	if seq == v.Next {
+		v.addFaultf(seq, "entry %d is altered: %v", seq, err)
+		v.Next++
+		v.HeadKnown = false
+		return
+	}
+	v.addFaultf(seq, "the line can't be read: %v", err)
+}
+
+func (v *verifier) checkHeader(h *auditfile.Header, f auditdir.File) {
+	if h.First != f.First || v.line > 1 {
+		v.addFaultf(h.First, "the header belongs to a file that starts with entry %d", h.First)
+		return
+	}
+	v.Node = h.Node
+	v.oldest = h.Oldest
+	if v.cut.Cut && v.cut.Row+1 == h.First && v.cut.Chain != hex.EncodeToString(h.Before[:]) {
+		v.addFaultf(h.First, "the file does not continue from the signed record of the deletion of entries up to %d",
+			v.cut.Row)
+	}
+	v.skipTo(h.First)
+	if v.HeadKnown && v.Head != auditfile.Hash(h.Before) {
+		v.addFaultf(h.First, "the file does not continue where the previous file ends: entry %d or the header is altered",
+			h.First-1)
+	}
+	if !v.HeadKnown {
+		v.Head = auditfile.Hash(h.Before)
+		v.HeadKnown = true
+	}
+}
+
+// skipTo advances to an entry, and records any skipped entries as missing.
+func (v *verifier) skipTo(seq uint64) {
+	if seq > v.Next {
+		v.missing = append(v.missing, auditfile.Gap{From: v.Next, To: seq - 1})
+		v.Next = seq
+		v.HeadKnown = false
+	}
+}
+
+func (v *verifier) checkGap(g *auditfile.Gap) {
+	v.skipTo(g.From)
+	if g.From < v.Next {
+		v.addFaultf(g.From, "a gap starting at entry %d appears after entry %d", g.From, v.Next-1)
+		return
+	}
+	v.Gaps = append(v.Gaps, *g)
+	v.SkipGap(g)
+}
+
+func (v *verifier) checkEntry(entry *trail.Write) {
+	v.skipTo(entry.FirstSeq())
+	if entry.Seq < v.Next {
+		v.reportOutOfOrder(entry.Seq)
+		return
+	}
+	// A copy that was sent again may account for some entries twice.
+	first := v.Next
+	v.Rows++
+	v.Folded += entry.Seq - first
+	if entry.Erased() {
+		v.Erased++
+		if v.keys != nil && !entry.SealedBy(v.keys) {
+			v.addFaultf(entry.Seq,
+				"entry %d is altered: it claims that names were erased, but no key of the cluster signed the erasure",
+				entry.Seq)
+		}
+	}
+	if v.First == 0 {
+		v.First = first
+	}
+	v.Last = entry.Seq
+	v.Chain = fmt.Sprintf("%x", entry.Chain)
+	verifiable := v.HeadKnown || first < entry.Seq
+	if !v.Advance(entry) {
+		v.addFaultf(entry.Seq, "entry %d is altered: it does not follow from entry %d", entry.Seq, entry.Seq-1)
+		return
+	}
+	switch end := len(v.verifiedRanges) - 1; {
+	case !verifiable:
+	case end >= 0 && v.verifiedRanges[end].To == first-1:
+		v.verifiedRanges[end].To = entry.Seq
+	default:
+		v.verifiedRanges = append(v.verifiedRanges, auditfile.Gap{From: first, To: entry.Seq})
+	}
+}
+
+// reportOutOfOrder reports an entry that appears after later ones.
+func (v *verifier) reportOutOfOrder(seq uint64) {
+	for i, gap := range v.missing {
+		if gap.From <= seq && seq <= gap.To {
+			v.missing = slices.Replace(v.missing, i, i+1, subtractRange(gap, auditfile.Gap{From: seq, To: seq})...)
+			v.addFaultf(seq, "entry %d is out of order: it appears after entry %d", seq, v.Next-1)
+			return
+		}
+	}
+	v.addFaultf(seq, "entry %d appears twice", seq)
+}
+
+// subtractRange returns the parts of base that are outside removed.
+func subtractRange(base, removed auditfile.Gap) []auditfile.Gap {
+	var rest []auditfile.Gap
+	if base.From < removed.From {
+		rest = append(rest, auditfile.Gap{From: base.From, To: min(base.To, removed.From-1)})
+	}
+	if base.To > removed.To {
+		rest = append(rest, auditfile.Gap{From: max(base.From, removed.To+1), To: base.To})
+	}
+	return rest
+}
+
+// finish reports the missing entries, and sorts the faults.
+func (v *verifier) finish() {
+	v.fileName = ""
+	v.line = 0
+	if v.cut.Cut {
+		v.Cut = v.cut.Row
+		v.oldest = max(v.oldest, v.cut.Row+1)
+	}
+	if v.oldest != 0 && v.oldest < v.first && !v.oldestFileDeleted {
+		v.missing = append(v.missing, auditfile.Gap{From: v.oldest, To: v.first - 1})
+	}
+	for _, gap := range v.missing {
+		v.addFaultf(gap.From, "%s missing", rangeWithVerb(gap))
+	}
+	slices.SortStableFunc(v.Damage, func(a, b Fault) int { return cmp.Compare(a.Row, b.Row) })
+}
+
+// rangeWithVerb begins a sentence: "entry 7 is" or "entries 7 to 9 are".
+func rangeWithVerb(g auditfile.Gap) string {
+	if g.From == g.To {
+		return g.String() + " is"
+	}
+	return g.String() + " are"
+}

@@ -1,0 +1,239 @@
+package backup
+
+import (
+	"bufio"
+	"bytes"
+	"crypto/ed25519"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash"
+	"io"
+
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/store"
+)
+
+// Backup is a backup that was read completely, and whose checksum and state digest are correct.
+type Backup struct {
+	signed.BackupHeader
+	// State is the restored state of the cluster.
+	State *fsm.State
+	// SigningKey is the private half of the state's current signing key; nil if the backup is without it.
+	SigningKey ed25519.PrivateKey
+	// Bytes is the length of the file.
+	Bytes uint64
+	// SHA256 is the checksum of everything before the seal.
+	SHA256 string
+
+	seal string
+}
+
+// Read reads a backup and checks that it is complete. Errors wrap ErrDamaged, ErrNewer, or
+// store.ErrSnapshotVersion if a newer build wrote it, or come from r. Use Verify to check who signed the
+// backup.
+func Read(r io.Reader) (*Backup, error) {
+	in := &frameReader{r: r, sum: sha256.New()}
+	b := new(Backup)
+	version, err := in.readHeader(&b.BackupHeader)
+	if err != nil {
+		return nil, err
+	}
+	state, err := fsm.Restore(in)
+	switch {
+	case in.err != nil && !errors.Is(in.err, io.EOF):
+		return nil, in.err
+	case errors.Is(err, store.ErrSnapshotDamaged):
+		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
+	case err != nil:
+		return nil, err
+	}
+	if version > plainVersion {
+		if b.SigningKey, err = in.readSigningKey(); err != nil {
+			return nil, err
+		}
+	}
+	b.State = state
+	b.SHA256 = hex.EncodeToString(in.sum.Sum(nil))
+	sealedBytes := in.bytes
+	document, err := in.readFrame()
+	if err != nil {
+		return nil, err
+	}
+	b.seal = string(document)
+	b.Bytes = in.bytes
+	if n, err := io.ReadFull(r, make([]byte, 1)); n != 0 || !errors.Is(err, io.EOF) {
+		return nil, fmt.Errorf("%w: it has extra data after its signature", ErrDamaged)
+	}
+	if err := b.checkConsistency(sealedBytes); err != nil {
+		return nil, err
+	}
+	return b, nil
+}
+
+// checkConsistency checks that the header, the state and the seal belong to the same backup.
+func (b *Backup) checkConsistency(sealedBytes uint64) error {
+	v := b.State.View()
+	if v.ClusterID() != b.Cluster || v.Index() != b.Index || v.Term() != b.Term || v.Digest().String() != b.Digest {
+		return fmt.Errorf("%w: its header does not match its contents", ErrDamaged)
+	}
+	// The backup's own keys show that its parts belong together, but not who wrote it.
+	seal, err := signed.VerifyBackupSeal(b.seal, v.SigningKeys())
+	if err != nil {
+		return fmt.Errorf("%w: the signature: %w", ErrDamaged, err)
+	}
+	if key := b.SigningKey; key != nil && !v.SigningKeys()[0].Equal(key.Public()) {
+		return fmt.Errorf("%w: its private key does not match the signing key in its contents", ErrDamaged)
+	}
+	if seal.BackupHeader != b.BackupHeader || seal.Bytes != sealedBytes || seal.SHA256 != b.SHA256 {
+		return fmt.Errorf("%w: its checksum or header does not match its signature", ErrDamaged)
+	}
+	return nil
+}
+
+// Verify checks that one of the keys signed the backup. Its error wraps ErrSeal.
+func (b *Backup) Verify(keys []ed25519.PublicKey) error {
+	if _, err := signed.VerifyBackupSeal(b.seal, keys); err != nil {
+		return fmt.Errorf("%w: %w", ErrSeal, err)
+	}
+	return nil
+}
+
+// frameReader reads and hashes the frames of a backup. As an io.Reader, it returns the snapshot, up to the empty frame
+// that ends it.
+type frameReader struct {
+	r     io.Reader
+	sum   hash.Hash
+	bytes uint64
+	chunk []byte
+	err   error
+}
+
+func (in *frameReader) Read(p []byte) (int, error) {
+	if len(in.chunk) == 0 && in.err == nil {
+		in.chunk, in.err = in.readFrame()
+		if in.err == nil && len(in.chunk) == 0 {
+			in.err = io.EOF
+		}
+	}
+	if in.err != nil {
+		return 0, in.err
+	}
+	n := copy(p, in.chunk)
+	in.chunk = in.chunk[n:]
+	return n, nil
+}
+
+func (in *frameReader) readHeader(into *signed.BackupHeader) (version uint32, err error) {
+	head := make([]byte, len(magic)+4)
+	if err := in.readFull(head); err != nil {
+		return 0, err
+	}
+	if string(head[:len(magic)]) != magic {
+		return 0, fmt.Errorf("%w: it does not start with %s", ErrDamaged, magic)
+	}
+	version = binary.BigEndian.Uint32(head[len(magic):])
+	if version == 0 || version > Version {
+		return 0, fmt.Errorf("the format is version %d, and this build reads versions 1 to %d: %w",
+			version, Version, ErrNewer)
+	}
+	text, err := in.readFrame()
+	if err != nil {
+		return 0, err
+	}
+	if err := json.Unmarshal(text, into); err != nil {
+		return 0, fmt.Errorf("%w: the header: %w", ErrDamaged, err)
+	}
+	encoded, err := json.Marshal(into)
+	if err == nil && !bytes.Equal(text, encoded) {
+		err = errors.New("it is altered")
+	}
+	if err := errors.Join(err, into.Validate()); err != nil {
+		return 0, fmt.Errorf("%w: the header: %w", ErrDamaged, err)
+	}
+	return version, nil
+}
+
+// readSigningKey reads the frame of the private key. Its errors contain no key material.
+func (in *frameReader) readSigningKey() (ed25519.PrivateKey, error) {
+	text, err := in.readFrame()
+	if err != nil {
+		return nil, err
+	}
+	key, err := signed.ParsePrivateKey(text)
+	if err != nil {
+		return nil, fmt.Errorf("%w: the private key: %w", ErrDamaged, err)
+	}
+	return key, nil
+}
+
+func (in *frameReader) readFrame() ([]byte, error) {
+	head := make([]byte, 4)
+	if err := in.readFull(head); err != nil {
+		return nil, err
+	}
+	size := binary.BigEndian.Uint32(head)
+	if size > maxFrame {
+		return nil, fmt.Errorf("%w: a frame of %d bytes exceeds the limit of %d", ErrDamaged, size, maxFrame)
+	}
+	payload := make([]byte, size)
+	return payload, in.readFull(payload)
+}
+
+func (in *frameReader) readFull(b []byte) error {
+	_, err := io.ReadFull(in.r, b)
+	switch {
+	case errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF):
+		return fmt.Errorf("%w: it is truncated", ErrDamaged)
+	case err != nil:
+		return fmt.Errorf("read backup: %w", err)
+	}
+	in.bytes += uint64(len(b))
+	in.sum.Write(b)
+	return nil
+}
+
+// maxLoadedBytes is the size of the largest backup that Check loads. A second copy of a larger state
+// could take a running node's memory.
+const maxLoadedBytes = 32 << 20
+
+// Check verifies that a backup of the given size is complete and signed by one of the keys. It also loads the state,
+// unless the backup is large.
+func Check(r io.Reader, size int64, keys []ed25519.PublicKey) error {
+	r = bufio.NewReader(r)
+	if size <= maxLoadedBytes {
+		b, err := Read(r)
+		if err != nil {
+			return err
+		}
+		return b.Verify(keys)
+	}
+	in := &frameReader{r: r, sum: sha256.New()}
+	version, err := in.readHeader(new(signed.BackupHeader))
+	if err == nil {
+		_, err = io.Copy(io.Discard, in)
+	}
+	if err == nil && version > plainVersion {
+		_, err = in.readSigningKey()
+	}
+	if err != nil {
+		return err
+	}
+	sum := hex.EncodeToString(in.sum.Sum(nil))
+	document, err := in.readFrame()
+	if err != nil {
+		return err
+	}
+	seal, err := signed.VerifyBackupSeal(string(document), keys)
+	switch {
+	case err != nil:
+		return fmt.Errorf("%w: %w", ErrSeal, err)
+	case seal.SHA256 != sum:
+		return fmt.Errorf("%w: its checksum does not match its signature", ErrDamaged)
+	}
+	return nil
+}

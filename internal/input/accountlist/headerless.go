@@ -1,0 +1,85 @@
+package accountlist
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"strings"
+)
+
+// readHeaderless reads a file without a header, which has one or more names or e-mail recipients on each line. For
+// named users it accepts only addresses, so that a wrong file, such as a token's, is neither imported nor quoted.
+func (t *table) readHeaderless() (*List, error) {
+	t.header = new(header)
+	builder := &headerlessBuilder{listBuilder: listBuilder{table: t}}
+	if err := t.eachNonEmptyRow(builder.addRow); err != nil {
+		return nil, err
+	}
+	if t.options.namesOnly || len(builder.faults) > 0 {
+		return builder.finish("")
+	}
+	if len(builder.accounts) == 0 {
+		return nil, t.noHeaderErr
+	}
+	area, err := t.options.defaultArea()
+	if err != nil {
+		return nil, err
+	}
+	for i := range builder.accounts {
+		builder.accounts[i].Area = area
+	}
+	return builder.finish("addresses without a header, all active and in area " + area)
+}
+
+// headerlessBuilder collects the names of a file without a header.
+type headerlessBuilder struct {
+	listBuilder
+	// multiNameLines counts the lines with more than one name.
+	multiNameLines int
+	// multiNameLogins is set if such a line has a name that is not an address.
+	multiNameLogins bool
+	// skippedHeading is set once a line such as "Members" has been skipped.
+	skippedHeading bool
+}
+
+func (b *headerlessBuilder) addRow(r row) error {
+	line := strings.Join(r.cells, ";")
+	switch unreadableAt := slices.IndexFunc(r.cells, isUnreadable); {
+	case isComment(line):
+		return nil
+	case b.options.namesOnly && len(b.accounts) == 0 && listHeadings[titleKey(line)] && !b.skippedHeading:
+		b.skippedHeading = true
+		b.addNote("line %d was skipped as a heading: %.40q", r.line, line)
+		return nil
+	case unreadableAt >= 0:
+		return b.addFault(r, checkIntact("name", r.cells[unreadableAt]))
+	case len(line) > maxLine:
+		return faultf(r.line, "the line is longer than %d MiB: write one name on each line", maxLine>>20)
+	}
+	people, err := Recipients(line)
+	if len(people) > 1 {
+		b.multiNameLines++
+		b.multiNameLogins = b.multiNameLogins || !allAddresses(people)
+	}
+	switch needsAddresses := !b.options.namesOnly && !allAddresses(people); {
+	case b.multiNameLines > 1 && b.multiNameLogins, needsAddresses && len(b.accounts) == 0: // the cells of a table would pass for logins
+		return b.noHeaderErr
+	case err != nil, needsAddresses:
+		return b.addFault(r, cmp.Or(err, errors.New("the line contains something other than e-mail addresses: "+
+			"put a header above the list")))
+	}
+	return b.addPeople(r, people)
+}
+
+func (b *headerlessBuilder) addPeople(r row, people []string) error {
+	for _, name := range people {
+		if strings.Contains(name, " ") || parseHeader(row{cells: []string{name}}, Options{}) != nil {
+			b.unlikelyLogins.add(r)
+		}
+		a := Account{Name: name, Line: r.line}
+		if err := b.addAccount(r, a, b.checkName(a)); err != nil {
+			return err
+		}
+	}
+	return nil
+}

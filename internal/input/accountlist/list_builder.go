@@ -1,0 +1,221 @@
+package accountlist
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/licet/licet/fsm/accounts"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/input/names"
+	"github.com/licet/licet/internal/system/lazy"
+)
+
+// rowCounter counts rows of one kind.
+type rowCounter struct{ rows, firstLine int }
+
+func (c *rowCounter) add(r row) {
+	c.rows++
+	c.firstLine = cmp.Or(c.firstLine, r.line)
+}
+
+// listBuilder turns the rows of a table into accounts, and collects faults and notes for the user.
+type listBuilder struct {
+	*table
+	accounts   []Account
+	faults     Faults
+	totalBytes int
+	// These count the rows that the notes report.
+	nonPeople, nameless, aboveHeader, unlikelyLogins, guests, ended, inactive rowCounter
+	// locked has the indexes of the accounts that are locked, but otherwise active.
+	locked []int
+	// ignoredColumns might mark people who have left, and have no note yet.
+	ignoredColumns []stateColumn
+}
+
+// readList reads the accounts of a table. Its error lists all invalid rows.
+func (t *table) readList() (*List, error) {
+	if t.header == nil {
+		return t.readHeaderless()
+	}
+	if err := t.chooseColumns(); err != nil {
+		return nil, err
+	}
+	builder := &listBuilder{table: t, ignoredColumns: t.ignoredStateColumns()}
+	if err := t.eachNonEmptyRow(builder.addRow); err != nil {
+		return nil, err
+	}
+	if len(builder.faults)+len(builder.accounts) == 0 {
+		return nil, faultf(0, "no users are listed in the column %v below the header, which is in line %d",
+			t.name, t.line)
+	}
+	return builder.finish(t.describeColumns())
+}
+
+func (b *listBuilder) finish(columns string) (*List, error) {
+	if len(b.faults) > 0 {
+		return nil, b.faults
+	}
+	b.resolveLocked()
+	b.addNotes()
+	if b.sheet != "" && columns != "" {
+		columns = fmt.Sprintf("sheet %.40q, %s", b.sheet, columns)
+	}
+	return &List{Accounts: b.accounts, Columns: columns, Notes: b.notes}, nil
+}
+
+func (b *listBuilder) addRow(r row) error {
+	switch {
+	case r.line < b.line && b.isMisplacedAccount(r):
+		return b.addFault(r, fmt.Errorf("this row is above the header, which is in line %d: "+
+			"remove the row, or move it below the header", b.line))
+	case r.line < b.line:
+		if b.options.namesOnly && !isComment(r.cells[0]) {
+			b.aboveHeader.add(r)
+		}
+	case b.isNonPerson(r):
+		b.nonPeople.add(r)
+	case b.nameOptional && r.cell(b.name) == "" && r.cell(b.fallbackName) == "":
+		b.nameless.add(r)
+	default:
+		a, err := b.parseAccount(r)
+		return b.addAccount(r, a, err)
+	}
+	return nil
+}
+
+// addFault notes what is wrong with a row. It returns an error if reading has to stop.
+func (b *listBuilder) addFault(r row, err error) error {
+	b.faults = append(b.faults, Fault{r.line, strings.ReplaceAll(err.Error(), "\n", "; ")})
+	if len(b.faults) >= maxFaults {
+		return b.faults
+	}
+	return nil
+}
+
+// addAccount adds an account, or a fault if invalid is not nil.
+func (b *listBuilder) addAccount(r row, a Account, invalid error) error {
+	if invalid != nil {
+		return b.addFault(r, invalid)
+	}
+	if len(b.accounts) == accounts.MaxListed {
+		return tooManyUsersError()
+	}
+	b.totalBytes += len(a.Name) + len(a.Area) + len(a.ExternalID)
+	if b.totalBytes > maxListBytes {
+		return faultf(0, "the list's names, areas and ids take more than the maximum of %d MiB: split the list",
+			maxListBytes>>20)
+	}
+	// A cell shares its memory with the whole line.
+	a.Name = strings.Clone(a.Name)
+	a.Area = strings.Clone(a.Area)
+	a.ExternalID = strings.Clone(a.ExternalID)
+	b.accounts = append(b.accounts, a)
+	return nil
+}
+
+func (b *listBuilder) addNotes() {
+	if i := slices.IndexFunc(b.accounts, func(a Account) bool { return b.windows1252 && !isASCII(a.Name) }); i >= 0 {
+		b.addNote("the file is not UTF-8, and was read as Windows-1252: line %d has %q",
+			b.accounts[i].Line, b.accounts[i].Name)
+	}
+	if i := slices.IndexFunc(b.accounts, func(a Account) bool { return isGuest(a.Name) }); i >= 0 {
+		b.addNote("line %d has a name with #EXT#, which guests don't sign in with: list their own addresses instead",
+			b.accounts[i].Line)
+	}
+	addRemark := func(counter rowCounter, description string) {
+		if counter.rows > 0 {
+			b.addNote("%s: %d, the first in line %d", description, counter.rows, counter.firstLine)
+		}
+	}
+	addRemark(b.nonPeople, "rows skipped as groups, computers or contacts")
+	addRemark(b.nameless, fmt.Sprintf("rows skipped because %v is empty", b.name))
+	addRemark(b.aboveHeader, "lines skipped because they are above the header")
+	addRemark(b.unlikelyLogins, "names that were read as logins, but look like full names or titles")
+	addRemark(b.guests, "guests who are listed under the address that they sign in with")
+	addRemark(b.ended, "people who count as inactive because their end date has passed")
+	addRemark(b.inactive, "people who were included although the list marks them as inactive")
+	if b.hiddenRows > 0 {
+		b.addNote("hidden rows were read too: %d", b.hiddenRows)
+	}
+}
+
+func (b *listBuilder) parseAccount(r row) (Account, error) {
+	a := Account{Name: r.cell(b.name), Area: cmp.Or(b.commonArea, r.cell(b.area)), ExternalID: r.cell(b.id), Line: r.line}
+	if fallback := r.cell(b.fallbackName); a.Name == "" && fallback != "" {
+		a.Name = fallback
+		b.fallbackUsed = true
+	}
+	if b.csvde {
+		a.Name = decodeHexText(a.Name)
+		a.ExternalID = decodeHexGUID(a.ExternalID)
+	}
+	a.Name = extractAddress(a.Name)
+	if isGuest(a.Name) && principalTitles[b.name.key] && b.options.Name == "" {
+		a.Name = b.guestAddress(r, a.Name)
+		b.guests.add(r)
+	}
+	if b.width > 0 && r.hasValuesFrom(b.width) {
+		return a, fmt.Errorf("the row has %d columns, but the header has %d: "+
+			"put quotes around values that contain a separator", len(r.cells), b.width)
+	}
+	if err := b.checkName(a); err != nil || b.options.namesOnly {
+		b.countInactive(r)
+		return a, err
+	}
+	invalid := errors.Join(signed.CheckName("area", a.Area), accounts.CheckExternalID("external id", a.ExternalID))
+	if err := cmp.Or(checkIntact("area", a.Area), checkIntact("external id", a.ExternalID), invalid); err != nil {
+		return a, err
+	}
+	state, err := b.rowState(r)
+	a.Blocked = state >= stateEnded
+	switch state {
+	case stateEnded:
+		b.ended.add(r)
+	case stateLocked:
+		b.locked = append(b.locked, len(b.accounts))
+	case stateActive:
+		b.noteIgnoredColumns(r)
+	}
+	return a, err
+}
+
+// countInactive counts inactive people in a list that is read only for its names. An unreadable state is harmless
+// there.
+func (b *listBuilder) countInactive(r row) {
+	if state, _ := b.rowState(r); state >= stateEnded {
+		b.inactive.add(r)
+	}
+}
+
+func (t *table) checkName(a Account) error {
+	name := names.Person(a.Name)
+	switch {
+	case t.windows1252 && !(isPlausibleWindows1252(a.Name) && isPlausibleWindows1252(a.Area)):
+		return fmt.Errorf("%.40q: the file is neither UTF-8 nor Windows-1252: %s", a.Name, resaveAdvice)
+	case t.options.namesOnly:
+		return cmp.Or(checkIntact("name", a.Name), checkPerson(name))
+	}
+	return cmp.Or(checkIntact("name", a.Name), accounts.CheckAccountName("name", name), CheckPasted(name))
+}
+
+var roundedNumber = lazy.Regexp(`^\d([.,]\d+)?E\+\d\d$`)
+
+// checkIntact refuses a value that a spreadsheet has turned into something else.
+func checkIntact(field, cell string) error {
+	switch {
+	case isUnreadable(cell):
+		return fmt.Errorf("%s: %s", field, unreadableReason(cell))
+	case strings.Contains(cell, "E+") && roundedNumber().MatchString(cell):
+		return fmt.Errorf("%s: a spreadsheet has rounded a long number to %s: use the directory's original export",
+			field, cell)
+	}
+	return nil
+}
+
+func isASCII(s string) bool {
+	return strings.IndexFunc(s, func(r rune) bool { return r > unicode.MaxASCII }) < 0
+}
