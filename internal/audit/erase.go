@@ -59,7 +59,8 @@ func Erase(dir string, e Erasure) (lastDeleted uint64, err error) {
 			err = errors.Join(err, auditdir.RemoveIfExists(f.Path))
 		}
 	}
-	return lastDeleted, errors.Join(err, dropOldSnapshots(dir), e.eraseNamesInFiles(dir), e.eraseNamesInSnapshots(dir), atomicfile.SyncDir(dir))
+	return lastDeleted, errors.Join(err, dropOldSnapshots(dir), e.eraseNamesInFiles(dir), e.eraseNamesInSnapshots(dir),
+		atomicfile.SyncDir(dir))
 }
 
 // deleteUpTo deletes the entries up to last. It first stores a checkpoint that certifies the deletion, so that no entry

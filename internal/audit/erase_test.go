@@ -36,7 +36,11 @@ func TestErase(t *testing.T) {
 		}
 		for range 2 {
 			if _, err := audit.Erase(dir, audit.Erasure{
-				BeforeMs: from, Names: trail.EraserOf([]string{"quist"}, nil), Key: x.seals, Keys: keys, Yield: t.Context().Err,
+				BeforeMs: from,
+				Names:    trail.EraserOf([]string{"quist"}, nil),
+				Key:      x.seals,
+				Keys:     keys,
+				Yield:    t.Context().Err,
 				SignCut: func(w *trail.Write) (string, error) {
 					return (&signed.Checkpoint{
 						Cluster: "c", Node: "lyon", Issued: time.Unix(1e9, 0).UTC(), Index: w.Index, Row: w.Seq,

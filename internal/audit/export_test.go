@@ -34,7 +34,11 @@ func FoldAway(path string, row uint64, seal auditdir.SealFunc) error {
 					before = w.Fold.Before
 				}
 				if w.Seq != row {
-					w.Fold, next = &trail.Fold{Rows: w.Seq - next, Before: before, Repeats: w.Occurrences() - 1}, w.Seq+1
+					w.Fold, next = &trail.Fold{
+						Rows:    w.Seq - next,
+						Before:  before,
+						Repeats: w.Occurrences() - 1,
+					}, w.Seq+1
 					_ = job.writeRecord(auditfile.Record{Entry: w}) // close reports it
 				}
 				before = w.Chain

@@ -26,7 +26,11 @@ type Recovery struct {
 // Open returns a Writer that continues after the last complete entry in the directory, which it creates if necessary.
 // It also returns the repairs that it made after a crash or damage.
 func Open(options auditdir.Options) (*Writer, []Recovery, error) {
-	w := &Writer{Options: options, allowedVersion: auditfile.FirstVersion, packer: Packer{Options: options, tempName: auditdir.WriterTempName}}
+	w := &Writer{
+		Options:        options,
+		allowedVersion: auditfile.FirstVersion,
+		packer:         Packer{Options: options, tempName: auditdir.WriterTempName},
+	}
 	if err := os.MkdirAll(options.Dir, 0o700); err != nil {
 		return nil, nil, err
 	}
@@ -34,7 +38,8 @@ func Open(options auditdir.Options) (*Writer, []Recovery, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := errors.Join(dropSuperseded(options.Dir, list), auditdir.RemoveIfExists(filepath.Join(options.Dir, auditdir.WriterTempName))); err != nil {
+	tempPath := filepath.Join(options.Dir, auditdir.WriterTempName)
+	if err := errors.Join(dropSuperseded(options.Dir, list), auditdir.RemoveIfExists(tempPath)); err != nil {
 		return nil, nil, err
 	}
 	var repairs []Recovery
@@ -64,8 +69,8 @@ func Open(options auditdir.Options) (*Writer, []Recovery, error) {
 	return w, repairs, dropSnapshots(options.Dir, func(s SeatSnapshot) bool { return s.Row > w.last })
 }
 
-// resumeFile opens the newest file for appending after its last complete entry. A file with an invalid header is removed,
-// so that the one before it becomes the newest.
+// resumeFile opens the newest file for appending after its last complete entry. A file with an invalid header is
+// removed, so that the one before it becomes the newest.
 func (w *Writer) resumeFile(f auditdir.File) (repair Recovery, err error) {
 	source, err := os.OpenFile(f.Path, os.O_RDWR, 0)
 	if err != nil {

@@ -31,7 +31,7 @@ var errNoSigningKey = errors.New("there is no key to sign it with")
 type Packer struct {
 	// Options must be the same as the Writer's.
 	auditdir.Options
-	// damaged has the files that failed their check. They stay as they are, for Verify to report.
+	// damaged has the files that failed their check. They stay as they are, for verification to report.
 	damaged map[uint64]bool
 	// tempName is the name under which a file is written.
 	tempName string
@@ -102,7 +102,7 @@ func (p *Packer) packFile(f auditdir.File, previous auditfile.Contents, yield fu
 	if job.checkpointed, err = checkpointedSeqs(p.Dir); err != nil {
 		return err
 	}
-	if err := auditdir.Supersede(source, f.PackedPath(), cmp.Or(p.tempName, auditdir.TempName), func(out io.Writer) (err error) {
+	write := func(out io.Writer) (err error) {
 		start := auditfile.Contents{KeptBefore: previous.Kept, Kept: previous.Kept, Broken: previous.Broken}
 		if job.out, err = auditfile.NewPackWriter(out, start); err != nil {
 			return err
@@ -112,7 +112,8 @@ func (p *Packer) packFile(f auditdir.File, previous auditfile.Contents, yield fu
 			return err
 		}
 		return job.sealAndClose(p.Seal)
-	}); err != nil {
+	}
+	if err := auditdir.Supersede(source, f.PackedPath(), cmp.Or(p.tempName, auditdir.TempName), write); err != nil {
 		return err
 	}
 	return errors.Join(auditdir.AppendCheckpoint(p.Dir, job.out.Seal), thinSnapshots(p.Dir, &job.out.Contents))
@@ -199,7 +200,8 @@ func (j *packJob) releaseHeld(keep bool) error {
 	}
 	j.held = nil
 	// In files of earlier releases, reports need the heartbeats to work out when leases and tickets ended.
-	return j.folder.AddEntry(entry, j.before, keep || j.checkpointed[entry.Seq] || j.out.Version < auditfile.FoldingVersion)
+	keep = keep || j.checkpointed[entry.Seq] || j.out.Version < auditfile.FoldingVersion
+	return j.folder.AddEntry(entry, j.before, keep)
 }
 
 func (j *packJob) writeRecord(record auditfile.Record) error {

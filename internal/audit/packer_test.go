@@ -27,7 +27,11 @@ func TestHeartbeatsAreFolded(t *testing.T) {
 	signedRow := o.Work(100)
 	audittest.AddCheckpoint(t, options.Dir, audittest.SignCheckpoint(t, signedRow, "lyon", audittest.ClusterKey))
 	o.Work(1750)
-	bulk, _ := o.MustApply(&fsmpb.Body{Kind: &fsmpb.Body_Bulk{Bulk: &fsmpb.Bulk{Items: []*fsmpb.Body{o.RenewCommand(0), o.RenewCommand(1)}}}})
+	bulk, _ := o.MustApply(
+		&fsmpb.Body{
+			Kind: &fsmpb.Body_Bulk{Bulk: &fsmpb.Bulk{Items: []*fsmpb.Body{o.RenewCommand(0), o.RenewCommand(1)}}},
+		},
+	)
 	ask := o.CheckoutCommand("patient")
 	ask.GetCheckout().Queue = true
 	_, queued := o.MustApply(ask)
@@ -37,19 +41,24 @@ func TestHeartbeatsAreFolded(t *testing.T) {
 		},
 	})
 	o.Renewals[bulk], o.Renewals[ticket] = true, true
-	o.Request(0, &fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{Lease: 1, Holder: o.Holders[1]}}}) // refused, so it stays
+	o.Request(
+		0,
+		&fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{Lease: 1, Holder: o.Holders[1]}}},
+	) // refused, so it stays
 	o.PackAll(options)
 	// The checkpoint's renewal stays, and the first and last refusal of three quarters of an hour.
 	if renewals, refusals, times := o.WantAllDecisions(options.Dir); renewals != 1 || refusals != 6 || times != 1850 {
 		t.Errorf("%d renewals, and %d refusals that stand for %d", renewals, refusals, times)
 	}
-	if r := audittest.WantIntact(t, options.Dir); r.Rows+r.Folded != uint64(len(o.Entries)) || r.Signed.Checkpoints != 2 {
+	if r := audittest.WantIntact(t, options.Dir); r.Rows+r.Folded != uint64(len(o.Entries)) ||
+		r.Signed.Checkpoints != 2 {
 		t.Errorf("verification: got %+v, %+v; want %d kept or folded entries and 2 checkpoints",
 			r, r.Signed, len(o.Entries))
 	}
 	// A reader who stopped at a folded row goes on with the next one that stayed.
 	for after := uint64(0); after < uint64(len(o.Entries)); after += 7 {
-		if rows, err := auditdir.ReadEntries(options.Dir, after, 1); err != nil || len(rows) != 1 || rows[0].FirstSeq() != after+1 {
+		if rows, err := auditdir.ReadEntries(options.Dir, after, 1); err != nil || len(rows) != 1 ||
+			rows[0].FirstSeq() != after+1 {
 			t.Fatalf("after row %d: %v, %v", after, rows, err)
 		}
 	}
@@ -116,7 +125,10 @@ func TestNothingIsPackedUnderEarlierRules(t *testing.T) {
 	o.Work(130)
 	o.PackAll(options)
 	// Of the later renewals, only one at the end of a file can stay.
-	if renewals, _, _ := o.WantAllDecisions(options.Dir); renewals < 200 || renewals > 203 || len(audittest.PackedFiles(t, options.Dir)) < 4 {
+	if renewals, _, _ := o.WantAllDecisions(
+		options.Dir,
+	); renewals < 200 || renewals > 203 ||
+		len(audittest.PackedFiles(t, options.Dir)) < 4 {
 		t.Errorf("%d renewals in %v", renewals, audittest.FileNames(t, options.Dir))
 	}
 	audittest.WantIntact(t, options.Dir)
@@ -134,7 +146,13 @@ func TestAQuietClusterClosesAFileEachDay(t *testing.T) {
 }
 
 func TestNodesFoldDifferently(t *testing.T) {
-	o, small, large, plain := audittest.NewOffice(t, rules.Newest), audittest.PackOptions(t, 16<<10), audittest.PackOptions(t, 1<<20), audittest.PackOptions(t, 1<<20)
+	o, small, large, plain := audittest.NewOffice(t, rules.Newest), audittest.PackOptions(
+		t,
+		16<<10,
+	), audittest.PackOptions(t, 1<<20), audittest.PackOptions(
+		t,
+		1<<20,
+	)
 	o.Work(300)
 	o.PackAll(small)
 	o.PackAll(large)
@@ -142,13 +160,16 @@ func TestNodesFoldDifferently(t *testing.T) {
 	audittest.WantIntact(t, small.Dir, large.Dir, plain.Dir)
 	last := uint64(len(o.Entries))
 	audittest.WantIntact(t, audittest.SaveTemp(t, audittest.ExportRange(t, large.Dir, 0, last, true)), small.Dir)
-	audittest.WantIntact(t, audittest.SaveTemp(t, audittest.ExportRange(t, large.Dir, 50, last, false)), audittest.SaveTemp(t, audittest.ExportRange(t, plain.Dir, 0, 50, true)))
+	audittest.WantIntact(t, audittest.SaveTemp(t, audittest.ExportRange(t, large.Dir, 50, last, false)),
+		audittest.SaveTemp(t, audittest.ExportRange(t, plain.Dir, 0, 50, true)))
 }
 
 func TestADecisionCannotPassForAHeartbeat(t *testing.T) {
 	o, honest := audittest.NewOffice(t, rules.Newest), audittest.PackOptions(t, 1<<20)
 	o.Work(100)
-	hidden := o.Entries[slices.IndexFunc(o.Entries, func(w *trail.Write) bool { return w.KindName() == "check_in" })].Seq
+	hidden := o.Entries[slices.IndexFunc(o.Entries, func(w *trail.Write) bool {
+		return w.KindName() == "check_in"
+	})].Seq
 	o.PackAll(honest)
 	seals, err := os.ReadFile(filepath.Join(honest.Dir, "checkpoints"))
 	if err != nil {
@@ -159,10 +180,19 @@ func TestADecisionCannotPassForAHeartbeat(t *testing.T) {
 		anchors *verify.Anchors
 		others  []string
 	}{
-		"the seal does not fit":             {},
-		"a stranger sealed it":              {seal: audittest.SealWith(audittest.StrangerKey), anchors: audittest.ClusterAnchors()},
-		"another node has the row":          {seal: audittest.SealWith(audittest.StrangerKey), others: []string{honest.Dir}},
-		"the first seal was kept elsewhere": {seal: audittest.SealWith(audittest.ClusterKey), anchors: audittest.ClusterAnchors(auditdir.SplitCheckpoints(string(seals))...)},
+		"the seal does not fit": {},
+		"a stranger sealed it": {
+			seal:    audittest.SealWith(audittest.StrangerKey),
+			anchors: audittest.ClusterAnchors(),
+		},
+		"another node has the row": {
+			seal:   audittest.SealWith(audittest.StrangerKey),
+			others: []string{honest.Dir},
+		},
+		"the first seal was kept elsewhere": {
+			seal:    audittest.SealWith(audittest.ClusterKey),
+			anchors: audittest.ClusterAnchors(auditdir.SplitCheckpoints(string(seals))...),
+		},
 	} {
 		dir := t.TempDir()
 		err := errors.Join(os.CopyFS(dir, os.DirFS(honest.Dir)), os.Remove(filepath.Join(dir, "checkpoints")))
@@ -196,7 +226,8 @@ func TestDamageToAPackedFile(t *testing.T) {
 		if err := os.WriteFile(path, text, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if rows, err := auditdir.ReadEntries(options.Dir, 0, 1000); err != nil || len(rows) == 0 || !audittest.MustVerify(t, nil, options.Dir).Damaged() {
+		if rows, err := auditdir.ReadEntries(options.Dir, 0, 1000); err != nil || len(rows) == 0 ||
+			!audittest.MustVerify(t, nil, options.Dir).Damaged() {
 			t.Fatalf("damage %d passes, or keeps the other files from being read: %v", i, err)
 		}
 	}
@@ -213,7 +244,8 @@ func TestAnAlteredFileIsNotPacked(t *testing.T) {
 	if err := packer.Pack(later, t.Context().Err); err == nil || !strings.Contains(err.Error(), altered) {
 		t.Fatal(err)
 	}
-	if err := packer.Pack(later, t.Context().Err); err != nil || len(audittest.PackedFiles(t, options.Dir)) != len(audittest.FileNames(t, options.Dir))-3 {
+	if err := packer.Pack(later, t.Context().Err); err != nil ||
+		len(audittest.PackedFiles(t, options.Dir)) != len(audittest.FileNames(t, options.Dir))-3 {
 		t.Errorf("packing again: got %v, %v; want all but three files packed", audittest.FileNames(t, options.Dir), err)
 	}
 	if r := audittest.MustVerify(t, audittest.ClusterAnchors(), options.Dir).Reports[0]; len(r.Damage) != 1 {
@@ -266,7 +298,11 @@ func TestErasePackedFiles(t *testing.T) {
 	o.PackAll(options)
 	for range 2 {
 		if _, err := audit.Erase(options.Dir, audit.Erasure{
-			BeforeMs: from, Names: trail.EraserOf([]string{"script"}, nil), Key: audittest.ClusterKey, Keys: audittest.ClusterAnchors().Keys, Yield: t.Context().Err,
+			BeforeMs: from,
+			Names:    trail.EraserOf([]string{"script"}, nil),
+			Key:      audittest.ClusterKey,
+			Keys:     audittest.ClusterAnchors().Keys,
+			Yield:    t.Context().Err,
 			SignCut: func(w *trail.Write) (string, error) {
 				return (&signed.Checkpoint{
 					Cluster: "c", Node: "lyon", Issued: time.Unix(1e9, 0).UTC(), Index: w.Index, Row: w.Seq,
@@ -303,7 +339,9 @@ func TestEraseWhileTheWriterPacks(t *testing.T) {
 	o.WriteAndRotate(options)
 	first := filepath.Join(options.Dir, audittest.FileNames(t, options.Dir)[0])
 	if _, err := audit.Erase(options.Dir, audit.Erasure{
-		Names: trail.EraserOf([]string{"person-1"}, nil), Key: audittest.ClusterKey, Keys: audittest.ClusterAnchors().Keys,
+		Names: trail.EraserOf([]string{"person-1"}, nil),
+		Key:   audittest.ClusterKey,
+		Keys:  audittest.ClusterAnchors().Keys,
 		Yield: func() error {
 			if _, err := os.Stat(first); err == nil {
 				audittest.WriteView(t, options, o.Work(100))
@@ -313,7 +351,8 @@ func TestEraseWhileTheWriterPacks(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	if r := audittest.WantIntact(t, options.Dir); r.First != 1 || r.Erased != 1 || len(audittest.PackedFiles(t, options.Dir)) == 0 {
+	if r := audittest.WantIntact(t, options.Dir); r.First != 1 || r.Erased != 1 ||
+		len(audittest.PackedFiles(t, options.Dir)) == 0 {
 		t.Errorf("after erasing: got %+v; want first entry 1, one erased entry, and packed files", r)
 	}
 }

@@ -35,12 +35,14 @@ func TestTrailsOfReleases(t *testing.T) {
 		original, o := filepath.Join("testdata", "released", release), audittest.PackOptions(t, 1<<20)
 		o.TotalBytes = 1 // everything is due
 		files, _ := filepath.Glob(filepath.Join(original, "*.jsonl"))
-		next := fmt.Sprintf(`{"licet_audit":2,"node":%q,"first":%d,"before":%q,"oldest":1}`+"\n", want.Node, want.Rows+1, want.Chain)
+		next := fmt.Sprintf(`{"licet_audit":2,"node":%q,"first":%d,"before":%q,"oldest":1}`+"\n", want.Node,
+			want.Rows+1, want.Chain)
 		err := errors.Join(os.CopyFS(o.Dir, os.DirFS(original)),
 			os.WriteFile(filepath.Join(o.Dir, fmt.Sprintf("%020d.jsonl", want.Rows+1)), []byte(next), 0o600))
 		err = errors.Join(err, (&audit.Packer{Options: o}).Pack(0, t.Context().Err))
 		if err != nil || len(audittest.PackedFiles(t, o.Dir)) != len(files) {
-			t.Fatalf("packing the trail of %s: got %v, %v; want all its files packed", release, audittest.FileNames(t, o.Dir), err)
+			t.Fatalf("packing the trail of %s: got %v, %v; want all its files packed", release,
+				audittest.FileNames(t, o.Dir), err)
 		}
 		sum := audittest.MustVerify(t, nil, original, o.Dir)
 		for _, r := range sum.Reports {
@@ -76,7 +78,9 @@ func TestAStoredPackedFile(t *testing.T) {
 	if err := index.Update(dir, nil, r.Last, t.Context().Err); err != nil || r.Folded == 0 {
 		t.Fatalf("indexing: got %+v, %v; want folded entries and no error", r, err)
 	}
-	for term, lacks := range map[string]bool{"person-9": false, auditfile.LeaseTerm(9): false, "check_in": false, "person-99": true} {
+	for term, lacks := range map[string]bool{
+		"person-9": false, auditfile.LeaseTerm(9): false, "check_in": false, "person-99": true,
+	} {
 		search := index.Search(term)
 		if search.Part(1).Lacks != lacks {
 			t.Errorf("the filter is wrong about %s", term)

@@ -50,7 +50,7 @@ func (s SeatSnapshot) path() string {
 
 // ListSeatSnapshots returns the snapshots in a directory, the oldest first. An exported file has none.
 func ListSeatSnapshots(dir string) (list []SeatSnapshot) {
-	entries, _ := os.ReadDir(dir) // reading the entries will report the error
+	entries, _ := os.ReadDir(dir) // reading the audit trail will report the error
 	for _, e := range entries {
 		snapshot := SeatSnapshot{dir: dir}
 		if !strings.HasPrefix(e.Name(), "seats-") {

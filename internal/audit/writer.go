@@ -162,7 +162,13 @@ func (w *Writer) startNextFile() error {
 	if w.file, err = os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600); err != nil {
 		return err
 	}
-	h := auditfile.Header{Version: w.allowedVersion, Node: w.Node, First: w.last + 1, Before: auditfile.HexHash(w.chain), Oldest: oldest}
+	h := auditfile.Header{
+		Version: w.allowedVersion,
+		Node:    w.Node,
+		First:   w.last + 1,
+		Before:  auditfile.HexHash(w.chain),
+		Oldest:  oldest,
+	}
 	w.buffer = auditfile.AppendHeader(w.buffer[:0], h)
 	w.size = int64(len(w.buffer))
 	w.version = w.allowedVersion

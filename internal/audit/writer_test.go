@@ -153,7 +153,8 @@ func TestDamageIsKeptAside(t *testing.T) {
 		return lines
 	})
 	w, repairs, err := audit.Open(o)
-	if err != nil || len(repairs) != 1 || repairs[0].Aside != path+".damaged" || !strings.Contains(repairs[0].Reason.Error(), "entry 10") {
+	if err != nil || len(repairs) != 1 || repairs[0].Aside != path+".damaged" ||
+		!strings.Contains(repairs[0].Reason.Error(), "entry 10") {
 		t.Fatalf("repairs: got %+v, %v; want one for entry 10, with a copy of the damaged file", repairs, err)
 	}
 	if w.Last() != 9 {
@@ -208,7 +209,10 @@ func TestForeignFiles(t *testing.T) {
 	other.Apply(time.Minute, audittest.ExpireCommand())
 	w := audittest.OpenWriter(t, o)
 	defer w.Close()
-	if _, err := w.Append(other.AddDenials(9)); err == nil || !strings.Contains(err.Error(), "entry 7 of the node's state does not follow") {
+	if _, err := w.Append(
+		other.AddDenials(9),
+	); err == nil ||
+		!strings.Contains(err.Error(), "entry 7 of the node's state does not follow") {
 		t.Errorf("appending another cluster's entries: got %v, want an error that entry 7 does not follow", err)
 	}
 }

@@ -81,7 +81,9 @@ func List(dir string) ([]Stored, error) {
 // days and weeks that have one. It ignores files that somebody has renamed.
 func Prune(dir string, selects func(Stored) bool) error {
 	list, err := List(dir)
-	list = slices.DeleteFunc(list, func(s Stored) bool { return !selects(s) || filepath.Base(s.Path) != Name(s.BackupHeader) })
+	list = slices.DeleteFunc(list, func(s Stored) bool {
+		return !selects(s) || filepath.Base(s.Path) != Name(s.BackupHeader)
+	})
 	kept := map[string]bool{}
 	keepFirstOfPeriods := func(period time.Duration, count int) {
 		for i, s := range list {

@@ -8,8 +8,8 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
-// FirstEntryCache remembers the first entry of a directory, so that not every report unpacks a block for it. The zero value
-// is ready. It is safe for concurrent use.
+// FirstEntryCache remembers the first entry of a directory, so that not every report unpacks a block for it. The zero
+// value is ready. It is safe for concurrent use.
 type FirstEntryCache struct{ cached atomic.Pointer[cachedEntry] }
 
 // cachedEntry is valid as long as its file is unchanged.
@@ -25,7 +25,8 @@ func (c *FirstEntryCache) Row(dir string) (*trail.Write, error) {
 	if list, _, _ := ListFiles(dir); len(list) > 0 { // ReadEntries reports the error below
 		current.file, _ = os.Stat(list[0].Path)
 		cached := c.cached.Load()
-		if cached != nil && os.SameFile(cached.file, current.file) && cached.file.ModTime().Equal(current.file.ModTime()) {
+		if cached != nil && os.SameFile(cached.file, current.file) &&
+			cached.file.ModTime().Equal(current.file.ModTime()) {
 			return cached.entry, nil
 		}
 	}

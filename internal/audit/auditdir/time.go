@@ -6,8 +6,8 @@ import (
 	"github.com/licet/licet/internal/audit/auditfile"
 )
 
-// LastBefore returns the last entry before a time, among the entries up to upTo, or nil if there is none. Corrected times
-// never go back, so it uses a binary search.
+// LastBefore returns the last entry before a time, among the entries up to upTo, or nil if there is none. Corrected
+// times never go back, so it uses a binary search.
 func LastBefore(
 	ms int64, upTo uint64, setbacks base.ClockSetbacks, read func(after uint64, limit int) ([]*trail.Write, error),
 ) (last *trail.Write, err error) {

@@ -150,7 +150,8 @@ func (w *walker) walkPlain(source *os.File, f File) error {
 			return err
 		}
 	}
-	for scanner := auditfile.NewLineScanner(f.TextReader(source)); !w.done; w.previousLine = append(w.previousLine[:0], scanner.Text...) {
+	scanner := auditfile.NewLineScanner(f.TextReader(source))
+	for ; !w.done; w.previousLine = append(w.previousLine[:0], scanner.Text...) {
 		if err := scanner.Scan(); errors.Is(err, io.EOF) {
 			return nil
 		} else if err != nil {
@@ -189,8 +190,8 @@ func (w *walker) chainBefore(entry *trail.Write) *auditfile.Hash {
 	return nil
 }
 
-// findOffset returns the offset of a line at or before the first entry after a number. Entries are in order, so it uses a
-// binary search.
+// findOffset returns the offset of a line at or before the first entry after a number. Entries are in order, so it uses
+// a binary search.
 func findOffset(source *os.File, after uint64) (int64, error) {
 	info, err := source.Stat()
 	if err != nil {

@@ -20,6 +20,7 @@ type ChainChecker struct {
 // Advance moves past the expected entry, and reports whether the entry matches the chain.
 func (c *ChainChecker) Advance(entry *trail.Write) bool {
 	if entry.FirstSeq() < entry.Seq {
+		// Packing dropped the preceding entries, and recorded the hash that they ended with.
 		c.Head = entry.Fold.Before
 		c.HeadKnown = true
 	}

@@ -72,7 +72,11 @@ func decodeEntryLine(text []byte) (*trail.Write, error) {
 		return nil, fmt.Errorf("the record of compacted entries in entry %d is altered or damaged", fields.Seq)
 	}
 	if fields.Folded > 0 || fields.Repeats > 0 {
-		entry.Fold = &trail.Fold{Rows: fields.Folded, Before: *cmp.Or(fields.Before, new(HexHash)), Repeats: fields.Repeats}
+		entry.Fold = &trail.Fold{
+			Rows:    fields.Folded,
+			Before:  *cmp.Or(fields.Before, new(HexHash)),
+			Repeats: fields.Repeats,
+		}
 	}
 	encoded := new(LineEncoder).Append(nil, entry)
 	if fields.Chain != "" {
@@ -102,7 +106,8 @@ func SkimLine(text []byte) (Record, error) {
 	decoder := entryDecoders.Get().(*entryDecoder)
 	defer entryDecoders.Put(decoder)
 	var err error
-	if decoder.raw, err = base64.StdEncoding.AppendDecode(decoder.raw[:0], bytes.TrimSuffix(rest, []byte(`"}`))); err == nil {
+	encoded := bytes.TrimSuffix(rest, []byte(`"}`))
+	if decoder.raw, err = base64.StdEncoding.AppendDecode(decoder.raw[:0], encoded); err == nil {
 		if entry, err := decoder.decode(decoder.raw); err == nil && entry.Seq != 0 && entry.Seq == PeekSeq(text) {
 			return Record{Entry: entry}, nil
 		}

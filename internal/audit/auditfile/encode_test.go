@@ -10,8 +10,16 @@ import (
 // Each write passes here on each node.
 func TestLinesTakeNoMemory(t *testing.T) {
 	row, err := trail.WriteFromProto(&fsmpb.WriteRecord{
-		Seq: 1, Index: 7, WallMs: 1_780_000_000_000, Actor: "operator", RequestId: "01K", Kind: 7, Fingerprint: make([]byte, 32),
-		Body: []byte{0x3a, 0x02, 0x08, 0x07}, Outcome: []byte{0x10, 0x07}, Chain: make([]byte, 32),
+		Seq:         1,
+		Index:       7,
+		WallMs:      1_780_000_000_000,
+		Actor:       "operator",
+		RequestId:   "01K",
+		Kind:        7,
+		Fingerprint: make([]byte, 32),
+		Body:        []byte{0x3a, 0x02, 0x08, 0x07},
+		Outcome:     []byte{0x10, 0x07},
+		Chain:       make([]byte, 32),
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -84,8 +84,8 @@ func FormatTime(entry *trail.Write) string {
 	return time.UnixMilli(entry.WallMs).UTC().Format(timeLayout)
 }
 
-// ShortExportLine returns an entry's line without the newline, the request and the encoded entry. The chain still identifies
-// the entry.
+// ShortExportLine returns an entry's line without the newline, the request and the encoded entry. The chain still
+// identifies the entry.
 func ShortExportLine(entry *trail.Write) []byte {
 	text := appendJSON(nil, entryLine{
 		Seq: entry.Seq, Time: FormatTime(entry), Index: entry.Index, Actor: entry.Actor(), RequestID: entry.RequestID(),

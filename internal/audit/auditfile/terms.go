@@ -53,7 +53,8 @@ func findTermFields(message protoreflect.MessageDescriptor, known map[protorefle
 		descriptor := message.Fields().Get(i)
 		namesLease := descriptor.Name() == "id" || descriptor.Name() == "lease" || descriptor.Name() == "leases"
 		field := termField{
-			isText:    descriptor.Kind() == protoreflect.StringKind && !slices.Contains(unindexedFields, descriptor.Name()),
+			isText: descriptor.Kind() == protoreflect.StringKind &&
+				!slices.Contains(unindexedFields, descriptor.Name()),
 			isLeaseID: descriptor.Kind() == protoreflect.Uint64Kind && namesLease,
 		}
 		if descriptor.Kind() == protoreflect.MessageKind {

@@ -21,7 +21,7 @@ const BlockEntries = 1000
 // about 4 bytes of memory for each entry; packed files store their own. The zero value is an empty index. One goroutine
 // updates it, and any may search it.
 type Index struct {
-	// Outcomes may be set before the first update.
+	// Outcomes saves decoding the newest entries. It is optional, and must be set before the first update.
 	Outcomes *fold.OutcomeCache
 
 	mu  sync.RWMutex
@@ -68,7 +68,7 @@ func (x *Index) Update(dir string, view *fsm.View, last uint64, yield func() err
 			plain = plain[1:]
 		}
 		if !fold.IsHeartbeatCached(entry, x.Outcomes) {
-			outcome, _ := x.Outcomes.Of(entry) // an entry that can't be read is no repeat, and names nobody
+			outcome, _ := x.Outcomes.Of(entry) // an entry that can't be read is not a repeat, and names nobody
 			x.requesters.addEntry(entry, outcome)
 			if !x.repeats.IsRepeat(entry, outcome) {
 				x.packedBytes[plain[0].First] += estimatePackedBytes(entry)

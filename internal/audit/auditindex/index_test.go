@@ -60,7 +60,9 @@ func TestSearchPassesOverPackedRows(t *testing.T) {
 	if err := index.Update(options.Dir, nil, last, t.Context().Err); err != nil {
 		t.Fatal(err)
 	}
-	for term, want := range map[string]int{"person-700": 2, "PERSON-700": 2, auditfile.LeaseTerm(700): 2, "design": 3010, "elsewhere": 0} {
+	for term, want := range map[string]int{
+		"person-700": 2, "PERSON-700": 2, auditfile.LeaseTerm(700): 2, "design": 3010, "elsewhere": 0,
+	} {
 		search, read, found := index.Search(term), 0, 0
 		for part := search.Part(1); part.Rows != nil; part = search.Part(part.To + 1) {
 			if rows, _ := part.Rows(part.From, part.To); !part.Lacks {
@@ -92,13 +94,19 @@ func TestSearchAfterErasing(t *testing.T) {
 		for part := search.Part(1); part.Rows != nil; part = search.Part(part.To + 1) {
 			rows, _ := part.Rows(part.From, part.To)
 			all += len(rows)
-			named += len(slices.DeleteFunc(rows, func(w *trail.Write) bool { return !bytes.Contains(w.Body(), []byte("script")) }))
+			named += len(
+				slices.DeleteFunc(rows,
+					func(w *trail.Write) bool { return !bytes.Contains(w.Body(), []byte("script")) }),
+			)
 		}
 		return all, named
 	}
 	before, named := count()
 	_, err := audit.Erase(options.Dir, audit.Erasure{
-		Names: trail.EraserOf([]string{"script"}, nil), Key: audittest.ClusterKey, Keys: audittest.ClusterAnchors().Keys, Yield: t.Context().Err,
+		Names: trail.EraserOf([]string{"script"}, nil),
+		Key:   audittest.ClusterKey,
+		Keys:  audittest.ClusterAnchors().Keys,
+		Yield: t.Context().Err,
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -131,7 +139,8 @@ func TestReach(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		err := errors.Join(packer.Pack(o.NowMs, t.Context().Err), index.Update(options.Dir, nil, uint64(len(o.Entries)), t.Context().Err))
+		err := errors.Join(packer.Pack(o.NowMs, t.Context().Err),
+			index.Update(options.Dir, nil, uint64(len(o.Entries)), t.Context().Err))
 		reach, again := index.Reach(options, o.NowMs)
 		if err := errors.Join(err, again); err != nil {
 			t.Fatal(err)
@@ -141,7 +150,9 @@ func TestReach(t *testing.T) {
 		}
 		forecast.Since = reach.Since
 	}
-	if left := time.UnixMilli(o.NowMs).Sub(forecast.Since); left > 35*24*time.Hour || (left-forecast.Expected).Abs() > left/4 {
+	if left := time.UnixMilli(o.NowMs).
+		Sub(forecast.Since); left > 35*24*time.Hour ||
+		(left-forecast.Expected).Abs() > left/4 {
 		t.Errorf("%v were expected, and %v are left", forecast.Expected, left)
 	}
 }

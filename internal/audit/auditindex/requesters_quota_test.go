@@ -26,7 +26,11 @@ func TestShareOfRecentAskers(t *testing.T) {
 	if askers["theirs"] != 1 || askers["hers"] != maxRequesters/2 {
 		t.Errorf("requesters by pool: got %v, want 1 in theirs and half the maximum in hers", askers)
 	}
-	if theirs, hers := x.Sighted([]string{"theirs"}, "ann"), x.Sighted([]string{"hers"}, "0"); theirs.after != 0 || hers.after == 0 {
+	if theirs, hers := x.Sighted([]string{"theirs"}, "ann"), x.Sighted(
+		[]string{"hers"},
+		"0",
+	); theirs.after != 0 ||
+		hers.after == 0 {
 		t.Errorf("their rows are known after %d, and hers after %d", theirs.after, hers.after)
 	}
 }

@@ -34,7 +34,8 @@ func TestTheIndexKnowsWhoAskedLately(t *testing.T) {
 	if !knows("only-refused") || !knows("script") {
 		t.Error("after a start, somebody is not known")
 	}
-	index.Askers([]string{"another"}, func(a auditindex.Requester, _ int64) { t.Errorf("%v is of a pool that nobody asked about", a) })
+	index.Askers([]string{"another"},
+		func(a auditindex.Requester, _ int64) { t.Errorf("%v is of a pool that nobody asked about", a) })
 	index.ForgetAskers()
 	if knows("script") {
 		t.Error("a name stays although it may be erased")

@@ -58,7 +58,11 @@ func (x *Index) Reach(options auditdir.Options, nowMs int64) (Retention, error) 
 
 // measureGrowth looks at the files of about the last week. It returns their size after packing, the current size of the
 // closed files that are not packed yet, and the time that the files cover.
-func (x *Index) measureGrowth(list []auditdir.File, folding bool, nowMs int64) (finalBytes, unpackedBytes int64, span time.Duration) {
+func (x *Index) measureGrowth(
+	list []auditdir.File,
+	folding bool,
+	nowMs int64,
+) (finalBytes, unpackedBytes int64, span time.Duration) {
 	for i, f := range slices.Backward(list) {
 		version, fromMs := f.ReadStart(nil)
 		if fromMs == 0 {

@@ -32,7 +32,8 @@ type Part struct {
 	From, To uint64
 	// Lacks says that no entry in it has all the terms.
 	Lacks bool
-	// Rows returns the entries of a packed part that cover a range. It is nil for others, and valid until the next Part.
+	// Rows returns the entries of a packed part that cover a range. It is nil for others, and valid until the next
+	// Part.
 	Rows func(from, to uint64) ([]*trail.Write, error)
 }
 
@@ -74,7 +75,11 @@ func (s *Search) Part(seq uint64) Part {
 	}
 	s.index.mu.RLock()
 	defer s.index.mu.RUnlock()
-	return Part{From: from, To: (blockNumber + 1) * BlockEntries, Lacks: s.index.blocks[blockNumber].Lacks(s.indexProbes)}
+	return Part{
+		From:  from,
+		To:    (blockNumber + 1) * BlockEntries,
+		Lacks: s.index.blocks[blockNumber].Lacks(s.indexProbes),
+	}
 }
 
 // canSkipBlock reports whether a block of the current file lacks one of the terms. seq is the entry that the search has

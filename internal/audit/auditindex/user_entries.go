@@ -30,6 +30,7 @@ func (x *Index) Sighted(pools []string, user string) UserEntries {
 		found.seqs = append(found.seqs, record.earlier...)
 		found.seqs = append(found.seqs, record.last)
 		if len(record.earlier) == maxEntriesPerRequester-1 {
+			// The list is full, so older entries may have been dropped from it.
 			found.after = max(found.after, record.earlier[0]-1)
 		}
 	})

@@ -105,8 +105,15 @@ func SampleFile(t testing.TB) []byte {
 	text = auditfile.AppendGap(text, auditfile.Gap{From: 1, To: 4, After: new(before)})
 	for seq := uint64(5); seq < 9; seq++ {
 		p := &fsmpb.WriteRecord{
-			Seq: seq, Index: 10 + seq, WallMs: 1_780_000_000_000, Actor: "operator", RequestId: "a\"\\\x7fé", Kind: 7,
-			Fingerprint: make([]byte, 32), Body: []byte{0x3a, 0x02, 0x08, 0x07}, Outcome: []byte{0x0a, 0x04, 0x0a, 0x02, 'n', 'o'},
+			Seq:         seq,
+			Index:       10 + seq,
+			WallMs:      1_780_000_000_000,
+			Actor:       "operator",
+			RequestId:   "a\"\\\x7fé",
+			Kind:        7,
+			Fingerprint: make([]byte, 32),
+			Body:        []byte{0x3a, 0x02, 0x08, 0x07},
+			Outcome:     []byte{0x0a, 0x04, 0x0a, 0x02, 'n', 'o'},
 		}
 		before = trail.NextChain(before, p)
 		p.Chain = before[:]
@@ -122,7 +129,13 @@ func SampleFile(t testing.TB) []byte {
 // PackOptions returns the options of a new directory whose files can be packed.
 func PackOptions(t testing.TB, fileBytes int64) auditdir.Options {
 	t.Helper()
-	return auditdir.Options{Dir: t.TempDir(), Node: "lyon", FileBytes: fileBytes, TotalBytes: 1 << 30, Seal: SealWith(ClusterKey)}
+	return auditdir.Options{
+		Dir:        t.TempDir(),
+		Node:       "lyon",
+		FileBytes:  fileBytes,
+		TotalBytes: 1 << 30,
+		Seal:       SealWith(ClusterKey),
+	}
 }
 
 // PackedFiles returns the paths of a directory's packed files.

@@ -61,7 +61,8 @@ func (h *History) Apply(after time.Duration, bodies ...*fsmpb.Body) {
 func (h *History) AddDenials(n int) *fsm.View {
 	h.t.Helper()
 	for i := range n {
-		h.Apply(time.Second, &fsmpb.Body{Kind: &fsmpb.Body_RemoveInstance{RemoveInstance: &fsmpb.RemoveInstance{Serial: uint64(i + 1)}}})
+		h.Apply(time.Second,
+			&fsmpb.Body{Kind: &fsmpb.Body_RemoveInstance{RemoveInstance: &fsmpb.RemoveInstance{Serial: uint64(i + 1)}}})
 	}
 	return h.State.View()
 }

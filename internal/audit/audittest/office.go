@@ -50,8 +50,16 @@ func NewOffice(t testing.TB, rules uint32) *Office {
 		t.Fatal(err)
 	}
 	pool := &fsmpb.Pool{
-		Name: "design", Contract: "acme", Size: OfficeSeats, QueueLimit: 4, Products: []*fsmpb.PoolProduct{{Name: "cad"}},
-		TtlMin: 3600, TtlMax: 3600, TtlDefault: 3600, OfferTtl: 60, TicketTtl: 3600,
+		Name:       "design",
+		Contract:   "acme",
+		Size:       OfficeSeats,
+		QueueLimit: 4,
+		Products:   []*fsmpb.PoolProduct{{Name: "cad"}},
+		TtlMin:     3600,
+		TtlMax:     3600,
+		TtlDefault: 3600,
+		OfferTtl:   60,
+		TicketTtl:  3600,
 	}
 	o.MustApply(&fsmpb.Body{
 		Kind: &fsmpb.Body_Initialise{
@@ -60,7 +68,9 @@ func NewOffice(t testing.TB, rules uint32) *Office {
 	})
 	o.MustApply(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}})
 	o.MustApply(&fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Pool: pool, Create: true}}})
-	o.MustApply(&fsmpb.Body{Kind: &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: "design", Active: true}}})
+	o.MustApply(
+		&fsmpb.Body{Kind: &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: "design", Active: true}}},
+	)
 	for range OfficeSeats {
 		o.Arrive()
 	}
@@ -70,7 +80,7 @@ func NewOffice(t testing.TB, rules uint32) *Office {
 // Request applies one command, always as the same actor, and returns the number of its entry and its outcome.
 func (o *Office) Request(after time.Duration, body *fsmpb.Body) (uint64, *fsmpb.Outcome) {
 	o.t.Helper()
-	o.ids += 2 // entry changes the actor with each id, and comes round after three
+	o.ids += 2 // Apply cycles through three actors, so skipping two ids keeps the actor
 	o.Apply(after, body)
 	rows := o.State.View().WritesAfter(uint64(len(o.Entries)), 10)
 	o.Entries = append(o.Entries, rows...)
@@ -109,7 +119,8 @@ func (o *Office) CheckOut(user string) {
 	body := o.CheckoutCommand(user)
 	_, outcome := o.MustApply(body)
 	lease := outcome.GetLease().GetLease().GetId()
-	o.Leases, o.Holders[lease] = append(o.Leases, lease), body.GetCheckout().Holder
+	o.Leases = append(o.Leases, lease)
+	o.Holders[lease] = body.GetCheckout().Holder
 }
 
 // Arrive checks out a seat for a new person.
@@ -120,7 +131,11 @@ func (o *Office) Arrive() {
 
 // Leave checks in the oldest lease.
 func (o *Office) Leave() {
-	o.MustApply(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: o.Leases[0], Holder: o.Holders[o.Leases[0]]}}})
+	o.MustApply(
+		&fsmpb.Body{
+			Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: o.Leases[0], Holder: o.Holders[o.Leases[0]]}},
+		},
+	)
 	o.Leases = o.Leases[1:]
 }
 
@@ -181,7 +196,7 @@ func (o *Office) WantAllDecisions(path string) (renewals, refusals int, times ui
 	rows, err := auditdir.ReadEntries(path, 0, len(o.Entries))
 	for _, w := range rows {
 		if w.FirstSeq() != next || w.Chain != o.Entries[w.Seq-1].Chain {
-			o.t.Fatalf("row %d accounts for those from %d on, not from %d, or is another", w.Seq, w.FirstSeq(), next)
+			o.t.Fatalf("entry %d starts at %d, want %d and the original chain", w.Seq, w.FirstSeq(), next)
 		}
 		for ; next < w.Seq; next++ {
 			if !o.Renewals[next] && !o.Denials[next] {
@@ -192,7 +207,8 @@ func (o *Office) WantAllDecisions(path string) (renewals, refusals int, times ui
 		if o.Renewals[w.Seq] {
 			renewals++
 		} else if o.Denials[w.Seq] {
-			refusals, times = refusals+1, times+w.Occurrences()
+			refusals++
+			times += w.Occurrences()
 		}
 	}
 	if err != nil || next != uint64(len(o.Entries))+1 {

@@ -22,7 +22,8 @@ func WantEntries(t testing.TB, dir string, first, last uint64) *verify.Report {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(r.Damage) > 0 || len(r.Gaps) > 0 || r.Unfinished != 0 || r.First != first || r.Last != last || r.Rows != last-first+1 {
+	if len(r.Damage) > 0 || len(r.Gaps) > 0 || r.Unfinished != 0 || r.First != first || r.Last != last ||
+		r.Rows != last-first+1 {
 		t.Fatalf("%+v; want rows %d to %d without fault", r, first, last)
 	}
 	return r

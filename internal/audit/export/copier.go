@@ -56,17 +56,17 @@ type Outgoing struct {
 	Before *auditfile.Hash
 }
 
-// Copier copies the entries of a directory to a target, in order and each at least once. The directory's files are its only
-// buffer. So a slow or absent target holds up nobody, and misses no entry until old files are deleted for room. The copier
-// saves its position in the directory.
+// Copier copies the entries of a directory to a target, in order and each at least once. The directory's files are its
+// only buffer. So a slow or absent target holds up nobody, and misses no entry until old files are deleted for room.
+// The copier saves its position in the directory.
 type Copier struct {
 	// Dir is the directory of the entries. Name names the file that holds the position.
 	Dir, Name string
 	Target    Target
 	// Folds leaves out heartbeats and repeated denials, once the node also leaves them out of its own files.
 	Folds bool
-	// Failed is called for the first of a series of failures, and Recovered once entries sent since then are durable. Lost is
-	// called for entries that were deleted before they were copied.
+	// Failed is called for the first of a series of failures, and Recovered once entries sent since then are durable.
+	// Lost is called for entries that were deleted before they were copied.
 	Failed    func(error)
 	Recovered func()
 	Lost      func(from, to uint64)
@@ -81,8 +81,8 @@ type Copier struct {
 	gapsCountedTo uint64
 	// lastRead is the last entry that was read from the directory.
 	lastRead uint64
-	// firstSkipped is the first of the entries up to lastRead that were left out, or 0 if there are none. The next entry
-	// that is sent accounts for them.
+	// firstSkipped is the first of the entries up to lastRead that were left out, or 0 if there are none. The next
+	// entry that is sent accounts for them.
 	firstSkipped uint64
 	repeats      fold.RepeatDetector
 	savedAt      time.Time
@@ -227,8 +227,8 @@ func (c *Copier) withSkipped(entry *trail.Write, before *auditfile.Hash) Outgoin
 	return Outgoing{entry, nil}
 }
 
-// countLost counts the entries before first that were deleted before they were copied. Entries from before the very first
-// copy do not count.
+// countLost counts the entries before first that were deleted before they were copied. Entries from before the very
+// first copy do not count.
 func (c *Copier) countLost(first uint64) {
 	if from := max(c.lastSent, c.gapsCountedTo) + 1; c.lastSent != 0 && first > from {
 		c.Lost(from, first-1)

@@ -81,12 +81,14 @@ func waitUntil(t testing.TB, what string, is func() bool) {
 func copyOf(t testing.TB, path string, first, last uint64) {
 	t.Helper()
 	r, err := verify.Check(path, nil)
-	if err != nil || len(r.Damage) > 0 || len(r.Gaps) > 0 || r.First != first || r.Last != last || r.Rows != last-first+1 {
+	if err != nil || len(r.Damage) > 0 || len(r.Gaps) > 0 || r.First != first || r.Last != last ||
+		r.Rows != last-first+1 {
 		t.Fatalf("verifying %s: got %+v, %v; want entries %d to %d intact", path, r, err, first, last)
 	}
 }
 
-// Rows come to the file whole and in their order, over restarts, after a crash in the middle of a row, and when the file is moved away.
+// Rows come to the file whole and in their order, over restarts, after a crash in the middle of a row, and when the
+// file is moved away.
 func TestCopyToAFile(t *testing.T) {
 	t.Parallel()
 	h, o := audittest.NewHistory(t), audittest.SmallFileOptions(t.TempDir())
@@ -164,7 +166,8 @@ func TestCopyLeavesOtherFilesAlone(t *testing.T) {
 			}
 			waitUntil(t, "recovery", func() bool { return strings.HasSuffix(c.reports(), "recovered") })
 			copyOf(t, path, 1, 10)
-			if strings.Count(c.reports(), "failed") != 1 || !strings.Contains(c.reports(), "is not a copy of the audit trail") {
+			if strings.Count(c.reports(), "failed") != 1 ||
+				!strings.Contains(c.reports(), "is not a copy of the audit trail") {
 				t.Errorf("the copier reported %q, want one failure about a foreign file", c.reports())
 			}
 		}
@@ -297,7 +300,8 @@ func syslogTo(address net.Addr) *export.Syslog {
 	return &export.Syslog{URL: &url.URL{Scheme: "tcp", Host: address.String()}, Node: "lyon"}
 }
 
-// Rows come to a receiver of syslog in their order and without a gap, also after it was down and after a restart. Some come twice.
+// Rows come to a receiver of syslog in their order and without a gap, also after it was down and after a restart. Some
+// come twice.
 func TestCopyToSyslog(t *testing.T) {
 	t.Parallel()
 	h, o := audittest.NewHistory(t), audittest.SmallFileOptions(t.TempDir())
@@ -445,7 +449,10 @@ func TestDatagramsToNobody(t *testing.T) {
 
 func TestSyslogGetsNoHeartbeats(t *testing.T) {
 	for rules, want := range map[uint32][2]int{rules.OfPrivacy: {300, 300}, rules.Newest: {0, 1}} {
-		o, options, r := audittest.NewOffice(t, rules), audittest.PackOptions(t, 64<<10), startReceiver(t, "127.0.0.1:0", true)
+		o, options, r := audittest.NewOffice(t, rules), audittest.PackOptions(
+			t,
+			64<<10,
+		), startReceiver(t, "127.0.0.1:0", true)
 		audittest.WriteView(t, options, o.Work(150))
 		c := startCopying(t, options.Dir, "syslog", syslogTo(r.Addr()))
 		waitUntil(t, "no rows wait", func() bool { return c.Copied().Sent == uint64(len(o.Entries)) })

@@ -33,8 +33,8 @@ func (x *recordingTarget) Durable() (uint64, error) {
 
 func (x *recordingTarget) Close(time.Duration) {}
 
-// FuzzCursor: whatever the file holds that says how far a copy is, the copy goes on behind that row, or begins anew and says so; and
-// the next one goes on behind what was copied.
+// FuzzCursor: whatever the file holds that says how far a copy is, the copy goes on behind that row, or begins anew and
+// says so; and the next one goes on behind what was copied.
 func FuzzCursor(f *testing.F) {
 	dir := f.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, auditdir.FileName(1)), audittest.SampleFile(f), 0o600); err != nil {

@@ -122,8 +122,8 @@ func (s *Syslog) Write(entries []Outgoing, timeout time.Duration) error {
 	return nil
 }
 
-// formatMessage formats an entry as a syslog message. Its text is one line of JSON, so no character of an entry can end the
-// message or start another.
+// formatMessage formats an entry as a syslog message. Its text is one line of JSON, so no character of an entry can end
+// the message or start another.
 func (s *Syslog) formatMessage(entry *trail.Write) ([]byte, error) {
 	s.encoder.Next = 0
 	text, err := s.encoder.Row(nil, entry, nil)

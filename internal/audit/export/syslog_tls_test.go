@@ -17,7 +17,8 @@ import (
 	"github.com/licet/licet/internal/audit/export"
 )
 
-// tlsReceiver takes messages over TLS (RFC 5425). The certificate is for 127.0.0.1 and example.com; its authority is returned, too.
+// tlsReceiver takes messages over TLS (RFC 5425). The certificate is for 127.0.0.1 and example.com; its authority is
+// returned, too.
 func tlsReceiver(t *testing.T) (*receiver, *x509.CertPool) {
 	t.Helper()
 	// It lends its certificate.
@@ -37,7 +38,12 @@ func tlsReceiver(t *testing.T) (*receiver, *x509.CertPool) {
 func copyOverTLS(t *testing.T, dir, host string, authority *x509.CertPool) *copying {
 	t.Helper()
 	return startCopying(t, dir, "syslog", &export.Syslog{
-		URL: &url.URL{Scheme: "tls", Host: host}, Node: "lyon", TLS: &tls.Config{RootCAs: authority, MinVersion: tls.VersionTLS12},
+		URL: &url.URL{
+			Scheme: "tls",
+			Host:   host,
+		},
+		Node: "lyon",
+		TLS:  &tls.Config{RootCAs: authority, MinVersion: tls.VersionTLS12},
 	})
 }
 
@@ -117,7 +123,8 @@ func TestCopyOverTLSNeverGoesInTheClear(t *testing.T) {
 	c.end()
 	_ = l.Close()
 	readers.Wait()
-	if seen.Len() == 0 || bytes.Contains(seen.Bytes(), []byte(`"seq"`)) || bytes.Contains(seen.Bytes(), []byte("audit")) {
+	if seen.Len() == 0 || bytes.Contains(seen.Bytes(), []byte(`"seq"`)) ||
+		bytes.Contains(seen.Bytes(), []byte("audit")) {
 		t.Errorf("the receiver got %q, want a handshake and no plain text", seen.Bytes())
 	}
 }

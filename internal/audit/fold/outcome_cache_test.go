@@ -36,7 +36,12 @@ func TestOutcomes(t *testing.T) {
 	}
 	dropped := x.Forget(4)
 	x.Keep(7, []*fsmpb.Outcome{{ActorName: "kim"}})
-	if got := [...]string{kept(3, 0, nil), kept(5, 0, nil), kept(7, 0, nil)}; dropped != 2 || got != [...]string{"", "eve", "kim"} {
+	if got := [...]string{
+		kept(3, 0, nil),
+		kept(5, 0, nil),
+		kept(7, 0, nil),
+	}; dropped != 2 ||
+		got != [...]string{"", "eve", "kim"} {
 		t.Errorf("%d were dropped, and kept are %q", dropped, got)
 	}
 }

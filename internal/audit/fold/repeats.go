@@ -35,9 +35,9 @@ type RepeatDetector struct {
 	grants map[[2]string]uint64
 }
 
-// findSeries returns the series that an entry continues, or nil if the entry is no repeat.
+// findSeries returns the series that an entry continues, or nil if the entry is not a repeat.
 func (r *RepeatDetector) findSeries(entry *trail.Write) *denialSeries {
-	outcome, _ := entry.DecodeOutcome() // an entry that can't be read is no repeat
+	outcome, _ := entry.DecodeOutcome() // an entry that can't be read is not a repeat
 	return r.findSeriesByOutcome(entry, outcome)
 }
 
@@ -55,7 +55,11 @@ func (r *RepeatDetector) CanSkip(entry *trail.Write) bool {
 func (r *RepeatDetector) findSeriesByOutcome(entry *trail.Write, outcome *fsmpb.Outcome) *denialSeries {
 	quarterHour := entry.WallMs / seriesSpan.Milliseconds()
 	if r.series == nil || quarterHour != r.quarterHour || len(r.series)+len(r.grants) >= maxPending {
-		*r = RepeatDetector{quarterHour: quarterHour, series: map[string]*denialSeries{}, grants: map[[2]string]uint64{}}
+		*r = RepeatDetector{
+			quarterHour: quarterHour,
+			series:      map[string]*denialSeries{},
+			grants:      map[[2]string]uint64{},
+		}
 	}
 	codes := denialCodes(outcome)
 	if codes == "" {

@@ -30,8 +30,8 @@ type Signed struct {
 	Checkpoints int `json:"checkpoints"`
 }
 
-// checkCheckpoints compares a directory's entries with its own checkpoints, which were read before the entries, and with
-// those that were kept elsewhere. Without keys, the checkpoints certify nothing, but a mismatch still shows that
+// checkCheckpoints compares a directory's entries with its own checkpoints, which were read before the entries, and
+// with those that were kept elsewhere. Without keys, the checkpoints certify nothing, but a mismatch still shows that
 // entries were altered or removed.
 func (r *Report) checkCheckpoints(own []string, anchors *Anchors) error {
 	for i, document := range slices.Concat(own, anchors.Kept) {
@@ -58,11 +58,12 @@ func (r *Report) checkCheckpoint(document string, own bool, keys []ed25519.Publi
 	case err != nil:
 		r.addFault(Fault{Text: fmt.Sprintf("a checkpoint is invalid: %v", err)})
 		return nil
-	// A copy may have been made before the checkpoint.
+	// The node signed entries that its files lack. An exported file may simply be older than the checkpoint.
 	case checkpoint.Row > r.Last && (own || checkpoint.Node == r.Node) && !r.exported:
+		missing := auditfile.Gap{From: r.Last + 1, To: checkpoint.Row}
 		r.addFault(Fault{Row: checkpoint.Row, Text: fmt.Sprintf(
 			"%s missing at the end: the checkpoint of %s covers entries up to %d",
-			rangeWithVerb(auditfile.Gap{From: r.Last + 1, To: checkpoint.Row}), checkpoint.Issued.Format(time.RFC3339), checkpoint.Row)})
+			rangeWithVerb(missing), checkpoint.Issued.Format(time.RFC3339), checkpoint.Row)})
 		return nil
 	case checkpoint.Row > r.Last || checkpoint.Row < r.First:
 		return nil
@@ -83,9 +84,14 @@ func (r *Report) compareWithEntry(checkpoint *signed.Checkpoint, signatureVerifi
 		return err
 	}
 	if hex.EncodeToString(chain[:]) != checkpoint.Chain {
-		r.addFault(Fault{Row: checkpoint.Row, Text: fmt.Sprintf("the entries up to entry %d don't match the checkpoint of %s: "+
-			"an entry was altered, and the hash chain after it was recomputed",
-			checkpoint.Row, checkpoint.Issued.Format(time.RFC3339))})
+		r.addFault(
+			Fault{
+				Row: checkpoint.Row,
+				Text: fmt.Sprintf("the entries up to entry %d don't match the checkpoint of %s: "+
+					"an entry was altered, and the hash chain after it was recomputed",
+					checkpoint.Row, checkpoint.Issued.Format(time.RFC3339)),
+			},
+		)
 		return nil
 	}
 	if !signatureVerified {

@@ -31,7 +31,8 @@ func TestCheckpoints(t *testing.T) {
 	}
 	cut := func(t *testing.T, dir string) {
 		files := audittest.FileNames(t, dir)
-		audittest.EditLines(t, filepath.Join(dir, files[len(files)-2]), func(l []string) []string { return l[:len(l)-1] })
+		audittest.EditLines(t, filepath.Join(dir, files[len(files)-2]),
+			func(l []string) []string { return l[:len(l)-1] })
 	}
 	change := func(from, to string) func(*testing.T, string) {
 		return func(t *testing.T, dir string) {
@@ -65,19 +66,32 @@ func TestCheckpoints(t *testing.T) {
 		blind bool
 	}{
 		{"as it was written", func(*testing.T, string) {}, true, "", 31, false},
-		{"the chain made anew", anew, false, "the entries up to entry 11 don't match the checkpoint of 2026-06-01T12:00:10Z", 0, true},
+		{
+			"the chain made anew", anew, false,
+			"the entries up to entry 11 don't match the checkpoint of 2026-06-01T12:00:10Z", 0, true,
+		},
 		{"the chain made anew, and no checkpoints", both(anew, without), false, "", 0, false},
-		{"the same, and one kept elsewhere", both(anew, without), true, "the entries up to entry 31 don't match", 0, false},
+		{
+			"the same, and one kept elsewhere", both(anew, without), true, "the entries up to entry 31 don't match", 0, false,
+		},
 		{
 			"the end cut off", cut, false,
 			"entry 31 is missing at the end: the checkpoint of 2026-06-01T12:00:30Z covers entries up to 31", 0, true,
 		},
-		{"the end cut off, and one kept elsewhere", both(cut, without), true, "entry 31 is missing at the end", 0, false},
-		{"an altered checkpoint", change(".ey", ".eY"), false, "a checkpoint is invalid: signature does not match", 0, true},
+		{
+			"the end cut off, and one kept elsewhere", both(cut, without), true, "entry 31 is missing at the end", 0, false,
+		},
+		{
+			"an altered checkpoint", change(".ey", ".eY"), false, "a checkpoint is invalid: signature does not match", 0, true,
+		},
 		{"a stranger's", func(t *testing.T, dir string) {
-			audittest.AddCheckpoint(t, dir, audittest.SignCheckpoint(t, audittest.NewHistory(t).AddDenials(3), "lyon", audittest.StrangerKey))
+			audittest.AddCheckpoint(t, dir,
+				audittest.SignCheckpoint(t, audittest.NewHistory(t).AddDenials(3), "lyon", audittest.StrangerKey))
 		}, false, "a checkpoint is invalid: signed by an unknown key", 0, false},
-		{"no document", func(t *testing.T, dir string) { audittest.AddCheckpoint(t, dir, "hello") }, false, "a checkpoint is invalid: malformed", 0, true},
+		{
+			"no document", func(t *testing.T, dir string) { audittest.AddCheckpoint(t, dir, "hello") },
+			false, "a checkpoint is invalid: malformed", 0, true,
+		},
 		{"the last one unfinished", change("\n", ""), false, "", 11, false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -105,7 +119,10 @@ func TestCheckpoints(t *testing.T) {
 			if r.Signed != nil {
 				row = r.Signed.Row
 			}
-			if found := fmt.Sprint(r.Damage); tt.want == "" && (len(r.Damage) > 0 || row != tt.row) || !strings.Contains(found, tt.want) {
+			if found := fmt.Sprint(
+				r.Damage,
+			); tt.want == "" && (len(r.Damage) > 0 || row != tt.row) ||
+				!strings.Contains(found, tt.want) {
 				t.Errorf("signed up to %d, %s", row, found)
 			}
 			without, err := verify.All([]string{o.Dir}, nil)
@@ -118,7 +135,13 @@ func TestCheckpoints(t *testing.T) {
 
 // A node that lags has less than another has certified.
 func TestCheckpointOfAnotherNode(t *testing.T) {
-	lyon, paris, h := audittest.SmallFileOptions(t.TempDir()), audittest.SmallFileOptions(t.TempDir()), audittest.NewHistory(t)
+	lyon, paris, h := audittest.SmallFileOptions(
+		t.TempDir(),
+	), audittest.SmallFileOptions(
+		t.TempDir(),
+	), audittest.NewHistory(
+		t,
+	)
 	paris.Node = "paris"
 	early := h.AddDenials(10)
 	late := h.AddDenials(10)

@@ -11,8 +11,8 @@ import (
 	"github.com/licet/licet/internal/audit/fold"
 )
 
-// findConflict finds the first entry in which two directories differ. The chain at an entry shows whether all earlier entries are
-// the same, so it uses a binary search.
+// findConflict finds the first entry in which two directories differ. The chain at an entry shows whether all earlier
+// entries are the same, so it uses a binary search.
 func (s *Summary) findConflict(a, b *Report) error {
 	low := max(a.First, b.First)
 	high := min(a.Last, b.Last)

@@ -28,13 +28,16 @@ func TestCopyIsWhole(t *testing.T) {
 	}
 	// Its parts, and the directory, are of one history.
 	parts := []string{
-		dir, audittest.SaveTemp(t, audittest.ExportRange(t, dir, 0, 10, true)), audittest.SaveTemp(t, audittest.ExportRange(t, dir, 10, 20, false)),
+		dir,
+		audittest.SaveTemp(t, audittest.ExportRange(t, dir, 0, 10, true)),
+		audittest.SaveTemp(t, audittest.ExportRange(t, dir, 10, 20, false)),
 		audittest.SaveTemp(t, audittest.ExportRange(t, dir, 17, 30, true)),
 	}
 	if s, err := verify.All(parts, nil); err != nil || s.Damaged() || s.Incomplete() || s.First != 1 || s.Last != 30 {
 		t.Errorf("verifying all parts: got %+v, %v; want entries 1 to 30 intact", s, err)
 	}
-	if s, err := verify.All(parts[1:3], nil); err != nil || s.Damaged() || s.Incomplete() || s.First != 1 || s.Last != 20 {
+	if s, err := verify.All(parts[1:3], nil); err != nil || s.Damaged() || s.Incomplete() || s.First != 1 ||
+		s.Last != 20 {
 		t.Errorf("verifying two parts: got %+v, %v; want entries 1 to 20 intact", s, err)
 	}
 	s, err := verify.All([]string{parts[1], audittest.SaveTemp(t, audittest.ExportRange(t, dir, 14, 30, true))}, nil)
@@ -76,7 +79,10 @@ func TestDamageOfCopies(t *testing.T) {
 			l[3] = l[3][:at] + l[3][strings.Index(l[3], `"chain"`):]
 			return l
 		}, "entry 13 is altered"},
-		{"another history's row", func(l []string) []string { l[3] = swapped; return l }, "entry 13 is altered: it does not follow"},
+		{
+			"another history's row", func(l []string) []string { l[3] = swapped; return l },
+			"entry 13 is altered: it does not follow",
+		},
 		{"the first row", func(l []string) []string {
 			l[1] = strings.SplitAfter(string(audittest.ExportRange(t, elsewhere.Dir, 10, 11, false)), "\n")[0]
 			return l
@@ -99,13 +105,21 @@ func TestDamageOfCopies(t *testing.T) {
 		})
 	}
 	// Parts that do not belong together.
-	s, err := verify.All([]string{audittest.SaveTemp(t, audittest.ExportRange(t, dir, 0, 10, true)), audittest.SaveTemp(t, audittest.ExportRange(t, elsewhere.Dir, 10, 20, true))}, nil)
+	s, err := verify.All(
+		[]string{
+			audittest.SaveTemp(t, audittest.ExportRange(t, dir, 0, 10, true)),
+			audittest.SaveTemp(t, audittest.ExportRange(t, elsewhere.Dir, 10, 20, true)),
+		},
+		nil,
+	)
 	if err != nil || len(s.Conflicts) != 1 || !strings.Contains(s.Conflicts[0].Text, "does not follow from entry 10") {
 		t.Errorf("parts of two trails: got %+v, %v; want one conflict after entry 10", s, err)
 	}
 	// A copy that ends in the middle of a row.
 	text := audittest.ExportRange(t, dir, 10, 30, true)
-	if r, err := verify.Check(audittest.SaveTemp(t, text[:len(text)-9]), nil); err != nil || len(r.Damage) > 0 || r.Unfinished != 30 || r.Last != 29 {
+	if r, err := verify.Check(audittest.SaveTemp(t, text[:len(text)-9]),
+		nil); err != nil || len(r.Damage) > 0 || r.Unfinished != 30 ||
+		r.Last != 29 {
 		t.Errorf("truncated copy: got %+v, %v; want entry 29 intact and entry 30 unfinished", r, err)
 	}
 }
@@ -157,7 +171,9 @@ func TestCheckpointsOfACopy(t *testing.T) {
 	other.NowMs += 5
 	elsewhere := audittest.SmallFileOptions(t.TempDir())
 	audittest.WriteView(t, elsewhere, other.AddDenials(29))
-	if s, err = verify.All([]string{audittest.SaveTemp(t, audittest.ExportRange(t, elsewhere.Dir, 0, 30, true))}, audittest.ClusterAnchors(early)); err != nil || !s.Damaged() {
+	if s, err = verify.All([]string{audittest.SaveTemp(t, audittest.ExportRange(t, elsewhere.Dir, 0, 30, true))},
+		audittest.ClusterAnchors(early)); err != nil ||
+		!s.Damaged() {
 		t.Errorf("copy of another trail: got %+v, %v; want damage", s.Reports[0], err)
 	}
 }

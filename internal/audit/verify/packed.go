@@ -83,7 +83,8 @@ func (v *verifier) checkSeal(reader *auditfile.PackReader, kept auditfile.HexHas
 	case err != nil:
 		v.addFaultf(reader.First, "the file's signature is invalid: %v", err)
 	case c.Row != v.Next-1 || c.Chain != hex.EncodeToString(v.Head[:]) || c.Kept != hex.EncodeToString(kept[:]):
-		v.addFaultf(reader.First, "the file's entries don't match its signature: an entry was altered, added or removed")
+		v.addFaultf(reader.First,
+			"the file's entries don't match its signature: an entry was altered, added or removed")
 	}
 }
 

@@ -64,8 +64,8 @@ func All(dirs []string, anchors *Anchors) (*Summary, error) {
 	return summary, err
 }
 
-// checkContinuity checks that each directory continues the one before it, where they have no entries in common. It returns
-// the entries between them that neither has.
+// checkContinuity checks that each directory continues the one before it, where they have no entries in common. It
+// returns the entries between them that neither has.
 func (s *Summary) checkContinuity() (between []auditfile.Gap, err error) {
 	var previous *Report
 	byFirstEntry := func(a, b *Report) int { return cmp.Compare(a.First, b.First) }
@@ -106,8 +106,8 @@ func (s *Summary) checkContinues(a, b *Report) error {
 	return nil
 }
 
-// checkWithCheckpoints checks a directory, and compares its entries with checkpoints. It reads the checkpoints first, because a
-// running node may meanwhile sign entries that the check has not seen.
+// checkWithCheckpoints checks a directory, and compares its entries with checkpoints. It reads the checkpoints first,
+// because a running node may meanwhile sign entries that the check has not seen.
 func checkWithCheckpoints(dir string, anchors *Anchors) (*Report, error) {
 	if anchors == nil {
 		anchors = new(Anchors)

@@ -130,7 +130,8 @@ func (v *verifier) checkPlainRecord(record auditfile.Record, f auditdir.File) {
 	case record.Gap != nil:
 		v.checkGap(record.Gap)
 	case record.Entry.Fold != nil && !f.Exported:
-		v.reportUnreadable(record.Entry.Seq, errors.New("it refers to compacted entries, which only a compacted file can have"))
+		v.reportUnreadable(record.Entry.Seq,
+			errors.New("it refers to compacted entries, which only a compacted file can have"))
 	default:
 		v.checkEntry(record.Entry)
 	}
@@ -160,8 +161,8 @@ func (v *verifier) checkHeader(h *auditfile.Header, f auditdir.File) {
 	}
 	v.skipTo(h.First)
 	if v.HeadKnown && v.Head != auditfile.Hash(h.Before) {
-		v.addFaultf(h.First, "the file does not continue where the previous file ends: entry %d or the header is altered",
-			h.First-1)
+		v.addFaultf(h.First,
+			"the file does not continue where the previous file ends: entry %d or the header is altered", h.First-1)
 	}
 	if !v.HeadKnown {
 		v.Head = auditfile.Hash(h.Before)

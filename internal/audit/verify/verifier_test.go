@@ -48,19 +48,31 @@ func TestDamageIsNamed(t *testing.T) {
 				"entry 6 is altered: it does not follow from entry 5",
 			},
 		},
-		{"not even JSON", 0, func(l []string) []string { l[3] = `{"seq":3,"time":` + "\n"; return l }, []string{"entry 3 is altered: "}},
+		{
+			"not even JSON", 0, func(l []string) []string { l[3] = `{"seq":3,"time":` + "\n"; return l },
+			[]string{"entry 3 is altered: "},
+		},
 		{
 			"row of noise", 0, func(l []string) []string { l[3] = "noise\n"; return l },
 			[]string{"the line can't be read", "entry 3 is missing"},
 		},
 		{"row missing", 0, func(l []string) []string { return slices.Delete(l, 3, 4) }, []string{"entry 3 is missing"}},
-		{"rows missing", 0, func(l []string) []string { return slices.Delete(l, 3, 5) }, []string{"entries 3 to 4 are missing"}},
+		{
+			"rows missing", 0, func(l []string) []string { return slices.Delete(l, 3, 5) },
+			[]string{"entries 3 to 4 are missing"},
+		},
 		{"rows reordered", 0, func(l []string) []string {
 			l[3], l[4] = l[4], l[3]
 			return l
 		}, []string{"entry 3 is out of order: it appears after entry 4"}},
-		{"row twice", 0, func(l []string) []string { return slices.Insert(l, 4, l[3]) }, []string{"entry 3 appears twice"}},
-		{"row truncated", 0, func(l []string) []string { l[3] = l[3][:40] + "\n"; return l }, []string{"entry 3 is altered: "}},
+		{
+			"row twice", 0, func(l []string) []string { return slices.Insert(l, 4, l[3]) },
+			[]string{"entry 3 appears twice"},
+		},
+		{
+			"row truncated", 0, func(l []string) []string { l[3] = l[3][:40] + "\n"; return l },
+			[]string{"entry 3 is altered: "},
+		},
 		{"file truncated", 0, func(l []string) []string { return l[:4] }, []string{" are missing"}},
 		{"file emptied", 1, func([]string) []string { return nil }, []string{"the file is empty", "are missing"}},
 		{"header altered", 1, func(l []string) []string {

@@ -81,7 +81,9 @@ func (t *table) planName() (s columnSurvey, err error) {
 }
 
 // providerID matches a GUID, an Okta id or a Google id.
-var providerID = lazy.Regexp(`^(\{?[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}\}?|00u[[:alnum:]]{17}|\d{21})$`)
+var providerID = lazy.Regexp(
+	`^(\{?[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}\}?|00u[[:alnum:]]{17}|\d{21})$`,
+)
 
 // planID chooses the column of permanent ids. A vague title such as "id" counts only if all values look like a
 // directory's ids.
@@ -145,7 +147,8 @@ func (t *table) chooseArea() (err error) {
 // findClassColumn finds the column that distinguishes people from groups and computers in an export of Active
 // Directory or Entra ID.
 func (t *table) findClassColumn() column {
-	found := slices.Concat(t.columnsWithKey("objectclass"), t.columnsWithKey("objecttype"), t.columnsWithKey("odatatype"), t.columnsWithKey("membertype"))
+	found := slices.Concat(t.columnsWithKey("objectclass"), t.columnsWithKey("objecttype"),
+		t.columnsWithKey("odatatype"), t.columnsWithKey("membertype"))
 	if len(t.columnsWithKey("userlogonname"))+len(t.columnsWithKey("prewindows2000logonname")) > 0 {
 		found = append(found, t.columnsWithKey("type")...)
 	}

@@ -33,7 +33,8 @@ func decodeText(file []byte) (decoded string, windows1252 bool, err error) {
 		}
 	}
 	if firstUTF8Line != 0 {
-		return "", false, faultf(firstInvalidLine, "this line is not UTF-8, but line %d is: %s", firstUTF8Line, resaveAdvice)
+		return "", false, faultf(firstInvalidLine, "this line is not UTF-8, but line %d is: %s", firstUTF8Line,
+			resaveAdvice)
 	}
 	if at := bytes.IndexByte(file, 0); at >= 0 {
 		return "", false, faultf(1+bytes.Count(file[:at], []byte("\n")), "the file contains binary data")
@@ -42,8 +43,8 @@ func decodeText(file []byte) (decoded string, windows1252 bool, err error) {
 	return string(file), true, err
 }
 
-// isPlausibleWindows1252 reports whether a word that was decoded as Windows-1252 looks plausible. Letters of another code
-// page come out as symbols, as capitals within a word, or as a run of accented letters.
+// isPlausibleWindows1252 reports whether a word that was decoded as Windows-1252 looks plausible. Letters of another
+// code page come out as symbols, as capitals within a word, or as a run of accented letters.
 func isPlausibleWindows1252(word string) bool { return !wrongCodePage().MatchString(word) }
 
 var wrongCodePage = lazy.Regexp(`[^\x00-\x7f\p{L}\x{2019}\x{a0}]|[ªºµƒ]|` + // symbols

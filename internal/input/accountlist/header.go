@@ -56,7 +56,7 @@ func parseHeader(r row, o Options) *header {
 		}
 	}
 	chosen := len(h.columnsWithTitle(o.Name)) > 0
-	nameColumns := slices.DeleteFunc(slices.Clone(h.columns), func(c column) bool { return c.key != "name" && loginRank(c) < 0 })
+	nameColumns := h.filterColumns(func(c column) bool { return c.key == "name" || loginRank(c) >= 0 })
 	switch {
 	case !chosen && len(nameColumns) == 0:
 		return nil
@@ -115,7 +115,8 @@ func (h *header) hasColumn(keys map[string]bool) bool { return h.firstColumn(key
 
 // columnsWithTitle returns the columns with exactly this title, or else those with the same key.
 func (h *header) columnsWithTitle(title string) []column {
-	if exact := h.filterColumns(func(c column) bool { return c.title == title }); len(exact) > 0 || titleKey(title) == "" {
+	exact := h.filterColumns(func(c column) bool { return c.title == title })
+	if len(exact) > 0 || titleKey(title) == "" {
 		return exact
 	}
 	return h.columnsWithKey(titleKey(title))

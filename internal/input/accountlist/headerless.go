@@ -61,8 +61,11 @@ func (b *headerlessBuilder) addRow(r row) error {
 		b.multiNameLines++
 		b.multiNameLogins = b.multiNameLogins || !allAddresses(people)
 	}
-	switch needsAddresses := !b.options.namesOnly && !allAddresses(people); {
-	case b.multiNameLines > 1 && b.multiNameLogins, needsAddresses && len(b.accounts) == 0: // the cells of a table would pass for logins
+	needsAddresses := !b.options.namesOnly && !allAddresses(people)
+	// The cells of a table with an unrecognised header must not be read as logins.
+	looksLikeTable := b.multiNameLines > 1 && b.multiNameLogins
+	switch {
+	case looksLikeTable, needsAddresses && len(b.accounts) == 0:
 		return b.noHeaderErr
 	case err != nil, needsAddresses:
 		return b.addFault(r, cmp.Or(err, errors.New("the line contains something other than e-mail addresses: "+

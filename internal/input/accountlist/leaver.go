@@ -12,8 +12,17 @@ const permanentLockTime = "000001010000Z"
 
 // Marks are the attributes by which LDAP directories say that somebody has left.
 var Marks = []string{
-	"userAccountControl", "accountExpires", "msDS-UserAccountDisabled", "nsAccountLock", "krbPrincipalExpiration",
-	"pwdAccountLockedTime", "pwdEndTime", "shadowExpire", "loginDisabled", "loginExpirationTime", "ds-pwp-account-disabled",
+	"userAccountControl",
+	"accountExpires",
+	"msDS-UserAccountDisabled",
+	"nsAccountLock",
+	"krbPrincipalExpiration",
+	"pwdAccountLockedTime",
+	"pwdEndTime",
+	"shadowExpire",
+	"loginDisabled",
+	"loginExpirationTime",
+	"ds-pwp-account-disabled",
 }
 
 // HasLeft reports whether the value of an attribute in Marks means that the person has left. It reads the
@@ -41,7 +50,8 @@ func (t *table) newStateColumn(c column) stateColumn {
 
 // isOneLogin reports whether the table looks like an export of OneLogin, which writes states as numbers.
 func (t *table) isOneLogin() bool {
-	return t.hasColumn(oneLoginTitles) || len(t.columnsWithKey("status")) > 0 && len(t.columnsWithKey("state")) > 0 && !t.hasColumn(postalTitles)
+	return t.hasColumn(oneLoginTitles) ||
+		len(t.columnsWithKey("status")) > 0 && len(t.columnsWithKey("state")) > 0 && !t.hasColumn(postalTitles)
 }
 
 // isEndTitle reports whether a title names the end of an account or of an employment, and nothing else.
@@ -110,9 +120,14 @@ func (b *listBuilder) noteIgnoredColumns(r row) {
 		if cell == "" || ok && enabled || !ok && harmless {
 			return false
 		}
-		b.addNote("the column %v was ignored, but may mark people who have left: line %d has %.40q for an active user. "+
-			"If it does, select it with %s",
-			c.column, r.line, storedValue(cell), b.options.displayName(OptionState))
+		b.addNote(
+			"the column %v was ignored, but may mark people who have left: line %d has %.40q for an active user. "+
+				"If it does, select it with %s",
+			c.column,
+			r.line,
+			storedValue(cell),
+			b.options.displayName(OptionState),
+		)
 		return true
 	})
 }

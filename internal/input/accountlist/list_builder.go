@@ -144,7 +144,12 @@ func (b *listBuilder) addNotes() {
 }
 
 func (b *listBuilder) parseAccount(r row) (Account, error) {
-	a := Account{Name: r.cell(b.name), Area: cmp.Or(b.commonArea, r.cell(b.area)), ExternalID: r.cell(b.id), Line: r.line}
+	a := Account{
+		Name:       r.cell(b.name),
+		Area:       cmp.Or(b.commonArea, r.cell(b.area)),
+		ExternalID: r.cell(b.id),
+		Line:       r.line,
+	}
 	if fallback := r.cell(b.fallbackName); a.Name == "" && fallback != "" {
 		a.Name = fallback
 		b.fallbackUsed = true

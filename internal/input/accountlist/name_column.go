@@ -91,12 +91,14 @@ var surnamePattern = lazy.Regexp(`^\p{Lu}[\p{L}\p{M} '’-]+$`)
 // suggestsFullName reports whether a character is a space, or belongs to a script that writes full names without
 // spaces.
 func suggestsFullName(r rune) bool {
-	return unicode.IsSpace(r) || r > unicode.MaxLatin1 && unicode.In(r, unicode.Han, unicode.Hangul, unicode.Hiragana, unicode.Katakana)
+	return unicode.IsSpace(r) ||
+		r > unicode.MaxLatin1 && unicode.In(r, unicode.Han, unicode.Hangul, unicode.Hiragana, unicode.Katakana)
 }
 
 // chooseColumn returns the best candidate, or an error if the user has to choose between two.
 func (s *nameSurvey) chooseColumn() (column, error) {
-	usable := slices.DeleteFunc(slices.Clone(s.logins), func(c *candidate) bool { return c.filled == 0 || c.hasMostlyFullNames() })
+	usable := slices.DeleteFunc(slices.Clone(s.logins),
+		func(c *candidate) bool { return c.filled == 0 || c.hasMostlyFullNames() })
 	if len(usable) == 0 {
 		return s.chooseFallback()
 	}

@@ -70,7 +70,14 @@ func parseFormat(code string) *numberFormat {
 }
 
 // formatMarks maps tokens to marks. A NUL separates the sections.
-var formatMarks = map[string]rune{"0": markDigit, "#": markOptional, "?": markOptional, "@": markValue, "general": markValue, ";": 0}
+var formatMarks = map[string]rune{
+	"0":       markDigit,
+	"#":       markOptional,
+	"?":       markOptional,
+	"@":       markValue,
+	"general": markValue,
+	";":       0,
+}
 
 // translateToken returns the mark or the fixed text for a token of a format. ok is false if the token is unsupported.
 func translateToken(token string) (text string, ok bool) {
@@ -111,7 +118,8 @@ func (f *numberFormat) renderNumber(stored string) string {
 	var section string
 	switch {
 	case len(f.sections) == 0 || n < 0 && f != generalFormat:
-		return unreadableCell(digits, "the cell is formatted as a date, or with decimals or thousands: format the column as text")
+		return unreadableCell(digits,
+			"the cell is formatted as a date, or with decimals or thousands: format the column as text")
 	case n == 0 && len(f.sections) > 2:
 		section = f.sections[2]
 	default:

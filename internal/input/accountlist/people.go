@@ -51,7 +51,8 @@ func HoldsPeople(field string) bool {
 // isComment distinguishes a comment, or Excel's line sep=;, from a header whose first column is called #.
 func isComment(line string) bool {
 	rest, marked := strings.CutPrefix(trim(line), "#")
-	return strings.HasPrefix(rest, "sep=") || marked && strings.IndexAny(rest, separators) != 0 && !failedFormula().MatchString(rest)
+	return strings.HasPrefix(rest, "sep=") ||
+		marked && strings.IndexAny(rest, separators) != 0 && !failedFormula().MatchString(rest)
 }
 
 // failedFormula is what follows the # where a spreadsheet's formula has failed, in English, German and French.

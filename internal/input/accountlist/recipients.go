@@ -17,7 +17,9 @@ var (
 	// entryPattern is an entry of a line with its separator. Quotes and brackets hold an entry together.
 	entryPattern = lazy.Regexp(`(?:"[^"]*"|\([^()]*\)|[^,;\t])+[,;\t]?`)
 	// nameThenAddress is an address behind a name, as mail programs write it. Outlook may add it once more, as a link.
-	nameThenAddress = lazy.Regexp(`^([^<>]*)[<(\[]\s*(?:mailto:)?([^<>()\[\]\s]+@[^<>()\[\]\s]+)\s*(?:<mailto:[^<>]*>\s*)?[>)\]]$`)
+	nameThenAddress = lazy.Regexp(
+		`^([^<>]*)[<(\[]\s*(?:mailto:)?([^<>()\[\]\s]+@[^<>()\[\]\s]+)\s*(?:<mailto:[^<>]*>\s*)?[>)\]]$`,
+	)
 	// addressThenName matches a recipient such as ann@acme.example (Ann Adler).
 	addressThenName = lazy.Regexp(`^([^<>()\s]+@[^<>()\s]+) \([^()@]*\)$`)
 	// surnameFirst is a name such as "Adler, Ann".
@@ -34,7 +36,8 @@ var (
 
 func isAddress(name string) bool { return strings.Contains(name, "@") }
 
-// extractAddress takes the address out of a recipient such as Ann Adler <ann@acme.example>, and leaves anything else as it is.
+// extractAddress takes the address out of a recipient such as Ann Adler <ann@acme.example>, and leaves anything else as
+// it is.
 func extractAddress(entry string) string {
 	if !strings.ContainsAny(entry, "<([:") {
 		return entry
@@ -57,8 +60,8 @@ func extractAddress(entry string) string {
 	return entry
 }
 
-// Recipients splits a line into the people that it names: logins, addresses, or recipients that were pasted from a mail.
-// It refuses a line in which somebody has only a full name, since leaving that person out would go unnoticed.
+// Recipients splits a line into the people that it names: logins, addresses, or recipients that were pasted from a
+// mail. It refuses a line in which somebody has only a full name, since leaving that person out would go unnoticed.
 func Recipients(line string) (people []string, err error) {
 	line = recipientLabel().ReplaceAllString(line, "")
 	if words := strings.Fields(line); !strings.ContainsAny(line, "<,;") && allAddresses(words) {
@@ -106,7 +109,8 @@ func splitEntries(line string) (entries []string) {
 // of the line.
 func isSurname(entry, next string, semicolons bool) bool {
 	givenName, _, hasAddress := strings.Cut(next, "<")
-	if !hasAddress || trim(givenName) == "" || isAddress(entry) || !strings.HasSuffix(entry, ",") || entry == strings.ToLower(entry) {
+	if !hasAddress || trim(givenName) == "" || isAddress(entry) || !strings.HasSuffix(entry, ",") ||
+		entry == strings.ToLower(entry) {
 		return false
 	}
 	return len(strings.Fields(entry)) == 1 || len(strings.Fields(givenName)) == 1 || semicolons
@@ -120,8 +124,8 @@ func noAddressError(name string) error {
 	return fmt.Errorf("%.80q has no address: write the person's address or login on a line of its own", name)
 }
 
-// Entry returns the people that one entry of a list in JSON or YAML stands for: itself, or the addresses of a mail's recipients.
-// Logins between commas are refused, as they may be a row of a table.
+// Entry returns the people that one entry of a list in JSON or YAML stands for: itself, or the addresses of a mail's
+// recipients. Logins between commas are refused, as they may be a row of a table.
 func Entry(entry string) ([]string, error) {
 	if people, err := Recipients(entry); err == nil && allAddresses(people) {
 		return people, nil
@@ -134,7 +138,9 @@ func Entry(entry string) ([]string, error) {
 func checkPerson(name string) error {
 	switch {
 	case name == "":
-	case strings.ContainsAny(name, ",;") && !surnameFirst().MatchString(name), strings.Count(name, "@") > 1, tableRowPattern().MatchString(name):
+	case strings.ContainsAny(name, ",;") && !surnameFirst().MatchString(name),
+		strings.Count(name, "@") > 1,
+		tableRowPattern().MatchString(name):
 		return fmt.Errorf("%.80q is not a valid user name: it looks like a table row or several people; "+
 			"enter each login or address separately", name)
 	case !loginStart().MatchString(name), notALogin().MatchString(name), isAddress(name) && strings.Contains(name, " "):

@@ -162,8 +162,9 @@ func (t *table) cellState(c stateColumn, cell string) (accountState, error) {
 		if c.dates.parse(cell) != nil {
 			reason = "may or may not have passed, depending on whether the day or the month comes first"
 		}
-		return stateActive, fmt.Errorf("%s: %.40q %s: write dates such as 2027-03-31, or set %s to another column, or to none",
-			c.title, storedValue(cell), reason, t.options.displayName(OptionState))
+		return stateActive, fmt.Errorf(
+			"%s: %.40q %s: write dates such as 2027-03-31, or set %s to another column, or to none", c.title,
+			storedValue(cell), reason, t.options.displayName(OptionState))
 	case !ok:
 		return stateActive, fmt.Errorf("%s: %.40q is neither Yes (active) nor No (inactive): %s",
 			c.title, storedValue(cell), t.stateOptionAdvice(c.column))

@@ -52,6 +52,8 @@ func (t *table) planStates() (s columnSurvey, err error) {
 	return t.dropVagueStates(), nil
 }
 
+// dropVagueStates drops the columns with unclear titles if another one certainly has the state. The survey that it
+// returns decides about titles with two meanings, such as "State".
 func (t *table) dropVagueStates() (s columnSurvey) {
 	certain := slices.ContainsFunc(t.states, func(c stateColumn) bool {
 		return c.kind != kindUnclear && c.kind < kindDeletionTime && !doubtfulTitles[c.key] && !c.isLock()
@@ -62,7 +64,8 @@ func (t *table) dropVagueStates() (s columnSurvey) {
 		})
 	}
 	doubtful := slices.DeleteFunc(slices.Clone(t.states), func(c stateColumn) bool { return !doubtfulTitles[c.key] })
-	if len(doubtful) > 0 && (certain || t.hasColumn(postalTitles) || t.hasColumn(principalTitles) || t.hasColumn(samTitles)) {
+	mayHaveAddresses := t.hasColumn(postalTitles) || t.hasColumn(principalTitles) || t.hasColumn(samTitles)
+	if len(doubtful) > 0 && (certain || mayHaveAddresses) {
 		s = t.planDoubtful(doubtful, certain)
 	}
 	return s

@@ -26,7 +26,10 @@ func openText(text string, o Options) (*table, error) {
 	if trim(text) == "" && !o.namesOnly {
 		return nil, faultf(0, "the file is empty")
 	}
-	t := &table{options: o, noHeaderErr: noHeaderError(fmt.Sprintf("none of the first %d lines is", headerSearchLines), o)}
+	t := &table{
+		options:     o,
+		noHeaderErr: noHeaderError(fmt.Sprintf("none of the first %d lines is", headerSearchLines), o),
+	}
 	t.rows = func(visit func(row) error) error { return eachLine(text, '\n', visit) }
 	rest := text
 	afterName := false
@@ -54,7 +57,8 @@ func (t *table) tryHeader(line int, above, fromLine string, needsSeveralColumns 
 		if err != nil {
 			continue
 		}
-		if h := parseHeader(row{line, cells}, t.options); h.outranks(t.header) && (len(h.columns) > 1 || !needsSeveralColumns) {
+		h := parseHeader(row{line, cells}, t.options)
+		if h.outranks(t.header) && (len(h.columns) > 1 || !needsSeveralColumns) {
 			t.header = h
 			t.width = len(cells)
 			t.rows = textRows(above, fromLine, separator)

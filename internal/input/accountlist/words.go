@@ -37,7 +37,8 @@ var (
 		allowed sign_in_allowed provisioned pending_user_action recovery password_reset password_expired
 		locked_out lockedout lockout awaiting_password_reset password_pending security_questions_required
 		approved`)
-	// otherInactiveStates are other states of people who can't sign in: Google's, Okta's, OneLogin's and those of staff lists.
+	// otherInactiveStates are other states of people who can't sign in: Google's, Okta's, OneLogin's and those of staff
+	// lists.
 	otherInactiveStates = wordSet(`
 		archived archiviert archivé archivado archiviato arquivado gearchiveerd automatically_suspended
 		suspended_by_admin sign_in_blocked deprovisioned staged unactivated unapproved rejected unlicensed left
@@ -89,8 +90,10 @@ var (
 		end ended ends until leave leaving leaver left exit former retired retirement lock frozen gone preserved
 		archived ende bis fin sortie baja`)
 	// leavingStem and joinedEnding also find such words in a title without spaces or capitals.
-	leavingStem = lazy.Regexp(`expir|terminat|separation|departure|offboard|resign|deactivat|disable|deletion|suspension|` +
-		`deprovision|kickoff|acctflags|austritt|ausgetreten|ablauf|kündigung|deaktivier|désactiv`)
+	leavingStem = lazy.Regexp(
+		`expir|terminat|separation|departure|offboard|resign|deactivat|disable|deletion|suspension|` +
+			`deprovision|kickoff|acctflags|austritt|ausgetreten|ablauf|kündigung|deaktivier|désactiv`,
+	)
 	joinedEnding = lazy.Regexp(`^(account|user|employment|contract)?` +
 		`(expires|expiry|expiration|termination|leaving|exit|end)(date|time|at|on)*$`)
 )

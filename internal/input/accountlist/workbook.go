@@ -121,7 +121,8 @@ func (b *workbookReader) chooseSheet(sheets []sheet, o Options) (sheet, error) {
 	case 1:
 		return candidates[0], nil
 	}
-	return sheet{}, faultf(0, "the sheets %s each have a list: choose one with %s", joinWithAnd(candidates), o.displayName(OptionSheet))
+	return sheet{}, faultf(0, "the sheets %s each have a list: choose one with %s", joinWithAnd(candidates),
+		o.displayName(OptionSheet))
 }
 
 func noSheetError(o Options) error {

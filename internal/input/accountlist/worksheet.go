@@ -160,7 +160,8 @@ func (s *sheetReader) renderCell(stored string) (string, error) {
 	format := s.cellFormat()
 	if stored == "" {
 		if s.hasFormula && !(s.hasValue && s.kind == "str") {
-			return unreadableCell("", "the cell has a formula without a result: open the workbook, and save it again"), nil
+			return unreadableCell("",
+				"the cell has a formula without a result: open the workbook, and save it again"), nil
 		}
 		return "", nil
 	}

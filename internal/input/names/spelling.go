@@ -22,7 +22,8 @@ func Spellings(typed string) []string {
 	}
 	for _, spelling := range []string{name, strings.ToUpper(name), capitaliseWords(name)} {
 		for _, composed := range []string{norm.NFC.String(spelling), norm.NFD.String(spelling)} {
-			list = append(list, LowerASCII(composed), LowerASCII(strings.ReplaceAll(composed, "'", string(curlyApostrophe))))
+			curly := strings.ReplaceAll(composed, "'", string(curlyApostrophe))
+			list = append(list, LowerASCII(composed), LowerASCII(curly))
 		}
 	}
 	var unique []string

@@ -68,8 +68,8 @@ func fillFromContract(pool apiv1.PoolDefinition, contract apiv1.Contract) apiv1.
 	return pool
 }
 
-// availableSeats returns how many seats of a product a new pool can have. It is at least 1, so that the cluster says why
-// if there are none.
+// availableSeats returns how many seats of a product a new pool can have. It is at least 1, so that the cluster says
+// why if there are none.
 func availableSeats(product apiv1.Product, shared bool) uint64 {
 	if shared {
 		return max(1, product.Quantity+product.Overdraft)

@@ -35,7 +35,11 @@ func Defaults(ctx context.Context, c *client.Client) (apiv1.PoolDefinition, erro
 }
 
 // Create creates a pool and activates it. That takes two requests, and both can be repeated.
-func Create(ctx context.Context, c *client.Client, pool apiv1.PoolDefinition) (*client.Answer[apiv1.PoolChange], error) {
+func Create(
+	ctx context.Context,
+	c *client.Client,
+	pool apiv1.PoolDefinition,
+) (*client.Answer[apiv1.PoolChange], error) {
 	answer, err := c.CreatePool(ctx, pool)
 	if err != nil || answer.Value.Pool.State != apiv1.PoolStateInactive {
 		return answer, err
