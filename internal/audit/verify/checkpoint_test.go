@@ -72,17 +72,20 @@ func TestCheckpoints(t *testing.T) {
 		},
 		{"the chain made anew, and no checkpoints", both(anew, without), false, "", 0, false},
 		{
-			"the same, and one kept elsewhere", both(anew, without), true, "the entries up to entry 31 don't match", 0, false,
+			"the same, and one kept elsewhere", both(anew, without), true,
+			"the entries up to entry 31 don't match", 0, false,
 		},
 		{
 			"the end cut off", cut, false,
 			"entry 31 is missing at the end: the checkpoint of 2026-06-01T12:00:30Z covers entries up to 31", 0, true,
 		},
 		{
-			"the end cut off, and one kept elsewhere", both(cut, without), true, "entry 31 is missing at the end", 0, false,
+			"the end cut off, and one kept elsewhere", both(cut, without), true,
+			"entry 31 is missing at the end", 0, false,
 		},
 		{
-			"an altered checkpoint", change(".ey", ".eY"), false, "a checkpoint is invalid: signature does not match", 0, true,
+			"an altered checkpoint", change(".ey", ".eY"), false,
+			"a checkpoint is invalid: signature does not match", 0, true,
 		},
 		{"a stranger's", func(t *testing.T, dir string) {
 			audittest.AddCheckpoint(t, dir,
