@@ -30,7 +30,9 @@ func (s *State) Apply(index, term uint64, data []byte) ([]*fsmpb.Outcome, error)
 			return nil, fmt.Errorf("index %d, command %d: %w", index, i, err)
 		}
 	}
-	indexBefore, termBefore, clockBefore := s.LastIndex, s.LastTerm, s.Now
+	indexBefore := s.LastIndex
+	termBefore := s.LastTerm
+	clockBefore := s.Now
 	s.LastIndex, s.LastTerm = index, term
 	s.seats().OfferWaits = s.seats().OfferWaits[:0]
 	if e.Term != term {
@@ -42,7 +44,9 @@ func (s *State) Apply(index, term uint64, data []byte) ([]*fsmpb.Outcome, error)
 		s.Position = uint32(i)
 		outcomes[i] = s.Step(e.Commands[i], body)
 		if s.unreadable != nil {
-			s.LastIndex, s.LastTerm, s.Now = indexBefore, termBefore, clockBefore
+			s.LastIndex = indexBefore
+			s.LastTerm = termBefore
+			s.Now = clockBefore
 			return nil, fmt.Errorf("index %d, command %d: %w", index, i, s.unreadable)
 		}
 	}
@@ -61,7 +65,8 @@ func superseded(e *fsmpb.Entry, index, term uint64) []*fsmpb.Outcome {
 // Step applies one command at the state's current index and clock. It always returns an outcome.
 // body must be the decoded c.Body.
 func (s *State) Step(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
-	s.Actor, s.Command = c.Actor, c
+	s.Actor = c.Actor
+	s.Command = c
 	if outcome := s.stepRestoration(c, body); outcome != nil {
 		return outcome
 	}
@@ -139,7 +144,8 @@ func (s *State) execute(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 		s.accounts().ScheduleReviews()
 	case unmigrated != nil:
 		s.tables = unmigrated.tables
-		o.SeatChanges, o.Followed = nil, nil
+		o.SeatChanges = nil
+		o.Followed = nil
 	case s.Meta != metaBefore:
 		s.setMetaAndRules(metaBefore)
 	}

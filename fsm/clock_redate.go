@@ -95,7 +95,8 @@ func redate[K cmp.Ordered, T any, R interface {
 	store.Row
 }](s *State, t store.Table[K, R], put func(R), dates func(R) []*int64) {
 	now := s.Now.WallMs
-	keys, rows := t.Rows.Keys(), t.Rows.Values()
+	keys := t.Rows.Keys()
+	rows := t.Rows.Values()
 	for i, old := range rows {
 		if !slices.ContainsFunc(dates(old), func(ms *int64) bool { return *ms > now }) {
 			continue
@@ -164,7 +165,8 @@ func (s *State) foldMeters() (months []int64) {
 	for _, key := range s.Draws.Keys() {
 		d, _ := s.Draws.Get(key)
 		d = store.Edit(d)
-		d.MonthEnds, d.Peak = 0, 0
+		d.MonthEnds = 0
+		d.Peak = 0
 		s.Draws.Set(key, d)
 	}
 	slices.Sort(months)

@@ -77,7 +77,8 @@ func (s *shape) fits(data []byte, nesting int) bool {
 		if n < 0 || int(number) >= len(s.fields) || s.fields[number].wire != wire {
 			return false
 		}
-		f, rest := &s.fields[number], data[n:]
+		f := &s.fields[number]
+		rest := data[n:]
 		if wire == protowire.VarintType {
 			_, n = protowire.ConsumeVarint(rest)
 		} else {

@@ -77,7 +77,8 @@ func (s *State) vetRevision(
 	}
 	switch {
 	case s.IsOvertaken(present, next):
-		last, refusal = present, s.contracts().CheckOvertaken(present, next)
+		last = present
+		refusal = s.contracts().CheckOvertaken(present, next)
 	case refusal.GetCode() == string(refusals.RevisionStale) && s.Follows(rules.RevisionsMayArriveLate):
 		refusal = s.RefuseLower(present, next)
 	}
@@ -140,7 +141,8 @@ func (s *State) endNow(c *contracts.Contract) *contracts.Contract {
 	if !c.HasEnded(s.Now) {
 		c = store.Edit(c)
 		c.Doc = store.Edit(c.Doc)
-		c.Doc.Expiry, c.Doc.GraceDays = s.Now.Wall(), 0
+		c.Doc.Expiry = s.Now.Wall()
+		c.Doc.GraceDays = 0
 		c.Next = nil
 		s.contracts().SetContract(c)
 	}

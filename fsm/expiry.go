@@ -116,7 +116,8 @@ func (t *tables) nextDue() (ms int64, ok bool) {
 		t.StagingsDue, t.restorationDue, t.retentionDue, t.NextDormancy, t.NextReview,
 	} {
 		if at, some := due(); some && (!ok || at < ms) {
-			ms, ok = at, true
+			ms = at
+			ok = true
 		}
 	}
 	for _, due := range []store.Index[base.LeaseDeadline]{t.LeaseDue, t.StaleDue} {
@@ -125,7 +126,8 @@ func (t *tables) nextDue() (ms int64, ok bool) {
 		// later.
 		at := first.Ms + t.Now.PauseMs
 		if some && (!ok || at < ms) {
-			ms, ok = at, true
+			ms = at
+			ok = true
 		}
 	}
 	return ms, ok

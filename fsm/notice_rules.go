@@ -312,9 +312,11 @@ func (t *tables) checkTokenExpiry(id uint64) noticeCheck {
 // tokenNotice addresses the reminder of a token to its hosted customer, or else to the operators.
 func (t *tables) tokenNotice(x *tokens.Token) notices.Notice {
 	n := notices.Notice{Kind: notices.TokenExpires, Token: x.ID, TokenName: x.Name}
-	n.Address, n.Customer = t.Meta.Settings.OperatorAddress, t.CallerQuotaCustomer(x.Scope)
+	n.Address = t.Meta.Settings.OperatorAddress
+	n.Customer = t.CallerQuotaCustomer(x.Scope)
 	if owner, hosted := t.CustomerTable.Get(x.Scope.Customer); hosted {
-		n.Address, n.Customer = t.CustomerContact(owner), owner.Customer
+		n.Address = t.CustomerContact(owner)
+		n.Customer = owner.Customer
 	}
 	return n
 }

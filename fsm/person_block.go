@@ -64,7 +64,9 @@ func (b *blockPass) add(user string) *fsmpb.Refusal {
 	}
 	for _, name := range b.names {
 		next := store.Clone(record)
-		next.User, next.Hash, next.Respelled = user, accounts.NameHash(name), name != user
+		next.User = user
+		next.Hash = accounts.NameHash(name)
+		next.Respelled = name != user
 		next.ByOperator = record.ByOperator || b.contracts().SentByOperator()
 		b.accounts().SetBlock(next)
 	}

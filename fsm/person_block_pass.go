@@ -91,7 +91,8 @@ func (b *blockPass) endLease(l *seats.Lease) {
 	}
 	if x, ok := b.EndingTable.Get(l.ID); ok {
 		why := store.Clone(x.EndingRecord)
-		why.Blocked, why.Reason = true, ""
+		why.Blocked = true
+		why.Reason = ""
 		b.seats().SetEnding(why)
 	}
 }

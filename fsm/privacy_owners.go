@@ -158,7 +158,8 @@ func (x *Owners) ofLocation(p *trail.Location) string {
 // resolveLocation returns a location in the state, with its customer filled in.
 func (t *tables) resolveLocation(p trail.Location) *trail.Location {
 	p.Customer = (&Owners{t: t}).ofLocation(&p)
-	p.Contract, p.Pools = "", nil
+	p.Contract = ""
+	p.Pools = nil
 	return &p
 }
 

@@ -195,8 +195,10 @@ func (f *erasurePass) inAccounts() {
 func (f *erasurePass) inPools() {
 	normalise := func(r *fsmpb.Restriction) {
 		if r != nil {
-			r.IncludeEmails, r.ExcludeEmails = seats.NormalList(r.IncludeEmails), seats.NormalList(r.ExcludeEmails)
-			r.IncludeUsers, r.ExcludeUsers = seats.NormalList(r.IncludeUsers), seats.NormalList(r.ExcludeUsers)
+			r.IncludeEmails = seats.NormalList(r.IncludeEmails)
+			r.ExcludeEmails = seats.NormalList(r.ExcludeEmails)
+			r.IncludeUsers = seats.NormalList(r.IncludeUsers)
+			r.ExcludeUsers = seats.NormalList(r.ExcludeUsers)
 		}
 	}
 	for _, p := range f.PoolTable.Rows.Values() {
@@ -248,7 +250,9 @@ func (f *erasurePass) inSeatDetails() {
 		record := &fsmpb.LeaseRecord{Id: l.ID, CostCentre: x.CostCentre, Job: x.Job, Groups: x.Groups}
 		erase(f, record, func(r *fsmpb.LeaseRecord) {
 			details := *x
-			details.CostCentre, details.Job, details.Groups = r.CostCentre, r.Job, r.Groups
+			details.CostCentre = r.CostCentre
+			details.Job = r.Job
+			details.Groups = r.Groups
 			next := store.Edit(l)
 			next.Details = seats.NewLeaseDetails(details)
 			f.LeaseTable.Set(&f.Checksum, l.ID, next)
@@ -262,7 +266,8 @@ func (f *erasurePass) inSeatDetails() {
 			f.found = append(f.found, &fsmpb.TicketRecord{Id: t.ID, Ask: &fsmpb.Checkout{CostCentre: centre, Job: job}})
 			next := store.Edit(t)
 			next.Ask = store.Clone(t.Ask)
-			next.Ask.CostCentre, next.Ask.Job = without(centre), without(job)
+			next.Ask.CostCentre = without(centre)
+			next.Ask.Job = without(job)
 			f.TicketTable.Set(&f.Checksum, t.ID, next)
 		}
 	}
@@ -307,7 +312,9 @@ func (f *erasurePass) inEndings() {
 		if x.Reason != "" {
 			f.at = &trail.Location{Lease: x.Lease}
 			erase(f, &fsmpb.EndingRecord{Lease: x.Lease, Reason: x.Reason}, func(r *fsmpb.EndingRecord) {
-				r.Holder, r.EndedMs, r.Customer = x.Holder, x.EndedMs, x.Customer
+				r.Holder = x.Holder
+				r.EndedMs = x.EndedMs
+				r.Customer = x.Customer
 				f.seats().SetEnding(r)
 			})
 		}

@@ -200,7 +200,8 @@ func (s *State) TakeOverFrom(present *View, r Restoration) error {
 // mergeIdentity gives the restored state the present cluster's id and keys.
 func (s *State) mergeIdentity(present *View, signing ed25519.PublicKey) error {
 	m := store.Edit(present.Meta)
-	m.Settings, m.Prices = s.Meta.Settings, s.Meta.Prices
+	m.Settings = s.Meta.Settings
+	m.Prices = s.Meta.Prices
 	m.Forgotten = s.Meta.Forgotten
 	if m.ClusterID == s.Meta.ClusterID {
 		// The present audit trail continues, so its privacy settings stay too.

@@ -20,7 +20,8 @@ func (s *State) mergeKeys(present, backup base.VendorKeys) (base.VendorKeys, err
 	keys := slices.Clone(present)
 	for i, k := range keys {
 		if !k.Revoked() && backup.Revoked(k.ID()) {
-			keys[i].RevokedMs, keys[i].RevokedBy = s.Now.WallMs, s.Actor
+			keys[i].RevokedMs = s.Now.WallMs
+			keys[i].RevokedBy = s.Actor
 			keys[i].RevokedWith = backup[backup.IndexOf(k.ID())].RevokedWith
 		}
 	}

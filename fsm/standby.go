@@ -60,7 +60,8 @@ func (v *View) without(leases []*seats.Lease) *State {
 
 // countSetbacks runs a command on a fork, and weighs what its sender would dislike.
 func (s *State) countSetbacks(c *fsmpb.Command, body *fsmpb.Body) (n int) {
-	s.Actor, s.Command = c.Actor, c
+	s.Actor = c.Actor
+	s.Command = c
 	for _, o := range withItems(s.execute(c, store.Clone(body))) {
 		if o.Refusal != nil || o.GetTicket() != nil || o.GetBorrow() != nil {
 			n += 2
@@ -110,7 +111,8 @@ func (v *View) StandbyRequests(node string, c *fsmpb.Command, cmd *fsmpb.Checkou
 	for _, x := range grants {
 		s.seats().AssignStandby(x)
 	}
-	s.Actor, s.Command = c.Actor, c
+	s.Actor = c.Actor
+	s.Command = c
 	site, _, _ := seats.SplitAnchor(node)
 	return s.seats().StandbyRequests(cmd, site)
 }

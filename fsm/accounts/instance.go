@@ -87,7 +87,8 @@ func (i *Instance) record(into *fsmpb.InstanceRecord, allocation, active []*fsmp
 		ReviewMs:          i.reviewMs,
 	}
 	if len(i.promised) > 0 {
-		into.Promised, into.PromisedMs = i.promised.Proto(), i.PromisedMs
+		into.Promised = i.promised.Proto()
+		into.PromisedMs = i.PromisedMs
 	}
 	return into
 }
@@ -239,7 +240,8 @@ func (t *Tables) instanceStatus(i *Instance) InstanceStatus {
 	}
 	if !i.Reports {
 		counts, _ := t.AccountCounts.Get(i.Serial)
-		status.Active, status.Blocked = counts.Active, counts.Blocked
+		status.Active = counts.Active
+		status.Blocked = counts.Blocked
 	}
 	return status
 }

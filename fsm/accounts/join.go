@@ -95,7 +95,8 @@ func (s *State) FollowRestoredContracts(present []*contracts.Contract) {
 	for _, x := range present {
 		if c := s.ContractNamed(x.Key()); c != nil && c.UserGrant != nil && x.UserGrant != nil {
 			grant := store.Clone(c.UserGrant)
-			grant.Position, grant.ValuesOnly = x.UserGrant.Position, x.UserGrant.ValuesOnly
+			grant.Position = x.UserGrant.Position
+			grant.ValuesOnly = x.UserGrant.ValuesOnly
 			s.setGrant(c, grant)
 		}
 	}

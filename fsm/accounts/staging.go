@@ -252,7 +252,8 @@ func (s *State) DropStagings(shouldDrop func(key string, sum Staging) bool) {
 func (t *Tables) StagingsDue() (ms int64, ok bool) {
 	for _, sum := range t.Stagings.Scan {
 		if due := sum.expiresMs(); !ok || due < ms {
-			ms, ok = due, true
+			ms = due
+			ok = true
 		}
 	}
 	return ms, ok

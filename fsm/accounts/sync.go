@@ -280,12 +280,15 @@ func (r *syncRun) move() {
 // create adds an account. It is blocked if no license is free.
 func (r *syncRun) create(index int) {
 	entry := r.list[index]
-	reason, result := NotBlocked, syncCreatedActive
+	reason := NotBlocked
+	result := syncCreatedActive
 	switch {
 	case r.s.blockRefusal(r.i, &Account{Name: entry.Name}) != nil:
-		reason, result = BlockedByAdmin, syncAdminBlocked
+		reason = BlockedByAdmin
+		result = syncAdminBlocked
 	case r.s.freeWithin(r.ceilings, r.i, entry.Area) == 0:
-		reason, result = BlockedByLimit, syncCreatedBlocked
+		reason = BlockedByLimit
+		result = syncCreatedBlocked
 		r.noteShortage(entry.Area)
 	}
 	r.s.NewAccount(r.i, entry.Name, entry.Area, reason)

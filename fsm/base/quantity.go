@@ -129,7 +129,8 @@ func (q Quantities) Proto() []*fsmpb.Quantity {
 	messages := make([]fsmpb.Quantity, len(q)) // one allocation for all of them
 	for i, x := range q {
 		list[i] = &messages[i]
-		list[i].Name, list[i].N = x.Name, x.N
+		list[i].Name = x.Name
+		list[i].N = x.N
 	}
 	return list
 }
@@ -169,7 +170,8 @@ func CheckAreas(field string, p []*fsmpb.Quantity) (Quantities, error) {
 func (q Quantities) ProtoIn(e *store.Encoder) []*fsmpb.Quantity {
 	list := e.NextQuantities(len(q))
 	for i, x := range q {
-		list[i].Name, list[i].N = x.Name, x.N
+		list[i].Name = x.Name
+		list[i].N = x.N
 	}
 	return list
 }

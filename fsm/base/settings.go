@@ -153,7 +153,11 @@ func nilIfDefault[T comparable](value, defaultValue T) *T {
 func SettingsFromProto(p *fsmpb.Settings) Settings {
 	x := DefaultSettings
 	// Every build writes these fields, so they get no default.
-	x.RequestTTL, x.RequestLimit, x.RequestBytes, x.UsageHours, x.UsageLimit = 0, 0, 0, 0, 0
+	x.RequestTTL = 0
+	x.RequestLimit = 0
+	x.RequestBytes = 0
+	x.UsageHours = 0
+	x.UsageLimit = 0
 	return x.with(cmp.Or(p, new(fsmpb.Settings)))
 }
 

@@ -23,7 +23,8 @@ func (t *Tables) Prices() Quantities { return t.Meta.Prices }
 func (t *Tables) pricesWith(changes []*fsmpb.Quantity) (Quantities, error) {
 	prices := t.Meta.Prices
 	for _, x := range changes {
-		product, cents := x.GetName(), x.GetN()
+		product := x.GetName()
+		cents := x.GetN()
 		prices = prices.With(Quantities{{product, cents}})
 		prices = slices.DeleteFunc(prices, func(q Quantity) bool { return q.N == 0 })
 		if len(prices) > MaxPrices {

@@ -7,7 +7,8 @@ import (
 
 // BorrowRefusal denies a checkout that borrows a seat against the vendor's terms (rule C8).
 func (c *Contract) BorrowRefusal(request *fsmpb.Checkout) *fsmpb.Refusal {
-	product, days := request.Product, request.BorrowDays
+	product := request.Product
+	days := request.BorrowDays
 	if days == 0 {
 		return nil
 	}

@@ -31,7 +31,8 @@ func (c *Contract) nextExtraChange() (ms int64, ok bool) {
 	for _, x := range c.Doc.Extra {
 		for _, at := range []int64{x.Start.UnixMilli(), x.Expiry.UnixMilli()} {
 			if at > c.LinesMs && (!ok || at < ms) {
-				ms, ok = at, true
+				ms = at
+				ok = true
 			}
 		}
 	}

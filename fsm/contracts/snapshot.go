@@ -25,19 +25,22 @@ func (c *Contract) Message(*store.Encoder) (store.RecordKind, store.Message) {
 		Order:    c.Order,
 	}
 	r.ReducedAfter = c.ReducedAfter.Proto()
-	r.Joined, r.UserGrant = c.Joined, c.UserGrant
+	r.Joined = c.Joined
+	r.UserGrant = c.UserGrant
 	c.saveWaiting(r)
 	return 2, r
 }
 
 // saveWaiting writes the waiting revisions and the highest one into a contract's record.
 func (c *Contract) saveWaiting(r *fsmpb.ContractRecord) {
-	r.Highest, r.HighestSigner = c.Highest.Number, c.Highest.signer
+	r.Highest = c.Highest.Number
+	r.HighestSigner = c.Highest.signer
 	r.HighestContent = c.Highest.content
 	if c.Next == nil {
 		return
 	}
-	r.NextDocument, r.NextBinding = c.Next.Document, c.Next.Binding
+	r.NextDocument = c.Next.Document
+	r.NextBinding = c.Next.Binding
 	for _, w := range c.Next.Waiting() {
 		r.Later = append(r.Later, &fsmpb.ContractRecord{Document: w.Document, Binding: w.Binding})
 	}
@@ -65,7 +68,8 @@ func (s *State) ContractFromRecord(r *fsmpb.ContractRecord) (*Contract, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.Joined, c.UserGrant = r.Joined, r.UserGrant
+	c.Joined = r.Joined
+	c.UserGrant = r.UserGrant
 	c.Terms = r.Terms
 	c.Ended = r.Ended
 	c.Former = r.Former

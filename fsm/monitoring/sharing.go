@@ -22,7 +22,8 @@ func holderAt(user, client string) userOnHost {
 // countsSessions reports whether the server gives each session its own seat. Only a status with several lines of one
 // holder shows that, so the answer is otherwise the same as last time.
 func (s *State) countsSessions(p *seats.Pool, f *fsmpb.ObservedFeature) bool {
-	holders, total := map[userOnHost]bool{}, uint64(0)
+	holders := map[userOnHost]bool{}
+	total := uint64(0)
 	for _, x := range f.GetLines() {
 		holders[holderAt(x.User, x.Client)] = true
 		total += x.Seats

@@ -114,7 +114,8 @@ func (r *run) tidyContracts(next *seats.Pool) {
 		}
 	}
 	if keys := slices.Concat(purchases, trials); len(keys) > 0 {
-		next.Contract, next.MoreContracts = keys[0], keys[1:]
+		next.Contract = keys[0]
+		next.MoreContracts = keys[1:]
 	}
 }
 

@@ -93,10 +93,12 @@ func withRulesOf(model *seats.Pool, products []string) *seats.Pool {
 		y.Cap, y.LowWater = 0, 0
 		y.Reservations = nil
 		// The new contract may have stricter terms.
-		y.Seat, y.Sessions = "", 0
+		y.Seat = ""
+		y.Sessions = 0
 		y.IdleAfter = 0
 	}
-	p.IdleAfter, p.IdleAlways = 0, false
+	p.IdleAfter = 0
+	p.IdleAlways = false
 	for _, name := range products {
 		addProduct(p, name, seats.MaxCheckoutDays)
 	}

@@ -42,7 +42,8 @@ func MarkOrder(s *seats.State, old, loaded *contracts.Contract, given *fsmpb.Ord
 	if latest := c.Order; latest.GetRevision() > order.Revision {
 		// In turn, the order that has overtaken this one would have had the last word.
 		if isTrial(loaded) && !isTrial(c) {
-			order.Size, order.ValidUntilMs = 0, 0
+			order.Size = 0
+			order.ValidUntilMs = 0
 		}
 		order.Revision = latest.Revision
 		order.Size = cmp.Or(latest.Size, order.Size)

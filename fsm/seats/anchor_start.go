@@ -29,7 +29,8 @@ func (s *State) StartLocally(x LocalStart) *fsmpb.Outcome {
 	s.AddObservedOrigin(ask)
 	p := s.PoolByID(l.PoolID)
 	if ask.Choice != nil && s.choiceIncludes(ask.Choice, p) {
-		ask.Pool, ask.Choice = p.Name, nil
+		ask.Pool = p.Name
+		ask.Choice = nil
 	}
 	r := &Request{Tables: s.Tables, Ask: ask}
 	if !p.hasSeatsFor(l, ask) || r.isForeign(l) {
@@ -61,10 +62,14 @@ func (p *Pool) hasSeatsFor(l *Lease, ask *fsmpb.Checkout) bool {
 func (r *Request) localResult(l *Lease, extended *fsmpb.LeaseStatus) *fsmpb.Outcome {
 	o := &fsmpb.Outcome{Result: r.grantResult(l)}
 	status := o.GetLease()
-	status.EndsMs, status.Anchor = extended.EndsMs, extended.Anchor
+	status.EndsMs = extended.EndsMs
+	status.Anchor = extended.Anchor
 	record := status.Lease
 	record.Ttl = extended.Lease.Ttl
-	record.User, record.Client, record.Job = r.Ask.User, r.Ask.Client, r.Ask.Job
-	record.Idle, record.Warned = 0, false
+	record.User = r.Ask.User
+	record.Client = r.Ask.Client
+	record.Job = r.Ask.Job
+	record.Idle = 0
+	record.Warned = false
 	return o
 }

@@ -15,7 +15,8 @@ import (
 // borrowEndsMs returns when a borrow of the request's seats would end. It never outlasts its pool or contract (rule
 // C5), or the time for which the contract has room for it (rule K10).
 func (r *Request) borrowEndsMs() int64 {
-	t, held := r.Tables, r.seats
+	t := r.Tables
+	held := r.seats
 	ends := t.Now.WallMs + int64(r.Ask.BorrowDays)*base.DayMs
 	if r.continuesBorrow() {
 		ends = max(ends, r.replaced[0].EndsMs)
@@ -67,7 +68,8 @@ func (s *State) chooseBorrowDays(ask *fsmpb.Checkout, actor string) bool {
 			ask.BorrowDays = days
 			r := &Request{Tables: s.Tables, Ask: ask, token: s.TokenWithLimits(actor)}
 			if a := r.probe(); a.beats(best) {
-				best, chosen = a, ask.BorrowDays
+				best = a
+				chosen = ask.BorrowDays
 			}
 		}
 	}

@@ -122,14 +122,16 @@ func (t *Tables) askOfToken(token *signed.Borrow, given *fsmpb.Checkout) *fsmpb.
 		BorrowDays: uint32(min(max(days, 1), MaxCheckoutDays)),
 	}
 	if token.Lock != nil {
-		ask.Fingerprint, ask.Portable = token.Lock.Fingerprint, false
+		ask.Fingerprint = token.Lock.Fingerprint
+		ask.Portable = false
 	}
 	return ask
 }
 
 // stateOf returns the state of the borrow whose token the request stands for.
 func (r *Request) stateOf(token *signed.Borrow) string {
-	t, ask := r.Tables, r.Ask
+	t := r.Tables
+	ask := r.Ask
 	unlessEnded := func(l *Lease, state string) string {
 		if t.LeaseHasEnded(l) {
 			return borrowEnded
@@ -239,8 +241,11 @@ func (s *State) keepLaterBorrows(present *Tables) {
 			Fingerprint: x.Fingerprint, Replaces: &fsmpb.Replaced{SeatNumbers: x.SeatNumbers},
 		})
 		ask.Portable = ask.Portable && !x.Locked
-		ask.Ip, ask.VouchedGroups = x.Ip, x.VouchedGroups
-		ask.ReleasedMs, ask.Proof, ask.TrustedKeys = x.ReleasedMs, x.Proof, x.TrustedKeys
+		ask.Ip = x.Ip
+		ask.VouchedGroups = x.VouchedGroups
+		ask.ReleasedMs = x.ReleasedMs
+		ask.Proof = x.Proof
+		ask.TrustedKeys = x.TrustedKeys
 		r := &Request{Tables: s.Tables, Ask: ask, recounts: l.ID, knownLogins: x.OtherLogins}
 		if r.fitsAgain(token) {
 			s.grant(r)

@@ -12,7 +12,8 @@ import (
 // and reports whether it may (rule C4). Borrows from before the reduction don't count, because otherwise each laptop
 // would keep all the others from the seats that the customer still pays for.
 func (r *Request) extendAfterReduction() bool {
-	t, old := r.Tables, r.ownLease
+	t := r.Tables
+	old := r.ownLease
 	if !t.Follows(rules.BorrowsSurviveReductions) || !r.onlyExtends() {
 		return false
 	}
@@ -33,13 +34,15 @@ func (r *Request) extendAfterReduction() bool {
 	if !reduced || ends < old.EndsMs {
 		return false
 	}
-	r.seats, r.endsMs = held, ends
+	r.seats = held
+	r.endsMs = ends
 	return true
 }
 
 // onlyExtends reports whether the request asks for the very seats that its machine has borrowed, on the same terms.
 func (r *Request) onlyExtends() bool {
-	t, old := r.Tables, r.ownLease
+	t := r.Tables
+	old := r.ownLease
 	if old == nil || !old.Borrow || old.Withdrawn() || r.moves || r.Ask.Count != old.Count() || r.pool.Watch != nil {
 		return false
 	}
@@ -53,7 +56,8 @@ func (r *Request) onlyExtends() bool {
 // extensionEndsMs returns until when, up to untilMs, a contract's line and the pool have room for the request's
 // borrow beside those that were granted since the line was reduced. It is before the borrow's end if they have none.
 func (r *Request) extensionEndsMs(c *contracts.Contract, line base.Quantity, untilMs int64) int64 {
-	t, old := r.Tables, r.ownLease
+	t := r.Tables
+	old := r.ownLease
 	reducedAfter := max(c.ReducedAfter.Get(old.Product), c.ReducedAfter.Get(old.Held.Charge.GetUnits()))
 	extended := func(l *Lease) bool { return l.ID > reducedAfter && l.ID != old.ID }
 	lastMs := old.EndsMs - 1

@@ -112,7 +112,9 @@ func (s *State) recordGrant(r *Request, l *Lease) {
 		return
 	}
 	c := s.Recorder.add()
-	c.Event, c.Seats, c.Ticket = LeaseBegan, l.useDelta().used, r.TicketID
+	c.Event = LeaseBegan
+	c.Seats = l.useDelta().used
+	c.Ticket = r.TicketID
 	if r.holdingRef.key != "" && r.holding == nil {
 		c.Seats = s.occupantOf(l).useDelta().used
 	}
@@ -155,7 +157,9 @@ func (s *State) recordTicketChange(old, next *Ticket, taken int64) {
 func (s *State) recordTicket(event fsmpb.SeatEvent, cause fsmpb.SeatCause, t *Ticket, taken int64) {
 	if s.Recorder.Out != nil {
 		c := s.Recorder.add()
-		c.Event, c.Cause, c.Seats = event, cause, taken
+		c.Event = event
+		c.Cause = cause
+		c.Seats = taken
 		describeTicket(c, t.ID, t.Ask, t.SinceMs)
 		s.Recorder.addSize(c)
 	}
@@ -204,8 +208,14 @@ func SeatChanges(o *fsmpb.Outcome) []*fsmpb.SeatChange {
 		// To keep the audit entry small, a change leaves out what the result says.
 		full := &fsmpb.SeatChange{Event: c.Event, Seats: c.Seats, Ticket: c.Ticket, Lacks: c.Lacks}
 		if l := o.GetLease().GetLease(); l != nil {
-			full.Lease, full.Pool, full.Product, full.User, full.Client = l.Id, l.Pool, l.Product, l.User, l.Client
-			full.Project, full.CostCentre, full.SinceMs = l.Project, l.CostCentre, l.SinceMs
+			full.Lease = l.Id
+			full.Pool = l.Pool
+			full.Product = l.Product
+			full.User = l.User
+			full.Client = l.Client
+			full.Project = l.Project
+			full.CostCentre = l.CostCentre
+			full.SinceMs = l.SinceMs
 		} else if t := o.GetTicket().GetTicket(); t.GetAsk() != nil {
 			describeTicket(full, t.Id, t.Ask, t.SinceMs)
 		}
@@ -236,8 +246,14 @@ func NamesOf(c *fsmpb.SeatChange, o *fsmpb.Outcome) SeatNames {
 }
 
 func describeTicket(c *fsmpb.SeatChange, id uint64, ask *fsmpb.Checkout, sinceMs int64) {
-	c.Ticket, c.Pool, c.Product, c.User, c.Client = id, ask.Pool, ask.Product, ask.User, ask.Client
-	c.Project, c.CostCentre, c.SinceMs = ask.Project, ask.CostCentre, sinceMs
+	c.Ticket = id
+	c.Pool = ask.Pool
+	c.Product = ask.Product
+	c.User = ask.User
+	c.Client = ask.Client
+	c.Project = ask.Project
+	c.CostCentre = ask.CostCentre
+	c.SinceMs = sinceMs
 }
 
 // AskOf returns the request for seats that a checkout, a claim or an item of a bulk command decided, or nil

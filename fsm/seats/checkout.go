@@ -25,7 +25,9 @@ func NormaliseCheckout(ask *fsmpb.Checkout) (*fsmpb.Checkout, error) {
 	x := PublicAsk(ask)
 	x.User = plain.Lower(ask.User)
 	x.Count = max(ask.Count, 1)
-	x.Holder, x.Choice, x.Replaces = ask.Holder, ask.Choice, ask.Replaces
+	x.Holder = ask.Holder
+	x.Choice = ask.Choice
+	x.Replaces = ask.Replaces
 	err := cmp.Or(
 		checkPoolOrChoice(x),
 		signed.CheckName("product", x.Product),

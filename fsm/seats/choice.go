@@ -218,7 +218,8 @@ func (s *State) ChoosePool(from *fsmpb.Checkout, actor string) (*fsmpb.Checkout,
 	token := s.TokenWithLimits(actor)
 	var vendors []string
 	for _, p := range pools {
-		ask.Pool, ask.BorrowDays = p.Name, from.BorrowDays
+		ask.Pool = p.Name
+		ask.BorrowDays = from.BorrowDays
 		s.chooseBorrowDays(ask, actor)
 		r := &Request{Tables: s.Tables, Ask: ask, token: token}
 		a := r.probe()
@@ -235,7 +236,8 @@ func (s *State) ChoosePool(from *fsmpb.Checkout, actor string) (*fsmpb.Checkout,
 		names := strings.Join(vendors, ", ")
 		return nil, nil, refusals.New(refusals.ProductAmbiguous, "product", ask.Product, "vendors", names)
 	}
-	ask.Pool, ask.BorrowDays = best.pool.Name, from.BorrowDays
+	ask.Pool = best.pool.Name
+	ask.BorrowDays = from.BorrowDays
 	return ask, pools, nil
 }
 
@@ -301,7 +303,8 @@ func (s *State) ExplainPoolChoice(cmd *fsmpb.Checkout, actor string, nowMs int64
 	chosen := ask.Pool
 	list := make([]PoolAnswer, len(tried))
 	for i, p := range tried {
-		ask.Pool, ask.BorrowDays = p.Name, from.BorrowDays
+		ask.Pool = p.Name
+		ask.BorrowDays = from.BorrowDays
 		list[i] = PoolAnswer{Pool: p.Name, Conditions: s.explain(ask, actor), Chosen: p.Name == chosen}
 	}
 	return list, nil

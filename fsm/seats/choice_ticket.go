@@ -127,7 +127,8 @@ func (s *State) requeue(old *Ticket, among *fsmpb.Choice, pools []uint64, wakeMs
 	to := from
 	if !slices.Contains(pools, from.ID) {
 		to = s.PoolByID(pools[0])
-		next.PoolID, next.Ask = to.ID, old.AskIn(to)
+		next.PoolID = to.ID
+		next.Ask = old.AskIn(to)
 	}
 	others := slices.DeleteFunc(slices.Sorted(slices.Values(pools)), func(id uint64) bool { return id == to.ID })
 	next.choice = &ticketChoice{among: among, others: others, wakeMs: wakeMs}
@@ -253,7 +254,8 @@ func (t *Tables) shortestQueue(x *Ticket) (p *Pool, ahead uint64) {
 	for _, id := range x.choice.others {
 		other := t.PoolByID(id)
 		if n := t.aheadIn(other, x); other.Active && (n < ahead || !p.Active) {
-			p, ahead = other, n
+			p = other
+			ahead = n
 		}
 	}
 	return p, ahead

@@ -381,7 +381,8 @@ func (r *Request) shortageRefusal(short *Shortage) *fsmpb.Refusal {
 // findSeats looks for seats for the request, behind the claims of earlier tickets.
 func (r *Request) findSeats(behind contractClaims) (short *Shortage) {
 	who := r.claimant()
-	who.behind, who.own = behind, r.ownLease
+	who.behind = behind
+	who.own = r.ownLease
 	r.countOwnSeats(store.Remove)
 	defer r.countOwnSeats(store.Add)
 	r.seats, short = r.Tables.FitSeats(r.pool, who)
@@ -457,7 +458,8 @@ func (r *Request) checkQueue() *fsmpb.Refusal {
 	ahead, held := r.heldBack(r.queueAhead())
 	limits := limitQueue{t: r.Tables, p: r.pool}
 	if !held && limits.blocks(r.Ask, r.turn()) {
-		ahead, held = r.Tables.UseOf(r.pool).Waiting, true
+		ahead = r.Tables.UseOf(r.pool).Waiting
+		held = true
 	}
 	if !held && r.Tables.Follows(rules.BorrowsCountUntilTheyEnd) {
 		// To leave the tickets their seats, the request may have switched to other contracts, so check again.

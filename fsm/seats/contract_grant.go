@@ -32,7 +32,8 @@ func (t *Tables) Grant(l *fsmpb.LeaseRecord) *signed.Grant {
 // Validity returns whether any of a lease's seats come from a trial, and when the first of their contracts or their
 // pool ends (rule C10), without the hash of a token. It returns nil if the pool or a contract no longer exists.
 func (t *Tables) Validity(l *fsmpb.LeaseRecord) *signed.Validity {
-	pool, charge := l.GetPool(), l.GetCharge()
+	pool := l.GetPool()
+	charge := l.GetCharge()
 	if stored, ok := t.LeaseTable.Get(l.GetId()); ok && pool == "" {
 		// The outcome of a renewal has little but the id.
 		pool = stored.Pool

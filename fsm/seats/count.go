@@ -42,7 +42,8 @@ func (u *use) InUse() uint64 { return u.Used - u.standby }
 
 // Equal compares the counts, and not the cache.
 func (u use) Equal(other use) bool {
-	u.hour, u.highWater = other.hour, other.highWater
+	u.hour = other.hour
+	u.highWater = other.highWater
 	return u == other
 }
 
@@ -180,7 +181,8 @@ func (d *Draw) beyondPromise(p *Pool) *uint64 {
 // Equal compares the counts, and not the cache.
 func (d *Draw) Equal(other *Draw) bool {
 	counts := *d
-	counts.MonthEnds, counts.Peak = other.MonthEnds, other.Peak
+	counts.MonthEnds = other.MonthEnds
+	counts.Peak = other.Peak
 	return counts == *other
 }
 

@@ -81,7 +81,8 @@ func PoolNameTaken(pool string) *fsmpb.Refusal {
 
 // nameIsTaken reports whether a new pool would get what is left of another owner's pool.
 func (s *State) nameIsTaken(p *Pool) bool {
-	customer, site := s.CustomerOf(p.Contract), s.Command.GetSite()
+	customer := s.CustomerOf(p.Contract)
+	site := s.Command.GetSite()
 	x, known := s.FormerPoolTable.Get(p.Name)
 	switch {
 	case !known:

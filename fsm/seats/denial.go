@@ -129,7 +129,8 @@ func (s *State) noteDenial(p *Pool, ask *fsmpb.Checkout, refusal *fsmpb.Refusal,
 func (d *Denial) continueFrom(old *Denial) {
 	d.EpisodeMs = old.EpisodeMs
 	if old.ServedMs == 0 && d.LastMs-old.LastMs < DenialsListedMs {
-		d.FirstMs, d.LastMs = min(d.FirstMs, old.FirstMs), max(d.LastMs, old.LastMs)
+		d.FirstMs = min(d.FirstMs, old.FirstMs)
+		d.LastMs = max(d.LastMs, old.LastMs)
 		d.Times += old.Times
 	}
 }
@@ -138,7 +139,8 @@ func (d *Denial) continueFrom(old *Denial) {
 // have used up their quota (rule M6), and otherwise the cluster's.
 func (s *State) makeRoomForDenial(customer string) {
 	if s.IsHosted(customer) {
-		from, to := denialAge{customer: customer}, denialAge{customer: customer + "\x00"}
+		from := denialAge{customer: customer}
+		to := denialAge{customer: customer + "\x00"}
 		if own, full := contracts.OldestBetween(s.denialAge, from, to, contracts.CustomerDenials); full {
 			s.dropDenial(own.key)
 		}

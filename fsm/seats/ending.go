@@ -84,7 +84,9 @@ func (s *State) noteEnding(l *Lease, cause fsmpb.SeatCause, reason string) {
 	}
 	if l.Borrow {
 		// Its machine asks with the token, and not with the handle (rule K15).
-		r.Holder, r.Reason, r.Borrower = make([]byte, HolderSize), "", l.borrower()
+		r.Holder = make([]byte, HolderSize)
+		r.Reason = ""
+		r.Borrower = l.borrower()
 	}
 	r.LicenseEnded = cause == CausePoolEnded
 	s.addEnding(r)
@@ -97,7 +99,8 @@ func (s *State) addEnding(r *fsmpb.EndingRecord) {
 		// A withdrawn lease can be revoked again.
 		return
 	}
-	from, to := customerEnding{customer: r.Customer}, customerEnding{customer: r.Customer + "\x00"}
+	from := customerEnding{customer: r.Customer}
+	to := customerEnding{customer: r.Customer + "\x00"}
 	if own, full := contracts.OldestBetween(s.endingsOf, from, to, contracts.CustomerEndings); full {
 		s.dropEnding(own.age.TaggedID)
 	} else if oldest, _ := s.endingAge.Keys.Min(); s.EndingTable.Len() >= MaxEndings {

@@ -115,7 +115,8 @@ func (t *Tables) FitSeats(p *Pool, who Claimant) (got SeatCount, first *Shortage
 		case weighs && who.count > least && t.belowLowWater(p, who):
 			// At this group's cost, the borrow would go below the low-water mark.
 		case best == nil, weighs && t.ranksBefore(g, best, who.ask):
-			best, got = g, free
+			best = g
+			got = free
 		}
 	}
 	if best != nil {
@@ -123,7 +124,9 @@ func (t *Tables) FitSeats(p *Pool, who Claimant) (got SeatCount, first *Shortage
 		return got, nil
 	}
 	first = cmp.Or(first, &Shortage{Code: refusals.QuantityReached, shared: true})
-	first.unitsOverLimit, first.rivals, first.behind = overLimit, rivals, behind
+	first.unitsOverLimit = overLimit
+	first.rivals = rivals
+	first.behind = behind
 	return SeatCount{}, first
 }
 
@@ -247,15 +250,18 @@ func (t *Tables) contractShortage(p *Pool, g sources, who Claimant) *Shortage {
 	short := &Shortage{Code: refusals.QuantityReached, used: used, limit: g.most()}
 	if need > lists.Sum(g, func(x source) uint64 { return x.uncapped }) {
 		// All products of the pool take the same units.
-		short.line, short.wholePool = line, line != who.product
+		short.line = line
+		short.wholePool = line != who.product
 		short.shared = need > lists.Sum(g, func(x source) uint64 { return x.left })
 	}
 	if p.Stock == nil {
 		// With one contract, its own counts are more informative.
 		d := t.ContractDraw(p.Contract, line)
-		short.used, short.limit = d.Used, t.contractQuantity(p.Contract, line)
+		short.used = d.Used
+		short.limit = t.contractQuantity(p.Contract, line)
 		if short.shared {
-			short.used, short.limit = t.unpromised(d), contracts.Excess(short.limit, d.promised)
+			short.used = t.unpromised(d)
+			short.limit = contracts.Excess(short.limit, d.promised)
 		}
 	}
 	return short

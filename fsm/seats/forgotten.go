@@ -57,7 +57,8 @@ func (s *State) forgetStandby() (ranges []*fsmpb.LeaseRange) {
 // supersededLease returns the lease that still has a shared resource only because its end was forgotten, or nil. The
 // request shows that: it had the resource under a later lease, and nobody has renewed the earlier one since.
 func (r *Request) supersededLease() *Lease {
-	t, named := r.Tables, r.Ask.Replaces
+	t := r.Tables
+	named := r.Ask.Replaces
 	if !t.Forgot(named.Lease) || r.Ask.BorrowDays > 0 {
 		return nil
 	}

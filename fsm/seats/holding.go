@@ -121,10 +121,15 @@ type session struct {
 // fillRecord adds the session's fields to the record of its lease.
 func (x *session) fillRecord(r *fsmpb.LeaseRecord) {
 	if x.key != "" {
-		r.Seat, r.Sessions = string(x.kind), x.sessions
-		r.Machine, r.Count, r.ByLogin = x.machine, x.count, x.byLogin
+		r.Seat = string(x.kind)
+		r.Sessions = x.sessions
+		r.Machine = x.machine
+		r.Count = x.count
+		r.ByLogin = x.byLogin
 	}
-	r.Idle, r.Overdue, r.Warned = x.seconds, x.overdue, x.Warned
+	r.Idle = x.seconds
+	r.Overdue = x.overdue
+	r.Warned = x.Warned
 }
 
 // sessionFromProto returns nil for a lease that needs no session.
@@ -136,7 +141,9 @@ func sessionFromProto(r *fsmpb.LeaseRecord) *session {
 	if r.Seat != "" {
 		x.key = HoldingKey(r)
 		x.sharing = sharing{signed.SeatKind(r.Seat), r.Sessions}
-		x.machine, x.count, x.byLogin = r.Machine, r.Count, r.ByLogin
+		x.machine = r.Machine
+		x.count = r.Count
+		x.byLogin = r.ByLogin
 	}
 	return x
 }

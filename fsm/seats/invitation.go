@@ -23,9 +23,11 @@ func projectOrHost(ask *fsmpb.Checkout) string { return cmp.Or(ask.Project, mach
 // holdingTickets yields in queue order the tickets that wait for a holding or are invited to it. project is empty
 // unless the holding is a project's.
 func (t *Tables) holdingTickets(p *Pool, of holdingRef, project string) iter.Seq[*Ticket] {
-	index, name := t.ticketPlaces, project+of.machine
+	index := t.ticketPlaces
+	name := project + of.machine
 	if of.user != "" {
-		index, name = t.ticketUsers, LoginOf(of.user)
+		index = t.ticketUsers
+		name = LoginOf(of.user)
 	}
 	return lists.Where(t.ticketsUnder(index, p, store.Hash64(name)), func(x *Ticket) bool {
 		return (x.IsInvited() || x.IsWaiting() && !t.ticketExpired(x)) && t.holdingRefOf(p, x.Ask).key == of.key
@@ -104,7 +106,8 @@ func (t *Tables) ticketCanJoin(p *Pool, open *Holding, of holdingRef, x *Ticket)
 func (s *State) markHoldingOf(p *Pool, l *Lease, freed uint64) {
 	ask := &fsmpb.Checkout{Product: l.Product, User: l.User, Client: l.Client, Project: l.Project}
 	if l.Project == "" {
-		ask.Machine, ask.Count = l.session.machine, l.session.count
+		ask.Machine = l.session.machine
+		ask.Count = l.session.count
 	}
 	if freed > 0 || l.Project == "" && s.sharingOf(p, l.Product).sessions != 0 {
 		s.markHolding(p, ask)

@@ -115,12 +115,22 @@ func (l *Lease) Record(into *fsmpb.LeaseRecord) *fsmpb.LeaseRecord {
 		Anchorage:   l.Anchorage,
 	}
 	if d := l.Details; d != nil {
-		into.CostCentre, into.Job, into.Groups = d.CostCentre, d.Job, d.Groups
-		into.Ip, into.VouchedGroups, into.SpelledClient = d.ip, d.vouched, d.machine
+		into.CostCentre = d.CostCentre
+		into.Job = d.Job
+		into.Groups = d.Groups
+		into.Ip = d.ip
+		into.VouchedGroups = d.vouched
+		into.SpelledClient = d.machine
 		into.SeatNumbers = d.numbers
-		into.ReleasedMs, into.Proof, into.TrustedKeys = d.releasedMs, d.proof, d.trusted
-		into.Outside, into.Lines, into.Standby = d.outside, d.lines, d.standby
-		into.Fingerprint, into.Locked, into.OtherLogins = d.fingerprint, d.locked, d.otherLogins
+		into.ReleasedMs = d.releasedMs
+		into.Proof = d.proof
+		into.TrustedKeys = d.trusted
+		into.Outside = d.outside
+		into.Lines = d.lines
+		into.Standby = d.standby
+		into.Fingerprint = d.fingerprint
+		into.Locked = d.locked
+		into.OtherLogins = d.otherLogins
 	}
 	if l.session != nil {
 		l.session.fillRecord(into)
@@ -493,7 +503,8 @@ func (r *Request) grantResult(l *Lease) fsmpb.Result {
 	status := r.Tables.leaseStatus(r.pool, l)
 	status.HasValues = len(r.contract.Doc.Terms[r.Ask.Product].Values)+len(r.pool.MoreContracts) > 0
 	if r.resumes || r.moves {
-		status.Replaced, status.Moved = r.replaced[0].ID, r.moves
+		status.Replaced = r.replaced[0].ID
+		status.Moved = r.moves
 	}
 	return &fsmpb.Outcome_Lease{Lease: status}
 }

@@ -72,7 +72,9 @@ func (t *Tables) leaseStatus(p *Pool, l *Lease) *fsmpb.LeaseStatus {
 		}
 	}
 	// Only the state machine needs the handle's hash, the lines and the other logins.
-	x.lease.Holder, x.lease.Lines, x.lease.OtherLogins = nil, nil, nil
+	x.lease.Holder = nil
+	x.lease.Lines = nil
+	x.lease.OtherLogins = nil
 	x.lease.Charge = t.chargeOf(p, l)
 	return &x.LeaseStatus
 }

@@ -48,7 +48,8 @@ func (t *Tables) updateLingerWaits(pool, user uint64) {
 // reusesOwnSeats reports whether a request skips the queue, because its user's own lease has the seats. A
 // lingering one goes to the user's earlier tickets first.
 func (r *Request) reusesOwnSeats() bool {
-	t, p := r.Tables, r.pool
+	t := r.Tables
+	p := r.pool
 	if r.ownLease == nil || r.ownLease.Count() < r.Ask.Count {
 		return false
 	}

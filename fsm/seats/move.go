@@ -360,7 +360,8 @@ func (s *State) leaveEndedContracts(p *Pool, h occupant, ended func(*contracts.C
 		if !open || !slices.ContainsFunc(s.contractsOf(p, x.Held.Charge), ended) {
 			return
 		}
-		h.holding, h.held = x, x.Held
+		h.holding = x
+		h.held = x.Held
 	}
 	switch {
 	case s.isMovable(h) && s.moveSeats(p, h, ended, overdraftSeats):

@@ -140,7 +140,10 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serve func()) 
 	old, exists := s.PoolTable.Get(spec.Name)
 	next := &Pool{Pool: spec, CreatedMs: s.Now.WallMs, Revision: s.Counters.LastWrite + 1}
 	if exists {
-		next.Active, next.CreatedMs, next.ID, next.Watch = old.Active, old.CreatedMs, old.ID, old.Watch
+		next.Active = old.Active
+		next.CreatedMs = old.CreatedMs
+		next.ID = old.ID
+		next.Watch = old.Watch
 	}
 	o.Refusal = s.poolRefusal(cmd, old, next)
 	if o.Refusal != nil {
@@ -324,7 +327,8 @@ func (s *State) promiseRefusal(c *contracts.Contract, old, next *Pool) *fsmpb.Re
 		if !granted && (old == nil || old.Product(x.Name) == nil) {
 			return refusals.New(refusals.ProductNotGranted, "contract", c.Key(), "product", x.Name)
 		}
-		had, wants := old.PromiseIn(c.Key(), x.Name), next.PromiseIn(c.Key(), x.Name)
+		had := old.PromiseIn(c.Key(), x.Name)
+		wants := next.PromiseIn(c.Key(), x.Name)
 		promised := s.ContractDraw(c.Key(), x.Name).promised
 		byOthers := promised - had
 		if wants > had && byOthers+wants > line.Quantity {
@@ -486,7 +490,8 @@ func (s *State) DropImpossibleTickets(p *Pool, changed *fsmpb.PoolChanged) {
 func (s *State) FindExcludedHolders(p *Pool, changed *fsmpb.PoolChanged) {
 	previousUser := ""
 	for _, l := range s.leasesByUser(p) {
-		product, holder := p.Product(l.Product), s.HolderOf(p, l)
+		product := p.Product(l.Product)
+		holder := s.HolderOf(p, l)
 		if l.IsExternal() || l.Standby() != nil ||
 			product != nil && holder.ExcludedBy(p.Restriction) == "" && holder.ExcludedBy(product.Restriction) == "" {
 			continue
@@ -504,7 +509,8 @@ func (s *State) FindExcludedHolders(p *Pool, changed *fsmpb.PoolChanged) {
 }
 
 func (s *State) poolResult(p *Pool, changed *fsmpb.PoolChanged) fsmpb.Result {
-	changed.Pool, changed.Use = p.Proto(), s.poolUse(p)
+	changed.Pool = p.Proto()
+	changed.Use = s.poolUse(p)
 	return &fsmpb.Outcome_Pool{Pool: changed}
 }
 

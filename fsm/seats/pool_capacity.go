@@ -48,7 +48,8 @@ func (t *Tables) lineSupplyOf(p *Pool, product string) lineSupply {
 	x.lineCurrent = x.current
 	for _, from := range all {
 		key := from.Key()
-		d, granted := t.ContractDraw(key, x.line), t.contractQuantity(key, x.line)
+		d := t.ContractDraw(key, x.line)
+		granted := t.contractQuantity(key, x.line)
 		x.free += from.free[overdraftSeats]
 		x.lineCurrent += from.uncapped
 		x.maximum += from.most
@@ -135,7 +136,8 @@ func (t *Tables) capacities(p *Pool, free []Free) (whole Capacity, products []Ca
 // has room. Without it, the pool would look full.
 func (t *Tables) excessBesideRoom(p *Pool, products []Capacity) uint64 {
 	u := t.UseOf(p)
-	excess, hasRoom := u.Used, false
+	excess := u.Used
+	hasRoom := false
 	for i, x := range p.Products {
 		used := u.ofProduct(x.Name).Used
 		excess -= min(used, products[i].N)

@@ -117,7 +117,8 @@ func (t *Tables) poolAt(name string, expected uint64) (*Pool, *fsmpb.Refusal) {
 
 // definition returns the pool with its new number of seats of a product.
 func (x *poolShift) definition(product string) (*fsmpb.Pool, *fsmpb.Refusal) {
-	units, has := x.Stock.GetUnits(), x.Size
+	units := x.Stock.GetUnits()
+	has := x.Size
 	switch line := x.Product(product); {
 	case units == product:
 	case line == nil:

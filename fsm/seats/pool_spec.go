@@ -153,7 +153,11 @@ func normalProduct(field string, x *fsmpb.PoolProduct) (reserved uint64, err err
 
 func normalReservation(field string, r *fsmpb.Reservation) error {
 	w, whoErr := WhoOf(r).normalised(field + ".")
-	r.Users, r.Domains, r.Groups, r.Machines, r.Networks = w.Users, w.domains, w.Groups, w.Machines, w.networks
+	r.Users = w.Users
+	r.Domains = w.domains
+	r.Groups = w.Groups
+	r.Machines = w.Machines
+	r.Networks = w.networks
 	return cmp.Or(
 		signed.CheckName(field+".name", r.Name),
 		plain.CheckRange(field+".seats", r.Seats, 1, signed.MaxQuantity),

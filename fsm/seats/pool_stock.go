@@ -145,7 +145,8 @@ func (t *Tables) demands(p *Pool) (list []*demand) {
 // allot divides what a pool wants among its contracts, and returns the stock for next. The promises
 // of old, which may be nil, count as free.
 func (t *Tables) allot(old, next *Pool) (*fsmpb.Stock, []*demand) {
-	stock, needs := new(fsmpb.Stock), t.demands(next)
+	stock := new(fsmpb.Stock)
+	needs := t.demands(next)
 	for _, n := range needs {
 		first := len(stock.Allotments)
 		for _, c := range n.from {

@@ -14,7 +14,8 @@ import (
 // from its start.
 func (t *Tables) supplyAt(p *Pool, n *demand, ms int64) (sum uint64) {
 	for _, c := range n.from {
-		key, revision := c.Key(), c
+		key := c.Key()
+		revision := c
 		if c.Next != nil && c.Next.StartMs() <= ms {
 			revision = c.Next
 		}

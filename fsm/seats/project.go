@@ -28,10 +28,14 @@ func (s *State) ConvertProject(cmd *fsmpb.ConvertProject) (fsmpb.Result, *fsmpb.
 	}}
 	if s.Follows(rules.PoolsKnowWhoAsks) {
 		asker := s.HolderOf(s.PoolByID(l.PoolID), l)
-		r.Ask.Groups, r.Ask.Ip, r.Ask.VouchedGroups = asker.claimedGroups, asker.ip, asker.vouchedGroups
+		r.Ask.Groups = asker.claimedGroups
+		r.Ask.Ip = asker.ip
+		r.Ask.VouchedGroups = asker.vouchedGroups
 		r.Ask.Logins = true
 		if d := l.Details; d != nil {
-			r.Ask.ReleasedMs, r.Ask.Proof, r.Ask.TrustedKeys = d.releasedMs, d.proof, d.trusted
+			r.Ask.ReleasedMs = d.releasedMs
+			r.Ask.Proof = d.proof
+			r.Ask.TrustedKeys = d.trusted
 		}
 	}
 	if cmd.Product != project.Product {
@@ -101,7 +105,8 @@ func (s *State) convertToken(r *Request, project *Holding) *Holding {
 	s.recordConversion(r, project)
 	s.tallyLease(store.Remove, s.sessions(project.Key(), 1)[0])
 	next := store.Edit(project)
-	next.Product, next.Held = r.product.Name, r.seats
+	next.Product = r.product.Name
+	next.Held = r.seats
 	s.setHolding(next)
 	for _, old := range s.sessions(project.Key(), math.MaxInt) {
 		moved := store.Edit(old)

@@ -244,7 +244,8 @@ func (q *queueScan) holdsBack(p *Pool, who Claimant) bool {
 
 // queueAhead returns a scan that has passed the tickets before a request, or nil if there are none.
 func (r *Request) queueAhead() *queueScan {
-	t, p := r.Tables, r.pool
+	t := r.Tables
+	p := r.pool
 	if t.UseOf(p).Waiting == 0 && !t.poolsCompete(p, r.Ask.Product) {
 		return nil
 	}

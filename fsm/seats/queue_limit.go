@@ -67,7 +67,8 @@ func (l *limitQueue) readUntil(end turn) {
 // keepRoom records the room that a ticket keeps. It takes its quotas from the narrowest to the widest, and stops at
 // the first that is full. So a user who waits at their own limit keeps nothing from their group.
 func (l *limitQueue) keepRoom(x *Ticket) {
-	t, p := l.t, l.p
+	t := l.t
+	p := l.p
 	if askAlike(p, x.Ask, l.last) || p.Product(x.Ask.Product) == nil {
 		return
 	}

@@ -117,7 +117,9 @@ func (s *State) earliestOffer(t *Ticket, got SeatCount, in *Pool) (*Ticket, Seat
 		}
 		x, free, p := s.scanQueues(u.Pool).next()
 		if x != nil && (t == nil || cmp.Or(cmp.Compare(x.ID, t.ID), s.comparePools(p, in)) < 0) {
-			t, got, in = x, free, p
+			t = x
+			got = free
+			in = p
 		}
 		return x == nil
 	})

@@ -54,7 +54,8 @@ func (s *State) joinShortage(d *fsmpb.DenialRecord) {
 	if old, ok := s.ShortageTable.Get(store.NameKey(d.Pool, d.Product)); ok {
 		x = store.Clone(old.ShortageRecord)
 	}
-	x.Code, x.LastMs = d.Refusal.Code, s.Now.WallMs
+	x.Code = d.Refusal.Code
+	x.LastMs = s.Now.WallMs
 	if x.People == 0 {
 		x.SinceMs = s.Now.WallMs
 	}
@@ -112,7 +113,8 @@ func (s *State) reportShortage(p *Pool, x *fsmpb.ShortageRecord) {
 	if !s.IsNoticeIrrelevant(n) {
 		s.NoticeState(s.Current).AddNotice(n)
 	}
-	x.People, x.Reported = 0, true
+	x.People = 0
+	x.Reported = true
 	x.NotifiedMs = s.Now.WallMs
 	x.Notices++
 	s.SetShortage(x)

@@ -175,7 +175,8 @@ func (t *Tables) SiteOf(address func() netip.Addr) (found string) {
 		ip := address()
 		for _, text := range networks {
 			if network, _ := parseNetwork(text); network.Contains(ip) && network.Bits() > bits {
-				found, bits = site, network.Bits()
+				found = site
+				bits = network.Bits()
 			}
 		}
 	}

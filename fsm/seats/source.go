@@ -64,7 +64,8 @@ func (f fitness) closer(a, b *contracts.Contract, product string) bool {
 // leadContract returns the first of a pool's contracts that serves a request. If none does, it
 // returns the one that comes closest, so that the denial names what is missing (rule U1).
 func (t *Tables) leadContract(p *Pool, ask *fsmpb.Checkout) *contracts.Contract {
-	lead, best := t.LastContract(p), lacksProduct
+	lead := t.LastContract(p)
+	best := lacksProduct
 	if len(p.MoreContracts) == 0 {
 		return lead
 	}
@@ -78,7 +79,8 @@ func (t *Tables) leadContract(p *Pool, ask *fsmpb.Checkout) *contracts.Contract 
 			continue
 		}
 		if f := t.fitness(c, ask); f > best || f == best && f.closer(c, lead, ask.Product) {
-			lead, best = c, f
+			lead = c
+			best = f
 		}
 	}
 	return lead

@@ -175,11 +175,14 @@ func (s *State) takeStandby(node string, x *fsmpb.StandbySeat) bool {
 	if r == nil || s.StandbyCount() >= MaxStandby {
 		return false
 	}
-	r.Ask.User, r.Ask.Client, r.Ask.Holder = UnnamedUser, site, x.Holder
+	r.Ask.User = UnnamedUser
+	r.Ask.Client = site
+	r.Ask.Holder = x.Holder
 	// The lease joins no holding (rule H1), because each standby seat may go to another person.
 	l := s.newLease(r, r.seats)
 	l.Details = &LeaseDetails{standby: &fsmpb.Standby{Node: node}}
-	l.EndsMs, l.Anchorage = s.Now.LeaseMs()+StandbyMs, nil
+	l.EndsMs = s.Now.LeaseMs() + StandbyMs
+	l.Anchorage = nil
 	s.addAnchor(r.pool, l)
 	s.storeLease(r.pool, l)
 	return true
@@ -199,7 +202,8 @@ func (t *Tables) spareSeat(site, pool, product string) *Request {
 	}
 	// Prefer a contract that serves every program.
 	for _, releasedMs := range []int64{t.Now.WallMs, 0} {
-		r.Ask.ReleasedMs, r.Ask.Proof = releasedMs, releasedMs != 0
+		r.Ask.ReleasedMs = releasedMs
+		r.Ask.Proof = releasedMs != 0
 		if r.findSeats(nil) == nil && r.checkQueue() == nil && t.isPurchased(p, product, r.seats) {
 			return r
 		}

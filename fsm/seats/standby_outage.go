@@ -38,7 +38,8 @@ func (s *State) StandbyRequests(cmd *fsmpb.Checkout, site string) (asks []*fsmpb
 			continue
 		}
 		r := &Request{Tables: s.Tables, Ask: store.Clone(from), token: s.TokenWithLimits(s.Actor)}
-		r.Ask.Pool, r.Ask.Choice = p.Name, nil
+		r.Ask.Pool = p.Name
+		r.Ask.Choice = nil
 		// Like an offer, a standby seat is counted already.
 		refusal := r.Decide(phaseClaim)
 		if refusal == nil {
@@ -151,7 +152,8 @@ func (s *State) useUnreported(p *Pool, l *Lease) *Lease {
 		return l
 	}
 	next := store.Edit(l)
-	next.Details, next.SinceMs = nil, s.Now.WallMs
+	next.Details = nil
+	next.SinceMs = s.Now.WallMs
 	s.beginUse(p, l, next)
 	return next
 }

@@ -62,7 +62,9 @@ func (t *Ticket) record(into *fsmpb.TicketRecord) *fsmpb.TicketRecord {
 		SeatNumber:  t.Number,
 	}
 	if c := t.choice; c != nil {
-		into.Choice, into.OtherPools, into.WakeMs = c.among, c.others, c.wakeMs
+		into.Choice = c.among
+		into.OtherPools = c.others
+		into.WakeMs = c.wakeMs
 	}
 	return into
 }
@@ -356,9 +358,12 @@ func (s *State) DropTicket(p *Pool, t *Ticket, cause fsmpb.SeatCause) {
 // from.
 func PublicTicket(t *Ticket) *fsmpb.TicketRecord {
 	record := t.Proto()
-	record.Ask, record.TurnMs = PublicAsk(t.Ask), 0
+	record.Ask = PublicAsk(t.Ask)
+	record.TurnMs = 0
 	if t.choice != nil {
-		record.Choice, record.OtherPools, record.WakeMs = new(fsmpb.Choice), nil, 0
+		record.Choice = new(fsmpb.Choice)
+		record.OtherPools = nil
+		record.WakeMs = 0
 	}
 	return record
 }

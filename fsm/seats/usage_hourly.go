@@ -107,12 +107,14 @@ func (s *State) noteUse(p *Pool, product string, before uint64) {
 func (t *Tables) CacheHighWater(p *Pool, product string, hour int64, highWater uint64) {
 	if product == "" {
 		u := store.Edit(t.UseOf(p))
-		u.hour, u.highWater = hour, highWater
+		u.hour = hour
+		u.highWater = highWater
 		t.PoolUses.Set(p.ID, u)
 		return
 	}
 	u, own := t.UseOf(p).edit(product)
-	own.hour, own.highWater = hour, highWater
+	own.hour = hour
+	own.highWater = highWater
 	t.setUse(u, own)
 }
 
@@ -155,7 +157,8 @@ func (s *State) pruneCustomerUsage(customer string) {
 		n, _ := s.usageRows.Get(name)
 		all += n
 		if n > most {
-			most, largest = n, name
+			most = n
+			largest = name
 		}
 	}
 	if all < s.Meta.Settings.UsageLimit/contracts.CustomersInUsage {

@@ -168,8 +168,10 @@ func (t *Tables) countedFrom(month int64) int64 {
 // RewindMeter corrects a copy of a row that was counted beyond the present, by a clock that ran ahead.
 // The row doesn't know when its seats were used, so it keeps the fraction of the time that has really passed.
 func (s *State) RewindMeter(row *Meter) *Meter {
-	next, from := store.Edit(row), s.countedFrom(row.Month)
-	next.SeatMs, next.CountedMs = 0, s.Now.WallMs
+	next := store.Edit(row)
+	from := s.countedFrom(row.Month)
+	next.SeatMs = 0
+	next.CountedMs = s.Now.WallMs
 	if from < s.Now.WallMs {
 		high, low := bits.Mul64(row.SeatMs, uint64(s.Now.WallMs-from))     //nolint:gosec // G115: it is positive
 		next.SeatMs, _ = bits.Div64(high, low, uint64(row.CountedMs-from)) //nolint:gosec // G115: it is larger still

@@ -47,7 +47,8 @@ func (s *State) AddExternalLease(p *Pool, l *Lease, lines ...*fsmpb.LineSeats) {
 	s.Counters.LastLease++
 	product := p.Products[0]
 	l.ID = s.Counters.LastLease
-	l.Pool, l.PoolID = p.Name, p.ID
+	l.Pool = p.Name
+	l.PoolID = p.ID
 	l.Product = product.Name
 	l.SinceMs = cmp.Or(l.SinceMs, s.Now.WallMs)
 	l.EndsMs = base.MaxDateMs

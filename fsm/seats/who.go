@@ -121,7 +121,9 @@ func (t *Tables) HolderOf(p *Pool, l *Lease) *Requester {
 		Tables: t, Pool: p, User: l.User, machine: plain.Lower(l.Client), Logins: t.Follows(rules.PoolsKnowWhoAsks),
 	}
 	if x := l.Details; x != nil {
-		a.claimedGroups, a.ip, a.vouchedGroups = x.Groups, x.ip, x.vouched
+		a.claimedGroups = x.Groups
+		a.ip = x.ip
+		a.vouchedGroups = x.vouched
 		a.machine = cmp.Or(x.machine, a.machine)
 	}
 	return a
@@ -171,7 +173,8 @@ func (a *Requester) IsOneOf(users []string) bool {
 	if found || len(users) == 0 || !a.Logins {
 		return found
 	}
-	at, domain := strings.LastIndexByte(a.User, '@'), a.Pool.LoginDomain
+	at := strings.LastIndexByte(a.User, '@')
+	domain := a.Pool.LoginDomain
 	switch {
 	case at >= 0:
 		return (domain == "" || domain == domainOf(a.User)) && contains(users, a.User[:at])

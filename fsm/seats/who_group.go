@@ -122,7 +122,8 @@ func normalMembers(m *fsmpb.Members, with Who) (Who, error) {
 // ChangeGroup creates, changes or deletes a group. Holders keep their seats, which from then on
 // count for the limits of their new groups.
 func (s *State) ChangeGroup(cmd *fsmpb.ChangeGroup) (fsmpb.Result, *fsmpb.Refusal) {
-	name, old := cmd.Group, s.FindGroup(cmd.Customer, cmd.Group)
+	name := cmd.Group
+	old := s.FindGroup(cmd.Customer, cmd.Group)
 	if old != nil {
 		name = old.Name
 	}
@@ -146,7 +147,8 @@ func (s *State) ChangeGroup(cmd *fsmpb.ChangeGroup) (fsmpb.Result, *fsmpb.Refusa
 		s.SetGroup(&fsmpb.GroupRecord{Name: name, Customer: cmd.Customer, Members: next.Members(MaxMembers)})
 		s.contracts().EnsureCustomerRecord(cmd.Customer)
 	}
-	added, removed := next.Without(old.Who()), old.Who().Without(next)
+	added := next.Without(old.Who())
+	removed := old.Who().Without(next)
 	// Even an empty group of a customer takes the place of the cluster's.
 	g, stored := s.GroupTable.Get(groupKey(cmd.Customer, name))
 	if stored && (added.Len()+removed.Len() > 0 || old == nil && cmd.Customer != "") {

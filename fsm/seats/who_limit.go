@@ -50,7 +50,11 @@ func normalLimits(p *fsmpb.Pool) error {
 func normalLimit(field string, x *fsmpb.Limit, p *Pool) error {
 	w, err := WhoOf(x).normalised(field + ".")
 	w.Groups = slices.Compact(w.Groups)
-	x.Users, x.Domains, x.Groups, x.Machines, x.Networks = w.Users, w.domains, w.Groups, w.Machines, w.networks
+	x.Users = w.Users
+	x.Domains = w.domains
+	x.Groups = w.Groups
+	x.Machines = w.Machines
+	x.Networks = w.networks
 	switch {
 	case err != nil:
 		return err
@@ -147,7 +151,8 @@ func (t *Tables) tallyLease(d store.Direction, l *Lease) {
 	if len(p.Limits) == 0 || l.Standby() != nil {
 		return
 	}
-	count, of := l.Held.Count, holdingRef{key: l.HoldingKey()}
+	count := l.Held.Count
+	of := holdingRef{key: l.HoldingKey()}
 	if of.key != "" {
 		// The first holding of a key stays as long as any of its leases. While a snapshot is loaded
 		// there is none yet, and RecountLimits follows.

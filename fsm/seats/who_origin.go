@@ -76,7 +76,8 @@ func leaseDetailsOf(r *Request) *LeaseDetails {
 	if r.Ask.Machine != "" && ShortHostName(r.Ask.Machine) != ShortHostName(plain.Lower(r.Ask.Client)) {
 		x.machine = r.Ask.Machine
 	}
-	x.proof, x.trusted = r.Ask.Proof, r.Ask.TrustedKeys
+	x.proof = r.Ask.Proof
+	x.trusted = r.Ask.TrustedKeys
 	if r.Ask.Project != "" || r.Tables.Follows(rules.SeatsMoveAsRequests) {
 		x.releasedMs = r.Ask.ReleasedMs
 	}

@@ -71,7 +71,8 @@ func (t *Tables) ListedSpelling(pool, product string, spellings []string) string
 	}
 	x := p.Product(product)
 	const unmatched, allowed, reserved = 0, 1, 2
-	best, rank := spellings[0], unmatched
+	best := spellings[0]
+	rank := unmatched
 	for _, user := range spellings {
 		user = plain.Lower(user)
 		a := &Requester{Tables: t, Pool: p, User: user}
@@ -80,9 +81,11 @@ func (t *Tables) ListedSpelling(pool, product string, spellings []string) string
 			return user
 		case a.ExcludedBy(p.Restriction) != "", a.ExcludedBy(x.GetRestriction()) != "":
 		case rank < reserved && a.lane(x) != "":
-			best, rank = user, reserved
+			best = user
+			rank = reserved
 		case rank < allowed:
-			best, rank = user, allowed
+			best = user
+			rank = allowed
 		}
 	}
 	return best

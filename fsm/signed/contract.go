@@ -109,7 +109,9 @@ func (c *Contract) full() *fullContract { return &fullContract{c, c.TrialDays, c
 
 // unpack copies the decoded fields into the embedded Contract.
 func (f *fullContract) unpack() {
-	f.Contract.TrialDays, f.Contract.Extra, f.Contract.Updates = f.TrialDays, f.Extra, f.Updates
+	f.Contract.TrialDays = f.TrialDays
+	f.Contract.Extra = f.Extra
+	f.Contract.Updates = f.Updates
 }
 
 // Validate completes the embedded Contract, and then validates it.
@@ -154,8 +156,10 @@ type applicationContract struct {
 // Validate completes the embedded Contract, and then validates it.
 func (a *applicationContract) Validate() error {
 	a.unpack()
-	a.Contract.Terms, a.Contract.Application = a.Terms, a.Application
-	a.Contract.Values, a.Contract.UserOverdraft = a.Values, a.UserOverdraft
+	a.Contract.Terms = a.Terms
+	a.Contract.Application = a.Application
+	a.Contract.Values = a.Values
+	a.Contract.UserOverdraft = a.UserOverdraft
 	if a.Kind() != ApplicationContractKind {
 		return fmt.Errorf("application, values, user_overdraft: none is set, so use %s", a.Kind())
 	}
@@ -251,7 +255,8 @@ func (c *Contract) Sign(vendor crypto.Signer) (string, error) {
 // VerifyContract verifies a contract document. It returns the contract and the id of the vendor key
 // that signed it. Errors wrap ErrMalformed, ErrUnknownKey or ErrSignature.
 func VerifyContract(document string, vendors []ed25519.PublicKey) (*Contract, string, error) {
-	c, kind := new(Contract), Kind(document)
+	c := new(Contract)
+	kind := Kind(document)
 	if !slices.Contains(ContractKinds(), kind) {
 		kind = ContractKind
 	}

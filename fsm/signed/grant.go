@@ -64,6 +64,7 @@ func (b *Borrow) RequireGrant() { b.Cluster += grantMark }
 // has no grant. Attach returns false if the token requires a grant and g is nil.
 func (b *Borrow) Attach(g *Grant) bool {
 	cluster, required := strings.CutSuffix(b.Cluster, grantMark)
-	b.Cluster, b.Grant = cluster, g
+	b.Cluster = cluster
+	b.Grant = g
 	return g != nil || !required
 }

@@ -63,6 +63,7 @@ func (b *Borrow) RequireLock() { b.Cluster += lockMark }
 // returns false if the token requires a lock and l is nil. Call it after Attach.
 func (b *Borrow) AttachLock(l *Lock) bool {
 	cluster, required := strings.CutSuffix(b.Cluster, lockMark)
-	b.Cluster, b.Lock = cluster, l
+	b.Cluster = cluster
+	b.Lock = l
 	return l != nil || !required
 }

@@ -165,7 +165,8 @@ func VerifyProof(proof string, vendors []ed25519.PublicKey, request string, cont
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnproven, err)
 	}
-	key, last := b.PublicKey(), len(documents)-1
+	key := b.PublicKey()
+	last := len(documents) - 1
 	for _, document := range documents[first+1 : last] {
 		next, _, err := VerifySuccessor(document, []ed25519.PublicKey{key})
 		if err != nil {

@@ -122,7 +122,9 @@ func (l *Limits) Exceeded(c *Contract) *Excess {
 // a shared seat gets round the limit. Only the vendor knows what its values grant, so a limited key
 // signs none.
 func (l *Limits) productExceeded(c *Contract, name string) *Excess {
-	t, n, field := c.Terms[name], c.most(name), "products."+name
+	t := c.Terms[name]
+	n := c.most(name)
+	field := "products." + name
 	if t.Cost > 0 {
 		if paid := c.most(t.Uses) / t.Cost; n == 0 || paid < n {
 			n = paid

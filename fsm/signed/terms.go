@@ -118,7 +118,8 @@ func (t Terms) validate(field string) error {
 
 // validateUnits checks how a product draws on another product's units.
 func (c *Contract) validateUnits(field, name string) error {
-	t, own := c.Terms[name], c.Products[name]
+	t := c.Terms[name]
+	own := c.Products[name]
 	units, granted := c.Products[t.Uses]
 	switch {
 	case t.Uses == "" && t.Cost == 0:

@@ -76,7 +76,9 @@ type ProductUsage struct {
 // the format UsageKind contains.
 func (u *Usage) Plain() *Usage {
 	plain := *u
-	plain.DetailedFrom, plain.Areas, plain.Products = nil, nil, maps.Clone(u.Products)
+	plain.DetailedFrom = nil
+	plain.Areas = nil
+	plain.Products = maps.Clone(u.Products)
 	for _, name := range slices.Sorted(maps.Keys(u.Products)) {
 		x := u.Products[name]
 		plain.Products[name] = ProductUsage{Peak: x.Peak, Overdraft: x.Overdraft}
@@ -98,7 +100,8 @@ func (u *Usage) Sign(cluster crypto.Signer) (string, error) { return sign(u.kind
 // VerifyUsage verifies a signed usage report in either format, and returns its content. Errors wrap
 // ErrMalformed, ErrUnknownKey or ErrSignature.
 func VerifyUsage(document string, keys []ed25519.PublicKey) (*Usage, error) {
-	u, kind := new(Usage), UsageKind
+	u := new(Usage)
+	kind := UsageKind
 	if strings.HasPrefix(strings.TrimSpace(document), FullUsageKind+".") {
 		kind = FullUsageKind
 	}

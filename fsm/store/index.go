@@ -56,7 +56,8 @@ func SetOrDelete[K cmp.Ordered, V any](wanted bool, entries Ordered[K, V], key K
 // From returns the first key that is not before the given one.
 func (x Index[T]) From(key T) (first T, ok bool) {
 	x.Keys.Ascend(key, func(k T) bool {
-		first, ok = k, true
+		first = k
+		ok = true
 		return false
 	})
 	return first, ok

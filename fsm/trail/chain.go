@@ -74,9 +74,11 @@ func (s *State) LoadWrite(p *fsmpb.WriteRecord) error {
 
 // CheckTrail verifies that the last loaded audit row matches the counters.
 func (s *State) CheckTrail() error {
-	seq, head := s.Counters.LastWrite, s.Counters.ChainBase
+	seq := s.Counters.LastWrite
+	head := s.Counters.ChainBase
 	if _, last, ok := s.WriteTable.Rows.Max(); ok {
-		seq, head = last.Seq, last.Chain
+		seq = last.Seq
+		head = last.Chain
 	}
 	if seq != s.Counters.LastWrite || head != s.Counters.Chain {
 		return store.Damaged(fmt.Errorf("the audit trail ends with entry %d (expected: %d), or its hash chain differs",

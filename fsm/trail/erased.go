@@ -49,7 +49,8 @@ func (e *Eraser) EraseRow(w *Write) *Write {
 		return w
 	}
 	record := w.Proto()
-	body, outcome := new(fsmpb.Body), new(fsmpb.Outcome)
+	body := new(fsmpb.Body)
+	outcome := new(fsmpb.Outcome)
 	bodyReadable := body.UnmarshalVT(record.Body) == nil
 	outcomeReadable := outcome.UnmarshalVT(record.Outcome) == nil
 	at := e.locationOf(w.Seq, body, outcome)

@@ -131,7 +131,8 @@ func locationOf(row uint64, body *fsmpb.Body, o *fsmpb.Outcome) Location {
 func itemLocations(row uint64, bodies []*fsmpb.Body, outcomes []*fsmpb.Outcome) map[proto.Message]Location {
 	items := map[proto.Message]Location{}
 	for i := range max(len(bodies), len(outcomes)) {
-		body, o := new(fsmpb.Body), new(fsmpb.Outcome)
+		body := new(fsmpb.Body)
+		o := new(fsmpb.Outcome)
 		if i < len(bodies) {
 			body = bodies[i]
 		}
@@ -239,7 +240,8 @@ func (w *Write) Within(b *fsmpb.Belongings) *Write {
 		return w
 	}
 	record := w.Proto()
-	body, o := new(fsmpb.Body), new(fsmpb.Outcome)
+	body := new(fsmpb.Body)
+	o := new(fsmpb.Outcome)
 	if body.UnmarshalVT(record.Body) != nil || o.UnmarshalVT(record.Outcome) != nil {
 		return nil
 	}

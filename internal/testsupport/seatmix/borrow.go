@@ -17,7 +17,9 @@ func (w World) Borrow(p *fsmpb.Pool) *fsmpb.Checkout {
 	}
 	if !w.OneIn(4, "an older program") {
 		ask.Fingerprint = signed.Sum([]byte(Pick(w.Dice, "machine", "one", "two")))
-		ask.Move, ask.MayRevoke, ask.Portable = w.OneIn(3, "move"), w.OneIn(2, "own token"), w.OneIn(5, "portable")
+		ask.Move = w.OneIn(3, "move")
+		ask.MayRevoke = w.OneIn(2, "own token")
+		ask.Portable = w.OneIn(5, "portable")
 	}
 	return ask
 }
