@@ -134,7 +134,7 @@ type SentNotice struct {
 
 // Message returns the row's snapshot record.
 func (x *SentNotice) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return 72, &fsmpb.ToldRecord{
+	return store.KindTold, &fsmpb.ToldRecord{
 		Kind:   string(x.Kind),
 		Name:   x.Name,
 		Serial: x.Serial,

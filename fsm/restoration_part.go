@@ -31,7 +31,7 @@ type restorationPart struct {
 
 // Message returns the row's snapshot record.
 func (x *restorationPart) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return 80, x.RestorationPartRecord
+	return store.KindRestorationPart, x.RestorationPartRecord
 }
 
 func (s *State) setRestorationPart(r *fsmpb.RestorationPartRecord) {

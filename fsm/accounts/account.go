@@ -82,7 +82,9 @@ var blockReasons = map[fsmpb.BlockReason]string{
 }
 
 // Message implements store.Row.
-func (a *Account) Message(*store.Encoder) (store.RecordKind, store.Message) { return 20, a.Proto() }
+func (a *Account) Message(*store.Encoder) (store.RecordKind, store.Message) {
+	return store.KindAccount, a.Proto()
+}
 
 // Proto converts the account for an outcome or snapshot.
 func (a *Account) Proto() *fsmpb.AccountRecord {

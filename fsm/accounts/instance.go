@@ -60,7 +60,7 @@ type Instance struct {
 
 // Message implements store.Row.
 func (i *Instance) Message(e *store.Encoder) (store.RecordKind, store.Message) {
-	return 3, i.record(&e.InstanceRecord, i.Allocation.ProtoIn(e), i.Active.ProtoIn(e))
+	return store.KindInstance, i.record(&e.InstanceRecord, i.Allocation.ProtoIn(e), i.Active.ProtoIn(e))
 }
 
 // record fills in and returns into. The caller supplies the memory, to save allocations.

@@ -55,7 +55,7 @@ type LicenseRequest struct {
 
 // Message implements store.Row.
 func (r *LicenseRequest) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return 22, r.Proto()
+	return store.KindLicenseRequest, r.Proto()
 }
 
 // Proto converts the request for an outcome or snapshot.

@@ -25,7 +25,7 @@ type Episode struct {
 
 // Message implements store.Row.
 func (e *Episode) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return 24, &fsmpb.EpisodeRecord{Serial: e.Serial, Area: e.Area, SinceMs: e.SinceMs, Notice: e.Notice}
+	return store.KindEpisode, &fsmpb.EpisodeRecord{Serial: e.Serial, Area: e.Area, SinceMs: e.SinceMs, Notice: e.Notice}
 }
 
 // BeginEpisode records that somebody was denied because of a limit. The first denial opens an episode and

@@ -22,7 +22,9 @@ type Block struct {
 }
 
 // Message implements store.Row.
-func (b *Block) Message(*store.Encoder) (store.RecordKind, store.Message) { return 50, b.BlockRecord }
+func (b *Block) Message(*store.Encoder) (store.RecordKind, store.Message) {
+	return store.KindBlock, b.BlockRecord
+}
 
 // hashLen is the length of the hash of a customer, a login or a domain.
 const hashLen = 20

@@ -42,7 +42,9 @@ type Stage struct {
 }
 
 // Message implements store.Row.
-func (x *Stage) Message(*store.Encoder) (store.RecordKind, store.Message) { return 21, x.StageRecord }
+func (x *Stage) Message(*store.Encoder) (store.RecordKind, store.Message) {
+	return store.KindStage, x.StageRecord
+}
 
 func newStage(r *fsmpb.StageRecord) *Stage { return &Stage{StageRecord: r, size: r.SizeVT()} }
 

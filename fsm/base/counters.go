@@ -36,7 +36,7 @@ type Counters struct {
 
 // Message returns the counters' snapshot record and its field number in fsmpb.Record.
 func (c *Counters) Message() (store.RecordKind, store.Message) {
-	return 5, &fsmpb.CountersRecord{
+	return store.KindCounters, &fsmpb.CountersRecord{
 		LastSerial:         c.LastSerial,
 		LastWrite:          c.LastWrite,
 		LastLease:          c.LastLease,

@@ -58,7 +58,7 @@ func (m *Meta) Message(*store.Encoder) (store.RecordKind, store.Message) {
 	}
 	r.Settings.Prices = m.Prices.Proto()
 	m.VendorKeys.writeTo(r)
-	return 1, r
+	return store.KindMeta, r
 }
 
 // MetaFromRecord converts the meta record of a snapshot, and checks its keys. The error wraps store.ErrUnknown if

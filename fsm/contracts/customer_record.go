@@ -28,7 +28,7 @@ type Customer struct {
 
 // Message implements store.Row.
 func (x *Customer) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return 190, x.CustomerRecord
+	return store.KindCustomer, x.CustomerRecord
 }
 
 // Revision changes with the customer's name, address and permission for recommendations.

@@ -22,7 +22,9 @@ type Share struct {
 }
 
 // Message implements store.Row.
-func (x *Share) Message(*store.Encoder) (store.RecordKind, store.Message) { return 100, x.Proto() }
+func (x *Share) Message(*store.Encoder) (store.RecordKind, store.Message) {
+	return store.KindShare, x.Proto()
+}
 
 // Proto converts the quota to its record.
 func (x *Share) Proto() *fsmpb.ShareRecord {

@@ -28,7 +28,7 @@ func (c *Contract) Message(*store.Encoder) (store.RecordKind, store.Message) {
 	r.Joined = c.Joined
 	r.UserGrant = c.UserGrant
 	c.saveWaiting(r)
-	return 2, r
+	return store.KindContract, r
 }
 
 // saveWaiting writes the waiting revisions and the highest one into a contract's record.

@@ -38,7 +38,7 @@ type VendorRow struct {
 
 // Message implements store.Row.
 func (x *VendorRow) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return 180, &fsmpb.VendorRecord{
+	return store.KindVendor, &fsmpb.VendorRecord{
 		Id:         x.ID,
 		Name:       x.Name,
 		Keys:       lists.Map(x.Keys, base.VendorKey.Proto),

@@ -12,7 +12,7 @@ type Shelved struct {
 // Message implements store.Row.
 func (x *Shelved) Message(e *store.Encoder) (store.RecordKind, store.Message) {
 	_, r := x.Contract.Message(e)
-	return 181, r
+	return store.KindShelvedContract, r
 }
 
 // ShelveContract stores a contract of a removed vendor in ShelfTable.

@@ -23,7 +23,7 @@ type Responsible struct {
 
 // Message implements store.Row.
 func (r *Responsible) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return 23, &fsmpb.ResponsibleRecord{Contract: r.Contract, Address: r.Address, SinceMs: r.SinceMs}
+	return store.KindResponsible, &fsmpb.ResponsibleRecord{Contract: r.Contract, Address: r.Address, SinceMs: r.SinceMs}
 }
 
 // SetResponsible changes a contract's contact address. An empty address restores the default (rule A6).

@@ -57,7 +57,9 @@ type Delivery struct {
 }
 
 // Message implements store.Row.
-func (d *Delivery) Message(*store.Encoder) (store.RecordKind, store.Message) { return 70, d.Proto() }
+func (d *Delivery) Message(*store.Encoder) (store.RecordKind, store.Message) {
+	return store.KindDelivery, d.Proto()
+}
 
 // Proto converts the delivery for an outcome or snapshot.
 func (d *Delivery) Proto() *fsmpb.DeliveryRecord {

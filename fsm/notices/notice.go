@@ -146,7 +146,9 @@ type Notice struct {
 }
 
 // Message implements store.Row.
-func (n *Notice) Message(*store.Encoder) (store.RecordKind, store.Message) { return 25, n.Proto() }
+func (n *Notice) Message(*store.Encoder) (store.RecordKind, store.Message) {
+	return store.KindNotice, n.Proto()
+}
 
 // Proto converts the notification for an outcome or snapshot.
 func (n *Notice) Proto() *fsmpb.NoticeRecord {

@@ -37,7 +37,9 @@ type Webhook struct {
 }
 
 // Message implements store.Row.
-func (w *Webhook) Message(*store.Encoder) (store.RecordKind, store.Message) { return 71, w.Proto() }
+func (w *Webhook) Message(*store.Encoder) (store.RecordKind, store.Message) {
+	return store.KindWebhook, w.Proto()
+}
 
 // Proto converts the webhook for an outcome or snapshot.
 func (w *Webhook) Proto() *fsmpb.WebhookRecord {

@@ -27,7 +27,7 @@ type formerPool struct {
 }
 
 func (x *formerPool) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return 49, x.FormerPoolRecord
+	return store.KindFormerPool, x.FormerPoolRecord
 }
 
 // retirePoolName keeps the name of a deleted pool for its customer. At MaxFormerPools, it frees their oldest name.

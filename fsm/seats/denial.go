@@ -26,7 +26,9 @@ type Denial struct {
 }
 
 // Message implements store.Row.
-func (d *Denial) Message(*store.Encoder) (store.RecordKind, store.Message) { return 74, d.DenialRecord }
+func (d *Denial) Message(*store.Encoder) (store.RecordKind, store.Message) {
+	return store.KindDenial, d.DenialRecord
+}
 
 // Person returns one name for the user's login and their address at the pool's login domain (rule W1).
 func (d *Denial) Person() string {

@@ -21,7 +21,9 @@ type ending struct {
 	store.Hashed
 }
 
-func (x *ending) Message(*store.Encoder) (store.RecordKind, store.Message) { return 47, x.EndingRecord }
+func (x *ending) Message(*store.Encoder) (store.RecordKind, store.Message) {
+	return store.KindEnding, x.EndingRecord
+}
 
 // age returns the ending's key in endingAge.
 func (x *ending) age() base.LeaseDeadline {

@@ -35,7 +35,9 @@ type Holding struct {
 }
 
 // Message implements store.Row.
-func (x *Holding) Message(*store.Encoder) (store.RecordKind, store.Message) { return 42, x.Proto() }
+func (x *Holding) Message(*store.Encoder) (store.RecordKind, store.Message) {
+	return store.KindProject, x.Proto()
+}
 
 // Proto converts the holding for an outcome or snapshot.
 func (x *Holding) Proto() *fsmpb.ProjectRecord {

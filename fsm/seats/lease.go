@@ -87,7 +87,7 @@ func NewLeaseDetails(x LeaseDetails) *LeaseDetails {
 
 // Message implements store.Row.
 func (l *Lease) Message(e *store.Encoder) (store.RecordKind, store.Message) {
-	return 41, l.Record(&e.LeaseRecord)
+	return store.KindLease, l.Record(&e.LeaseRecord)
 }
 
 // Record overwrites into with the lease's record for an outcome or snapshot, and returns it.

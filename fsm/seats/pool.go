@@ -61,7 +61,9 @@ type Pool struct {
 }
 
 // Message returns the pool's record for snapshots and checksums.
-func (p *Pool) Message(*store.Encoder) (store.RecordKind, store.Message) { return 40, p.Proto() }
+func (p *Pool) Message(*store.Encoder) (store.RecordKind, store.Message) {
+	return store.KindPool, p.Proto()
+}
 
 // Proto returns the pool as a protobuf record, which shares its memory.
 func (p *Pool) Proto() *fsmpb.PoolRecord {

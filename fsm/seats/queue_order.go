@@ -117,7 +117,9 @@ type pace struct {
 }
 
 // Message returns the row's record for snapshots and the checksum.
-func (x *pace) Message(*store.Encoder) (store.RecordKind, store.Message) { return 45, x.PaceRecord }
+func (x *pace) Message(*store.Encoder) (store.RecordKind, store.Message) {
+	return store.KindPace, x.PaceRecord
+}
 
 // beginPace starts an interval when a ticket enters an empty queue, so that idle time does not count.
 func (s *State) beginPace(p *Pool) {

@@ -28,7 +28,7 @@ type ProductShortage struct {
 
 // Message implements store.Row.
 func (x *ProductShortage) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return 75, x.ShortageRecord
+	return store.KindShortage, x.ShortageRecord
 }
 
 // IsDue reports whether the shortage needs a notification at wall time nowMs.

@@ -40,7 +40,7 @@ type Ticket struct {
 
 // Message returns the ticket's record for snapshots and the checksum. The record is stored in e.
 func (t *Ticket) Message(e *store.Encoder) (store.RecordKind, store.Message) {
-	return 43, t.record(&e.TicketRecord)
+	return store.KindTicket, t.record(&e.TicketRecord)
 }
 
 // Proto returns the ticket as a new record, which shares the ticket's request.

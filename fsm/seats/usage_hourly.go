@@ -33,7 +33,7 @@ type Usage struct {
 
 // Message returns the row's record for snapshots and checksums. It uses the encoder's memory.
 func (u *Usage) Message(e *store.Encoder) (store.RecordKind, store.Message) {
-	return 44, u.Record(&e.UsageRecord)
+	return store.KindUsage, u.Record(&e.UsageRecord)
 }
 
 // Record writes the row into a protobuf record, and returns that record.

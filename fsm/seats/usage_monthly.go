@@ -49,7 +49,7 @@ func (m *Meter) Message(e *store.Encoder) (store.RecordKind, store.Message) {
 		Peak: m.Peak, Open: m.Open, Overdraft: m.Overdraft, SeatMs: m.SeatMs, CountedMs: m.CountedMs,
 		EarlyReturns: m.EarlyReturns, ReturnedSeconds: m.ReturnedSeconds, FreedDark: m.FreedDark,
 	}
-	return 46, &e.MeterRecord
+	return store.KindMeter, &e.MeterRecord
 }
 
 // MeterFromProto returns the row that a record describes.

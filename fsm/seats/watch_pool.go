@@ -135,7 +135,7 @@ type sighting struct {
 
 // Message returns the row's record for snapshots and the checksum.
 func (x *sighting) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return 48, x.SightingRecord
+	return store.KindSighting, x.SightingRecord
 }
 
 // SightingOf returns the last observation of a pool, or nil if the pool is not monitored.

@@ -32,7 +32,9 @@ type Group struct {
 }
 
 // Message returns the group's record for snapshots and checksums.
-func (g *Group) Message(*store.Encoder) (store.RecordKind, store.Message) { return 160, g.GroupRecord }
+func (g *Group) Message(*store.Encoder) (store.RecordKind, store.Message) {
+	return store.KindGroup, g.GroupRecord
+}
 
 // groupKey puts the cluster's groups first, and then those of each customer (rule M3). No name
 // starts with the byte 0xff, because it isn't UTF-8.

@@ -15,9 +15,6 @@ type Message interface {
 	MarshalToSizedBufferVTStrict(b []byte) (int, error)
 }
 
-// RecordKind is a field number of fsmpb.Record.
-type RecordKind = protowire.Number
-
 // Encoder encodes one row at a time. It has reusable messages for the most common rows, so that
 // encoding them does not allocate.
 type Encoder struct {

@@ -62,9 +62,9 @@ type Token struct {
 // Message implements store.Row. Revoked tokens have their own kind of record.
 func (x *Token) Message(*store.Encoder) (store.RecordKind, store.Message) {
 	if x.RevokedMs != 0 {
-		return 101, x.Proto()
+		return store.KindRevokedToken, x.Proto()
 	}
-	return 60, x.Proto()
+	return store.KindToken, x.Proto()
 }
 
 // Proto converts the token for a snapshot. The record includes the hash, so use TokenResult for an outcome.

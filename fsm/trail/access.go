@@ -34,7 +34,7 @@ type TakenBackup struct {
 
 // Message implements store.Row.
 func (x *TakenBackup) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return 102, x.BackupRecord
+	return store.KindBackup, x.BackupRecord
 }
 
 // NoteAccess applies a command whose purpose is to leave an audit row for a read (rule R2). It also lists

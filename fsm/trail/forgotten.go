@@ -21,7 +21,7 @@ type Forgotten struct {
 
 // Message implements store.Row.
 func (x *Forgotten) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return 103, x.ForgottenRecord
+	return store.KindForgotten, x.ForgottenRecord
 }
 
 // Each forgotten name makes all nodes search their history, and its marks take up space. So the requests of a

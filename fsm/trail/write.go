@@ -163,7 +163,7 @@ func WriteFromProto(p *fsmpb.WriteRecord) (*Write, error) {
 func (w *Write) Message(e *store.Encoder) (store.RecordKind, store.Message) {
 	m := w.fillRecord(&e.WriteRecord)
 	m.Chain = w.Chain[:]
-	return 4, m
+	return store.KindWrite, m
 }
 
 // RowHash implements store.Row. The chain value covers the row, so it also serves as the row's hash.
