@@ -19,16 +19,16 @@ func TestProfiles(t *testing.T) {
 	r.now = r.now.Add(time.Minute)
 	shown := r.must(profileBody(1, "ANN", &fsmpb.Profile{DisplayName: "Secret"})).GetAccount().GetAccount()
 	if shown.GetProfile() != nil || shown.GetChangedMs() != r.now.UnixMilli() {
-		t.Errorf("%v", shown)
+		t.Errorf("the outcome shows the account %v, want no profile and the time of this change", shown)
 	}
 	r.must(blockBody(1, "ann"))
 	if a, _ := r.s.View().Account(1, "ann"); a.Profile.GetDisplayName() != "Secret" {
-		t.Errorf("%+v", a)
+		t.Errorf("after blocking, the account is %+v, want it to keep its profile", a)
 	}
 	checkRestored(t, r.s)
 	r.must(profileBody(1, "ann", &fsmpb.Profile{}))
 	if a, _ := r.s.View().Account(1, "ann"); a.Profile != nil {
-		t.Errorf("%+v", a)
+		t.Errorf("after an empty profile, the account is %+v, want no profile", a)
 	}
 	r.must(profileBody(1, "ann", &fsmpb.Profile{GivenName: "Secret"}))
 	r.must(deleteBody(1, "ann"))

@@ -128,7 +128,7 @@ func TestStagingBounds(t *testing.T) {
 		"staging name bad": syncStagedBody(1, "a b", 1, nil),
 	} {
 		if o := r.do(body); o.Refusal.GetCode() != string(refusals.Invalid) {
-			t.Errorf("%s: %v", name, o)
+			t.Errorf("%s: got %v, want the error invalid", name, o)
 		}
 	}
 	r.refused(refusals.InstanceNotFound, stageBody(9, "s", 1, listedIn("primary", "ann")))
@@ -239,7 +239,7 @@ func TestLicenseRequestsAreBounded(t *testing.T) {
 		"long note":    closeRequestBody(111, false, strings.Repeat("x", plain.MaxNote+1)),
 	} {
 		if o := r.do(body); o.Refusal.GetCode() != string(refusals.Invalid) {
-			t.Errorf("%s: %v", name, o)
+			t.Errorf("%s: got %v, want the error invalid", name, o)
 		}
 	}
 	checkState(t, r.s)

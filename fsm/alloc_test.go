@@ -18,7 +18,7 @@ func TestAllocationsOfHotKinds(t *testing.T) {
 			each := testing.AllocsPerRun(entries, func() {
 				outcomes, err := s.Apply(s.LastIndex+1, 1, list[next])
 				if err != nil || outcomes[n-1].Refusal != nil || outcomes[n-1].Repeated {
-					t.Fatal(outcomes, err)
+					t.Fatalf("got %v, %v, want new, successful outcomes", outcomes, err)
 				}
 				_ = s.View()
 				next++

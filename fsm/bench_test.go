@@ -287,7 +287,7 @@ func BenchmarkMiscounted(b *testing.B) {
 		b.ReportAllocs()
 		for b.Loop() {
 			if wrong, err := v.Miscounted(nil); len(wrong) > 0 || err != nil {
-				b.Fatal(wrong, err)
+				b.Fatalf("Miscounted = %v, %v, want no differences", wrong, err)
 			}
 		}
 		b.ReportMetric(b.Elapsed().Seconds()/float64(b.N), "s")

@@ -88,7 +88,7 @@ func BenchmarkApply(b *testing.B) {
 			for _, data := range entries {
 				outcomes, err := s.Apply(s.LastIndex+1, 1, data)
 				if err != nil || outcomes[0].Refusal != nil {
-					b.Fatal(outcomes, err)
+					b.Fatalf("got %v, %v, want success", outcomes, err)
 				}
 				_ = s.View()
 			}

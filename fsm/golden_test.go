@@ -432,7 +432,7 @@ func TestGoldenEntries(t *testing.T) {
 		entry, outcome, digest := parseGolden(t, want)
 		outcomes, err := s.Apply(uint64(n+1), 1, entry)
 		if err != nil {
-			t.Fatalf("%s: %v", g.name(n), err)
+			t.Fatalf("apply the entry %s: %v", g.name(n), err)
 		}
 		sameBytes(t, g.name(n)+": outcome", encoded(t, outcomes[0]), outcome)
 		sameBytes(t, g.name(n)+": digest", []byte(s.Digest().String()), []byte(digest))

@@ -425,7 +425,7 @@ func checkDerived(t tb, s *State) {
 	t.Helper()
 	rebuilt, err := s.rebuild(nil)
 	if err != nil {
-		t.Fatalf("D6: %v", err)
+		t.Fatalf("check the counts (rule D6): %v", err)
 	}
 	sameDerived(t, s, rebuilt)
 }

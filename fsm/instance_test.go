@@ -19,7 +19,7 @@ func TestNotes(t *testing.T) {
 	change := &fsmpb.ResizeInstance{Serial: before.Instance.Serial, Note: &note}
 	after := r.must(&fsmpb.Body{Kind: &fsmpb.Body_ResizeInstance{ResizeInstance: change}}).GetInstance()
 	if before.Instance.Note != "for the lab" || after.Instance.Note != note || after.Instance.KeyBase != before.Instance.KeyBase {
-		t.Errorf("%v\n%v", before, after)
+		t.Errorf("the instance was\n%v\nand is\n%v\nwant the new note and the same license key", before, after)
 	}
 	checkRestored(t, r.s)
 	for _, text := range []string{"two\nlines", strings.Repeat("x", plain.MaxNote+1)} {

@@ -52,7 +52,7 @@ func (m *modelRun) checkInvariants(was, now *View, ops []op, outcomes []*fsmpb.O
 	}
 	for _, each := range invariants {
 		if fault := each.fault(x); fault != "" {
-			m.tb.Fatalf("%s: %s", each.promise, fault)
+			m.tb.Fatalf("the invariant %q doesn't hold: %s", each.promise, fault)
 		}
 	}
 }

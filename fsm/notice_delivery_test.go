@@ -278,7 +278,7 @@ func TestWebhooks(t *testing.T) {
 	r.refused(refusals.WebhookLimitReached, webhookBody("more", "https://a"))
 	r.must(webhookBody("w3", "https://b", "a_kind_of_a_newer_build"))
 	if w, _ := r.s.WebhookTable.Get("w3"); w.URL != "https://b" || len(r.s.View().Webhooks()) != notices.MaxWebhooks {
-		t.Errorf("%+v", w)
+		t.Errorf("the replaced webhook is %+v, want the URL https://b and no additional webhook", w)
 	}
 	checkRestored(t, r.s)
 }
@@ -414,7 +414,7 @@ func TestAnswersAreTold(t *testing.T) {
 	told(t, "answers", r.post(), "request_answered it@example.com claro 0 0", "request_answered it@example.com claro 0 0")
 	list := r.s.View().Notices(0, 10)
 	if list[0].StateName() != "rejected" || list[0].Answer != "no budget" || list[1].StateName() != "answered" || list[1].Request != 3 {
-		t.Errorf("%+v, %+v", list[0], list[1])
+		t.Errorf("got %+v and %+v, want a rejection with its reason, then the answer to request 3", list[0], list[1])
 	}
 	r.must(closeRequestBody(4, false, ""))
 	r.now = r.now.Add(25 * time.Hour)
@@ -449,7 +449,7 @@ func TestLostNodesAreTold(t *testing.T) {
 		},
 	})
 	if x := r.s.View().Settings(); x.OperatorAddress != "" || x.WarnPercent != 80 {
-		t.Errorf("%+v", x)
+		t.Errorf("the settings are %+v, want no operator address and a warning at 80 percent", x)
 	}
 }
 

@@ -66,7 +66,7 @@ func judged(t *testing.T) *tokenRun {
 		openRequestBody("acme", "primary", "", 5), openRequestBody("north:acme", "primary", "", 5))
 	for _, body := range bodies {
 		if o := r.do(body); o.Refusal != nil {
-			t.Fatalf("%v", o.Refusal)
+			t.Fatalf("a command of the setup failed: %v", o.Refusal)
 		}
 	}
 	return r

@@ -216,7 +216,7 @@ func TestRestoringKeepsTheRetention(t *testing.T) {
 	r.must(retentionBody(90))
 	err := backup.TakeOverFrom(r.s.View(), Restoration{Actor: "operator", RequestID: "r"})
 	if err != nil || backup.Meta.Settings.RetentionDays != 90 {
-		t.Errorf("%+v, %v", backup.Meta.Settings, err)
+		t.Errorf("restored settings: got %+v, %v, want a retention of 90 days", backup.Meta.Settings, err)
 	}
 }
 

@@ -51,7 +51,7 @@ type purity struct {
 }
 
 func (c *purity) fault(pos token.Pos, what string) {
-	c.t.Errorf("%s: %s", c.p.Fset.Position(pos), what)
+	c.t.Errorf("%s: the code %s, but must be deterministic", c.p.Fset.Position(pos), what)
 }
 
 // Visit checks one node and its children.

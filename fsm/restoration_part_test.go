@@ -54,7 +54,7 @@ func TestRestorationThroughTheLog(t *testing.T) {
 		r.s = checkRestored(t, r.s)
 	}
 	if o := r.send("the-restoration", list[2]); o.Refusal != nil || o.Index != r.s.LastIndex {
-		t.Fatalf("%v", o)
+		t.Fatalf("the restore has the outcome %v, want success at the last index", o)
 	}
 	checkState(t, r.s)
 	checkRestored(t, r.s)
@@ -215,6 +215,6 @@ func TestRestorationComesFirst(t *testing.T) {
 	outcomes, err := r.s.Apply(r.s.LastIndex+1, 1, mustEntry(t, 1, r.now,
 		mustCommand(t, "a", createBody("themis", "before", primary(1))), mustCommand(t, "b", list[1])))
 	if err != nil || outcomes[0].Refusal != nil || outcomes[1].Refusal.GetCode() != string(refusals.Invalid) {
-		t.Errorf("%v, %v", outcomes, err)
+		t.Errorf("got %v, %v, want the first command to succeed and the second to be invalid", outcomes, err)
 	}
 }

@@ -112,12 +112,12 @@ func TestRestorationIsInTheAuditTrail(t *testing.T) {
 		t.Fatalf("%d rows after row %d: %+v", len(rows), last, rows)
 	}
 	if w := rows[0]; w.KindName() != "restore_backup" || w.Actor() != testActor || w.RequestID() != "restore" {
-		t.Errorf("%+v", w)
+		t.Errorf("the audit entry is %+v, want restore_backup with the restore's actor and request id", w)
 	}
 	var told RestoredBackup
 	err := json.Unmarshal(rows[0].RestoredJSON(), &told)
 	if err != nil || told.Digest != digest || told.Index != index || told.Cluster != testCluster {
-		t.Errorf("%+v, %v", told, err)
+		t.Errorf("the audit entry records %+v, %v, want the backup's digest, index and cluster", told, err)
 	}
 	r.s = s
 	if o := r.do2(resizeBody(3, primary(1))); o.Refusal != nil || o.Repeated {

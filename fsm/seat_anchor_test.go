@@ -56,7 +56,7 @@ func (r *replica) through(node string, body *fsmpb.Body) *fsmpb.Outcome {
 	c.Anchor = node
 	outcomes, err := r.s.Apply(r.s.LastIndex+1, 1, mustEntry(r.t, 1, r.now, c))
 	if err != nil || outcomes[0].Refusal != nil {
-		r.t.Fatalf("%v, %v", err, outcomes)
+		r.t.Fatalf("got the error %v and the outcomes %v, want success", err, outcomes)
 	}
 	return outcomes[0]
 }
@@ -262,7 +262,7 @@ func TestDarkSite(t *testing.T) {
 	r.refused(refusals.NothingAnchored, darkBody("paris"))
 	r.refused(refusals.Invalid, darkBody("a/b"))
 	if done := r.must(darkBody("lyon")).GetDark(); done.Leases != 3 || done.Seats != 3 {
-		t.Errorf("%v", done)
+		t.Errorf("marking the site as down gave %v, want 3 leases with 3 seats", done)
 	}
 	r.wantUsed(1)
 	r.after(10 * time.Minute)

@@ -73,7 +73,7 @@ func crowdedReplica(t *testing.T, leases int, pool *fsmpb.Pool) *replica {
 	for range leases {
 		o := r.s.Step(mustCommand(t, fmt.Sprint("fill-", r.s.Counters.LastLease), checkoutBody(ask)), checkoutBody(ask))
 		if o.Refusal != nil {
-			t.Fatal(o)
+			t.Fatalf("got %v, want success", o)
 		}
 	}
 	r.now = r.now.Add(time.Hour)

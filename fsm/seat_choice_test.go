@@ -122,7 +122,7 @@ func TestNoAdviceToAskForNothing(t *testing.T) {
 	for _, code := range []refusals.Code{refusals.CountAboveLimit, refusals.RequestTooLarge} {
 		r := refusals.New(code, "pool", "p", "product", "a", "max", uint64(0))
 		if next := refusals.Next(r); next == "" || strings.Contains(next, "at most 0") {
-			t.Errorf("%s: %q", code, next)
+			t.Errorf("%s: the next step is %q, want one that doesn't suggest 0 seats", code, next)
 		}
 	}
 }

@@ -82,7 +82,7 @@ func TestGoldenSeatsAreTaken(t *testing.T) {
 		}
 		outcomes, err := s.Apply(uint64(n+1), 1, mustEntry(t, 1, now, g.command(t, n)))
 		if err != nil || n >= 177 && outcomes[0].Refusal != nil {
-			t.Fatal(g.name(n), err, outcomes)
+			t.Fatalf("%s: got %v, %v, want success", g.name(n), err, outcomes)
 		}
 	}
 	idle, _ := s.LeaseTable.Get(goldenLeases + 3)

@@ -188,7 +188,7 @@ func TestDryRunOfRepeatedPoolThatIsGone(t *testing.T) {
 	r.must(&fsmpb.Body{Kind: &fsmpb.Body_DeletePool{DeletePool: &fsmpb.DeletePool{Pool: "p"}}})
 	o, err := r.s.View().DryRun(mustCommand(t, "create", body), r.now.UnixMilli())
 	if err != nil || !o.Repeated || o.GetPool().GetPool().GetPool().GetName() != "p" {
-		t.Errorf("%v, %v", o, err)
+		t.Errorf("the dry run gave %v, %v, want the repeated outcome with pool p", o, err)
 	}
 }
 

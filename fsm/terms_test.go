@@ -104,7 +104,7 @@ func TestExtraLines(t *testing.T) {
 			t.Errorf("the next end is at %d instead of %d", due, x.at.UnixMilli())
 		}
 		if done := r.must(expireBody()).GetExpired(); len(done.Lines) != 1 {
-			t.Errorf("%v", done)
+			t.Errorf("the expiry ended %v, want one line of the contract", done)
 		}
 		c, _ := r.s.View().Contract("acme")
 		if line := r.s.View().Products(c.Contract)[0]; line.Quantity != x.quantity {
@@ -137,7 +137,7 @@ func TestPoolMoves(t *testing.T) {
 		}
 	}
 	if x, refusal := r.s.View().Lease(lease); refusal != nil {
-		t.Errorf("%v, %v", x, refusal)
+		t.Errorf("looking up the lease gave %v, %v, want it to exist still", x, refusal)
 	}
 	r.refused(refusals.ContractExhausted, poolBody(&fsmpb.Pool{
 		Name: "other", Contract: "next", Size: 1, Products: []*fsmpb.PoolProduct{{Name: "cad"}},
@@ -153,7 +153,7 @@ func TestRequestForAProduct(t *testing.T) {
 		return &fsmpb.Body{Kind: &fsmpb.Body_OpenLicenseRequest{OpenLicenseRequest: cmd}}
 	}
 	if x := r.must(open(&fsmpb.OpenLicenseRequest{Product: "cad"})).GetLicenseRequest(); x.Product != "cad" || x.Seats != 1 {
-		t.Errorf("%v", x)
+		t.Errorf("the license request is %v, want 1 seat of cad", x)
 	}
 	r.refused(refusals.Invalid, open(&fsmpb.OpenLicenseRequest{Product: "cad", Area: "primary"}))
 	r.refused(refusals.RequestTooSmall, open(&fsmpb.OpenLicenseRequest{Area: "primary"}))
@@ -194,7 +194,7 @@ func TestLimitedVendorKeys(t *testing.T) {
 		},
 	} {
 		if x := r.refused(refusals.VendorKeyLimited, sell(change)); textFact(x, "what") != what {
-			t.Errorf("%s: %v", what, x)
+			t.Errorf("%s: got %v, want an error that names this term", what, x)
 		}
 	}
 	r.refused(refusals.VendorKeyLimited, statementBody(t, stating(testEpoch, testKey(21), nil), reseller))
@@ -246,7 +246,7 @@ func TestRulesAreAdopted(t *testing.T) {
 			t.Errorf("%s: by the first rules a user has one ticket", what)
 		}
 		if o := r.do(adopts); (o.Refusal != nil) != (what == "but not if denied") {
-			t.Errorf("%s: %v", what, o)
+			t.Errorf("%s: got %v, want an error only if denied", what, o)
 		}
 		want := uint64(2)
 		if what == "but not if denied" {

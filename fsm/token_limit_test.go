@@ -90,7 +90,7 @@ func TestTokenLimitsThatAreNone(t *testing.T) {
 		body := tokenBody("x", x.role, nil)
 		body.GetCreateToken().MaxLeases, body.GetCreateToken().MaxTickets = x.leases, x.tickets
 		if o := r.do(body); o.Refusal.GetCode() != string(refusals.Invalid) {
-			t.Errorf("%v: %v", x, o)
+			t.Errorf("limits %v: got %v, want the error invalid", x, o)
 		}
 	}
 }

@@ -200,7 +200,7 @@ func TestTokensThatAreNone(t *testing.T) {
 		body := tokenBody("n", roles.Operator, nil)
 		change(body.GetCreateToken())
 		if o := r.do(body); o.Refusal.GetCode() != "invalid" || !strings.Contains(o.Refusal.Hint, name) {
-			t.Errorf("%s: %v", name, o.Refusal)
+			t.Errorf("%s: got %v, want the error invalid with a hint that names the field", name, o.Refusal)
 		}
 	}
 	for code, scope := range map[string]*fsmpb.TokenScope{
@@ -226,7 +226,7 @@ func TestTokensAreBounded(t *testing.T) {
 		r.s.tokens().SetToken(&tokens.Token{ID: uint64(i + 1), Name: "n", Role: roles.Auditor})
 	}
 	if o := r.do(tokenBody("n", roles.Auditor, nil)); o.Refusal.GetCode() != "token_limit_reached" {
-		t.Errorf("%v", o)
+		t.Errorf("one token too many: got %v, want token_limit_reached", o)
 	}
 	for _, n := range []int{0, tokens.TokenUsesAtOnce + 1} {
 		if o := r.do(usesBody(make([]uint64, n)...)); o.Refusal.GetCode() != "invalid" {
@@ -280,7 +280,7 @@ func TestTokensOfARestoredBackup(t *testing.T) {
 		}
 		again := &tokenRun{t: t, s: s, now: testEpoch, n: 50}
 		if o := again.do(bootstrapBody("again")); o.Refusal.GetCode() != "already_bootstrapped" {
-			t.Errorf("%v", o)
+			t.Errorf("a second bootstrap: got %v, want already_bootstrapped", o)
 		}
 		if o := again.do(tokenBody("next", roles.Vendor, nil)); o.GetToken().GetId() <= c.into.Counters.LastToken {
 			t.Errorf("a number is given twice: %v", o)

@@ -195,7 +195,7 @@ func TestVendorKeysTellWhoChangedThem(t *testing.T) {
 	r.now = r.now.Add(time.Hour)
 	o := r.do(statementBody(t, stating(r.now, testKey(5), vendorKey), vendorKey))
 	if o.Refusal != nil {
-		t.Fatal(o.Refusal)
+		t.Fatalf("got %v, want success", o.Refusal)
 	}
 	id := signed.KeyID(public(vendorKey))
 	keys := r.s.View().VendorKeys()
@@ -226,7 +226,7 @@ func TestVendorKeysAreBounded(t *testing.T) {
 	}
 	for n := 10; len(r.s.Meta.VendorKeys.Active()) < base.MaxKeys; n++ {
 		if o := add(n, 0); o.Refusal != nil {
-			t.Fatal(o.Refusal)
+			t.Fatalf("add a vendor key: %v", o.Refusal)
 		}
 	}
 	if o := add(9, 0); o.Refusal.GetCode() != "vendor_key_limit_reached" {
@@ -235,7 +235,7 @@ func TestVendorKeysAreBounded(t *testing.T) {
 	last := 10
 	for n := 100; len(r.s.View().VendorKeys()) < base.MaxVendorKeys; n++ {
 		if o := add(n, last); o.Refusal != nil {
-			t.Fatal(o.Refusal)
+			t.Fatalf("add a vendor key: %v", o.Refusal)
 		}
 		last = n
 	}
@@ -330,13 +330,13 @@ func TestRestoringWhatARevokedKeySigned(t *testing.T) {
 		run.do(statementBody(t, stating(run.now, next, stolen), stolen))
 		for _, body := range c.since {
 			if o := run.do(body); o.Refusal != nil {
-				t.Fatal(name, o.Refusal)
+				t.Fatalf("%s: got %v, want success", name, o.Refusal)
 			}
 		}
 		s := mustRestore(t, backup)
 		err := s.TakeOverFrom(run.s.View(), Restoration{Index: 90, Term: 1, NowMs: run.now.UnixMilli(), Actor: testActor, RequestID: "r"})
 		if err != nil {
-			t.Fatalf("%s: %v", name, err)
+			t.Fatalf("%s: restore the backup: %v", name, err)
 		}
 		x, _ := s.View().Contract("acme")
 		if x.Doc.Users["primary"] != c.seats || x.KeyRevoked != c.revoked || len(s.Meta.VendorKeys.Active()) != 1 ||

@@ -78,7 +78,7 @@ func TestVendorsModel(t *testing.T) {
 		key, name := rapid.IntRange(0, len(keys)-1), rapid.SampledFrom([]string{contracts.FirstVendor, "north", "south"})
 		expect := func(body *fsmpb.Body, done bool) bool {
 			if o := r.do(body); done != (o.Refusal == nil) {
-				t.Fatalf("%v: %v", body, o.Refusal)
+				t.Fatalf("%v: got the error %v, want success: %t", body, o.Refusal, done)
 			}
 			return done
 		}
@@ -156,7 +156,7 @@ func TestRemovedVendor(t *testing.T) {
 	r.refused(refusals.VendorInUse, removeVendorBody("north"))
 	r.must(removeBody(1))
 	if x := r.must(removeVendorBody("north")).GetVendor(); x.Contracts != 1 || x.Tokens != 1 || r.s.TokenTable.Len() != 1 {
-		t.Errorf("%v", x)
+		t.Errorf("removing the vendor gave %v, want 1 contract and 1 token removed, and 1 token left", x)
 	}
 	r.restart()
 	r.refused(refusals.ContractNotFound, createBody("north:acme", "oslo", primary(1)))
@@ -186,7 +186,7 @@ func TestVendorsOfABackup(t *testing.T) {
 		return x
 	}
 	if v := empty().restored(backup).View(); len(v.Contracts("", 10)) != 2 || len(v.Vendors(roles.Principal{Role: roles.Root})) != 2 {
-		t.Errorf("%v", v.Contracts("", 10))
+		t.Errorf("the restored contracts are %v, want 2 contracts and 2 vendors", v.Contracts("", 10))
 	}
 	r.must(statementBody(t, stating(r.now, nil, northDeskKey), northKey))
 	r.must(removeVendorBody("north"))

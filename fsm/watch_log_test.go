@@ -149,7 +149,7 @@ func TestRemindersOfExpiringLicenses(t *testing.T) {
 	}
 	list := x.s.View().Notices(0, 9)
 	if len(list) != 1 || list[0].Kind != notices.LicensesExpire || list[0].Size != 2 || list[0].Days != 10 {
-		t.Errorf("%+v", list)
+		t.Errorf("the notifications are %+v, want one about 2 licenses that expire in 10 days", list)
 	}
 }
 
@@ -199,6 +199,6 @@ func TestMonitoredPoolIsChosenLast(t *testing.T) {
 	own := &fsmpb.Pool{Name: "fem", Contract: contracts.OwnContract("fem"), Size: 1, Products: []*fsmpb.PoolProduct{{Name: "fem"}}}
 	x.do(poolBody(own, true))
 	if got := fmt.Sprint(alone, chosen()); got != "[cae.fem] [fem]" {
-		t.Error(got)
+		t.Errorf("the chosen pools are %s, want [cae.fem] [fem]", got)
 	}
 }

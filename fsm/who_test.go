@@ -71,7 +71,7 @@ func TestForgettingReachesGroups(t *testing.T) {
 		return send(checkoutBody(&fsmpb.Checkout{Pool: "p0", Product: "f", User: user, Client: "h", Holder: holder(1)})).Refusal.GetCode()
 	}
 	if first, second := ask("ann"), ask("bob"); first != "" || second != string(refusals.LimitReached) {
-		t.Fatal(first, second)
+		t.Fatalf("ann got %q and bob %q, want a seat and limit_reached", first, second)
 	}
 	send(&fsmpb.Body{Kind: &fsmpb.Body_ForgetPerson{ForgetPerson: &fsmpb.ForgetPerson{Marks: trail.NameMarks([]string{"ann@x.org"})}}})
 	g, _ := m.s.View().Group("eng")

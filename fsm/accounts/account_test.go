@@ -116,7 +116,7 @@ func TestAccountNames(t *testing.T) {
 		strings.Repeat("x", MaxAccountName+1): false,
 	} {
 		if err := CheckAccountName("name", name); (err == nil) != good {
-			t.Errorf("%q: %v", name, err)
+			t.Errorf("CheckAccountName(%q) = %v, want valid: %t", name, err, good)
 		}
 	}
 }

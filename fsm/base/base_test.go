@@ -45,7 +45,7 @@ func TestPutSettings(t *testing.T) {
 
 	given := &fsmpb.Settings{WarnPercent: 50, PseudonymDays: new(uint64(0)), Prices: prices}
 	if _, refusal := s.PutSettings(&fsmpb.PutSettings{Settings: given}); refusal != nil {
-		t.Fatal(refusal)
+		t.Fatalf("change the settings: %v", refusal)
 	}
 	want := DefaultSettings
 	want.WarnPercent = 50

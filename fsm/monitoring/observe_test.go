@@ -37,7 +37,7 @@ func status(inUse uint64, users ...string) *fsmpb.Observe {
 func observe(t *testing.T, s *monitoring.State, cmd *fsmpb.Observe, want ...string) {
 	t.Helper()
 	if _, refusal := s.Observe(cmd); refusal != nil {
-		t.Fatal(refusal)
+		t.Fatalf("the observation failed: %v", refusal)
 	}
 	var got []string
 	for _, x := range s.Leases(seats.LeaseFilter{Limit: 10}) {
@@ -67,7 +67,7 @@ func TestJobCountsOnce(t *testing.T) {
 	outcome := new(fsmpb.Outcome)
 	s.Checkout(outcome, ask)
 	if outcome.Refusal != nil {
-		t.Fatal(outcome.Refusal)
+		t.Fatalf("got %v, want success", outcome.Refusal)
 	}
 	observe(t, s, status(2, "ann", "bob"), "#1 ann 1", "#2 bob 1")
 }

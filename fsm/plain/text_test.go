@@ -9,12 +9,12 @@ import (
 func TestCheckGroup(t *testing.T) {
 	for _, name := range []string{"cad", "CAD Users", "Ingénieurs", "a/b"} {
 		if err := CheckGroup("group", name); err != nil {
-			t.Errorf("%q: %v", name, err)
+			t.Errorf("CheckGroup(%q) = %v, want no error", name, err)
 		}
 	}
 	for _, name := range []string{"", "a,b", "a=b", " a", "a ", "/a", "..", "a\nb", strings.Repeat("a", 65)} {
 		if err := CheckGroup("group", name); err == nil || !strings.HasPrefix(err.Error(), "group: ") {
-			t.Errorf("%q: %v", name, err)
+			t.Errorf("CheckGroup(%q) = %v, want an error that names the field", name, err)
 		}
 	}
 }
@@ -31,7 +31,7 @@ func TestCheckNote(t *testing.T) {
 		"a\ufffdb":                     false,
 	} {
 		if err := CheckNote("note", note); (err == nil) != valid {
-			t.Errorf("%.20q: %v", note, err)
+			t.Errorf("CheckNote(%.20q) = %v, want valid: %t", note, err, valid)
 		}
 	}
 }

@@ -63,7 +63,7 @@ func TestTextsArePlain(t *testing.T) {
 	for code, listed := range Codes() {
 		message, next := Texts(code)
 		if message != listed || !plainText.MatchString(message) || !plainText.MatchString(next) {
-			t.Errorf("%s: %q, %q", code, message, next)
+			t.Errorf("Texts(%s) = %q, %q, want plain text and the message %q", code, message, next, listed)
 		}
 	}
 	message, _ := Texts(PoolFull)

@@ -46,13 +46,13 @@ func TestIssuedActors(t *testing.T) {
 	} {
 		id, err := IssuedID(x.issuer, x.subject)
 		if err != nil {
-			t.Errorf("%q: %v", x.subject, err)
+			t.Errorf("IssuedID of the subject %q: %v, want no error", x.subject, err)
 			continue
 		}
 		p := Principal{Kind: ByIssuer, ID: id, Role: Operator}
 		actor := p.Actor()
 		if err := errors.Join(p.Check(), signed.CheckName("actor", actor)); err != nil {
-			t.Errorf("%q: %v", x.subject, err)
+			t.Errorf("subject %q: %v, want a valid principal and actor", x.subject, err)
 		}
 		if !strings.HasPrefix(actor, "oidc-"+x.shown+"-") || len(actor) != len("oidc--")+len(x.shown)+20 || seen[actor] != "" {
 			t.Errorf("%q of %s is %s, as %q is", x.subject, x.issuer, actor, seen[actor])
@@ -85,7 +85,7 @@ func TestIssuedActors(t *testing.T) {
 		"a certified root": {Kind: ByCertificate, ID: "a", Role: Root},
 	} {
 		if p.Check() == nil {
-			t.Errorf("%s: %+v", what, p)
+			t.Errorf("%s: Check accepts %+v, want an error", what, p)
 		}
 	}
 }

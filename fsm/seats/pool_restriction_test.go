@@ -62,7 +62,7 @@ func TestBarred(t *testing.T) {
 			ExcludeEmails: list(c.exEmails),
 		})
 		if err != nil {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want no error", name, err)
 			continue
 		}
 		for user, want := range c.want {

@@ -227,7 +227,7 @@ func TestFormatsPageRefusals(t *testing.T) {
 		reason, document, _ := strings.Cut(line, ": ")
 		fault, known := faults[reason]
 		if _, err := VerifyLicenseKey(document, publicKeys(cluster)); !known || !errors.Is(err, fault) {
-			t.Errorf("%s: %v", line, err)
+			t.Errorf("%s: got %v, want the error for %q", line, err, reason)
 		}
 	}
 }

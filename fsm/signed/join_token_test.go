@@ -15,11 +15,11 @@ func testJoinToken() *JoinToken {
 func TestJoinToken(t *testing.T) {
 	token := mustSign(t, testJoinToken(), cluster)
 	if !strings.HasPrefix(token, JoinTokenKind+".") {
-		t.Error(token)
+		t.Errorf("the token is %q, want it to start with its kind", token)
 	}
 	j, err := VerifyJoinToken(token, publicKeys(cluster))
 	if err != nil || *j != *testJoinToken() {
-		t.Errorf("%+v, %v", j, err)
+		t.Errorf("VerifyJoinToken = %+v, %v, want %+v", j, err, testJoinToken())
 	}
 	if _, err := VerifyJoinToken(token, publicKeys(stranger)); !errors.Is(err, ErrUnknownKey) {
 		t.Errorf("another cluster's: %v", err)
@@ -30,7 +30,7 @@ func TestJoinToken(t *testing.T) {
 		strings.Replace(mustSign(t, testLicenseKey(), cluster), LicenseKeyKind, JoinTokenKind, 1),
 	} {
 		if _, err := VerifyJoinToken(other, publicKeys(cluster)); !documented(err) {
-			t.Errorf("%s: %v", other, err)
+			t.Errorf("VerifyJoinToken(%q): got %v, want a documented error", other, err)
 		}
 	}
 	for i := range token {

@@ -22,7 +22,7 @@ func TestPrintableIsUnicode15(t *testing.T) {
 	// U+1F6DC came with Unicode 15.0, and U+2FFC with 15.1.
 	for local, valid := range map[string]bool{"zoë": true, "\U0001F6DC": true, "\u2ffc": false, "a b": false, "a\u00a0b": false} {
 		if err := CheckEmail("email", local+"@example.com"); (err == nil) != valid {
-			t.Errorf("%+q: %v", local, err)
+			t.Errorf("CheckEmail with the local part %+q = %v, want valid: %t", local, err, valid)
 		}
 	}
 }

@@ -71,11 +71,11 @@ func TestReceivedProof(t *testing.T) {
 			t.Errorf("%q\ninstead of %q", got, proof)
 		}
 		if got, err := Received(text, LicenseKeyKind); got != key || err != nil {
-			t.Errorf("%q, %v", got, err)
+			t.Errorf("Received = %q, %v, want the license key %q", got, err, key)
 		}
 	}
 	if got := ReceivedProof(key); got != "" {
-		t.Errorf("%q", got)
+		t.Errorf("ReceivedProof of a bare key = %q, want no proof", got)
 	}
 }
 
@@ -87,7 +87,7 @@ func FuzzVerifyProof(f *testing.F) {
 		for _, text := range []string{proof, seal(BindingKind, vendor, payload) + " " + seal(ProofKind, cluster, payload)} {
 			from, err := VerifyProof(text, keys, testRequest, []byte("{}"))
 			if (from == nil) == (err == nil) || err != nil && !errors.Is(err, ErrUnproven) {
-				t.Fatalf("%v, %v", from, err)
+				t.Fatalf("VerifyProof = %v, %v, want either a result or ErrUnproven", from, err)
 			}
 		}
 	})

@@ -12,6 +12,6 @@ func TestReceivedRefusesLongContent(t *testing.T) {
 		ContractKind, strings.Repeat("ab", keyIDBytes), content, strings.Repeat("A", signatureLetters),
 	}, ".")
 	if _, err := Received(mail, ContractKind); err == nil || !strings.Contains(err.Error(), "longer than 262144 bytes") {
-		t.Errorf("%.200v", err)
+		t.Errorf("got %.200v, want an error about the length", err)
 	}
 }

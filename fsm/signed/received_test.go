@@ -102,12 +102,12 @@ func TestReceivedIsRefused(t *testing.T) {
 		wrap(document[:len(document)-1]+"_", 76) + "Regards": "its signature was altered",
 	} {
 		if got, err := Received(text, ContractKind); !errors.Is(err, ErrMalformed) || !strings.Contains(err.Error(), says) {
-			t.Errorf("%q: %.80q, %v", says, got, err)
+			t.Errorf("Received = %.80q, %v, want ErrMalformed with %q", got, err, says)
 		}
 	}
 	for _, text := range []string{"", "id: themis\nrevision: 3\n", "a.b.c.d"} {
 		if got, err := Received(text, ContractKind); err != nil || got != strings.TrimSpace(text) {
-			t.Errorf("%q: %q, %v", text, got, err)
+			t.Errorf("Received(%q) = %q, %v, want the trimmed text", text, got, err)
 		}
 	}
 }

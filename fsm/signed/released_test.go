@@ -80,7 +80,7 @@ func TestDocumentsOfReleases(t *testing.T) {
 				}
 				e := all[at]
 				if err := e.verify(document, publicKeys(e.key)); err != nil {
-					t.Errorf("%s: %v", name, err)
+					t.Errorf("the released document %s no longer verifies: %v", name, err)
 				}
 				if now := mustSign(t, e.content, e.key); now != document {
 					t.Errorf("%s was signed as\n%s, and is now\n%s", name, payloadText(t, document), payloadText(t, now))

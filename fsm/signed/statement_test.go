@@ -20,7 +20,7 @@ func TestStatement(t *testing.T) {
 	text := mustSign(t, testStatement(), vendor)
 	s, id, err := VerifyStatement(text, publicKeys(cluster, vendor))
 	if err != nil || *s != *testStatement() || id != KeyID(publicKeys(vendor)[0]) || !s.AddedKey().Equal(publicKeys(stranger)[0]) {
-		t.Errorf("%+v, %s, %v", s, id, err)
+		t.Errorf("VerifyStatement = %+v, %s, %v, want the signed statement and the id of the vendor's key", s, id, err)
 	}
 	if _, _, err := VerifyStatement(text, publicKeys(stranger)); !errors.Is(err, ErrUnknownKey) {
 		t.Errorf("the key that it adds itself: %v", err)
@@ -29,7 +29,7 @@ func TestStatement(t *testing.T) {
 	contract := mustSign(t, testContract(), vendor)
 	for _, other := range []string{contract, strings.Replace(contract, ContractKind, StatementKind, 1)} {
 		if _, _, err := VerifyStatement(other, publicKeys(vendor)); !documented(err) {
-			t.Errorf("%s: %v", other, err)
+			t.Errorf("VerifyStatement(%q): got %v, want a documented error", other, err)
 		}
 	}
 	_, _, err = VerifyContract(strings.Replace(text, StatementKind, ContractKind, 1), publicKeys(vendor))
@@ -70,7 +70,7 @@ func TestStatementValidate(t *testing.T) {
 		s := testStatement()
 		c.change(s)
 		if _, err := s.Sign(vendor); err == nil || !strings.Contains("\n"+err.Error(), "\n"+c.want) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want an error with a line that starts with %q", name, err, c.want)
 		}
 	}
 	for name, change := range map[string]func(*Statement){
@@ -82,7 +82,7 @@ func TestStatementValidate(t *testing.T) {
 		s := testStatement()
 		change(s)
 		if got, _, err := VerifyStatement(mustSign(t, s, vendor), publicKeys(vendor)); err != nil || *got != *s {
-			t.Errorf("%s: %+v, %v", name, got, err)
+			t.Errorf("%s: VerifyStatement = %+v, %v, want %+v", name, got, err, s)
 		}
 	}
 }

@@ -32,7 +32,7 @@ func termsExample() *Contract {
 func TestTermsHaveOneForm(t *testing.T) {
 	document := mustSign(t, termsExample(), vendor)
 	if got, _, err := VerifyContract(document, publicKeys(vendor)); err != nil || !reflect.DeepEqual(got, termsExample()) {
-		t.Fatalf("%+v, %v", got, err)
+		t.Fatalf("VerifyContract = %+v, %v, want %+v", got, err, termsExample())
 	}
 	for name, text := range map[string]string{
 		"terms in the second format": seal(FullContractKind, vendor, payloadText(t, document)),
@@ -40,7 +40,7 @@ func TestTermsHaveOneForm(t *testing.T) {
 		"null":                       seal(TermsContractKind, vendor, "null"),
 	} {
 		if _, _, err := VerifyContract(text, publicKeys(vendor)); !errors.Is(err, ErrMalformed) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want ErrMalformed", name, err)
 		}
 	}
 }
@@ -141,7 +141,7 @@ func TestStatementsInAProof(t *testing.T) {
 		"beyond the limit":       {slices.Repeat(direct, MaxStatements+1), false},
 	} {
 		if _, err := VerifyProof(strings.Join(tt.statements, " ")+rest, publicKeys(vendor), "", nil); (err == nil) != tt.proven {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got the error %v, want proven: %t", name, err, tt.proven)
 		}
 	}
 }

@@ -184,7 +184,7 @@ func TestLicenseKeyValidate(t *testing.T) {
 func TestCheckEmail(t *testing.T) {
 	for _, good := range []string{"a@b", "first.last+tag@mail.example.com", "o'neil@example.com", "é@example.com", "x@localhost"} {
 		if err := CheckEmail("email", good); err != nil {
-			t.Errorf("%q: %v", good, err)
+			t.Errorf("CheckEmail(%q) = %v, want no error", good, err)
 		}
 	}
 	for _, bad := range []string{
@@ -194,7 +194,7 @@ func TestCheckEmail(t *testing.T) {
 		"a(comment)@b", "a@[127.0.0.1]", `a\@b`,
 	} {
 		if err := CheckEmail("email", bad); err == nil || !strings.HasPrefix(err.Error(), "email: ") {
-			t.Errorf("%q: %v", bad, err)
+			t.Errorf("CheckEmail(%q) = %v, want an error that names the field", bad, err)
 		}
 	}
 }

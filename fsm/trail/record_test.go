@@ -87,7 +87,7 @@ func TestErasedProse(t *testing.T) {
 		"@ann, {ann}, *ann*, «\u00a0ann\u00a0», éann, anné": "@*, {*}, ***, «\u00a0*\u00a0», éann, anné",
 	} {
 		if got := EraserOf([]string{"ann", "ann lee"}, nil).EraseProse(text, new(Location)); got != want {
-			t.Errorf("%q: %q", text, got)
+			t.Errorf("EraseProse(%q) = %q, want %q", text, got, want)
 		}
 	}
 }
