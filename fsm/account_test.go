@@ -196,7 +196,7 @@ func TestNoticesAreBounded(t *testing.T) {
 	r := claro(t)
 	i, _ := r.s.InstanceTable.Get(1)
 	for range notices.MaxNotices + 10 {
-		r.s.accounts().BeginEpisode(i, "primary", refusals.SeatLimitReached)
+		r.accounts().BeginEpisode(i, "primary", refusals.SeatLimitReached)
 		r.s.EpisodeTable.Delete(&r.s.Checksum, accounts.InstanceKey(1, "primary"))
 	}
 	v := r.s.View()

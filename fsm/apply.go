@@ -147,7 +147,7 @@ func (s *State) execute(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 		o.SeatChanges = nil
 		o.Followed = nil
 	case s.Meta != metaBefore:
-		s.setMetaAndRules(metaBefore)
+		s.SetMetaAndRules(metaBefore)
 	}
 	return o
 }

@@ -18,7 +18,7 @@ func TestViewHasAllRowsOfItsEntry(t *testing.T) {
 	r := newReplica(t)
 	meta := store.Edit(r.s.Meta)
 	meta.Settings.RequestLimit = 3
-	r.s.setMetaAndRules(meta)
+	r.s.SetMetaAndRules(meta)
 	last := uint64(1)
 	for entry := range 4 {
 		var commands []*fsmpb.Command

@@ -74,7 +74,7 @@ func benchAccounts(b *testing.B, n int) *State {
 		if k < 1000 {
 			why = accounts.BlockedByLimit
 		}
-		r.s.accounts().NewAccount(i, fmt.Sprint("u", k), "primary", why)
+		r.accounts().NewAccount(i, fmt.Sprint("u", k), "primary", why)
 	}
 	return r.s
 }

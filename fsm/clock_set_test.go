@@ -152,7 +152,7 @@ func TestSetbackKeepsLeasesAndPeaks(t *testing.T) {
 	equal(t, "the peak of the month", meterOf(v, c.Contract, "cad", testEpoch).Peak, 3)
 	hours := v.Usage("desk", "cad", 0, 1<<40, 10)
 	equal(t, "hours with use, the hour, its peak", []int64{int64(len(hours)), hours[0].Hour, int64(hours[0].HighWater)},
-		[]int64{1, r.s.seats().CurrentHour(), 3})
+		[]int64{1, r.seats().CurrentHour(), 3})
 	for months, want := range []int{1, 0, 0, 1, 0} {
 		equal(t, "setbacks on a month's page", len(v.ClockSetbacks().InMonth(base.MonthOf(testEpoch)+int64(months))), want)
 	}

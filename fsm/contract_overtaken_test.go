@@ -137,12 +137,12 @@ func TestOvertakenRenewalConflicts(t *testing.T) {
 // C3: a restore keeps a later trial, which neither starts again nor loses its renamed customer.
 func TestRestoreKeepsLaterContracts(t *testing.T) {
 	r := newReplica(t)
-	r.s.contracts().SetCustomer(&fsmpb.CustomerRecord{Customer: "id", Name: "Old", State: contracts.Active})
+	r.contracts().SetCustomer(&fsmpb.CustomerRecord{Customer: "id", Name: "Old", State: contracts.Active})
 	backup := snapshotBytes(t, r.s.View())
 	trial := testContract("acme", 1, map[string]uint64{"primary": 1})
 	trial.Customer, trial.TrialDays = "Old", 5
 	r.must(contractBody(mustSign(t, trial, vendorKey)))
-	r.s.contracts().SetCustomer(&fsmpb.CustomerRecord{Customer: "id", Name: "New", State: contracts.Active})
+	r.contracts().SetCustomer(&fsmpb.CustomerRecord{Customer: "id", Name: "New", State: contracts.Active})
 	r.goToDay(3)
 	r.restoreOwn(backup)
 	equal(t, "customer", r.s.CustomerOf("acme"), "id")

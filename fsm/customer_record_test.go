@@ -45,7 +45,7 @@ func TestUpgradeRecordsCustomers(t *testing.T) {
 	r := withCustomers(t, "stays", "left", "revoked", "plain")
 	earlier := store.Edit(r.s.Meta)
 	earlier.Rules = rules.OfCounts
-	r.s.setMetaAndRules(earlier)
+	r.s.SetMetaAndRules(earlier)
 	for _, token := range []uint64{2, 3} {
 		r.must(&fsmpb.Body{Kind: &fsmpb.Body_RevokeToken{RevokeToken: &fsmpb.RevokeToken{Token: token}}})
 	}

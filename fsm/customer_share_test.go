@@ -77,7 +77,7 @@ func TestShareIsOfHostedCustomers(t *testing.T) {
 	equal(t, "the only customer", withCustomers(t, "a").s.View().CallerQuotaCustomer(roles.Scope{Customer: "a"}), "")
 	earlier := store.Edit(r.s.Meta)
 	earlier.Rules = rules.OfYears
-	r.s.setMetaAndRules(earlier)
+	r.s.SetMetaAndRules(earlier)
 	equal(t, "under earlier rules", r.s.View().CallerQuotaCustomer(roles.Scope{Customer: "a"}), "")
 }
 
@@ -159,11 +159,11 @@ func TestShareOfNotices(t *testing.T) {
 	r := withCustomers(t, "a", "b", "plain")
 	notify := func(contract string, n int, post bool) {
 		for range n {
-			if x := r.s.notices().AddNotice(&notices.Notice{
+			if x := r.notices().AddNotice(&notices.Notice{
 				Kind: notices.AreaLimit, Contract: contract, Address: contract + "@example.com",
 			}); post {
 				r.s.Counters.LastPosted = x.ID
-				r.s.notices().PostNotice(x)
+				r.notices().PostNotice(x)
 			}
 		}
 	}
@@ -279,11 +279,11 @@ func TestSharesOfStagedListsLeaveRoom(t *testing.T) {
 func TestShareOfDeliveries(t *testing.T) {
 	r := withCustomers(t, "a", "b")
 	for n := range 20 {
-		r.s.notices().PostNotice(r.s.notices().AddNotice(&notices.Notice{
+		r.notices().PostNotice(r.notices().AddNotice(&notices.Notice{
 			Kind: notices.AreaLimit, Contract: "a", Address: fmt.Sprintf("a%02d@example.com", n),
 		}))
 	}
-	r.s.notices().PostNotice(r.s.notices().AddNotice(&notices.Notice{Kind: notices.AreaLimit, Contract: "b", Address: "b@example.com"}))
+	r.notices().PostNotice(r.notices().AddNotice(&notices.Notice{Kind: notices.AreaLimit, Contract: "b", Address: "b@example.com"}))
 	v := r.s.View()
 	list := v.DueLetters(r.now.UnixMilli(), 16)
 	equal(t, "number and last", []any{len(list), list[len(list)-1].Address}, []any{5, "b@example.com"})
@@ -300,7 +300,7 @@ func TestShareOfNoticesHasHerTokens(t *testing.T) {
 	r.must(postBody(&fsmpb.PostNotices{Tokens: []uint64{id}}))
 	equal(t, "first", r.s.View().Notices(0, 1)[0].Kind, notices.TokenExpires)
 	for range contracts.CustomerNotices {
-		r.s.notices().AddNotice(&notices.Notice{Kind: notices.AreaLimit, Contract: "a"})
+		r.notices().AddNotice(&notices.Notice{Kind: notices.AreaLimit, Contract: "a"})
 	}
 	equal(t, "notices", r.s.NoticeTable.Len(), contracts.CustomerNotices)
 }

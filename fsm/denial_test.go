@@ -134,7 +134,7 @@ func TestListOfDenialsIsBounded(t *testing.T) {
 	r := withFullPools(t)
 	flood := func(pool string, people int) {
 		for i := range people {
-			r.s.seats().Checkout(new(fsmpb.Outcome), askFor(pool, fmt.Sprint("u", i)).GetCheckout())
+			r.seats().Checkout(new(fsmpb.Outcome), askFor(pool, fmt.Sprint("u", i)).GetCheckout())
 		}
 	}
 	r.deny("b", "ann")

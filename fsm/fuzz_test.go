@@ -106,7 +106,7 @@ func FuzzRecord(f *testing.F) {
 		if err := proto.Unmarshal(data, record); err != nil {
 			t.Fatal(err)
 		}
-		if s.trail().CheckTrail() == nil {
+		if s.TrailState(&s.Current).CheckTrail() == nil {
 			checkState(t, s)
 		}
 	})

@@ -18,6 +18,7 @@ import (
 
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/fsm/refusals"
@@ -248,21 +249,21 @@ func mustRestore(t tb, snapshot []byte) *State {
 // state's.
 func checkState(t tb, s *State) {
 	t.Helper()
-	if got, want := s.Checksum.Lanes, recomputedDigest(&s.tables, func(store.Row) bool { return true }); got != want {
+	if got, want := s.Checksum.Lanes, recomputedDigest(s, func(store.Row) bool { return true }); got != want {
 		t.Fatalf("the running digest %x is not that of the rows, %x", got, want)
 	}
-	fresh := recomputedIndexes(s)
-	equal(t, "index by contract", s.InstancesByContract.Keys.Items(), fresh.InstancesByContract.Keys.Items())
-	equal(t, "names", s.InstancesByName.Keys(), fresh.InstancesByName.Keys())
-	equal(t, "serial numbers by name", s.InstancesByName.Values(), fresh.InstancesByName.Values())
-	equal(t, "request ids", s.RequestIndex.Keys(), fresh.RequestIndex.Keys())
-	equal(t, "answers", s.RequestIndex.Values(), fresh.RequestIndex.Values())
-	if s.WriteBytes != fresh.WriteBytes {
-		t.Fatalf("the writes have %d bytes, not %d", fresh.WriteBytes, s.WriteBytes)
+	want := recomputedIndexes(s)
+	equal(t, "index by contract", s.InstancesByContract.Keys.Items(), want.InstancesByContract.Keys.Items())
+	equal(t, "names", s.InstancesByName.Keys(), want.InstancesByName.Keys())
+	equal(t, "serial numbers by name", s.InstancesByName.Values(), want.InstancesByName.Values())
+	equal(t, "request ids", s.RequestIndex.Keys(), want.RequestIndex.Keys())
+	equal(t, "answers", s.RequestIndex.Values(), want.RequestIndex.Values())
+	if s.WriteBytes != want.WriteBytes {
+		t.Fatalf("the writes have %d bytes, not %d", want.WriteBytes, s.WriteBytes)
 	}
 	checkChain(t, s)
-	equal(t, "contracts with allocations", s.Allocated.Keys(), fresh.Allocated.Keys())
-	equal(t, "allocations", s.Allocated.Values(), fresh.Allocated.Values())
+	equal(t, "contracts with allocations", s.Allocated.Keys(), want.Allocated.Keys())
+	equal(t, "allocations", s.Allocated.Values(), want.Allocated.Values())
 	checkAccounts(t, s)
 	checkDerived(t, s)
 }
@@ -281,14 +282,13 @@ func equal[T any](t tb, what string, got, want T) {
 
 // recomputedDigest hashes all rows that pass the filter. An audit row's hash is its chain value,
 // which checkChain verifies.
-func recomputedDigest(t *tables, counts func(store.Row) bool) (sum store.Lanes) {
-	list := []store.Row{t.Meta}
-	for _, table := range t.stored() {
-		table.Scan(func(r store.Row) bool {
-			list = append(list, r)
-			return true
-		})
-	}
+func recomputedDigest(s *State, counts func(store.Row) bool) (sum store.Lanes) {
+	list := []store.Row{s.Meta}
+	s.Each(func(x store.Named) {
+		if table, ok := x.Collection.(store.Stored); ok {
+			list = slices.AppendSeq(list, table.Scan)
+		}
+	})
 	var e store.Encoder
 	for _, r := range list {
 		if !counts(r) {
@@ -307,15 +307,15 @@ func recomputedDigest(t *tables, counts func(store.Row) bool) (sum store.Lanes) 
 }
 
 // recomputedIndexes rebuilds each index without using the code under test.
-func recomputedIndexes(s *State) tables {
-	fresh := New().tables
+func recomputedIndexes(s *State) *State {
+	want := New()
 	for _, i := range s.InstanceTable.Rows.Values() {
-		fresh.InstancesByContract.Keys.Set(store.OwnedID{Owner: i.Contract, ID: i.Serial})
-		fresh.InstancesByName.Set(i.Contract+"\x00"+i.Name, i.Serial)
+		want.InstancesByContract.Keys.Set(store.OwnedID{Owner: i.Contract, ID: i.Serial})
+		want.InstancesByName.Set(i.Contract+"\x00"+i.Name, i.Serial)
 	}
 	for _, c := range s.ContractTable.Rows.Values() {
 		if !c.Ended {
-			fresh.Deadlines.Keys.Set(base.Deadline{Ms: c.Doc.Ends().UnixMilli(), Name: c.Key()})
+			want.Deadlines.Keys.Set(base.Deadline{Ms: c.Doc.Ends().UnixMilli(), Name: c.Key()})
 		}
 		sums := map[string]uint64{}
 		for _, i := range s.InstanceTable.Rows.Values() {
@@ -327,16 +327,16 @@ func recomputedIndexes(s *State) tables {
 		}
 		totals := slices.DeleteFunc(base.QuantitiesOf(sums), func(x base.Quantity) bool { return x.N == 0 })
 		if len(totals) > 0 {
-			fresh.Allocated.Set(c.Key(), totals)
+			want.Allocated.Set(c.Key(), totals)
 		}
 	}
 	for _, w := range s.WriteTable.Rows.Values() {
-		fresh.WriteBytes += trail.WriteOverhead + uint64(len(w.Body())+len(w.Outcome()))
+		want.WriteBytes += trail.WriteOverhead + uint64(len(w.Body())+len(w.Outcome()))
 		if w.RequestID() != "" && !w.Stray {
-			fresh.RequestIndex.Set(w.Actor()+"\x00"+w.RequestID(), w.Seq)
+			want.RequestIndex.Set(w.Actor()+"\x00"+w.RequestID(), w.Seq)
 		}
 	}
-	return fresh
+	return want
 }
 
 // checkChain verifies the audit chain from the oldest row in the state to the head.
@@ -377,10 +377,8 @@ func checkRestored(t tb, s *State) *State {
 
 // licensing returns the digest without audit rows, usage, episodes and notices. A refusal must not
 // change it.
-func licensing(s *State) store.Lanes { return licensingOf(&s.tables) }
-
-func licensingOf(t *tables) store.Lanes {
-	return recomputedDigest(t, func(r store.Row) bool {
+func licensing(s *State) store.Lanes {
+	return recomputedDigest(s, func(r store.Row) bool {
 		switch r.(type) {
 		case *trail.Write, *seats.Usage, *accounts.Episode, *notices.Notice, *notices.Delivery,
 			*seats.Denial, *seats.ProductShortage:
@@ -423,27 +421,39 @@ func publicKeysOf(keys ...ed25519.PrivateKey) []ed25519.PublicKey {
 // checkDerived checks that a state's counts and indexes are those that its rows give (D6).
 func checkDerived(t tb, s *State) {
 	t.Helper()
-	rebuilt, err := s.rebuild(nil)
+	names, err := s.View().Miscounted(nil)
 	if err != nil {
 		t.Fatalf("check the counts (rule D6): %v", err)
 	}
-	sameDerived(t, s, rebuilt)
+	if len(names) > 0 {
+		// A comparison with the restored state shows the entries that differ.
+		sameDerived(t, s, mustRestore(t, snapshotBytes(t, s.View())))
+		t.Fatalf("D6: at index %d, %v don't agree with the rows", s.LastIndex, names)
+	}
 }
 
+// sameDerived checks that two states have the same counts and indexes.
 func sameDerived(t tb, got, want *State) {
 	t.Helper()
-	names := got.differences(&want.tables)
-	if len(names) == 0 {
-		return
-	}
-	shown := map[*State][]any{}
-	for _, s := range []*State{got, want} {
-		s.eachDerived(func(name string, data store.Derived) {
-			if slices.Contains(names, name) {
-				shown[s] = append(shown[s], data.Entries())
-			}
-		})
-	}
-	t.Fatalf("D6: at index %d, %v are not what the rows give (-want +got):\n%s", got.LastIndex, names,
-		cmp.Diff(shown[want], shown[got], cmp.Exporter(func(reflect.Type) bool { return true }), cmpopts.IgnoreTypes(&seats.Pool{})))
+	wanted := map[string]store.Derived{}
+	want.Each(func(x store.Named) { wanted[x.Name], _ = x.Collection.(store.Derived) })
+	got.Each(func(x store.Named) {
+		if data, ok := x.Collection.(store.Derived); ok && !data.Equal(wanted[x.Name]) {
+			allFields := cmp.Exporter(func(reflect.Type) bool { return true })
+			diff := cmp.Diff(wanted[x.Name].Entries(), data.Entries(), allFields, cmpopts.IgnoreTypes(&seats.Pool{}))
+			t.Fatalf("D6: at index %d, %s doesn't agree with the rows (-want +got):\n%s", got.LastIndex, x.Name, diff)
+		}
+	})
 }
+
+// accounts gives direct access to the tables of package accounts, without a command.
+func (r *replica) accounts() *accounts.State { return r.s.AccountState(&r.s.Current) }
+
+// notices gives direct access to the tables of package notices, without a command.
+func (r *replica) notices() *notices.State { return r.s.NoticeState(&r.s.Current) }
+
+// contracts gives direct access to the tables of package contracts, without a command.
+func (r *replica) contracts() *contracts.State { return r.s.ContractState(&r.s.Current) }
+
+// seats gives direct access to the tables of package seats, without a command.
+func (r *replica) seats() *seats.State { return &seats.State{Tables: &r.s.Tables, Current: &r.s.Current} }

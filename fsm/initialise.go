@@ -36,6 +36,6 @@ func (s *State) initialise(cmd *fsmpb.Initialise) *fsmpb.Refusal {
 	m.ClusterID = cmd.ClusterId
 	m.VendorKeys = vendors
 	m.SigningKeys = signing
-	s.setMetaAndRules(m)
+	s.SetMetaAndRules(m)
 	return nil
 }

@@ -45,7 +45,7 @@ func (w wiki) buy(id string, revision, users uint64, terms ...wikiTerm) {
 func (w wiki) catchUp() {
 	w.t.Helper()
 	for range 10 {
-		if ms, ok := w.s.nextDue(); !ok || ms > w.now.UnixMilli() {
+		if ms, ok := w.s.View().NextDue(); !ok || ms > w.now.UnixMilli() {
 			checkRestored(w.t, w.s)
 			return
 		}

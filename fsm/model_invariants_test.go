@@ -76,7 +76,7 @@ func (x *transition) refusals() string {
 	was.LastWrite, was.Chain, was.ChainBase, was.LastNotice = now.LastWrite, now.Chain, now.ChainBase, now.LastNotice
 	was.RememberUntil = now.RememberUntil // This counter follows the clock, so a refusal may change it.
 	was.UsageFrom = now.UsageFrom         // Counting a refusal can push the oldest hour out.
-	if was != now || licensingOf(&x.was.tables) != licensingOf(&x.now.tables) {
+	if was != now || licensing(x.was.Fork()) != licensing(x.now.Fork()) {
 		return fmt.Sprint(x.outcomes)
 	}
 	return ""

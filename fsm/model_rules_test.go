@@ -86,7 +86,7 @@ func (m *mixedRun) checkRules(was *View, c *fsmpb.Command, o *fsmpb.Outcome) {
 			m.asks[l.Id].Fingerprint = l.Fingerprint // it may have inherited the lock
 		}
 	}
-	due, pending := x.now.nextDue()
+	due, pending := x.now.NextDue()
 	x.before, x.after, x.settled = rowsOut(was), rowsOut(x.now), !pending || due > x.now.Now.WallMs
 	for _, rule := range mixedRules {
 		if fault := rule.fault(x); fault != "" {
@@ -378,7 +378,7 @@ func (x *mixedStep) hasPool(name string) bool {
 // newcomer returns the pool of a checkout that met no seats of its own and no work for Expire, or nil.
 func (x *mixedStep) newcomer() *seats.Pool {
 	p, _ := x.now.PoolTable.Get(x.ask.GetPool())
-	due, pending := x.was.nextDue()
+	due, pending := x.was.NextDue()
 	if x.body.GetCheckout() == nil || x.body.GetCheckout().Replaces != nil || pending && due <= x.now.Now.WallMs ||
 		x.was.LingeringLeases.Keys.Len() > 0 {
 		return nil

@@ -112,12 +112,12 @@ func (m *modelRun) limitTokens() {
 	for _, s := range []*State{m.s, m.twin} {
 		s.Counters.LastToken = 4
 		for _, x := range m.n.limits {
-			s.tokens().SetToken(&tokens.Token{
+			s.TokenState(&s.Current).SetToken(&tokens.Token{
 				ID: x.token, Name: fmt.Sprint("limited", x.token), Role: roles.Client,
 				Scope: roles.Scope{Pools: []string{"p0"}}, MaxLeases: x.leases, MaxTickets: x.tickets,
 			})
 		}
-		s.tokens().SetToken(&tokens.Token{ID: 4, Name: "free", Role: roles.Client, Scope: roles.Scope{Pools: []string{"p0"}}})
+		s.TokenState(&s.Current).SetToken(&tokens.Token{ID: 4, Name: "free", Role: roles.Client, Scope: roles.Scope{Pools: []string{"p0"}}})
 	}
 }
 

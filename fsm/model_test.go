@@ -94,7 +94,7 @@ func newModelRun(t tb, w *workload, limit uint64, signatures map[string]string) 
 		meta := store.Edit(s.Meta)
 		meta.Settings = base.DefaultSettings
 		meta.Settings.RequestLimit = limit
-		s.setMetaAndRules(meta)
+		s.SetMetaAndRules(meta)
 	}
 	w.begin(m)
 	return m

@@ -80,7 +80,7 @@ func TestDeliveriesAreInOrderForEachReceiver(t *testing.T) {
 	r.must(testNoticeBody("a@example.com", ""))
 	r.must(testNoticeBody("b@example.com", ""))
 	r.must(testNoticeBody("a@example.com", ""))
-	r.s.notices().AddNotice(&notices.Notice{Kind: notices.NodeLost, Webhook: "all"})
+	r.notices().AddNotice(&notices.Notice{Kind: notices.NodeLost, Webhook: "all"})
 	r.must(postBody(&fsmpb.PostNotices{Nodes: []*fsmpb.NodeSubject{{Node: "n2", LostMs: 1}}}))
 	// A test notice goes only to its own receiver. The lost node goes to both webhooks, but not by
 	// e-mail, because no operator address is set.
@@ -247,7 +247,7 @@ func TestDeliveriesGoWithTheirNotices(t *testing.T) {
 	t.Parallel()
 	r := claro(t)
 	for range notices.MaxNotices + 10 {
-		r.s.notices().AddNotice(&notices.Notice{Kind: notices.NoticeTest, Address: "a@example.com"})
+		r.notices().AddNotice(&notices.Notice{Kind: notices.NoticeTest, Address: "a@example.com"})
 		if r.s.Counters.LastNotice%notices.PostedAtOnce == 0 {
 			r.s.postNotices(new(fsmpb.Outcome), new(fsmpb.PostNotices))
 		}

@@ -30,7 +30,7 @@ func TestBlocksAreBounded(t *testing.T) {
 		r := smallReplica(t, pool)
 		customer := map[int]string{2000: r.s.CustomerOf(pool.Contract)}[limit]
 		for i := range limit - 1 {
-			r.s.accounts().SetBlock(&fsmpb.BlockRecord{Customer: customer, Hash: accounts.NameHash(fmt.Sprint(i))})
+			r.accounts().SetBlock(&fsmpb.BlockRecord{Customer: customer, Hash: accounts.NameHash(fmt.Sprint(i))})
 		}
 		block := func(user string, spellings int) *fsmpb.Body {
 			users := slices.Repeat([]string{user}, spellings)

@@ -234,7 +234,7 @@ func (m *purchases) createPool(name string, size uint64, shared bool, contracts 
 }
 
 func (m *purchases) expire() {
-	for due, ok := m.s.nextDue(); ok && due <= m.now.UnixMilli(); due, ok = m.s.nextDue() {
+	for due, ok := m.s.View().NextDue(); ok && due <= m.now.UnixMilli(); due, ok = m.s.View().NextDue() {
 		m.must(expireBody())
 	}
 }

@@ -64,7 +64,7 @@ func miscounted(t tb, s *State) []string {
 func (r *replica) follow(rules uint32) {
 	m := store.Edit(r.s.Meta)
 	m.Rules = rules
-	r.s.setMetaAndRules(m)
+	r.s.SetMetaAndRules(m)
 }
 
 // D6: the golden log has right counts after every entry, except for those that revision 4 miscounted.
@@ -118,7 +118,7 @@ func TestEveryFieldIsStoredOrChecked(t *testing.T) {
 	t.Parallel()
 	known := strings.Fields("lastIndex lastTerm now meta counters checksum recountIndex onlyCustomer")
 	empty := new(tables)
-	empty.each(func(x store.Named) {
+	empty.Each(func(x store.Named) {
 		known = append(known, x.Name)
 		if rows, ok := x.Collection.(store.Stored); ok && !slices.Contains(empty.stored(), rows) {
 			t.Errorf("snapshots lack %s: list it in stored", x.Name)

@@ -221,7 +221,7 @@ func (s *State) mergeIdentity(present *View, signing ed25519.PublicKey) error {
 	if err := m.MergeSigningKeys(s.Meta, signing); err != nil {
 		return err
 	}
-	s.setMetaAndRules(m)
+	s.SetMetaAndRules(m)
 	if err := s.mergeVendors(present); err != nil {
 		return err
 	}

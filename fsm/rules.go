@@ -112,15 +112,15 @@ func (s *State) adoptRules(revision uint32) {
 		m.DetailedMs = s.Now.WallMs
 	}
 	m.Rules = revision
-	s.setMetaAndRules(m)
+	s.SetMetaAndRules(m)
 	for _, serial := range s.Dormancies.Keys() {
 		s.ScheduleDormancy(serial)
 	}
 }
 
-// setMetaAndRules stores a meta row that may have another rules revision, and updates the data that depends on the
+// SetMetaAndRules stores a meta row that may have another rules revision, and updates the data that depends on the
 // revision.
-func (s *State) setMetaAndRules(m *base.Meta) {
+func (s *State) SetMetaAndRules(m *base.Meta) {
 	before := s.Meta.Rules
 	s.base().SetMeta(m)
 	if s.Follows(rules.GroupsHaveDirectoryNames) != rules.GroupsHaveDirectoryNames.In(before) {

@@ -47,7 +47,7 @@ func TestLastHeardAcrossAnUpgrade(t *testing.T) {
 	for i, revision := range []uint32{rules.OfPrivacy, rules.Newest} {
 		m := store.Edit(r.s.Meta)
 		m.Rules = revision
-		r.s.setMetaAndRules(m)
+		r.s.SetMetaAndRules(m)
 		o := r.must(&fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{Lease: uint64(i + 1), Holder: holder(byte(i))}}})
 		sameMessage(t, "renewal", o, &fsmpb.Outcome{Index: o.Index, Term: o.Term, Result: &fsmpb.Outcome_Lease{Lease: &fsmpb.LeaseStatus{
 			Lease: &fsmpb.LeaseRecord{Id: uint64(i + 1), Ttl: seats.DefaultTTL, Renewals: 1}, EndsMs: renewed + seats.DefaultTTL*1000,
@@ -111,7 +111,7 @@ func TestNoticeNamesTheRequestedProduct(t *testing.T) {
 		r := smallReplica(t)
 		m := store.Edit(r.s.Meta)
 		m.Rules = revision
-		r.s.setMetaAndRules(m)
+		r.s.SetMetaAndRules(m)
 		r.must(&fsmpb.Body{
 			Kind: &fsmpb.Body_OpenLicenseRequest{
 				OpenLicenseRequest: &fsmpb.OpenLicenseRequest{Contract: "acme", Product: "f", Seats: 1},

@@ -109,7 +109,7 @@ func TestChoiceIgnoresOtherPools(t *testing.T) {
 	r := choiceReplica(t)
 	r.openPool(&fsmpb.Pool{Name: "own", Size: 1}, "a")
 	ask, _ := seats.NormaliseCheckout(askingFor("", 1).GetCheckout())
-	cost := func() float64 { return testing.AllocsPerRun(5, func() { _, _, _ = r.s.seats().ChoosePool(ask, "") }) }
+	cost := func() float64 { return testing.AllocsPerRun(5, func() { _, _, _ = r.seats().ChoosePool(ask, "") }) }
 	before := cost()
 	for i := range 20 {
 		r.openPool(&fsmpb.Pool{Name: fmt.Sprint("other", i), Size: 1}, "b")

@@ -29,7 +29,7 @@ func TestEndingsAreBounded(t *testing.T) {
 	r.now = r.now.Add(time.Second)
 	r.revokeWith(1, "second")
 	for i := range uint64(seats.MaxEndings - 2) {
-		r.s.seats().SetEnding(&fsmpb.EndingRecord{Lease: 100 + i, EndedMs: r.s.Now.LeaseMs()})
+		r.seats().SetEnding(&fsmpb.EndingRecord{Lease: 100 + i, EndedMs: r.s.Now.LeaseMs()})
 	}
 	equal(t, "at the limit", r.whyEnded(2, 2), "Lease 2 was revoked: first.")
 	r.take("p0", 3, 1)

@@ -232,7 +232,7 @@ func TestPoolChangeReachesTheWholeQueue(t *testing.T) {
 		r := newReplica(t)
 		m := store.Edit(r.s.Meta)
 		m.Rules = revision
-		r.s.setMetaAndRules(m)
+		r.s.SetMetaAndRules(m)
 		c := testContract("acme", 1, nil)
 		c.Products = map[string]signed.Product{"f": {Model: signed.Floating, Quantity: 1}, "g": {Model: signed.Floating, Quantity: 1}}
 		r.must(contractBody(mustSign(t, c, vendorKey)))

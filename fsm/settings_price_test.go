@@ -18,7 +18,7 @@ func priceBody(product string, cents uint64) *fsmpb.Body {
 func TestPricesAreBounded(t *testing.T) {
 	s := New()
 	refused := func(product string, cents uint64) bool {
-		_, refusal := s.base().PutSettings(priceBody(product, cents).GetPutSettings())
+		_, refusal := s.BaseState(&s.Current).PutSettings(priceBody(product, cents).GetPutSettings())
 		return refusal != nil
 	}
 	for i := range base.MaxPrices {

@@ -154,7 +154,7 @@ func (s *State) load(r *fsmpb.Record) error {
 		if err != nil {
 			return store.Damaged(err)
 		}
-		s.setMetaAndRules(m)
+		s.SetMetaAndRules(m)
 	case *fsmpb.Record_Counters:
 		if err := s.Counters.Load(k.Counters); err != nil {
 			return store.Damaged(err)

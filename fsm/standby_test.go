@@ -194,7 +194,8 @@ func TestStandbySeatsGiveWay(t *testing.T) {
 		release := r.plannedStandby(atLyon).GetKeepStandby()
 		release.Keep = release.Keep[needed:] // a node takes nothing in the same command
 		r.through(atLyon, keepStandbyBody(release))
-		for _, o := range withItems(r.recalling(body)) {
+		outcome := r.recalling(body)
+		for _, o := range append([]*fsmpb.Outcome{outcome}, outcome.GetBulk().GetOutcomes()...) {
 			if o.Refusal != nil || o.GetStandbyRecalled() != nil {
 				t.Errorf("after the release, %v got %v; want it to succeed", body, o)
 			}

@@ -24,7 +24,7 @@ type State struct {
 // New returns the empty state that every log starts from.
 func New() *State {
 	s := new(State)
-	s.Init(s.each)
+	s.Init(s.Each)
 	s.linkSeats()
 	return s
 }
@@ -51,7 +51,7 @@ func (s *State) seats() *seats.State { return &s.seatState }
 // View returns an immutable view of the current state, in constant time.
 func (s *State) View() *View {
 	v := &View{tables: s.tables}
-	v.Detach(v.each)
+	v.Detach(v.Each)
 	return v
 }
 

@@ -14,16 +14,16 @@ type tables struct {
 	restoration store.Table[uint32, *restorationPart]
 }
 
-// each visits all tables and indexes.
-func (t *tables) each(visit func(store.Named)) {
-	t.Each(visit)
+// Each visits all tables and indexes.
+func (t *tables) Each(visit func(store.Named)) {
+	t.Tables.Each(visit)
 	visit(store.Primary("sentNotices", &t.sentNotices))
 	visit(store.Primary("restoration", &t.restoration))
 }
 
 // eachDerived visits the data that snapshots don't hold. Restore rebuilds it, and View.Miscounted checks it.
 func (t *tables) eachDerived(visit func(name string, data store.Derived)) {
-	t.each(func(x store.Named) {
+	t.Each(func(x store.Named) {
 		if data, ok := x.Collection.(store.Derived); ok {
 			visit(x.Name, data)
 		}

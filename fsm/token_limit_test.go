@@ -56,12 +56,12 @@ func TestLimitsOfARestoredBackup(t *testing.T) {
 			other := store.Edit(present.Meta)
 			other.ClusterID = "another"
 			s := present.Fork()
-			s.setMetaAndRules(other)
+			s.SetMetaAndRules(other)
 			present = s.View()
 		}
 		s := present.Fork()
 		s.Counters.LastToken = 5
-		s.tokens().SetToken(&tokens.Token{ID: 5, Name: "op", Role: roles.Operator})
+		s.TokenState(&s.Current).SetToken(&tokens.Token{ID: 5, Name: "op", Role: roles.Operator})
 		if err := r.s.TakeOverFrom(s.View(), Restoration{
 			Index: 100, Term: 1, NowMs: testEpoch.UnixMilli(), Actor: "ann", RequestID: "r",
 		}); err != nil {

@@ -223,7 +223,7 @@ func TestTokensAreBounded(t *testing.T) {
 	r := newTokenRun(t)
 	for i := range tokens.MaxTokens {
 		r.s.Counters.LastToken++
-		r.s.tokens().SetToken(&tokens.Token{ID: uint64(i + 1), Name: "n", Role: roles.Auditor})
+		r.s.TokenState(&r.s.Current).SetToken(&tokens.Token{ID: uint64(i + 1), Name: "n", Role: roles.Auditor})
 	}
 	if o := r.do(tokenBody("n", roles.Auditor, nil)); o.Refusal.GetCode() != "token_limit_reached" {
 		t.Errorf("one token too many: got %v, want token_limit_reached", o)

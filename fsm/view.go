@@ -65,7 +65,7 @@ func (v *View) Fork() *State {
 	v.forkMu.Lock()
 	defer v.forkMu.Unlock()
 	s := &State{tables: v.tables}
-	s.Detach(s.each)
+	s.Detach(s.Each)
 	s.linkSeats()
 	return s
 }

@@ -48,7 +48,7 @@ func TestDigestDiffers(t *testing.T) {
 		"wall clock": func(s *State) { s.Now.WallMs++ },
 		"pause":      func(s *State) { s.Now.PauseMs++ },
 		"serial":     func(s *State) { s.Counters.LastSerial++ },
-		"write":      func(s *State) { _, w, _ := s.WriteTable.Rows.Min(); s.trail().DropWrite(w) },
+		"write":      func(s *State) { _, w, _ := s.WriteTable.Rows.Min(); s.TrailState(&s.Current).DropWrite(w) },
 		"contract": func(s *State) {
 			c, _ := s.ContractTable.Get("themis")
 			c = store.Edit(c)

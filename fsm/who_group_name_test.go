@@ -16,7 +16,7 @@ import (
 func stateWithGroups(t *testing.T, rules uint32, members map[string]string) *State {
 	t.Helper()
 	s := New()
-	s.setMetaAndRules(&base.Meta{ClusterID: testCluster, Rules: rules, Settings: base.DefaultSettings})
+	s.SetMetaAndRules(&base.Meta{ClusterID: testCluster, Rules: rules, Settings: base.DefaultSettings})
 	for name, user := range members {
 		_, refusal := s.seats().ChangeGroup(&fsmpb.ChangeGroup{Group: name, Replace: true, Add: &fsmpb.Members{Users: []string{user}}})
 		if refusal != nil {
@@ -79,7 +79,7 @@ func TestLimitsFollowTheRulesForGroupNames(t *testing.T) {
 	s := m.s
 	earlier := store.Edit(s.Meta)
 	earlier.Rules = rules.OfCounts
-	s.setMetaAndRules(earlier)
+	s.SetMetaAndRules(earlier)
 	send := func(body *fsmpb.Body, refused refusals.Code, counted uint64) {
 		t.Helper()
 		s.Command = &fsmpb.Command{Actor: "ann"}

@@ -20,7 +20,7 @@ import (
 func TestWhoUnderEarlierRules(t *testing.T) {
 	t.Parallel()
 	s := New()
-	s.setMetaAndRules(&base.Meta{ClusterID: testCluster, Rules: rules.OfPrivacy, Settings: base.DefaultSettings})
+	s.SetMetaAndRules(&base.Meta{ClusterID: testCluster, Rules: rules.OfPrivacy, Settings: base.DefaultSettings})
 	spec := &fsmpb.Pool{Restriction: &fsmpb.Restriction{ExcludeEmails: []string{"ann@x.org"}}}
 	s.ResolveTrust(spec, nil)
 	old := &seats.Pool{Pool: spec}
