@@ -110,6 +110,7 @@ linters:
         - name: defer
           arguments: [[call-chain, loop, return]]
         - name: dot-imports
+          arguments: [{allowedPackages: [github.com/licet/licet/internal/testsupport/fsmtest]}]
         - name: early-return
         - name: error-naming
         - name: error-return
@@ -165,7 +166,7 @@ linters:
         - pattern: ^rand\.(N|(Int|Uint|Float|Perm|Shuffle|Norm|Exp)\w*)$
           pkg: ^math/rand/v2$
           msg: "a failure could not be repeated: draw from seed.Rand of e2e/seed"
-        - pattern: ^(fsm\.(View|State)\.(\w+(Table|State)|Init|Detach|Each|Meta|Counters|Checksum)|store\.(Table|Index|Ordered)\b.*)$
+        - pattern: ^(fsm\.(View|State)\.(\w+(Table|State)|Init|Detach|Each|SetMetaAndRules|Meta|Counters|Checksum)|store\.(Table|Index|Ordered)\b.*)$
           msg: "only the packages of fsm may use its tables: call a query of the view"
         # Everywhere.
         - pattern: ^time\.Sleep$
@@ -205,7 +206,10 @@ linters:
         path: (cmd/licet/command/(save|commandtest/.*)|_test)\.go$
       - linters: [forbidigo]
         text: may use its tables
-        path: ^fsm/
+        path: ^(fsm|internal/testsupport/fsmtest)/
+      # The harness of the state machine is test code.
+      - linters: [cyclop, gocognit, gocritic, gosec]
+        path: ^internal/testsupport/fsmtest/
       # Only tests need numbers that repeat.
       - linters: [forbidigo]
         text: could not be repeated

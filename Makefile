@@ -106,12 +106,12 @@ BUSY := TestAuditCopies|TestErasingLosesNoWrite|TestConsoleSessions|TestEventsSu
 CALM := TestNoRouteCrossesCustomers|TestAuditGivesWholeRows|TestBadInput|TestBodiesAreReadHoweverTheyAreSaved|TestEveryRouteWithoutARight|TestEveryVerbRefusesWhatItDoesNotKnow|TestFilesAreReadHoweverTheyAreSaved|TestPackedBodiesAreRefused|TestManualReports|TestDamagedBackupsAreRefused|TestEveryRouteWithEveryRole|TestLongTextsAreRefused|TestReportPictures
 # Nothing in these packages or their tests runs side by side.
 SERIAL := github.com/licet/licet $(addprefix github.com/licet/licet/,api/apiv1 api/scim api/spec cmd/licet/offline/% config e2e/cost e2e/history e2e/rules e2e/sim/overlay \
-          fsm/signed $(addprefix internal/,backup display/% humanize input/% report report/%))
+          $(addprefix internal/,backup display/% humanize input/% report report/%))
 # Without GORACE, every process that ends well waits for a second.
 RACE = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 go test -race -parallel $(PARALLEL) -timeout $(TIMEOUT)
 # The state machine has no goroutines, so only its tests that read a view meanwhile can race.
 race: ## test with the race detector; needs a C compiler
-	$(RACE) -skip '^($(CALM))$$' $(TESTFLAGS) $(filter-out %/fsm $(SERIAL),$(UNIT))
+	$(RACE) -skip '^($(CALM))$$' $(TESTFLAGS) $(filter-out %/fsm github.com/licet/licet/fsm/% $(SERIAL),$(UNIT))
 	$(RACE) -run '^TestView' $(TESTFLAGS) ./fsm
 	$(RACE) -run '^($(BUSY))$$' $(TESTFLAGS) ./e2e
 	$(RACE) -skip '^(TestLostNodeIsTold|TestSeatsRideOutCuts)$$' $(TESTFLAGS) ./e2e/sim

@@ -67,7 +67,7 @@ var rules = []struct {
 		never: "github.com/hashicorp/raft/... github.com/hashicorp/raft-autopilot github.com/hashicorp/raft-boltdb/... github.com/hashicorp/memberlist",
 		why:   "only the cluster knows Raft and gossip; the generator of a company writes a snapshot",
 	},
-	{packages: "cmd/...", never: "e2e/...", why: "tests and their generators are not shipped"},
+	{packages: "cmd/...", never: "e2e/... internal/testsupport/fsmtest", why: "tests and their generators are not shipped"},
 	{packages: "...", never: "github.com/armon/go-metrics", why: "Raft's metrics would go there, where nobody reads them"},
 }
 

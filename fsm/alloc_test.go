@@ -1,6 +1,11 @@
-package fsm
+package fsm_test
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/licet/licet/fsm"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
+)
 
 // The most common commands have an allocation budget, because garbage collection competes with them
 // for processor time. Each budget is a fifth above the measured value.
@@ -32,14 +37,14 @@ func TestAllocationsOfHotKinds(t *testing.T) {
 
 func TestAllocationsOfDecoding(t *testing.T) {
 	for _, hot := range hotKinds {
-		entry, body := hotEntry(t, hot.body, 0, 256), mustCommand(t, "x", hot.body(0)).Body
+		entry, body := hotEntry(t, hot.body, 0, 256), MustCommand(t, "x", hot.body(0)).Body
 		// Decoding allocates the entry, its text, its commands and their list, however many
 		// commands there are.
-		if n := testing.AllocsPerRun(100, func() { _, _ = DecodeEntry(entry) }); n > 5 {
+		if n := testing.AllocsPerRun(100, func() { _, _ = fsm.DecodeEntry(entry) }); n > 5 {
 			t.Errorf("%s: %.0f allocations for an entry", hot.kind, n)
 		}
 		// Decoding allocates twice for the kind, and once for each nested message and string.
-		if n := testing.AllocsPerRun(100, func() { _, _ = DecodeBody(body) }); n > 10 {
+		if n := testing.AllocsPerRun(100, func() { _, _ = fsm.DecodeBody(body) }); n > 10 {
 			t.Errorf("%s: %.0f allocations for a body", hot.kind, n)
 		}
 	}

@@ -1,4 +1,4 @@
-package fsm
+package fsm_test
 
 import (
 	"fmt"
@@ -10,25 +10,26 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/trail"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 // The view after an entry holds all audit rows of that entry, whatever the limit. Otherwise a row
 // could be gone before a node copies it into its files.
 func TestViewHasAllRowsOfItsEntry(t *testing.T) {
-	r := newReplica(t)
-	meta := store.Edit(r.s.Meta)
+	r := NewReplica(t)
+	meta := store.Edit(r.State.Meta)
 	meta.Settings.RequestLimit = 3
-	r.s.SetMetaAndRules(meta)
+	r.State.SetMetaAndRules(meta)
 	last := uint64(1)
 	for entry := range 4 {
 		var commands []*fsmpb.Command
 		for i := range 10 {
-			commands = append(commands, mustCommand(t, fmt.Sprintf("%d-%d", entry, i), removeBody(7)))
+			commands = append(commands, MustCommand(t, fmt.Sprintf("%d-%d", entry, i), RemoveInstanceBody(7)))
 		}
-		if _, err := r.s.Apply(r.s.LastIndex+1, 1, mustEntry(t, 1, r.now.Add(time.Duration(entry)*time.Hour*2), commands...)); err != nil {
+		if _, err := r.State.Apply(r.State.LastIndex+1, 1, MustEntry(t, 1, r.Now.Add(time.Duration(entry)*time.Hour*2), commands...)); err != nil {
 			t.Fatal(err)
 		}
-		v := r.s.View()
+		v := r.State.View()
 		rows := v.WritesAfter(last, 100)
 		if len(rows) != 10 || rows[0].Seq != last+1 {
 			t.Fatalf("after entry %d the view has %d of its 10 rows", entry, len(rows))
@@ -42,10 +43,10 @@ func TestViewHasAllRowsOfItsEntry(t *testing.T) {
 
 // An audit row survives conversion to protobuf and back, and continues the chain.
 func TestWriteThroughItsMessage(t *testing.T) {
-	r := newReplica(t)
-	r.must(contractBody(mustSign(t, testContract("acme", 1, map[string]uint64{"primary": 30}), vendorKey)))
-	r.must(createBody("acme", "one", primary(5)))
-	v := r.s.View()
+	r := NewReplica(t)
+	r.Must(ContractBody(MustSign(t, NewContract("acme", 1, map[string]uint64{"primary": 30}), VendorKey)))
+	r.Must(InstanceBody("acme", "one", Primary(5)))
+	v := r.State.View()
 	_, head, before := v.Chain()
 	kinds := map[string]bool{}
 	for _, w := range v.WritesAfter(0, 10) {

@@ -1,4 +1,4 @@
-package fsm
+package fsm_test
 
 import (
 	"bytes"
@@ -9,10 +9,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/store"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 // instancesPerContract is the number of instances in each contract of a benchmark state.
@@ -24,20 +26,20 @@ var sizes = []struct {
 	n    int
 }{{"1k", 1_000}, {"100k", 100_000}, {"1M", 1_000_000}}
 
-var benchViews = map[int]*View{}
+var benchViews = map[int]*fsm.View{}
 
 // benchView returns a cached state with n instances. It writes the rows straight into the tables,
 // because only the later commands are measured.
-func benchView(b *testing.B, n int) *View {
+func benchView(b *testing.B, n int) *fsm.View {
 	b.Helper()
 	if v := benchViews[n]; v != nil {
 		return v
 	}
-	r := &replica{t: b, s: New(), now: testEpoch}
-	r.must(initialiseBody())
-	s := r.s
+	r := &Replica{T: b, State: fsm.New(), Now: Epoch}
+	r.Must(InitialiseBody())
+	s := r.State
 	for c := range (n + instancesPerContract - 1) / instancesPerContract {
-		document := mustSign(b, testContract(benchContract(c), 1, map[string]uint64{"primary": 1_000_000_000}), vendorKey)
+		document := MustSign(b, NewContract(benchContract(c), 1, map[string]uint64{"primary": 1_000_000_000}), VendorKey)
 		contract, err := s.VerifyContract(document, "")
 		if err != nil {
 			b.Fatal(err)
@@ -48,7 +50,7 @@ func benchView(b *testing.B, n int) *View {
 	for i := range n {
 		x := &accounts.Instance{
 			Serial: uint64(i + 1), Contract: benchContract(i / instancesPerContract), Name: fmt.Sprint("n", i),
-			Allocation: base.Quantities{{Name: "primary", N: 15}}, KeyBase: 1, CreatedMs: testEpoch.UnixMilli(),
+			Allocation: base.Quantities{{Name: "primary", N: 15}}, KeyBase: 1, CreatedMs: Epoch.UnixMilli(),
 			Reports: true, Active: base.Quantities{{Name: "primary", N: 12}},
 		}
 		s.InstanceTable.Set(&s.Checksum, x.Serial, x)
@@ -62,21 +64,21 @@ func benchView(b *testing.B, n int) *View {
 func benchContract(n int) string { return fmt.Sprintf("contract-%05d", n) }
 
 // benchAccounts returns a state whose instance 1 has n accounts. 1,000 of them wait for a seat.
-func benchAccounts(b *testing.B, n int) *State {
+func benchAccounts(b *testing.B, n int) *fsm.State {
 	b.Helper()
-	r := &replica{t: b, s: New(), now: testEpoch}
-	r.must(initialiseBody())
-	r.must(contractBody(mustSign(b, testContract("bench", 1, map[string]uint64{"primary": 1_000_000_000}), vendorKey)))
-	r.must(createBody("bench", "intranet", primary(uint64(2*n))))
-	i, _ := r.s.InstanceTable.Get(1)
+	r := &Replica{T: b, State: fsm.New(), Now: Epoch}
+	r.Must(InitialiseBody())
+	r.Must(ContractBody(MustSign(b, NewContract("bench", 1, map[string]uint64{"primary": 1_000_000_000}), VendorKey)))
+	r.Must(InstanceBody("bench", "intranet", Primary(uint64(2*n))))
+	i, _ := r.State.InstanceTable.Get(1)
 	for k := range n {
 		why := accounts.NotBlocked
 		if k < 1000 {
 			why = accounts.BlockedByLimit
 		}
-		r.accounts().NewAccount(i, fmt.Sprint("u", k), "primary", why)
+		r.Accounts().NewAccount(i, fmt.Sprint("u", k), "primary", why)
 	}
-	return r.s
+	return r.State
 }
 
 // BenchmarkAccounts applies account commands to instances of several sizes. Its sync lists 1,000
@@ -88,10 +90,10 @@ func BenchmarkAccounts(b *testing.B) {
 			kind string
 			body func(i int) *fsmpb.Body
 		}{
-			{"create", func(i int) *fsmpb.Body { return accountBody(1, fmt.Sprint("new", i), "primary") }},
-			{"block", func(i int) *fsmpb.Body { return blockBody(1, fmt.Sprint("u", i*7919%size.n)) }},
+			{"create", func(i int) *fsmpb.Body { return AccountBody(1, fmt.Sprint("new", i), "primary") }},
+			{"block", func(i int) *fsmpb.Body { return BlockBody(1, fmt.Sprint("u", i*7919%size.n)) }},
 			{"sync", func(i int) *fsmpb.Body {
-				return syncBody(1, append(manyListed("primary", "u", 500), manyListed("primary", fmt.Sprint("s", i, "-"), 500)...))
+				return SyncBody(1, append(ManyListed("primary", "u", 500), ManyListed("primary", fmt.Sprint("s", i, "-"), 500)...))
 			}},
 		} {
 			b.Run(step.kind+"/"+size.name, func(b *testing.B) {
@@ -100,7 +102,7 @@ func BenchmarkAccounts(b *testing.B) {
 				for i := 0; b.Loop(); i++ {
 					b.StopTimer()
 					body := step.body(i)
-					command := mustCommand(b, fmt.Sprint("b", i), body)
+					command := MustCommand(b, fmt.Sprint("b", i), body)
 					b.StartTimer()
 					s.LastIndex++
 					s.Step(command, body)
@@ -112,19 +114,19 @@ func BenchmarkAccounts(b *testing.B) {
 
 // BenchmarkLargestSync measures one sync of MaxInline users.
 func BenchmarkLargestSync(b *testing.B) {
-	r := claro(b)
-	r.fill(accounts.MaxInline)
-	r.must(resizeBody(1, primary(2*accounts.MaxInline)))
+	r := ClaroReplica(b)
+	r.FillAccounts(accounts.MaxInline)
+	r.Must(ResizeBody(1, Primary(2*accounts.MaxInline)))
 	for _, c := range []struct {
 		name string
 		list []*fsmpb.ListedAccount
-	}{{"unchanged", manyListed("primary", "u", accounts.MaxInline)}, {"new", manyListed("primary", "n", accounts.MaxInline)}} {
+	}{{"unchanged", ManyListed("primary", "u", accounts.MaxInline)}, {"new", ManyListed("primary", "n", accounts.MaxInline)}} {
 		b.Run(c.name, func(b *testing.B) {
-			body := syncBody(1, c.list)
-			command := mustCommand(b, "b", body)
+			body := SyncBody(1, c.list)
+			command := MustCommand(b, "b", body)
 			for b.Loop() {
 				b.StopTimer()
-				s := r.s.View().Fork()
+				s := r.State.View().Fork()
 				b.StartTimer()
 				s.Step(command, body)
 			}
@@ -137,26 +139,26 @@ var benchSteps = []struct {
 	kind string
 	body func(b *testing.B, i, n int) *fsmpb.Body
 }{
-	{"initialise", func(*testing.B, int, int) *fsmpb.Body { return initialiseBody() }},
-	{"expire", func(*testing.B, int, int) *fsmpb.Body { return expireBody() }},
+	{"initialise", func(*testing.B, int, int) *fsmpb.Body { return InitialiseBody() }},
+	{"expire", func(*testing.B, int, int) *fsmpb.Body { return ExpireBody() }},
 	{"settings", func(*testing.B, int, int) *fsmpb.Body { return settingsBody(3600, 250_000) }},
-	{"contract", func(b *testing.B, i, _ int) *fsmpb.Body { return contractBody(benchDocument(b, i)) }},
+	{"contract", func(b *testing.B, i, _ int) *fsmpb.Body { return ContractBody(benchDocument(b, i)) }},
 	{"create", func(_ *testing.B, i, n int) *fsmpb.Body {
-		return createBody(benchContract(i%(n/instancesPerContract)), fmt.Sprint("new", i), primary(1))
+		return InstanceBody(benchContract(i%(n/instancesPerContract)), fmt.Sprint("new", i), Primary(1))
 	}},
 	{"resize", func(_ *testing.B, i, n int) *fsmpb.Body {
-		return resizeBody(uint64(i*7919%n+1), primary(uint64(20+i/n)))
+		return ResizeBody(uint64(i*7919%n+1), Primary(uint64(20+i/n)))
 	}},
-	{"remove", func(_ *testing.B, i, n int) *fsmpb.Body { return removeBody(uint64(i%n + 1)) }},
+	{"remove", func(_ *testing.B, i, n int) *fsmpb.Body { return RemoveInstanceBody(uint64(i%n + 1)) }},
 	{"activate", func(b *testing.B, i, _ int) *fsmpb.Body {
-		return activateBody(benchKey(b), true, primary(uint64(i%12)))
+		return ActivateBody(benchKey(b), true, Primary(uint64(i%12)))
 	}},
 }
 
 var benchDocuments = sync.OnceValue(func() []string {
 	list := make([]string, 500)
 	for i := range list {
-		list[i], _ = testContract("bench", uint64(i+1), map[string]uint64{"primary": 30}).Sign(vendorKey)
+		list[i], _ = NewContract("bench", uint64(i+1), map[string]uint64{"primary": 30}).Sign(VendorKey)
 	}
 	return list
 })
@@ -171,7 +173,7 @@ var benchKeys string
 // benchKey returns the current license key of the first instance. All activations use it.
 func benchKey(b *testing.B) string {
 	if benchKeys == "" {
-		benchKeys = keyInForce(b, benchView(b, sizes[0].n), 1)
+		benchKeys = CurrentLicenseKey(b, benchView(b, sizes[0].n), 1)
 	}
 	return benchKeys
 }
@@ -188,7 +190,7 @@ func BenchmarkStep(b *testing.B) {
 				bodies := make([]*fsmpb.Body, b.N)
 				for i := range b.N {
 					bodies[i] = step.body(b, i, size.n)
-					commands[i] = mustCommand(b, fmt.Sprint("b", i), bodies[i])
+					commands[i] = MustCommand(b, fmt.Sprint("b", i), bodies[i])
 				}
 				b.ReportAllocs()
 				b.ResetTimer()
@@ -213,14 +215,14 @@ func renewEntries(b *testing.B, entries, commands, n int) [][]byte {
 		batch := make([]*fsmpb.Command, commands)
 		for c := range batch {
 			i := e*commands + c
-			batch[c] = mustCommand(b, fmt.Sprint("r", i), renewBody(i*7919%n))
+			batch[c] = MustCommand(b, fmt.Sprint("r", i), renewBody(i*7919%n))
 		}
-		list[e] = mustEntry(b, 1, testEpoch.Add(time.Second), batch...)
+		list[e] = MustEntry(b, 1, Epoch.Add(time.Second), batch...)
 	}
 	return list
 }
 
-func applyBench(b *testing.B, s *State, data []byte) {
+func applyBench(b *testing.B, s *fsm.State, data []byte) {
 	if _, err := s.Apply(s.LastIndex+1, 1, data); err != nil {
 		b.Fatal(err)
 	}
@@ -268,11 +270,11 @@ func (w *countingWriter) Write(p []byte) (int, error) {
 // BenchmarkRestore reads a snapshot with a million live leases.
 func BenchmarkRestore(b *testing.B) {
 	b.Run("1M-leases", func(b *testing.B) {
-		snapshot := snapshotBytes(b, seatView(b, 1_000_000))
+		snapshot := SnapshotBytes(b, seatView(b, 1_000_000))
 		b.SetBytes(int64(len(snapshot)))
 		b.ReportAllocs()
 		for b.Loop() {
-			if _, err := Restore(bytes.NewReader(snapshot)); err != nil {
+			if _, err := fsm.Restore(bytes.NewReader(snapshot)); err != nil {
 				b.Fatal(err)
 			}
 		}
@@ -321,7 +323,7 @@ func BenchmarkSnapshotStall(b *testing.B) {
 
 // writeDuring applies entries until the snapshot is finished, and returns how long each took.
 // Without a snapshot, it applies half of them.
-func writeDuring(b *testing.B, s *State, entries [][]byte, snapshot bool) (pauses []time.Duration) {
+func writeDuring(b *testing.B, s *fsm.State, entries [][]byte, snapshot bool) (pauses []time.Duration) {
 	written := make(chan error, 1)
 	if snapshot {
 		v := s.View()

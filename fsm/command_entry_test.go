@@ -1,4 +1,4 @@
-package fsm
+package fsm_test
 
 import (
 	"errors"
@@ -9,22 +9,24 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 // An entry with anything unknown makes Apply fail, and leaves the state unchanged.
 func TestUnknownEntries(t *testing.T) {
-	body := func(b []byte) []byte { return entryOf(t, &fsmpb.Command{Actor: testActor, RequestId: "x", Body: b}) }
-	known := mustCommand(t, "x", removeBody(1))
+	body := func(b []byte) []byte { return entryOf(t, &fsmpb.Command{Actor: Actor, RequestId: "x", Body: b}) }
+	known := MustCommand(t, "x", RemoveInstanceBody(1))
 	unknownField := protowire.AppendVarint(protowire.AppendTag(nil, 999, protowire.VarintType), 7)
 	newerKind := protowire.AppendBytes(protowire.AppendTag(nil, 900, protowire.BytesType), []byte("new"))
 	inner := protowire.AppendBytes(protowire.AppendTag(nil, 7, protowire.BytesType), append([]byte{8, 1}, unknownField...))
 	entry := entryOf(t, known)
 	for name, data := range map[string][]byte{
-		"newer format":                  format(t, EntryFormat+1),
+		"newer format":                  format(t, fsm.EntryFormat+1),
 		"newest format":                 format(t, math.MaxUint32),
 		"no format":                     format(t, 0),
 		"empty entry":                   {},
@@ -34,7 +36,7 @@ func TestUnknownEntries(t *testing.T) {
 		"unknown field of the command":  entryOf(t, withUnknown(known, unknownField)),
 		"unknown field in the body":     body(append(known.Body, unknownField...)),
 		"unknown field of a kind":       body(inner),
-		"known before an unknown":       entryOf(t, known, &fsmpb.Command{Actor: testActor, RequestId: "y", Body: newerKind}),
+		"known before an unknown":       entryOf(t, known, &fsmpb.Command{Actor: Actor, RequestId: "y", Body: newerKind}),
 		"number spelled with more bits": append([]byte{8, 0x81, 0}, entry[2:]...),
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -49,21 +51,21 @@ func TestUnknownEntries(t *testing.T) {
 func TestUnreadableTextIsNotEncoded(t *testing.T) {
 	for name, c := range map[string]*fsmpb.Command{
 		"actor":      {Actor: "a\xff", RequestId: "x"},
-		"request id": {Actor: testActor, RequestId: "x\xff"},
+		"request id": {Actor: Actor, RequestId: "x\xff"},
 	} {
-		if data, err := EncodeEntry(&fsmpb.Entry{Term: 1, Commands: []*fsmpb.Command{c}}); err == nil {
+		if data, err := fsm.EncodeEntry(&fsmpb.Entry{Term: 1, Commands: []*fsmpb.Command{c}}); err == nil {
 			t.Errorf("%s: an entry of %d bytes was encoded", name, len(data))
 		}
 	}
 }
 
 func TestMalformedEntries(t *testing.T) {
-	entry := entryOf(t, mustCommand(t, "x", removeBody(1)))
+	entry := entryOf(t, MustCommand(t, "x", RemoveInstanceBody(1)))
 	for name, data := range map[string][]byte{
 		"cut short":     entry[:len(entry)-1],
 		"no protobuf":   []byte("no protobuf at all"),
-		"not UTF-8":     entryOf(t, &fsmpb.Command{Actor: testActor, RequestId: "x", Body: []byte{0x2a, 3, 10, 1, 0xff}}),
-		"body cut":      entryOf(t, &fsmpb.Command{Actor: testActor, RequestId: "x", Body: []byte{0x2a, 9, 10}}),
+		"not UTF-8":     entryOf(t, &fsmpb.Command{Actor: Actor, RequestId: "x", Body: []byte{0x2a, 3, 10, 1, 0xff}}),
+		"body cut":      entryOf(t, &fsmpb.Command{Actor: Actor, RequestId: "x", Body: []byte{0x2a, 9, 10}}),
 		"empty and tag": {0},
 	} {
 		t.Run(name, func(t *testing.T) { _ = applyFails(t, data) })
@@ -72,21 +74,21 @@ func TestMalformedEntries(t *testing.T) {
 
 func applyFails(t *testing.T, data []byte) error {
 	t.Helper()
-	r := themis(t)
-	before := r.s.Digest()
-	outcomes, err := r.s.Apply(r.s.LastIndex+1, 1, data)
+	r := ThemisReplica(t)
+	before := r.State.Digest()
+	outcomes, err := r.State.Apply(r.State.LastIndex+1, 1, data)
 	if err == nil || outcomes != nil {
 		t.Fatalf("applied: %v", outcomes)
 	}
-	if r.s.Digest() != before {
+	if r.State.Digest() != before {
 		t.Error("an entry that can't be read changed the state")
 	}
-	checkState(t, r.s)
+	CheckState(t, r.State)
 	return err
 }
 
-func entryOf(t tb, commands ...*fsmpb.Command) []byte {
-	return mustEntry(t, 1, testEpoch, commands...)
+func entryOf(t TB, commands ...*fsmpb.Command) []byte {
+	return MustEntry(t, 1, Epoch, commands...)
 }
 
 func format(t *testing.T, n uint32) []byte {
@@ -119,41 +121,41 @@ func TestMalformedRequests(t *testing.T) {
 		body *fsmpb.Body
 		hint string
 	}{
-		"no allocation":        {createBody("themis", "n", nil), "allocation: the value is missing"},
-		"area twice":           {createBody("themis", "n", twice), "twice"},
-		"area without a name":  {createBody("themis", "n", []*fsmpb.Quantity{{N: 1}}), "missing"},
-		"area too large":       {createBody("themis", "n", primary(1_000_000_001)), "more than"},
-		"area beyond 2^63":     {createBody("themis", "n", primary(math.MaxUint64)), "more than"},
-		"too many areas":       {createBody("themis", "n", areas(tooMany)), "65 areas"},
-		"no name":              {createBody("themis", "", primary(1)), "name: the value is missing"},
-		"hostile name":         {createBody("themis", "../etc/passwd", primary(1)), "is not a valid name"},
-		"name too long":        {createBody("themis", long, primary(1)), "longer than"},
-		"no contract":          {createBody("", "n", primary(1)), "contract: the value is missing"},
-		"contract too long":    {createBody(long, "n", primary(1)), "contract: a name of 65 bytes"},
-		"resize to nothing":    {resizeBody(1, nil), "allocation: the value is missing"},
-		"resize twice":         {resizeBody(1, twice), "twice"},
-		"report twice":         {activateBody("", true, twice), "twice"},
-		"counts, no report":    {activateBody("", false, primary(1)), "only an instance that reports"},
+		"no allocation":        {InstanceBody("themis", "n", nil), "allocation: the value is missing"},
+		"area twice":           {InstanceBody("themis", "n", twice), "twice"},
+		"area without a name":  {InstanceBody("themis", "n", []*fsmpb.Quantity{{N: 1}}), "missing"},
+		"area too large":       {InstanceBody("themis", "n", Primary(1_000_000_001)), "more than"},
+		"area beyond 2^63":     {InstanceBody("themis", "n", Primary(math.MaxUint64)), "more than"},
+		"too many areas":       {InstanceBody("themis", "n", Areas(tooMany)), "65 areas"},
+		"no name":              {InstanceBody("themis", "", Primary(1)), "name: the value is missing"},
+		"hostile name":         {InstanceBody("themis", "../etc/passwd", Primary(1)), "is not a valid name"},
+		"name too long":        {InstanceBody("themis", long, Primary(1)), "longer than"},
+		"no contract":          {InstanceBody("", "n", Primary(1)), "contract: the value is missing"},
+		"contract too long":    {InstanceBody(long, "n", Primary(1)), "contract: a name of 65 bytes"},
+		"resize to nothing":    {ResizeBody(1, nil), "allocation: the value is missing"},
+		"resize twice":         {ResizeBody(1, twice), "twice"},
+		"report twice":         {ActivateBody("", true, twice), "twice"},
+		"counts, no report":    {ActivateBody("", false, Primary(1)), "only an instance that reports"},
 		"settings out of line": {settingsBody(1, 0), "request_ttl_seconds: 1"},
 		"limit out of line":    {settingsBody(0, 10_000_001), "request_limit: 10000001"},
-		"blank after a name":   {accountBody(1, "x ", "primary"), "name: "},
+		"blank after a name":   {AccountBody(1, "x ", "primary"), "name: "},
 		"too many seats": {
-			checkoutBody(&fsmpb.Checkout{Pool: "p", Product: "a", User: "u", Client: "h", Count: 1_000_000_001}),
+			CheckoutBody(&fsmpb.Checkout{Pool: "p", Product: "a", User: "u", Client: "h", Count: 1_000_000_001}),
 			"count: 1000000001 is not between 1 and 1000000000",
 		},
-		"no client": {checkoutBody(&fsmpb.Checkout{Pool: "p", Product: "a", User: "u"}), "client: the value is missing"},
+		"no client": {CheckoutBody(&fsmpb.Checkout{Pool: "p", Product: "a", User: "u"}), "client: the value is missing"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := themis(t)
-			before := licensing(r.s)
-			refusal := r.refused(refusals.Invalid, c.body)
+			r := ThemisReplica(t)
+			before := LicensingDigest(r.State)
+			refusal := r.MustFail(refusals.Invalid, c.body)
 			if !strings.Contains(refusal.Hint, c.hint) {
 				t.Errorf("hint %q lacks %q", refusal.Hint, c.hint)
 			}
-			if licensing(r.s) != before {
+			if LicensingDigest(r.State) != before {
 				t.Error("the state changed")
 			}
-			again := r.send("r4", c.body)
+			again := r.Send("r4", c.body)
 			if again.Refusal.GetCode() != string(refusals.IdempotencyMismatch) {
 				t.Errorf("r4 was another request, but this came to %v", again)
 			}
@@ -163,16 +165,16 @@ func TestMalformedRequests(t *testing.T) {
 
 // The API rejects these requests first, so the scripts can't test the state machine's own checks.
 func TestWhatTheAPIRefusesFirst(t *testing.T) {
-	r := themis(t)
-	r.refused(refusals.InstanceNotFound, removeBody(0))
-	r.refused(refusals.LeaseNotFound, &fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{Holder: holder(1)}}})
-	before := r.s.Digest()
-	for _, caller := range [][2]string{{"not a name", "id"}, {testActor, "not an id"}} {
-		c, err := NewCommand(caller[0], caller[1], removeBody(1))
+	r := ThemisReplica(t)
+	r.MustFail(refusals.InstanceNotFound, RemoveInstanceBody(0))
+	r.MustFail(refusals.LeaseNotFound, &fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{Holder: Holder(1)}}})
+	before := r.State.Digest()
+	for _, caller := range [][2]string{{"not a name", "id"}, {Actor, "not an id"}} {
+		c, err := fsm.NewCommand(caller[0], caller[1], RemoveInstanceBody(1))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if o := r.s.Step(c, removeBody(1)); o.Refusal.GetCode() != string(refusals.Invalid) || r.s.Digest() != before {
+		if o := r.State.Step(c, RemoveInstanceBody(1)); o.Refusal.GetCode() != string(refusals.Invalid) || r.State.Digest() != before {
 			t.Errorf("%q came to %v, or changed the state", caller, o)
 		}
 	}
@@ -180,16 +182,16 @@ func TestWhatTheAPIRefusesFirst(t *testing.T) {
 
 // A repeated refusal has no hint, because wording may differ between builds and the state must not.
 func TestHintsAreNotRecorded(t *testing.T) {
-	r := themis(t)
-	first := r.send("once", createBody("themis", "", primary(1)))
-	again := r.send("once", createBody("themis", "", primary(1)))
+	r := ThemisReplica(t)
+	first := r.Send("once", InstanceBody("themis", "", Primary(1)))
+	again := r.Send("once", InstanceBody("themis", "", Primary(1)))
 	if first.Refusal.Hint == "" || again.Refusal.Hint != "" || !again.Repeated {
 		t.Errorf("first %v, again %v", first, again)
 	}
 }
 
 func TestInitialise(t *testing.T) {
-	good := func() *fsmpb.Initialise { return initialiseBody().GetInitialise() }
+	good := func() *fsmpb.Initialise { return InitialiseBody().GetInitialise() }
 	for name, change := range map[string]func(*fsmpb.Initialise){
 		"no cluster id":    func(i *fsmpb.Initialise) { i.ClusterId = "" },
 		"hostile id":       func(i *fsmpb.Initialise) { i.ClusterId = "a b" },
@@ -202,26 +204,26 @@ func TestInitialise(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			cmd := good()
 			change(cmd)
-			r := &replica{t: t, s: New(), now: testEpoch}
-			r.refused(refusals.Invalid, &fsmpb.Body{Kind: &fsmpb.Body_Initialise{Initialise: cmd}})
-			if r.s.View().ClusterID() != "" {
+			r := &Replica{T: t, State: fsm.New(), Now: Epoch}
+			r.MustFail(refusals.Invalid, &fsmpb.Body{Kind: &fsmpb.Body_Initialise{Initialise: cmd}})
+			if r.State.View().ClusterID() != "" {
 				t.Error("initialised all the same")
 			}
 		})
 	}
-	r := &replica{t: t, s: New(), now: testEpoch}
-	r.refused(refusals.NotInitialised, removeBody(1))
-	r.must(initialiseBody())
-	before := licensing(r.s)
-	r.refused(refusals.AlreadyInitialised, initialiseBody())
-	if licensing(r.s) != before {
+	r := &Replica{T: t, State: fsm.New(), Now: Epoch}
+	r.MustFail(refusals.NotInitialised, RemoveInstanceBody(1))
+	r.Must(InitialiseBody())
+	before := LicensingDigest(r.State)
+	r.MustFail(refusals.AlreadyInitialised, InitialiseBody())
+	if LicensingDigest(r.State) != before {
 		t.Error("C2: a second initialisation changed the keys")
 	}
 }
 
 // An instance never gets more areas than a license key can hold, and empty areas don't pile up.
 func TestAreasArePiledUp(t *testing.T) {
-	r := newReplica(t)
+	r := NewReplica(t)
 	var users map[string]uint64
 	named := func(prefix string, n int) map[string]uint64 {
 		m := map[string]uint64{}
@@ -231,17 +233,17 @@ func TestAreasArePiledUp(t *testing.T) {
 		return m
 	}
 	users = named("x", 64)
-	r.must(contractBody(mustSign(t, testContract("wide", 1, users), vendorKey)))
-	r.must(createBody("wide", "i", areas(users)))
-	r.must(contractBody(mustSign(t, testContract("wide", 2, named("y", 64)), vendorKey)))
+	r.Must(ContractBody(MustSign(t, NewContract("wide", 1, users), VendorKey)))
+	r.Must(InstanceBody("wide", "i", Areas(users)))
+	r.Must(ContractBody(MustSign(t, NewContract("wide", 2, named("y", 64)), VendorKey)))
 	zeros := named("z", 64)
 	for area := range zeros {
 		zeros[area] = 0
 	}
-	r.must(resizeBody(1, areas(zeros)))
-	r.refused(refusals.Invalid, resizeBody(1, areas(named("y", 1))))
-	r.must(activateBody(r.key(1), true, areas(zeros)))
-	x, _ := r.s.View().Instance(1)
+	r.Must(ResizeBody(1, Areas(zeros)))
+	r.MustFail(refusals.Invalid, ResizeBody(1, Areas(named("y", 1))))
+	r.Must(ActivateBody(r.LicenseKey(1), true, Areas(zeros)))
+	x, _ := r.State.View().Instance(1)
 	if len(x.Allocation) != 64 || len(x.Active) != 0 {
 		t.Errorf("%d areas allocated, %d active", len(x.Allocation), len(x.Active))
 	}

@@ -33,8 +33,12 @@ func TestEveryKindHasARow(t *testing.T) {
 			t.Errorf("%s has another row if its message is nil", name)
 		}
 	}
-	equal(t, "the number of rows", len(commandKinds), fields.Len())
+	if len(commandKinds) != fields.Len() {
+		t.Errorf("commandKinds has %d rows, want %d", len(commandKinds), fields.Len())
+	}
 	for _, empty := range []*fsmpb.Body{nil, {}} {
-		equal(t, "the right for an empty body", targetOf(empty, New().View()).right, "none")
+		if right := targetOf(empty, New().View()).right; right != "none" {
+			t.Errorf("an empty body needs the right %q, want none", right)
+		}
 	}
 }

@@ -1,4 +1,4 @@
-package fsm
+package fsm_test
 
 import (
 	"testing"
@@ -7,19 +7,21 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 // shaped lists the messages that use the generated decoder.
 var shaped = []struct {
 	name  string
-	shape *shape
-	empty func() fastMessage
+	shape *fsm.Shape
+	empty func() fsm.FastMessage
 }{
-	{"entry", entryShape(), func() fastMessage { return new(entryDecoder) }},
-	{"body", bodyShape(), func() fastMessage { return new(fsmpb.Body) }},
-	{"record", recordShape(), func() fastMessage { return new(fsmpb.Record) }},
-	{"header", headerShape(), func() fastMessage { return new(fsmpb.SnapshotHeader) }},
+	{"entry", fsm.EntryShape(), func() fsm.FastMessage { return new(fsm.EntryDecoder) }},
+	{"body", fsm.BodyShape(), func() fsm.FastMessage { return new(fsmpb.Body) }},
+	{"record", fsm.RecordShape(), func() fsm.FastMessage { return new(fsmpb.Record) }},
+	{"header", fsm.HeaderShape(), func() fsm.FastMessage { return new(fsmpb.SnapshotHeader) }},
 }
 
 // byReflection is the reference for decodeKnown. It decodes with the protobuf library, and reports
@@ -32,11 +34,11 @@ func byReflection(data []byte, m proto.Message) (whole bool, err error) {
 // FuzzDecode compares the generated decoder with the protobuf library's.
 func FuzzDecode(f *testing.F) {
 	for n, g := range goldenLog(f) {
-		c := mustCommand(f, g.name(n), g.body)
+		c := MustCommand(f, g.name(n), g.body)
 		f.Add(c.Body)
-		f.Add(mustEntry(f, 1, testEpoch, c))
+		f.Add(MustEntry(f, 1, Epoch, c))
 	}
-	_, rows := records(f, snapshotBytes(f, busy(f).s.View()))
+	_, rows := records(f, SnapshotBytes(f, busy(f).State.View()))
 	for _, row := range rows {
 		f.Add(row[8:])
 	}
@@ -47,7 +49,7 @@ func checkDecoded(t *testing.T, data []byte) {
 	for _, x := range shaped {
 		want, got := x.empty(), x.empty()
 		whole, wantErr := byReflection(data, want)
-		err := decodeKnown(data, got, x.shape)
+		err := fsm.DecodeKnown(data, got, x.shape)
 		switch {
 		case (err == nil) != (wantErr == nil && whole):
 			t.Fatalf("%s: decoded with %v, by reflection with %v, whole %t", x.name, err, wantErr, whole)
@@ -70,7 +72,7 @@ func TestShapeOfEveryField(t *testing.T) {
 // visitFields tests each field of message m. path holds the field numbers that lead to m from the
 // outer message.
 func visitFields(
-	t *testing.T, s *shape, empty func() fastMessage, path []protowire.Number, m protoreflect.MessageDescriptor,
+	t *testing.T, s *fsm.Shape, empty func() fsm.FastMessage, path []protowire.Number, m protoreflect.MessageDescriptor,
 	seen map[protoreflect.FullName]bool,
 ) {
 	if seen[m.FullName()] {
@@ -95,24 +97,24 @@ func visitFields(
 			visitFields(t, s, empty, append(path[:len(path):len(path)], number), field.Message(), seen)
 		case field.Kind() == protoreflect.StringKind:
 			bad := within(protowire.AppendBytes(protowire.AppendTag(nil, number, protowire.BytesType), []byte("a\xff")))
-			if s.fits(bad, maxNesting) || decodeKnown(bad, empty(), s) == nil {
+			if s.Fits(bad, fsm.MaxNesting) || fsm.DecodeKnown(bad, empty(), s) == nil {
 				t.Errorf("%s takes text that is not UTF-8", field.FullName())
 			}
 		case field.IsPacked():
 			// Packed numbers fall back to the protobuf library.
 			value = protowire.AppendBytes(protowire.AppendTag(nil, number, protowire.BytesType), protowire.AppendVarint(nil, 300))
-			if whole := within(value); s.fits(whole, maxNesting) || decodeKnown(whole, empty(), s) != nil {
+			if whole := within(value); s.Fits(whole, fsm.MaxNesting) || fsm.DecodeKnown(whole, empty(), s) != nil {
 				t.Errorf("%s is not read", field.FullName())
 			}
 			continue
 		case field.Kind() != protoreflect.BytesKind:
 			value = protowire.AppendVarint(protowire.AppendTag(nil, number, protowire.VarintType), 1)
 		}
-		if whole := within(value); !s.fits(whole, maxNesting) || decodeKnown(whole, empty(), s) != nil {
+		if whole := within(value); !s.Fits(whole, fsm.MaxNesting) || fsm.DecodeKnown(whole, empty(), s) != nil {
 			t.Errorf("%s is not read by generated code", field.FullName())
 		}
 	}
-	if s.fits(within(protowire.AppendVarint(protowire.AppendTag(nil, newest+1, protowire.VarintType), 1)), maxNesting) {
+	if s.Fits(within(protowire.AppendVarint(protowire.AppendTag(nil, newest+1, protowire.VarintType), 1)), fsm.MaxNesting) {
 		t.Errorf("%s: an unknown field is not seen", m.FullName())
 	}
 }
@@ -124,7 +126,7 @@ func TestShapeOfNestedBulks(t *testing.T) {
 		data = protowire.AppendBytes([]byte{0x0a}, data)       // items
 		data = protowire.AppendBytes([]byte{0xa2, 0x03}, data) // bulk
 	}
-	if bodyShape().fits(data, maxNesting) {
+	if fsm.BodyShape().Fits(data, fsm.MaxNesting) {
 		t.Error("looked through to the end")
 	}
 	checkDecoded(t, data)

@@ -1,4 +1,4 @@
-package fsm
+package fsm_test
 
 import (
 	"fmt"
@@ -6,8 +6,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 // hotKinds lists the most common commands. For each kind, commands 0, 1, 2 and so on can be applied
@@ -16,9 +18,9 @@ var hotKinds = []struct {
 	kind string
 	body func(i int) *fsmpb.Body
 }{
-	{"create", func(i int) *fsmpb.Body { return createBody("acme", fmt.Sprint("i", i), primary(1)) }},
+	{"create", func(i int) *fsmpb.Body { return InstanceBody("acme", fmt.Sprint("i", i), Primary(1)) }},
 	{"checkout", func(i int) *fsmpb.Body {
-		return checkoutBody(&fsmpb.Checkout{
+		return CheckoutBody(&fsmpb.Checkout{
 			Pool: "pool", Product: "a", User: newUser(i), Client: "host", Holder: benchHolder(hotLeases + i),
 		})
 	}},
@@ -35,39 +37,39 @@ var hotKinds = []struct {
 // hotLeases is the number of leases in hotView. Lease i+1 has holder i.
 const hotLeases = 20_000
 
-var hotViews []*View
+var hotViews []*fsm.View
 
 // hotView returns a cached state with a contract, a pool and hotLeases leases.
-func hotView(t tb) *View {
+func hotView(t TB) *fsm.View {
 	if hotViews != nil {
 		return hotViews[0]
 	}
-	r := &replica{t: t, s: New(), now: testEpoch}
-	r.must(initialiseBody())
-	c := testContract("acme", 1, map[string]uint64{"primary": signed.MaxQuantity})
+	r := &Replica{T: t, State: fsm.New(), Now: Epoch}
+	r.Must(InitialiseBody())
+	c := NewContract("acme", 1, map[string]uint64{"primary": signed.MaxQuantity})
 	c.Products = map[string]signed.Product{"a": {Model: signed.Floating, Quantity: signed.MaxQuantity}}
-	r.must(contractBody(mustSign(t, c, vendorKey)))
-	r.must(poolBody(&fsmpb.Pool{
+	r.Must(ContractBody(MustSign(t, c, VendorKey)))
+	r.Must(PoolBody(&fsmpb.Pool{
 		Name: "pool", Contract: "acme", Size: signed.MaxQuantity, TtlMax: 30 * 24 * 3600, Products: []*fsmpb.PoolProduct{{Name: "a"}},
 	}, true))
-	r.must(activatePoolBody("pool", true))
+	r.Must(ActivatePoolBody("pool", true))
 	for i := range hotLeases {
-		r.must(checkoutBody(&fsmpb.Checkout{
+		r.Must(CheckoutBody(&fsmpb.Checkout{
 			Pool: "pool", Product: "a", User: newUser(i), Client: "host", Ttl: 24 * 3600, Holder: benchHolder(i),
 		}))
 	}
-	hotViews = []*View{r.s.View()}
+	hotViews = []*fsm.View{r.State.View()}
 	return hotViews[0]
 }
 
 // hotEntry returns entry number e, which holds n commands of one kind.
-func hotEntry(t tb, body func(i int) *fsmpb.Body, e, n int) []byte {
+func hotEntry(t TB, body func(i int) *fsmpb.Body, e, n int) []byte {
 	batch := make([]*fsmpb.Command, n)
 	for c := range batch {
 		i := e*n + c
-		batch[c] = mustCommand(t, fmt.Sprintf("01KBENCH%018d", i), body(i))
+		batch[c] = MustCommand(t, fmt.Sprintf("01KBENCH%018d", i), body(i))
 	}
-	return mustEntry(t, 1, testEpoch.Add(time.Second), batch...)
+	return MustEntry(t, 1, Epoch.Add(time.Second), batch...)
 }
 
 // BenchmarkApply applies entries of 256 commands and publishes a view after each, as a replica

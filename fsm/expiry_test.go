@@ -1,4 +1,4 @@
-package fsm
+package fsm_test
 
 import (
 	"fmt"
@@ -6,26 +6,27 @@ import (
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 // D4: one Expire command does a limited amount of work, and reports that more is due.
 func TestExpireInParts(t *testing.T) {
 	t.Parallel()
-	r := newReplica(t)
+	r := NewReplica(t)
 	var batch []*fsmpb.Command
 	for n := range base.ExpireLimit + 1 {
-		document := mustSign(t, testContract(fmt.Sprint("c", n), 1, map[string]uint64{"primary": 1}), vendorKey)
-		batch = append(batch, mustCommand(t, fmt.Sprint("put-", n), contractBody(document)))
+		document := MustSign(t, NewContract(fmt.Sprint("c", n), 1, map[string]uint64{"primary": 1}), VendorKey)
+		batch = append(batch, MustCommand(t, fmt.Sprint("put-", n), ContractBody(document)))
 	}
-	if _, err := r.s.Apply(r.s.LastIndex+1, 1, mustEntry(t, 1, r.now, batch...)); err != nil {
+	if _, err := r.State.Apply(r.State.LastIndex+1, 1, MustEntry(t, 1, r.Now, batch...)); err != nil {
 		t.Fatal(err)
 	}
-	r.now = r.now.AddDate(1, 0, 0)
+	r.Now = r.Now.AddDate(1, 0, 0)
 	for _, want := range []*fsmpb.Expired{{Contracts: base.ExpireLimit, More: true}, {Contracts: 1}, {}} {
-		sameMessage(t, "expired", r.must(expireBody()).GetExpired(), want)
-		checkState(t, r.s)
+		SameMessage(t, "expired", r.Must(ExpireBody()).GetExpired(), want)
+		CheckState(t, r.State)
 	}
-	if _, ok := r.s.View().NextDue(); ok {
+	if _, ok := r.State.View().NextDue(); ok {
 		t.Error("something is still due")
 	}
 }

@@ -1,4 +1,4 @@
-package fsm
+package fsm_test
 
 import (
 	"bytes"
@@ -9,9 +9,11 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/store"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 // FuzzDecodeEntry applies arbitrary bytes as an entry. It expects an outcome for each command, or
@@ -22,9 +24,9 @@ func FuzzDecodeEntry(f *testing.F) {
 		f.Fatal("no golden entries: ", err)
 	}
 	for n, g := range goldenLog(f) {
-		f.Add(mustEntry(f, 1, testEpoch, mustCommand(f, g.name(n), g.body)))
+		f.Add(MustEntry(f, 1, Epoch, MustCommand(f, g.name(n), g.body)))
 	}
-	base := themis(f).s.View()
+	base := ThemisReplica(f).State.View()
 	f.Fuzz(func(t *testing.T, data []byte) {
 		s := base.Fork()
 		before := s.Digest()
@@ -35,14 +37,14 @@ func FuzzDecodeEntry(f *testing.F) {
 			}
 			return
 		}
-		e, err := DecodeEntry(data)
+		e, err := fsm.DecodeEntry(data)
 		if err != nil || len(e.Commands) != len(outcomes) {
 			t.Fatalf("%d outcomes, %v", len(outcomes), err)
 		}
 		for _, o := range outcomes {
 			checkRefusalTextLoosely(t, o.Refusal)
 		}
-		again, err := EncodeEntry(e)
+		again, err := fsm.EncodeEntry(e)
 		if err != nil || len(again) != len(data) {
 			t.Fatalf("encoded again, %d bytes became %d: %v", len(data), len(again), err)
 		}
@@ -50,12 +52,12 @@ func FuzzDecodeEntry(f *testing.F) {
 		if _, err := second.Apply(base.Index()+1, 1, again); err != nil || second.Digest() != s.Digest() {
 			t.Fatalf("the entry, encoded again, leads elsewhere: %v", err)
 		}
-		checkState(t, s)
-		checkRestored(t, s)
+		CheckState(t, s)
+		CheckRestored(t, s)
 	})
 }
 
-// checkRefusalTextLoosely is like checkRefusalText, but allows braces, which fuzzed input may
+// checkRefusalTextLoosely is like CheckRefusalText, but allows braces, which fuzzed input may
 // contain.
 func checkRefusalTextLoosely(t *testing.T, r *fsmpb.Refusal) {
 	if r != nil && (refusals.Definitions[refusals.Code(r.Code)].Detail == "" || refusals.Detail(r) == "" || refusals.Next(r) == "") {
@@ -71,34 +73,34 @@ func FuzzRestore(f *testing.F) {
 		f.Fatal(err)
 	}
 	f.Add(file)
-	f.Add(snapshotBytes(f, New().View()))
-	f.Add(snapshotBytes(f, themis(f).s.View()))
+	f.Add(SnapshotBytes(f, fsm.New().View()))
+	f.Add(SnapshotBytes(f, ThemisReplica(f).State.View()))
 	f.Add(file[:len(file)/2])
 	f.Fuzz(func(t *testing.T, data []byte) {
-		s, err := Restore(bytes.NewReader(data))
+		s, err := fsm.Restore(bytes.NewReader(data))
 		if err != nil {
 			if s != nil || !errors.Is(err, store.ErrSnapshotDamaged) && !errors.Is(err, store.ErrSnapshotVersion) {
 				t.Fatalf("state %t, error %v", s != nil, err)
 			}
 			return
 		}
-		checkRestored(t, s)
+		CheckRestored(t, s)
 	})
 }
 
 // FuzzRecord loads arbitrary records, bypassing the checksums that stop most of FuzzRestore's
 // input.
 func FuzzRecord(f *testing.F) {
-	_, rows := records(f, snapshotBytes(f, busy(f).s.View()))
+	_, rows := records(f, SnapshotBytes(f, busy(f).State.View()))
 	for _, row := range rows {
 		f.Add(row[8:])
 	}
 	meta := rows[0][8:]
 	f.Fuzz(func(t *testing.T, data []byte) {
-		s := New()
+		s := fsm.New()
 		for _, payload := range [][]byte{meta, data} {
 			record := new(fsmpb.Record)
-			if decodeKnown(payload, record, recordShape()) != nil || s.load(record) != nil {
+			if fsm.DecodeKnown(payload, record, fsm.RecordShape()) != nil || s.Load(record) != nil {
 				return
 			}
 		}
@@ -107,7 +109,7 @@ func FuzzRecord(f *testing.F) {
 			t.Fatal(err)
 		}
 		if s.TrailState(&s.Current).CheckTrail() == nil {
-			checkState(t, s)
+			CheckState(t, s)
 		}
 	})
 }

@@ -1,4 +1,4 @@
-package fsm
+package fsm_test
 
 import (
 	"bytes"
@@ -17,12 +17,14 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 var update = flag.Bool("update", false, "write golden files that are missing; existing ones are never changed")
@@ -50,50 +52,50 @@ func golden(t *testing.T, name string, content []byte) []byte {
 
 // goldenLog returns the commands of the golden entries, at least one of each kind. Only ever append
 // to it.
-func goldenLog(t tb) []goldenEntry {
-	contract := testContract("themis", 1, map[string]uint64{"primary": 30, "extranet": 5})
+func goldenLog(t TB) []goldenEntry {
+	contract := NewContract("themis", 1, map[string]uint64{"primary": 30, "extranet": 5})
 	contract.Products = map[string]signed.Product{
 		"reven": {Model: signed.Mono, Quantity: 3}, "reven-team": {Model: signed.Team, Quantity: 1},
 		"viewer": {Model: signed.Floating, Quantity: 10, Overdraft: 2},
 	}
 	contract.GraceDays = 10
 	key := &signed.LicenseKey{
-		Cluster: testCluster, Serial: 1, Contract: "themis", Revision: 2, Expiry: contract.Expiry, GraceDays: 10,
+		Cluster: ClusterID, Serial: 1, Contract: "themis", Revision: 2, Expiry: contract.Expiry, GraceDays: 10,
 		Allocation: map[string]uint64{"primary": 10, "extranet": 5},
 	}
-	license, err := key.Sign(clusterKey)
+	license, err := key.Sign(ClusterKey)
 	if err != nil {
 		t.Fatal(err)
 	}
 	borrow := &signed.Borrow{
-		Cluster: testCluster, Lease: 3, Pool: "design", Product: "viewer", User: "bob@example.org", Client: "laptop", Count: 1,
-		Issued: testEpoch, Expiry: testEpoch.AddDate(0, 0, 7),
+		Cluster: ClusterID, Lease: 3, Pool: "design", Product: "viewer", User: "bob@example.org", Client: "laptop", Count: 1,
+		Issued: Epoch, Expiry: Epoch.AddDate(0, 0, 7),
 	}
-	token, err := borrow.Sign(clusterKey)
+	token, err := borrow.Sign(ClusterKey)
 	if err != nil {
 		t.Fatal(err)
 	}
 	ask := func(product, user string) *fsmpb.Checkout {
-		return &fsmpb.Checkout{Pool: "design", Product: product, User: user, Client: "laptop", Holder: holder(1)}
+		return &fsmpb.Checkout{Pool: "design", Product: product, User: user, Client: "laptop", Holder: Holder(1)}
 	}
 	queued, borrowed, connect := ask("viewer", "eve@example.org"), ask("viewer", "bob@example.org"), ask("reven", "ann@example.org")
 	queued.Queue, borrowed.BorrowDays, connect.Project = true, 7, "atlas"
 	last := ask("viewer", "zoe@example.org")
 	last.Queue = true
-	founding := initialiseBody()
+	founding := InitialiseBody()
 	founding.GetInitialise().Rules = 0
 	return slices.Concat([]goldenEntry{
 		{"initialise", 0, founding},
 		{"put_settings", 0, settingsBody(7200, 100_000)},
-		{"put_contract", 0, contractBody(mustSign(t, contract, vendorKey))},
-		{"create_instance", time.Hour, createBody("themis", "bordeaux", areas(map[string]uint64{"primary": 15, "extranet": 5}))},
-		{"resize_instance", 0, resizeBody(1, primary(10))},
-		{"activate_instance", time.Hour, activateBody(license, true, primary(12))},
-		{"create_instance", 0, createBody("themis", "lyon", primary(10))},
-		{"remove_instance", 0, removeBody(2)},
-		{"create_instance", 0, createBody("themis", "refused", primary(100))},
-		{"put_pool", 0, poolBody(&fsmpb.Pool{
-			Name: "design", Contract: "themis", Size: 3, QueueLimit: 10, Linger: 30, ValidUntilMs: testEpoch.AddDate(0, 6, 0).UnixMilli(),
+		{"put_contract", 0, ContractBody(MustSign(t, contract, VendorKey))},
+		{"create_instance", time.Hour, InstanceBody("themis", "bordeaux", Areas(map[string]uint64{"primary": 15, "extranet": 5}))},
+		{"resize_instance", 0, ResizeBody(1, Primary(10))},
+		{"activate_instance", time.Hour, ActivateBody(license, true, Primary(12))},
+		{"create_instance", 0, InstanceBody("themis", "lyon", Primary(10))},
+		{"remove_instance", 0, RemoveInstanceBody(2)},
+		{"create_instance", 0, InstanceBody("themis", "refused", Primary(100))},
+		{"put_pool", 0, PoolBody(&fsmpb.Pool{
+			Name: "design", Contract: "themis", Size: 3, QueueLimit: 10, Linger: 30, ValidUntilMs: Epoch.AddDate(0, 6, 0).UnixMilli(),
 			Restriction: &fsmpb.Restriction{
 				IncludeDomains: []string{"example.org", "*.example.org"},
 				ExcludeEmails:  []string{"Mallory@Example.org"},
@@ -108,40 +110,40 @@ func goldenLog(t tb) []goldenEntry {
 				{Name: "reven-team", Cap: 1},
 			},
 		}, true)},
-		{"activate_pool", 0, activatePoolBody("design", true)},
-		{"checkout", time.Minute, checkoutBody(ask("viewer", "ann@example.org"))},
-		{"renew", time.Minute, &fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{Lease: 1, Holder: holder(1), Ttl: 600}}}},
-		{"checkout", 0, checkoutBody(connect)},
-		{"checkout", 0, checkoutBody(borrowed)},
-		{"checkout", 0, checkoutBody(queued)},
-		{"checkout", 0, checkoutBody(ask("viewer", "mallory@example.org"))},
+		{"activate_pool", 0, ActivatePoolBody("design", true)},
+		{"checkout", time.Minute, CheckoutBody(ask("viewer", "ann@example.org"))},
+		{"renew", time.Minute, &fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{Lease: 1, Holder: Holder(1), Ttl: 600}}}},
+		{"checkout", 0, CheckoutBody(connect)},
+		{"checkout", 0, CheckoutBody(borrowed)},
+		{"checkout", 0, CheckoutBody(queued)},
+		{"checkout", 0, CheckoutBody(ask("viewer", "mallory@example.org"))},
 		{
 			"keep_ticket", time.Minute, &fsmpb.Body{
-				Kind: &fsmpb.Body_KeepTicket{KeepTicket: &fsmpb.KeepTicket{Ticket: 1, Holder: holder(1)}},
+				Kind: &fsmpb.Body_KeepTicket{KeepTicket: &fsmpb.KeepTicket{Ticket: 1, Holder: Holder(1)}},
 			},
 		},
 		{"return_borrow", 0, &fsmpb.Body{Kind: &fsmpb.Body_ReturnBorrow{ReturnBorrow: &fsmpb.ReturnBorrow{Token: token}}}},
-		{"check_in", 0, &fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: 1, Holder: holder(1)}}}},
-		{"expire", 31 * time.Second, expireBody()},
-		{"claim_offer", 0, &fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: &fsmpb.ClaimOffer{Ticket: 1, Holder: holder(1)}}}},
-		{"checkout", 0, checkoutBody(last)},
-		{"leave_queue", 0, &fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: &fsmpb.LeaveQueue{Ticket: 2, Holder: holder(1)}}}},
+		{"check_in", 0, &fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: 1, Holder: Holder(1)}}}},
+		{"expire", 31 * time.Second, ExpireBody()},
+		{"claim_offer", 0, &fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: &fsmpb.ClaimOffer{Ticket: 1, Holder: Holder(1)}}}},
+		{"checkout", 0, CheckoutBody(last)},
+		{"leave_queue", 0, &fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: &fsmpb.LeaveQueue{Ticket: 2, Holder: Holder(1)}}}},
 		{
 			"convert_project", 0, &fsmpb.Body{
 				Kind: &fsmpb.Body_ConvertProject{
 					ConvertProject: &fsmpb.ConvertProject{
-						Pool: "design", Project: "atlas", Product: "reven-team", Lease: 2, Holder: holder(1),
+						Pool: "design", Project: "atlas", Product: "reven-team", Lease: 2, Holder: Holder(1),
 					},
 				},
 			},
 		},
 		{"revoke", 0, &fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: 2, Reason: "left the company"}}}},
 		{"bulk", 0, &fsmpb.Body{Kind: &fsmpb.Body_Bulk{Bulk: &fsmpb.Bulk{Items: []*fsmpb.Body{
-			checkoutBody(ask("viewer", "ann@example.org")), checkoutBody(ask("viewer", "dan@example.org")),
-			{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: 4, Holder: holder(1)}}},
+			CheckoutBody(ask("viewer", "ann@example.org")), CheckoutBody(ask("viewer", "dan@example.org")),
+			{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: 4, Holder: Holder(1)}}},
 		}}}}},
 		{"delete_pool", 0, &fsmpb.Body{Kind: &fsmpb.Body_DeletePool{DeletePool: &fsmpb.DeletePool{Pool: "design"}}}},
-		{"expire", 376 * 24 * time.Hour, expireBody()},
+		{"expire", 376 * 24 * time.Hour, ExpireBody()},
 	}, goldenAccounts(t), goldenRevisions(t), goldenTokens(), goldenKeys(t), goldenLimits(), goldenMissing(),
 		goldenNotices(t), goldenRenames(), goldenEnds(), goldenDrops(), goldenProfiles(), goldenRestoration(t),
 		goldenBindings(t), goldenRenewal(t), goldenRules(t), goldenApplications(t), goldenPrivacy(), goldenDormancy(),
@@ -165,72 +167,72 @@ func goldenColleagues() []goldenEntry {
 	return []goldenEntry{
 		{"create_token", 0, role("dana", roles.Auditor)},
 		{"create_token", 0, role("dana-again", roles.Operator)},
-		{"put_webhook", 0, webhookBody("once", "https://hooks.example.com/first")},
-		{"put_webhook", 0, webhookBody("once", "https://hooks.example.com/second")},
+		{"put_webhook", 0, WebhookBody("once", "https://hooks.example.com/first")},
+		{"put_webhook", 0, WebhookBody("once", "https://hooks.example.com/second")},
 	}
 }
 
 // goldenRevisions covers pool revisions, and replacements that expect a revision. The entries are
 // part of goldenLog; never change them.
-func goldenRevisions(t tb) []goldenEntry {
-	contract := testContract("revised", 1, nil)
-	contract.Expiry = testEpoch.AddDate(3, 0, 0)
+func goldenRevisions(t TB) []goldenEntry {
+	contract := NewContract("revised", 1, nil)
+	contract.Expiry = Epoch.AddDate(3, 0, 0)
 	contract.Products = map[string]signed.Product{"viewer": {Model: signed.Floating, Quantity: 10}}
 	pool := func(size uint64) *fsmpb.Pool {
 		return &fsmpb.Pool{Name: "draft", Contract: "revised", Size: size, Products: []*fsmpb.PoolProduct{{Name: "viewer"}}}
 	}
 	return []goldenEntry{
-		{"put_contract", 0, contractBody(mustSign(t, contract, vendorKey))},
-		{"put_pool", 0, poolBody(pool(2), true)},
+		{"put_contract", 0, ContractBody(MustSign(t, contract, VendorKey))},
+		{"put_pool", 0, PoolBody(pool(2), true)},
 		{"put_pool", 0, replaceBody(pool(3), 53)},
 		{"put_pool", 0, replaceBody(pool(4), 53)},
-		{"put_pool", 0, poolBody(pool(5), false)},
+		{"put_pool", 0, PoolBody(pool(5), false)},
 	}
 }
 
 // goldenBindings covers a bound contract, and a signing key with a successor document. The entries
 // are part of goldenLog; never change them.
-func goldenBindings(t tb) []goldenEntry {
-	contract := testContract("bound", 1, primaryUsers(1))
-	contract.Expiry = testEpoch.AddDate(5, 0, 0)
+func goldenBindings(t TB) []goldenEntry {
+	contract := NewContract("bound", 1, PrimaryUsers(1))
+	contract.Expiry = Epoch.AddDate(5, 0, 0)
 	return []goldenEntry{
-		{"put_contract", 0, boundBody(t, contract, testKey(5), testKey(12))},
-		{"add_signing_key", 0, succeedingBody(t, testKey(12), testKey(13))},
+		{"put_contract", 0, BoundContractBody(t, contract, NewKey(5), NewKey(12))},
+		{"add_signing_key", 0, RotateKeyBody(t, NewKey(12), NewKey(13))},
 	}
 }
 
 // goldenRenewal covers a bound contract, a key rotation, and a revision that waits for its start.
 // The entries are part of goldenLog; never change them.
-func goldenRenewal(t tb) []goldenEntry {
-	contract := testContract("renewed", 1, primaryUsers(1))
-	contract.Expiry = testEpoch.AddDate(5, 0, 0)
-	first := boundBody(t, contract, testKey(6), testKey(13))
-	contract.Revision, contract.Start, contract.Expiry = 2, testEpoch.AddDate(4, 0, 0), testEpoch.AddDate(6, 0, 0)
-	second := boundBody(t, contract, testKey(6), testKey(13))
+func goldenRenewal(t TB) []goldenEntry {
+	contract := NewContract("renewed", 1, PrimaryUsers(1))
+	contract.Expiry = Epoch.AddDate(5, 0, 0)
+	first := BoundContractBody(t, contract, NewKey(6), NewKey(13))
+	contract.Revision, contract.Start, contract.Expiry = 2, Epoch.AddDate(4, 0, 0), Epoch.AddDate(6, 0, 0)
+	second := BoundContractBody(t, contract, NewKey(6), NewKey(13))
 	second.GetPutContract().Waits = true
 	return []goldenEntry{
 		{"put_contract", 0, first},
-		{"add_signing_key", 0, succeedingBody(t, testKey(13), testKey(14))},
+		{"add_signing_key", 0, RotateKeyBody(t, NewKey(13), NewKey(14))},
 		{"put_contract", 0, second},
 	}
 }
 
 // goldenRules covers revision 1 of the rules. The entries are part of goldenLog; never change them.
-func goldenRules(t tb) []goldenEntry {
+func goldenRules(t TB) []goldenEntry {
 	// This is a day after the previous entries.
-	now := testEpoch.AddDate(1, 0, 12)
+	now := Epoch.AddDate(1, 0, 12)
 	viewer := map[string]signed.Product{"viewer": {Model: signed.Floating, Quantity: 1}}
-	full := testContract("full", 1, primaryUsers(1))
-	full.Expiry, full.TrialDays, full.Products = testEpoch.AddDate(6, 0, 0), 30, viewer
+	full := NewContract("full", 1, PrimaryUsers(1))
+	full.Expiry, full.TrialDays, full.Products = Epoch.AddDate(6, 0, 0), 30, viewer
 	full.Extra = []signed.Extra{{Product: "viewer", Quantity: 2, Start: now.AddDate(0, 0, 1), Expiry: now.AddDate(0, 0, 8)}}
 	full.Updates = map[string]time.Time{"viewer": now}
-	contract := contractBody(mustSign(t, full, testKey(6)))
+	contract := ContractBody(MustSign(t, full, NewKey(6)))
 	contract.GetPutContract().Rules = 1
-	next := testContract("next", 1, nil)
-	next.Expiry, next.Products = testEpoch.AddDate(6, 0, 0), viewer
-	limited := stating(now, testKey(20), nil)
+	next := NewContract("next", 1, nil)
+	next.Expiry, next.Products = Epoch.AddDate(6, 0, 0), viewer
+	limited := KeyStatement(now, NewKey(20), nil)
 	limited.Limits = &signed.Limits{
-		Customers: []string{"ACME"}, Products: map[string]uint64{"viewer": 5}, Until: testEpoch.AddDate(6, 0, 0),
+		Customers: []string{"ACME"}, Products: map[string]uint64{"viewer": 5}, Until: Epoch.AddDate(6, 0, 0),
 	}
 	pool := func(contract string) *fsmpb.Pool {
 		return &fsmpb.Pool{
@@ -239,8 +241,8 @@ func goldenRules(t tb) []goldenEntry {
 		}
 	}
 	ask := func(released time.Time) *fsmpb.Body {
-		return checkoutBody(&fsmpb.Checkout{
-			Pool: "hall", Product: "viewer", User: "eve", Client: "desk", Holder: holder(1), Queue: true,
+		return CheckoutBody(&fsmpb.Checkout{
+			Pool: "hall", Product: "viewer", User: "eve", Client: "desk", Holder: Holder(1), Queue: true,
 			ReleasedMs: released.UnixMilli(),
 		})
 	}
@@ -249,10 +251,10 @@ func goldenRules(t tb) []goldenEntry {
 	return []goldenEntry{
 		{"adopt_rules", 24 * time.Hour, &fsmpb.Body{Kind: &fsmpb.Body_AdoptRules{AdoptRules: &fsmpb.AdoptRules{Rules: 1}}}},
 		{"put_contract", 0, contract},
-		{"put_contract", 0, contractBody(mustSign(t, next, testKey(6)))},
-		{"change_vendor_keys", 0, statementBody(t, limited, testKey(6))},
-		{"put_pool", 0, poolBody(pool("full"), true)},
-		{"activate_pool", 0, activatePoolBody("hall", true)},
+		{"put_contract", 0, ContractBody(MustSign(t, next, NewKey(6)))},
+		{"change_vendor_keys", 0, StatementBody(t, limited, NewKey(6))},
+		{"put_pool", 0, PoolBody(pool("full"), true)},
+		{"activate_pool", 0, ActivatePoolBody("hall", true)},
 		{"checkout", 0, ask(before)},
 		{"checkout", 0, ask(before)},
 		{"checkout", 0, ask(before)},
@@ -260,8 +262,8 @@ func goldenRules(t tb) []goldenEntry {
 		{"checkout", 0, ask(now)},
 		{"open_license_request", 0, &fsmpb.Body{Kind: &fsmpb.Body_OpenLicenseRequest{OpenLicenseRequest: open}}},
 		{"note_setback", 0, &fsmpb.Body{Kind: &fsmpb.Body_NoteSetback{NoteSetback: &fsmpb.NoteSetback{Seen: 900, Met: 100}}}},
-		{"put_pool", 0, poolBody(pool("next"), false)},
-		{"expire", 2 * 24 * time.Hour, expireBody()},
+		{"put_pool", 0, PoolBody(pool("next"), false)},
+		{"expire", 2 * 24 * time.Hour, ExpireBody()},
 	}
 }
 
@@ -270,49 +272,47 @@ func goldenRules(t tb) []goldenEntry {
 func goldenTokens() []goldenEntry {
 	site := "nantes"
 	pool := &fsmpb.Pool{Name: "atelier", Contract: "revised", Size: 1, Site: site, Products: []*fsmpb.PoolProduct{{Name: "viewer"}}}
-	app := tokenBody("app", roles.Client, &fsmpb.TokenScope{Pools: []string{"draft", "atelier"}, User: "ann@example.org"})
-	app.GetCreateToken().ExpiryMs = testEpoch.AddDate(2, 0, 0).UnixMilli()
+	app := TokenBody("app", roles.Client, &fsmpb.TokenScope{Pools: []string{"draft", "atelier"}, User: "ann@example.org"})
+	app.GetCreateToken().ExpiryMs = Epoch.AddDate(2, 0, 0).UnixMilli()
 	return []goldenEntry{
-		{"create_token", 0, bootstrapBody("first")},
-		{"create_token", 0, bootstrapBody("second")},
-		{"put_pool", 0, poolBody(pool, true)},
+		{"create_token", 0, BootstrapBody("first")},
+		{"create_token", 0, BootstrapBody("second")},
+		{"put_pool", 0, PoolBody(pool, true)},
 		{"create_token", 0, app},
-		{"create_token", 0, tokenBody("ops", roles.SiteOperator, &fsmpb.TokenScope{Site: site})},
-		{"note_token_uses", time.Hour, usesBody(1, 2, 99)},
-		{"revoke_token", 0, revokeTokenBody(1)},
-		{"revoke_token", 0, revokeTokenBody(3)},
+		{"create_token", 0, TokenBody("ops", roles.SiteOperator, &fsmpb.TokenScope{Site: site})},
+		{"note_token_uses", time.Hour, TokenUsesBody(1, 2, 99)},
+		{"revoke_token", 0, RevokeTokenBody(1)},
+		{"revoke_token", 0, RevokeTokenBody(3)},
 	}
 }
 
 // goldenKeys covers changes to vendor keys and signing keys. The entries are part of goldenLog;
 // never change them.
-func goldenKeys(t tb) []goldenEntry {
+func goldenKeys(t TB) []goldenEntry {
 	// This time is later than all previous entries.
-	now := testEpoch.AddDate(2, 0, 0)
+	now := Epoch.AddDate(2, 0, 0)
 	statement := func(adds, revokes, by ed25519.PrivateKey) *fsmpb.Body {
-		return statementBody(t, stating(now, adds, revokes), by)
+		return StatementBody(t, KeyStatement(now, adds, revokes), by)
 	}
 	return []goldenEntry{
-		{"change_vendor_keys", 0, statement(testKey(5), nil, vendorKey)},
-		{"change_vendor_keys", 0, statement(testKey(6), testKey(5), vendorKey)},
-		{"change_vendor_keys", 0, statement(nil, vendorKey, testKey(6))},
-		{"put_contract", 0, contractBody(mustSign(t, testContract("late", 1, primaryUsers(1)), testKey(5)))},
-		{"add_signing_key", 0, addSigningBody(testKey(11))},
-		{"add_signing_key", 0, addSigningBody(testKey(12))},
-		{"retire_signing_key", 0, retireBody(signed.KeyID(public(testKey(11))))},
+		{"change_vendor_keys", 0, statement(NewKey(5), nil, VendorKey)},
+		{"change_vendor_keys", 0, statement(NewKey(6), NewKey(5), VendorKey)},
+		{"change_vendor_keys", 0, statement(nil, VendorKey, NewKey(6))},
+		{"put_contract", 0, ContractBody(MustSign(t, NewContract("late", 1, PrimaryUsers(1)), NewKey(5)))},
+		{"add_signing_key", 0, AddSigningKeyBody(NewKey(11))},
+		{"add_signing_key", 0, AddSigningKeyBody(NewKey(12))},
+		{"retire_signing_key", 0, RetireKeyBody(signed.KeyID(PublicKey(NewKey(11))))},
 		{"export_signing_key", 0, &fsmpb.Body{Kind: &fsmpb.Body_ExportSigningKey{ExportSigningKey: &fsmpb.ExportSigningKey{}}}},
 	}
 }
 
-func primaryUsers(n uint64) map[string]uint64 { return map[string]uint64{"primary": n} }
-
 // goldenLimits covers a token that is limited to two leases and one ticket. The entries are part of
 // goldenLog; never change them.
 func goldenLimits() []goldenEntry {
-	app := tokenBody("limited", roles.Client, &fsmpb.TokenScope{Pools: []string{"atelier"}})
+	app := TokenBody("limited", roles.Client, &fsmpb.TokenScope{Pools: []string{"atelier"}})
 	app.GetCreateToken().MaxLeases, app.GetCreateToken().MaxTickets = 2, 1
 	ask := func(user string) *fsmpb.Body {
-		return checkoutBody(&fsmpb.Checkout{Pool: "atelier", Product: "viewer", User: user, Client: "desk", Holder: holder(1), Queue: true})
+		return CheckoutBody(&fsmpb.Checkout{Pool: "atelier", Product: "viewer", User: user, Client: "desk", Holder: Holder(1), Queue: true})
 	}
 	queue := &fsmpb.Pool{
 		Name: "atelier", Contract: "revised", Size: 1, QueueLimit: 5, Site: "nantes",
@@ -320,8 +320,8 @@ func goldenLimits() []goldenEntry {
 	}
 	list := []goldenEntry{
 		{"create_token", 0, app},
-		{"put_pool", 0, poolBody(queue, false)},
-		{"activate_pool", 0, activatePoolBody("atelier", true)},
+		{"put_pool", 0, PoolBody(queue, false)},
+		{"activate_pool", 0, ActivatePoolBody("atelier", true)},
 	}
 	for _, user := range []string{"ann", "bob", "cid"} {
 		list = append(list, goldenEntry{"checkout", time.Second, ask(user)})
@@ -331,28 +331,28 @@ func goldenLimits() []goldenEntry {
 
 // goldenNotices covers webhooks, notices and their deliveries. The entries are part of goldenLog;
 // never change them.
-func goldenNotices(t tb) []goldenEntry {
+func goldenNotices(t TB) []goldenEntry {
 	// This time is later than all previous entries.
-	now := testEpoch.AddDate(2, 0, 0)
-	contract := testContract("ending", 1, primaryUsers(1))
+	now := Epoch.AddDate(2, 0, 0)
+	contract := NewContract("ending", 1, PrimaryUsers(1))
 	contract.Start, contract.Expiry = now.AddDate(0, 0, -1), now.AddDate(0, 0, 40)
 	note := func(a notices.Attempt, delivery uint64) *fsmpb.Body { return a.Command(delivery) }
 	return []goldenEntry{
 		{"put_settings", 0, &fsmpb.Body{Kind: &fsmpb.Body_PutSettings{PutSettings: &fsmpb.PutSettings{Settings: &fsmpb.Settings{
 			WarnPercent: 70, AlarmPercent: 90, OperatorAddress: proto.String("ops@example.com"),
 		}}}}},
-		{"put_webhook", 0, webhookBody("ops", "https://hooks.example.com/licet")},
-		{"put_webhook", 0, webhookBody("nodes", "https://hooks.example.com/nodes", notices.NodeLost)},
-		{"put_contract", 0, contractBody(mustSign(t, contract, testKey(6)))},
-		{"test_notice", 0, testNoticeBody("", "nodes")},
-		{"post_notices", 0, postBody(&fsmpb.PostNotices{
+		{"put_webhook", 0, WebhookBody("ops", "https://hooks.example.com/licet")},
+		{"put_webhook", 0, WebhookBody("nodes", "https://hooks.example.com/nodes", notices.NodeLost)},
+		{"put_contract", 0, ContractBody(MustSign(t, contract, NewKey(6)))},
+		{"test_notice", 0, SendTestBody("", "nodes")},
+		{"post_notices", 0, PostBody(&fsmpb.PostNotices{
 			Contracts: []string{"ending"}, Pools: []string{"atelier"}, Areas: []*fsmpb.AreaSubject{{Serial: 1, Area: "primary"}},
 			Requests: []uint64{1, 2}, Nodes: []*fsmpb.NodeSubject{{Node: "n3", LostMs: now.UnixMilli()}}, Tickets: []uint64{1},
 		})},
 		{"note_delivery", time.Second, note(notices.Attempt{Delivered: true}, 1)},
 		{"note_delivery", 0, note(notices.Attempt{Reason: "no answer"}, 2)},
 		{"note_delivery", time.Second, note(notices.Attempt{Hopeless: true, Reason: "no such address"}, 3)},
-		{"resend_delivery", 0, resendBody(3)},
+		{"resend_delivery", 0, ResendBody(3)},
 		{"delete_webhook", 0, &fsmpb.Body{Kind: &fsmpb.Body_DeleteWebhook{DeleteWebhook: &fsmpb.DeleteWebhook{Name: "nodes"}}}},
 	}
 }
@@ -362,9 +362,9 @@ func goldenNotices(t tb) []goldenEntry {
 func goldenEnds() []goldenEntry {
 	const url = "https://hooks.example.com/ends"
 	return []goldenEntry{
-		{"put_webhook", 0, webhookBody("ends", url)},
-		{"test_notice", 0, testNoticeBody("", "ends")},
-		{"post_notices", 0, postBody(new(fsmpb.PostNotices))},
+		{"put_webhook", 0, WebhookBody("ends", url)},
+		{"test_notice", 0, SendTestBody("", "ends")},
+		{"post_notices", 0, PostBody(new(fsmpb.PostNotices))},
 		{"note_delivery", 0, notices.Attempt{Reason: "busy", PauseMs: 120_000}.Command(15)},
 		{"note_delivery", 2 * time.Minute, notices.Attempt{Hopeless: true, Reason: "gone", Gone: url}.Command(15)},
 	}
@@ -372,7 +372,7 @@ func goldenEnds() []goldenEntry {
 
 // goldenRestoration restores the state after the first ten entries, in two parts. The entries are
 // part of goldenLog; never change them.
-func goldenRestoration(t tb) []goldenEntry {
+func goldenRestoration(t TB) []goldenEntry {
 	snapshot, err := os.ReadFile(filepath.Join("testdata", "golden", "snapshot-v1.bin"))
 	if err != nil {
 		t.Fatal(err)
@@ -385,19 +385,15 @@ func goldenRestoration(t tb) []goldenEntry {
 	return []goldenEntry{
 		{"stage_restoration", 0, partBody(1, data[:1000])},
 		{"stage_restoration", 0, partBody(2, data[1000:])},
-		{"complete_restoration", time.Minute, completeBody(&fsmpb.CompleteRestoration{
-			Parts: 2, Sha256: sum[:], Cluster: testCluster, Index: 10, Digest: "the backup's", BackupSha256: "its checksum",
+		{"complete_restoration", time.Minute, CompleteBody(&fsmpb.CompleteRestoration{
+			Parts: 2, Sha256: sum[:], Cluster: ClusterID, Index: 10, Digest: "the backup's", BackupSha256: "its checksum",
 		})},
-		{"create_instance", 0, createBody("themis", "afterwards", primary(1))},
+		{"create_instance", 0, InstanceBody("themis", "afterwards", Primary(1))},
 	}
 }
 
 func partBody(part uint32, data []byte) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_StageRestoration{StageRestoration: &fsmpb.StageRestoration{Part: part, Data: data}}}
-}
-
-func completeBody(c *fsmpb.CompleteRestoration) *fsmpb.Body {
-	return &fsmpb.Body{Kind: &fsmpb.Body_CompleteRestoration{CompleteRestoration: c}}
 }
 
 type goldenEntry struct {
@@ -410,7 +406,7 @@ type goldenEntry struct {
 // limits. The webhook once must not exist yet.
 func (g goldenEntry) command(t *testing.T, n int) *fsmpb.Command {
 	t.Helper()
-	c := mustCommand(t, fmt.Sprint("golden-", n+1), g.body)
+	c := MustCommand(t, fmt.Sprint("golden-", n+1), g.body)
 	if g.body.GetCheckout().GetPool() == "atelier" {
 		c.Actor = "token-4"
 	}
@@ -424,7 +420,7 @@ func (g goldenEntry) name(n int) string { return fmt.Sprintf("entries/%03d-%s.tx
 
 // This build applies the entries that older builds wrote, and gets the same outcomes and digests.
 func TestGoldenEntries(t *testing.T) {
-	s, now := New(), testEpoch
+	s, now := fsm.New(), Epoch
 	covered := map[string]bool{}
 	for n, g := range goldenLog(t) {
 		now = now.Add(g.after)
@@ -436,11 +432,11 @@ func TestGoldenEntries(t *testing.T) {
 		}
 		sameBytes(t, g.name(n)+": outcome", encoded(t, outcomes[0]), outcome)
 		sameBytes(t, g.name(n)+": digest", []byte(s.Digest().String()), []byte(digest))
-		e, err := DecodeEntry(entry)
+		e, err := fsm.DecodeEntry(entry)
 		if err != nil {
 			t.Fatal(err)
 		}
-		again, err := EncodeEntry(e)
+		again, err := fsm.EncodeEntry(e)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -448,7 +444,7 @@ func TestGoldenEntries(t *testing.T) {
 		covered[g.kind] = true
 	}
 	fields := (&fsmpb.Body{}).ProtoReflect().Descriptor().Fields()
-	for _, kind := range Known() {
+	for _, kind := range fsm.Known() {
 		if name := string(fields.ByNumber(protoreflect.FieldNumber(kind)).Name()); !covered[name] {
 			t.Errorf("kind %d, %s, has no golden entry: append one to goldenLog", kind, name)
 		}
@@ -464,7 +460,7 @@ func sameBytes(t *testing.T, what string, got, want []byte) {
 
 func encoded(t *testing.T, m proto.Message) []byte {
 	t.Helper()
-	b, err := marshal.Marshal(m)
+	b, err := fsm.Marshal.Marshal(m)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -472,9 +468,9 @@ func encoded(t *testing.T, m proto.Message) []byte {
 }
 
 // goldenText returns an entry's golden file as this build would write it.
-func goldenText(t *testing.T, v *View, n int, g goldenEntry, now time.Time) []byte {
+func goldenText(t *testing.T, v *fsm.View, n int, g goldenEntry, now time.Time) []byte {
 	t.Helper()
-	entry := mustEntry(t, 1, now, g.command(t, n))
+	entry := MustEntry(t, 1, now, g.command(t, n))
 	s := v.Fork()
 	outcomes, err := s.Apply(uint64(n+1), 1, entry)
 	if err != nil {
@@ -511,7 +507,7 @@ func TestGoldenFilesAreAllRead(t *testing.T) {
 	for n, g := range goldenLog(t) {
 		want = append(want, filepath.Join("testdata", "golden", filepath.FromSlash(g.name(n))))
 	}
-	equal(t, "golden entries", slices.Sorted(slices.Values(files)), want)
+	Equal(t, "golden entries", slices.Sorted(slices.Values(files)), want)
 }
 
 // This build restores the snapshots that older builds wrote, and writes the same bytes.
@@ -528,32 +524,32 @@ func TestGoldenSnapshot(t *testing.T) {
 }
 
 func goldenSnapshot(t *testing.T, name string, entries int) {
-	s, now := New(), testEpoch
+	s, now := fsm.New(), Epoch
 	for n, g := range goldenLog(t)[:entries] {
 		now = now.Add(g.after)
-		if _, err := s.Apply(uint64(n+1), 1, mustEntry(t, 1, now, g.command(t, n))); err != nil {
+		if _, err := s.Apply(uint64(n+1), 1, MustEntry(t, 1, now, g.command(t, n))); err != nil {
 			t.Fatal(err)
 		}
 	}
-	file := golden(t, name+".bin", snapshotBytes(t, s.View()))
+	file := golden(t, name+".bin", SnapshotBytes(t, s.View()))
 	digest := golden(t, name+".digest", []byte(s.Digest().String()+"\n"))
-	restored := mustRestore(t, file)
+	restored := MustRestore(t, file)
 	if got := restored.Digest().String(); got != strings.TrimSpace(string(digest)) {
 		t.Errorf("the restored state has digest %s", got)
 	}
-	sameBytes(t, "the snapshot, written again", snapshotBytes(t, restored.View()), file)
-	checkState(t, restored)
+	sameBytes(t, "the snapshot, written again", SnapshotBytes(t, restored.View()), file)
+	CheckState(t, restored)
 }
 
 // Documents signed by older builds still verify, and have the same content.
 func TestGoldenDocuments(t *testing.T) {
 	log := goldenLog(t)
 	contract := golden(t, "contract-v1.txt", []byte(log[2].body.GetPutContract().Document+"\n"))
-	c, keyID, err := signed.VerifyContract(string(contract), publicKeysOf(vendorKey))
+	c, keyID, err := signed.VerifyContract(string(contract), PublicKeys(VendorKey))
 	if err != nil {
 		t.Fatal(err)
 	}
-	sameBytes(t, "the contract, signed again", []byte(mustSign(t, c, vendorKey)+"\n"), contract)
+	sameBytes(t, "the contract, signed again", []byte(MustSign(t, c, VendorKey)+"\n"), contract)
 	if got, want := fmt.Sprintf("%s %+v", keyID, *c),
 		"34750f98bd59fcfc {ID:themis Revision:1 Customer:ProMyze customer Email:it@example.com "+
 			"Start:2026-01-01 00:00:00 +0000 UTC Expiry:2027-01-01 00:00:00 +0000 UTC GraceDays:10 Users:map[extranet:5 primary:30] "+
@@ -561,7 +557,7 @@ func TestGoldenDocuments(t *testing.T) {
 		t.Errorf("the contract says\n%s instead of\n%s", got, want)
 	}
 	license := golden(t, "license-key-v1.txt", []byte(log[5].body.GetActivateInstance().Key+"\n"))
-	k, err := signed.VerifyLicenseKey(string(license), publicKeysOf(clusterKey))
+	k, err := signed.VerifyLicenseKey(string(license), PublicKeys(ClusterKey))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -570,7 +566,7 @@ func TestGoldenDocuments(t *testing.T) {
 	if got != want {
 		t.Errorf("the license key says\n%s instead of\n%s", got, want)
 	}
-	again, err := k.Sign(clusterKey)
+	again, err := k.Sign(ClusterKey)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-package fsm
+package fsm_test
 
 import (
 	"slices"
@@ -9,19 +9,20 @@ import (
 
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 // accountWorkload exercises the accounts of two small instances.
 var accountWorkload = workload{
 	name: "accounts",
 	begin: func(m *modelRun) {
-		seats := areas(map[string]uint64{"primary": 3, "extranet": 2})
+		seats := Areas(map[string]uint64{"primary": 3, "extranet": 2})
 		// A primary license can go to the other instance while it is still in use (C4).
-		contract := testContract("claro", 1, map[string]uint64{"primary": 6, "extranet": 1000})
-		contract.Expiry = testEpoch.AddDate(50, 0, 0)
+		contract := NewContract("claro", 1, map[string]uint64{"primary": 6, "extranet": 1000})
+		contract.Expiry = Epoch.AddDate(50, 0, 0)
 		m.first(
 			op{doc: contract},
-			op{body: createBody("claro", "i1", seats)}, op{body: createBody("claro", "i2", seats)},
+			op{body: InstanceBody("claro", "i1", seats)}, op{body: InstanceBody("claro", "i2", seats)},
 		)
 	},
 	draw:    (*modelRun).drawAccountOp,
@@ -44,49 +45,49 @@ var accountNames = []string{"a", "b", "c", "d", "e", "f", "g", "h"}
 func (*modelRun) drawAccountOp(t *rapid.T) op {
 	serial, area := rapid.SampledFrom([]uint64{1, 1, 1, 2}).Draw(t, "serial"), drawArea(t)
 	name := rapid.SampledFrom(slices.Concat(accountNames, []string{"A", "D"})).Draw(t, "name")
-	body := blockBody(serial, name)
+	body := BlockBody(serial, name)
 	switch rapid.SampledFrom([]string{
 		"sync", "create", "create", "sync", "block", "unblock", "unblock", "move", "rename", "rename", "sync", "delete",
 		"profile", "import", "resize", "remove", "sync", "expire",
 		"dormant", "rule", "login", "login", "expire",
 	}).Draw(t, "kind") {
 	case "create":
-		body = accountBody(serial, name, area)
-		body.GetCreateAccount().Blocked = oneIn(t, 5, "blocked")
+		body = AccountBody(serial, name, area)
+		body.GetCreateAccount().Blocked = OneIn(t, 5, "blocked")
 	case "unblock":
-		body = unblockBody(serial, name)
-		body.GetUnblockAccount().Wait = oneIn(t, 2, "wait")
+		body = UnblockBody(serial, name)
+		body.GetUnblockAccount().Wait = OneIn(t, 2, "wait")
 	case "dormant":
-		body = dormantBody(serial, drawDays(t))
+		body = DormantBody(serial, drawDays(t))
 	case "rule":
 		body = dormancyRuleBody(serial, drawDays(t))
 	case "login":
-		body = loginBody(serial, name)
+		body = LoginBody(serial, name)
 	case "move":
 		body = moveBody(serial, name, area)
 	case "rename":
-		body = renameBody(serial, name,
+		body = RenameBody(serial, name,
 			rapid.SampledFrom(slices.Concat(accountNames, []string{"A", "D", "i", "j"})).Draw(t, "new name"),
-			oneIn(t, 2, "merge"))
+			OneIn(t, 2, "merge"))
 		body.GetRenameAccount().KeepId = true
 	case "delete":
-		body = deleteBody(serial, name)
+		body = DeleteBody(serial, name)
 	case "profile":
-		body = profileBody(serial, name, &fsmpb.Profile{DisplayName: area})
+		body = ProfileBody(serial, name, &fsmpb.Profile{DisplayName: area})
 	case "import":
-		body = importBody(serial, drawList(t, true))
+		body = ImportBody(serial, drawList(t, true))
 	case "sync":
-		body = syncBody(serial, drawList(t, false))
+		body = SyncBody(serial, drawList(t, false))
 		body.GetSyncAccounts().BlockMissing = rapid.SampledFrom([]uint32{0, 0, 1, 3, 8}).Draw(t, "missing")
 	case "resize":
 		area = rapid.SampledFrom([]string{"primary", "extranet"}).Draw(t, "area to resize")
-		body = resizeBody(serial, areas(map[string]uint64{area: rapid.SampledFrom([]uint64{0, 1, 2, 3, 4, 5, 8}).Draw(t, "seats")}))
+		body = ResizeBody(serial, Areas(map[string]uint64{area: rapid.SampledFrom([]uint64{0, 1, 2, 3, 4, 5, 8}).Draw(t, "seats")}))
 	case "remove":
-		if oneIn(t, 6, "remove") {
-			body = removeBody(2)
+		if OneIn(t, 6, "remove") {
+			body = RemoveInstanceBody(2)
 		}
 	case "expire":
-		body = expireBody()
+		body = ExpireBody()
 	}
 	return op{body: body}
 }
@@ -96,7 +97,7 @@ func drawDays(t *rapid.T) uint32 {
 }
 
 func drawArea(t *rapid.T) string {
-	if oneIn(t, 30, "no such area") {
+	if OneIn(t, 30, "no such area") {
 		return "support"
 	}
 	return rapid.SampledFrom([]string{"primary", "primary", "extranet"}).Draw(t, "area")
@@ -106,18 +107,22 @@ func drawList(t *rapid.T, withBlocked bool) []*fsmpb.ListedAccount {
 	list := make([]*fsmpb.ListedAccount, rapid.IntRange(1, len(accountNames)).Draw(t, "rows"))
 	names := rapid.Permutation(accountNames).Draw(t, "names")
 	for at := range list {
-		list[at] = &fsmpb.ListedAccount{Name: names[at], Area: drawArea(t), Blocked: withBlocked && oneIn(t, 6, "blocked")}
+		list[at] = &fsmpb.ListedAccount{Name: names[at], Area: drawArea(t), Blocked: withBlocked && OneIn(t, 6, "blocked")}
 	}
-	if oneIn(t, 2, "permanent ids") {
+	if OneIn(t, 2, "permanent ids") {
 		for at, id := range rapid.Permutation([]string{"1", "2", "3", "4", "5", "6", "7", "8", "", ""}).Draw(t, "ids")[:len(list)] {
 			list[at].ExternalId = id
 		}
-		if oneIn(t, 20, "id twice") {
+		if OneIn(t, 20, "id twice") {
 			list[len(list)-1].ExternalId = list[0].ExternalId
 		}
 	}
-	if oneIn(t, 20, "twice") {
+	if OneIn(t, 20, "twice") {
 		list[len(list)-1].Name = strings.ToUpper(list[0].Name)
 	}
 	return list
+}
+
+func moveBody(serial uint64, name, area string) *fsmpb.Body {
+	return &fsmpb.Body{Kind: &fsmpb.Body_MoveAccount{MoveAccount: &fsmpb.MoveAccount{Serial: serial, Name: name, Area: area}}}
 }

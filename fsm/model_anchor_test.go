@@ -1,4 +1,4 @@
-package fsm
+package fsm_test
 
 import (
 	"fmt"
@@ -6,10 +6,14 @@ import (
 	"testing"
 	"time"
 
+	"pgregory.net/rapid"
+
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 // anchors looks at each lease that is gone, whichever way it went.
@@ -55,34 +59,45 @@ func (x *mixedStep) lapses() string {
 // S4, H1: a person's seat waits for its anchor when its contract ends, also if that is prolonged afterwards.
 func TestSharedSeatAwaitsItsAnchor(t *testing.T) {
 	person := signed.Terms{Seat: signed.SeatPerson}
-	m := sold(t, sale{quantity: 1, terms: person}, sale{quantity: 1, terms: person, ends: true})
-	m.open(&fsmpb.Pool{Size: 2, RideOut: 3600}, "a", "b")
-	m.gets("ann", nil)
-	m.gets("bob", nil)
-	m.later(time.Minute)
-	m.sell("b", sale{quantity: 1, terms: person})
-	m.uses("cad", 1, 1)
-	if o := m.ask("cid", nil); o.Refusal == nil {
+	m := NewPurchases(t, Sale{Quantity: 1, Terms: person}, Sale{Quantity: 1, Terms: person, Ends: true})
+	m.Open(&fsmpb.Pool{Size: 2, RideOut: 3600}, "a", "b")
+	m.WantLease("ann", nil)
+	m.WantLease("bob", nil)
+	m.Advance(time.Minute)
+	m.Sell("b", Sale{Quantity: 1, Terms: person})
+	m.WantUse("cad", 1, 1)
+	if o := m.Checkout("cid", nil); o.Refusal == nil {
 		t.Fatalf("three people have two seats: %v", o)
 	}
-	m.must(confirmBody(mixedAnchor, 0, m.s.LastIndex))
-	m.gets("cid", nil)
+	m.Must(ConfirmBody(DefaultHomeNode, 0, m.State.LastIndex))
+	m.WantLease("cid", nil)
 }
 
 // S4, H1: of a person's two seats, the one of the ended contract goes, and the older sessions run on.
 func TestOlderSessionsOutliveARidingOne(t *testing.T) {
 	pairs := signed.Terms{Seat: signed.SeatPerson, Sessions: 2}
-	m := sold(t, sale{quantity: 1, terms: pairs}, sale{quantity: 1, terms: pairs, ends: true})
-	m.open(&fsmpb.Pool{Size: 2, RideOut: 3600}, "a", "b")
+	m := NewPurchases(t, Sale{Quantity: 1, Terms: pairs}, Sale{Quantity: 1, Terms: pairs, Ends: true})
+	m.Open(&fsmpb.Pool{Size: 2, RideOut: 3600}, "a", "b")
 	for range 3 {
-		m.gets("ann", nil)
+		m.WantLease("ann", nil)
 	}
-	m.later(time.Minute)
-	m.uses("cad", 1, 1)
+	m.Advance(time.Minute)
+	m.WantUse("cad", 1, 1)
 	for id := range uint64(3) {
-		l, _ := m.s.View().Lease(id + 1)
-		equal(t, fmt.Sprint("session ", id+1, " runs"), l.GetEndsMs() > m.now.UnixMilli(), id < 2)
+		l, _ := m.State.View().Lease(id + 1)
+		Equal(t, fmt.Sprint("session ", id+1, " runs"), l.GetEndsMs() > m.Now.UnixMilli(), id < 2)
 	}
-	m.must(confirmBody(mixedAnchor, 0, m.s.LastIndex))
-	m.uses("cad", 1, 0)
+	m.Must(ConfirmBody(DefaultHomeNode, 0, m.State.LastIndex))
+	m.WantUse("cad", 1, 0)
+}
+
+// tendStandby plays a node that keeps its standby seats, or reports that it has granted one.
+func (m *mixedRun) tendStandby(t *rapid.T) {
+	if own := m.State.StandbyAt(DefaultHomeNode); len(own) > 0 && OneIn(t, 4, "grants") {
+		m.step(OutageBody(m.OutageGrant(Pick(t, "seat", own...), "zoe@x.org")))
+	} else if m.State.Follows(rules.SitesKeepStandbySeats) {
+		c := MustCommand(t, "", m.PlannedStandby(DefaultHomeNode))
+		c.Anchor = DefaultHomeNode
+		m.command(c)
+	}
 }

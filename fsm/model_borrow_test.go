@@ -1,4 +1,4 @@
-package fsm
+package fsm_test
 
 import (
 	"cmp"
@@ -17,6 +17,7 @@ import (
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
 	"github.com/licet/licet/internal/testsupport/seatmix"
 )
 
@@ -65,13 +66,13 @@ func (x *mixedStep) followTokens() (signedFor *laptop) {
 		if lock := x.now.BorrowLock(status.Lease); lock != nil {
 			signedFor.lock = lock.Fingerprint
 		}
-		text, err := seats.BorrowToken(testCluster, status).Sign(clusterKey)
+		text, err := seats.BorrowToken(ClusterID, status).Sign(ClusterKey)
 		if err != nil {
-			x.t.Fatal(err)
+			x.T.Fatal(err)
 		}
-		token, err := signed.VerifyBorrow(text, []ed25519.PublicKey{public(clusterKey)})
+		token, err := signed.VerifyBorrow(text, []ed25519.PublicKey{PublicKey(ClusterKey)})
 		if err != nil {
-			x.t.Fatal(err)
+			x.T.Fatal(err)
 		}
 		signedFor.tokens, signedFor.text = append(signedFor.tokens, token), text
 	}
@@ -201,17 +202,17 @@ func (m *mixedRun) activate(t *rapid.T) {
 	if p == nil {
 		return
 	}
-	ask := worldOf(t, m.now).Borrow(p.Pool)
-	ask.Holder = holder(1)
-	if len(m.laptops) > 0 && oneIn(t, 2, "again") {
-		b := pick(t, "token", pick(t, "laptop", m.laptops...).tokens...)
-		ask.Pool, ask.Product, ask.User, ask.Client = pick(t, "pool", b.Pool, p.Name), b.Product, b.User, b.Client
-		ask.Replaces = pick(t, "handle", nil, &fsmpb.Replaced{Lease: b.Lease, Holder: holder(1)})
+	ask := worldOf(t, m.Now).Borrow(p.Pool)
+	ask.Holder = Holder(1)
+	if len(m.laptops) > 0 && OneIn(t, 2, "again") {
+		b := Pick(t, "token", Pick(t, "laptop", m.laptops...).tokens...)
+		ask.Pool, ask.Product, ask.User, ask.Client = Pick(t, "pool", b.Pool, p.Name), b.Product, b.User, b.Client
+		ask.Replaces = Pick(t, "handle", nil, &fsmpb.Replaced{Lease: b.Lease, Holder: Holder(1)})
 	}
-	if oneIn(t, 4, "any pool") {
+	if OneIn(t, 4, "any pool") {
 		ask.Pool, ask.Choice = "", new(fsmpb.Choice)
 	}
-	m.step(checkoutBody(ask))
+	m.step(CheckoutBody(ask))
 }
 
 func (m *mixedRun) giveBack(t *rapid.T) {
@@ -219,41 +220,41 @@ func (m *mixedRun) giveBack(t *rapid.T) {
 		m.activate(t)
 		return
 	}
-	token := pick(t, "laptop", m.laptops...).text
+	token := Pick(t, "laptop", m.laptops...).text
 	m.step(&fsmpb.Body{Kind: &fsmpb.Body_ReturnBorrow{ReturnBorrow: &fsmpb.ReturnBorrow{Token: token}}})
 }
 
 // amend ends, restores, shrinks or enlarges a contract.
 func (m *mixedRun) amend(t *rapid.T) {
-	id := pick(t, "contract", "a", "a", "b")
-	m.docs[id] = worldOf(t, m.now).Amend(m.docs[id])
-	waits := &fsmpb.PutContract{Document: mustSign(t, m.docs[id], vendorKey), Waits: true}
+	id := Pick(t, "contract", "a", "a", "b")
+	m.docs[id] = worldOf(t, m.Now).Amend(m.docs[id])
+	waits := &fsmpb.PutContract{Document: MustSign(t, m.docs[id], VendorKey), Waits: true}
 	m.step(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: waits}})
-	if !oneIn(t, 4, "the leader is late") {
-		m.step(expireBody())
+	if !OneIn(t, 4, "the leader is late") {
+		m.step(ExpireBody())
 	}
 }
 
 func (m *mixedRun) travel(t *rapid.T) {
-	m.now = m.now.Add(pick(t, "hours", 7*time.Hour, 30*time.Hour))
+	m.Now = m.Now.Add(Pick(t, "hours", 7*time.Hour, 30*time.Hour))
 	m.wait(t)
 }
 
 func playBorrows(t *rapid.T, met map[[2]string]bool) {
-	m := &mixedRun{replica: newReplica(t), docs: map[string]*signed.Contract{}, met: met}
-	m.follow(rules.Newest)
-	m.twin, m.asks = m.s.View().Fork(), map[uint64]*fsmpb.Checkout{}
-	w := worldOf(t, m.now)
+	m := &mixedRun{Replica: NewReplica(t), docs: map[string]*signed.Contract{}, met: met}
+	m.SetRules(rules.Newest)
+	m.twin, m.asks = m.State.View().Fork(), map[uint64]*fsmpb.Checkout{}
+	w := worldOf(t, m.Now)
 	for _, id := range w.Contracts {
 		m.docs[id] = w.Contract(id, signed.Terms{})
-		m.step(contractBody(mustSign(t, m.docs[id], vendorKey)))
+		m.step(ContractBody(MustSign(t, m.docs[id], VendorKey)))
 	}
 	for _, name := range []string{"p0", "p1"} {
 		p := w.Pool(name, seatmix.Without("limits", "restriction", "borrowing", "end", "stricter seat"))
-		p.Contract, p.MoreContracts = "a", pick(t, "more contracts", nil, []string{"b"})
+		p.Contract, p.MoreContracts = "a", Pick(t, "more contracts", nil, []string{"b"})
 		p.Shared = cmp.Or(p.Shared, name == "p0")
-		m.step(poolBody(p, true))
-		m.step(activatePoolBody(name, true))
+		m.step(PoolBody(p, true))
+		m.step(ActivatePoolBody(name, true))
 	}
 	actions := map[string]func(*rapid.T){
 		"checkout": m.checkout, "lease": m.touchLease, "pool": m.changePool, "return": m.giveBack, "travel": m.travel,

@@ -1,6 +1,6 @@
 //go:build smallbounds
 
-package fsm
+package fsm_test
 
 import (
 	"crypto/ed25519"
@@ -13,6 +13,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
@@ -24,6 +25,7 @@ import (
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/tokens"
 	"github.com/licet/licet/fsm/trail"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 var (
@@ -69,19 +71,19 @@ func TestSmallBounds(t *testing.T) {
 type boundsRun struct {
 	*modelRun
 	bounds []bound
-	search NoticeScan
+	search fsm.NoticeScan
 	keys   byte
 }
 
-func newBoundsRun(t tb, signatures map[string]string) *boundsRun {
+func newBoundsRun(t TB, signatures map[string]string) *boundsRun {
 	w := seatWorkload
 	w.begin = (*modelRun).limitTokens
 	m := &boundsRun{modelRun: newModelRun(t, &w, 12, signatures), keys: 30}
-	users := testContract("claro", 1, map[string]uint64{"primary": 1000, "extranet": 1000})
-	users.Expiry = testEpoch.AddDate(50, 0, 0)
-	seats := areas(map[string]uint64{"primary": 3, "extranet": 2})
-	for _, o := range append(seatBeginning(), op{doc: users}, op{body: createBody("claro", "i1", seats)},
-		op{body: createBody("claro", "i2", seats)}) {
+	users := NewContract("claro", 1, map[string]uint64{"primary": 1000, "extranet": 1000})
+	users.Expiry = Epoch.AddDate(50, 0, 0)
+	seats := Areas(map[string]uint64{"primary": 3, "extranet": 2})
+	for _, o := range append(seatBeginning(), op{doc: users}, op{body: InstanceBody("claro", "i1", seats)},
+		op{body: InstanceBody("claro", "i2", seats)}) {
 		if out := m.send(o); out.Refusal != nil {
 			t.Fatal(refusals.Detail(out.Refusal))
 		}
@@ -119,11 +121,11 @@ func (m *boundsRun) send(o op) *fsmpb.Outcome {
 	was := m.s.View()
 	outcomes := m.apply(&fsmpb.Entry{Term: 1, WallMs: m.now.UnixMilli(), Commands: []*fsmpb.Command{m.command(&o)}})
 	now := m.s.View()
-	checkRefusalText(m.tb, outcomes[0].Refusal)
+	CheckRefusalText(m.tb, outcomes[0].Refusal)
 	m.checkInvariants(was, now, []op{o}, outcomes)
 	if m.s.LastIndex%32 == 0 {
-		checkState(m.tb, m.s)
-		m.s = checkRestored(m.tb, m.s)
+		CheckState(m.tb, m.s)
+		m.s = CheckRestored(m.tb, m.s)
 	}
 	x := crossing{was: was, now: now, body: o.body, out: outcomes[0]}
 	if x.out.Refusal != nil {
@@ -141,15 +143,15 @@ func (m *boundsRun) send(o op) *fsmpb.Outcome {
 // catchUp checks that Expire commands finish all deferred work.
 func (m *boundsRun) catchUp() {
 	for range 500 {
-		if !m.send(op{body: expireBody()}).GetExpired().GetMore() {
-			checkRestored(m.tb, m.s)
+		if !m.send(op{body: ExpireBody()}).GetExpired().GetMore() {
+			CheckRestored(m.tb, m.s)
 			return
 		}
 	}
 	m.tb.Fatalf("D4: something is still due after 500 expiries")
 }
 
-func (m *boundsRun) mirror(v *View) {
+func (m *boundsRun) mirror(v *fsm.View) {
 	n := &naive{wall: v.Now.WallMs, pause: v.Now.PauseMs, leasesEver: v.Counters.LastLease, ticketsEver: v.Counters.LastTicket}
 	for _, c := range v.ContractTable.Rows.Values() {
 		if len(c.Doc.Products) > 0 {
@@ -175,7 +177,7 @@ func (m *boundsRun) mirror(v *View) {
 
 // crossing is one command, with the state before and after it.
 type crossing struct {
-	was, now *View
+	was, now *fsm.View
 	body     *fsmpb.Body
 	out      *fsmpb.Outcome
 	refusal  string
@@ -229,8 +231,8 @@ func (m *boundsRun) crowd(t *rapid.T) (list []*fsmpb.Body) {
 	}
 	ask := func() {
 		product := rapid.SampledFrom(p.Products).Draw(t, "product").Name
-		list = append(list, checkoutBody(&fsmpb.Checkout{
-			Pool: p.Name, Product: product, User: fmt.Sprint("u", m.ids, len(list), "@x.org"), Client: "h", Queue: true, Holder: holder(10),
+		list = append(list, CheckoutBody(&fsmpb.Checkout{
+			Pool: p.Name, Product: product, User: fmt.Sprint("u", m.ids, len(list), "@x.org"), Client: "h", Queue: true, Holder: Holder(10),
 		}))
 	}
 	ask()
@@ -259,16 +261,16 @@ func (m *boundsRun) upset(t *rapid.T) []*fsmpb.Body {
 		return nil
 	}
 	p := store.Clone(m.n.pool(list[0].GetCheckout().Pool).Pool)
-	if oneIn(t, 3, "delete") {
+	if OneIn(t, 3, "delete") {
 		return append(list, &fsmpb.Body{Kind: &fsmpb.Body_DeletePool{DeletePool: &fsmpb.DeletePool{Pool: p.Name, Force: true}}})
 	}
 	before := store.Clone(p)
-	if oneIn(t, 2, "bar") {
+	if OneIn(t, 2, "bar") {
 		p.Restriction = &fsmpb.Restriction{ExcludeDomains: []string{"x.org"}}
 	} else {
 		m.changeProducts(t, p)
 	}
-	return append(list, poolBody(p, false), poolBody(before, false))
+	return append(list, PoolBody(p, false), PoolBody(before, false))
 }
 
 func (m *boundsRun) group(t *rapid.T) []*fsmpb.Body {
@@ -276,13 +278,13 @@ func (m *boundsRun) group(t *rapid.T) []*fsmpb.Body {
 	return []*fsmpb.Body{groupBody(&fsmpb.ChangeGroup{Group: name, Replace: true, Add: &fsmpb.Members{Users: seatUsers[:size]}})}
 }
 
-func (m *boundsRun) expire(t *rapid.T) []*fsmpb.Body { return append(m.crowd(t), expireBody()) }
+func (m *boundsRun) expire(t *rapid.T) []*fsmpb.Body { return append(m.crowd(t), ExpireBody()) }
 
 func (m *boundsRun) nextMonth(t *rapid.T) []*fsmpb.Body {
 	m.now = m.now.Add(32 * 24 * time.Hour)
 	for _, c := range m.n.contracts {
 		if doc := *c.doc; doc.Expiry.Before(m.now) {
-			doc.Revision, doc.Start, doc.Expiry = doc.Revision+1, testEpoch, m.now.AddDate(50, 0, 0)
+			doc.Revision, doc.Start, doc.Expiry = doc.Revision+1, Epoch, m.now.AddDate(50, 0, 0)
 			m.send(op{doc: &doc})
 		}
 	}
@@ -293,8 +295,8 @@ func (m *boundsRun) nextMonth(t *rapid.T) []*fsmpb.Body {
 func (m *boundsRun) removeInstance(*rapid.T) []*fsmpb.Body {
 	serial := m.s.Counters.LastSerial + 1
 	return []*fsmpb.Body{
-		createBody("claro", fmt.Sprint("i", serial), primary(3)), importBody(serial, accountsNamed("a", "primary", 3)),
-		removeBody(serial), expireBody(),
+		InstanceBody("claro", fmt.Sprint("i", serial), Primary(3)), ImportBody(serial, accountsNamed("a", "primary", 3)),
+		RemoveInstanceBody(serial), ExpireBody(),
 	}
 }
 
@@ -303,17 +305,17 @@ func (m *boundsRun) notify(t *rapid.T) []*fsmpb.Body {
 	if found == nil {
 		found = new(fsmpb.PostNotices)
 	}
-	note := &fsmpb.NoteDelivery{Delivery: m.s.Counters.LastDelivery, Delivered: oneIn(t, 2, "delivered"), Reason: "down"}
+	note := &fsmpb.NoteDelivery{Delivery: m.s.Counters.LastDelivery, Delivered: OneIn(t, 2, "delivered"), Reason: "down"}
 	return []*fsmpb.Body{
-		testNoticeBody("a@x.org", ""), responsibleBody("claro", "b@x.org"), openRequestBody("claro", "primary", "", 5),
-		closeRequestBody(m.s.Counters.LastLicenseRequest+1, false, "no"), postBody(found),
+		SendTestBody("a@x.org", ""), ContactBody("claro", "b@x.org"), OpenRequestBody("claro", "primary", "", 5),
+		CloseRequestBody(m.s.Counters.LastLicenseRequest+1, false, "no"), PostBody(found),
 		{Kind: &fsmpb.Body_NoteDelivery{NoteDelivery: note}},
 	}
 }
 
 func (m *boundsRun) forget(t *rapid.T) []*fsmpb.Body {
 	name := rapid.SampledFrom(slices.Concat(accountNames, seatUsers)).Draw(t, "person")
-	return []*fsmpb.Body{forgetBody(name), retentionBody(rapid.SampledFrom([]uint64{base.ForEver, 1}).Draw(t, "days")), expireBody()}
+	return []*fsmpb.Body{ForgetBody(name), RetentionBody(rapid.SampledFrom([]uint64{base.ForEver, 1}).Draw(t, "days")), ExpireBody()}
 }
 
 func (m *boundsRun) lowerLimits(t *rapid.T) []*fsmpb.Body {
@@ -323,22 +325,22 @@ func (m *boundsRun) lowerLimits(t *rapid.T) []*fsmpb.Body {
 }
 
 func (m *boundsRun) tokens(t *rapid.T) []*fsmpb.Body {
-	list := []*fsmpb.Body{tokenBody(fmt.Sprint("t", m.ids), roles.Auditor, nil)}
-	if oneIn(t, 2, "revoke") && m.s.Counters.LastToken > 4 {
-		list = append(list, revokeTokenBody(m.s.Counters.LastToken))
+	list := []*fsmpb.Body{TokenBody(fmt.Sprint("t", m.ids), roles.Auditor, nil)}
+	if OneIn(t, 2, "revoke") && m.s.Counters.LastToken > 4 {
+		list = append(list, RevokeTokenBody(m.s.Counters.LastToken))
 	}
 	return list
 }
 
 func (m *boundsRun) newKey() ed25519.PrivateKey {
 	m.keys = max(30, m.keys+1)
-	return testKey(m.keys)
+	return NewKey(m.keys)
 }
 
 func (m *boundsRun) signingKeys(t *rapid.T) []*fsmpb.Body {
-	list, keys := []*fsmpb.Body{addSigningBody(m.newKey())}, m.s.Meta.SigningKeys
-	if len(keys) > 2 && !oneIn(t, 3, "keep") {
-		list = append(list, retireBody(base.VendorKey{Key: keys[1]}.ID()))
+	list, keys := []*fsmpb.Body{AddSigningKeyBody(m.newKey())}, m.s.Meta.SigningKeys
+	if len(keys) > 2 && !OneIn(t, 3, "keep") {
+		list = append(list, RetireKeyBody(base.VendorKey{Key: keys[1]}.ID()))
 	}
 	return list
 }
@@ -346,27 +348,27 @@ func (m *boundsRun) signingKeys(t *rapid.T) []*fsmpb.Body {
 // vendorKeys adds a key, and usually revokes it again.
 func (m *boundsRun) vendorKeys(t *rapid.T) []*fsmpb.Body {
 	key, now := m.newKey(), m.s.Now.Wall().Truncate(time.Second).AddDate(0, 0, 30)
-	list := []*fsmpb.Body{statementBody(m.tb, stating(now, key, nil), vendorKey)}
-	if !oneIn(t, 3, "keep") {
-		list = append(list, statementBody(m.tb, stating(now, nil, key), vendorKey))
+	list := []*fsmpb.Body{StatementBody(m.tb, KeyStatement(now, key, nil), VendorKey)}
+	if !OneIn(t, 3, "keep") {
+		list = append(list, StatementBody(m.tb, KeyStatement(now, nil, key), VendorKey))
 	}
 	return list
 }
 
 // endorsements has two keys add a third. It signs for a vendor of its own, which keeps room for keys.
 func (m *boundsRun) endorsements(*rapid.T) []*fsmpb.Body {
-	s := stating(m.s.Now.Wall().Truncate(time.Second), testKey(252), nil)
+	s := KeyStatement(m.s.Now.Wall().Truncate(time.Second), NewKey(252), nil)
 	return []*fsmpb.Body{
-		admitBody("v9", testKey(250), testKey(251)), statementBody(m.tb, s, testKey(250)),
-		statementBody(m.tb, s, testKey(251)),
+		AddVendorBody("v9", NewKey(250), NewKey(251)), StatementBody(m.tb, s, NewKey(250)),
+		StatementBody(m.tb, s, NewKey(251)),
 	}
 }
 
 // renewals loads revisions that start one after the other.
 func (m *boundsRun) renewals(*rapid.T) (list []*fsmpb.Body) {
-	day := int(m.s.Now.Wall().Sub(testEpoch) / (24 * time.Hour))
+	day := int(m.s.Now.Wall().Sub(Epoch) / (24 * time.Hour))
 	for i := range contracts.MaxWaiting + 2 {
-		list = append(list, term{uint64(m.ids) + uint64(i), day + 2*i, day + 2*i + 2}.body(m.tb))
+		list = append(list, Term{uint64(m.ids) + uint64(i), day + 2*i, day + 2*i + 2}.Body(m.tb))
 	}
 	return list
 }
@@ -374,21 +376,21 @@ func (m *boundsRun) renewals(*rapid.T) (list []*fsmpb.Body) {
 func (m *boundsRun) stage(t *rapid.T) []*fsmpb.Body {
 	name, part := fmt.Sprint("s", rapid.IntRange(0, 2).Draw(t, "list")), rapid.Uint32Range(1, 4).Draw(t, "part")
 	list := []*fsmpb.Body{
-		stageBody(1, name, part,
+		StageBody(1, name, part,
 			accountsNamed(fmt.Sprint("p", part), "primary", rapid.IntRange(1, 6).Draw(t, "accounts"))),
 	}
-	if staged := m.s.View().StagedAccounts(1, name); len(staged) > 0 && oneIn(t, 5, "sync") {
-		list = append(list, syncStagedBody(1, name, part, staged), dropBody(1, name))
+	if staged := m.s.View().StagedAccounts(1, name); len(staged) > 0 && OneIn(t, 5, "sync") {
+		list = append(list, SyncStagedBody(1, name, part, staged), DropBody(1, name))
 	}
 	return list
 }
 
 func putPool(change func(*fsmpb.Pool, int)) aim {
 	return one(func(_ *boundsRun, n int) *fsmpb.Body {
-		p := seatPoolOf("p2", 3, &fsmpb.PoolProduct{Name: "f"})
+		p := SeatPool("p2", 3, &fsmpb.PoolProduct{Name: "f"})
 		p.Shared = true
 		change(p, n)
-		return poolBody(p, false)
+		return PoolBody(p, false)
 	})
 }
 
@@ -401,8 +403,8 @@ var bounds = []bound{
 		return ok && x.did("put_pool") && len(x.was.PoolTickets(p, seats.MaxQueue+1)) > seats.MaxQueue
 	}},
 	{"MaxChoices", one(func(*boundsRun, int) *fsmpb.Body {
-		return checkoutBody(&fsmpb.Checkout{
-			Choice: new(fsmpb.Choice), Product: "f", User: "dan", Client: "h", Queue: true, Holder: holder(10),
+		return CheckoutBody(&fsmpb.Checkout{
+			Choice: new(fsmpb.Choice), Product: "f", User: "dan", Client: "h", Queue: true, Holder: Holder(10),
 		})
 	}), func(x crossing) bool {
 		ask := x.body.GetCheckout()
@@ -426,7 +428,7 @@ var bounds = []bound{
 		return replaced(x.did("revoke"), x.was.EndingTable.Len(), seats.MaxEndings)
 	}},
 	{"MaxForgotten", (*boundsRun).forget, func(x crossing) bool {
-		return replaced(x.did("forget_person"), x.was.ForgottenTable.Len(), MaxForgotten)
+		return replaced(x.did("forget_person"), x.was.ForgottenTable.Len(), fsm.MaxForgotten)
 	}},
 	{"forgetAtOnce, MinRequestLimit", (*boundsRun).lowerLimits, func(x crossing) bool {
 		return uint64(x.now.WriteTable.Len()) > x.now.Meta.Settings.RequestLimit
@@ -442,22 +444,22 @@ var bounds = []bound{
 	}},
 	{"PostedAtOnce", (*boundsRun).notify, func(x crossing) bool { return x.did("post_notices") && x.now.NextUnpostedNotice() != nil }},
 	{"scanBatch", (*boundsRun).notify, func(x crossing) bool {
-		return x.did("post_notices") && x.now.PoolTable.Len() > scanBatch
+		return x.did("post_notices") && x.now.PoolTable.Len() > fsm.ScanBatch
 	}},
 	{"MaxClosedRequests", (*boundsRun).notify, func(x crossing) bool {
 		_, closed := x.was.LicenseRequestsOf("claro")
 		return replaced(x.did("close_license_request"), len(closed), accounts.MaxClosedRequests)
 	}},
 	{
-		"MaxOpenRequests", one(func(*boundsRun, int) *fsmpb.Body { return openRequestBody("claro", "extranet", "", 5) }),
+		"MaxOpenRequests", one(func(*boundsRun, int) *fsmpb.Body { return OpenRequestBody("claro", "extranet", "", 5) }),
 		refusedFor("open_license_request", string(refusals.RequestLimitReached)),
 	},
 	{
-		"MaxSubjects", one(func(_ *boundsRun, n int) *fsmpb.Body { return postBody(&fsmpb.PostNotices{Pools: numbered("p", n+2)}) }),
+		"MaxSubjects", one(func(_ *boundsRun, n int) *fsmpb.Body { return PostBody(&fsmpb.PostNotices{Pools: numbered("p", n+2)}) }),
 		refusedFor("post_notices", "subjects"),
 	},
 	{
-		"MaxWebhooks", one(func(_ *boundsRun, n int) *fsmpb.Body { return webhookBody(fmt.Sprint("w", n), "https://x.example/") }),
+		"MaxWebhooks", one(func(_ *boundsRun, n int) *fsmpb.Body { return WebhookBody(fmt.Sprint("w", n), "https://x.example/") }),
 		refusedFor("put_webhook", string(refusals.WebhookLimitReached)),
 	},
 	{"MaxBackups", one(func(*boundsRun, int) *fsmpb.Body {
@@ -466,7 +468,7 @@ var bounds = []bound{
 		return replaced(x.did("note_access"), x.was.BackupTable.Len(), trail.MaxBackups)
 	}},
 	{"MaxShares", one(func(_ *boundsRun, n int) *fsmpb.Body {
-		share := &fsmpb.ShareRecord{Contract: "claro", Site: fmt.Sprint("s", n), Areas: primary(1)}
+		share := &fsmpb.ShareRecord{Contract: "claro", Site: fmt.Sprint("s", n), Areas: Primary(1)}
 		return &fsmpb.Body{Kind: &fsmpb.Body_PutShare{PutShare: &fsmpb.PutShare{Share: share}}}
 	}), refusedFor("put_share", "sites with a quota")},
 	{"MaxTokens", (*boundsRun).tokens, refusedFor("create_token", string(refusals.TokenLimitReached))},
@@ -474,10 +476,10 @@ var bounds = []bound{
 		return replaced(x.did("revoke_token"), x.was.RevokedTokenTable.Len(), tokens.MaxTokens)
 	}},
 	{"MaxTokenPools", one(func(m *boundsRun, n int) *fsmpb.Body {
-		return tokenBody(fmt.Sprint("t", m.ids), roles.Client, &fsmpb.TokenScope{Pools: numbered("p", n+2)})
+		return TokenBody(fmt.Sprint("t", m.ids), roles.Client, &fsmpb.TokenScope{Pools: numbered("p", n+2)})
 	}), refusedFor("create_token", "pools")},
 	{
-		"TokenUsesAtOnce", one(func(_ *boundsRun, n int) *fsmpb.Body { return usesBody([]uint64{1, 2, 3, 4, 5, 6}[:n+2]...) }),
+		"TokenUsesAtOnce", one(func(_ *boundsRun, n int) *fsmpb.Body { return TokenUsesBody([]uint64{1, 2, 3, 4, 5, 6}[:n+2]...) }),
 		refusedFor("note_token_uses", "tokens"),
 	},
 	{"MaxKeys", (*boundsRun).signingKeys, refusedFor("add_signing_key", string(refusals.SigningKeyLimitReached))},
@@ -494,7 +496,7 @@ var bounds = []bound{
 	}},
 	{"MaxWaiting", (*boundsRun).renewals, refusedFor("put_contract", "pending revisions")},
 	{"MaxVendors", one(func(_ *boundsRun, n int) *fsmpb.Body {
-		return admitBody(fmt.Sprint("v", n), testKey(byte(200+n)))
+		return AddVendorBody(fmt.Sprint("v", n), NewKey(byte(200+n)))
 	}), refusedFor("admit_vendor", string(refusals.VendorLimitReached))},
 	{"MaxPoolProducts", putPool(func(p *fsmpb.Pool, n int) {
 		for _, name := range []string{"g", "m", "t"}[:min(n+2, 3)] {
@@ -528,7 +530,7 @@ var bounds = []bound{
 		return []*fsmpb.Body{body}
 	}, refusedFor("bulk", "items")},
 	{
-		"MaxRejected", one(func(_ *boundsRun, n int) *fsmpb.Body { return importBody(1, accountsNamed("r", "support", n+1)) }),
+		"MaxRejected", one(func(_ *boundsRun, n int) *fsmpb.Body { return ImportBody(1, accountsNamed("r", "support", n+1)) }),
 		func(x crossing) bool {
 			return len(x.out.GetImported().GetRejected()) == accounts.MaxRejected &&
 				len(x.body.GetImportAccounts().Accounts) > accounts.MaxRejected
@@ -540,6 +542,6 @@ var bounds = []bound{
 	{"MaxStagedBytes", (*boundsRun).stage, refusedFor("stage_accounts", "bytes")},
 	{"MaxListed", (*boundsRun).stage, refusedFor("stage_accounts", "staged users")},
 	{"MaxRestorationPart", one(func(_ *boundsRun, n int) *fsmpb.Body {
-		return partBody(1, make([]byte, MaxRestorationPart+n))
+		return partBody(1, make([]byte, fsm.MaxRestorationPart+n))
 	}), refusedFor("stage_restoration", "bytes")},
 }

@@ -1,10 +1,11 @@
-package fsm
+package fsm_test
 
 import (
 	"fmt"
 	"maps"
 	"strings"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
@@ -17,7 +18,7 @@ type seatBook struct {
 	holders map[string]string
 }
 
-func bookOf(v *View) seatBook {
+func bookOf(v *fsm.View) seatBook {
 	b := seatBook{map[[2]string]int64{}, map[string]string{}}
 	for _, u := range v.PoolUses.Values() {
 		for _, x := range u.Products {

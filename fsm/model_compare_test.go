@@ -1,4 +1,4 @@
-package fsm
+package fsm_test
 
 import (
 	"bytes"
@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/encoding/prototext"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
@@ -17,12 +18,13 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 // same compares an outcome with the naive model's.
 func (m *modelRun) same(o op, got, want *fsmpb.Outcome) {
 	m.tb.Helper()
-	checkRefusalText(m.tb, got.Refusal)
+	CheckRefusalText(m.tb, got.Refusal)
 	got, want = plainOutcome(got), plainOutcome(want)
 	if got.Refusal != nil && len(want.Refusal.GetFacts()) == 0 {
 		got.Refusal.Facts = nil
@@ -85,7 +87,7 @@ func plainInstance(x accounts.InstanceStatus) *fsmpb.InstanceStatus {
 }
 
 // compareCommon compares the parts that all workloads share: clocks, requests and contracts.
-func (m *modelRun) compareCommon(v *View) {
+func (m *modelRun) compareCommon(v *fsm.View) {
 	if v.Clock() != (base.Clock{WallMs: m.n.wall, PauseMs: m.n.pause}) {
 		m.tb.Fatalf("D2: the clock is %v instead of %d, %d", v.Clock(), m.n.wall, m.n.pause)
 	}
@@ -98,15 +100,15 @@ func (m *modelRun) compareCommon(v *View) {
 		m.tb.Fatalf("E1: %d writes and %d requests are remembered instead of %d and %d", v.WriteCount(), v.RequestCount(),
 			len(m.n.writes), m.n.requests())
 	}
-	equal(m.tb, "number of contracts", len(v.Contracts("", 100)), len(m.n.contracts))
+	Equal(m.tb, "number of contracts", len(v.Contracts("", 100)), len(m.n.contracts))
 	for _, c := range m.n.contracts {
 		m.compareContract(v, c)
 	}
 }
 
-func (m *modelRun) compareContract(v *View, c *naiveContract) {
+func (m *modelRun) compareContract(v *fsm.View, c *naiveContract) {
 	status, _ := v.Contract(c.doc.ID)
-	sameMessage(m.tb, "contract", status.Proto(), m.n.contractResult(c).Contract)
+	SameMessage(m.tb, "contract", status.Proto(), m.n.contractResult(c).Contract)
 	sameList(m.tb, "users of contract "+c.doc.ID, nonZero(status.Users.Map()), nonZero(c.doc.Users))
 	if status.Contract.Ended != c.ended {
 		m.tb.Fatalf("D4: the end of contract %s is applied: %t instead of %t", c.doc.ID, status.Contract.Ended, c.ended)
@@ -121,21 +123,21 @@ func (m *modelRun) compareContract(v *View, c *naiveContract) {
 	}
 }
 
-func (m *modelRun) compareInstances(v *View) {
+func (m *modelRun) compareInstances(v *fsm.View) {
 	list := v.Instances("", 0, 1000)
-	equal(m.tb, "number of instances", len(list), len(m.n.instances))
+	Equal(m.tb, "number of instances", len(list), len(m.n.instances))
 	for at, i := range m.n.instances {
-		sameMessage(m.tb, "instance", plainInstance(list[at]), m.n.instanceResult(i).Instance)
+		SameMessage(m.tb, "instance", plainInstance(list[at]), m.n.instanceResult(i).Instance)
 		sameList(m.tb, "I5: accounts that must go", list[at].Excess().Proto(), nonZero(i.excess()))
 	}
 }
 
-func (m *modelRun) compareAccounts(v *View) {
+func (m *modelRun) compareAccounts(v *fsm.View) {
 	m.compareInstances(v)
 	for serial := uint64(1); serial <= m.n.instancesEver; serial++ {
 		list, refusal := v.Accounts(serial, "", 1000)
 		i, gone := m.n.instance(serial)
-		equal(m.tb, "I3: refusal of the list", refusal.GetCode(), gone.GetCode())
+		Equal(m.tb, "I3: refusal of the list", refusal.GetCode(), gone.GetCode())
 		if i == nil {
 			continue
 		}
@@ -149,7 +151,7 @@ func (m *modelRun) compareAccounts(v *View) {
 				a.CreatedMs / base.DayMs, max(a.LoginMs, a.ActivatedMs) / base.DayMs, a.LoginMs != 0,
 			})
 		}
-		equal(m.tb, "accounts", got, slices.SortedFunc(slices.Values(i.accounts), func(a, b naiveAccount) int {
+		Equal(m.tb, "accounts", got, slices.SortedFunc(slices.Values(i.accounts), func(a, b naiveAccount) int {
 			return compareFolded(a.name, b.name)
 		}))
 	}
@@ -157,10 +159,10 @@ func (m *modelRun) compareAccounts(v *View) {
 	for _, n := range v.Notices(0, 100_000) {
 		notices = append(notices, fmt.Sprintf("%d %s %d/%d/%d", n.Serial, n.Area, n.Active, n.Allocation, n.Blocked))
 	}
-	equal(m.tb, "A6: notices", notices, m.n.notices)
+	Equal(m.tb, "A6: notices", notices, m.n.notices)
 }
 
-func (m *modelRun) compareSeats(v *View) {
+func (m *modelRun) compareSeats(v *fsm.View) {
 	var leases []*fsmpb.LeaseStatus
 	lingering, waiting := 0, 0
 	for _, l := range m.n.leases {
@@ -175,7 +177,7 @@ func (m *modelRun) compareSeats(v *View) {
 			m.tb.Fatalf("K6: lease %d has handle %x instead of %x", l.Id, got.Holder, l.Holder)
 		}
 	}
-	equal(m.tb, "number of pools", len(v.Pools("", "", 100)), len(m.n.pools))
+	Equal(m.tb, "number of pools", len(v.Pools("", "", 100)), len(m.n.pools))
 	for _, p := range m.n.pools {
 		m.comparePool(v, p)
 	}
@@ -184,15 +186,15 @@ func (m *modelRun) compareSeats(v *View) {
 			waiting++
 		}
 	}
-	equal(m.tb, "numbers of leases, waiting tickets and projects",
+	Equal(m.tb, "numbers of leases, waiting tickets and projects",
 		[]int{v.LeaseCount(), v.WaitingCount(), v.ProjectCount()}, []int{len(leases) - lingering, waiting, len(m.n.openProjects())})
 	m.compareUsage()
 }
 
-func (m *modelRun) comparePool(v *View, p *naivePool) {
+func (m *modelRun) comparePool(v *fsm.View, p *naivePool) {
 	got, _ := v.Pool(p.Name)
-	sameMessage(m.tb, "pool "+p.Name, got.Pool.Proto(), m.n.poolRecord(p))
-	sameMessage(m.tb, "use of pool "+p.Name, got.Use, m.n.poolUse(p))
+	SameMessage(m.tb, "pool "+p.Name, got.Pool.Proto(), m.n.poolRecord(p))
+	SameMessage(m.tb, "use of pool "+p.Name, got.Use, m.n.poolUse(p))
 	if got.Ends.UnixMilli() != m.n.ends(p) || got.Over != m.n.over(p) {
 		m.tb.Fatalf("P3, C5: pool %s ends at %d (over: %t) instead of %d", p.Name, got.Ends.UnixMilli(), got.Over, m.n.ends(p))
 	}
@@ -205,11 +207,11 @@ func (m *modelRun) comparePool(v *View, p *naivePool) {
 	}
 	for i, x := range p.Products {
 		free := got.Free[i]
-		equal(m.tb, "P9: free seats of "+p.Name+"/"+x.Name, free.Seats, m.n.free(p, x.Name))
-		equal(m.tb, "P9: a reason is given", free.Why != "", free.Seats == 0)
+		Equal(m.tb, "P9: free seats of "+p.Name+"/"+x.Name, free.Seats, m.n.free(p, x.Name))
+		Equal(m.tb, "P9: a reason is given", free.Why != "", free.Seats == 0)
 		if u := got.Use; len(p.Products) == 1 && free.Reserved == 0 && free.Why != refusals.NoneQueue && free.Why != refusals.NoneInactive {
 			capacity, _ := got.Capacities()
-			equal(m.tb, "P9: what the capacity of "+p.Name+" leaves", contracts.Excess(capacity.N, u.Used), free.Seats)
+			Equal(m.tb, "P9: what the capacity of "+p.Name+" leaves", contracts.Excess(capacity.N, u.Used), free.Seats)
 		}
 	}
 	sameList(m.tb, "tickets of pool "+p.Name, v.Tickets(p.Name, 0, 1000), tickets)
@@ -240,7 +242,7 @@ func (m *modelRun) compareUsage() {
 		if want == nil {
 			m.tb.Fatalf("an hour of usage without a change: %+v", got)
 		}
-		sameMessage(m.tb, "usage", got.Record(new(fsmpb.UsageRecord)), want)
+		SameMessage(m.tb, "usage", got.Record(new(fsmpb.UsageRecord)), want)
 	}
 	for _, row := range rows {
 		if row.Hour > oldest {
@@ -249,7 +251,7 @@ func (m *modelRun) compareUsage() {
 	}
 }
 
-func sameList[M proto.Message](t tb, what string, got, want []M) {
+func sameList[M proto.Message](t TB, what string, got, want []M) {
 	t.Helper()
 	same := len(got) == len(want)
 	for i := 0; same && i < len(got); i++ {

@@ -1,4 +1,4 @@
-package fsm
+package fsm_test
 
 import (
 	"fmt"
@@ -9,6 +9,7 @@ import (
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 // instanceWorkload exercises contracts with users, their instances, and the settings.
@@ -16,9 +17,9 @@ var instanceWorkload = workload{
 	name: "instances",
 	begin: func(m *modelRun) {
 		m.first(
-			op{doc: testContract("c0", 1, map[string]uint64{"primary": 30, "extranet": 10})},
-			op{body: createBody("c0", "n0", areas(map[string]uint64{"primary": 15, "extranet": 5}))},
-			op{body: createBody("c0", "n1", primary(10))},
+			op{doc: NewContract("c0", 1, map[string]uint64{"primary": 30, "extranet": 10})},
+			op{body: InstanceBody("c0", "n0", Areas(map[string]uint64{"primary": 15, "extranet": 5}))},
+			op{body: InstanceBody("c0", "n1", Primary(10))},
 		)
 	},
 	draw:    (*modelRun).drawInstanceOp,
@@ -47,15 +48,15 @@ func (m *modelRun) drawInstanceOp(t *rapid.T) op {
 			next = c.doc.Revision + 1
 		}
 		doc.Revision = min(doc.Revision, next)
-		return op{doc: doc, bad: oneIn(t, 10, "bad signature")}
+		return op{doc: doc, bad: OneIn(t, 10, "bad signature")}
 	case "create":
 		wanted, malformed := drawAreas(t)
-		return op{body: createBody(contract, fmt.Sprintf("n%d", rapid.IntRange(0, 4).Draw(t, "name")), wanted), malformed: malformed}
+		return op{body: InstanceBody(contract, fmt.Sprintf("n%d", rapid.IntRange(0, 4).Draw(t, "name")), wanted), malformed: malformed}
 	case "resize":
 		wanted, malformed := drawAreas(t)
-		return op{body: resizeBody(m.drawSerial(t), wanted), malformed: malformed}
+		return op{body: ResizeBody(m.drawSerial(t), wanted), malformed: malformed}
 	case "remove":
-		return op{body: removeBody(m.drawSerial(t))}
+		return op{body: RemoveInstanceBody(m.drawSerial(t))}
 	case "activate":
 		return m.drawActivation(t)
 	case "settings":
@@ -64,19 +65,19 @@ func (m *modelRun) drawInstanceOp(t *rapid.T) op {
 				rapid.SampledFrom([]uint64{0, 0, 0, 1000, 999}).Draw(t, "limit")),
 		}
 	}
-	return op{body: expireBody()}
+	return op{body: ExpireBody()}
 }
 
 func (m *modelRun) drawActivation(t *rapid.T) op {
 	key := &signed.LicenseKey{
-		Cluster: testCluster, Serial: max(m.drawSerial(t), 1), Contract: "c", Revision: 1,
-		Expiry: testEpoch.AddDate(1, 0, 0), Allocation: map[string]uint64{"primary": 1},
+		Cluster: ClusterID, Serial: max(m.drawSerial(t), 1), Contract: "c", Revision: 1,
+		Expiry: Epoch.AddDate(1, 0, 0), Allocation: map[string]uint64{"primary": 1},
 	}
-	if i, _ := m.n.instance(key.Serial); i != nil && !oneIn(t, 6, "first revision") {
+	if i, _ := m.n.instance(key.Serial); i != nil && !OneIn(t, 6, "first revision") {
 		key.Revision = i.revision
 	}
 	active, malformed := drawAreas(t)
-	return op{body: activateBody("", len(active) > 0, active), key: key, bad: oneIn(t, 20, "bad key"), malformed: malformed}
+	return op{body: ActivateBody("", len(active) > 0, active), key: key, bad: OneIn(t, 20, "bad key"), malformed: malformed}
 }
 
 // drawSerial usually draws an existing instance, and sometimes a removed or unknown one.
@@ -93,21 +94,21 @@ func drawAreas(t *rapid.T) (list []*fsmpb.Quantity, malformed bool) {
 	for _, area := range rapid.SampledFrom([][]string{{"primary"}, {"extranet"}, {"extranet", "primary"}, {}}).Draw(t, "areas") {
 		list = append(list, &fsmpb.Quantity{Name: area, N: rapid.SampledFrom([]uint64{1, 2, 4, 5, 8, 10, 12, 16, 20, 0}).Draw(t, area)})
 	}
-	if oneIn(t, 30, "malformed") {
+	if OneIn(t, 30, "malformed") {
 		return append(list, &fsmpb.Quantity{Name: "twice"}, &fsmpb.Quantity{Name: "twice"}), true
 	}
 	return list, false
 }
 
 func drawUserContract(t *rapid.T, id string) *signed.Contract {
-	c := testContract(id, rapid.Uint64Range(1, 12).Draw(t, "revision"), map[string]uint64{
+	c := NewContract(id, rapid.Uint64Range(1, 12).Draw(t, "revision"), map[string]uint64{
 		"primary": rapid.SampledFrom([]uint64{30, 40, 20, 12, 60, 5, 0}).Draw(t, "users"),
 	})
 	if rapid.Bool().Draw(t, "second area") {
 		c.Users["extranet"] = 10
 	}
-	c.Start = testEpoch.AddDate(0, 0, rapid.SampledFrom([]int{0, 0, 0, 3}).Draw(t, "start"))
-	c.Expiry = testEpoch.AddDate(0, 0, rapid.SampledFrom([]int{400, 400, 60, 20, 5}).Draw(t, "expiry"))
+	c.Start = Epoch.AddDate(0, 0, rapid.SampledFrom([]int{0, 0, 0, 3}).Draw(t, "start"))
+	c.Expiry = Epoch.AddDate(0, 0, rapid.SampledFrom([]int{400, 400, 60, 20, 5}).Draw(t, "expiry"))
 	c.GraceDays = rapid.SampledFrom([]uint32{0, 0, 2}).Draw(t, "grace")
 	return c
 }

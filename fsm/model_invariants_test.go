@@ -1,11 +1,13 @@
-package fsm
+package fsm_test
 
 import (
 	"cmp"
 	"fmt"
 	"slices"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 // invariants lists licet's basic promises. They don't use the naive model, so they catch a rule
@@ -30,7 +32,7 @@ var invariants = []struct {
 
 // transition is one entry, with the state before and after it.
 type transition struct {
-	was, now *View
+	was, now *fsm.View
 	outcomes []*fsmpb.Outcome
 	// kinds holds the kinds of the entry's commands. named holds the leases that they ask to end.
 	kinds map[string]bool
@@ -39,7 +41,7 @@ type transition struct {
 	ended map[uint64]bool
 }
 
-func (m *modelRun) checkInvariants(was, now *View, ops []op, outcomes []*fsmpb.Outcome) {
+func (m *modelRun) checkInvariants(was, now *fsm.View, ops []op, outcomes []*fsmpb.Outcome) {
 	x := &transition{was: was, now: now, outcomes: outcomes, kinds: map[string]bool{}, named: map[uint64]bool{}, ended: m.ended}
 	for _, o := range ops {
 		for _, body := range append([]*fsmpb.Body{o.body}, o.body.GetBulk().GetItems()...) {
@@ -76,7 +78,7 @@ func (x *transition) refusals() string {
 	was.LastWrite, was.Chain, was.ChainBase, was.LastNotice = now.LastWrite, now.Chain, now.ChainBase, now.LastNotice
 	was.RememberUntil = now.RememberUntil // This counter follows the clock, so a refusal may change it.
 	was.UsageFrom = now.UsageFrom         // Counting a refusal can push the oldest hour out.
-	if was != now || licensing(x.was.Fork()) != licensing(x.now.Fork()) {
+	if was != now || LicensingDigest(x.was.Fork()) != LicensingDigest(x.now.Fork()) {
 		return fmt.Sprint(x.outcomes)
 	}
 	return ""
@@ -110,7 +112,7 @@ func (x *transition) redefines() bool {
 
 // seatsOut counts the seats of leases, projects and offers from their rows. It has totals by pool,
 // by pool and product, and by contract and product.
-func seatsOut(v *View) map[string]uint64 {
+func seatsOut(v *fsm.View) map[string]uint64 {
 	out := map[string]uint64{}
 	add := func(pool, product string, seats uint64) {
 		p, _ := v.PoolTable.Get(pool)

@@ -1,4 +1,4 @@
-package fsm
+package fsm_test
 
 import (
 	"fmt"
@@ -8,12 +8,14 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
 	"github.com/licet/licet/internal/testsupport/seatmix"
 )
 
@@ -22,10 +24,10 @@ import (
 // which starts from snapshots decides like one which has the whole log.
 type mixedRun struct {
 	// backup is an earlier state, for tryRestore.
-	backup *View
-	*replica
+	backup *fsm.View
+	*Replica
 	// twin starts from a snapshot after every few steps.
-	twin *State
+	twin *fsm.State
 	docs map[string]*signed.Contract
 	// asks holds the request behind each lease. It is nil if the history began under earlier rules, whose seats
 	// don't keep today's.
@@ -42,10 +44,6 @@ type mixedRun struct {
 	returned []seatsOfRow
 }
 
-func pick[T any](t *rapid.T, what string, values ...T) T {
-	return rapid.SampledFrom(values).Draw(t, what)
-}
-
 func worldOf(t *rapid.T, now time.Time) seatmix.World {
 	dice := func(what string, n int) int { return rapid.IntRange(0, n-1).Draw(t, what) }
 	return seatmix.World{Dice: dice, Now: now, Contracts: []string{"a", "b", "c"}}
@@ -53,47 +51,47 @@ func worldOf(t *rapid.T, now time.Time) seatmix.World {
 
 // drawContract draws the next revision of a contract. seat says what counts as one seat.
 func (m *mixedRun) drawContract(t *rapid.T, id string, seat signed.Terms) {
-	doc := worldOf(t, m.now).Contract(id, seat)
-	doc.Expiry = m.now.Add(pick(t, "lasts", 9000*time.Hour, 9000*time.Hour, 9000*time.Hour, 90*time.Second, 9000*time.Hour, 20*time.Second))
-	if oneIn(t, 8, "begins later") {
-		doc.Start = m.now.Add(10 * time.Second)
+	doc := worldOf(t, m.Now).Contract(id, seat)
+	doc.Expiry = m.Now.Add(Pick(t, "lasts", 9000*time.Hour, 9000*time.Hour, 9000*time.Hour, 90*time.Second, 9000*time.Hour, 20*time.Second))
+	if OneIn(t, 8, "begins later") {
+		doc.Start = m.Now.Add(10 * time.Second)
 	}
-	if oneIn(t, 8, "a trial") {
+	if OneIn(t, 8, "a trial") {
 		doc.TrialDays = 30
 	}
 	if old := m.docs[id]; old != nil {
 		doc.Revision = old.Revision + 1
 	}
 	m.docs[id] = doc
-	body := boundBody(t, doc, vendorKey, clusterKey)
+	body := BoundContractBody(t, doc, VendorKey, ClusterKey)
 	if id == "a" {
-		body = contractBody(mustSign(t, doc, vendorKey))
+		body = ContractBody(MustSign(t, doc, VendorKey))
 	}
-	if doc.Revision > 1 && oneIn(t, 4, "as an order") {
-		order := &fsmpb.Order{Pool: pick(t, "into", "", "p0", "p2"), Size: pick[uint64](t, "size", 0, 0, 2)}
+	if doc.Revision > 1 && OneIn(t, 4, "as an order") {
+		order := &fsmpb.Order{Pool: Pick(t, "into", "", "p0", "p2"), Size: Pick[uint64](t, "size", 0, 0, 2)}
 		body.GetPutContract().Order = order
 	}
 	m.step(body)
 }
 
 func (m *mixedRun) revise(t *rapid.T) {
-	id := pick(t, "contract", "a", "b", "c")
+	id := Pick(t, "contract", "a", "b", "c")
 	seat := m.docs[id].Terms["cad"]
-	if oneIn(t, 5, "another seat") {
-		seat = pick(t, "one seat", seatmix.Seats...)
+	if OneIn(t, 5, "another seat") {
+		seat = Pick(t, "one seat", seatmix.Seats...)
 	}
 	m.drawContract(t, id, seat)
 }
 
-// createPool tries a few definitions, because many are rightly refused.
+// CreatePool tries a few definitions, because many are rightly refused.
 func (m *mixedRun) createPool(t *rapid.T, name string) {
 	if m.own {
-		m.step(poolBody(worldOf(t, m.now).OwnPool(name), true))
+		m.step(PoolBody(worldOf(t, m.Now).OwnPool(name), true))
 		return
 	}
 	for range 4 {
-		if m.step(poolBody(worldOf(t, m.now).Pool(name, seatmix.Settings), true)).Refusal == nil {
-			m.step(activatePoolBody(name, true))
+		if m.step(PoolBody(worldOf(t, m.Now).Pool(name, seatmix.Settings), true)).Refusal == nil {
+			m.step(ActivatePoolBody(name, true))
 			return
 		}
 	}
@@ -101,17 +99,17 @@ func (m *mixedRun) createPool(t *rapid.T, name string) {
 
 // drawPool returns one of the pools, and creates it first if it is missing. It may still return nil.
 func (m *mixedRun) drawPool(t *rapid.T) *seats.Pool {
-	name := pick(t, "pool", "p0", "p0", "p1", "p0", "p1", "p2")
+	name := Pick(t, "pool", "p0", "p0", "p1", "p0", "p1", "p2")
 	server := name
 	if m.lines != nil {
 		name = seats.MonitoredPoolName(server, "rig")
 	}
-	if _, ok := m.s.PoolTable.Get(name); !ok && m.lines != nil {
+	if _, ok := m.State.PoolTable.Get(name); !ok && m.lines != nil {
 		m.observe(t, server)
 	} else if !ok {
 		m.createPool(t, name)
 	}
-	p, _ := m.s.PoolTable.Get(name)
+	p, _ := m.State.PoolTable.Get(name)
 	return p
 }
 
@@ -121,23 +119,23 @@ func (m *mixedRun) changePool(t *rapid.T) {
 		return
 	}
 	p := store.Clone(old.Pool)
-	switch pick(t, "change", "setting", "purchases", "setting", "products", "purchases", "activate", "setting",
+	switch Pick(t, "change", "setting", "purchases", "setting", "products", "purchases", "activate", "setting",
 		"delete", "setting", "setting") {
 	case "activate":
-		m.step(activatePoolBody(p.Name, !old.Active))
-		m.step(activatePoolBody(p.Name, true))
+		m.step(ActivatePoolBody(p.Name, !old.Active))
+		m.step(ActivatePoolBody(p.Name, true))
 	case "delete":
 		m.step(&fsmpb.Body{Kind: &fsmpb.Body_DeletePool{DeletePool: &fsmpb.DeletePool{Pool: p.Name, Force: true}}})
 	case "products":
-		worldOf(t, m.now).Products(p)
-		m.step(poolBody(p, false))
+		worldOf(t, m.Now).Products(p)
+		m.step(PoolBody(p, false))
 	case "purchases":
-		worldOf(t, m.now).Change(p, seatmix.Settings[:1])
-		m.step(poolBody(p, false))
+		worldOf(t, m.Now).Change(p, seatmix.Settings[:1])
+		m.step(PoolBody(p, false))
 	default:
-		worldOf(t, m.now).Change(p, seatmix.Settings)
-		c := mustCommand(t, "", poolBody(p, false))
-		if m.s.Follows(rules.CustomersAreApart) && oneIn(t, 4, "by the customer") {
+		worldOf(t, m.Now).Change(p, seatmix.Settings)
+		c := MustCommand(t, "", PoolBody(p, false))
+		if m.State.Follows(rules.CustomersAreApart) && OneIn(t, 4, "by the customer") {
 			c.Customer = "ACME"
 		}
 		m.command(c)
@@ -149,16 +147,16 @@ func (m *mixedRun) checkout(t *rapid.T) {
 	if p == nil {
 		return
 	}
-	draw := worldOf(t, m.now).Ask
+	draw := worldOf(t, m.Now).Ask
 	if m.own {
-		draw = worldOf(t, m.now).OwnAsk
+		draw = worldOf(t, m.Now).OwnAsk
 	}
 	ask := draw(p.Pool)
-	ask.Holder = holder(1)
-	if oneIn(t, 5, "any pool") {
+	ask.Holder = Holder(1)
+	if OneIn(t, 5, "any pool") {
 		ask.Pool, ask.Choice = "", new(fsmpb.Choice)
 	}
-	m.stepFrom(t, checkoutBody(ask))
+	m.stepFrom(t, CheckoutBody(ask))
 }
 
 // rush has people start the newest release until one has to wait, and then somebody start an old one. That seldom
@@ -169,8 +167,8 @@ func (m *mixedRun) rush(t *rapid.T) {
 		return
 	}
 	ask := func(i int, released time.Time) *fsmpb.Outcome {
-		return m.step(checkoutBody(&fsmpb.Checkout{
-			Pool: p.Name, Product: p.Products[0].Name, User: fmt.Sprintf("u%d@x.org", i), Client: fmt.Sprint("h", i), Holder: holder(1),
+		return m.step(CheckoutBody(&fsmpb.Checkout{
+			Pool: p.Name, Product: p.Products[0].Name, User: fmt.Sprintf("u%d@x.org", i), Client: fmt.Sprint("h", i), Holder: Holder(1),
 			ReleasedMs: released.UnixMilli(), Queue: true,
 		}))
 	}
@@ -184,7 +182,7 @@ func (m *mixedRun) rush(t *rapid.T) {
 // rushOnUnlikePurchases has an old release pass a ticket for a new one, which chance alone hardly ever brings about.
 func (m *mixedRun) rushOnUnlikePurchases(t *rapid.T) {
 	for _, id := range []string{"a", "b"} {
-		doc := worldOf(t, m.now).Contract(id, signed.Terms{})
+		doc := worldOf(t, m.Now).Contract(id, signed.Terms{})
 		doc.Products, doc.Terms, doc.Updates, doc.Extra = map[string]signed.Product{
 			"cad": {Model: signed.Floating, Quantity: 1},
 		}, nil, nil, nil
@@ -192,112 +190,112 @@ func (m *mixedRun) rushOnUnlikePurchases(t *rapid.T) {
 		if id == "a" {
 			doc.Updates = map[string]time.Time{"cad": seatmix.Releases[1]}
 		}
-		m.step(contractBody(mustSign(t, doc, vendorKey)))
+		m.step(ContractBody(MustSign(t, doc, VendorKey)))
 	}
-	m.step(poolBody(&fsmpb.Pool{
+	m.step(PoolBody(&fsmpb.Pool{
 		Name: "p0", Contract: "a", MoreContracts: []string{"b"}, Size: 2, QueueLimit: 5,
 		Products: []*fsmpb.PoolProduct{{Name: "cad"}},
 	}, true))
-	m.step(activatePoolBody("p0", true))
+	m.step(ActivatePoolBody("p0", true))
 	m.rush(t)
 }
 
 func (m *mixedRun) touchLease(t *rapid.T) {
-	if m.s.LeaseTable.Len() == 0 {
+	if m.State.LeaseTable.Len() == 0 {
 		m.checkout(t)
 		return
 	}
-	l := pick(t, "lease", m.s.LeaseTable.Rows.Values()...)
-	switch what := pick(t, "what", "renew", "return", "again", "revoke", "again", "replace"); {
+	l := Pick(t, "lease", m.State.LeaseTable.Rows.Values()...)
+	switch what := Pick(t, "what", "renew", "return", "again", "revoke", "again", "replace"); {
 	case what == "replace":
 		ask := &fsmpb.Checkout{
-			Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client, Count: l.Count(), Holder: holder(1),
-			BorrowDays: pick[uint32](t, "days", 1, 3, 0), Queue: true, Replaces: &fsmpb.Replaced{Lease: l.ID, Holder: holder(1)},
+			Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client, Count: l.Count(), Holder: Holder(1),
+			BorrowDays: Pick[uint32](t, "days", 1, 3, 0), Queue: true, Replaces: &fsmpb.Replaced{Lease: l.ID, Holder: Holder(1)},
 		}
-		ask.ReleasedMs = worldOf(t, m.now).Release()
-		if oneIn(t, 4, "any pool") {
+		ask.ReleasedMs = worldOf(t, m.Now).Release()
+		if OneIn(t, 4, "any pool") {
 			ask.Pool, ask.Choice = "", new(fsmpb.Choice)
 		}
-		m.stepFrom(t, checkoutBody(ask))
+		m.stepFrom(t, CheckoutBody(ask))
 	case what == "again" && l.Project != "":
 		to := map[string]string{"m": "t", "t": "m"}[l.Product]
 		m.step(&fsmpb.Body{
 			Kind: &fsmpb.Body_ConvertProject{
 				ConvertProject: &fsmpb.ConvertProject{
-					Pool: l.Pool, Project: l.Project, Product: to, Lease: l.ID, Holder: holder(1),
+					Pool: l.Pool, Project: l.Project, Product: to, Lease: l.ID, Holder: Holder(1),
 				},
 			},
 		})
 	case what == "again":
-		m.stepFrom(t, checkoutBody(&fsmpb.Checkout{
-			Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client, Count: l.Count(), Holder: holder(1), Queue: true,
-			ReleasedMs: worldOf(t, m.now).Release(),
+		m.stepFrom(t, CheckoutBody(&fsmpb.Checkout{
+			Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client, Count: l.Count(), Holder: Holder(1), Queue: true,
+			ReleasedMs: worldOf(t, m.Now).Release(),
 		}))
 	case what == "renew":
 		m.stepFrom(t, &fsmpb.Body{
 			Kind: &fsmpb.Body_Renew{
-				Renew: &fsmpb.Renew{Lease: l.ID, Holder: holder(1), Idle: pick[uint32](t, "idle", 0, 100)},
+				Renew: &fsmpb.Renew{Lease: l.ID, Holder: Holder(1), Idle: Pick[uint32](t, "idle", 0, 100)},
 			},
 		})
 	case what == "return":
-		m.step(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: l.ID, Holder: holder(1)}}})
+		m.step(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: l.ID, Holder: Holder(1)}}})
 	default:
 		m.step(&fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: l.ID}}})
 	}
 }
 
 func (m *mixedRun) touchTicket(t *rapid.T) {
-	if m.s.TicketTable.Len() == 0 {
+	if m.State.TicketTable.Len() == 0 {
 		m.checkout(t)
 		return
 	}
-	switch x := pick(t, "ticket", m.s.TicketTable.Rows.Values()...); {
-	case oneIn(t, 5, "leave"):
-		m.step(&fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: &fsmpb.LeaveQueue{Ticket: x.ID, Holder: holder(1)}}})
+	switch x := Pick(t, "ticket", m.State.TicketTable.Rows.Values()...); {
+	case OneIn(t, 5, "leave"):
+		m.step(&fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: &fsmpb.LeaveQueue{Ticket: x.ID, Holder: Holder(1)}}})
 	case x.Offered:
-		m.stepFrom(t, claimBody(x.ID, holder(1)))
+		m.stepFrom(t, ClaimBody(x.ID, Holder(1)))
 	default:
-		m.step(&fsmpb.Body{Kind: &fsmpb.Body_KeepTicket{KeepTicket: &fsmpb.KeepTicket{Ticket: x.ID, Holder: holder(1)}}})
+		m.step(&fsmpb.Body{Kind: &fsmpb.Body_KeepTicket{KeepTicket: &fsmpb.KeepTicket{Ticket: x.ID, Holder: Holder(1)}}})
 	}
 }
 
 // administer draws one of the rarer commands that touch many rows at once.
 func (m *mixedRun) administer(t *rapid.T) {
-	switch pick(t, "what", "group", "move", "group", "forget", "dark", "clock", "restore", "group", "price", "suspend",
+	switch Pick(t, "what", "group", "move", "group", "forget", "dark", "clock", "restore", "group", "price", "suspend",
 		"resume", "resume", "apply", "block", "unblock") {
 	case "block":
-		m.step(blockPersonBody(&fsmpb.BlockPerson{User: pick(t, "person", "ann@x.org", "bob")}))
+		m.step(BlockPersonBody(&fsmpb.BlockPerson{User: Pick(t, "person", "ann@x.org", "bob")}))
 	case "unblock":
-		m.step(blockPersonBody(&fsmpb.BlockPerson{User: pick(t, "person", "ann@x.org", "bob"), Lift: true}))
+		m.step(BlockPersonBody(&fsmpb.BlockPerson{User: Pick(t, "person", "ann@x.org", "bob"), Lift: true}))
 	case "apply":
 		m.applyPools(t)
 	case "suspend":
-		m.step(customerBody(&fsmpb.ChangeCustomer{Customer: "ACME", State: uint32(contracts.Suspended)}))
+		m.step(CustomerBody(&fsmpb.ChangeCustomer{Customer: "ACME", State: uint32(contracts.Suspended)}))
 	case "resume":
-		m.step(customerBody(&fsmpb.ChangeCustomer{Customer: "ACME", State: uint32(contracts.Active)}))
+		m.step(CustomerBody(&fsmpb.ChangeCustomer{Customer: "ACME", State: uint32(contracts.Active)}))
 	case "price":
-		m.step(priceBody(pick(t, "product", "cad", "solver"), pick[uint64](t, "cents", 0, 420001)))
+		m.step(PriceBody(Pick(t, "product", "cad", "solver"), Pick[uint64](t, "cents", 0, 420001)))
 	case "move":
 		pools := rapid.Permutation([]string{"p0", "p1"}).Draw(t, "from and to")
 		move := &fsmpb.MoveSeats{
-			Product: pick(t, "product", "cad", "solver"),
+			Product: Pick(t, "product", "cad", "solver"),
 			Moves:   []*fsmpb.SeatMove{{From: pools[0], To: pools[1], Seats: 1}},
 		}
 		m.step(&fsmpb.Body{Kind: &fsmpb.Body_MoveSeats{MoveSeats: move}})
 	case "forget":
-		m.step(forgetBody(pick(t, "person", "ann@x.org", "bob", "ann", "dan@x.org")))
+		m.step(ForgetBody(Pick(t, "person", "ann@x.org", "bob", "ann", "dan@x.org")))
 	case "dark":
 		m.step(&fsmpb.Body{Kind: &fsmpb.Body_DeclareDark{DeclareDark: &fsmpb.DeclareDark{Site: "lyon"}}})
 	case "clock":
-		m.now = testEpoch
-		m.step(setClockBody(false))
+		m.Now = Epoch
+		m.step(SetClockBody(false))
 	case "restore":
-		for _, body := range restorationOf(t, m.s) {
+		for _, body := range RestoreCommands(t, m.State) {
 			m.step(body)
 		}
 	default:
 		change := drawGroupChange(t)
-		change.Customer = pick(t, "whose", "", "ACME")
+		change.Customer = Pick(t, "whose", "", "ACME")
 		m.step(groupBody(change))
 	}
 }
@@ -305,17 +303,17 @@ func (m *mixedRun) administer(t *rapid.T) {
 // tryRestore restores an earlier state beside the run. Its counts must be right, and no lease that has ended in a
 // working pool may come back (K14).
 func (m *mixedRun) tryRestore(t *rapid.T) {
-	backup, present := m.backup, m.s.View()
+	backup, present := m.backup, m.State.View()
 	m.backup = present
 	if backup == nil || !present.Follows(rules.HoldersLearnOfRestores) {
 		return
 	}
 	s := backup.Fork()
-	r := Restoration{Index: present.Index() + 1, NowMs: present.Now.WallMs, Actor: testActor, RequestID: "restore"}
+	r := fsm.Restoration{Index: present.Index() + 1, NowMs: present.Now.WallMs, Actor: Actor, RequestID: "restore"}
 	if err := s.TakeOverFrom(present, r); err != nil {
 		t.Fatalf("want the cluster's own backup to be restored: %v", err)
 	}
-	checkRestored(t, s)
+	CheckRestored(t, s)
 	for _, l := range s.LeaseTable.Rows.Values() {
 		_, stored := present.LeaseTable.Get(l.ID)
 		use, exists := present.PoolUses.Get(l.PoolID)
@@ -327,62 +325,60 @@ func (m *mixedRun) tryRestore(t *rapid.T) {
 
 func (m *mixedRun) wait(t *rapid.T) {
 	m.tryRestore(t)
-	m.now = m.now.Add(pick(t, "wait", 5*time.Second, 25*time.Second, 70*time.Second))
-	if !oneIn(t, 4, "the leader is late") {
-		body := expireBody()
-		if oneIn(t, 2, "anchors confirm") {
-			body.GetExpire().Confirmed = &fsmpb.Confirmation{Node: mixedAnchor, Index: m.s.LastIndex, EndedMs: m.now.UnixMilli()}
-			if m.s.Meta.Rules >= rules.OfCounts && oneIn(t, 4, "the anchor leaves") {
-				body.GetExpire().Confirmed.EndedMs, body.GetExpire().Confirmed.Left = m.now.AddDate(1, 0, 0).UnixMilli(), true
+	m.Now = m.Now.Add(Pick(t, "wait", 5*time.Second, 25*time.Second, 70*time.Second))
+	if !OneIn(t, 4, "the leader is late") {
+		body := ExpireBody()
+		if OneIn(t, 2, "anchors confirm") {
+			body.GetExpire().Confirmed = &fsmpb.Confirmation{Node: DefaultHomeNode, Index: m.State.LastIndex, EndedMs: m.Now.UnixMilli()}
+			if m.State.Meta.Rules >= rules.OfCounts && OneIn(t, 4, "the anchor leaves") {
+				body.GetExpire().Confirmed.EndedMs, body.GetExpire().Confirmed.Left = m.Now.AddDate(1, 0, 0).UnixMilli(), true
 			}
 		}
 		m.step(body)
 	}
 }
 
-var mixedAnchor = seats.AnchorName("lyon", "lyon", 0)
-
 // stepFrom is like step, for a request of which the node notes where it came from.
 func (m *mixedRun) stepFrom(t *rapid.T, body *fsmpb.Body) {
-	c := mustCommand(t, "", body)
-	c.Ip, c.Anchor = pick(t, "address", "10.1.2.3", "192.0.2.1"), pick(t, "anchor", mixedAnchor, "")
-	c.MayRecall = m.s.StandbyCount() > 0 && MayNeedStandby(body) && oneIn(t, 2, "may recall")
-	c.Proof = m.s.Meta.Rules >= rules.OfCounts && oneIn(t, 5, "proof")
+	c := MustCommand(t, "", body)
+	c.Ip, c.Anchor = Pick(t, "address", "10.1.2.3", "192.0.2.1"), Pick(t, "anchor", DefaultHomeNode, "")
+	c.MayRecall = m.State.StandbyCount() > 0 && fsm.MayNeedStandby(body) && OneIn(t, 2, "may recall")
+	c.Proof = m.State.Meta.Rules >= rules.OfCounts && OneIn(t, 5, "proof")
 	m.command(c)
 }
 
 func (m *mixedRun) step(body *fsmpb.Body) *fsmpb.Outcome {
-	return m.command(mustCommand(m.t, "", body))
+	return m.command(MustCommand(m.T, "", body))
 }
 
 // command applies a command to both replicas, and compares them.
 func (m *mixedRun) command(c *fsmpb.Command) *fsmpb.Outcome {
-	was := m.s.View()
-	c.RequestId = fmt.Sprint("q", m.s.LastIndex)
-	data := mustEntry(m.t, 1, m.now, c)
+	was := m.State.View()
+	c.RequestId = fmt.Sprint("q", m.State.LastIndex)
+	data := MustEntry(m.T, 1, m.Now, c)
 	var outcomes []*fsmpb.Outcome
-	for _, s := range []*State{m.s, m.twin} {
+	for _, s := range []*fsm.State{m.State, m.twin} {
 		list, err := s.Apply(s.LastIndex+1, 1, data)
 		if err != nil {
-			m.t.Fatal(err)
+			m.T.Fatal(err)
 		}
 		outcomes = append(outcomes, list[0])
 	}
-	checkRefusalText(m.t, outcomes[0].Refusal)
-	sameMessage(m.t, "D1: the outcome after a snapshot", outcomes[1], outcomes[0])
-	equal(m.t, "D1: the digest after a snapshot", m.twin.Digest(), m.s.Digest())
+	CheckRefusalText(m.T, outcomes[0].Refusal)
+	SameMessage(m.T, "D1: the outcome after a snapshot", outcomes[1], outcomes[0])
+	Equal(m.T, "D1: the digest after a snapshot", m.twin.Digest(), m.State.Digest())
 	m.checkRules(was, c, outcomes[0])
-	if !m.s.Follows(rules.StockRecountsLimits) && len(miscounted(m.t, m.s)) > 0 {
+	if !m.State.Follows(rules.StockRecountsLimits) && len(miscounted(m.T, m.State)) > 0 {
 		// A leader does this, too. It brings the newer rules.
 		m.step(recountBody())
 	}
-	checkDerived(m.t, m.s)
-	if m.s.LastIndex%8 == 0 {
-		m.twin = mustRestore(m.t, snapshotBytes(m.t, m.s.View()))
-		sameDerived(m.t, m.s, m.twin)
+	CheckDerived(m.T, m.State)
+	if m.State.LastIndex%8 == 0 {
+		m.twin = MustRestore(m.T, SnapshotBytes(m.T, m.State.View()))
+		SameDerived(m.T, m.State, m.twin)
 	}
-	for _, p := range m.s.PoolTable.Rows.Values() {
-		if m.s.UseOf(p).Used > 0 {
+	for _, p := range m.State.PoolTable.Rows.Values() {
+		if m.State.UseOf(p).Used > 0 {
 			m.meet(p)
 		}
 	}
@@ -403,7 +399,7 @@ func (m *mixedRun) meet(p *seats.Pool) {
 			}
 		}
 		for name, sets := range seatmix.Terms {
-			if slices.ContainsFunc(m.s.ContractsOfPool(p), func(c *contracts.Contract) bool { return sets(c.Doc, x.Name) }) {
+			if slices.ContainsFunc(m.State.ContractsOfPool(p), func(c *contracts.Contract) bool { return sets(c.Doc, x.Name) }) {
 				has = append(has, name)
 			}
 		}
@@ -416,17 +412,17 @@ func (m *mixedRun) meet(p *seats.Pool) {
 }
 
 func playMixed(t *rapid.T, met map[[2]string]bool) {
-	m := &mixedRun{replica: newReplica(t), docs: map[string]*signed.Contract{}, met: met}
-	m.follow(pick[uint32](t, "rules", rules.Newest, rules.Newest, rules.Newest, rules.Newest, rules.OfYears))
-	m.twin = m.s.View().Fork()
-	if m.s.Meta.Rules == rules.Newest {
+	m := &mixedRun{Replica: NewReplica(t), docs: map[string]*signed.Contract{}, met: met}
+	m.SetRules(Pick[uint32](t, "rules", rules.Newest, rules.Newest, rules.Newest, rules.Newest, rules.OfYears))
+	m.twin = m.State.View().Fork()
+	if m.State.Meta.Rules == rules.Newest {
 		m.asks = map[uint64]*fsmpb.Checkout{}
 	}
 	m.step(groupBody(&fsmpb.ChangeGroup{Group: "eng", Replace: true, Add: seatmix.Members[0]}))
-	if oneIn(t, 10, "begins with a rush") {
+	if OneIn(t, 10, "begins with a rush") {
 		m.rushOnUnlikePurchases(t)
 	}
-	seat := pick(t, "one seat", seatmix.Seats...)
+	seat := Pick(t, "one seat", seatmix.Seats...)
 	for _, id := range []string{"a", "b", "c"} {
 		m.drawContract(t, id, seat)
 	}

@@ -1,4 +1,4 @@
-package fsm
+package fsm_test
 
 import (
 	"cmp"
@@ -9,11 +9,13 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
 	"github.com/licet/licet/internal/testsupport/seatmix"
 )
 
@@ -28,7 +30,7 @@ func (x naiveSeat) is(name string) bool { return name == x.Name || name == fmt.S
 
 func (x naiveSeat) free() bool { return x.holders == 0 && x.GetOutOfService() == "" }
 
-func naiveSeats(v *View, p *seats.Pool) (list []naiveSeat) {
+func naiveSeats(v *fsm.View, p *seats.Pool) (list []naiveSeat) {
 	for i := range p.Size {
 		x := naiveSeat{OwnSeat: &fsmpb.OwnSeat{Number: uint32(i + 1)}}
 		if len(p.Seats) > 0 {
@@ -53,7 +55,7 @@ func countSeats(list []naiveSeat, has func(naiveSeat) bool) uint64 {
 	return uint64(len(slices.DeleteFunc(slices.Clone(list), func(x naiveSeat) bool { return !has(x) })))
 }
 
-func ownPools(v *View) []*seats.Pool {
+func ownPools(v *fsm.View) []*seats.Pool {
 	return slices.DeleteFunc(v.PoolTable.Rows.Values(), func(p *seats.Pool) bool { return !contracts.IsOwn(p.Contract) || p.Watch != nil })
 }
 
@@ -116,7 +118,7 @@ func (x *mixedStep) stopping() string {
 // ownQueue tells rule Q1 for pools in which only the seats themselves decide.
 func (x *mixedStep) ownQueue() string {
 	// wants reports whether any free seat would bring a request nearer to its seats, and gets whether there are enough.
-	judge := func(v *View, p *seats.Pool, ask *fsmpb.Checkout) (wants, gets bool) {
+	judge := func(v *fsm.View, p *seats.Pool, ask *fsmpb.Checkout) (wants, gets bool) {
 		all := naiveSeats(v, p)
 		wants = ask.Count <= countSeats(all, func(seat naiveSeat) bool {
 			return seat.GetOutOfService() == "" && (ask.Seat == "" || seat.is(ask.Seat) && seat.free())
@@ -125,7 +127,7 @@ func (x *mixedStep) ownQueue() string {
 		return wants, wants && sumOf(rowsOut(v), p.Name, "", "")+ask.Count+idle <= p.Size
 	}
 	// first judges the first ticket that wants a seat, among those whose turn is no later than a time.
-	first := func(v *View, p *seats.Pool, turnMs int64) (waits, gets bool) {
+	first := func(v *fsm.View, p *seats.Pool, turnMs int64) (waits, gets bool) {
 		queue := v.PoolTickets(p, seats.MaxQueue)
 		slices.SortStableFunc(queue, func(a, b *seats.Ticket) int { return cmp.Compare(a.TurnMs, b.TurnMs) })
 		for _, t := range queue {
@@ -159,31 +161,31 @@ func (x *mixedStep) ownQueue() string {
 func (m *mixedRun) changeOwnPool(t *rapid.T) {
 	if old := m.drawPool(t); old != nil {
 		p := store.Clone(old.Pool)
-		worldOf(t, m.now).Change(p, pick(t, "among", seatmix.OwnSettings[len(seatmix.OwnSettings)-2:], seatmix.OwnSettings))
-		m.step(poolBody(p, false))
+		worldOf(t, m.Now).Change(p, Pick(t, "among", seatmix.OwnSettings[len(seatmix.OwnSettings)-2:], seatmix.OwnSettings))
+		m.step(PoolBody(p, false))
 	}
 }
 
 // endOwnLease draws one of the ways in which the cluster takes a lease from its holder.
 func (m *mixedRun) endOwnLease(t *rapid.T) {
-	if m.s.LeaseTable.Len() == 0 {
+	if m.State.LeaseTable.Len() == 0 {
 		m.checkout(t)
 		return
 	}
-	switch l := pick(t, "lease", m.s.LeaseTable.Rows.Values()...); pick(t, "how", "force", "person", "force", "delete") {
+	switch l := Pick(t, "lease", m.State.LeaseTable.Rows.Values()...); Pick(t, "how", "force", "person", "force", "delete") {
 	case "force":
 		m.step(&fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: l.ID, Force: true}}})
 	case "person":
-		m.step(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: l.ID, Holder: holder(1), ByPerson: true}}})
+		m.step(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: l.ID, Holder: Holder(1), ByPerson: true}}})
 	default:
 		m.step(&fsmpb.Body{Kind: &fsmpb.Body_DeletePool{DeletePool: &fsmpb.DeletePool{Pool: l.Pool, Force: true}}})
 	}
 }
 
 func playOwn(t *rapid.T, met map[[2]string]bool) {
-	m := &mixedRun{replica: newReplica(t), own: true, asks: map[uint64]*fsmpb.Checkout{}, met: met}
-	m.follow(rules.Newest)
-	m.twin = m.s.View().Fork()
+	m := &mixedRun{Replica: NewReplica(t), own: true, asks: map[uint64]*fsmpb.Checkout{}, met: met}
+	m.SetRules(rules.Newest)
+	m.twin = m.State.View().Fork()
 	m.step(groupBody(&fsmpb.ChangeGroup{Group: "eng", Replace: true, Add: seatmix.Members[0]}))
 	actions := map[string]func(*rapid.T){"administer": m.administer, "wait": m.wait, "end": m.endOwnLease}
 	for i := range 4 {

@@ -1,4 +1,4 @@
-package fsm
+package fsm_test
 
 import (
 	"bytes"
@@ -8,9 +8,11 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
 	"github.com/licet/licet/internal/testsupport/seatmix"
 )
 
@@ -18,17 +20,17 @@ import (
 func (m *modelRun) drawPool(t *rapid.T) op {
 	name := m.drawPoolName(t)
 	old := m.n.pool(name)
-	if old == nil || oneIn(t, 15, "create again") {
+	if old == nil || OneIn(t, 15, "create again") {
 		all := []*fsmpb.PoolProduct{{Name: "f", Cap: 1, MaxCheckoutDays: 3}, {Name: "g", Cap: 1}, {Name: "m", Cap: 1}, {Name: "t", Cap: 1}}
 		if name == "p3" {
 			all = all[:1]
 		}
-		return op{body: poolBody(seatPoolOf(name, 2, all...), !oneIn(t, 10, "change what is not there"))}
+		return op{body: PoolBody(SeatPool(name, 2, all...), !OneIn(t, 10, "change what is not there"))}
 	}
 	p := store.Clone(old.Pool)
 	m.changePool(t, p)
 	o := poolOp(p)
-	if oneIn(t, 3, "if the pool is as it was") {
+	if OneIn(t, 3, "if the pool is as it was") {
 		o.body.GetPutPool().Expected = old.revision - min(old.revision, rapid.SampledFrom([]uint64{0, 0, 0, 1}).Draw(t, "behind"))
 	}
 	return o
@@ -36,7 +38,7 @@ func (m *modelRun) drawPool(t *rapid.T) op {
 
 // poolOp changes a pool to a definition that may be malformed.
 func poolOp(p *fsmpb.Pool) op {
-	o, reserved := op{body: poolBody(p, false)}, uint64(0)
+	o, reserved := op{body: PoolBody(p, false)}, uint64(0)
 	for _, x := range p.Products {
 		count := seats.ReservedSeats(x, nil, "")
 		reserved += count
@@ -47,13 +49,13 @@ func poolOp(p *fsmpb.Pool) op {
 }
 
 func (m *modelRun) changePool(t *rapid.T, p *fsmpb.Pool) {
-	switch pick(t, "change", "setting", "size", "setting", "contract", "setting", "products", "setting", "ttl", "setting", "end") {
+	switch Pick(t, "change", "setting", "size", "setting", "contract", "setting", "products", "setting", "ttl", "setting", "end") {
 	case "size":
-		p.Size = pick[uint64](t, "size", 1, 2, 2, 3, 4)
+		p.Size = Pick[uint64](t, "size", 1, 2, 2, 3, 4)
 	case "end":
-		p.ValidUntilMs = m.now.Add(pick(t, "valid for", 10*time.Second, -time.Hour, time.Minute)).UnixMilli()
+		p.ValidUntilMs = m.now.Add(Pick(t, "valid for", 10*time.Second, -time.Hour, time.Minute)).UnixMilli()
 	case "ttl":
-		p.TtlMax, p.TtlDefault = pick[uint32](t, "ttl max", 20, 600), pick[uint32](t, "ttl default", 10, 20, 30)
+		p.TtlMax, p.TtlDefault = Pick[uint32](t, "ttl max", 20, 600), Pick[uint32](t, "ttl default", 10, 20, 30)
 	case "contract":
 		p.Contract = map[string]string{"c0": "c1", "c1": "c0"}[p.Contract]
 	case "products":
@@ -123,14 +125,14 @@ func (m *modelRun) drawContract(t *rapid.T) op {
 			15 * time.Second, -hour, 5000 * hour, 2 * hour, 30 * hour, 5000 * hour,
 		}).Draw(t, "expiry"))
 		doc.GraceDays = rapid.SampledFrom([]uint32{0, 0, 1}).Draw(t, "grace")
-		doc.Start = testEpoch.Add(-48 * hour)
+		doc.Start = Epoch.Add(-48 * hour)
 	}
 	if !doc.Start.Before(doc.Expiry) {
 		doc.Start = doc.Expiry.Add(-hour)
 	}
 	doc.Extra = slices.DeleteFunc(slices.Clone(doc.Extra), func(x signed.Extra) bool { return doc.Products[x.Product].Model == "" })
-	drawTerms(t, &doc, pick(t, "other terms for", nil, nil, []string{"f"}, []string{"g"})...)
-	return op{doc: &doc, bad: oneIn(t, 12, "bad signature")}
+	drawTerms(t, &doc, Pick(t, "other terms for", nil, nil, []string{"f"}, []string{"g"})...)
+	return op{doc: &doc, bad: OneIn(t, 12, "bad signature")}
 }
 
 func groupBody(cmd *fsmpb.ChangeGroup) *fsmpb.Body {
@@ -150,4 +152,24 @@ func drawGroupChange(t *rapid.T) *fsmpb.ChangeGroup {
 		cmd.Delete = true
 	}
 	return cmd
+}
+
+// applyPools changes or creates all pools of a random history in one command.
+func (m *mixedRun) applyPools(t *rapid.T) {
+	if m.own || m.lines != nil || !m.State.Follows(rules.PoolsChangeTogether) {
+		return
+	}
+	var puts []*fsmpb.PutPool
+	for _, name := range []string{"p0", "p1", "p2"} {
+		old, exists := m.State.PoolTable.Get(name)
+		put := &fsmpb.PutPool{Create: !exists}
+		if exists {
+			put.Pool = store.Clone(old.Pool)
+			worldOf(t, m.Now).Change(put.Pool, seatmix.Settings)
+		} else {
+			put.Pool = worldOf(t, m.Now).Pool(name, seatmix.Settings)
+		}
+		puts = append(puts, put)
+	}
+	m.step(PoolsBody(puts...))
 }

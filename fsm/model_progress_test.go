@@ -1,4 +1,4 @@
-package fsm
+package fsm_test
 
 import (
 	"fmt"
@@ -8,15 +8,17 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/seats"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 // progressRun continues a random history on a copy of its state, with jobs that do nothing but start and finish.
 type progressRun struct {
 	t   *rapid.T
-	s   *State
+	s   *fsm.State
 	now time.Time
 	// asks holds the request behind each lease.
 	asks map[uint64]*fsmpb.Checkout
@@ -31,7 +33,7 @@ const maxOvertaken = 150
 
 // checkProgress checks that the tickets at the end of a history get their turn (Q1, Q9).
 func (m *mixedRun) checkProgress(t *rapid.T) {
-	start := &progressRun{t: t, s: m.s.View().Fork(), now: m.now, asks: m.asks, served: map[uint64]bool{}}
+	start := &progressRun{t: t, s: m.State.View().Fork(), now: m.Now, asks: m.asks, served: map[uint64]bool{}}
 	start.fillQueues(m.own)
 	waiting := start.s.TicketTable.Rows.Values()
 
@@ -109,8 +111,8 @@ func (r *progressRun) fork() *progressRun {
 }
 
 func (r *progressRun) apply(body *fsmpb.Body) *fsmpb.Outcome {
-	c := mustCommand(r.t, fmt.Sprint("progress-", r.s.LastIndex), body)
-	outcomes, err := r.s.Apply(r.s.LastIndex+1, 1, mustEntry(r.t, 1, r.now, c))
+	c := MustCommand(r.t, fmt.Sprint("progress-", r.s.LastIndex), body)
+	outcomes, err := r.s.Apply(r.s.LastIndex+1, 1, MustEntry(r.t, 1, r.now, c))
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -120,8 +122,8 @@ func (r *progressRun) apply(body *fsmpb.Body) *fsmpb.Outcome {
 // ask queues a job. It claims no priority, which would let it overtake tickets because the clock stands still here.
 func (r *progressRun) ask(like *fsmpb.Checkout) *fsmpb.Outcome {
 	ask := seats.PublicAsk(like)
-	ask.Holder, ask.Queue, ask.HeadStart, ask.BorrowDays = holder(1), true, 0, 0
-	o := r.apply(checkoutBody(ask))
+	ask.Holder, ask.Queue, ask.HeadStart, ask.BorrowDays = Holder(1), true, 0, 0
+	o := r.apply(CheckoutBody(ask))
 	if l := o.GetLease().GetLease(); l != nil {
 		r.asks[l.Id] = ask
 	}
@@ -141,7 +143,7 @@ func (r *progressRun) fillQueues(own bool) {
 	}
 	r.now = r.s.Now.Wall().Add(31 * time.Second)
 	for range 3 {
-		r.apply(expireBody())
+		r.apply(ExpireBody())
 	}
 }
 
@@ -160,13 +162,13 @@ func (r *progressRun) finishOldest(again bool) bool {
 	}
 	// This also ends borrows, and leases that wait for their home node or their job.
 	if l, runs := r.s.LeaseTable.Get(l.ID); runs {
-		r.s.seats().EndLease(l, seats.CauseReturned)
+		r.s.Seats().EndLease(l, seats.CauseReturned)
 		if r.freed != nil {
 			r.freed(l.Pool)
 		}
-		r.s.seats().ServeQueues()
+		r.s.Seats().ServeQueues()
 	}
-	r.apply(expireBody())
+	r.apply(ExpireBody())
 	return true
 }
 
@@ -178,7 +180,7 @@ func (r *progressRun) claimOffers() {
 			return
 		}
 		x := tickets[i]
-		if l := r.apply(claimBody(x.ID, holder(1))).GetLease().GetLease(); l != nil {
+		if l := r.apply(ClaimBody(x.ID, Holder(1))).GetLease().GetLease(); l != nil {
 			r.asks[l.Id], r.served[x.ID] = x.Ask, true
 		} else {
 			r.leave(x)
@@ -187,7 +189,7 @@ func (r *progressRun) claimOffers() {
 }
 
 func (r *progressRun) leave(x *seats.Ticket) {
-	r.apply(&fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: &fsmpb.LeaveQueue{Ticket: x.ID, Holder: holder(1)}}})
+	r.apply(&fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: &fsmpb.LeaveQueue{Ticket: x.ID, Holder: Holder(1)}}})
 }
 
 // grantsAlone reports whether a ticket gets its seats once all other tickets have left.

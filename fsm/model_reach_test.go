@@ -1,4 +1,4 @@
-package fsm
+package fsm_test
 
 import (
 	"slices"
@@ -6,6 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
@@ -58,7 +59,7 @@ func (m *modelRun) reached(milestone string, is bool) {
 }
 
 // count records the milestones that an entry reached.
-func (m *modelRun) count(was *View, ops []op, outcomes []*fsmpb.Outcome) {
+func (m *modelRun) count(was *fsm.View, ops []op, outcomes []*fsmpb.Outcome) {
 	for i, out := range outcomes {
 		switch kind := kindOf(ops[i].body); {
 		case out.Repeated:
@@ -94,7 +95,7 @@ func (m *modelRun) count(was *View, ops []op, outcomes []*fsmpb.Outcome) {
 	}
 }
 
-func (m *modelRun) countAccepted(was *View, body *fsmpb.Body, out *fsmpb.Outcome) {
+func (m *modelRun) countAccepted(was *fsm.View, body *fsmpb.Body, out *fsmpb.Outcome) {
 	if put := body.GetPutPool(); put != nil {
 		before, ok := was.PoolTable.Get(put.Pool.Name)
 		m.reached("pool moved", ok && before.Contract != put.Pool.Contract)

@@ -1,4 +1,4 @@
-package fsm
+package fsm_test
 
 import (
 	"cmp"
@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -56,7 +57,7 @@ var mixedMilestones = []string{
 // mixedStep is one command, with the state before and after it.
 type mixedStep struct {
 	*mixedRun
-	was, now *View
+	was, now *fsm.View
 	body     *fsmpb.Body
 	outcome  *fsmpb.Outcome
 	// ask is the request of a checkout or a claim, in the pool that answered.
@@ -68,12 +69,12 @@ type mixedStep struct {
 	givenUp []seatsOfRow
 }
 
-func (m *mixedRun) checkRules(was *View, c *fsmpb.Command, o *fsmpb.Outcome) {
+func (m *mixedRun) checkRules(was *fsm.View, c *fsmpb.Command, o *fsmpb.Outcome) {
 	if m.asks == nil {
 		return
 	}
-	body, _ := DecodeBody(c.Body)
-	x := &mixedStep{mixedRun: m, was: was, now: m.s.View(), body: body, outcome: o}
+	body, _ := fsm.DecodeBody(c.Body)
+	x := &mixedStep{mixedRun: m, was: was, now: m.State.View(), body: body, outcome: o}
 	if ask := seats.AskOf(body, o); body.GetCheckout() != nil {
 		x.ask = store.Clone(ask)
 		x.ask.Proof, x.ask.Ip, x.ask.Logins, x.ask.Count = c.Proof, c.Ip, true, max(ask.Count, 1)
@@ -90,7 +91,7 @@ func (m *mixedRun) checkRules(was *View, c *fsmpb.Command, o *fsmpb.Outcome) {
 	x.before, x.after, x.settled = rowsOut(was), rowsOut(x.now), !pending || due > x.now.Now.WallMs
 	for _, rule := range mixedRules {
 		if fault := rule.fault(x); fault != "" {
-			m.t.Fatalf("%s: %s\nafter %v\nwhich came to %v\nin %v", rule.promise, fault, body, o, x.describe())
+			m.T.Fatalf("%s: %s\nafter %v\nwhich came to %v\nin %v", rule.promise, fault, body, o, x.describe())
 		}
 	}
 	told := &transition{was: was, now: x.now, outcomes: []*fsmpb.Outcome{o}, kinds: map[string]bool{kindOf(body): true}}
@@ -98,7 +99,7 @@ func (m *mixedRun) checkRules(was *View, c *fsmpb.Command, o *fsmpb.Outcome) {
 	// tells of seats.
 	untold := body.GetCompleteRestoration() != nil && (m.lines != nil || was.StandbyCount() > 0)
 	if fault := told.seatChanges(); fault != "" && !untold {
-		m.t.Fatalf("R2: outcomes tell all that happened to seats: %s", fault)
+		m.T.Fatalf("R2: outcomes tell all that happened to seats: %s", fault)
 	}
 	x.reached("contract_in_use", o.Refusal.GetCode() == string(refusals.ContractInUse))
 }
@@ -135,7 +136,7 @@ type seatsOfRow struct {
 	offer  *seats.Ticket
 }
 
-func rowsOut(v *View) (list []seatsOfRow) {
+func rowsOut(v *fsm.View) (list []seatsOfRow) {
 	add := func(row, pool, product string, held seats.SeatCount, leases []*seats.Lease, offer *seats.Ticket) {
 		p, _ := v.PoolTable.Get(pool)
 		for _, x := range p.ChargedTo(held.Charge, held.Count) {
@@ -314,7 +315,7 @@ func (x *mixedStep) resumed() bool {
 
 // limitsOf adds up what is out for each count of each limit, and returns the limits beside it. Sessions that share
 // seats count with one of them.
-func limitsOf(v *View, out []seatsOfRow) (used, most map[string]uint64) {
+func limitsOf(v *fsm.View, out []seatsOfRow) (used, most map[string]uint64) {
 	used, most = map[string]uint64{}, map[string]uint64{}
 	for _, x := range withoutStandby(out) {
 		p, _ := v.PoolTable.Get(x.pool)
@@ -569,7 +570,7 @@ func (x *mixedStep) free() string {
 			if ask.Count == 0 || len(p.Limits) > 0 {
 				continue
 			}
-			request := &seats.Request{Tables: &x.now.afterRecall().Tables, Ask: ask}
+			request := &seats.Request{Tables: &x.now.AfterRecall().Tables, Ask: ask}
 			if refusal := request.Decide(seats.PhaseCheckout); seats.LacksSeats(refusal) {
 				return fmt.Sprintf("%d of %s in %s: %v", ask.Count, product.Name, p.Name, refusal)
 			}

@@ -1,4 +1,4 @@
-package fsm
+package fsm_test
 
 import (
 	"fmt"
@@ -8,11 +8,13 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/tokens"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
 	"github.com/licet/licet/internal/testsupport/seatmix"
 )
 
@@ -49,12 +51,12 @@ func (m *modelRun) varySeats(t *rapid.T) {
 	}
 	for _, old := range m.n.pools {
 		p := store.Clone(old.Pool)
-		p.TtlDefault, p.TicketTtl = pick[uint32](t, "ttl", 90, 30), pick[uint32](t, "ttl of tickets", 120, 40)
+		p.TtlDefault, p.TicketTtl = Pick[uint32](t, "ttl", 90, 30), Pick[uint32](t, "ttl of tickets", 120, 40)
 		settings := seatmix.Without("standby", "fixed", "follow", "purchases",
 			"ride out", "size", "cap", "shared", "end")
 		for _, setting := range settings {
-			if oneIn(t, 3, setting.Name) {
-				setting.Draw(worldOf(t, m.now), p, pick(t, "product", p.Products...))
+			if OneIn(t, 3, setting.Name) {
+				setting.Draw(worldOf(t, m.now), p, Pick(t, "product", p.Products...))
 			}
 		}
 		ops = append(ops, poolOp(p))
@@ -70,8 +72,8 @@ func drawTerms(t *rapid.T, doc *signed.Contract, products ...string) {
 	terms := map[string]signed.Terms{}
 	maps.Copy(terms, doc.Terms)
 	for _, name := range products {
-		x := pick(t, "one seat", seatmix.Seats...)
-		x.Borrow = pick(t, "terms of borrows", seatmix.Borrows...)
+		x := Pick(t, "one seat", seatmix.Seats...)
+		x.Borrow = Pick(t, "terms of borrows", seatmix.Borrows...)
 		terms[name] = x
 	}
 	maps.DeleteFunc(terms, func(name string, x signed.Terms) bool { return x.IsZero() || doc.Products[name].Model == "" })
@@ -109,7 +111,7 @@ var seatMilestones = slices.Concat(
 // limitTokens adds API tokens with limits to both states and to the naive model.
 func (m *modelRun) limitTokens() {
 	m.n.limits = map[string]naiveLimit{"token-1": {1, 1, 1}, "token-2": {2, 3, 0}, "token-3": {3, 0, 2}}
-	for _, s := range []*State{m.s, m.twin} {
+	for _, s := range []*fsm.State{m.s, m.twin} {
 		s.Counters.LastToken = 4
 		for _, x := range m.n.limits {
 			s.TokenState(&s.Current).SetToken(&tokens.Token{
@@ -124,17 +126,17 @@ func (m *modelRun) limitTokens() {
 // seatBeginning creates two contracts and four active pools. The pools are small, so that they soon
 // fill up.
 func seatBeginning() []op {
-	acme := seatContractOf("c0", map[string]signed.Product{
+	acme := SeatContract("c0", map[string]signed.Product{
 		"f": {Model: signed.Floating, Quantity: 4, Overdraft: 1}, "g": {Model: signed.Floating, Quantity: 3},
 		"m": {Model: signed.Mono, Quantity: 2}, "t": {Model: signed.Team, Quantity: 2},
 	})
-	other := seatContractOf("c1", map[string]signed.Product{"f": {Model: signed.Floating, Quantity: 2}})
+	other := SeatContract("c1", map[string]signed.Product{"f": {Model: signed.Floating, Quantity: 2}})
 	pools := []*fsmpb.Pool{
-		seatPoolOf("p0", 3, &fsmpb.PoolProduct{Name: "f", Cap: 2, MaxCheckoutDays: 3},
+		SeatPool("p0", 3, &fsmpb.PoolProduct{Name: "f", Cap: 2, MaxCheckoutDays: 3},
 			&fsmpb.PoolProduct{Name: "g", MaxCheckoutDays: 3, LowWater: 1}),
-		seatPoolOf("p1", 2, &fsmpb.PoolProduct{Name: "m", Cap: 1}, &fsmpb.PoolProduct{Name: "t", Cap: 1}),
-		seatPoolOf("p2", 3, &fsmpb.PoolProduct{Name: "f"}, &fsmpb.PoolProduct{Name: "t"}),
-		seatPoolOf("p3", 2, &fsmpb.PoolProduct{Name: "f"}),
+		SeatPool("p1", 2, &fsmpb.PoolProduct{Name: "m", Cap: 1}, &fsmpb.PoolProduct{Name: "t", Cap: 1}),
+		SeatPool("p2", 3, &fsmpb.PoolProduct{Name: "f"}, &fsmpb.PoolProduct{Name: "t"}),
+		SeatPool("p3", 2, &fsmpb.PoolProduct{Name: "f"}),
 	}
 	pools[2].Shared, pools[0].Linger, pools[3].Linger = true, 20, 60
 	pools[0].PassFor, pools[3].Order = 15, 1
@@ -142,27 +144,9 @@ func seatBeginning() []op {
 	pools[2].Products[0].Reservations = []*fsmpb.Reservation{{Name: "boss", Seats: 1, Users: []string{"ann@x.org"}}}
 	ops := []op{{doc: acme}, {doc: other}}
 	for _, p := range pools {
-		ops = append(ops, op{body: poolBody(p, true)}, op{body: activatePoolBody(p.Name, true)})
+		ops = append(ops, op{body: PoolBody(p, true)}, op{body: ActivatePoolBody(p.Name, true)})
 	}
 	return ops
-}
-
-func seatContractOf(id string, products map[string]signed.Product) *signed.Contract {
-	c := testContract(id, 1, nil)
-	c.Start, c.Products = testEpoch.AddDate(0, 0, -1), products
-	return c
-}
-
-// seatPoolOf returns a pool with all optional fields set, because the naive model has no defaults.
-func seatPoolOf(name string, size uint64, products ...*fsmpb.PoolProduct) *fsmpb.Pool {
-	contract := "c0"
-	if name == "p3" {
-		contract = "c1"
-	}
-	return &fsmpb.Pool{
-		Name: name, Contract: contract, Size: size, Products: products, TtlMin: 10, TtlMax: 600, TtlDefault: 30,
-		QueueLimit: 5, OfferTtl: 20, TicketTtl: 40, TrustCallerGroups: new(true),
-	}
 }
 
 // seatDraws lists the kinds of command to draw. Repeating a kind makes it more likely.
@@ -180,7 +164,7 @@ func (m *modelRun) mend(t *rapid.T) (op, bool) {
 		if m.n.ended(c.doc) || m.n.wall < c.doc.Start.UnixMilli() {
 			doc := *c.doc
 			doc.Revision++
-			doc.Start, doc.Expiry = testEpoch, m.now.Add(5000*time.Hour)
+			doc.Start, doc.Expiry = Epoch, m.now.Add(5000*time.Hour)
 			list = append(list, op{doc: &doc})
 		}
 	}
@@ -192,9 +176,9 @@ func (m *modelRun) mend(t *rapid.T) (op, bool) {
 		}
 	}
 	if due := m.n.due(); due != 0 && due <= m.n.wall {
-		list = append(list, op{body: expireBody()})
+		list = append(list, op{body: ExpireBody()})
 	}
-	if len(list) == 0 || !oneIn(t, 3, "mend") {
+	if len(list) == 0 || !OneIn(t, 3, "mend") {
 		return op{}, false
 	}
 	return rapid.SampledFrom(list).Draw(t, "what is mended"), true
@@ -202,8 +186,8 @@ func (m *modelRun) mend(t *rapid.T) (op, bool) {
 
 func (m *modelRun) drawSeatOp(t *rapid.T) op {
 	o := m.drawSeatCommand(t)
-	o.ip, o.groups = pick(t, "address", "10.1.2.3", "192.0.2.1", "2001:db8::1", ""),
-		pick(t, "groups of the token", nil, nil, []string{"ops"})
+	o.ip, o.groups = Pick(t, "address", "10.1.2.3", "192.0.2.1", "2001:db8::1", ""),
+		Pick(t, "groups of the token", nil, nil, []string{"ops"})
 	return o
 }
 
@@ -212,7 +196,7 @@ func (m *modelRun) drawSeatCommand(t *rapid.T) op {
 		return o
 	}
 	kind := rapid.SampledFrom(seatDraws).Draw(t, "kind")
-	if m.idle(kind) && !oneIn(t, 6, "for nothing") {
+	if m.idle(kind) && !OneIn(t, 6, "for nothing") {
 		kind = "checkout"
 	}
 	switch kind {
@@ -222,7 +206,7 @@ func (m *modelRun) drawSeatCommand(t *rapid.T) op {
 		if len(m.n.leases) == 0 {
 			return m.drawCheckout(t)
 		}
-		return op{body: checkoutBody(m.drawAnotherWindow(t))}
+		return op{body: CheckoutBody(m.drawAnotherWindow(t))}
 	case "group":
 		return op{body: groupBody(drawGroupChange(t))}
 	case "check_in":
@@ -235,7 +219,7 @@ func (m *modelRun) drawSeatCommand(t *rapid.T) op {
 		return op{
 			body: &fsmpb.Body{
 				Kind: &fsmpb.Body_Revoke{
-					Revoke: &fsmpb.Revoke{Lease: m.drawLease(t, anyLease).Id, Reason: pick(t, "reason", "", "needed")},
+					Revoke: &fsmpb.Revoke{Lease: m.drawLease(t, anyLease).Id, Reason: Pick(t, "reason", "", "needed")},
 				},
 			},
 		}
@@ -252,16 +236,16 @@ func (m *modelRun) drawSeatCommand(t *rapid.T) op {
 				pool = x.Ask.Pool
 			}
 		}
-		return op{body: activatePoolBody(pool, oneIn(t, 2, "activate"))}
+		return op{body: ActivatePoolBody(pool, OneIn(t, 2, "activate"))}
 	case "delete":
-		del := &fsmpb.DeletePool{Pool: m.drawPoolName(t), Force: oneIn(t, 4, "force")}
+		del := &fsmpb.DeletePool{Pool: m.drawPoolName(t), Force: OneIn(t, 4, "force")}
 		return op{body: &fsmpb.Body{Kind: &fsmpb.Body_DeletePool{DeletePool: del}}}
 	case "contract":
 		return m.drawContract(t)
 	case "bulk":
 		return op{body: m.drawBulk(t)}
 	}
-	return op{body: expireBody()}
+	return op{body: ExpireBody()}
 }
 
 // idle reports whether a kind of command has no lease or ticket to act on.
@@ -288,31 +272,31 @@ var seatUsers = []string{"ann@x.org", "bob@x.org", "ann", "cy@lab.y.org", "dan"}
 func (m *modelRun) drawCheckout(t *rapid.T) op {
 	ask := &fsmpb.Checkout{Pool: m.drawPoolName(t), Product: rapid.SampledFrom([]string{"f", "g", "m", "t"}).Draw(t, "product")}
 	p := m.n.pool(ask.Pool)
-	if p != nil && !oneIn(t, 12, "any product") {
+	if p != nil && !OneIn(t, 12, "any product") {
 		ask.Product = rapid.SampledFrom(p.Products).Draw(t, "product of the pool").Name
 	}
 	user := rapid.IntRange(0, len(seatUsers)-1).Draw(t, "user")
 	ask.User, ask.Client = seatUsers[user], rapid.SampledFrom([]string{"h1", "h1", "h2"}).Draw(t, "client")
-	ask.Holder = holder(byte(10 + user))
+	ask.Holder = Holder(byte(10 + user))
 	ask.Count = rapid.SampledFrom([]uint64{1, 2, 1, 2, 1, 0, 3, 1, 2, 9}).Draw(t, "count")
 	ask.Ttl = rapid.SampledFrom([]uint32{0, 0, 0, 0, 0, 60, 60, 10, 10, 20, 15, 601}).Draw(t, "ttl")
-	ask.Queue = !oneIn(t, 4, "no queue")
-	ask.HeadStart = pick[uint32](t, "head start", 0, 0, 0, 0, 0, 15, 0, 600)
-	if oneIn(t, 4, "group") {
+	ask.Queue = !OneIn(t, 4, "no queue")
+	ask.HeadStart = Pick[uint32](t, "head start", 0, 0, 0, 0, 0, 15, 0, 600)
+	if OneIn(t, 4, "group") {
 		ask.Groups, ask.CostCentre = []string{"eng"}, "R&D"
 	}
 	token := ask.Product == "m" || ask.Product == "t"
-	if token != oneIn(t, 20, "wrong model") {
+	if token != OneIn(t, 20, "wrong model") {
 		ask.Project, ask.Count = rapid.SampledFrom([]string{"j1", "j2"}).Draw(t, "project"), 1
-	} else if oneIn(t, 5, "borrow") {
+	} else if OneIn(t, 5, "borrow") {
 		ask.BorrowDays = rapid.SampledFrom([]uint32{1, 1, 3, 31}).Draw(t, "days")
 	}
-	if oneIn(t, 3, "any pool") {
+	if OneIn(t, 3, "any pool") {
 		ask.Pool, ask.Choice = "", &fsmpb.Choice{
 			Pools: rapid.SampledFrom([][]string{nil, nil, {"p0", "p3"}, {"p1", "p2"}}).Draw(t, "scope"),
 		}
 	}
-	o := op{body: checkoutBody(ask), malformed: oneIn(t, 40, "malformed")}
+	o := op{body: CheckoutBody(ask), malformed: OneIn(t, 40, "malformed")}
 	if o.malformed {
 		ask.Holder = ask.Holder[1:]
 	}
@@ -329,19 +313,19 @@ func (m *modelRun) drawLease(t *rapid.T, fit func(*fsmpb.LeaseRecord) bool) *fsm
 			list = append(list, l)
 		}
 	}
-	if len(list) > 0 && !oneIn(t, 6, "any lease") {
+	if len(list) > 0 && !OneIn(t, 6, "any lease") {
 		return rapid.SampledFrom(list).Draw(t, "lease")
 	}
 	id := rapid.Uint64Range(0, m.n.leasesEver+1).Draw(t, "lease id")
 	if l := m.n.leaseWith(id); l != nil {
 		return l
 	}
-	return &fsmpb.LeaseRecord{Id: id, Holder: holder(10), Pool: "p1", Project: "j1", Product: "m", User: "dan", Client: "h1", Count: 1}
+	return &fsmpb.LeaseRecord{Id: id, Holder: Holder(10), Pool: "p1", Project: "j1", Product: "m", User: "dan", Client: "h1", Count: 1}
 }
 
 func (m *modelRun) drawHolder(t *rapid.T, right []byte) []byte {
-	if oneIn(t, 8, "wrong handle") {
-		return holder(99)
+	if OneIn(t, 8, "wrong handle") {
+		return Holder(99)
 	}
 	return right
 }
@@ -358,7 +342,7 @@ func (m *modelRun) drawRenew(t *rapid.T) *fsmpb.Body {
 		Kind: &fsmpb.Body_Renew{
 			Renew: &fsmpb.Renew{
 				Lease: l.Id, Holder: m.drawHolder(t, l.Holder), Ttl: ttl,
-				Idle: pick[uint32](t, "idle", 100, 0, 100, 15, 9),
+				Idle: Pick[uint32](t, "idle", 100, 0, 100, 15, 9),
 			},
 		},
 	}
@@ -367,25 +351,25 @@ func (m *modelRun) drawRenew(t *rapid.T) *fsmpb.Body {
 func (m *modelRun) drawReturn(t *rapid.T) op {
 	l := m.drawLease(t, func(l *fsmpb.LeaseRecord) bool { return l.Borrow })
 	token := &signed.Borrow{
-		Cluster: testCluster, Lease: max(l.Id, 1), Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client, Count: max(l.Count, 1),
-		Issued: testEpoch, Expiry: testEpoch.AddDate(1, 0, 0),
+		Cluster: ClusterID, Lease: max(l.Id, 1), Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client, Count: max(l.Count, 1),
+		Issued: Epoch, Expiry: Epoch.AddDate(1, 0, 0),
 	}
-	return op{token: token, bad: oneIn(t, 8, "stranger's token")}
+	return op{token: token, bad: OneIn(t, 8, "stranger's token")}
 }
 
 func (m *modelRun) drawConvert(t *rapid.T) *fsmpb.Body {
 	l := m.drawLease(t, func(l *fsmpb.LeaseRecord) bool { return l.Project != "" })
 	for _, other := range m.n.leases {
-		if other.Project != "" && m.n.connections(other.Pool, other.Project) > 1 && oneIn(t, 3, "a shared project") {
+		if other.Project != "" && m.n.connections(other.Pool, other.Project) > 1 && OneIn(t, 3, "a shared project") {
 			l = other
 		}
 	}
 	to := map[string]string{"m": "t", "t": "m"}[l.Product]
-	if to == "" || oneIn(t, 8, "any product") {
+	if to == "" || OneIn(t, 8, "any product") {
 		to = rapid.SampledFrom([]string{"f", "m", "t"}).Draw(t, "to")
 	}
 	project := l.Project
-	if project == "" || oneIn(t, 10, "another project") {
+	if project == "" || OneIn(t, 10, "another project") {
 		project = "j2"
 	}
 	return &fsmpb.Body{Kind: &fsmpb.Body_ConvertProject{ConvertProject: &fsmpb.ConvertProject{
@@ -395,15 +379,15 @@ func (m *modelRun) drawConvert(t *rapid.T) *fsmpb.Body {
 
 // drawTicket draws a command that keeps, claims or leaves a ticket. It usually claims an offer.
 func (m *modelRun) drawTicket(t *rapid.T) *fsmpb.Body {
-	x := &fsmpb.TicketRecord{Id: rapid.Uint64Range(0, m.n.ticketsEver+1).Draw(t, "ticket id"), Ask: &fsmpb.Checkout{Holder: holder(10)}}
+	x := &fsmpb.TicketRecord{Id: rapid.Uint64Range(0, m.n.ticketsEver+1).Draw(t, "ticket id"), Ask: &fsmpb.Checkout{Holder: Holder(10)}}
 	if y := m.n.ticketWith(x.Id); y != nil {
 		x = y
 	}
-	if len(m.n.tickets) > 0 && !oneIn(t, 8, "any ticket") {
+	if len(m.n.tickets) > 0 && !OneIn(t, 8, "any ticket") {
 		x = rapid.SampledFrom(m.n.tickets).Draw(t, "ticket")
 	}
 	for _, y := range m.n.tickets {
-		if y.Offered && oneIn(t, 3, "an offer") {
+		if y.Offered && OneIn(t, 3, "an offer") {
 			x = y
 		}
 	}
@@ -445,13 +429,13 @@ var seatModels = map[string]signed.Model{"f": signed.Floating, "g": signed.Float
 
 // drawAnotherWindow asks for what somebody has or waits for.
 func (m *modelRun) drawAnotherWindow(t *rapid.T) *fsmpb.Checkout {
-	if len(m.n.tickets) > 0 && oneIn(t, 2, "of a ticket") {
+	if len(m.n.tickets) > 0 && OneIn(t, 2, "of a ticket") {
 		return store.Clone(rapid.SampledFrom(m.n.tickets).Draw(t, "ticket").Ask)
 	}
 	l := rapid.SampledFrom(m.n.leases).Draw(t, "lease")
 	ask := &fsmpb.Checkout{
 		Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client, Project: l.Project, Count: l.Count,
-		Queue: true, Holder: holder(10),
+		Queue: true, Holder: Holder(10),
 	}
 	switch rapid.IntRange(0, 7).Draw(t, "spelling") {
 	case 6:
@@ -460,4 +444,9 @@ func (m *modelRun) drawAnotherWindow(t *rapid.T) *fsmpb.Checkout {
 		ask.Client = "Localhost"
 	}
 	return ask
+}
+
+// replaceBody returns a command that replaces a pool if it is at the expected revision.
+func replaceBody(p *fsmpb.Pool, expected uint64) *fsmpb.Body {
+	return &fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Pool: p, Expected: expected}}}
 }

@@ -1,4 +1,4 @@
-package fsm
+package fsm_test
 
 import (
 	"bytes"
@@ -11,10 +11,12 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/store"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 // workload describes one kind of random history. Each uses only a few objects, so that its commands
@@ -36,7 +38,7 @@ type workload struct {
 	// request ids.
 	backups bool
 	// compare compares the workload's objects in the state with those in the naive model.
-	compare func(*modelRun, *View)
+	compare func(*modelRun, *fsm.View)
 	// milestones lists the events that the histories must reach; see TestModelReaches.
 	milestones []string
 }
@@ -57,7 +59,7 @@ func TestModel(t *testing.T) {
 				for range max(w.rounds, 2) {
 					m.play(t)
 				}
-				checkRestored(t, m.s)
+				CheckRestored(t, m.s)
 			})
 		})
 	}
@@ -66,9 +68,9 @@ func TestModel(t *testing.T) {
 // modelRun holds the state of one random history.
 type modelRun struct {
 	*workload
-	tb tb
+	tb TB
 	// twin is a second replica, which never restarts.
-	s, twin    *State
+	s, twin    *fsm.State
 	n          *naive
 	signatures map[string]string
 	now        time.Time
@@ -84,13 +86,13 @@ type modelRun struct {
 
 // newModelRun starts a history. Its limit on remembered requests is lower than a command could set,
 // so that short histories reach it.
-func newModelRun(t tb, w *workload, limit uint64, signatures map[string]string) *modelRun {
-	m := &modelRun{workload: w, tb: t, s: New(), twin: New(), signatures: signatures, now: testEpoch, term: 1, ended: map[uint64]bool{}}
+func newModelRun(t TB, w *workload, limit uint64, signatures map[string]string) *modelRun {
+	m := &modelRun{workload: w, tb: t, s: fsm.New(), twin: fsm.New(), signatures: signatures, now: Epoch, term: 1, ended: map[uint64]bool{}}
 	m.n = &naive{ttl: base.DefaultSettings.RequestTTL, limit: limit}
-	m.apply(&fsmpb.Entry{Term: 1, WallMs: m.now.UnixMilli(), Commands: []*fsmpb.Command{mustCommand(t, "", initialiseBody())}})
+	m.apply(&fsmpb.Entry{Term: 1, WallMs: m.now.UnixMilli(), Commands: []*fsmpb.Command{MustCommand(t, "", InitialiseBody())}})
 	m.n.tick(m.now.UnixMilli(), 0)
 	m.n.write(naiveWrite{})
-	for _, s := range []*State{m.s, m.twin} {
+	for _, s := range []*fsm.State{m.s, m.twin} {
 		meta := store.Edit(s.Meta)
 		meta.Settings = base.DefaultSettings
 		meta.Settings.RequestLimit = limit
@@ -117,7 +119,7 @@ func (m *modelRun) play(t *rapid.T) {
 		"batch":   m.batch,
 		"stale":   m.staleEntry,
 		"dry run": m.dryRun,
-		"restore": func(*rapid.T) { m.s = checkRestored(m.tb, m.s) },
+		"restore": func(*rapid.T) { m.s = CheckRestored(m.tb, m.s) },
 	}
 	for i := range 6 {
 		actions[fmt.Sprint("command ", i)] = m.single
@@ -146,21 +148,21 @@ func (m *modelRun) batch(t *rapid.T) {
 // advance moves the leader's clock, usually a little forward and sometimes back or far ahead.
 func (m *modelRun) advance(t *rapid.T) {
 	steps := m.steps
-	if oneIn(t, 12, "jump") {
+	if OneIn(t, 12, "jump") {
 		steps = m.jumps
 	}
 	m.now = m.now.Add(rapid.SampledFrom(steps).Draw(t, "clock step"))
-	if m.now.Before(testEpoch) {
-		m.now = testEpoch
+	if m.now.Before(Epoch) {
+		m.now = Epoch
 	}
 }
 
 // op draws a command. Sometimes it repeats an earlier request, or reuses its id for another
 // command.
 func (m *modelRun) op(t *rapid.T) op {
-	if len(m.sent) > 0 && oneIn(t, 25, "again") {
+	if len(m.sent) > 0 && OneIn(t, 25, "again") {
 		again := rapid.SampledFrom(m.sent[max(0, len(m.sent)-20):]).Draw(t, "repeated op")
-		if !oneIn(t, 3, "another command") {
+		if !OneIn(t, 3, "another command") {
 			return again
 		}
 		o := m.draw(m, t)
@@ -178,14 +180,6 @@ func (m *modelRun) op(t *rapid.T) op {
 
 // withoutID is an actor whose requests have no id.
 const withoutID = "careless"
-
-// oneIn returns true about once in n calls. The true value sits in the middle because rapid favours
-// early samples.
-func oneIn(t *rapid.T, n int, what string) bool {
-	chances := make([]bool, n)
-	chances[n/2] = true
-	return rapid.SampledFrom(chances).Draw(t, what)
-}
 
 // entryOf applies a batch to both states and to the naive model, and compares the results.
 func (m *modelRun) entryOf(ops []op, pause int64) {
@@ -209,9 +203,9 @@ func (m *modelRun) entryOf(ops []op, pause int64) {
 	m.compareCommon(v)
 	m.compare(m, v)
 	m.checkInvariants(was, v, ops, outcomes)
-	checkState(m.tb, m.s)
+	CheckState(m.tb, m.s)
 	if m.s.LastIndex%8 == 0 {
-		checkRestored(m.tb, m.s)
+		CheckRestored(m.tb, m.s)
 	}
 }
 
@@ -221,7 +215,7 @@ func (m *modelRun) pause(t *rapid.T) int64 {
 
 // apply applies an entry to the state and to its twin, and checks that they agree (D1).
 func (m *modelRun) apply(e *fsmpb.Entry) []*fsmpb.Outcome {
-	data, err := EncodeEntry(e)
+	data, err := fsm.EncodeEntry(e)
 	if err != nil {
 		m.tb.Fatal(err)
 	}
@@ -255,12 +249,12 @@ func (m *modelRun) dryRun(t *rapid.T) {
 	m.advance(t)
 	o := m.op(t)
 	v, before := m.s.View(), m.s.Digest()
-	rows := snapshotBytes(m.tb, v)
+	rows := SnapshotBytes(m.tb, v)
 	told, err := v.DryRun(m.command(&o), m.now.UnixMilli())
 	if err != nil {
 		m.tb.Fatal(err)
 	}
-	if m.s.Digest() != before || !bytes.Equal(snapshotBytes(m.tb, v), rows) {
+	if m.s.Digest() != before || !bytes.Equal(SnapshotBytes(m.tb, v), rows) {
 		m.tb.Fatalf("K7: a dry run of %v changed the state", o.body)
 	}
 	dry := m.n.clone()
@@ -277,18 +271,18 @@ func (m *modelRun) restoreBackup(t *rapid.T) {
 	m.entryOf(nil, 0)
 	m.ids++
 	id := fmt.Sprintf("q%d", m.ids)
-	for _, body := range restorationOf(m.tb, m.s) {
+	for _, body := range RestoreCommands(m.tb, m.s) {
 		if o := m.apply(&fsmpb.Entry{
-			Term: m.term, WallMs: m.now.UnixMilli(), Commands: []*fsmpb.Command{mustCommand(m.tb, id, body)},
+			Term: m.term, WallMs: m.now.UnixMilli(), Commands: []*fsmpb.Command{MustCommand(m.tb, id, body)},
 		})[0]; o.Refusal != nil {
 			m.tb.Fatal(refusals.Detail(o.Refusal))
 		}
 		m.n.tick(m.now.UnixMilli(), 0)
 	}
 	m.n.writes = nil
-	m.n.write(naiveWrite{caller: testActor + "/" + id, content: "a restoration", answers: true})
+	m.n.write(naiveWrite{caller: Actor + "/" + id, content: "a restoration", answers: true})
 	// The restoration's request id is remembered like any other.
-	m.sent = append(m.sent, op{actor: testActor, id: id, body: removeBody(1)})
+	m.sent = append(m.sent, op{actor: Actor, id: id, body: RemoveInstanceBody(1)})
 	m.entryOf(nil, 0)
 }
 
@@ -303,14 +297,14 @@ func (m *modelRun) command(o *op) *fsmpb.Command {
 		if err != nil {
 			m.tb.Fatal(err)
 		}
-		o.body = contractBody(m.sign(fmt.Sprint(doc, string(terms)), signer(o.bad, vendorKey), o.doc.Sign))
+		o.body = ContractBody(m.sign(fmt.Sprint(doc, string(terms)), signer(o.bad, VendorKey), o.doc.Sign))
 	case o.key != nil:
-		o.body.GetActivateInstance().Key = m.sign(fmt.Sprint(*o.key), signer(o.bad, clusterKey), o.key.Sign)
+		o.body.GetActivateInstance().Key = m.sign(fmt.Sprint(*o.key), signer(o.bad, ClusterKey), o.key.Sign)
 	case o.token != nil:
-		token := m.sign(fmt.Sprint(*o.token), signer(o.bad, clusterKey), o.token.Sign)
+		token := m.sign(fmt.Sprint(*o.token), signer(o.bad, ClusterKey), o.token.Sign)
 		o.body = &fsmpb.Body{Kind: &fsmpb.Body_ReturnBorrow{ReturnBorrow: &fsmpb.ReturnBorrow{Token: token}}}
 	}
-	c, err := NewCommand(o.actor, o.id, o.body)
+	c, err := fsm.NewCommand(o.actor, o.id, o.body)
 	if err != nil {
 		m.tb.Fatal(err)
 	}
@@ -320,7 +314,7 @@ func (m *modelRun) command(o *op) *fsmpb.Command {
 
 func signer(stranger bool, key ed25519.PrivateKey) ed25519.PrivateKey {
 	if stranger {
-		return strangerKey
+		return StrangerKey
 	}
 	return key
 }
@@ -336,4 +330,10 @@ func (m *modelRun) sign(content string, key ed25519.PrivateKey, sign func(crypto
 		m.signatures[name] = document
 	}
 	return m.signatures[name]
+}
+
+func settingsBody(ttl, limit uint64) *fsmpb.Body {
+	return &fsmpb.Body{Kind: &fsmpb.Body_PutSettings{PutSettings: &fsmpb.PutSettings{
+		Settings: &fsmpb.Settings{RequestTtlSeconds: ttl, RequestLimit: limit},
+	}}}
 }

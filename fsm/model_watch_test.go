@@ -1,4 +1,4 @@
-package fsm
+package fsm_test
 
 import (
 	"fmt"
@@ -14,38 +14,35 @@ import (
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
 	"github.com/licet/licet/internal/testsupport/seatmix"
 )
 
-func observeBody(server string, features ...*fsmpb.ObservedFeature) *fsmpb.Body {
-	return &fsmpb.Body{Kind: &fsmpb.Body_Observe{Observe: &fsmpb.Observe{Server: server, ValidFor: 120, Features: features}}}
-}
-
 // observe lets holders come and go at the server of a pool, jobs of licet among them, and tells the cluster.
 func (m *mixedRun) observe(t *rapid.T, server string) {
-	f := &fsmpb.ObservedFeature{Name: "rig", Issued: pick[uint64](t, "issued", 5, 5, 8, 2), Reserved: pick[uint64](t, "reserved", 0, 0, 1)}
-	f.Lines = slices.DeleteFunc(m.lines[server], func(*fsmpb.ObservedLine) bool { return oneIn(t, 3, "leaves") })
+	f := &fsmpb.ObservedFeature{Name: "rig", Issued: Pick[uint64](t, "issued", 5, 5, 8, 2), Reserved: Pick[uint64](t, "reserved", 0, 0, 1)}
+	f.Lines = slices.DeleteFunc(m.lines[server], func(*fsmpb.ObservedLine) bool { return OneIn(t, 3, "leaves") })
 	add := func(user, client string) {
-		key := store.Hash64(fmt.Sprint(user, client, pick(t, "handle", 1, 2)))
-		f.Lines = append(f.Lines, &fsmpb.ObservedLine{Key: key, User: user, Client: client, Seats: pick[uint64](t, "seats", 1, 1, 2)})
+		key := store.Hash64(fmt.Sprint(user, client, Pick(t, "handle", 1, 2)))
+		f.Lines = append(f.Lines, &fsmpb.ObservedLine{Key: key, User: user, Client: client, Seats: Pick[uint64](t, "seats", 1, 1, 2)})
 	}
-	for _, l := range m.s.LeaseTable.Rows.Values() {
+	for _, l := range m.State.LeaseTable.Rows.Values() {
 		if l.Pool == seats.MonitoredPoolName(server, "rig") && len(l.Lines()) == 0 {
-			add(seats.LoginOf(l.User), pick(t, "machine", l.Client, "h7"))
+			add(seats.LoginOf(l.User), Pick(t, "machine", l.Client, "h7"))
 		}
 	}
-	if oneIn(t, 2, "somebody comes") {
-		add(pick(t, "user", "ann", "bob", "zoe"), "h1")
+	if OneIn(t, 2, "somebody comes") {
+		add(Pick(t, "user", "ann", "bob", "zoe"), "h1")
 	}
 	for _, x := range f.Lines {
 		f.InUse += x.Seats
 	}
-	m.lines[server], f.InUse = f.Lines, pick(t, "total", f.InUse, f.InUse, f.InUse, f.InUse+1, f.InUse/2)
-	f.Queued, f.Logged = pick[uint64](t, "queued", 0, 0, 2), !oneIn(t, 4, "no log")
+	m.lines[server], f.InUse = f.Lines, Pick(t, "total", f.InUse, f.InUse, f.InUse, f.InUse+1, f.InUse/2)
+	f.Queued, f.Logged = Pick[uint64](t, "queued", 0, 0, 2), !OneIn(t, 4, "no log")
 	// drawPool relies on the first observation to create the pool.
-	_, exists := m.s.PoolTable.Get(seats.MonitoredPoolName(server, "rig"))
-	f.Ignored = exists && oneIn(t, 20, "ignored")
-	body := observeBody(server, f)
+	_, exists := m.State.PoolTable.Get(seats.MonitoredPoolName(server, "rig"))
+	f.Ignored = exists && OneIn(t, 20, "ignored")
+	body := ObserveBody(server, f)
 	if f.Logged {
 		body.GetObserve().Log = m.drawLog(t, server)
 	}
@@ -54,13 +51,13 @@ func (m *mixedRun) observe(t *rapid.T, server string) {
 
 // drawLog returns events that need not agree with the status.
 func (m *mixedRun) drawLog(t *rapid.T, server string) *fsmpb.ObservedLog {
-	log := &fsmpb.ObservedLog{From: m.s.View().LogCursor(server), To: fmt.Sprint(m.now.Unix())}
-	for range pick(t, "events", 0, 2, 8) {
+	log := &fsmpb.ObservedLog{From: m.State.View().LogCursor(server), To: fmt.Sprint(m.Now.Unix())}
+	for range Pick(t, "events", 0, 2, 8) {
 		log.Events = append(log.Events, &fsmpb.LogEvent{
-			Feature: "rig", Kind: pick(t, "kind", monitoring.LogOut, monitoring.LogOut, monitoring.LogIn,
+			Feature: "rig", Kind: Pick(t, "kind", monitoring.LogOut, monitoring.LogOut, monitoring.LogIn,
 				monitoring.LogIn, monitoring.LogNoSeat, monitoring.LogQueued),
-			User: pick(t, "user", "ann", "bob"), Client: "h1", Seats: pick[uint64](t, "seats", 1, 1, 2),
-			AtMs: m.now.UnixMilli() - pick[int64](t, "age", 0, 5000, base.DayMs),
+			User: Pick(t, "user", "ann", "bob"), Client: "h1", Seats: Pick[uint64](t, "seats", 1, 1, 2),
+			AtMs: m.Now.UnixMilli() - Pick[int64](t, "age", 0, 5000, base.DayMs),
 		})
 	}
 	return log
@@ -68,11 +65,11 @@ func (m *mixedRun) drawLog(t *rapid.T, server string) *fsmpb.ObservedLog {
 
 // regain has a job whose lease has run out ask for its seats again. It never has to wait (rule O4).
 func (m *mixedRun) regain(t *rapid.T) {
-	for _, l := range m.s.LeaseTable.Rows.Values() {
-		if _, ended := m.s.FindLease(l.ID - 1); l.IsExternal() && l.Holder != [seats.HolderSize]byte{} && ended != nil {
-			o := m.step(checkoutBody(&fsmpb.Checkout{
-				Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client, Count: 3, Queue: true, Holder: holder(1),
-				Replaces: &fsmpb.Replaced{Lease: l.ID - 1, Holder: holder(1)},
+	for _, l := range m.State.LeaseTable.Rows.Values() {
+		if _, ended := m.State.FindLease(l.ID - 1); l.IsExternal() && l.Holder != [seats.HolderSize]byte{} && ended != nil {
+			o := m.step(CheckoutBody(&fsmpb.Checkout{
+				Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client, Count: 3, Queue: true, Holder: Holder(1),
+				Replaces: &fsmpb.Replaced{Lease: l.ID - 1, Holder: Holder(1)},
 			}))
 			m.met[[2]string{"regained", ""}] = true
 			if o.GetTicket() != nil {
@@ -119,23 +116,23 @@ var watchedSettings = seatmix.Without("standby", "follow", "purchases", "stricte
 
 func playWatched(t *rapid.T, met map[[2]string]bool) {
 	m := &mixedRun{
-		replica: newReplica(t), asks: map[uint64]*fsmpb.Checkout{}, met: met, lines: map[string][]*fsmpb.ObservedLine{},
+		Replica: NewReplica(t), asks: map[uint64]*fsmpb.Checkout{}, met: met, lines: map[string][]*fsmpb.ObservedLine{},
 	}
-	m.follow(rules.Newest)
-	m.twin = m.s.View().Fork()
+	m.SetRules(rules.Newest)
+	m.twin = m.State.View().Fork()
 	m.step(groupBody(&fsmpb.ChangeGroup{Group: "eng", Replace: true, Add: seatmix.Members[0]}))
 	actions := map[string]func(*rapid.T){
-		"regain": m.regain, "administer": m.administer, "end": m.endOwnLease, "down": func(*rapid.T) { m.step(observeBody("p0")) },
+		"regain": m.regain, "administer": m.administer, "end": m.endOwnLease, "down": func(*rapid.T) { m.step(ObserveBody("p0")) },
 	}
 	for i := range 4 {
 		actions[fmt.Sprint("checkout ", i)], actions[fmt.Sprint("lease ", i%3)] = m.checkout, m.touchLease
 		actions[fmt.Sprint("ticket ", i%2)], actions[fmt.Sprint("wait ", i%2)] = m.touchTicket, m.wait
-		actions[fmt.Sprint("observe ", i)] = func(t *rapid.T) { m.observe(t, pick(t, "server", "p0", "p0", "p1")) }
+		actions[fmt.Sprint("observe ", i)] = func(t *rapid.T) { m.observe(t, Pick(t, "server", "p0", "p0", "p1")) }
 		actions[fmt.Sprint("pool ", i%3)] = func(t *rapid.T) {
 			p := store.Clone(m.drawPool(t).Pool)
 			p.TtlDefault = 60
-			worldOf(t, m.now).Change(p, watchedSettings)
-			m.step(poolBody(p, false))
+			worldOf(t, m.Now).Change(p, watchedSettings)
+			m.step(PoolBody(p, false))
 		}
 	}
 	for range 3 {
@@ -168,13 +165,13 @@ func goldenWatching() []goldenEntry {
 	}
 	ann := &fsmpb.ObservedLine{Key: 1, Seats: 1, User: "Ann", Client: "ws-1"}
 	job := &fsmpb.ObservedLine{Key: 2, Seats: 3, User: "the", Client: "farm", Words: "farm n1"}
-	part := observeBody("flex", fem(5, ann, job))
+	part := ObserveBody("flex", fem(5, ann, job))
 	part.GetObserve().From, part.GetObserve().Before = "a", "z"
 	return []goldenEntry{
-		{"observe", 0, observeBody("flex", fem(1, ann), &fsmpb.ObservedFeature{Name: "mesh", Issued: 1})},
+		{"observe", 0, ObserveBody("flex", fem(1, ann), &fsmpb.ObservedFeature{Name: "mesh", Issued: 1})},
 		{
-			"checkout", 0, checkoutBody(&fsmpb.Checkout{
-				Pool: "flex.fem", Product: "fem", User: "the farm", Client: "n1", Count: 2, Holder: holder(1),
+			"checkout", 0, CheckoutBody(&fsmpb.Checkout{
+				Pool: "flex.fem", Product: "fem", User: "the farm", Client: "n1", Count: 2, Holder: Holder(1),
 			}),
 		},
 		{"observe", 0, part},

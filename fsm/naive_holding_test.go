@@ -1,4 +1,4 @@
-package fsm
+package fsm_test
 
 import (
 	"bytes"
@@ -298,7 +298,7 @@ func (n *naive) noteEnding(l *fsmpb.LeaseRecord, idle uint32, reason string) {
 	}
 }
 
-// whyEnded tells a holder that its lease was revoked or taken back (K6, L2).
+// WhyEnded tells a holder that its lease was revoked or taken back (K6, L2).
 func (n *naive) whyEnded(id uint64, holder []byte) *fsmpb.Refusal {
 	list := n.endings
 	if l := n.leaseWith(id); l != nil && n.over(n.pool(l.Pool)) {

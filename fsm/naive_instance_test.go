@@ -1,4 +1,4 @@
-package fsm
+package fsm_test
 
 import (
 	"maps"
@@ -8,6 +8,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/signed"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 type naiveInstance struct {
@@ -269,5 +270,5 @@ func (n *naive) instanceResult(i *naiveInstance) *fsmpb.Outcome_Instance {
 
 // nonZero converts counts and drops areas with 0, which are the same as absent ones.
 func nonZero(m map[string]uint64) []*fsmpb.Quantity {
-	return slices.DeleteFunc(areas(m), func(x *fsmpb.Quantity) bool { return x.N == 0 })
+	return slices.DeleteFunc(Areas(m), func(x *fsmpb.Quantity) bool { return x.N == 0 })
 }

@@ -1,4 +1,4 @@
-package fsm
+package fsm_test
 
 import (
 	"github.com/licet/licet/fsm/base"

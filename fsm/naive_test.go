@@ -1,4 +1,4 @@
-package fsm
+package fsm_test
 
 import (
 	"cmp"
@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/signed"
@@ -211,7 +212,7 @@ func (n *naive) putSettings(out *fsmpb.Outcome, cmd *fsmpb.Settings) {
 }
 
 func mustMarshal(m proto.Message) []byte {
-	b, err := marshal.Marshal(m)
+	b, err := fsm.Marshal.Marshal(m)
 	if err != nil {
 		panic(err)
 	}

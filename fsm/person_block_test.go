@@ -1,4 +1,4 @@
-package fsm
+package fsm_test
 
 import (
 	"fmt"
@@ -8,39 +8,36 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
-
-func blockPersonBody(cmd *fsmpb.BlockPerson) *fsmpb.Body {
-	return &fsmpb.Body{Kind: &fsmpb.Body_BlockPerson{BlockPerson: cmd}}
-}
 
 // goldenBlocks is part of goldenLog; never change it.
 func goldenBlocks() []goldenEntry {
 	return []goldenEntry{
-		{"block_person", 0, blockPersonBody(&fsmpb.BlockPerson{User: "ann", Users: []string{"anne"}})},
-		{"block_person", 0, blockPersonBody(&fsmpb.BlockPerson{User: "bob@example.org"})},
-		{"block_person", 0, blockPersonBody(&fsmpb.BlockPerson{User: "bob@example.org", Lift: true})},
+		{"block_person", 0, BlockPersonBody(&fsmpb.BlockPerson{User: "ann", Users: []string{"anne"}})},
+		{"block_person", 0, BlockPersonBody(&fsmpb.BlockPerson{User: "bob@example.org"})},
+		{"block_person", 0, BlockPersonBody(&fsmpb.BlockPerson{User: "bob@example.org", Lift: true})},
 	}
 }
 
 // R7.
 func TestBlocksAreBounded(t *testing.T) {
-	pool := seatPoolOf("p0", 2, &fsmpb.PoolProduct{Name: "f"})
+	pool := SeatPool("p0", 2, &fsmpb.PoolProduct{Name: "f"})
 	for _, limit := range []int{2000, 100_000} {
-		r := smallReplica(t, pool)
-		customer := map[int]string{2000: r.s.CustomerOf(pool.Contract)}[limit]
+		r := SmallReplica(t, pool)
+		customer := map[int]string{2000: r.State.CustomerOf(pool.Contract)}[limit]
 		for i := range limit - 1 {
-			r.accounts().SetBlock(&fsmpb.BlockRecord{Customer: customer, Hash: accounts.NameHash(fmt.Sprint(i))})
+			r.Accounts().SetBlock(&fsmpb.BlockRecord{Customer: customer, Hash: accounts.NameHash(fmt.Sprint(i))})
 		}
 		block := func(user string, spellings int) *fsmpb.Body {
 			users := slices.Repeat([]string{user}, spellings)
-			return blockPersonBody(&fsmpb.BlockPerson{User: user, Users: users, Customer: customer})
+			return BlockPersonBody(&fsmpb.BlockPerson{User: user, Users: users, Customer: customer})
 		}
-		r.refused(refusals.Invalid, block("ann", 17))
-		r.do(block("ann", 16))
-		r.refused(refusals.BlockLimitReached, block("bob", 0))
-		r.do(block("ann", 0))
-		equal(t, "blocks", r.s.BlockTable.Len(), limit)
+		r.MustFail(refusals.Invalid, block("ann", 17))
+		r.Do(block("ann", 16))
+		r.MustFail(refusals.BlockLimitReached, block("bob", 0))
+		r.Do(block("ann", 0))
+		Equal(t, "blocks", r.State.BlockTable.Len(), limit)
 	}
 }
 
@@ -61,8 +58,8 @@ func TestWhomABlockMatches(t *testing.T) {
 		{"zoe", "x.org", "zoe@x.org", true},
 		{"zoe", "x.org", "zoe@y.org", false},
 	} {
-		r := smallReplica(t, seatPoolOf("p0", 2, &fsmpb.PoolProduct{Name: "f"}))
-		r.do(blockPersonBody(&fsmpb.BlockPerson{User: x.blocked}))
-		equal(t, fmt.Sprint(x), r.s.BlockedIn(&fsmpb.Pool{LoginDomain: x.loginDomain}, x.user), x.want)
+		r := SmallReplica(t, SeatPool("p0", 2, &fsmpb.PoolProduct{Name: "f"}))
+		r.Do(BlockPersonBody(&fsmpb.BlockPerson{User: x.blocked}))
+		Equal(t, fmt.Sprint(x), r.State.BlockedIn(&fsmpb.Pool{LoginDomain: x.loginDomain}, x.user), x.want)
 	}
 }

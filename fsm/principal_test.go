@@ -1,4 +1,4 @@
-package fsm
+package fsm_test
 
 import (
 	"crypto/ed25519"
@@ -7,9 +7,11 @@ import (
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 // letters maps the abbreviations in mayPropose to roles.
@@ -47,25 +49,25 @@ var mayPropose = map[string]string{
 
 // judged returns a state with an instance and a pool at a site, and others without a site. The
 // second license request is for another vendor.
-func judged(t *testing.T) *tokenRun {
-	r := newTokenRun(t)
-	contract := testContract("acme", 1, map[string]uint64{"primary": 30})
+func judged(t *testing.T) *BareReplica {
+	r := NewBareReplica(t)
+	contract := NewContract("acme", 1, map[string]uint64{"primary": 30})
 	contract.Products = map[string]signed.Product{"cad": {Model: signed.Floating, Quantity: 10}}
-	ours, other := createBody("acme", "ours", primary(5)), createBody("acme", "other", primary(5))
+	ours, other := InstanceBody("acme", "ours", Primary(5)), InstanceBody("acme", "other", Primary(5))
 	ours.GetCreateInstance().Site = "lyon"
-	bodies := []*fsmpb.Body{contractBody(mustSign(t, contract, vendorKey)), ours, other}
+	bodies := []*fsmpb.Body{ContractBody(MustSign(t, contract, VendorKey)), ours, other}
 	for _, name := range []string{"ours", "other"} {
 		site := map[string]string{"ours": "lyon"}[name]
 		bodies = append(bodies,
-			poolBody(&fsmpb.Pool{
+			PoolBody(&fsmpb.Pool{
 				Name: name, Contract: "acme", Size: 2, Site: site, Products: []*fsmpb.PoolProduct{{Name: "cad"}},
-			}, true), activatePoolBody(name, true),
-			checkoutBody(&fsmpb.Checkout{Pool: name, Product: "cad", User: "ann@acme.example", Client: "ws", Holder: holder(1)}))
+			}, true), ActivatePoolBody(name, true),
+			CheckoutBody(&fsmpb.Checkout{Pool: name, Product: "cad", User: "ann@acme.example", Client: "ws", Holder: Holder(1)}))
 	}
-	bodies = append(bodies, admitBody("north", northKey), contractBody(mustSign(t, contract, northKey)),
-		openRequestBody("acme", "primary", "", 5), openRequestBody("north:acme", "primary", "", 5))
+	bodies = append(bodies, AddVendorBody("north", NorthKey), ContractBody(MustSign(t, contract, NorthKey)),
+		OpenRequestBody("acme", "primary", "", 5), OpenRequestBody("north:acme", "primary", "", 5))
 	for _, body := range bodies {
-		if o := r.do(body); o.Refusal != nil {
+		if o := r.Do(body); o.Refusal != nil {
 			t.Fatalf("a command of the setup failed: %v", o.Refusal)
 		}
 	}
@@ -95,8 +97,8 @@ func about(m protoreflect.Message, number uint64, name string) {
 				m.Set(f, protoreflect.ValueOfUint64(number))
 			}
 		case "document", "statement":
-			key := map[string]ed25519.PrivateKey{"ours": vendorKey, "other": northKey}[name]
-			m.Set(f, protoreflect.ValueOfString("kind."+signed.KeyID(public(key))+".payload.signature"))
+			key := map[string]ed25519.PrivateKey{"ours": VendorKey, "other": NorthKey}[name]
+			m.Set(f, protoreflect.ValueOfString("kind."+signed.KeyID(PublicKey(key))+".payload.signature"))
 		case "user":
 			m.Set(f, protoreflect.ValueOfString("ann@acme.example"))
 		case "site":
@@ -118,7 +120,7 @@ func about(m protoreflect.Message, number uint64, name string) {
 
 // Every kind of command is judged for every role, both inside and outside the role's scope.
 func TestJudge(t *testing.T) {
-	v := judged(t).s.View()
+	v := judged(t).State.View()
 	fields := (&fsmpb.Body{}).ProtoReflect().Descriptor().Oneofs().Get(0).Fields()
 	for i := range fields.Len() {
 		f := fields.Get(i)
@@ -139,7 +141,7 @@ func TestJudge(t *testing.T) {
 				about(puts.Pools[1].ProtoReflect(), number, name)
 			}
 			if bulk := b.GetBulk(); bulk != nil {
-				item := checkoutBody(new(fsmpb.Checkout))
+				item := CheckoutBody(new(fsmpb.Checkout))
 				about(item.GetCheckout().ProtoReflect(), number, name)
 				bulk.Items = []*fsmpb.Body{item}
 			}
@@ -148,7 +150,7 @@ func TestJudge(t *testing.T) {
 		for letter, role := range letters {
 			p := roles.Principal{Kind: roles.ByToken, ID: "1", Role: role, Scope: scopeOf(role)}
 			verdict, reason := v.Judge(p, body(1, "ours"))
-			if may := verdict == Granted; may != strings.Contains(want, letter) && !(role == roles.Scraper && want == "osaicv") {
+			if may := verdict == fsm.Granted; may != strings.Contains(want, letter) && !(role == roles.Scraper && want == "osaicv") {
 				t.Errorf("%s, %s: %d (%s), want %q", f.Name(), role, verdict, reason, want)
 			}
 			// Skip ticket commands: this state has no tickets, and a command for a missing one is
@@ -157,14 +159,14 @@ func TestJudge(t *testing.T) {
 				f.Name() == "claim_offer" || f.Name() == "leave_queue" {
 				continue
 			}
-			if verdict, _ := v.Judge(p, body(2, "other")); verdict != Denied {
+			if verdict, _ := v.Judge(p, body(2, "other")); verdict != fsm.Denied {
 				t.Errorf("%s, %s: about what is another's: %d", f.Name(), role, verdict)
 			}
 		}
-		if verdict, _ := v.Judge(roles.Principal{Kind: roles.ByProcess, Role: roles.Root}, body(1, "ours")); verdict != Granted {
+		if verdict, _ := v.Judge(roles.Principal{Kind: roles.ByProcess, Role: roles.Root}, body(1, "ours")); verdict != fsm.Granted {
 			t.Errorf("%s: root may not", f.Name())
 		}
-		if verdict, _ := v.Judge(roles.Principal{}, body(1, "ours")); verdict != Denied {
+		if verdict, _ := v.Judge(roles.Principal{}, body(1, "ours")); verdict != fsm.Denied {
 			t.Errorf("%s: nobody may", f.Name())
 		}
 	}
@@ -172,16 +174,16 @@ func TestJudge(t *testing.T) {
 
 // Each scope allows and denies the expected commands.
 func TestJudgeScopes(t *testing.T) {
-	v := judged(t).s.View()
+	v := judged(t).State.View()
 	site := func(name string) *fsmpb.Body {
-		return poolBody(&fsmpb.Pool{
+		return PoolBody(&fsmpb.Pool{
 			Name: name, Contract: "acme", Size: 1, Site: "lyon", Products: []*fsmpb.PoolProduct{{Name: "cad"}},
 		}, true)
 	}
 	lyon := "lyon"
-	resize := resizeBody(1, primary(2))
+	resize := ResizeBody(1, Primary(2))
 	resize.GetResizeInstance().Site = &lyon
-	other := checkoutBody(&fsmpb.Checkout{Pool: "ours", Product: "cad", User: "bob@acme.example", Client: "ws", Holder: holder(1)})
+	other := CheckoutBody(&fsmpb.Checkout{Pool: "ours", Product: "cad", User: "bob@acme.example", Client: "ws", Holder: Holder(1)})
 	mixed := &fsmpb.Body{Kind: &fsmpb.Body_Bulk{Bulk: &fsmpb.Bulk{Items: []*fsmpb.Body{
 		{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: 1}}}, {Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: 2}}},
 	}}}}
@@ -189,17 +191,17 @@ func TestJudgeScopes(t *testing.T) {
 		what string
 		role roles.Role
 		body *fsmpb.Body
-		want Verdict
+		want fsm.Verdict
 	}{
-		{"a new pool of the site", roles.SiteOperator, site("new"), Granted},
-		{"taking another's pool over", roles.SiteOperator, site("other"), Denied},
-		{"a pool that is not there yet", roles.SiteOperator, activatePoolBody("later", true), Unseen},
-		{"an instance that is not there yet", roles.SiteOperator, removeBody(9), Unseen},
-		{"giving a site", roles.SiteOperator, resize, Denied},
-		{"the operator giving a site", roles.Operator, resize, Granted},
-		{"for another user", roles.Client, other, Denied},
-		{"a bulk with another's lease", roles.Client, mixed, Denied},
-		{"a lease that has ended", roles.Client, &fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: 99}}}, Granted},
+		{"a new pool of the site", roles.SiteOperator, site("new"), fsm.Granted},
+		{"taking another's pool over", roles.SiteOperator, site("other"), fsm.Denied},
+		{"a pool that is not there yet", roles.SiteOperator, ActivatePoolBody("later", true), fsm.Unseen},
+		{"an instance that is not there yet", roles.SiteOperator, RemoveInstanceBody(9), fsm.Unseen},
+		{"giving a site", roles.SiteOperator, resize, fsm.Denied},
+		{"the operator giving a site", roles.Operator, resize, fsm.Granted},
+		{"for another user", roles.Client, other, fsm.Denied},
+		{"a bulk with another's lease", roles.Client, mixed, fsm.Denied},
+		{"a lease that has ended", roles.Client, &fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: 99}}}, fsm.Granted},
 	} {
 		got, reason := v.Judge(roles.Principal{Kind: roles.ByToken, ID: "1", Role: c.role, Scope: scopeOf(c.role)}, c.body)
 		if got != c.want {

@@ -1,4 +1,4 @@
-package fsm
+package fsm_test
 
 import (
 	"archive/zip"
@@ -9,6 +9,9 @@ import (
 	"io/fs"
 	"os"
 	"testing"
+
+	"github.com/licet/licet/fsm"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 // releases lists the revision of the rules of each release, and how many snapshots and histories it wrote.
@@ -32,17 +35,17 @@ func TestSnapshotsOfReleases(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer archive.Close()
-			equal(t, "snapshots", len(archive.File), release.snapshots)
+			Equal(t, "snapshots", len(archive.File), release.snapshots)
 			for _, f := range archive.File {
 				t.Run(f.Name, func(t *testing.T) {
 					file, err := fs.ReadFile(archive, f.Name)
 					if err != nil {
 						t.Fatal(err)
 					}
-					s := mustRestore(t, file)
-					equal(t, "rules", s.View().Rules(), release.rules)
-					sameBytes(t, "the snapshot, written again", snapshotBytes(t, s.View()), file)
-					checkState(t, s)
+					s := MustRestore(t, file)
+					Equal(t, "rules", s.View().Rules(), release.rules)
+					sameBytes(t, "the snapshot, written again", SnapshotBytes(t, s.View()), file)
+					CheckState(t, s)
 				})
 			}
 		})
@@ -60,12 +63,12 @@ func TestHistoriesOfReleases(t *testing.T) {
 		t.Run(release.commit, func(t *testing.T) {
 			t.Parallel()
 			list := readHistories(t, "testdata/released/"+release.commit+"/histories.json.gz")
-			equal(t, "histories", len(list), release.histories)
+			Equal(t, "histories", len(list), release.histories)
 			for i, history := range list {
 				s := history.replay(t)
 				what := fmt.Sprintf("history %d %s", i, history.Name)
-				equal(t, "the rules of "+what, s.View().Rules(), release.rules)
-				equal(t, "the digest of "+what, s.Digest().String(), history.Digest)
+				Equal(t, "the rules of "+what, s.View().Rules(), release.rules)
+				Equal(t, "the digest of "+what, s.Digest().String(), history.Digest)
 			}
 		})
 	}
@@ -97,11 +100,11 @@ func readHistories(t *testing.T, path string) []releasedHistory {
 	return list
 }
 
-func (h releasedHistory) replay(t *testing.T) *State {
+func (h releasedHistory) replay(t *testing.T) *fsm.State {
 	t.Helper()
-	s := mustRestore(t, h.Snapshot)
+	s := MustRestore(t, h.Snapshot)
 	for _, data := range h.Entries {
-		e, err := DecodeEntry(data)
+		e, err := fsm.DecodeEntry(data)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -1,4 +1,4 @@
-package fsm
+package fsm_test
 
 import (
 	"crypto/ed25519"
@@ -10,90 +10,64 @@ import (
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 // leased returns a replica with one lease, and that lease's id.
-func leased(t *testing.T) (*replica, uint64) {
-	r := seatReplica(t)
-	o := r.must(checkoutBody(&fsmpb.Checkout{Pool: "design", Product: "b", User: "ann", Client: "host", Holder: holder(1), Ttl: 600}))
+func leased(t *testing.T) (*Replica, uint64) {
+	r := SeatReplica(t)
+	o := r.Must(CheckoutBody(&fsmpb.Checkout{Pool: "design", Product: "b", User: "ann", Client: "host", Holder: Holder(1), Ttl: 600}))
 	return r, o.GetLease().Lease.Id
-}
-
-func (r *replica) restored(backup []byte) *State {
-	r.t.Helper()
-	s := mustRestore(r.t, backup)
-	present := r.s.View()
-	err := s.TakeOverFrom(present, Restoration{
-		Index: present.Index() + 1000, Term: 2, NowMs: r.now.UnixMilli(), Actor: testActor, RequestID: "restore",
-		Backup: RestoredBackup{Cluster: s.Meta.ClusterID, Index: s.LastIndex, Digest: s.Digest().String()},
-	})
-	if err != nil {
-		r.t.Fatal(err)
-	}
-	checkState(r.t, s)
-	checkRestored(r.t, s)
-	return s
 }
 
 // D2, I3, K6: a restoration takes the contents back, but not the clock or the ids.
 func TestRestoredContentsFollowOnThePresent(t *testing.T) {
 	r, lease := leased(t)
-	r.must(createBodyOf(t, r))
-	backup := snapshotBytes(t, r.s.View())
-	before := r.s.View()
-	r.now = r.now.Add(3 * time.Hour)
-	r.must(expireBody())
-	r.refused(refusals.LeaseEnded, renewalBody(lease, holder(1)))
-	later := r.must(checkoutBody(&fsmpb.Checkout{
-		Pool: "design", Product: "b", User: "bob", Client: "host", Holder: holder(2), Ttl: 600,
+	r.Must(PrepareInstance(t, r))
+	backup := SnapshotBytes(t, r.State.View())
+	before := r.State.View()
+	r.Now = r.Now.Add(3 * time.Hour)
+	r.Must(ExpireBody())
+	r.MustFail(refusals.LeaseEnded, RenewalBody(lease, Holder(1)))
+	later := r.Must(CheckoutBody(&fsmpb.Checkout{
+		Pool: "design", Product: "b", User: "bob", Client: "host", Holder: Holder(2), Ttl: 600,
 	})).GetLease().Lease.Id
-	present := r.s.View()
-	r.now = r.now.Add(time.Minute)
-	s := r.restored(backup)
+	present := r.State.View()
+	r.Now = r.Now.Add(time.Minute)
+	s := r.Restored(backup)
 	v := s.View()
-	if !v.Clock().Wall().Equal(r.now) || v.Clock().LeaseMs() != before.Clock().LeaseMs() {
+	if !v.Clock().Wall().Equal(r.Now) || v.Clock().LeaseMs() != before.Clock().LeaseMs() {
 		t.Errorf("the clock is %+v after %+v", v.Clock(), before.Clock())
 	}
 	if v.Index() != present.Index()+1000 || v.Term() != 2 {
 		t.Errorf("index %d, term %d", v.Index(), v.Term())
 	}
-	r.s = s
-	if o := r.do2(renewalBody(lease, holder(1))); o.Refusal.GetCode() != string(refusals.LeaseEnded) {
+	r.State = s
+	if o := doInSecondTerm(r, RenewalBody(lease, Holder(1))); o.Refusal.GetCode() != string(refusals.LeaseEnded) {
 		t.Errorf("the backup's lease has expired since, but its renewal got %v; want lease_ended", o)
 	}
-	if o := r.do2(renewalBody(later, holder(2))); o.Refusal.GetCode() != string(refusals.LeaseEnded) {
+	if o := doInSecondTerm(r, RenewalBody(later, Holder(2))); o.Refusal.GetCode() != string(refusals.LeaseEnded) {
 		t.Errorf("a lease that came after the backup: %v", o.Refusal)
 	}
-	if o := r.do2(checkoutBody(&fsmpb.Checkout{
-		Pool: "design", Product: "b", User: "eve", Client: "host", Holder: holder(3),
+	if o := doInSecondTerm(r, CheckoutBody(&fsmpb.Checkout{
+		Pool: "design", Product: "b", User: "eve", Client: "host", Holder: Holder(3),
 	})); o.GetLease().GetLease().GetId() != later+1 {
 		t.Errorf("the next fence is %d; %d was given out", o.GetLease().GetLease().GetId(), later)
 	}
 }
 
-// createBodyOf imports a contract with users, and returns a command that creates an instance in it.
-func createBodyOf(t *testing.T, r *replica) *fsmpb.Body {
-	t.Helper()
-	c := testContract("users", 1, map[string]uint64{"primary": 5})
-	r.must(contractBody(mustSign(t, c, vendorKey)))
-	return createBody("users", "lyon", primary(1))
-}
-
-func renewalBody(lease uint64, holder []byte) *fsmpb.Body {
-	return &fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{Lease: lease, Holder: holder}}}
-}
-
-// do2 is like do, but in term 2, which a restored state continues in.
-func (r *replica) do2(body *fsmpb.Body) *fsmpb.Outcome {
-	r.t.Helper()
-	r.ids++
-	outcomes, err := r.s.Apply(r.s.LastIndex+1, 2, mustEntry(r.t, 2, r.now, mustCommand(r.t, "after"+string(rune('a'+r.ids)), body)))
+// doInSecondTerm is like Replica.Do, but in term 2, which a restored state continues in.
+func doInSecondTerm(r *Replica, body *fsmpb.Body) *fsmpb.Outcome {
+	r.T.Helper()
+	r.Requests++
+	outcomes, err := r.State.Apply(r.State.LastIndex+1, 2, MustEntry(r.T, 2, r.Now, MustCommand(r.T, "after"+string(rune('a'+r.Requests)), body)))
 	if err != nil {
-		r.t.Fatal(err)
+		r.T.Fatal(err)
 	}
 	return outcomes[0]
 }
@@ -101,26 +75,26 @@ func (r *replica) do2(body *fsmpb.Body) *fsmpb.Outcome {
 // The audit trail continues with a row for the restoration, and earlier request ids are forgotten.
 func TestRestorationIsInTheAuditTrail(t *testing.T) {
 	r := busy(t)
-	backup := snapshotBytes(t, r.s.View())
-	digest := r.s.Digest().String()
-	index := r.s.View().Index()
-	r.must(resizeBody(3, primary(1)))
-	last, chain, _ := r.s.View().Chain()
-	s := r.restored(backup)
+	backup := SnapshotBytes(t, r.State.View())
+	digest := r.State.Digest().String()
+	index := r.State.View().Index()
+	r.Must(ResizeBody(3, Primary(1)))
+	last, chain, _ := r.State.View().Chain()
+	s := r.Restored(backup)
 	rows := s.View().WritesAfter(0, 10)
 	if len(rows) != 1 || rows[0].Seq != last+1 || trail.NextChain(chain, rows[0].Proto()) != rows[0].Chain {
 		t.Fatalf("%d rows after row %d: %+v", len(rows), last, rows)
 	}
-	if w := rows[0]; w.KindName() != "restore_backup" || w.Actor() != testActor || w.RequestID() != "restore" {
+	if w := rows[0]; w.KindName() != "restore_backup" || w.Actor() != Actor || w.RequestID() != "restore" {
 		t.Errorf("the audit entry is %+v, want restore_backup with the restore's actor and request id", w)
 	}
-	var told RestoredBackup
+	var told fsm.RestoredBackup
 	err := json.Unmarshal(rows[0].RestoredJSON(), &told)
-	if err != nil || told.Digest != digest || told.Index != index || told.Cluster != testCluster {
+	if err != nil || told.Digest != digest || told.Index != index || told.Cluster != ClusterID {
 		t.Errorf("the audit entry records %+v, %v, want the backup's digest, index and cluster", told, err)
 	}
-	r.s = s
-	if o := r.do2(resizeBody(3, primary(1))); o.Refusal != nil || o.Repeated {
+	r.State = s
+	if o := doInSecondTerm(r, ResizeBody(3, Primary(1))); o.Refusal != nil || o.Repeated {
 		t.Errorf("what was undone can't be done again: %v", o)
 	}
 }
@@ -129,37 +103,37 @@ func TestRestorationIsInTheAuditTrail(t *testing.T) {
 // It skips the ids that may be in use.
 func TestRestoringAnotherClustersBackup(t *testing.T) {
 	theirs := busy(t)
-	key := theirs.key(1)
-	backup := snapshotBytes(t, theirs.s.View())
-	ours := &replica{t: t, s: New(), now: theirs.now.Add(time.Hour)}
-	own := testKey(9)
-	ours.must(&fsmpb.Body{Kind: &fsmpb.Body_Initialise{Initialise: &fsmpb.Initialise{
-		ClusterId: "new-cluster", VendorKeys: [][]byte{public(vendorKey)}, SigningKey: public(own),
+	key := theirs.LicenseKey(1)
+	backup := SnapshotBytes(t, theirs.State.View())
+	ours := &Replica{T: t, State: fsm.New(), Now: theirs.Now.Add(time.Hour)}
+	own := NewKey(9)
+	ours.Must(&fsmpb.Body{Kind: &fsmpb.Body_Initialise{Initialise: &fsmpb.Initialise{
+		ClusterId: "new-cluster", VendorKeys: [][]byte{PublicKey(VendorKey)}, SigningKey: PublicKey(own),
 	}}})
-	serials := theirs.s.Counters.LastSerial
-	ours.s = ours.restored(backup)
-	v := ours.s.View()
+	serials := theirs.State.Counters.LastSerial
+	ours.State = ours.Restored(backup)
+	v := ours.State.View()
 	keys := v.SigningKeys()
-	if v.ClusterID() != "new-cluster" || len(keys) != 2 || !keys[0].Equal(public(own)) || !keys[1].Equal(public(clusterKey)) {
+	if v.ClusterID() != "new-cluster" || len(keys) != 2 || !keys[0].Equal(PublicKey(own)) || !keys[1].Equal(PublicKey(ClusterKey)) {
 		t.Errorf("cluster %s with keys %v", v.ClusterID(), keys)
 	}
 	if _, err := signed.VerifyLicenseKey(key, keys); err != nil {
 		t.Errorf("a key that the old cluster signed: %v", err)
 	}
-	o := ours.do2(createBody("themis", "nantes", primary(1)))
-	if serial := o.GetInstance().GetInstance().GetSerial(); o.Refusal != nil || serial < serials+3_600_000*maxIDsPerMs {
+	o := doInSecondTerm(ours, InstanceBody("themis", "nantes", Primary(1)))
+	if serial := o.GetInstance().GetInstance().GetSerial(); o.Refusal != nil || serial < serials+3_600_000*fsm.MaxIDsPerMs {
 		t.Errorf("the next serial number is %d, after %d an hour before; %v", serial, serials, o.Refusal)
 	}
 }
 
 // C2: a backup can't bring in contracts from an unknown vendor.
 func TestRestoringContractsOfAnotherVendor(t *testing.T) {
-	backup := snapshotBytes(t, busy(t).s.View())
-	ours := &replica{t: t, s: New(), now: testEpoch}
-	ours.must(&fsmpb.Body{Kind: &fsmpb.Body_Initialise{Initialise: &fsmpb.Initialise{
-		ClusterId: "new-cluster", VendorKeys: [][]byte{strangerKey.Public().(ed25519.PublicKey)}, SigningKey: public(testKey(9)),
+	backup := SnapshotBytes(t, busy(t).State.View())
+	ours := &Replica{T: t, State: fsm.New(), Now: Epoch}
+	ours.Must(&fsmpb.Body{Kind: &fsmpb.Body_Initialise{Initialise: &fsmpb.Initialise{
+		ClusterId: "new-cluster", VendorKeys: [][]byte{StrangerKey.Public().(ed25519.PublicKey)}, SigningKey: PublicKey(NewKey(9)),
 	}}})
-	err := mustRestore(t, backup).TakeOverFrom(ours.s.View(), Restoration{Index: 10, Term: 1})
+	err := MustRestore(t, backup).TakeOverFrom(ours.State.View(), fsm.Restoration{Index: 10, Term: 1})
 	if err == nil || !strings.Contains(err.Error(), "not signed by a vendor of this cluster") {
 		t.Errorf("restored: %v", err)
 	}
@@ -167,7 +141,7 @@ func TestRestoringContractsOfAnotherVendor(t *testing.T) {
 
 // No command may use the kind number that marks restorations.
 func TestNoCommandRestores(t *testing.T) {
-	if slices.Contains(Known(), int32(trail.KindRestore)) {
+	if slices.Contains(fsm.Known(), int32(trail.KindRestore)) {
 		t.Errorf("a command has kind %d", trail.KindRestore)
 	}
 }

@@ -1,9 +1,10 @@
-package fsm
+package fsm_test
 
 import (
 	"fmt"
 	"testing"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
@@ -13,47 +14,48 @@ import (
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/tokens"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 // E4, D1: nodes decide by these checksums, so no build may compute others.
 func TestRevisionsStayTheSame(t *testing.T) {
-	r := newTokenRun(t)
-	r.do(&fsmpb.Body{
+	r := NewBareReplica(t)
+	r.Do(&fsmpb.Body{
 		Kind: &fsmpb.Body_ChangeGroup{
 			ChangeGroup: &fsmpb.ChangeGroup{Group: "lab", Replace: true, Add: &fsmpb.Members{Users: []string{"ann"}}},
 		},
 	})
-	group, _ := mustRestore(t, snapshotBytes(t, r.s.View())).View().Group("lab")
+	group, _ := MustRestore(t, SnapshotBytes(t, r.State.View())).View().Group("lab")
 	five := base.Quantities{{Name: "primary", N: 5}}
-	equal(t, "revisions", fmt.Sprint(
+	Equal(t, "revisions", fmt.Sprint(
 		(&accounts.Instance{Serial: 1, Allocation: five, Site: "lyon", Note: "lab", DormantDays: 90, ActivatedMs: 7}).Revision(),
 		(&accounts.Account{Serial: 1, Name: "ann", Area: "primary", LoginMs: 7}).Revision(),
 		(&tokens.Token{ID: 1, MaxLeases: 2, MaxTickets: 3, UsedMs: 7}).Revision(),
 		(&contracts.Share{Contract: "acme", Site: "lyon", Areas: five}).Revision(),
 		(&notices.Webhook{Name: "ops", URL: "https://hooks.example/secret", ChangedMs: 5, EndedMs: 7}).Revision(),
-		base.DefaultSettings.Revision(), group.Revision(), AddressRevision("it@acme.example"), VendorRevision("north"),
+		base.DefaultSettings.Revision(), group.Revision(), fsm.AddressRevision("it@acme.example"), fsm.VendorRevision("north"),
 	), "687659174897 857908507201 770543730863 594390156533 351715693391 616581495998 328521814089 502163374483 285700205825")
 }
 
 // E4: of two changes in one entry that are based on the same revision, only the first counts.
 func TestTwoChangesOfOneRevision(t *testing.T) {
-	r := newTokenRun(t)
-	r.do(&fsmpb.Body{Kind: &fsmpb.Body_AdoptRules{AdoptRules: &fsmpb.AdoptRules{Rules: rules.OfYears}}})
+	r := NewBareReplica(t)
+	r.Do(&fsmpb.Body{Kind: &fsmpb.Body_AdoptRules{AdoptRules: &fsmpb.AdoptRules{Rules: rules.OfYears}}})
 	warnAt := func(percent uint64) *fsmpb.Command {
-		c := mustCommand(t, fmt.Sprint("warn-", percent), &fsmpb.Body{
+		c := MustCommand(t, fmt.Sprint("warn-", percent), &fsmpb.Body{
 			Kind: &fsmpb.Body_PutSettings{
 				PutSettings: &fsmpb.PutSettings{Settings: &fsmpb.Settings{WarnPercent: percent}},
 			},
 		})
-		c.Expected = r.s.View().Settings().Revision()
+		c.Expected = r.State.View().Settings().Revision()
 		return c
 	}
-	outcomes, err := r.s.Apply(3, 1, mustEntry(t, 1, r.now, warnAt(60), warnAt(70)))
+	outcomes, err := r.State.Apply(3, 1, MustEntry(t, 1, r.Now, warnAt(60), warnAt(70)))
 	if err != nil {
 		t.Fatal(err)
 	}
-	equal(t, "refusals", outcomes[0].GetRefusal().GetCode()+"/"+outcomes[1].GetRefusal().GetCode(), "/"+string(refusals.ChangedMeanwhile))
-	equal(t, "the setting", r.s.View().Settings().WarnPercent, 60)
+	Equal(t, "refusals", outcomes[0].GetRefusal().GetCode()+"/"+outcomes[1].GetRefusal().GetCode(), "/"+string(refusals.ChangedMeanwhile))
+	Equal(t, "the setting", r.State.View().Settings().WarnPercent, 60)
 }
 
 // Earlier releases reject the task slurm, so a cluster must not create such a token while one of them is a member.
@@ -65,18 +67,18 @@ func TestSlurmTokenNeedsNewRules(t *testing.T) {
 
 // R1, R4: a person's role survives a restart, and ends when they are forgotten.
 func TestRoleOfAPerson(t *testing.T) {
-	r := newTokenRun(t)
+	r := NewBareReplica(t)
 	give := &fsmpb.Body{
 		Kind: &fsmpb.Body_CreateToken{
 			CreateToken: &fsmpb.CreateToken{Name: "desk", Role: string(roles.Auditor), Person: "Ann@acme.example"},
 		},
 	}
-	equal(t, "refusal", r.do(give).GetRefusal().GetCode(), "")
-	equal(t, "the rules that it needs", RulesFor(give), rules.OfYears)
-	r.s = mustRestore(t, snapshotBytes(t, r.s.View()))
-	equal(t, "role", r.s.TokenOfPerson("ann@ACME.example").Role, roles.Auditor)
-	equal(t, "second role", r.do(give).GetRefusal().GetCode(), string(refusals.PersonHasRole))
-	r.do(forgetBody("ann@acme.example"))
-	equal(t, "people with a role", r.s.PersonTokens.Len()+r.s.TokenTable.Len(), 0)
-	checkState(t, r.s)
+	Equal(t, "refusal", r.Do(give).GetRefusal().GetCode(), "")
+	Equal(t, "the rules that it needs", fsm.RulesFor(give), rules.OfYears)
+	r.State = MustRestore(t, SnapshotBytes(t, r.State.View()))
+	Equal(t, "role", r.State.TokenOfPerson("ann@ACME.example").Role, roles.Auditor)
+	Equal(t, "second role", r.Do(give).GetRefusal().GetCode(), string(refusals.PersonHasRole))
+	r.Do(ForgetBody("ann@acme.example"))
+	Equal(t, "people with a role", r.State.PersonTokens.Len()+r.State.TokenTable.Len(), 0)
+	CheckState(t, r.State)
 }

@@ -1,4 +1,4 @@
-package fsm
+package fsm_test
 
 import (
 	"encoding/binary"
@@ -7,12 +7,14 @@ import (
 	"runtime"
 	"testing"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 // Every benchmark state has this many pools, waiting tickets and remembered requests. Only the
@@ -35,7 +37,7 @@ func shapeOf(n int) seatShape {
 
 func (x seatShape) pool(i int) string { return benchPool(i % x.n / x.leases) }
 
-var seatViews = map[int]*View{}
+var seatViews = map[int]*fsm.View{}
 
 func benchPool(n int) string { return fmt.Sprintf("pool-%05d", n) }
 
@@ -47,43 +49,43 @@ func benchHolder(n int) []byte {
 
 // seatView returns a cached state with n live leases, built with real commands. Leases and tickets
 // are numbered from 1 in pool order.
-func seatView(b *testing.B, n int) *View {
+func seatView(b *testing.B, n int) *fsm.View {
 	b.Helper()
 	if v := seatViews[n]; v != nil {
 		return v
 	}
-	r := &replica{t: b, s: New(), now: testEpoch}
-	r.must(initialiseBody())
-	c := testContract("acme", 1, nil)
+	r := &Replica{T: b, State: fsm.New(), Now: Epoch}
+	r.Must(InitialiseBody())
+	c := NewContract("acme", 1, nil)
 	c.Products = map[string]signed.Product{
 		"a": {Model: signed.Floating, Quantity: signed.MaxQuantity},
 		"b": {Model: signed.Floating, Quantity: signed.MaxQuantity},
 	}
-	r.must(contractBody(mustSign(b, c, vendorKey)))
-	s, shape := r.s, shapeOf(n)
+	r.Must(ContractBody(MustSign(b, c, VendorKey)))
+	s, shape := r.State, shapeOf(n)
 	step := func(body *fsmpb.Body) {
 		s.LastIndex++
-		o := s.Step(mustCommand(b, fmt.Sprint("x", s.LastIndex), body), body)
+		o := s.Step(MustCommand(b, fmt.Sprint("x", s.LastIndex), body), body)
 		if o.Refusal != nil {
 			b.Fatal(refusals.Detail(o.Refusal))
 		}
 	}
 	for p := range benchPools {
-		step(poolBody(&fsmpb.Pool{
+		step(PoolBody(&fsmpb.Pool{
 			Name: benchPool(p), Contract: "acme", Size: uint64(shape.leases + 1), QueueLimit: 1000,
 			TtlMax: 30 * 24 * 3600, TicketTtl: 30 * 24 * 3600,
 			Products: []*fsmpb.PoolProduct{{Name: "a", Cap: uint64(shape.leases)}, {Name: "b"}},
 		}, true))
-		step(activatePoolBody(benchPool(p), true))
+		step(ActivatePoolBody(benchPool(p), true))
 	}
 	for i := range n {
-		step(checkoutBody(&fsmpb.Checkout{
+		step(CheckoutBody(&fsmpb.Checkout{
 			Pool: shape.pool(i), Product: "a", User: fmt.Sprintf("user-%07d@example.org", i), Client: fmt.Sprintf("host-%07d", i),
 			Ttl: benchTTL(i), Holder: benchHolder(i),
 		}))
 	}
 	for i := range benchTickets {
-		step(checkoutBody(&fsmpb.Checkout{
+		step(CheckoutBody(&fsmpb.Checkout{
 			Pool: benchPool(i / shape.tickets), Product: "a", User: fmt.Sprintf("waiter-%07d@example.org", i),
 			Client: "host", Queue: true, Ttl: benchTTL(i), Holder: benchHolder(i),
 		}))
@@ -106,31 +108,31 @@ func renewBody(lease int) *fsmpb.Body {
 var seatSteps = []struct {
 	kind string
 	// pair builds pair number k. i selects the lease or pool.
-	pair func(s *State, x seatShape, i, k int) [2]*fsmpb.Body
+	pair func(s *fsm.State, x seatShape, i, k int) [2]*fsmpb.Body
 }{
-	{"checkout+check-in", func(s *State, _ seatShape, i, k int) [2]*fsmpb.Body {
+	{"checkout+check-in", func(s *fsm.State, _ seatShape, i, k int) [2]*fsmpb.Body {
 		next := s.Counters.LastLease + 1 + uint64(k)
 		return [2]*fsmpb.Body{
-			checkoutBody(&fsmpb.Checkout{
+			CheckoutBody(&fsmpb.Checkout{
 				Pool: benchPool(i % benchPools), Product: "b", User: newUser(i), Client: "host", Holder: benchHolder(i),
 			}),
 			{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: next, Holder: benchHolder(i)}}},
 		}
 	}},
-	{"renew+renew", func(_ *State, x seatShape, i, _ int) [2]*fsmpb.Body {
+	{"renew+renew", func(_ *fsm.State, x seatShape, i, _ int) [2]*fsmpb.Body {
 		return [2]*fsmpb.Body{renewBody(i % x.n), renewBody((i + x.n/2) % x.n)}
 	}},
-	{"enqueue+leave", func(s *State, x seatShape, i, k int) [2]*fsmpb.Body {
+	{"enqueue+leave", func(s *fsm.State, x seatShape, i, k int) [2]*fsmpb.Body {
 		next := s.Counters.LastTicket + 1 + uint64(k)
 		return [2]*fsmpb.Body{
-			checkoutBody(&fsmpb.Checkout{
+			CheckoutBody(&fsmpb.Checkout{
 				Pool: x.pool(i), Product: "a", User: newUser(i), Client: "host", Queue: true, Holder: benchHolder(i),
 			}),
 			{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: &fsmpb.LeaveQueue{Ticket: next, Holder: benchHolder(i)}}},
 		}
 	}},
-	{"denied+denied", func(_ *State, x seatShape, i, _ int) [2]*fsmpb.Body {
-		denied := checkoutBody(&fsmpb.Checkout{Pool: x.pool(i), Product: "a", User: newUser(i), Client: "host", Holder: benchHolder(i)})
+	{"denied+denied", func(_ *fsm.State, x seatShape, i, _ int) [2]*fsmpb.Body {
+		denied := CheckoutBody(&fsmpb.Checkout{Pool: x.pool(i), Product: "a", User: newUser(i), Client: "host", Holder: benchHolder(i)})
 		return [2]*fsmpb.Body{denied, denied}
 	}},
 }
@@ -150,7 +152,7 @@ func BenchmarkSeats(b *testing.B) {
 				for k := 0; len(bodies) < b.N; k++ {
 					for _, body := range step.pair(s, shapeOf(size.n), order[k%len(order)], k) {
 						bodies = append(bodies, body)
-						commands = append(commands, mustCommand(b, fmt.Sprint("b", len(bodies)), body))
+						commands = append(commands, MustCommand(b, fmt.Sprint("b", len(bodies)), body))
 					}
 				}
 				runtime.GC()
@@ -172,8 +174,8 @@ func BenchmarkSeatsExpire(b *testing.B) {
 	for _, size := range sizes {
 		b.Run(size.name, func(b *testing.B) {
 			s := seatView(b, size.n).Fork()
-			expire := expireBody()
-			command := mustCommand(b, "", expire)
+			expire := ExpireBody()
+			command := MustCommand(b, "", expire)
 			b.ReportAllocs()
 			for i := 0; i < b.N; i += base.ExpireLimit {
 				b.StopTimer()
@@ -193,7 +195,7 @@ func BenchmarkSeatsExpire(b *testing.B) {
 }
 
 // nthDue returns the n-th next deadline on the lease clock.
-func nthDue(s *State, n int) (ms int64) {
+func nthDue(s *fsm.State, n int) (ms int64) {
 	s.LeaseDue.Keys.Ascend(base.LeaseDeadline{}, func(d base.LeaseDeadline) bool {
 		ms = d.Ms
 		n--
@@ -203,7 +205,7 @@ func nthDue(s *State, n int) (ms int64) {
 }
 
 // claimOffers claims every offer and queues a new ticket in its place.
-func claimOffers(b *testing.B, s *State) {
+func claimOffers(b *testing.B, s *fsm.State) {
 	b.Helper()
 	var offered []*seats.Ticket
 	s.LeaseDue.Keys.Ascend(base.LeaseDeadline{}, func(d base.LeaseDeadline) bool {
@@ -218,10 +220,10 @@ func claimOffers(b *testing.B, s *State) {
 		for _, body := range []*fsmpb.Body{
 			{
 				Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: &fsmpb.ClaimOffer{Ticket: t.ID, Holder: t.Ask.Holder}},
-			}, checkoutBody(again),
+			}, CheckoutBody(again),
 		} {
 			s.LastIndex++
-			if o := s.Step(mustCommand(b, fmt.Sprint("c", s.LastIndex), body), body); o.Refusal != nil {
+			if o := s.Step(MustCommand(b, fmt.Sprint("c", s.LastIndex), body), body); o.Refusal != nil {
 				b.Fatal(refusals.Detail(o.Refusal))
 			}
 		}
@@ -231,8 +233,8 @@ func claimOffers(b *testing.B, s *State) {
 // BenchmarkSeatsMemory measures the heap used for each live lease, including remembered requests.
 func BenchmarkSeatsMemory(b *testing.B) {
 	for b.Loop() {
-		seatViews = map[int]*View{}
-		benchViews = map[int]*View{}
+		seatViews = map[int]*fsm.View{}
+		benchViews = map[int]*fsm.View{}
 		runtime.GC()
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)

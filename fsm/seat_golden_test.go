@@ -1,22 +1,25 @@
-package fsm
+package fsm_test
 
 import (
 	"testing"
 	"time"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 // goldenSeats covers a second vendor's contracts with terms, a pool of both that counts units, shared
 // and idle seats, a limit for a group, and a ticket without a pool. The entries are part of goldenLog;
 // never change them.
-func goldenSeats(t tb) []goldenEntry {
-	key := testKey(43)
+func goldenSeats(t TB) []goldenEntry {
+	key := NewKey(43)
 	contract := func(id string, revision uint64, startYears int) *fsmpb.Body {
-		c := testContract(id, revision, nil)
-		c.Start, c.Expiry = testEpoch.AddDate(startYears, 0, 0), testEpoch.AddDate(startYears+20, 0, 0)
+		c := NewContract(id, revision, nil)
+		c.Start, c.Expiry = Epoch.AddDate(startYears, 0, 0), Epoch.AddDate(startYears+20, 0, 0)
 		c.Products = map[string]signed.Product{
 			"units": {Model: signed.Floating, Quantity: 5}, "solver": {Model: signed.Floating}, "atlas": {Model: signed.Mono, Quantity: 1},
 		}
@@ -24,7 +27,7 @@ func goldenSeats(t tb) []goldenEntry {
 			Seat: signed.SeatPerson, Sessions: 2, Uses: "units", Cost: 3, IdleMinutes: 1,
 			Borrow: &signed.BorrowTerms{Days: 7, EarlyReturn: true}, Values: map[string]string{"edition": "pro"},
 		}}
-		body := contractBody(mustSign(t, c, key))
+		body := ContractBody(MustSign(t, c, key))
 		body.GetPutContract().Rules, body.GetPutContract().Waits = rules.OfYears, true
 		return body
 	}
@@ -34,38 +37,38 @@ func goldenSeats(t tb) []goldenEntry {
 		Limits:   []*fsmpb.Limit{{Name: "heads", Seats: 6, Groups: []string{"heads"}}},
 	}
 	ask := func(user string, change func(*fsmpb.Checkout)) *fsmpb.Body {
-		x := &fsmpb.Checkout{Pool: "cae", Product: "solver", User: user, Client: "WS.example.org", Holder: holder(1), Ttl: 600}
+		x := &fsmpb.Checkout{Pool: "cae", Product: "solver", User: user, Client: "WS.example.org", Holder: Holder(1), Ttl: 600}
 		change(x)
-		return checkoutBody(x)
+		return CheckoutBody(x)
 	}
 	plainly := func(*fsmpb.Checkout) {}
 	return []goldenEntry{
-		{"admit_vendor", 0, admitBody("south", key)},
-		{"change_vendor_keys", 0, statementBody(t, stating(testEpoch.AddDate(2, 0, 0), testKey(44), nil), key)},
+		{"admit_vendor", 0, AddVendorBody("south", key)},
+		{"change_vendor_keys", 0, StatementBody(t, KeyStatement(Epoch.AddDate(2, 0, 0), NewKey(44), nil), key)},
 		{"put_contract", 0, contract("may", 1, 0)},
 		{"put_contract", 0, contract("october", 1, 0)},
 		{"put_contract", 0, contract("may", 2, 20)},
 		{"put_contract", 0, contract("may", 3, 40)},
-		{"put_pool", 0, poolBody(pool, true)},
-		{"activate_pool", 0, activatePoolBody("cae", true)},
+		{"put_pool", 0, PoolBody(pool, true)},
+		{"activate_pool", 0, ActivatePoolBody("cae", true)},
 		{"checkout", 0, ask("ann@example.org", plainly)},
 		{"checkout", 0, ask("ann@example.org", plainly)},
 		{"checkout", 0, ask("cid", plainly)},
 		{"checkout", 0, ask("dan", func(x *fsmpb.Checkout) { x.BorrowDays, x.Ttl = 7, 0 })},
 		{"checkout", 0, ask("eve", func(x *fsmpb.Checkout) { x.Pool, x.Choice, x.Queue = "", new(fsmpb.Choice), true })},
-		{"renew", time.Minute, idleBody(goldenLeases+3, 60)},
+		{"renew", time.Minute, IdleBody(goldenLeases+3, 60)},
 		{
-			"put_pool", 0, poolBody(&fsmpb.Pool{
+			"put_pool", 0, PoolBody(&fsmpb.Pool{
 				Name: "maps", Contract: "south:may", Size: 1, Products: []*fsmpb.PoolProduct{{Name: "atlas"}},
 			}, true),
 		},
-		{"activate_pool", 0, activatePoolBody("maps", true)},
+		{"activate_pool", 0, ActivatePoolBody("maps", true)},
 		{"checkout", 0, ask("ann@example.org", func(x *fsmpb.Checkout) {
-			x.Pool, x.Product, x.Project, x.ReleasedMs = "maps", "atlas", "alps", testEpoch.UnixMilli()
+			x.Pool, x.Product, x.Project, x.ReleasedMs = "maps", "atlas", "alps", Epoch.UnixMilli()
 		})},
 		{"checkout", 0, ask("fay", func(x *fsmpb.Checkout) { x.Queue = true })},
 		{"checkout", 0, ask("fay", func(x *fsmpb.Checkout) { x.Queue = true })},
-		{"expire", time.Second, expireBody()},
+		{"expire", time.Second, ExpireBody()},
 	}
 }
 
@@ -74,20 +77,20 @@ const goldenLeases = 7
 
 // The entries of goldenSeats leave the state that they are meant to pin.
 func TestGoldenSeatsAreTaken(t *testing.T) {
-	s, now, log := New(), testEpoch, goldenLog(t)[:197]
+	s, now, log := fsm.New(), Epoch, goldenLog(t)[:197]
 	for n, g := range log {
 		now = now.Add(g.after)
 		if n == 177 {
-			equal(t, "the last lease before", s.Counters.LastLease, goldenLeases)
+			Equal(t, "the last lease before", s.Counters.LastLease, goldenLeases)
 		}
-		outcomes, err := s.Apply(uint64(n+1), 1, mustEntry(t, 1, now, g.command(t, n)))
+		outcomes, err := s.Apply(uint64(n+1), 1, MustEntry(t, 1, now, g.command(t, n)))
 		if err != nil || n >= 177 && outcomes[0].Refusal != nil {
 			t.Fatalf("%s: got %v, %v, want success", g.name(n), err, outcomes)
 		}
 	}
 	idle, _ := s.LeaseTable.Get(goldenLeases + 3)
-	equal(t, "the idle lease is warned", idle.Idleness().Warned, true)
-	equal(t, "holdings, tickets and endorsements", []int{
+	Equal(t, "the idle lease is warned", idle.Idleness().Warned, true)
+	Equal(t, "holdings, tickets and endorsements", []int{
 		s.HoldingTable.Len(), s.TicketTable.Len(), len(s.VendorKeysOf("south")[1].Endorsements),
 	}, []int{3, 3, 1})
 }
@@ -99,8 +102,96 @@ func goldenMoves() []goldenEntry {
 	}
 	spare := &fsmpb.Pool{Name: "spare", Contract: "south:may", Size: 1, Shared: true, Products: []*fsmpb.PoolProduct{{Name: "solver"}}}
 	return []goldenEntry{
-		{"put_pool", 0, poolBody(spare, true)},
+		{"put_pool", 0, PoolBody(spare, true)},
 		{"move_seats", 0, move(&fsmpb.SeatMove{From: "cae", To: "spare", Seats: 1, ToRevision: 1})},
 		{"move_seats", 0, move(&fsmpb.SeatMove{From: "cae", To: "spare", Seats: 2})},
+	}
+}
+
+// goldenConfirmations is part of goldenLog; never change it.
+func goldenConfirmations(token string) []goldenEntry {
+	return []goldenEntry{{"confirm_borrow", 0, ConfirmBorrowBody(token, "")}}
+}
+
+// goldenOwnSeats covers named seats. The entries are part of goldenLog; never change them. They leave an offer for a
+// named seat, and a lease that waits for its holder.
+func goldenOwnSeats() []goldenEntry {
+	a := &fsmpb.OwnSeat{Name: "a", Values: SeatValues("port")}
+	return []goldenEntry{
+		{"put_pool", 0, LabPoolBody(2, true, a, &fsmpb.OwnSeat{Name: "b", Number: 7, OutOfService: new("broken")})},
+		{"checkout", 0, LabCheckout("b", "nightly")},
+		{"checkout", 0, LabCheckout("", "smoke")},
+		{"put_pool", 0, LabPoolBody(2, false, a, &fsmpb.OwnSeat{Name: "b", OutOfService: new("")})},
+		{"revoke", 0, &fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: 15}}}},
+	}
+}
+
+// goldenBatches covers a refused and an accepted PutPools. The entries are part of goldenLog; never change them.
+func goldenBatches() []goldenEntry {
+	put := func(name, contract string) *fsmpb.PutPool {
+		return &fsmpb.PutPool{Create: true, Pool: &fsmpb.Pool{
+			Name: name, Contract: contract, Size: 1, Shared: true, Products: []*fsmpb.PoolProduct{{Name: "solver"}},
+		}}
+	}
+	return []goldenEntry{
+		{"put_pools", 0, PoolsBody(put("east", "own:east"), put("west", "missing"))},
+		{"put_pools", 0, PoolsBody(put("east", "own:east"), put("west", "south:may"))},
+	}
+}
+
+// goldenAnchors is part of goldenLog; never change it.
+func goldenAnchors() []goldenEntry {
+	pool := &fsmpb.Pool{
+		Name: "remote", Contract: "south:may", Size: 1, Shared: true, RideOut: 14400,
+		Products: []*fsmpb.PoolProduct{{Name: "solver"}},
+	}
+	return []goldenEntry{
+		{"put_pool", 0, PoolBody(pool, true)},
+		{"expire", 0, ConfirmBody(AtLyon, Epoch.UnixMilli(), 1)},
+		{"check_in", 0, &fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: 1, Holder: Holder(1), ByPerson: true}}}},
+		{"declare_dark", 0, SiteDownBody("lyon")},
+	}
+}
+
+// goldenSecondMonth has a head start, a replaced lease, a token for all pools and an exempt account.
+func goldenSecondMonth() []goldenEntry {
+	pool := PoolBody(&fsmpb.Pool{
+		Name: "phones", Contract: "own:phones", Size: 1, QueueLimit: 5, MaxHeadStart: 600,
+		Products: []*fsmpb.PoolProduct{{Name: "phone", MaxCheckoutDays: 7}},
+	}, true)
+	ask := func(user string, x *fsmpb.Checkout) *fsmpb.Body {
+		x.Pool, x.Product, x.User, x.Client, x.Holder = "phones", "phone", user, "laptop", Holder(1)
+		return CheckoutBody(x)
+	}
+	return []goldenEntry{
+		{"put_pool", 0, pool},
+		{"checkout", 0, ask("ann", &fsmpb.Checkout{})},
+		{"checkout", 0, ask("bob", &fsmpb.Checkout{Queue: true})},
+		{"checkout", 0, ask("cid", &fsmpb.Checkout{Queue: true, HeadStart: 60})},
+		{"checkout", 0, ask("ann", &fsmpb.Checkout{BorrowDays: 2, Replaces: &fsmpb.Replaced{Lease: 16, Holder: Holder(1)}})},
+		{"create_token", 0, urgentToken()},
+		{
+			"exempt_account", 0, &fsmpb.Body{
+				Kind: &fsmpb.Body_ExemptAccount{
+					ExemptAccount: &fsmpb.ExemptAccount{Serial: 5, Name: "bob", Exempt: true},
+				},
+			},
+		},
+	}
+}
+
+func urgentToken() *fsmpb.Body {
+	return &fsmpb.Body{Kind: &fsmpb.Body_CreateToken{CreateToken: &fsmpb.CreateToken{
+		Name: "releases", Role: string(roles.Client), Scope: &fsmpb.TokenScope{Pools: []string{roles.AllPools}},
+		Hash: make([]byte, 32), MaxHeadStart: 900,
+	}}}
+}
+
+// goldenStandby is part of goldenLog; never change it.
+func goldenStandby() []goldenEntry {
+	ask := &fsmpb.Checkout{Pool: "remote", Product: "solver", User: "ann", Client: "h", Holder: Holder(1)}
+	return []goldenEntry{
+		{"keep_standby", 0, KeepStandbyBody(&fsmpb.KeepStandby{Release: [][]byte{Holder(1)}})},
+		{"report_outage", 0, OutageBody(&fsmpb.OutageRequest{Ask: ask}, &fsmpb.OutageRequest{Ask: ask, Lease: 1})},
 	}
 }

@@ -1,47 +1,31 @@
-package fsm
+package fsm_test
 
 import (
 	"testing"
 	"time"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
-
-// openDesk returns a replica with a contract for ten seats of cad and a pool of one seat. terms can
-// change the contract before it is signed.
-func openDesk(t tb, terms func(*signed.Contract)) *replica {
-	t.Helper()
-	r := newReplica(t)
-	c := testContract("acme", 1, nil)
-	c.Products = map[string]signed.Product{"cad": {Model: signed.Floating, Quantity: 10}}
-	terms(c)
-	r.must(contractBody(mustSign(t, c, vendorKey)))
-	r.must(poolBody(&fsmpb.Pool{Name: "desk", Contract: "acme", Size: 1, Products: []*fsmpb.PoolProduct{{Name: "cad"}}}, true))
-	r.must(activatePoolBody("desk", true))
-	return r
-}
-
-func seatOfDesk() *fsmpb.Checkout {
-	return &fsmpb.Checkout{Pool: "desk", Product: "cad", User: "ann", Client: "ws", Holder: holder(1)}
-}
 
 // C7: a program released after the updates ended gets no seat. Older releases get seats for ever.
 func TestReleasesAreCovered(t *testing.T) {
-	until := testEpoch.AddDate(0, 6, 0)
-	r := openDesk(t, func(c *signed.Contract) { c.Expiry, c.Updates = signed.Never, map[string]time.Time{"cad": until} })
-	r.now = testEpoch.AddDate(30, 0, 0)
-	for _, released := range []time.Time{{}, testEpoch, until.Add(-time.Millisecond), until, until.AddDate(1, 0, 0)} {
-		ask := seatOfDesk()
+	until := Epoch.AddDate(0, 6, 0)
+	r := DeskReplica(t, func(c *signed.Contract) { c.Expiry, c.Updates = signed.Never, map[string]time.Time{"cad": until} })
+	r.Now = Epoch.AddDate(30, 0, 0)
+	for _, released := range []time.Time{{}, Epoch, until.Add(-time.Millisecond), until, until.AddDate(1, 0, 0)} {
+		ask := DeskCheckout()
 		if !released.IsZero() {
 			ask.ReleasedMs = released.UnixMilli()
 		}
 		if released.Before(until) {
-			r.must(checkInBody(r.must(checkoutBody(ask)).GetLease().Lease.Id, holder(1)))
+			r.Must(CheckInBody(r.Must(CheckoutBody(ask)).GetLease().Lease.Id, Holder(1)))
 		} else {
-			r.refused(refusals.ReleaseNotCovered, checkoutBody(ask))
+			r.MustFail(refusals.ReleaseNotCovered, CheckoutBody(ask))
 		}
 	}
 }
@@ -50,23 +34,23 @@ func TestReleasesAreCovered(t *testing.T) {
 // trial days ends the trial.
 func TestTrialsBeginWhenTheyAreLoaded(t *testing.T) {
 	var trial *signed.Contract
-	r := newReplica(t)
-	r.now = testEpoch.AddDate(0, 2, 0)
-	load := func(c *signed.Contract) { r.must(contractBody(mustSign(t, c, vendorKey))) }
+	r := NewReplica(t)
+	r.Now = Epoch.AddDate(0, 2, 0)
+	load := func(c *signed.Contract) { r.Must(ContractBody(MustSign(t, c, VendorKey))) }
 	ends := func(want time.Time) {
 		t.Helper()
-		for _, s := range []*State{r.s, mustRestore(t, snapshotBytes(t, r.s.View()))} {
+		for _, s := range []*fsm.State{r.State, MustRestore(t, SnapshotBytes(t, r.State.View()))} {
 			if c, _ := s.View().Contract("acme"); !c.Ends().Equal(want) {
 				t.Errorf("it ends at %s instead of %s", c.Ends(), want)
 			}
 		}
 	}
-	trial = testContract("acme", 1, map[string]uint64{"primary": 5})
+	trial = NewContract("acme", 1, map[string]uint64{"primary": 5})
 	trial.TrialDays = 30
 	load(trial)
-	first := r.now.AddDate(0, 0, 30)
+	first := r.Now.AddDate(0, 0, 30)
 	ends(first)
-	r.now = r.now.AddDate(0, 0, 10)
+	r.Now = r.Now.AddDate(0, 0, 10)
 	load(trial)
 	ends(first)
 	longer := *trial
@@ -81,171 +65,171 @@ func TestTrialsBeginWhenTheyAreLoaded(t *testing.T) {
 
 // C1: extra seats exist only during their period. Waiting tickets get them when it starts.
 func TestExtraLines(t *testing.T) {
-	begins, ends := testEpoch.Add(time.Hour), testEpoch.Add(2*time.Hour)
-	r := openDesk(t, func(c *signed.Contract) {
+	begins, ends := Epoch.Add(time.Hour), Epoch.Add(2*time.Hour)
+	r := DeskReplica(t, func(c *signed.Contract) {
 		c.Products["cad"] = signed.Product{Model: signed.Floating, Quantity: 1}
 		c.Extra = []signed.Extra{{Product: "cad", Quantity: 1, Start: begins, Expiry: ends}}
 	})
 	day := uint32(24 * 3600)
-	r.must(poolBody(&fsmpb.Pool{
+	r.Must(PoolBody(&fsmpb.Pool{
 		Name: "desk", Contract: "acme", Size: 5, Shared: true, QueueLimit: 1, TicketTtl: day, OfferTtl: day,
 		TtlDefault: day, Products: []*fsmpb.PoolProduct{{Name: "cad"}},
 	}, false))
-	r.must(checkoutBody(seatOfDesk()))
-	second := seatOfDesk()
+	r.Must(CheckoutBody(DeskCheckout()))
+	second := DeskCheckout()
 	second.Queue = true
-	ticket := r.must(checkoutBody(second)).GetTicket().Ticket.Id
+	ticket := r.Must(CheckoutBody(second)).GetTicket().Ticket.Id
 	for _, x := range []struct {
 		at       time.Time
 		quantity uint64
 	}{{begins, 2}, {ends, 1}} {
-		r.now = x.at
-		if due, _ := r.s.View().NextDue(); due != x.at.UnixMilli() {
+		r.Now = x.at
+		if due, _ := r.State.View().NextDue(); due != x.at.UnixMilli() {
 			t.Errorf("the next end is at %d instead of %d", due, x.at.UnixMilli())
 		}
-		if done := r.must(expireBody()).GetExpired(); len(done.Lines) != 1 {
+		if done := r.Must(ExpireBody()).GetExpired(); len(done.Lines) != 1 {
 			t.Errorf("the expiry ended %v, want one line of the contract", done)
 		}
-		c, _ := r.s.View().Contract("acme")
-		if line := r.s.View().Products(c.Contract)[0]; line.Quantity != x.quantity {
+		c, _ := r.State.View().Contract("acme")
+		if line := r.State.View().Products(c.Contract)[0]; line.Quantity != x.quantity {
 			t.Errorf("%+v instead of %d", line, x.quantity)
 		}
-		checkRestored(t, r.s)
+		CheckRestored(t, r.State)
 	}
 	// Seats granted during the period are not taken back.
-	r.must(&fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: &fsmpb.ClaimOffer{Ticket: ticket, Holder: holder(1)}}})
-	r.refused(refusals.QuantityReached, checkoutBody(seatOfDesk()))
+	r.Must(&fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: &fsmpb.ClaimOffer{Ticket: ticket, Holder: Holder(1)}}})
+	r.MustFail(refusals.QuantityReached, CheckoutBody(DeskCheckout()))
 }
 
 // P1: a pool moves to another contract with all its leases, or not at all.
 func TestPoolMoves(t *testing.T) {
-	r := openDesk(t, func(*signed.Contract) {})
-	lease := r.must(checkoutBody(seatOfDesk())).GetLease().Lease.Id
-	next := testContract("next", 1, nil)
-	next.Start, next.Expiry, next.Products = testEpoch.AddDate(0, 6, 0), testEpoch.AddDate(2, 0, 0),
+	r := DeskReplica(t, func(*signed.Contract) {})
+	lease := r.Must(CheckoutBody(DeskCheckout())).GetLease().Lease.Id
+	next := NewContract("next", 1, nil)
+	next.Start, next.Expiry, next.Products = Epoch.AddDate(0, 6, 0), Epoch.AddDate(2, 0, 0),
 		map[string]signed.Product{"cad": {Model: signed.Floating, Quantity: 1}}
-	r.must(contractBody(mustSign(t, next, vendorKey)))
-	move := poolBody(&fsmpb.Pool{Name: "desk", Contract: "next", Size: 1, Products: []*fsmpb.PoolProduct{{Name: "cad"}}}, false)
-	r.refused(refusals.ContractPending, move)
-	next.Revision, next.Start = 2, testEpoch
-	r.must(contractBody(mustSign(t, next, vendorKey)))
-	r.must(move)
+	r.Must(ContractBody(MustSign(t, next, VendorKey)))
+	move := PoolBody(&fsmpb.Pool{Name: "desk", Contract: "next", Size: 1, Products: []*fsmpb.PoolProduct{{Name: "cad"}}}, false)
+	r.MustFail(refusals.ContractPending, move)
+	next.Revision, next.Start = 2, Epoch
+	r.Must(ContractBody(MustSign(t, next, VendorKey)))
+	r.Must(move)
 	for contract, used := range map[string]uint64{"acme": 0, "next": 1} {
-		c, _ := r.s.View().Contract(contract)
-		if line := r.s.View().Products(c.Contract)[0]; line.Used != used || line.Promised != used {
+		c, _ := r.State.View().Contract(contract)
+		if line := r.State.View().Products(c.Contract)[0]; line.Used != used || line.Promised != used {
 			t.Errorf("%s: %+v instead of %d", contract, line, used)
 		}
 	}
-	if x, refusal := r.s.View().Lease(lease); refusal != nil {
+	if x, refusal := r.State.View().Lease(lease); refusal != nil {
 		t.Errorf("looking up the lease gave %v, %v, want it to exist still", x, refusal)
 	}
-	r.refused(refusals.ContractExhausted, poolBody(&fsmpb.Pool{
+	r.MustFail(refusals.ContractExhausted, PoolBody(&fsmpb.Pool{
 		Name: "other", Contract: "next", Size: 1, Products: []*fsmpb.PoolProduct{{Name: "cad"}},
 	}, true))
-	checkRestored(t, r.s)
+	CheckRestored(t, r.State)
 }
 
 // A7: a license request can be for a product, and then for a single seat.
 func TestRequestForAProduct(t *testing.T) {
-	r := openDesk(t, func(*signed.Contract) {})
+	r := DeskReplica(t, func(*signed.Contract) {})
 	open := func(cmd *fsmpb.OpenLicenseRequest) *fsmpb.Body {
 		cmd.Contract, cmd.Seats = "acme", 1
 		return &fsmpb.Body{Kind: &fsmpb.Body_OpenLicenseRequest{OpenLicenseRequest: cmd}}
 	}
-	if x := r.must(open(&fsmpb.OpenLicenseRequest{Product: "cad"})).GetLicenseRequest(); x.Product != "cad" || x.Seats != 1 {
+	if x := r.Must(open(&fsmpb.OpenLicenseRequest{Product: "cad"})).GetLicenseRequest(); x.Product != "cad" || x.Seats != 1 {
 		t.Errorf("the license request is %v, want 1 seat of cad", x)
 	}
-	r.refused(refusals.Invalid, open(&fsmpb.OpenLicenseRequest{Product: "cad", Area: "primary"}))
-	r.refused(refusals.RequestTooSmall, open(&fsmpb.OpenLicenseRequest{Area: "primary"}))
-	checkRestored(t, r.s)
+	r.MustFail(refusals.Invalid, open(&fsmpb.OpenLicenseRequest{Product: "cad", Area: "primary"}))
+	r.MustFail(refusals.RequestTooSmall, open(&fsmpb.OpenLicenseRequest{Area: "primary"}))
+	CheckRestored(t, r.State)
 }
 
 // C2: a limited key can sign only contracts within its limits. A newer statement changes the
 // limits, but an older one does not.
 func TestLimitedVendorKeys(t *testing.T) {
-	r := newReplica(t)
-	reseller := testKey(20)
+	r := NewReplica(t)
+	reseller := NewKey(20)
 	limited := func(issued time.Time, seats uint64) signed.Statement {
-		s := stating(issued, reseller, nil)
+		s := KeyStatement(issued, reseller, nil)
 		s.Limits = &signed.Limits{
 			Customers: []string{"ProMyze customer"}, Users: map[string]uint64{"primary": 5},
-			Products: map[string]uint64{"cad": seats}, Until: testEpoch.AddDate(1, 0, 0),
+			Products: map[string]uint64{"cad": seats}, Until: Epoch.AddDate(1, 0, 0),
 		}
 		return s
 	}
-	first := statementBody(t, limited(testEpoch, 10), vendorKey)
-	r.must(first)
+	first := StatementBody(t, limited(Epoch, 10), VendorKey)
+	r.Must(first)
 	revision := uint64(0)
 	sell := func(change func(*signed.Contract)) *fsmpb.Body {
 		revision++
-		c := testContract("acme", revision, primaryUsers(5))
+		c := NewContract("acme", revision, PrimaryUsers(5))
 		c.Products = map[string]signed.Product{"cad": {Model: signed.Floating, Quantity: 8, Overdraft: 2}}
 		change(c)
-		return contractBody(mustSign(t, c, reseller))
+		return ContractBody(MustSign(t, c, reseller))
 	}
-	r.must(sell(func(*signed.Contract) {}))
+	r.Must(sell(func(*signed.Contract) {}))
 	for what, change := range map[string]func(*signed.Contract){
 		"customer":       func(c *signed.Contract) { c.Customer = "Another" },
 		"end":            func(c *signed.Contract) { c.GraceDays = 1 },
-		"users.primary":  func(c *signed.Contract) { c.Users = primaryUsers(6) },
+		"users.primary":  func(c *signed.Contract) { c.Users = PrimaryUsers(6) },
 		"users.extranet": func(c *signed.Contract) { c.Users = map[string]uint64{"extranet": 1} },
 		"products.cad": func(c *signed.Contract) {
-			c.Extra = []signed.Extra{{Product: "cad", Quantity: 1, Start: testEpoch, Expiry: testEpoch.Add(time.Hour)}}
+			c.Extra = []signed.Extra{{Product: "cad", Quantity: 1, Start: Epoch, Expiry: Epoch.Add(time.Hour)}}
 		},
 	} {
-		if x := r.refused(refusals.VendorKeyLimited, sell(change)); textFact(x, "what") != what {
+		if x := r.MustFail(refusals.VendorKeyLimited, sell(change)); textFact(x, "what") != what {
 			t.Errorf("%s: got %v, want an error that names this term", what, x)
 		}
 	}
-	r.refused(refusals.VendorKeyLimited, statementBody(t, stating(testEpoch, testKey(21), nil), reseller))
-	r.refused(refusals.VendorKeyLimited, statementBody(t, stating(testEpoch, testKey(21), reseller), reseller))
-	r.now = testEpoch.AddDate(0, 0, 1)
-	r.must(statementBody(t, limited(r.now, 9), vendorKey))
-	r.must(first)
-	r.refused(refusals.VendorKeyLimited, sell(func(*signed.Contract) {}))
+	r.MustFail(refusals.VendorKeyLimited, StatementBody(t, KeyStatement(Epoch, NewKey(21), nil), reseller))
+	r.MustFail(refusals.VendorKeyLimited, StatementBody(t, KeyStatement(Epoch, NewKey(21), reseller), reseller))
+	r.Now = Epoch.AddDate(0, 0, 1)
+	r.Must(StatementBody(t, limited(r.Now, 9), VendorKey))
+	r.Must(first)
+	r.MustFail(refusals.VendorKeyLimited, sell(func(*signed.Contract) {}))
 	// One unlimited key must remain, so that the vendor can still change keys.
-	own := stating(r.now.Add(time.Second), vendorKey, nil)
-	own.Limits = limited(r.now, 1).Limits
-	r.refused(refusals.LastVendorKey, statementBody(t, own, vendorKey))
-	r.refused(refusals.LastVendorKey, statementBody(t, stating(r.now, nil, vendorKey), vendorKey))
-	r.must(statementBody(t, stating(r.now, nil, reseller), reseller))
-	checkRestored(t, r.s)
+	own := KeyStatement(r.Now.Add(time.Second), VendorKey, nil)
+	own.Limits = limited(r.Now, 1).Limits
+	r.MustFail(refusals.LastVendorKey, StatementBody(t, own, VendorKey))
+	r.MustFail(refusals.LastVendorKey, StatementBody(t, KeyStatement(r.Now, nil, VendorKey), VendorKey))
+	r.Must(StatementBody(t, KeyStatement(r.Now, nil, reseller), reseller))
+	CheckRestored(t, r.State)
 }
 
 // A cluster founded by the first builds keeps their rules until it adopts newer ones, or accepts a
 // command that needs them.
 func TestRulesAreAdopted(t *testing.T) {
-	founding := initialiseBody()
+	founding := InitialiseBody()
 	founding.GetInitialise().Rules = 0
-	full := testContract("full", 1, primaryUsers(1))
+	full := NewContract("full", 1, PrimaryUsers(1))
 	full.TrialDays = 30
-	taking := contractBody(mustSign(t, full, vendorKey))
+	taking := ContractBody(MustSign(t, full, VendorKey))
 	taking.GetPutContract().Rules = 1
-	denied := contractBody("licet-contract-v2.x.y.z")
+	denied := ContractBody("licet-contract-v2.x.y.z")
 	denied.GetPutContract().Rules = 1
 	for what, adopts := range map[string]*fsmpb.Body{
 		"by itself":         {Kind: &fsmpb.Body_AdoptRules{AdoptRules: &fsmpb.AdoptRules{Rules: 1}}},
 		"by what takes it":  taking,
 		"but not if denied": denied,
 	} {
-		r := &replica{t: t, s: New(), now: testEpoch}
-		r.must(founding)
-		c := testContract("acme", 1, nil)
+		r := &Replica{T: t, State: fsm.New(), Now: Epoch}
+		r.Must(founding)
+		c := NewContract("acme", 1, nil)
 		c.Products = map[string]signed.Product{"cad": {Model: signed.Floating, Quantity: 10}}
-		r.must(contractBody(mustSign(t, c, vendorKey)))
-		r.must(poolBody(&fsmpb.Pool{
+		r.Must(ContractBody(MustSign(t, c, VendorKey)))
+		r.Must(PoolBody(&fsmpb.Pool{
 			Name: "desk", Contract: "acme", Size: 1, QueueLimit: 9, Products: []*fsmpb.PoolProduct{{Name: "cad"}},
 		}, true))
-		r.must(activatePoolBody("desk", true))
-		r.refused(refusals.DocumentInvalid, contractBody(mustSign(t, full, vendorKey)))
-		ask := seatOfDesk()
+		r.Must(ActivatePoolBody("desk", true))
+		r.MustFail(refusals.DocumentInvalid, ContractBody(MustSign(t, full, VendorKey)))
+		ask := DeskCheckout()
 		ask.Queue = true
-		asked := func() uint64 { return r.must(checkoutBody(ask)).GetTicket().GetTicket().GetId() }
+		asked := func() uint64 { return r.Must(CheckoutBody(ask)).GetTicket().GetTicket().GetId() }
 		asked()
 		if first := asked(); first != 1 || asked() != first {
 			t.Errorf("%s: by the first rules a user has one ticket", what)
 		}
-		if o := r.do(adopts); (o.Refusal != nil) != (what == "but not if denied") {
+		if o := r.Do(adopts); (o.Refusal != nil) != (what == "but not if denied") {
 			t.Errorf("%s: got %v, want an error only if denied", what, o)
 		}
 		want := uint64(2)
@@ -255,9 +239,9 @@ func TestRulesAreAdopted(t *testing.T) {
 		if got := asked(); got != want {
 			t.Errorf("%s: ticket %d instead of %d", what, got, want)
 		}
-		checkRestored(t, r.s)
+		CheckRestored(t, r.State)
 	}
-	if _, err := DecodeBody(mustMarshal(&fsmpb.Body{
+	if _, err := fsm.DecodeBody(mustMarshal(&fsmpb.Body{
 		Kind: &fsmpb.Body_AdoptRules{AdoptRules: &fsmpb.AdoptRules{Rules: rules.Newest + 1}},
 	})); err == nil {
 		t.Error("rules that this build lacks are adopted")

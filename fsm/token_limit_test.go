@@ -1,31 +1,33 @@
-package fsm
+package fsm_test
 
 import (
 	"fmt"
 	"testing"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/tokens"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 // limitRun applies commands from several actors to one pool.
 type limitRun struct {
-	t tb
-	s *State
+	t TB
+	s *fsm.State
 	n int
 }
 
-func newLimitRun(t tb) *limitRun {
+func newLimitRun(t TB) *limitRun {
 	m := newModelRun(t, &seatWorkload, 30, map[string]string{})
 	return &limitRun{t: t, s: m.s}
 }
 
 func (r *limitRun) as(actor string, body *fsmpb.Body) *fsmpb.Outcome {
 	r.n++
-	c, err := NewCommand(actor, fmt.Sprint("limit", r.n), body)
+	c, err := fsm.NewCommand(actor, fmt.Sprint("limit", r.n), body)
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -33,7 +35,7 @@ func (r *limitRun) as(actor string, body *fsmpb.Body) *fsmpb.Outcome {
 }
 
 func seatFor(user string) *fsmpb.Body {
-	return checkoutBody(&fsmpb.Checkout{Pool: "p0", Product: "g", User: user, Client: "h1", Count: 1, Holder: holder(1)})
+	return CheckoutBody(&fsmpb.Checkout{Pool: "p0", Product: "g", User: user, Client: "h1", Count: 1, Holder: Holder(1)})
 }
 
 // Leases of a token without limits are not counted, so the feature costs it nothing.
@@ -62,8 +64,8 @@ func TestLimitsOfARestoredBackup(t *testing.T) {
 		s := present.Fork()
 		s.Counters.LastToken = 5
 		s.TokenState(&s.Current).SetToken(&tokens.Token{ID: 5, Name: "op", Role: roles.Operator})
-		if err := r.s.TakeOverFrom(s.View(), Restoration{
-			Index: 100, Term: 1, NowMs: testEpoch.UnixMilli(), Actor: "ann", RequestID: "r",
+		if err := r.s.TakeOverFrom(s.View(), fsm.Restoration{
+			Index: 100, Term: 1, NowMs: Epoch.UnixMilli(), Actor: "ann", RequestID: "r",
 		}); err != nil {
 			t.Fatal(err)
 		}
@@ -71,13 +73,13 @@ func TestLimitsOfARestoredBackup(t *testing.T) {
 		if want := map[bool]uint64{false: 1, true: 0}[foreign]; leases != want {
 			t.Errorf("foreign %v: %d leases of token 2", foreign, leases)
 		}
-		checkRestored(t, r.s)
+		CheckRestored(t, r.s)
 	}
 }
 
 // Only client tokens can have limits, and only up to MaxTokenLimit.
 func TestTokenLimitsThatAreNone(t *testing.T) {
-	r := newTokenRun(t)
+	r := NewBareReplica(t)
 	for _, x := range []struct {
 		role            roles.Role
 		leases, tickets uint64
@@ -87,9 +89,9 @@ func TestTokenLimitsThatAreNone(t *testing.T) {
 		{roles.Client, tokens.MaxTokenLimit + 1, 0},
 		{roles.Client, 0, tokens.MaxTokenLimit + 1},
 	} {
-		body := tokenBody("x", x.role, nil)
+		body := TokenBody("x", x.role, nil)
 		body.GetCreateToken().MaxLeases, body.GetCreateToken().MaxTickets = x.leases, x.tickets
-		if o := r.do(body); o.Refusal.GetCode() != string(refusals.Invalid) {
+		if o := r.Do(body); o.Refusal.GetCode() != string(refusals.Invalid) {
 			t.Errorf("limits %v: got %v, want the error invalid", x, o)
 		}
 	}

@@ -1,4 +1,4 @@
-package fsm
+package fsm_test
 
 import (
 	"bytes"
@@ -7,33 +7,35 @@ import (
 	"testing"
 	"time"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/store"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 // D1: the same log yields the same bytes of state.
 func TestSameLogSameBytes(t *testing.T) {
 	r := busy(t)
-	second := New()
-	for i, data := range r.log {
+	second := fsm.New()
+	for i, data := range r.Log {
 		if _, err := second.Apply(uint64(i+1), 1, data); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if r.s.Digest() != second.Digest() {
+	if r.State.Digest() != second.Digest() {
 		t.Error("two replicas of one log have different digests")
 	}
-	if !bytes.Equal(snapshotBytes(t, r.s.View()), snapshotBytes(t, second.View())) {
+	if !bytes.Equal(SnapshotBytes(t, r.State.View()), SnapshotBytes(t, second.View())) {
 		t.Error("two replicas of one log have different snapshots")
 	}
-	restored := checkRestored(t, r.s)
-	next := mustEntry(t, 1, r.now.Add(time.Minute), mustCommand(t, "after", createBody("themis", "after", primary(1))))
-	for _, s := range []*State{r.s, second, restored} {
-		if _, err := s.Apply(uint64(len(r.log)+1), 1, next); err != nil {
+	restored := CheckRestored(t, r.State)
+	next := MustEntry(t, 1, r.Now.Add(time.Minute), MustCommand(t, "after", InstanceBody("themis", "after", Primary(1))))
+	for _, s := range []*fsm.State{r.State, second, restored} {
+		if _, err := s.Apply(uint64(len(r.Log)+1), 1, next); err != nil {
 			t.Fatal(err)
 		}
-		if s.Digest() != r.s.Digest() {
+		if s.Digest() != r.State.Digest() {
 			t.Error("a replica goes another way")
 		}
 	}
@@ -41,28 +43,28 @@ func TestSameLogSameBytes(t *testing.T) {
 
 // The digest depends on the index, the clock and every row, but not on which replica computed it.
 func TestDigestDiffers(t *testing.T) {
-	original := themis(t)
-	seen := map[store.Digest]string{original.s.Digest(): "base"}
-	for name, change := range map[string]func(s *State){
-		"index":      func(s *State) { s.LastIndex++ },
-		"wall clock": func(s *State) { s.Now.WallMs++ },
-		"pause":      func(s *State) { s.Now.PauseMs++ },
-		"serial":     func(s *State) { s.Counters.LastSerial++ },
-		"write":      func(s *State) { _, w, _ := s.WriteTable.Rows.Min(); s.TrailState(&s.Current).DropWrite(w) },
-		"contract": func(s *State) {
+	original := ThemisReplica(t)
+	seen := map[store.Digest]string{original.State.Digest(): "base"}
+	for name, change := range map[string]func(s *fsm.State){
+		"index":      func(s *fsm.State) { s.LastIndex++ },
+		"wall clock": func(s *fsm.State) { s.Now.WallMs++ },
+		"pause":      func(s *fsm.State) { s.Now.PauseMs++ },
+		"serial":     func(s *fsm.State) { s.Counters.LastSerial++ },
+		"write":      func(s *fsm.State) { _, w, _ := s.WriteTable.Rows.Min(); s.TrailState(&s.Current).DropWrite(w) },
+		"contract": func(s *fsm.State) {
 			c, _ := s.ContractTable.Get("themis")
 			c = store.Edit(c)
 			c.Terms++
 			s.ContractTable.Set(&s.Checksum, "themis", c)
 		},
-		"instance": func(s *State) {
+		"instance": func(s *fsm.State) {
 			i, _ := s.InstanceTable.Get(1)
 			i = store.Edit(i)
 			i.Active = base.Quantities{{Name: "primary", N: 1}}
 			s.InstanceTable.Set(&s.Checksum, 1, i)
 		},
 	} {
-		s := original.s.View().Fork()
+		s := original.State.View().Fork()
 		change(s)
 		if same, ok := seen[s.Digest()]; ok {
 			t.Errorf("the digest after a change of %s is that of %s", name, same)
@@ -72,64 +74,64 @@ func TestDigestDiffers(t *testing.T) {
 }
 
 // busy returns a replica with rows of every kind.
-func busy(t tb) *replica {
-	r := themis(t)
-	r.must(activateBody(r.key(1), true, primary(12)))
-	r.must(resizeBody(1, primary(10)))
-	r.must(removeBody(2))
-	r.now = r.now.Add(time.Hour)
-	r.refused(refusals.ContractExhausted, createBody("themis", "nantes", primary(16)))
-	other := testContract("other", 1, map[string]uint64{"primary": 5, "extranet": 2})
-	other.Expiry = testEpoch.AddDate(0, 0, 1)
-	r.must(contractBody(mustSign(t, other, vendorKey)))
-	r.now = r.now.AddDate(0, 0, 1)
-	r.must(expireBody())
-	r.must(settingsBody(600, 0))
-	r.must(resizeBody(3, primary(4)))
-	r.refused(refusals.InstanceRemoved, removeBody(2))
-	r.must(resizeBody(3, primary(5)))
+func busy(t TB) *Replica {
+	r := ThemisReplica(t)
+	r.Must(ActivateBody(r.LicenseKey(1), true, Primary(12)))
+	r.Must(ResizeBody(1, Primary(10)))
+	r.Must(RemoveInstanceBody(2))
+	r.Now = r.Now.Add(time.Hour)
+	r.MustFail(refusals.ContractExhausted, InstanceBody("themis", "nantes", Primary(16)))
+	other := NewContract("other", 1, map[string]uint64{"primary": 5, "extranet": 2})
+	other.Expiry = Epoch.AddDate(0, 0, 1)
+	r.Must(ContractBody(MustSign(t, other, VendorKey)))
+	r.Now = r.Now.AddDate(0, 0, 1)
+	r.Must(ExpireBody())
+	r.Must(settingsBody(600, 0))
+	r.Must(ResizeBody(3, Primary(4)))
+	r.MustFail(refusals.InstanceRemoved, RemoveInstanceBody(2))
+	r.Must(ResizeBody(3, Primary(5)))
 	return r
 }
 
 // A view is immutable. Changes to the state, forks and dry runs never show in it.
 func TestViewIsImmutable(t *testing.T) {
 	r := busy(t)
-	v := r.s.View()
-	want, digest := snapshotBytes(t, v), v.Digest()
+	v := r.State.View()
+	want, digest := SnapshotBytes(t, v), v.Digest()
 	for n := range 200 {
-		r.must(contractBody(mustSign(t, testContract(fmt.Sprint("c", n), 1, map[string]uint64{"primary": 1}), vendorKey)))
-		r.must(createBody(fmt.Sprint("c", n), "x", primary(1)))
+		r.Must(ContractBody(MustSign(t, NewContract(fmt.Sprint("c", n), 1, map[string]uint64{"primary": 1}), VendorKey)))
+		r.Must(InstanceBody(fmt.Sprint("c", n), "x", Primary(1)))
 	}
-	r.must(removeBody(1))
+	r.Must(RemoveInstanceBody(1))
 	fork := v.Fork()
-	if _, err := fork.Apply(v.Index()+1, 1, mustEntry(t, 1, r.now, mustCommand(t, "fork", removeBody(3)))); err != nil {
+	if _, err := fork.Apply(v.Index()+1, 1, MustEntry(t, 1, r.Now, MustCommand(t, "fork", RemoveInstanceBody(3)))); err != nil {
 		t.Fatal(err)
 	}
-	if !bytes.Equal(snapshotBytes(t, v), want) || v.Digest() != digest {
+	if !bytes.Equal(SnapshotBytes(t, v), want) || v.Digest() != digest {
 		t.Error("the view changed")
 	}
 	if _, refusal := fork.View().Instance(3); refusal.GetCode() != string(refusals.InstanceRemoved) {
 		t.Error("the fork did not go its own way")
 	}
-	if _, refusal := r.s.View().Instance(3); refusal != nil {
+	if _, refusal := r.State.View().Instance(3); refusal != nil {
 		t.Error("the fork changed the state that it came from")
 	}
-	checkState(t, r.s)
-	checkState(t, fork)
+	CheckState(t, r.State)
+	CheckState(t, fork)
 }
 
 // Readers, dry runs and snapshots can share a view while the state applies entries. Run this with
 // the race detector.
 func TestViewConcurrently(t *testing.T) {
 	r := busy(t)
-	v := r.s.View()
-	want, digest := snapshotBytes(t, v), v.Digest()
-	dry := mustCommand(t, "dry", createBody("themis", "dry", primary(1)))
+	v := r.State.View()
+	want, digest := SnapshotBytes(t, v), v.Digest()
+	dry := MustCommand(t, "dry", InstanceBody("themis", "dry", Primary(1)))
 	var readers sync.WaitGroup
 	for range 4 {
 		readers.Go(func() {
 			for range 30 {
-				if o, err := v.DryRun(dry, r.now.UnixMilli()); err != nil || o.Refusal != nil {
+				if o, err := v.DryRun(dry, r.Now.UnixMilli()); err != nil || o.Refusal != nil {
 					t.Errorf("dry run: %v %v", o, err)
 				}
 				if wrong, err := v.Miscounted(nil); len(wrong) > 0 || err != nil {
@@ -151,19 +153,19 @@ func TestViewConcurrently(t *testing.T) {
 		})
 	}
 	for n := range 300 {
-		r.must(resizeBody(1, primary(uint64(n%10))))
-		_ = r.s.View()
+		r.Must(ResizeBody(1, Primary(uint64(n%10))))
+		_ = r.State.View()
 	}
 	readers.Wait()
 }
 
 // Pages follow each other without gaps, for any start and limit.
 func TestPages(t *testing.T) {
-	r := themis(t)
-	r.must(contractBody(mustSign(t, testContract("aaa", 1, map[string]uint64{"primary": 30}), vendorKey)))
-	r.must(createBody("aaa", "x", primary(1)))
-	r.must(removeBody(2))
-	v := r.s.View()
+	r := ThemisReplica(t)
+	r.Must(ContractBody(MustSign(t, NewContract("aaa", 1, map[string]uint64{"primary": 30}), VendorKey)))
+	r.Must(InstanceBody("aaa", "x", Primary(1)))
+	r.Must(RemoveInstanceBody(2))
+	v := r.State.View()
 	for _, c := range []struct {
 		contract string
 		after    uint64
@@ -209,15 +211,15 @@ func TestPages(t *testing.T) {
 
 // The view reports the id and keys that the cluster was initialised with.
 func TestViewOfCluster(t *testing.T) {
-	empty := New().View()
+	empty := fsm.New().View()
 	if empty.ClusterID() != "" || empty.Index() != 0 || empty.Settings() != base.DefaultSettings {
 		t.Error("the empty state is not empty")
 	}
 	if _, ok := empty.NextDue(); ok {
 		t.Error("something is due in the empty state")
 	}
-	v := themis(t).s.View()
-	if v.ClusterID() != testCluster || !v.VendorKeys()[0].Key.Equal(public(vendorKey)) || !v.SigningKeys()[0].Equal(public(clusterKey)) {
+	v := ThemisReplica(t).State.View()
+	if v.ClusterID() != ClusterID || !v.VendorKeys()[0].Key.Equal(PublicKey(VendorKey)) || !v.SigningKeys()[0].Equal(PublicKey(ClusterKey)) {
 		t.Error("identity differs")
 	}
 	if v.Index() != 5 || v.Term() != 1 || v.Settings() != base.DefaultSettings || v.RequestCount() != 4 {

@@ -1,9 +1,10 @@
-package fsm
+package fsm_test
 
 import (
 	"slices"
 	"testing"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
@@ -11,14 +12,15 @@ import (
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
-func stateWithGroups(t *testing.T, rules uint32, members map[string]string) *State {
+func stateWithGroups(t *testing.T, rules uint32, members map[string]string) *fsm.State {
 	t.Helper()
-	s := New()
-	s.SetMetaAndRules(&base.Meta{ClusterID: testCluster, Rules: rules, Settings: base.DefaultSettings})
+	s := fsm.New()
+	s.SetMetaAndRules(&base.Meta{ClusterID: ClusterID, Rules: rules, Settings: base.DefaultSettings})
 	for name, user := range members {
-		_, refusal := s.seats().ChangeGroup(&fsmpb.ChangeGroup{Group: name, Replace: true, Add: &fsmpb.Members{Users: []string{user}}})
+		_, refusal := s.Seats().ChangeGroup(&fsmpb.ChangeGroup{Group: name, Replace: true, Add: &fsmpb.Members{Users: []string{user}}})
 		if refusal != nil {
 			t.Fatal(refusals.Detail(refusal))
 		}
@@ -34,20 +36,20 @@ func TestGroupNamesIgnoreCase(t *testing.T) {
 		return s.RequesterOf(&seats.Pool{Pool: new(fsmpb.Pool)}, &fsmpb.Checkout{User: user, VouchedGroups: vouched}).InGroup(group)
 	}
 	for _, folds := range []bool{false, true} {
-		equal(t, "a stored group", in("staff", "cid"), folds)
-		equal(t, "a group of the sign-in", in("contractors", "dan", "Contractors"), folds)
-		equal(t, "a stored group in the sign-in", in("staff", "dan", "Staff"), folds)
-		equal(t, "a name with a space", s.AcceptsGroup("CAD Users"), folds)
-		equal(t, "each twin", in("Sales", "ann") && in("sales", "bob"), true)
-		equal(t, "the other twin", in("Sales", "bob") || in("sales", "ann") || in("Sales", "dan", "sales"), false)
-		s.adoptRules(rules.OfActivation)
+		Equal(t, "a stored group", in("staff", "cid"), folds)
+		Equal(t, "a group of the sign-in", in("contractors", "dan", "Contractors"), folds)
+		Equal(t, "a stored group in the sign-in", in("staff", "dan", "Staff"), folds)
+		Equal(t, "a name with a space", s.AcceptsGroup("CAD Users"), folds)
+		Equal(t, "each twin", in("Sales", "ann") && in("sales", "bob"), true)
+		Equal(t, "the other twin", in("Sales", "bob") || in("sales", "ann") || in("Sales", "dan", "sales"), false)
+		s.AdoptRules(rules.OfActivation)
 	}
 	for _, cmd := range []*fsmpb.ChangeGroup{{Group: "STAFF", Replace: true}, {Group: "Sales", Delete: true}} {
-		if _, refusal := s.seats().ChangeGroup(cmd); refusal != nil {
+		if _, refusal := s.Seats().ChangeGroup(cmd); refusal != nil {
 			t.Fatal(refusals.Detail(refusal))
 		}
 	}
-	equal(t, "the twin that is left", in("Sales", "bob"), true)
+	Equal(t, "the twin that is left", in("Sales", "bob"), true)
 	if got := lists.Map(s.CustomerGroups("", "", 9), (*seats.Group).GetName); !slices.Equal(got, []string{"Staff", "sales"}) {
 		t.Errorf("the groups are %q", got)
 	}
@@ -60,11 +62,11 @@ func TestDirectoryNamesNeedNewRules(t *testing.T) {
 		list := []string{name}
 		for _, body := range []*fsmpb.Body{
 			groupBody(&fsmpb.ChangeGroup{Group: name}),
-			poolBody(&fsmpb.Pool{Restriction: &fsmpb.Restriction{ExcludeGroups: list}}, true),
-			poolBody(&fsmpb.Pool{Limits: []*fsmpb.Limit{{Groups: list}}}, true),
+			PoolBody(&fsmpb.Pool{Restriction: &fsmpb.Restriction{ExcludeGroups: list}}, true),
+			PoolBody(&fsmpb.Pool{Limits: []*fsmpb.Limit{{Groups: list}}}, true),
 			{Kind: &fsmpb.Body_CreateToken{CreateToken: &fsmpb.CreateToken{Scope: &fsmpb.TokenScope{Groups: list}}}},
 		} {
-			equal(t, body.String(), RulesFor(body) == rules.OfActivation, needs)
+			Equal(t, body.String(), fsm.RulesFor(body) == rules.OfActivation, needs)
 		}
 	}
 }
@@ -83,12 +85,12 @@ func TestLimitsFollowTheRulesForGroupNames(t *testing.T) {
 	send := func(body *fsmpb.Body, refused refusals.Code, counted uint64) {
 		t.Helper()
 		s.Command = &fsmpb.Command{Actor: "ann"}
-		equal(t, "the refusal", refusals.Code(s.execute(s.Command, body).GetRefusal().GetCode()), refused)
+		Equal(t, "the refusal", refusals.Code(s.Execute(s.Command, body).GetRefusal().GetCode()), refused)
 		n, _ := s.Tallies.Get("p0\x00team\x00")
-		equal(t, "seats that count", n, counted)
+		Equal(t, "seats that count", n, counted)
 	}
-	send(poolBody(p, false), "", 0)
-	send(checkoutBody(&fsmpb.Checkout{Pool: "p0", Product: "f", User: "bob", Client: "h", Holder: holder(1)}), "", 0)
+	send(PoolBody(p, false), "", 0)
+	send(CheckoutBody(&fsmpb.Checkout{Pool: "p0", Product: "f", User: "bob", Client: "h", Holder: Holder(1)}), "", 0)
 	send(groupBody(&fsmpb.ChangeGroup{Group: "CAD Users", Delete: true}), refusals.GroupNotFound, 0)
 	send(groupBody(&fsmpb.ChangeGroup{Group: "CAD Users", Replace: true}), "", 1)
 }

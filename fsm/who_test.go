@@ -1,9 +1,10 @@
-package fsm
+package fsm_test
 
 import (
 	"fmt"
 	"testing"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
@@ -12,6 +13,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/trail"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
 	"github.com/licet/licet/internal/testsupport/seatmix"
 )
 
@@ -19,20 +21,20 @@ import (
 // believing the caller.
 func TestWhoUnderEarlierRules(t *testing.T) {
 	t.Parallel()
-	s := New()
-	s.SetMetaAndRules(&base.Meta{ClusterID: testCluster, Rules: rules.OfPrivacy, Settings: base.DefaultSettings})
+	s := fsm.New()
+	s.SetMetaAndRules(&base.Meta{ClusterID: ClusterID, Rules: rules.OfPrivacy, Settings: base.DefaultSettings})
 	spec := &fsmpb.Pool{Restriction: &fsmpb.Restriction{ExcludeEmails: []string{"ann@x.org"}}}
 	s.ResolveTrust(spec, nil)
 	old := &seats.Pool{Pool: spec}
 	barred := func() string {
 		ask := &fsmpb.Checkout{User: "ann"}
-		s.seats().AddObservedOrigin(ask)
+		s.Seats().AddObservedOrigin(ask)
 		return s.RequesterOf(old, ask).ExcludedBy(spec.Restriction)
 	}
-	if spec.TrustCallerGroups != nil || barred() != "" || RulesFor(poolBody(spec, true)) != 0 {
+	if spec.TrustCallerGroups != nil || barred() != "" || fsm.RulesFor(PoolBody(spec, true)) != 0 {
 		t.Fatalf("the earlier rules have changed: %v", spec)
 	}
-	s.adoptRules(rules.OfYears)
+	s.AdoptRules(rules.OfYears)
 	again, fresh := &seats.Pool{Pool: new(fsmpb.Pool)}, &seats.Pool{Pool: new(fsmpb.Pool)}
 	s.ResolveTrust(again.Pool, old)
 	s.ResolveTrust(fresh.Pool, nil)
@@ -47,7 +49,7 @@ func TestWhoUnderEarlierRules(t *testing.T) {
 		{Products: []*fsmpb.PoolProduct{{BorrowRestriction: spec.Restriction}}},
 		{Products: []*fsmpb.PoolProduct{{Reservations: []*fsmpb.Reservation{{Machines: []string{"h"}}}}}},
 	} {
-		if RulesFor(poolBody(p, true)) != rules.OfYears {
+		if fsm.RulesFor(PoolBody(p, true)) != rules.OfYears {
 			t.Errorf("a node of an earlier version would be sent %v", p)
 		}
 	}
@@ -61,14 +63,14 @@ func TestForgettingReachesGroups(t *testing.T) {
 		m.ids++
 		return m.apply(&fsmpb.Entry{
 			Term: 1, WallMs: m.now.UnixMilli(),
-			Commands: []*fsmpb.Command{mustCommand(t, fmt.Sprint("f", m.ids), body)},
+			Commands: []*fsmpb.Command{MustCommand(t, fmt.Sprint("f", m.ids), body)},
 		})[0]
 	}
 	p := store.Clone(m.n.pool("p0").Pool)
 	p.Limits = seatmix.Limits[2]
-	send(poolBody(p, false))
+	send(PoolBody(p, false))
 	ask := func(user string) string {
-		return send(checkoutBody(&fsmpb.Checkout{Pool: "p0", Product: "f", User: user, Client: "h", Holder: holder(1)})).Refusal.GetCode()
+		return send(CheckoutBody(&fsmpb.Checkout{Pool: "p0", Product: "f", User: user, Client: "h", Holder: Holder(1)})).Refusal.GetCode()
 	}
 	if first, second := ask("ann"), ask("bob"); first != "" || second != string(refusals.LimitReached) {
 		t.Fatalf("ann got %q and bob %q, want a seat and limit_reached", first, second)
@@ -78,7 +80,7 @@ func TestForgettingReachesGroups(t *testing.T) {
 	if code := ask("bob"); fmt.Sprint(g.Members.Users) != "[bob]" || code != "" {
 		t.Errorf("the group has %v, and bob gets %q", g.Members, code)
 	}
-	checkRestored(t, m.s)
+	CheckRestored(t, m.s)
 }
 
 // W3, Q2, H3: a checkout that frees no seat can still change what a limit counts, and with that whose
@@ -86,8 +88,8 @@ func TestForgettingReachesGroups(t *testing.T) {
 func TestCheckoutThatChangesALimitServesTheQueue(t *testing.T) {
 	t.Parallel()
 	ask := func(user, client, product string, count uint64) *fsmpb.Body {
-		return checkoutBody(&fsmpb.Checkout{
-			Pool: "p0", Product: product, User: user, Client: client, Count: count, Queue: true, Holder: holder(1),
+		return CheckoutBody(&fsmpb.Checkout{
+			Pool: "p0", Product: product, User: user, Client: client, Count: count, Queue: true, Holder: Holder(1),
 		})
 	}
 	// Ann and Bob are the group eng. A seat of g is a machine, and f has a cap of 2.
@@ -100,7 +102,7 @@ func TestCheckoutThatChangesALimitServesTheQueue(t *testing.T) {
 	}{
 		{
 			"a lingering seat leaves the group", 1,
-			[]*fsmpb.Body{ask("bob", "h1", "g", 1), ask("ann", "h2", "g", 1), checkInBody(1, holder(1))},
+			[]*fsmpb.Body{ask("bob", "h1", "g", 1), ask("ann", "h2", "g", 1), CheckInBody(1, Holder(1))},
 			ask("cy", "h1", "g", 1), 1,
 		},
 		{
@@ -118,7 +120,7 @@ func TestCheckoutThatChangesALimitServesTheQueue(t *testing.T) {
 			}
 			p := store.Clone(m.n.pool("p0").Pool)
 			p.PassFor, p.Limits = 0, []*fsmpb.Limit{{Name: "eng", Seats: c.limit, Groups: []string{"eng"}}}
-			send(poolBody(p, false))
+			send(PoolBody(p, false))
 			for _, body := range c.before {
 				send(body)
 			}
@@ -138,7 +140,7 @@ func TestChangedGroupOffersInOrderOfPools(t *testing.T) {
 	t.Parallel()
 	m := newModelRun(t, &whoWorkload, 30, map[string]string{})
 	ask := func(pool, user string, c *fsmpb.Choice) *fsmpb.Body {
-		return checkoutBody(&fsmpb.Checkout{Pool: pool, Product: "f", User: user, Client: "h", Queue: true, Holder: holder(1), Choice: c})
+		return CheckoutBody(&fsmpb.Checkout{Pool: pool, Product: "f", User: user, Client: "h", Queue: true, Holder: Holder(1), Choice: c})
 	}
 	for i, body := range []*fsmpb.Body{
 		ask("p0", "bob", nil), ask("p3", "bob", nil), ask("", "ann", &fsmpb.Choice{Pools: []string{"p0", "p3"}}),
@@ -156,10 +158,10 @@ func TestTicketJoinsALingeringSeatWithinItsLimit(t *testing.T) {
 	t.Parallel()
 	m := newModelRun(t, &whoWorkload, 30, map[string]string{})
 	ask := func(user string) *fsmpb.Body {
-		return checkoutBody(&fsmpb.Checkout{Pool: "p3", Product: "f", User: user, Client: "h", Queue: true, Holder: holder(1)})
+		return CheckoutBody(&fsmpb.Checkout{Pool: "p3", Product: "f", User: user, Client: "h", Queue: true, Holder: Holder(1)})
 	}
 	for i, body := range []*fsmpb.Body{
-		ask("dan"), ask("bob"), checkInBody(1, holder(1)), groupBody(&fsmpb.ChangeGroup{Group: "eng", Add: seatmix.Members[1]}), ask("dan"),
+		ask("dan"), ask("bob"), CheckInBody(1, Holder(1)), groupBody(&fsmpb.ChangeGroup{Group: "eng", Add: seatmix.Members[1]}), ask("dan"),
 	} {
 		m.entryOf([]op{{actor: "ann", id: fmt.Sprint("q", i), body: body}}, 0)
 	}

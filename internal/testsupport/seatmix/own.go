@@ -47,7 +47,7 @@ func (w World) OwnAsk(p *fsmpb.Pool) *fsmpb.Checkout {
 	ask := w.Ask(p)
 	if w.OneIn(2, "a certain seat") {
 		ask.Count = 1
-		ask.Seat = fmt.Sprint(1+w.Dice("number", 3))
+		ask.Seat = fmt.Sprint(1 + w.Dice("number", 3))
 		if len(p.Seats) > 0 && p.Seats[0].Name != "" && w.OneIn(2, "by name") {
 			ask.Seat = Pick(w.Dice, "seat", p.Seats...).Name
 		}

@@ -1,0 +1,106 @@
+package contracts_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/refusals"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
+)
+
+// naiveTerms lists the revision in force, and then those that wait.
+type naiveTerms []Term
+
+// load implements C3 for a new revision on a day. It returns the waiting revisions that are lost.
+func (n *naiveTerms) load(x Term, day int) (dropped []uint64) {
+	old := *n
+	ends := old[0].Expiry
+	for _, w := range old[1:] {
+		if w.Start > ends {
+			break
+		}
+		ends = w.Expiry
+	}
+	waits, before := x.Start > day && day < ends, old[0]
+	kept := naiveTerms{x}
+	if waits {
+		kept = naiveTerms{old[0], x}
+	}
+	if !waits && x.Expiry <= old[0].Start && day < old[0].Expiry {
+		dropped = append(dropped, old[0].Revision)
+	}
+	for _, w := range old[1:] {
+		earlier := waits && w.Start < x.Start
+		if earlier || w.Start == x.Start {
+			before = w
+		}
+		shortens, covers := x.Expiry < before.Expiry, x.Expiry > before.Expiry && x.Expiry >= w.Expiry
+		if earlier || w.Start > x.Start && !shortens && !covers {
+			kept = append(kept, w)
+		} else {
+			dropped = append(dropped, w.Revision)
+		}
+	}
+	slices.SortFunc(kept[1:], func(a, b Term) int { return a.Start - b.Start })
+	*n = kept
+	return dropped
+}
+
+// C3: a waiting revision is kept or named, each one takes over on its day, and no revision that was
+// in force can come back.
+func TestWaitingRevisionsModel(t *testing.T) {
+	t.Parallel()
+	rapid.Check(t, func(t *rapid.T) {
+		r, day := NewReplica(t), 0
+		n := naiveTerms{{1, 0, 3}}
+		all := slices.Clone(n)
+		r.Must(n[0].Body(t))
+		t.Repeat(map[string]func(*rapid.T){
+			"load": func(t *rapid.T) {
+				start := day + rapid.IntRange(-1, 4).Draw(t, "start")
+				x := Term{uint64(len(all)) + 1, start, start + rapid.IntRange(1, 4).Draw(t, "days")}
+				all = append(all, x)
+				Equal(t, "dropped", r.Must(x.Body(t)).GetContract().Dropped, n.load(x, day))
+			},
+			"load again": func(t *rapid.T) {
+				x := rapid.SampledFrom(all).Draw(t, "revision")
+				if o := r.Do(x.Body(t)); (o.Refusal == nil) != slices.Contains(n, x) {
+					t.Fatalf("%v beside %v: %v", x, n, o)
+				}
+			},
+			"next day": func(*rapid.T) {
+				day++
+				r.Now = r.Now.Add(24 * time.Hour)
+				for r.Must(ExpireBody()).GetExpired().GetMore() {
+					continue
+				}
+				for len(n) > 1 && n[1].Start <= day {
+					n = n[1:]
+				}
+			},
+			"restore": func(t *rapid.T) { r.State = CheckRestored(t, r.State) },
+			"": func(t *rapid.T) {
+				c, _ := r.State.ContractTable.Get("acme")
+				var got naiveTerms
+				for ; c != nil; c = c.Next {
+					got = append(got, all[c.Doc.Revision-1])
+				}
+				Equal(t, "revisions", got, n)
+			},
+		})
+	})
+}
+
+func TestWaitingRevisionsAreBounded(t *testing.T) {
+	r := NewReplica(t)
+	for i := range contracts.MaxWaiting + 1 {
+		r.Must(Term{uint64(i + 1), i, i + 1}.Body(t))
+	}
+	r.MustFail(refusals.Invalid, Term{contracts.MaxWaiting + 2, contracts.MaxWaiting + 1, contracts.MaxWaiting + 2}.Body(t))
+	c, _ := CheckRestored(t, r.State).ContractTable.Get("acme")
+	Equal(t, "end", c.Ends(), Epoch.AddDate(0, 0, contracts.MaxWaiting+1))
+}

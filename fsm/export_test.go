@@ -1,0 +1,55 @@
+package fsm
+
+import (
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/store"
+	"github.com/licet/licet/fsm/trail"
+)
+
+// Package fsmtest imports fsm, so the tests that use it are in package fsm_test. This file gives them the private
+// names that they need.
+
+const (
+	ErasureBatch  = erasureBatch
+	MaxFrame      = maxFrame
+	MaxIDsPerMs   = maxIDsPerMs
+	MaxNesting    = maxNesting
+	ScanBatch     = scanBatch
+	SnapshotMagic = snapshotMagic
+)
+
+type (
+	EntryDecoder = entryDecoder
+	FastMessage  = fastMessage
+	Shape        = shape
+	Tables       = tables
+)
+
+var (
+	BodyShape   = bodyShape
+	Castagnoli  = castagnoli
+	DecodeKnown = decodeKnown
+	EntryShape  = entryShape
+	HeaderShape = headerShape
+	Marshal     = marshal
+	RecordShape = recordShape
+)
+
+func (s *shape) Fits(data []byte, nesting int) bool { return s.fits(data, nesting) }
+
+func (t *tables) EachDerived(visit func(string, store.Derived)) { t.eachDerived(visit) }
+func (t *tables) RestorationParts() int                         { return t.restoration.Len() }
+func (t *tables) SentNoticeCount() int                          { return t.sentNotices.Len() }
+func (t *tables) Stored() []store.Stored                        { return t.stored() }
+
+func (v *View) AfterRecall() *State { return v.afterRecall() }
+
+func (s *State) AdoptRules(revision uint32)                             { s.adoptRules(revision) }
+func (s *State) DropRestoration()                                       { s.dropRestoration() }
+func (s *State) Execute(c *fsmpb.Command, b *fsmpb.Body) *fsmpb.Outcome { return s.execute(c, b) }
+func (s *State) KeepForgotten(next *trail.Forgotten)                    { s.keepForgotten(next) }
+func (s *State) Load(r *fsmpb.Record) error                             { return s.load(r) }
+func (s *State) PostNotices(o *fsmpb.Outcome, cmd *fsmpb.PostNotices)   { s.postNotices(o, cmd) }
+func (s *State) RecountAll(o *fsmpb.Outcome)                            { s.recountAll(o) }
+func (s *State) Seats() *seats.State                                    { return s.seats() }

@@ -1,0 +1,89 @@
+package seats_test
+
+import (
+	"bytes"
+	"testing"
+	"time"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/signed"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
+)
+
+// openLab returns a cluster with three seats that are counted per machine.
+func openLab(t *testing.T) *Replica {
+	r := NewReplica(t)
+	r.SetRules(rules.Newest)
+	doc := SeatContract("acme", map[string]signed.Product{"cad": {Model: signed.Floating, Quantity: 3}})
+	doc.Terms = map[string]signed.Terms{"cad": {Seat: signed.SeatMachine}}
+	r.Must(ContractBody(MustSign(t, doc, VendorKey)))
+	products := []*fsmpb.PoolProduct{{Name: "cad", MaxCheckoutDays: 30}}
+	r.Must(PoolBody(&fsmpb.Pool{Name: "lab", Contract: "acme", Size: 3, Products: products}, true))
+	r.Must(ActivatePoolBody("lab", true))
+	return r
+}
+
+// activateLab borrows on the lab's computer. It returns the lease, and the command that presents its token.
+func activateLab(r *Replica, user string) (*fsmpb.LeaseRecord, *fsmpb.Body) {
+	r.T.Helper()
+	status := r.Must(CheckoutBody(&fsmpb.Checkout{
+		Pool: "lab", Product: "cad", User: user, Client: "pc", Holder: Holder(1), BorrowDays: 3,
+		Fingerprint: signed.Sum([]byte("pc")),
+	})).GetLease()
+	b, lock := seats.BorrowToken(ClusterID, status), r.State.View().BorrowLock(status.Lease)
+	b.RequireLock()
+	token, err := b.Sign(ClusterKey)
+	if err != nil {
+		r.T.Fatal(err)
+	}
+	lock.SHA256 = signed.Sum([]byte(token))
+	document, err := lock.Sign(ClusterKey)
+	if err != nil {
+		r.T.Fatal(err)
+	}
+	return status.Lease, ConfirmBorrowBody(token, document)
+}
+
+// K15: after a recovery, all tokens of a machine count as one seat, with the end and the lock that they had.
+func TestForgottenBorrowCountsOnce(t *testing.T) {
+	r := openLab(t)
+	survivor := SnapshotBytes(t, r.State.View())
+	_, ann := activateLab(r, "ann")
+	was, bob := activateLab(r, "bob")
+	r.Now = r.Now.Add(time.Hour)
+	r.State = MustRestore(t, survivor)
+	r.State.Recovered(r.Now.UnixMilli())
+
+	r.Must(ann)
+	got := r.Must(bob).GetLease().GetLease()
+	if got.GetId() != was.Id || got.EndsMs/1000 != was.EndsMs/1000 || got.Fingerprint != was.Fingerprint {
+		t.Fatalf("the lease is %v, want %v", got, was)
+	}
+	wants := func(token *fsmpb.Body, state string, leases int) {
+		t.Helper()
+		if got := r.Must(token).GetBorrow().GetState(); got != state || r.State.LeaseTable.Len() != leases {
+			t.Errorf("%q with %d leases, want %q with %d", got, r.State.LeaseTable.Len(), state, leases)
+		}
+		CheckState(t, r.State)
+	}
+	wants(bob, "counted", 1)
+	wants(ann, "extended", 1)
+	r.Revoke(was.Id, "")
+	wants(bob, "ended", 0)
+	wants(ann, "ended", 0)
+}
+
+// An erased user leaves no name in the seat of their machine, which the other logins keep.
+func TestErasureOfAnotherLogin(t *testing.T) {
+	r := openLab(t)
+	activateLab(r, "annabel")
+	activateLab(r, "bob")
+	r.Must(ForgetBody("annabel"))
+	r.FinishErasure()
+	CheckState(t, r.State)
+	if named := bytes.Contains(SnapshotBytes(t, r.State.View()), []byte("annabel")); named || r.State.LeaseTable.Len() != 1 {
+		t.Errorf("the name is stored: %t; %d leases, want 1", named, r.State.LeaseTable.Len())
+	}
+}

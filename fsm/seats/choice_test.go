@@ -1,0 +1,168 @@
+package seats_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/signed"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
+)
+
+// K8: the pool after the last that licet tries serves only those who name it.
+func TestMaxChoices(t *testing.T) {
+	r := ChoiceReplica(t)
+	for i := range seats.MaxChoices + 1 {
+		r.OpenPool(&fsmpb.Pool{Name: fmt.Sprintf("p%03d", i), Size: 1}, "a")
+		if i < seats.MaxChoices-1 {
+			r.Must(ChoiceCheckout(fmt.Sprintf("p%03d", i), 1))
+		}
+	}
+	Equal(t, "pool", r.Must(ChoiceCheckout("", 1)).GetLease().GetLease().GetPool(), fmt.Sprintf("p%03d", seats.MaxChoices-1))
+	x, _ := r.State.TicketTable.Get(r.Must(ChoiceCheckout("", 1)).GetTicket().GetTicket().GetId())
+	Equal(t, "queues", len(x.Queues()), seats.MaxChoices)
+}
+
+// Q6: with more different counts than one search tries, no seat stays idle that a ticket could use.
+func TestPassingBeyondItsBound(t *testing.T) {
+	r := ChoiceReplica(t)
+	r.OpenPool(&fsmpb.Pool{Name: "farm", Size: 200, PassFor: 600}, "a")
+	r.Must(ChoiceCheckout("farm", 1))
+	most := r.Must(ChoiceCheckout("farm", 199)).GetLease().GetLease().GetId()
+	r.Must(ChoiceCheckout("farm", 200))
+	for count := uint64(seats.MaxPassing + 5); count > 0; count-- {
+		r.Must(ChoiceCheckout("farm", count))
+	}
+	r.Must(&fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: most}}})
+	p, _ := r.State.View().Pool("farm")
+	Equal(t, "offered seats", p.Use.Offered, uint64(199))
+}
+
+// Q6, D5: a ticket that only a wrong clock has made old holds nobody back after the correction.
+func TestPassingAfterASetback(t *testing.T) {
+	r := ChoiceReplica(t)
+	r.OpenPool(&fsmpb.Pool{Name: "farm", Size: 3, PassFor: 600}, "a")
+	r.Must(ChoiceCheckout("farm", 2))
+	r.Must(ChoiceCheckout("farm", 2))
+	right := r.Now
+	r.JumpClock(right.Add(2 * time.Hour))
+	r.Must(ChoiceCheckout("farm", 1))
+	before, _ := r.State.View().Pool("farm")
+	r.SetClockBack(right)
+	after, _ := r.State.View().Pool("farm")
+	Equal(t, "offered seats at the wrong time", before.Use.Offered, uint64(0))
+	Equal(t, "offered seats at the right time", after.Use.Offered, uint64(1))
+}
+
+// K8: the leader refuses a choice that reaches beyond the caller's scope.
+func TestChoiceIsJudged(t *testing.T) {
+	v := ChoiceReplica(t).State.View()
+	client, site := roles.Principal{Role: roles.Client, Scope: roles.Scope{Pools: []string{"p", "q"}}},
+		roles.Principal{Role: roles.SiteOperator, Scope: roles.Scope{Site: "lyon"}}
+	for _, c := range []struct {
+		who    roles.Principal
+		choice *fsmpb.Choice
+		want   fsm.Verdict
+	}{
+		{client, seats.ChoiceOf(client), fsm.Granted},
+		{client, &fsmpb.Choice{}, fsm.Denied},
+		{client, &fsmpb.Choice{Pools: []string{"p", "r"}}, fsm.Denied},
+		{site, seats.ChoiceOf(site), fsm.Granted},
+		{site, &fsmpb.Choice{}, fsm.Denied},
+	} {
+		got, _ := v.Judge(c.who, CheckoutBody(&fsmpb.Checkout{Product: "a", Choice: c.choice}))
+		Equal(t, fmt.Sprint(c.who.Role, " with ", c.choice), got, c.want)
+	}
+}
+
+// K8: the pools of other products cost a request nothing.
+func TestChoiceIgnoresOtherPools(t *testing.T) {
+	r := ChoiceReplica(t)
+	r.OpenPool(&fsmpb.Pool{Name: "own", Size: 1}, "a")
+	ask, _ := seats.NormaliseCheckout(ChoiceCheckout("", 1).GetCheckout())
+	cost := func() float64 { return testing.AllocsPerRun(5, func() { _, _, _ = r.Seats().ChoosePool(ask, "") }) }
+	before := cost()
+	for i := range 20 {
+		r.OpenPool(&fsmpb.Pool{Name: fmt.Sprint("other", i), Size: 1}, "b")
+	}
+	Equal(t, "allocations", cost(), before)
+}
+
+// P9: no refusal advises to ask for nothing, not even one that earlier rules recorded.
+func TestNoAdviceToAskForNothing(t *testing.T) {
+	for _, code := range []refusals.Code{refusals.CountAboveLimit, refusals.RequestTooLarge} {
+		r := refusals.New(code, "pool", "p", "product", "a", "max", uint64(0))
+		if next := refusals.Next(r); next == "" || strings.Contains(next, "at most 0") {
+			t.Errorf("%s: the next step is %q, want one that doesn't suggest 0 seats", code, next)
+		}
+	}
+}
+
+// Q7, W3: a request without a pool may wait at its limit to join a seat, even if no pool could open
+// another seat for it.
+func TestTicketThatOnlyAnOpenSeatCanServe(t *testing.T) {
+	m := TwoPurchases(t, func(c *signed.Contract) { c.Terms["cad"] = signed.Terms{Seat: signed.SeatMachine} })
+	m.Must(BriefCheckout("bob", 2))
+	elsewhere := BriefCheckout("ann", 1)
+	elsewhere.GetCheckout().Client = "laptop"
+	m.Must(elsewhere)
+	m.Must(m.Redefine(func(p *fsmpb.Pool) {
+		p.Size, p.Limits = 1, []*fsmpb.Limit{{Name: "each", Seats: 2, Each: seats.EachPerson}}
+	}))
+	anywhere := BriefCheckout("ann", 2)
+	ask := anywhere.GetCheckout()
+	ask.Pool, ask.Choice, ask.Queue = "", new(fsmpb.Choice), true
+	Equal(t, "the pool in which she waits", m.Must(anywhere).GetTicket().GetTicket().GetAsk().GetPool(), "both")
+}
+
+// K8: a program that wants a proof gets no seat, and waits for none, in a pool that has no proof.
+func TestChoicePrefersPoolsThatProve(t *testing.T) {
+	r := ChoiceReplica(t)
+	r.OpenPool(&fsmpb.Pool{Name: "early", Size: 5}, "a")
+	proving := func() *fsmpb.Outcome {
+		body := ChoiceCheckout("", 1)
+		body.GetCheckout().Choice.VendorKeys = []string{signed.KeyID(PublicKey(VendorKey))}
+		return r.Must(body)
+	}
+	Equal(t, "the only pool", proving().GetLease().GetLease().GetPool(), "early")
+
+	c := NewContract("bound", 1, nil)
+	c.Products = map[string]signed.Product{"a": {Model: signed.Floating, Quantity: 1}}
+	r.Must(BoundContractBody(t, c, VendorKey, ClusterKey))
+	r.Must(PoolBody(&fsmpb.Pool{
+		Name: "late", Contract: "bound", Size: 1, QueueLimit: 5, Products: []*fsmpb.PoolProduct{{Name: "a"}},
+	}, true))
+	r.Must(ActivatePoolBody("late", true))
+	Equal(t, "with keys", proving().GetLease().GetLease().GetPool(), "late")
+	Equal(t, "without keys", r.Must(ChoiceCheckout("", 1)).GetLease().GetLease().GetPool(), "early")
+
+	id := proving().GetTicket().GetTicket().GetId()
+	r.Restart()
+	r.OpenPool(&fsmpb.Pool{Name: "more", Size: 5}, "a")
+	if x, ok := r.State.TicketTable.Get(id); !ok || x.Offered || len(x.Queues()) != 1 {
+		t.Errorf("the ticket: %+v", x)
+	}
+}
+
+// U1: if no contract of a pool allows a request, the refusal names the one that allows most.
+func TestRefusalNamesTheBestPurchase(t *testing.T) {
+	r := ChoiceReplica(t)
+	for id, days := range map[string]uint32{"may": 3, "oct": 10} {
+		c := NewContract(id, 1, nil)
+		c.Products = map[string]signed.Product{"a": {Model: signed.Floating, Quantity: 1}}
+		c.Terms = map[string]signed.Terms{"a": {Borrow: &signed.BorrowTerms{Days: days}}}
+		r.Must(ContractBody(MustSign(t, c, VendorKey)))
+	}
+	products := []*fsmpb.PoolProduct{{Name: "a", MaxCheckoutDays: 30}}
+	r.Must(PoolBody(&fsmpb.Pool{Name: "both", Contract: "may", MoreContracts: []string{"oct"}, Size: 2, Products: products}, true))
+	r.Must(ActivatePoolBody("both", true))
+	o := r.Do(CheckoutBody(&fsmpb.Checkout{Pool: "both", Product: "a", User: "ann", Client: "host", BorrowDays: 11, Holder: Holder(1)}))
+	Equal(t, "code", o.Refusal.GetCode(), string(refusals.BorrowBeyondTerms))
+	Equal(t, "most days", refusals.Fact(o.Refusal, "max").GetNumber(), int64(10))
+}

@@ -1,0 +1,161 @@
+package seats_test
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/seats"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
+)
+
+// V6: a faulty list changes nothing, and the refusal says what is wrong.
+func TestListOfSeatsIsChecked(t *testing.T) {
+	r := NewReplica(t)
+	var many []*fsmpb.OwnSeat
+	var keys []string
+	for i := range seats.MaxListedSeats + 1 {
+		many, keys = append(many, &fsmpb.OwnSeat{Name: fmt.Sprint("r", i)}), append(keys, fmt.Sprint("k", i))
+	}
+	for want, list := range map[string][]*fsmpb.OwnSeat{
+		"each needs a name or a number":   {{}},
+		"would be mistaken for a number":  {{Name: "07"}},
+		"seats: ":                         {{Name: "a b"}},
+		"a appears twice":                 {{Name: "a"}, {Name: "a"}},
+		"2 appears twice":                 {{Name: "a", Number: 2}, {Number: 2}},
+		"10001 is not between":            {{Number: seats.MaxOwnSeats + 1}},
+		"must begin with a letter":        {{Name: "a", Values: SeatValues("2nd")}},
+		"only letters, digits and":        {{Name: "a", Values: SeatValues("a-b")}},
+		"can't be called name":            {{Name: "a", Values: SeatValues("NAME")}},
+		"port appears twice":              {{Name: "a", Values: SeatValues("Port", "id", "port")}},
+		"it is empty":                     {{Name: "a", Values: []*fsmpb.SeatValue{{Name: "port"}}}},
+		"33 is not between":               {{Name: "a", Values: SeatValues(keys[:seats.MaxSeatValues+1]...)}},
+		"out_of_service: it has the char": {{Name: "a", OutOfService: new("a\nb")}},
+		"1001 is not between":             many,
+	} {
+		if got := r.MustFail(refusals.Invalid, LabPoolBody(uint64(len(list)), true, list...)); !strings.Contains(got.Hint, want) {
+			t.Errorf("%s instead of %s", got.Hint, want)
+		}
+	}
+	r.MustFail(refusals.Invalid, LabPoolBody(seats.MaxListedSeats+1, true, &fsmpb.OwnSeat{Number: 1, OutOfService: new("broken")}))
+	Equal(t, "contracts", r.State.ContractTable.Len(), 0)
+	many[0].Values = SeatValues(keys[:seats.MaxSeatValues]...)
+	r.Must(LabPoolBody(seats.MaxListedSeats, true, many[:seats.MaxListedSeats]...))
+	Equal(t, "rules", r.State.Meta.Rules, uint32(rules.Newest))
+}
+
+// V8, D1: a cluster that still has nodes of an earlier version frees a revoked seat at once, as they do.
+func TestRevokedOwnSeatUnderEarlierRules(t *testing.T) {
+	for revision, want := range map[uint32]uint64{rules.OfYears: 0, rules.Newest: 1} {
+		r := NewReplica(t)
+		r.SetRules(revision)
+		r.Must(OwnPoolBody("rigs", 1, true))
+		r.Revoke(r.Must(OwnCheckout("rigs", 1)).GetLease().Lease.Id, "hangs")
+		p, _ := r.State.View().Pool("rigs")
+		Equal(t, "seats in use", p.Use.Used, want)
+	}
+}
+
+// R4: a name goes from other people's jobs, and from the reason why a seat is out of service.
+func TestForgettingReachesJobsAndSeats(t *testing.T) {
+	r := NewReplica(t)
+	r.Must(LabPoolBody(2, true, &fsmpb.OwnSeat{Number: 2, OutOfService: new("zoe dropped it")}))
+	lease := r.Must(LabCheckout("1", "for zoe")).GetLease().Lease.Id
+	ticket := r.Must(LabCheckout("2", "by zoe")).GetTicket().Ticket.Id
+	r.Must(ForgetBody("zoe"))
+	r.Restart()
+	l, _ := r.State.View().Lease(lease)
+	x, _ := r.State.View().Ticket(ticket)
+	Equal(t, "what is left", []string{l.Lease.Job, x.Ticket.Ask.Job, x.OutOfService}, []string{"for *", "by *", "* dropped it"})
+}
+
+// K9, V5: a job whose seat has left the pool keeps its lease, and is not moved to another seat under it.
+func TestRemovedSeatIsNotReplaced(t *testing.T) {
+	r := NewReplica(t)
+	r.Must(OwnPoolBody("lab", 2, true))
+	lease := r.Must(LabCheckout("2", "nightly")).GetLease().Lease.Id
+	r.Must(OwnPoolBody("lab", 1, false))
+	again := LabCheckout("", "nightly")
+	again.GetCheckout().Replaces = &fsmpb.Replaced{Lease: lease, Holder: again.GetCheckout().Holder}
+	r.MustFail(refusals.LeaseNotReplaced, again)
+}
+
+// V4: the contract of own seats comes and goes with their pool, and serves nothing else.
+func TestOwnPool(t *testing.T) {
+	r := NewReplica(t)
+	r.MustFail(refusals.PoolNotFound, OwnPoolBody("rigs", 3, false))
+	r.MustFail(refusals.Invalid, OwnPoolBody("rigs", seats.MaxOwnSeats+1, true))
+	Equal(t, "contracts after refusals", r.State.ContractTable.Len(), 0)
+	r.Must(OwnPoolBody("rigs", seats.MaxOwnSeats, true))
+	r.MustFail(refusals.PoolExists, OwnPoolBody("rigs", 1, true))
+	r.Must(OwnCheckout("rigs", seats.MaxOwnSeats))
+	r.MustFail(refusals.Invalid, InstanceBody("own:rigs", "lyon", Primary(0)))
+	borrowed := OwnPoolBody("other", 1, true)
+	borrowed.GetPutPool().Pool.Contract = "own:rigs"
+	r.MustFail(refusals.Invalid, borrowed)
+	r.Restart()
+	if _, proof := r.State.View().Origin("own:rigs"); proof != nil || len(r.State.View().Contracts("", 10)) != 0 {
+		t.Error("own seats pass for a vendor's")
+	}
+	r.Must(&fsmpb.Body{Kind: &fsmpb.Body_DeletePool{DeletePool: &fsmpb.DeletePool{Pool: "rigs", Force: true}}})
+	r.Must(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: 1, Holder: Holder(1)}}})
+	Equal(t, "what is left", r.State.ContractTable.Len()+r.State.MeterTable.Len()+r.State.TakenSeatNumbers.Keys.Len()+r.State.SeatNumberGaps.Keys.Len()+
+		r.State.Deadlines.Keys.Len(), 0)
+}
+
+// V5: the naive model looks for the lowest free numbers by counting from 1.
+func TestSeatNumbers(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		r := NewReplica(t)
+		sizes, held := map[string]uint64{"rigs": 6, "keys": 3}, map[string]map[uint32]uint64{"rigs": {}, "keys": {}}
+		r.Must(OwnPoolBody("rigs", 6, true))
+		r.Must(OwnPoolBody("keys", 3, true))
+		pools, last := rapid.SampledFrom([]string{"rigs", "keys"}), uint64(1)
+		t.Repeat(map[string]func(*rapid.T){
+			"take": func(t *rapid.T) {
+				pool, count := pools.Draw(t, "pool"), rapid.IntRange(1, 2).Draw(t, "count")
+				var want []uint32
+				for n := uint32(1); len(want) < count && uint64(len(held[pool])+count) <= sizes[pool]; n++ {
+					if held[pool][n] == 0 {
+						want = append(want, n)
+					}
+				}
+				l := r.Do(OwnCheckout(pool, uint64(count))).GetLease().GetLease()
+				Equal(t, "numbers", l.GetSeatNumbers(), want)
+				for _, n := range want {
+					held[pool][n], last = l.Id, l.Id
+				}
+			},
+			"return": func(t *rapid.T) {
+				id := rapid.Uint64Range(1, last).Draw(t, "lease")
+				r.Do(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: id, Holder: Holder(1)}}})
+				for _, numbers := range held {
+					maps.DeleteFunc(numbers, func(_ uint32, lease uint64) bool { return lease == id })
+				}
+			},
+			"renew": func(t *rapid.T) { r.Do(RenewalBody(rapid.Uint64Range(1, last).Draw(t, "lease"), Holder(1))) },
+			"resize": func(t *rapid.T) {
+				pool := pools.Draw(t, "pool")
+				sizes[pool] = rapid.Uint64Range(1, 8).Draw(t, "size")
+				r.Must(OwnPoolBody(pool, sizes[pool], false))
+			},
+			"restart": func(*rapid.T) { r.Restart() },
+			"": func(t *rapid.T) {
+				for pool, numbers := range held {
+					for n, id := range numbers {
+						if l, _ := r.State.View().Lease(id); !slices.Contains(l.GetLease().GetSeatNumbers(), n) {
+							t.Fatalf("lease %d lost seat %d of %s", id, n, pool)
+						}
+					}
+				}
+			},
+		})
+	})
+}

@@ -1,0 +1,261 @@
+package seats_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/store"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
+)
+
+func wantStandby(r *Replica, node string, want int) {
+	r.T.Helper()
+	r.MustVia(node, r.PlannedStandby(node))
+	Equal(r.T, "the standby seats of "+node, len(r.State.StandbyAt(node)), want)
+	CheckDerived(r.T, r.State)
+}
+
+func editPool(r *Replica, edit func(*fsmpb.Pool)) {
+	p := store.Clone(r.State.PoolDefinition("p").Pool)
+	edit(p)
+	r.Must(PoolBody(p, false))
+}
+
+// standbyReplica has a pool of five seats, three of which are on standby in Lyon. Paris may take one.
+func standbyReplica(t *testing.T) *Replica {
+	r := SmallReplica(t, ridingPool("p"))
+	editPool(r, func(p *fsmpb.Pool) {
+		p.Products[0].Standby = []*fsmpb.Quantity{{Name: "paris", N: 1}, {Name: "lyon", N: 3}}
+	})
+	wantStandby(r, AtLyon, 3)
+	return r
+}
+
+// doWithRecall sends a command as a node does that would send it again.
+func doWithRecall(r *Replica, body *fsmpb.Body) *fsmpb.Outcome {
+	c := MustCommand(r.T, fmt.Sprint("recalling", store.Hash64(body.String())), body)
+	c.MayRecall = true
+	outcomes, err := r.State.Apply(r.State.LastIndex+1, 1, MustEntry(r.T, 1, r.Now, c))
+	if err != nil {
+		r.T.Fatal(err)
+	}
+	return outcomes[0]
+}
+
+func seatsBody(count uint64) *fsmpb.Body {
+	ask := &fsmpb.Checkout{Pool: "p", Product: "f", User: "bob", Client: "h", Count: count, Holder: Holder(1)}
+	return CheckoutBody(ask)
+}
+
+// S8
+func TestStandbySeatsAreNotUsage(t *testing.T) {
+	r := standbyReplica(t)
+	r.Take("p", 1, 1)
+	advance(r, 10*time.Second)
+	rows := r.State.Counters.LastWrite
+	wantStandby(r, AtLyon, 3)
+	Equal(t, "the audit entries after a renewal", r.State.Counters.LastWrite, rows)
+	v := r.State.View()
+	pool, _ := v.Pool("p")
+	meter := v.Metered(v.ContractNamed("acme"), base.MonthOf(r.Now), r.Now)[0]
+	Equal(t, "in use", pool.Use.Used, 1)
+	Equal(t, "free", pool.Free[0].Seats, 4)
+	Equal(t, "the contract's use", v.Products(v.ContractNamed("acme"))[0].Used, 1)
+	Equal(t, "the month's peak", meter.Peak, 1)
+	Equal(t, "the seat time", meter.SeatMs, 10_000)
+	Equal(t, "the hour's peak", v.Usage("p", "f", 0, 1<<40, 1)[0].HighWater, 1)
+	Equal(t, "the listed leases", len(v.Leases(seats.LeaseFilter{Limit: 9})), 1)
+	Equal(t, "the counted leases", v.LeaseCount(), 1)
+}
+
+// S8, H1
+func TestStandbyTakesOnlySpareSeats(t *testing.T) {
+	for name, x := range map[string]struct {
+		want   int
+		change func(*Replica)
+	}{
+		"a smaller contract": {2, func(r *Replica) { r.Revise(2, 2, Epoch.AddDate(1, 0, 0)) }},
+		"a smaller pool":     {1, func(r *Replica) { editPool(r, func(p *fsmpb.Pool) { p.Size = 1 }) }},
+		"no grace period":    {0, func(r *Replica) { editPool(r, func(p *fsmpb.Pool) { p.RideOut = 0 }) }},
+		"an inactive pool":   {0, func(r *Replica) { r.Must(ActivatePoolBody("p", false)) }},
+		"a ticket":           {1, func(r *Replica) { r.Take("p", 1, 4) }},
+		"a reservation": {1, func(r *Replica) {
+			editPool(r, func(p *fsmpb.Pool) {
+				p.Products[0].Reservations = []*fsmpb.Reservation{{Name: "boss", Seats: 4, Users: []string{"ann"}}}
+			})
+		}},
+		"seats per person, with an overdraft": {2, func(r *Replica) {
+			r.Must(ActivatePoolBody("p", false))
+			wantStandby(r, AtLyon, 0)
+			c := NewContract("acme", 2, nil)
+			c.Products = map[string]signed.Product{"f": {Model: signed.Floating, Quantity: 2, Overdraft: 2}}
+			c.Terms = map[string]signed.Terms{"f": {Seat: signed.SeatPerson}}
+			r.Must(ContractBody(MustSign(r.T, c, VendorKey)))
+			r.Must(ActivatePoolBody("p", true))
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := standbyReplica(t)
+			x.change(r)
+			wantStandby(r, AtLyon, x.want)
+		})
+	}
+}
+
+// S8
+func TestStandbyLimits(t *testing.T) {
+	r := standbyReplica(t)
+	r.Revise(2, 2000, Epoch.AddDate(1, 0, 0))
+	editPool(r, func(p *fsmpb.Pool) { p.Size, p.Products[0].Standby[0].N = 2000, 1000 })
+	wantStandby(r, AtLyon, 1000)
+	wantStandby(r, AtParis, 0)
+	p := store.Clone(r.State.PoolDefinition("p").Pool)
+	p.Products[0].Standby[0].N++
+	r.MustFail(refusals.Invalid, PoolBody(p, false))
+	rigs := OwnPoolBody("rigs", 2, true)
+	rigs.GetPutPool().Pool.Products[0].Standby = []*fsmpb.Quantity{{Name: "lyon", N: 1}}
+	r.MustFail(refusals.Invalid, rigs)
+	grant := r.OutageGrant(r.State.StandbyAt(AtLyon)[0], "ann")
+	r.MustFail(refusals.Invalid, OutageBody(slices.Repeat([]*fsmpb.OutageRequest{grant}, 51)...))
+}
+
+// S9
+func TestStandbySeatsGiveWay(t *testing.T) {
+	bulk := &fsmpb.Bulk{Items: []*fsmpb.Body{seatsBody(2), seatsBody(1)}}
+	for needed, body := range []*fsmpb.Body{
+		seatsBody(2),
+		{Kind: &fsmpb.Body_Bulk{Bulk: bulk}},
+		seatsBody(4),
+		{Kind: &fsmpb.Body_DeletePool{DeletePool: &fsmpb.DeletePool{Pool: "p"}}},
+	} {
+		r := standbyReplica(t)
+		Equal(t, "the recalled seats", len(doWithRecall(r, body).GetStandbyRecalled().GetLeases()), needed)
+		Equal(t, "the seats before Lyon has answered", r.State.StandbyCount(), 3)
+		release := r.PlannedStandby(AtLyon).GetKeepStandby()
+		release.Keep = release.Keep[needed:] // a node takes nothing in the same command
+		r.MustVia(AtLyon, KeepStandbyBody(release))
+		outcome := doWithRecall(r, body)
+		for _, o := range append([]*fsmpb.Outcome{outcome}, outcome.GetBulk().GetOutcomes()...) {
+			if o.Refusal != nil || o.GetStandbyRecalled() != nil {
+				t.Errorf("after the release, %v got %v; want it to succeed", body, o)
+			}
+		}
+		Equal(t, "the denials", len(listDenials(r)), 0)
+	}
+}
+
+// S9
+func TestIsolatedSiteKeepsItsStandbySeats(t *testing.T) {
+	r := standbyReplica(t)
+	wantStandby(r, AtParis, 1)
+	Equal(t, "the first recall", fmt.Sprint(doWithRecall(r, seatsBody(2)).GetStandbyRecalled().GetLeases()), "[1]")
+	advance(r, 2*time.Second)
+	Equal(t, "the second recall", fmt.Sprint(doWithRecall(r, seatsBody(2)).GetStandbyRecalled().GetLeases()), "[4]")
+	Equal(t, "a request for Lyon's seats", doWithRecall(r, seatsBody(3)).Refusal.GetCode(), string(refusals.PoolFull))
+	advance(r, 59*time.Minute)
+	wantUsed(r, 4)
+	advance(r, 2*time.Minute)
+	wantUsed(r, 0)
+}
+
+// S10
+func TestOutageIsRecorded(t *testing.T) {
+	r := standbyReplica(t)
+	own := r.State.StandbyAt(AtLyon)
+	r.Must(CheckInBody(own[1].ID, own[1].Holder[:]))
+	r.Must(BlockPersonBody(&fsmpb.BlockPerson{User: "cid"}))
+	denied := r.OutageGrant(own[0], "dan")
+	denied.Lease = 0
+	o := r.Must(OutageBody(r.OutageGrant(own[0], "ann"), r.OutageGrant(own[1], "bob"), r.OutageGrant(own[2], "cid"), denied))
+	story := ""
+	for _, c := range o.SeatChanges {
+		story += fmt.Sprintf("%s %s %d, ", c.User, c.Event.String()[len("SEAT_EVENT_"):], c.Seats)
+	}
+	Equal(t, "the history", story, "ann STANDBY_GRANTED 1, bob STANDBY_GRANTED 0, bob LEASE_ENDED 0, "+
+		"cid STANDBY_GRANTED 1, cid LEASE_WITHDRAWN 0, dan OUTAGE_DENIAL 0, ")
+	Equal(t, "the denials", len(listDenials(r)), 1)
+	r.Must(RenewalBody(own[0].ID, own[0].Holder[:]))
+	CheckDerived(t, r.State)
+}
+
+// S10: Ann has worked for half an hour, and Bob's only extension lasted a minute.
+func TestStandbySeatHoursCountFromTheGrant(t *testing.T) {
+	r := standbyReplica(t)
+	own := r.State.StandbyAt(AtLyon)
+	ann, bob := r.OutageGrant(own[0], "ann"), r.OutageGrant(own[1], "bob")
+	advance(r, 30*time.Minute)
+	ann.HeardMs = r.Now.UnixMilli() - 1000
+	r.Must(CheckInBody(own[1].ID, own[1].Holder[:]))
+	r.Must(OutageBody(ann, bob))
+	Equal(t, "the seat time", r.State.Metered(r.State.ContractNamed("acme"), base.MonthOf(r.Now), r.Now)[0].SeatMs, 31*60_000)
+}
+
+// S10: if the node has restarted, the program keeps its seat, and the other seats come free.
+func TestUnreportedStandbySeatBecomesUsage(t *testing.T) {
+	r := standbyReplica(t)
+	l := r.State.StandbyAt(AtLyon)[0]
+	r.MustVia(AtLyon, KeepStandbyBody(new(fsmpb.KeepStandby)))
+	ann := roles.Principal{Role: roles.Client, Scope: roles.Scope{Pools: []string{"p"}, User: "ann"}}
+	verdict, _ := r.State.View().Judge(ann, RenewalBody(l.ID, l.Holder[:]))
+	Equal(t, "the verdict on a personal token's renewal", verdict, fsm.Granted)
+	r.MustVia(AtLyon, RenewalBody(l.ID, l.Holder[:]))
+	advance(r, 15*time.Second)
+	confirmAll(r, AtLyon)
+	wantUsed(r, 1)
+	Equal(t, "the listed leases", len(r.State.Leases(seats.LeaseFilter{Limit: 9})), 1)
+}
+
+// K14: whoever has got one of the backup's standby seats checks out again, unless their lease was revoked.
+func TestRestoreForgetsStandbySeats(t *testing.T) {
+	r := standbyReplica(t)
+	own := r.State.StandbyAt(AtLyon)
+	backup := SnapshotBytes(t, r.State.View())
+	r.Must(OutageBody(r.OutageGrant(own[0], "ann"), r.OutageGrant(own[1], "bob")))
+	r.Revoke(own[1].ID, "")
+	for range 2 {
+		r.RestoreBackup(backup)
+		r.Restart()
+		for i, want := range []string{"forgotten", "revoked", "forgotten"} {
+			refusal := r.MustFail(refusals.LeaseEnded, RenewalBody(own[i].ID, own[i].Holder[:]))
+			Equal(t, fmt.Sprint("the cause of lease ", own[i].ID), refusals.Fact(refusal, "cause").GetText(), want)
+		}
+		wantUsed(r, 0)
+		wantStandby(r, AtLyon, 3)
+	}
+}
+
+// K14: the limit on remembered recoveries doesn't limit the standby seats of one.
+func TestRecoveryForgetsAllStandbySeats(t *testing.T) {
+	r := standbyReplica(t)
+	r.Revise(2, 100, Epoch.AddDate(1, 0, 0))
+	editPool(r, func(p *fsmpb.Pool) { p.Size, p.Products[0].Standby[0].N = 100, 100 })
+	wantStandby(r, AtLyon, 100)
+	r.State.Recovered(r.Now.UnixMilli())
+	for id := range uint64(101) {
+		wantCause(r, id+1, 1, "forgotten")
+	}
+	CheckDerived(t, r.State)
+}
+
+// P9: an isolated site's standby seats are the reason, also if they exceed a reduced contract.
+func TestStandbySeatsExplainAFullPool(t *testing.T) {
+	r := standbyReplica(t)
+	r.Take("p", 1, 2)
+	advance(r, 16*time.Second)
+	for i, want := range []refusals.NoneFree{"standby", "standby", "overdrawn"} {
+		r.Revise(uint64(2+i), uint64(5-2*i), Epoch.AddDate(1, 0, 0))
+		pool, _ := r.State.View().Pool("p")
+		Equal(t, "why no seat is free", pool.Free[0].Why, want)
+	}
+	ready, _ := r.State.StandbySeats(r.State.PoolDefinition("p"), "f", "lyon", nil)
+	Equal(t, "the ready seats", ready, 0)
+}

@@ -1,0 +1,227 @@
+package fsmtest
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"math"
+	"reflect"
+	"regexp"
+	"slices"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+	"google.golang.org/protobuf/encoding/prototext"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/accounts"
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/notices"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/store"
+	"github.com/licet/licet/fsm/trail"
+)
+
+// Equal fails the test with a diff unless got equals want. Empty and nil collections count as equal.
+func Equal[T any](t TB, what string, got, want T) {
+	t.Helper()
+	if reflect.DeepEqual(got, want) {
+		// DeepEqual is much faster than cmp, which is needed only to show a difference.
+		return
+	}
+	opts := cmp.Options{cmp.Exporter(func(reflect.Type) bool { return true }), cmpopts.EquateEmpty()}
+	if diff := cmp.Diff(want, got, opts); diff != "" {
+		t.Fatalf("%s (-want +got):\n%s", what, diff)
+	}
+}
+
+// SameMessage fails the test unless two protobuf messages are equal.
+func SameMessage(t TB, what string, got, want proto.Message) {
+	t.Helper()
+	if !proto.Equal(got, want) {
+		t.Fatalf("%s is\n%s\ninstead of\n%s", what, prototext.Format(got), prototext.Format(want))
+	}
+}
+
+// CheckState recomputes the digest, indexes and totals from the rows, and compares them with the
+// state's.
+func CheckState(t TB, s *fsm.State) {
+	t.Helper()
+	if got, want := s.Checksum.Lanes, recomputedDigest(s, func(store.Row) bool { return true }); got != want {
+		t.Fatalf("the running digest %x is not that of the rows, %x", got, want)
+	}
+	want := recomputedIndexes(s)
+	Equal(t, "index by contract", s.InstancesByContract.Keys.Items(), want.InstancesByContract.Keys.Items())
+	Equal(t, "names", s.InstancesByName.Keys(), want.InstancesByName.Keys())
+	Equal(t, "serial numbers by name", s.InstancesByName.Values(), want.InstancesByName.Values())
+	Equal(t, "request ids", s.RequestIndex.Keys(), want.RequestIndex.Keys())
+	Equal(t, "answers", s.RequestIndex.Values(), want.RequestIndex.Values())
+	if s.WriteBytes != want.WriteBytes {
+		t.Fatalf("the writes have %d bytes, not %d", want.WriteBytes, s.WriteBytes)
+	}
+	checkChain(t, s)
+	Equal(t, "contracts with allocations", s.Allocated.Keys(), want.Allocated.Keys())
+	Equal(t, "allocations", s.Allocated.Values(), want.Allocated.Values())
+	checkAccounts(t, s)
+	CheckDerived(t, s)
+}
+
+// recomputedDigest hashes all rows that pass the filter. An audit row's hash is its chain value,
+// which checkChain verifies.
+func recomputedDigest(s *fsm.State, counts func(store.Row) bool) (sum store.Lanes) {
+	list := []store.Row{s.Meta}
+	s.Each(func(x store.Named) {
+		if table, ok := x.Collection.(store.Stored); ok {
+			list = slices.AppendSeq(list, table.Scan)
+		}
+	})
+	var e store.Encoder
+	for _, r := range list {
+		if !counts(r) {
+			continue
+		}
+		hashed := r.RowHash()
+		if _, isWrite := r.(*trail.Write); !isWrite {
+			hash := sha256.Sum256(e.Record(r))
+			hashed = store.LanesOf(&hash)
+		}
+		for i, lane := range hashed {
+			sum[i] += lane
+		}
+	}
+	return sum
+}
+
+// recomputedIndexes rebuilds each index without using the code under test.
+func recomputedIndexes(s *fsm.State) *fsm.State {
+	want := fsm.New()
+	for _, i := range s.InstanceTable.Rows.Values() {
+		want.InstancesByContract.Keys.Set(store.OwnedID{Owner: i.Contract, ID: i.Serial})
+		want.InstancesByName.Set(i.Contract+"\x00"+i.Name, i.Serial)
+	}
+	for _, c := range s.ContractTable.Rows.Values() {
+		if !c.Ended {
+			want.Deadlines.Keys.Set(base.Deadline{Ms: c.Doc.Ends().UnixMilli(), Name: c.Key()})
+		}
+		sums := map[string]uint64{}
+		for _, i := range s.InstanceTable.Rows.Values() {
+			if i.Contract == c.Key() {
+				for _, x := range i.Allocation {
+					sums[x.Name] += x.N
+				}
+			}
+		}
+		totals := slices.DeleteFunc(base.QuantitiesOf(sums), func(x base.Quantity) bool { return x.N == 0 })
+		if len(totals) > 0 {
+			want.Allocated.Set(c.Key(), totals)
+		}
+	}
+	for _, w := range s.WriteTable.Rows.Values() {
+		want.WriteBytes += trail.WriteOverhead + uint64(len(w.Body())+len(w.Outcome()))
+		if w.RequestID() != "" && !w.Stray {
+			want.RequestIndex.Set(w.Actor()+"\x00"+w.RequestID(), w.Seq)
+		}
+	}
+	return want
+}
+
+// checkChain verifies the audit chain from the oldest row in the state to the head.
+func checkChain(t TB, s *fsm.State) {
+	t.Helper()
+	last, head, chain := s.View().Chain()
+	seq := last - uint64(s.View().WriteCount())
+	for _, w := range s.View().WritesAfter(0, math.MaxInt) {
+		seq++
+		if w.Seq != seq {
+			t.Fatalf("write %d stands where %d belongs", w.Seq, seq)
+		}
+		chain = trail.NextChain(chain, w.Proto())
+		if chain != w.Chain {
+			t.Fatalf("write %d does not match the hash chain", seq)
+		}
+	}
+	if seq != last || chain != head {
+		t.Fatalf("the trail ends with write %d instead of %d, chain %x instead of %x", seq, last, chain, head)
+	}
+}
+
+// CheckRestored compares a state with the state restored from its snapshot.
+func CheckRestored(t TB, s *fsm.State) *fsm.State {
+	t.Helper()
+	snapshot := SnapshotBytes(t, s.View())
+	restored := MustRestore(t, snapshot)
+	if got, want := restored.Digest(), s.Digest(); got != want {
+		t.Fatalf("the restored state has digest %s instead of %s", got, want)
+	}
+	if !bytes.Equal(SnapshotBytes(t, restored.View()), snapshot) {
+		t.Fatal("the restored state's snapshot has other bytes")
+	}
+	CheckState(t, restored)
+	SameDerived(t, s, restored)
+	return restored
+}
+
+// CheckDigest recomputes the digest by restoring a snapshot.
+func CheckDigest(t TB, s *fsm.State) {
+	if got, want := MustRestore(t, SnapshotBytes(t, s.View())).Digest(), s.Digest(); got != want {
+		t.Fatalf("restored, the state has digest %s instead of %s", got, want)
+	}
+}
+
+// LicensingDigest returns the digest without audit rows, usage, episodes and notices. A refusal must not
+// change it.
+func LicensingDigest(s *fsm.State) store.Lanes {
+	return recomputedDigest(s, func(r store.Row) bool {
+		switch r.(type) {
+		case *trail.Write, *seats.Usage, *accounts.Episode, *notices.Notice, *notices.Delivery,
+			*seats.Denial, *seats.ProductShortage:
+			return false
+		}
+		return true
+	})
+}
+
+var placeholder = regexp.MustCompile(`\{[a-z_]*\}`)
+
+// CheckRefusalText checks that a refusal's texts are sentences with every placeholder filled in.
+func CheckRefusalText(t TB, r *fsmpb.Refusal) {
+	t.Helper()
+	if r == nil {
+		return
+	}
+	for _, text := range []string{refusals.Detail(r), refusals.Next(r)} {
+		if len(text) < 10 || placeholder.MatchString(text) || text[len(text)-1] != '.' {
+			t.Fatalf("refusal %s reads %q", r.Code, text)
+		}
+	}
+}
+
+// CheckDerived checks that a state's counts and indexes are those that its rows give (D6).
+func CheckDerived(t TB, s *fsm.State) {
+	t.Helper()
+	names, err := s.View().Miscounted(nil)
+	if err != nil {
+		t.Fatalf("check the counts (rule D6): %v", err)
+	}
+	if len(names) > 0 {
+		// A comparison with the restored state shows the entries that differ.
+		SameDerived(t, s, MustRestore(t, SnapshotBytes(t, s.View())))
+		t.Fatalf("D6: at index %d, %v don't agree with the rows", s.LastIndex, names)
+	}
+}
+
+// SameDerived checks that two states have the same counts and indexes.
+func SameDerived(t TB, got, want *fsm.State) {
+	t.Helper()
+	wanted := map[string]store.Derived{}
+	want.Each(func(x store.Named) { wanted[x.Name], _ = x.Collection.(store.Derived) })
+	got.Each(func(x store.Named) {
+		if data, ok := x.Collection.(store.Derived); ok && !data.Equal(wanted[x.Name]) {
+			allFields := cmp.Exporter(func(reflect.Type) bool { return true })
+			diff := cmp.Diff(wanted[x.Name].Entries(), data.Entries(), allFields, cmpopts.IgnoreTypes(&seats.Pool{}))
+			t.Fatalf("D6: at index %d, %s doesn't agree with the rows (-want +got):\n%s", got.LastIndex, x.Name, diff)
+		}
+	})
+}

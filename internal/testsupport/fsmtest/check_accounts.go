@@ -1,0 +1,158 @@
+package fsmtest
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/accounts"
+	"github.com/licet/licet/fsm/notices"
+	"github.com/licet/licet/fsm/store"
+)
+
+// checkAccounts recomputes the account counts and related indexes, and compares them with the
+// state's.
+func checkAccounts(t TB, s *fsm.State) {
+	t.Helper()
+	type count = map[string]map[string]uint64
+	counted := map[string]count{}
+	totals := map[string]count{}
+	orphans := map[uint64]bool{}
+	add := func(all map[string]count, key, state, area string, n uint64) {
+		if n == 0 {
+			return
+		}
+		if all[key] == nil {
+			all[key] = count{"active": {}, "blocked": {}}
+		}
+		all[key][state][area] += n
+	}
+	for key, a := range s.AccountTable.Rows.Scan {
+		if key != accounts.AccountKey(a.Serial, a.Name) {
+			t.Fatalf("account %s of instance %d stands under %q", a.Name, a.Serial, key)
+		}
+		i, ok := s.InstanceTable.Get(a.Serial)
+		if !ok {
+			orphans[a.Serial] = true
+			continue
+		}
+		if i.Reports {
+			t.Fatalf("A1: instance %d reports, and has account %s here", a.Serial, a.Name)
+		}
+		state := "active"
+		if a.Blocked != accounts.NotBlocked {
+			state = "blocked"
+		}
+		if a.Active() != (a.BlockedSeq == 0) || a.BlockedSeq > s.Counters.LastBlock {
+			t.Fatalf("A3: account %s is %s with place %d of %d", a.Name, state, a.BlockedSeq, s.Counters.LastBlock)
+		}
+		add(counted, fmt.Sprint(a.Serial), state, a.Area, 1)
+		add(totals, i.Contract, state, a.Area, 1)
+	}
+	for _, i := range s.InstanceTable.Rows.Values() {
+		for _, x := range i.Active {
+			add(counted, fmt.Sprint(i.Serial), "active", x.Name, x.N)
+			add(totals, i.Contract, "active", x.Name, x.N)
+		}
+	}
+	shown := func(u accounts.Counts) count { return count{"active": u.Active.Map(), "blocked": u.Blocked.Map()} }
+	got := map[string]count{}
+	s.AccountCounts.Scan(func(serial uint64, u accounts.Counts) bool { got[fmt.Sprint(serial)] = shown(u); return true })
+	Equal(t, "counts of instances", got, counted)
+	got = map[string]count{}
+	s.ContractCounts.Scan(func(id string, u accounts.Counts) bool { got[id] = shown(u); return true })
+	Equal(t, "counts of contracts", got, totals)
+	gone := map[uint64]bool{}
+	s.Orphans.Scan(func(serial uint64, _ bool) bool { gone[serial] = true; return true })
+	Equal(t, "instances whose accounts are still to go", gone, orphans)
+	checkStagings(t, s)
+	checkEpisodes(t, s)
+	checkOutbox(t, s)
+	var requests []store.OwnedID
+	for _, r := range s.RequestTable.Rows.Values() {
+		requests = append(requests, store.OwnedID{Owner: r.Contract, ID: r.ID})
+	}
+	slices.SortFunc(requests, func(a, b store.OwnedID) int {
+		if a.Less(b) {
+			return -1
+		}
+		return 1
+	})
+	Equal(t, "index of requests", append([]store.OwnedID{}, s.RequestsByContract.Keys.Items()...), append([]store.OwnedID{}, requests...))
+}
+
+func checkStagings(t TB, s *fsm.State) {
+	t.Helper()
+	sums := map[string]accounts.Staging{}
+	total := 0
+	for _, x := range s.StageTable.Rows.Values() {
+		sum := sums[x.StagingKey()]
+		sum.Parts++
+		sum.Accounts += len(x.Accounts)
+		sum.Bytes += x.SizeVT()
+		sum.LastMs = max(sum.LastMs, x.StagedMs)
+		sums[x.StagingKey()] = sum
+		total += x.SizeVT()
+	}
+	got := map[string]accounts.Staging{}
+	s.Stagings.Scan(func(key string, sum accounts.Staging) bool { got[key] = sum; return true })
+	Equal(t, "staged lists", fmt.Sprint(got), fmt.Sprint(sums))
+	if len(sums) > accounts.MaxStagings || total > accounts.MaxStagedBytes {
+		t.Fatalf("%d lists of %d bytes are staged", len(sums), total)
+	}
+}
+
+// checkOutbox checks that every delivery has its notice, and that the outbox holds the waiting ones
+// in order.
+func checkOutbox(t TB, s *fsm.State) {
+	t.Helper()
+	var waiting, unnotified []uint64
+	last := uint64(0)
+	dead := 0
+	for id, d := range s.DeliveryTable.Rows.Scan {
+		_, ok := s.NoticeTable.Get(d.Notice)
+		if !ok || id != d.ID || d.ID > s.Counters.LastDelivery || d.Notice < last || d.Notice > s.Counters.LastPosted {
+			t.Fatalf("delivery %+v under %d, after one of notice %d", d, id, last)
+		}
+		last = d.Notice
+		switch d.State {
+		case notices.DeliveryWaiting:
+			waiting = append(waiting, id)
+		case notices.DeliveryDead:
+			if n, _ := s.NoticeTable.Get(d.Notice); n.Kind != notices.NoticeTest {
+				dead++
+			}
+		}
+	}
+	Equal(t, "dead deliveries", s.DeadDeliveries, dead)
+	var got []uint64
+	for _, row := range s.Outbox.Keys.Items() {
+		if d, _ := s.DeliveryTable.Get(row.ID); d == nil || d.Receiver() != row.Owner {
+			t.Fatalf("the outbox has %+v for %+v", row, d)
+		}
+		got = append(got, row.ID)
+	}
+	slices.Sort(got)
+	Equal(t, "outbox", got, waiting)
+	for id, r := range s.RequestTable.Rows.Scan {
+		if !r.Notified && (r.State == accounts.RequestAnswered || r.State == accounts.RequestRejected) {
+			unnotified = append(unnotified, id)
+		}
+	}
+	Equal(t, "license requests that were closed without a notification", append([]uint64{}, s.Unnotified.Keys()...), append([]uint64{}, unnotified...))
+}
+
+// checkEpisodes checks that every open episode belongs to an instance, and that the number of
+// notices is bounded.
+func checkEpisodes(t TB, s *fsm.State) {
+	t.Helper()
+	for key, e := range s.EpisodeTable.Rows.Scan {
+		_, ok := s.InstanceTable.Get(e.Serial)
+		if !ok || key != accounts.InstanceKey(e.Serial, e.Area) || e.Notice > s.Counters.LastNotice {
+			t.Fatalf("A6: episode %+v under %q", e, key)
+		}
+	}
+	if n := s.NoticeTable.Len(); n > notices.MaxNotices {
+		t.Fatalf("A6: %d notices are kept", n)
+	}
+}

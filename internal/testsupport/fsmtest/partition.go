@@ -1,0 +1,62 @@
+package fsmtest
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/seats"
+)
+
+// AtLyon and AtParis are home nodes at two sites.
+var AtLyon, AtParis = seats.AnchorName("", "lyon", 0), seats.AnchorName("paris", "p1", 7)
+
+// DefaultHomeNode is the home node in tests that need only one.
+var DefaultHomeNode = seats.AnchorName("lyon", "lyon", 0)
+
+// ConfirmBody carries a home node's confirmation that it no longer extends the leases that have ended.
+func ConfirmBody(node string, endedMs int64, index uint64) *fsmpb.Body {
+	return &fsmpb.Body{
+		Kind: &fsmpb.Body_Expire{
+			Expire: &fsmpb.Expire{Confirmed: &fsmpb.Confirmation{Node: node, EndedMs: endedMs, Index: index}},
+		},
+	}
+}
+
+// SiteDownBody marks a site as down.
+func SiteDownBody(site string) *fsmpb.Body {
+	return &fsmpb.Body{Kind: &fsmpb.Body_DeclareDark{DeclareDark: &fsmpb.DeclareDark{Site: site}}}
+}
+
+// KeepStandbyBody wraps a KeepStandby command.
+func KeepStandbyBody(cmd *fsmpb.KeepStandby) *fsmpb.Body {
+	return &fsmpb.Body{Kind: &fsmpb.Body_KeepStandby{KeepStandby: cmd}}
+}
+
+// OutageBody reports the requests that a node received while it was isolated.
+func OutageBody(requests ...*fsmpb.OutageRequest) *fsmpb.Body {
+	return &fsmpb.Body{Kind: &fsmpb.Body_ReportOutage{ReportOutage: &fsmpb.ReportOutage{Requests: requests}}}
+}
+
+// PlannedStandby returns the command that a connected node would send.
+func (r *Replica) PlannedStandby(node string) *fsmpb.Body {
+	keep, take := r.State.View().PlanStandby(node, r.Now.UnixMilli())
+	cmd := &fsmpb.KeepStandby{Keep: take}
+	for i, x := range take {
+		x.Holder = fmt.Appendf(nil, "%08d%08d", r.State.LastIndex, i)
+	}
+	for _, l := range r.State.StandbyAt(node) {
+		if slices.Contains(keep, l) {
+			cmd.Keep = append(cmd.Keep, &fsmpb.StandbySeat{Pool: l.Pool, Product: l.Product, Holder: l.Holder[:]})
+		} else {
+			cmd.Release = append(cmd.Release, l.Holder[:])
+		}
+	}
+	return KeepStandbyBody(cmd)
+}
+
+// OutageGrant returns the record of an isolated node that grants the standby seat l to a user now.
+func (r *Replica) OutageGrant(l *seats.Lease, user string) *fsmpb.OutageRequest {
+	ask := &fsmpb.Checkout{Pool: l.Pool, Product: l.Product, User: user, Client: "h", Holder: l.Holder[:]}
+	return &fsmpb.OutageRequest{Ask: ask, Lease: l.ID, AtMs: r.Now.UnixMilli()}
+}

@@ -1,0 +1,205 @@
+package fsmtest
+
+import (
+	"crypto/ed25519"
+	"testing"
+	"time"
+
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/store"
+)
+
+// Purchases is a replica whose pools draw on several contracts.
+type Purchases struct {
+	*Replica
+	Docs map[string]*signed.Contract
+}
+
+// PurchaseContract returns a contract for seats of cad, and for units of which the solver takes twice as many
+// as the modeller.
+func PurchaseContract(id string, quantity, cost uint64) *signed.Contract {
+	c := SeatContract(id, map[string]signed.Product{
+		"cad": {Model: signed.Floating, Quantity: quantity}, "units": {Model: signed.Floating, Quantity: 3 * quantity},
+		"modeller": {Model: signed.Floating}, "solver": {Model: signed.Floating},
+	})
+	c.GraceDays = 0
+	c.Terms = map[string]signed.Terms{"modeller": {Uses: "units", Cost: cost}, "solver": {Uses: "units", Cost: 2 * cost}}
+	return c
+}
+
+// TwoPurchases returns a replica with three seats of cad until the tenth day, two more for a year, and a
+// pool "both" of all five. change can alter each contract before it is signed.
+func TwoPurchases(t *testing.T, change func(*signed.Contract)) *Purchases {
+	t.Helper()
+	m := &Purchases{NewReplica(t), map[string]*signed.Contract{}}
+	a := PurchaseContract("a", 3, 2)
+	b := PurchaseContract("b", 2, 2)
+	a.Expiry = Epoch.AddDate(0, 0, 10)
+	for _, c := range []*signed.Contract{a, b} {
+		change(c)
+		m.Load(c)
+	}
+	m.CreatePool("both", a.Products["cad"].Quantity+b.Products["cad"].Quantity, false, []string{"a", "b"}, "cad")
+	return m
+}
+
+// Unchanged is the argument of TwoPurchases that leaves the contracts as they are.
+func Unchanged(*signed.Contract) {}
+
+// BriefCheckout asks for seats with a lease that ends before any contract does.
+func BriefCheckout(user string, count uint64) *fsmpb.Body {
+	return CheckoutBody(&fsmpb.Checkout{Pool: "both", Product: "cad", User: user, Client: "ws", Holder: Holder(1), Count: count, Ttl: 60})
+}
+
+// Load signs and loads a contract.
+func (m *Purchases) Load(doc *signed.Contract) {
+	m.Docs[doc.ID] = doc
+	m.Must(ContractBody(MustSign(m.T, doc, VendorKey)))
+}
+
+// CreatePool creates and activates a pool whose leases, offers and tickets last as long as possible.
+func (m *Purchases) CreatePool(name string, size uint64, shared bool, contracts []string, products ...string) {
+	p := &fsmpb.Pool{
+		Name: name, Contract: contracts[0], MoreContracts: contracts[1:], Size: size, Shared: shared,
+		QueueLimit: 4, TtlMax: base.MaxTTL, TtlDefault: base.MaxTTL, OfferTtl: base.MaxTTL, TicketTtl: base.MaxTTL,
+	}
+	for _, x := range products {
+		p.Products = append(p.Products, &fsmpb.PoolProduct{Name: x, MaxCheckoutDays: 30})
+	}
+	m.Must(PoolBody(p, true))
+	m.Must(ActivatePoolBody(name, true))
+}
+
+// Redefine returns a command that changes the pool "both".
+func (m *Purchases) Redefine(change func(*fsmpb.Pool)) *fsmpb.Body {
+	p, _ := m.State.PoolTable.Get("both")
+	spec := store.Clone(p.Pool)
+	change(spec)
+	return PoolBody(spec, false)
+}
+
+// Expire applies Expire commands until nothing is due.
+func (m *Purchases) Expire() {
+	for due, ok := m.State.View().NextDue(); ok && due <= m.Now.UnixMilli(); due, ok = m.State.View().NextDue() {
+		m.Must(ExpireBody())
+	}
+}
+
+// Advance moves the clock forward, and checks that one Expire command ends all that is due.
+func (m *Purchases) Advance(d time.Duration) {
+	m.Now = m.Now.Add(d)
+	if m.Must(ExpireBody()).GetExpired().More {
+		m.T.Fatal("the expiry wants to go on")
+	}
+}
+
+// Sale is a contract with seats of cad. If Cost is set, Quantity counts units.
+type Sale struct {
+	Quantity, Overdraft, Cost uint64
+	Terms                     signed.Terms
+	// Old limits the contract to releases up to Epoch. Ends makes it end after 30 seconds.
+	Old, Ends bool
+	// BoundBy is the key that binds the contract to this cluster.
+	BoundBy ed25519.PrivateKey
+}
+
+// NewPurchases returns a replica with a contract for each sale, called a, b and so on. It marks the test as
+// parallel.
+func NewPurchases(t *testing.T, sales ...Sale) *Purchases {
+	t.Helper()
+	t.Parallel()
+	m := &Purchases{NewReplica(t), map[string]*signed.Contract{}}
+	for i, x := range sales {
+		m.Sell(string(rune('a'+i)), x)
+	}
+	t.Cleanup(func() { CheckRestored(t, m.State) })
+	return m
+}
+
+// Sell loads a sale as the next revision of a contract.
+func (m *Purchases) Sell(id string, x Sale) {
+	line := signed.Product{Model: signed.Floating, Quantity: x.Quantity, Overdraft: x.Overdraft}
+	doc := SeatContract(id, map[string]signed.Product{"cad": line})
+	if x.Cost > 0 {
+		doc.Products["units"], doc.Products["cad"] = line, signed.Product{Model: signed.Floating}
+		x.Terms.Uses, x.Terms.Cost = "units", x.Cost
+	}
+	if !x.Terms.IsZero() {
+		doc.Terms = map[string]signed.Terms{"cad": x.Terms}
+	}
+	if x.Old {
+		doc.Updates = map[string]time.Time{"cad": Epoch}
+	}
+	if x.Ends {
+		doc.Expiry = Epoch.Add(30 * time.Second)
+		doc.GraceDays = 0
+	}
+	if old := m.Docs[id]; old != nil {
+		doc.Revision = old.Revision + 1
+	}
+	m.Docs[id] = doc
+	if x.BoundBy == nil {
+		m.Load(doc)
+	} else {
+		m.Must(BoundContractBody(m.T, doc, x.BoundBy, ClusterKey))
+	}
+}
+
+// Open creates and activates a pool of cad. It is called "both" unless p says otherwise.
+func (m *Purchases) Open(p *fsmpb.Pool, contracts ...string) {
+	if p.Name == "" {
+		p.Name = "both"
+	}
+	p.Contract = contracts[0]
+	p.MoreContracts = contracts[1:]
+	p.QueueLimit = 10
+	p.Products = []*fsmpb.PoolProduct{{Name: "cad", MaxCheckoutDays: 7}}
+	m.Must(PoolBody(p, true))
+	m.Must(ActivatePoolBody(p.Name, true))
+}
+
+// Checkout requests cad, by default one seat in the pool "both". Like a node, it copies the request's proof and
+// trusted keys to the command.
+func (m *Purchases) Checkout(user string, x *fsmpb.Checkout) *fsmpb.Outcome {
+	m.T.Helper()
+	if x == nil {
+		x = new(fsmpb.Checkout)
+	}
+	x.Product = "cad"
+	x.User = user
+	x.Client = "ws"
+	x.Holder = Holder(1)
+	if x.Pool == "" {
+		x.Pool = "both"
+	}
+	m.Requests++
+	c := MustCommand(m.T, "ask"+string(rune('a'+m.Requests)), CheckoutBody(x))
+	c.Proof = x.Proof
+	c.TrustedKeys = x.TrustedKeys
+	c.Anchor = DefaultHomeNode
+	outcomes, err := m.State.Apply(m.State.LastIndex+1, 1, MustEntry(m.T, 1, m.Now, c))
+	if err != nil {
+		m.T.Fatal(err)
+	}
+	return outcomes[0]
+}
+
+// WantLease is like Checkout, but fails the test unless the user gets a lease.
+func (m *Purchases) WantLease(user string, x *fsmpb.Checkout) *fsmpb.Outcome {
+	m.T.Helper()
+	o := m.Checkout(user, x)
+	if o.GetLease() == nil {
+		m.T.Fatalf("%s gets no seat: %v", user, o)
+	}
+	return o
+}
+
+// WantUse checks what is in use of a line in the contracts a, b and so on.
+func (m *Purchases) WantUse(line string, want ...uint64) {
+	m.T.Helper()
+	for i, n := range want {
+		Equal(m.T, "the use of contract "+string(rune('a'+i)), m.State.ContractDraw(string(rune('a'+i)), line).Used, n)
+	}
+}

@@ -1,0 +1,196 @@
+package fsmtest
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/accounts"
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/notices"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/store"
+)
+
+// TB is the interface that helpers need from a test, a benchmark or a rapid check.
+type TB interface {
+	Helper()
+	Fatal(args ...any)
+	Fatalf(format string, args ...any)
+}
+
+// A replica calls CheckDerived after each command, until its log has this many entries or bytes.
+const checkedSteps, checkedBytes = 256, 1 << 20
+
+// Replica applies entries to a state as a Raft log would, in term 1.
+type Replica struct {
+	T     TB
+	State *fsm.State
+	Log   [][]byte
+	// Now is the wall time of the next entry.
+	Now time.Time
+	// Requests counts the request ids that have been used.
+	Requests int
+	logBytes int
+}
+
+// NewReplica returns a replica of an initialised cluster without any contracts.
+func NewReplica(t TB) *Replica {
+	t.Helper()
+	r := &Replica{T: t, State: fsm.New(), Now: Epoch}
+	r.Must(InitialiseBody())
+	return r
+}
+
+// Do applies one command in an entry of its own, under a new request id.
+func (r *Replica) Do(body *fsmpb.Body) *fsmpb.Outcome {
+	r.T.Helper()
+	r.Requests++
+	return r.Send(fmt.Sprintf("r%d", r.Requests), body)
+}
+
+// Send applies one command in an entry of its own, under the given request id.
+func (r *Replica) Send(id string, body *fsmpb.Body) *fsmpb.Outcome {
+	r.T.Helper()
+	data := MustEntry(r.T, 1, r.Now, MustCommand(r.T, id, body))
+	outcomes, err := r.State.Apply(r.State.LastIndex+1, 1, data)
+	if err != nil {
+		r.T.Fatal(err)
+	}
+	r.Log = append(r.Log, data)
+	r.logBytes += len(data)
+	CheckRefusalText(r.T, outcomes[0].Refusal)
+	// A check reads the whole state, so a long log gets one at every power of two.
+	if n := len(r.Log); n < checkedSteps && r.logBytes < checkedBytes || n&(n-1) == 0 {
+		CheckDerived(r.T, r.State)
+	}
+	return outcomes[0]
+}
+
+// Must applies a command, and fails the test unless it succeeds.
+func (r *Replica) Must(body *fsmpb.Body) *fsmpb.Outcome {
+	r.T.Helper()
+	o := r.Do(body)
+	if o.Refusal != nil {
+		r.T.Fatalf("refused: %s", refusals.Detail(o.Refusal))
+	}
+	return o
+}
+
+// MustFail applies a command, and fails the test unless it ends with the given error code.
+func (r *Replica) MustFail(code refusals.Code, body *fsmpb.Body) *fsmpb.Refusal {
+	r.T.Helper()
+	o := r.Do(body)
+	if o.Refusal.GetCode() != string(code) {
+		r.T.Fatalf("refusal %q instead of %q: %v", o.Refusal.GetCode(), code, o)
+	}
+	return o.Refusal
+}
+
+// MustVia is like Must for a request that arrives at the given home node, from a client that can keep working
+// through a network partition.
+func (r *Replica) MustVia(node string, body *fsmpb.Body) *fsmpb.Outcome {
+	r.T.Helper()
+	r.Requests++
+	c := MustCommand(r.T, fmt.Sprint("r", r.Requests), body)
+	c.Anchor = node
+	outcomes, err := r.State.Apply(r.State.LastIndex+1, 1, MustEntry(r.T, 1, r.Now, c))
+	if err != nil || outcomes[0].Refusal != nil {
+		r.T.Fatalf("got the error %v and the outcomes %v, want success", err, outcomes)
+	}
+	return outcomes[0]
+}
+
+// SetRules sets the revision of the rules, also to an earlier one.
+func (r *Replica) SetRules(rules uint32) {
+	m := store.Edit(r.State.Meta)
+	m.Rules = rules
+	r.State.SetMetaAndRules(m)
+}
+
+// JumpClock moves the leader's wall clock to the given time, and expires everything that is then due.
+func (r *Replica) JumpClock(to time.Time) {
+	r.T.Helper()
+	r.Now = to
+	data, err := fsm.EncodeEntry(&fsmpb.Entry{Term: 1, WallMs: to.UnixMilli(), PauseMs: to.UnixMilli() - r.State.Now.WallMs})
+	if err == nil {
+		_, err = r.State.Apply(r.State.LastIndex+1, 1, data)
+	}
+	if err != nil {
+		r.T.Fatal(err)
+	}
+	r.Must(ExpireBody())
+}
+
+// SetClockBack sets the cluster's wall clock back, and checks that the lease clock doesn't move.
+func (r *Replica) SetClockBack(to time.Time) *fsmpb.ClockSet {
+	r.T.Helper()
+	leaseMs := r.State.Now.LeaseMs()
+	r.Now = to
+	done := r.Must(SetClockBody(false)).GetClockSet()
+	Equal(r.T, "the lease clock", r.State.Now.LeaseMs(), leaseMs)
+	CheckState(r.T, r.State)
+	CheckRestored(r.T, r.State)
+	return done
+}
+
+// Accounts gives direct access to the tables of package accounts, without a command.
+func (r *Replica) Accounts() *accounts.State { return r.State.AccountState(&r.State.Current) }
+
+// Notices gives direct access to the tables of package notices, without a command.
+func (r *Replica) Notices() *notices.State { return r.State.NoticeState(&r.State.Current) }
+
+// Contracts gives direct access to the tables of package contracts, without a command.
+func (r *Replica) Contracts() *contracts.State { return r.State.ContractState(&r.State.Current) }
+
+// Seats gives direct access to the tables of package seats, without a command.
+func (r *Replica) Seats() *seats.State {
+	return &seats.State{Tables: &r.State.Tables, Current: &r.State.Current}
+}
+
+// MustCommand wraps a body in a command of Actor, with the given request id.
+func MustCommand(t TB, id string, body *fsmpb.Body) *fsmpb.Command {
+	t.Helper()
+	c, err := fsm.NewCommand(Actor, id, body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+// MustEntry encodes a log entry with the given commands.
+func MustEntry(t TB, term uint64, now time.Time, commands ...*fsmpb.Command) []byte {
+	t.Helper()
+	data, err := fsm.EncodeEntry(&fsmpb.Entry{Term: term, WallMs: now.UnixMilli(), Commands: commands})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return data
+}
+
+// BareReplica applies commands to a state, one in each entry. Unlike Replica, it checks nothing.
+type BareReplica struct {
+	T     TB
+	State *fsm.State
+	Now   time.Time
+	Index int
+}
+
+// NewBareReplica returns a BareReplica of an initialised cluster.
+func NewBareReplica(t TB) *BareReplica {
+	r := &BareReplica{T: t, State: fsm.New(), Now: Epoch}
+	r.Do(InitialiseBody())
+	return r
+}
+
+// Do applies one command under a new request id.
+func (r *BareReplica) Do(body *fsmpb.Body) *fsmpb.Outcome {
+	r.Index++
+	outcomes, err := r.State.Apply(uint64(r.Index), 1, MustEntry(r.T, 1, r.Now, MustCommand(r.T, fmt.Sprint("token-", r.Index), body)))
+	if err != nil {
+		r.T.Fatal(err)
+	}
+	return outcomes[0]
+}
