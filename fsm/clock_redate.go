@@ -60,8 +60,8 @@ func (s *State) redateRows() {
 		s.accounts().SetBlock(next)
 	}
 	// An end that was announced too early is announced again.
-	store.DeleteRows(&s.Checksum, s.sentNotices, func(x *SentNotice) bool { return x.SentMs > now && x.EndMs != 0 })
-	redate(s, s.sentNotices, nil, func(x *SentNotice) []*int64 { return []*int64{&x.SentMs} })
+	store.DeleteRows(&s.Checksum, s.sentNotices, func(x *sentNotice) bool { return x.SentMs > now && x.EndMs != 0 })
+	redate(s, s.sentNotices, nil, func(x *sentNotice) []*int64 { return []*int64{&x.SentMs} })
 	s.seats().DropDenials(func(d *seats.Denial) bool { return max(d.LastMs, d.ServedMs) > now })
 	store.DeleteRows(&s.Checksum, s.ShortageTable, func(x *seats.ProductShortage) bool {
 		return max(x.LastMs, x.NotifiedMs) > now

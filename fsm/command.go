@@ -12,8 +12,8 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// EntryFormat is the log entry format that this build writes, and the newest that it reads.
-const EntryFormat = 1
+// entryFormat is the log entry format that this build writes, and the newest that it reads.
+const entryFormat = 1
 
 // MaxBody is the maximum size of a command body, in bytes.
 const MaxBody = 512 << 10
@@ -54,7 +54,7 @@ func EncodeEntry(e *fsmpb.Entry) ([]byte, error) {
 			return nil, fmt.Errorf("encode entry: actor or request id of command %d is not UTF-8", i)
 		}
 	}
-	e.Format = EntryFormat
+	e.Format = entryFormat
 	size := e.SizeVT()
 	return store.AppendSized(make([]byte, 0, size), e, size), nil
 }
@@ -66,9 +66,9 @@ func DecodeEntry(data []byte) (*fsmpb.Entry, error) {
 	if err := decodeKnown(data, e, entryShape()); err != nil {
 		return nil, fmt.Errorf("entry: %w", err)
 	}
-	if e.Format == 0 || e.Format > EntryFormat {
+	if e.Format == 0 || e.Format > entryFormat {
 		return nil, fmt.Errorf("the entry has format %d, but this version reads 1 to %d: %w",
-			e.Format, EntryFormat, store.ErrUnknown)
+			e.Format, entryFormat, store.ErrUnknown)
 	}
 	return &e.Entry, nil
 }

@@ -11,12 +11,17 @@ import (
 // names that they need.
 
 const (
-	ErasureBatch  = erasureBatch
-	MaxFrame      = maxFrame
-	MaxIDsPerMs   = maxIDsPerMs
-	MaxNesting    = maxNesting
-	ScanBatch     = scanBatch
-	SnapshotMagic = snapshotMagic
+	EntryFormat         = entryFormat
+	MaxForgotten        = maxForgotten
+	MaxRestorationPart  = maxRestorationPart
+	MaxRestorationParts = maxRestorationParts
+	RestorationTTL      = restorationTTL
+	ErasureBatch        = erasureBatch
+	MaxFrame            = maxFrame
+	MaxIDsPerMs         = maxIDsPerMs
+	MaxNesting          = maxNesting
+	ScanBatch           = scanBatch
+	SnapshotMagic       = snapshotMagic
 )
 
 type (

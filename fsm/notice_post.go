@@ -11,16 +11,16 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// MaxSubjects is the maximum number of subjects in one PostNotices command.
-const MaxSubjects = 1000
+// maxSubjects is the maximum number of subjects in one PostNotices command.
+const maxSubjects = 1000
 
 // postNotices rechecks the subjects that the leader found and creates their notifications. It then
 // creates the deliveries for new notifications, in order.
 func (s *State) postNotices(o *fsmpb.Outcome, cmd *fsmpb.PostNotices) {
 	subjects := len(cmd.Contracts) + len(cmd.Pools) + len(cmd.Areas) + len(cmd.Requests) + len(cmd.Nodes) +
 		len(cmd.Tickets) + len(cmd.Tokens) + len(cmd.Certificates) + len(cmd.Servers)
-	if subjects > MaxSubjects {
-		o.Refusal = refusals.BadInput(fmt.Errorf("%d subjects exceed the limit of %d", subjects, MaxSubjects))
+	if subjects > maxSubjects {
+		o.Refusal = refusals.BadInput(fmt.Errorf("%d subjects exceed the limit of %d", subjects, maxSubjects))
 		return
 	}
 	s.notifyAll(cmd)
@@ -116,8 +116,8 @@ func (s *State) notifyRequest(id uint64) {
 	}
 }
 
-// SentNotice records that a notification went out, so that it is sent only once. It is immutable.
-type SentNotice struct {
+// sentNotice records that a notification went out, so that it is sent only once. It is immutable.
+type sentNotice struct {
 	Kind notices.NoticeKind
 	// Name identifies a contract, pool or node. Serial and Area identify an area of an instance.
 	// Serial alone is the id of a ticket or token.
@@ -133,7 +133,7 @@ type SentNotice struct {
 }
 
 // Message returns the row's snapshot record.
-func (x *SentNotice) Message(*store.Encoder) (store.RecordKind, store.Message) {
+func (x *sentNotice) Message(*store.Encoder) (store.RecordKind, store.Message) {
 	return store.KindTold, &fsmpb.ToldRecord{
 		Kind:   string(x.Kind),
 		Name:   x.Name,
@@ -146,13 +146,13 @@ func (x *SentNotice) Message(*store.Encoder) (store.RecordKind, store.Message) {
 }
 
 // key identifies the kind and the subject of the notification.
-func (x *SentNotice) key() string {
+func (x *sentNotice) key() string {
 	prefix := []byte(string(x.Kind) + "\x00" + x.Name + "\x00")
 	return string(binary.BigEndian.AppendUint64(prefix, x.Serial)) + x.Area
 }
 
 func (s *State) loadSentNotice(r *fsmpb.ToldRecord) {
-	x := &SentNotice{
+	x := &sentNotice{
 		Kind:   notices.NoticeKind(r.Kind),
 		Name:   r.Name,
 		Serial: r.Serial,
@@ -166,7 +166,7 @@ func (s *State) loadSentNotice(r *fsmpb.ToldRecord) {
 
 // lastSent returns the record of the previous notification about a subject. If there is none, it returns
 // subject and false.
-func (t *tables) lastSent(subject *SentNotice) (x *SentNotice, known bool) {
+func (t *tables) lastSent(subject *sentNotice) (x *sentNotice, known bool) {
 	if x, ok := t.sentNotices.Get(subject.key()); ok {
 		return x, true
 	}

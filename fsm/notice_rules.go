@@ -28,10 +28,10 @@ var reminderDays = []uint64{60, 30, 7, 1}
 // noticeCheck is the result of checking whether a subject needs a notification.
 type noticeCheck struct {
 	// sent is the record of the previous notification. If there was none, it only identifies the subject.
-	sent *SentNotice
+	sent *sentNotice
 	// notice is the notification to send, or nil. next is the record to store with it.
 	notice *notices.Notice
-	next   *SentNotice
+	next   *sentNotice
 	// obsolete is true if the previous notification no longer applies.
 	obsolete bool
 }
@@ -53,7 +53,7 @@ func reminderStep(nowMs, endMs int64) (days uint64) {
 
 // checkReminder checks whether a reminder of endMs is due. An endMs of 0 means no end. The reminders
 // start again if the end has changed.
-func (t *tables) checkReminder(subject *SentNotice, endMs int64, notice notices.Notice) noticeCheck {
+func (t *tables) checkReminder(subject *sentNotice, endMs int64, notice notices.Notice) noticeCheck {
 	sent, known := t.lastSent(subject)
 	check := noticeCheck{sent: sent}
 	step := reminderStep(t.Now.WallMs, endMs)
@@ -66,7 +66,7 @@ func (t *tables) checkReminder(subject *SentNotice, endMs int64, notice notices.
 		daysLeft := (endMs - t.Now.WallMs + base.DayMs - 1) / base.DayMs
 		notice.Days = uint64(daysLeft) //nolint:gosec // G115: the end is in the future
 		check.notice = &notice
-		check.next = &SentNotice{
+		check.next = &sentNotice{
 			Kind:   subject.Kind,
 			Name:   subject.Name,
 			Serial: subject.Serial,
@@ -79,7 +79,7 @@ func (t *tables) checkReminder(subject *SentNotice, endMs int64, notice notices.
 
 // checkContractExpiry checks for a reminder that a contract expires.
 func (t *tables) checkContractExpiry(id string) noticeCheck {
-	subject := &SentNotice{Kind: notices.ContractExpires, Name: id}
+	subject := &sentNotice{Kind: notices.ContractExpires, Name: id}
 	var endMs int64
 	if c, ok := t.ContractTable.Get(id); ok {
 		endMs = c.Expires().UnixMilli()
@@ -100,18 +100,18 @@ func (t *tables) checkContractGrace(id string, kind notices.NoticeKind) noticeCh
 	if kind == notices.ContractOver {
 		fromMs, untilMs = endMs, endMs+recentEndMs
 	}
-	sent, known := t.lastSent(&SentNotice{Kind: kind, Name: id})
+	sent, known := t.lastSent(&sentNotice{Kind: kind, Name: id})
 	check := noticeCheck{sent: sent, obsolete: known && sent.EndMs != endMs}
 	if sent.EndMs != endMs && fromMs <= t.Now.WallMs && t.Now.WallMs < untilMs {
 		check.notice = &notices.Notice{Kind: kind, Contract: id, Address: t.ContractContact(id), EndMs: endMs}
-		check.next = &SentNotice{Kind: kind, Name: id, EndMs: endMs}
+		check.next = &sentNotice{Kind: kind, Name: id, EndMs: endMs}
 	}
 	return check
 }
 
 // checkPoolExpiry checks for a reminder about an active pool that ends before its contract (rule P3).
 func (t *tables) checkPoolExpiry(name string) noticeCheck {
-	subject := &SentNotice{Kind: notices.PoolExpires, Name: name}
+	subject := &sentNotice{Kind: notices.PoolExpires, Name: name}
 	p, ok := t.PoolTable.Get(name)
 	if !ok {
 		return t.checkReminder(subject, 0, notices.Notice{})
@@ -131,7 +131,7 @@ func (t *tables) checkPoolExpiry(name string) noticeCheck {
 // checkUsage checks whether use has reached a warning threshold. Each threshold triggers one
 // notification. The warning is cleared once use is well below the lower threshold and a day has
 // passed, so that fluctuating use does not flood anybody.
-func (t *tables) checkUsage(subject *SentNotice, used, size uint64, notice notices.Notice) noticeCheck {
+func (t *tables) checkUsage(subject *sentNotice, used, size uint64, notice notices.Notice) noticeCheck {
 	sent, known := t.lastSent(subject)
 	check := noticeCheck{sent: sent}
 	settings := t.Meta.Settings
@@ -148,7 +148,7 @@ func (t *tables) checkUsage(subject *SentNotice, used, size uint64, notice notic
 	case step > sent.Step:
 		notice.Used, notice.Size, notice.Percent = used, size, step
 		check.notice = &notice
-		check.next = &SentNotice{
+		check.next = &sentNotice{
 			Kind:   subject.Kind,
 			Name:   subject.Name,
 			Serial: subject.Serial,
@@ -166,7 +166,7 @@ func (t *tables) checkUsage(subject *SentNotice, used, size uint64, notice notic
 // checkPoolUsage checks a pool's use. It takes the hour's high-water mark, so that it sees a peak
 // between two scans.
 func (t *tables) checkPoolUsage(name string) noticeCheck {
-	subject := &SentNotice{Kind: notices.PoolFilling, Name: name}
+	subject := &sentNotice{Kind: notices.PoolFilling, Name: name}
 	p, ok := t.PoolTable.Get(name)
 	if !ok || t.PoolHasEnded(p) {
 		return t.checkUsage(subject, 0, 0, notices.Notice{})
@@ -194,7 +194,7 @@ func (t *tables) checkPoolUsage(name string) noticeCheck {
 
 // checkPoolShrinking checks for a reminder that an active pool loses seats with one of its contracts.
 func (t *tables) checkPoolShrinking(name string) noticeCheck {
-	subject := &SentNotice{Kind: notices.PoolShrinks, Name: name}
+	subject := &sentNotice{Kind: notices.PoolShrinks, Name: name}
 	if p, ok := t.PoolTable.Get(name); ok && p.Active {
 		if x := t.NextShrinking(p); x != nil {
 			return t.checkReminder(subject, x.AtMs, notices.Notice{
@@ -213,7 +213,7 @@ func (t *tables) checkPoolShrinking(name string) noticeCheck {
 
 // checkAreaUsage checks how much of an area's allocation its active accounts use.
 func (t *tables) checkAreaUsage(serial uint64, area string) noticeCheck {
-	subject := &SentNotice{Kind: notices.AreaFilling, Serial: serial, Area: area}
+	subject := &sentNotice{Kind: notices.AreaFilling, Serial: serial, Area: area}
 	i, ok := t.InstanceTable.Get(serial)
 	if !ok {
 		return t.checkUsage(subject, 0, 0, notices.Notice{})
@@ -230,7 +230,7 @@ func (t *tables) checkAreaUsage(serial uint64, area string) noticeCheck {
 // checkAreaExcess checks whether an area has more active accounts than seats (rule I5). The
 // notification goes out once, and again if the instance's limit is lowered further.
 func (t *tables) checkAreaExcess(serial uint64, area string) noticeCheck {
-	sent, known := t.lastSent(&SentNotice{Kind: notices.AreaOver, Serial: serial, Area: area})
+	sent, known := t.lastSent(&sentNotice{Kind: notices.AreaOver, Serial: serial, Area: area})
 	i, ok := t.InstanceTable.Get(serial)
 	u, _ := t.AccountCounts.Get(serial)
 	if !ok || u.Active.Get(area) <= t.Limits(i).Get(area) || t.Meta.Rules < rules.OfApplications {
@@ -242,14 +242,14 @@ func (t *tables) checkAreaExcess(serial uint64, area string) noticeCheck {
 	}
 	return noticeCheck{
 		notice: t.AreaNotice(notices.AreaOver, i, area),
-		next:   &SentNotice{Kind: notices.AreaOver, Serial: serial, Area: area, Step: allocation},
+		next:   &sentNotice{Kind: notices.AreaOver, Serial: serial, Area: area, Step: allocation},
 	}
 }
 
 // checkNodeLost checks for a notification to the operators about an unreachable node. sinceMs is 0 if
 // the node is reachable.
 func (t *tables) checkNodeLost(node string, sinceMs int64) noticeCheck {
-	sent, known := t.lastSent(&SentNotice{Kind: notices.NodeLost, Name: node})
+	sent, known := t.lastSent(&sentNotice{Kind: notices.NodeLost, Name: node})
 	check := noticeCheck{sent: sent, obsolete: known && sinceMs == 0}
 	if !known && sinceMs != 0 {
 		check.notice = &notices.Notice{
@@ -269,7 +269,7 @@ func (t *tables) checkCertificateExpiry(node string, endMs int64) noticeCheck {
 	if !t.Follows(rules.NoticesSayMore) {
 		return noticeCheck{}
 	}
-	subject := &SentNotice{Kind: notices.CertificateExpires, Name: node}
+	subject := &sentNotice{Kind: notices.CertificateExpires, Name: node}
 	notice := notices.Notice{Kind: notices.CertificateExpires, Node: node, Address: t.Meta.Settings.OperatorAddress}
 	return t.checkReminder(subject, endMs, notice)
 }
@@ -277,7 +277,7 @@ func (t *tables) checkCertificateExpiry(node string, endMs int64) noticeCheck {
 // checkOffer checks for a notification to a ticket's user about an offer (rule Q2). Only pools with
 // MailOffers send it.
 func (t *tables) checkOffer(id uint64) noticeCheck {
-	sent, known := t.lastSent(&SentNotice{Kind: notices.SeatsOffered, Serial: id})
+	sent, known := t.lastSent(&sentNotice{Kind: notices.SeatsOffered, Serial: id})
 	x, ok := t.TicketTable.Get(id)
 	check := noticeCheck{sent: sent, obsolete: known && !ok}
 	if !ok || known || !x.Offered || signed.CheckEmail("user", x.Ask.User) != nil {
@@ -300,7 +300,7 @@ func (t *tables) checkOffer(id uint64) noticeCheck {
 
 // checkTokenExpiry checks for a reminder that a token is about to expire.
 func (t *tables) checkTokenExpiry(id uint64) noticeCheck {
-	subject := &SentNotice{Kind: notices.TokenExpires, Serial: id}
+	subject := &sentNotice{Kind: notices.TokenExpires, Serial: id}
 	if x, ok := t.TokenTable.Get(id); ok && t.Meta.Rules >= rules.OfPrivacy {
 		if from, warns := x.WarnsFrom(); warns && t.Now.WallMs >= from {
 			return t.checkReminder(subject, x.ExpiryMs, t.tokenNotice(x))

@@ -71,7 +71,7 @@ func (x *NoticeScan) Next(v *View, nowMs int64) *fsmpb.PostNotices {
 			found.Tokens = append(found.Tokens, id)
 		}
 	})
-	x.sentKey = walkBatch(t.sentNotices, x.sentKey, func(_ string, sent *SentNotice) { t.findGone(found, sent) })
+	x.sentKey = walkBatch(t.sentNotices, x.sentKey, func(_ string, sent *sentNotice) { t.findGone(found, sent) })
 	t.Unnotified.Scan(func(id uint64, _ struct{}) bool {
 		found.Requests = append(found.Requests, id)
 		return len(found.Requests) < scanBatch
@@ -98,7 +98,7 @@ func (t *tables) findOffers(found *fsmpb.PostNotices, p *seats.Pool) {
 
 // findGone collects the subject of a sent notification if that subject no longer exists, so that its
 // record gets deleted.
-func (t *tables) findGone(found *fsmpb.PostNotices, sent *SentNotice) {
+func (t *tables) findGone(found *fsmpb.PostNotices, sent *sentNotice) {
 	switch sent.Kind {
 	case notices.PoolExpires, notices.PoolFilling, notices.PoolShrinks:
 		if _, ok := t.PoolTable.Get(sent.Name); !ok {
@@ -123,10 +123,10 @@ func (t *tables) findGone(found *fsmpb.PostNotices, sent *SentNotice) {
 	}
 }
 
-// limitSubjects cuts found down to MaxSubjects, and returns nil if it is empty. The next round finds the
+// limitSubjects cuts found down to maxSubjects, and returns nil if it is empty. The next round finds the
 // rest.
 func limitSubjects(found *fsmpb.PostNotices) *fsmpb.PostNotices {
-	left := MaxSubjects
+	left := maxSubjects
 	found.Contracts = takeUpTo(found.Contracts, &left)
 	found.Requests = takeUpTo(found.Requests, &left)
 	found.Tickets = takeUpTo(found.Tickets, &left)
@@ -134,7 +134,7 @@ func limitSubjects(found *fsmpb.PostNotices) *fsmpb.PostNotices {
 	found.Pools = takeUpTo(found.Pools, &left)
 	found.Areas = takeUpTo(found.Areas, &left)
 	found.Servers = takeUpTo(found.Servers, &left)
-	if left == MaxSubjects {
+	if left == maxSubjects {
 		return nil
 	}
 	return found

@@ -45,7 +45,7 @@ func (t *tables) serverNotice(kind notices.NoticeKind, pools []*seats.Pool) noti
 // checkServerDown checks whether all pools of a server are stale. The record's Step identifies the outage, by the time
 // at which the server was last seen.
 func (t *tables) checkServerDown(server string, pools []*seats.Pool) noticeCheck {
-	sent, known := t.lastSent(&SentNotice{Kind: notices.ServerDown, Name: server})
+	sent, known := t.lastSent(&sentNotice{Kind: notices.ServerDown, Name: server})
 	if known && t.Now.WallMs-sent.SentMs < outageQuietMs {
 		return noticeCheck{}
 	}
@@ -60,7 +60,7 @@ func (t *tables) checkServerDown(server string, pools []*seats.Pool) noticeCheck
 	if known && sent.Step == outage {
 		return noticeCheck{}
 	}
-	return noticeCheck{notice: &notice, next: &SentNotice{Kind: notices.ServerDown, Name: server, Step: outage}}
+	return noticeCheck{notice: &notice, next: &sentNotice{Kind: notices.ServerDown, Name: server, Step: outage}}
 }
 
 // checkLicenseExpiries checks for reminders of a server's expiry dates. Each date keeps its record until it has passed,
@@ -77,7 +77,7 @@ func (t *tables) checkLicenseExpiries(server string, pools []*seats.Pool) (list 
 		}
 	}
 	for _, endMs := range lists.SortedSet(dates) {
-		subject := &SentNotice{Kind: notices.LicensesExpire, Name: server, Serial: uint64(max(endMs, 0))}
+		subject := &sentNotice{Kind: notices.LicensesExpire, Name: server, Serial: uint64(max(endMs, 0))}
 		notice := t.serverNotice(notices.LicensesExpire, expiring[endMs])
 		list = append(list, t.checkReminder(subject, endMs, notice))
 	}

@@ -16,10 +16,10 @@ import (
 
 // Limits for blocked names. Each spelling of a name counts.
 const (
-	// MaxBlocks is for the whole cluster's blocks, and CustomerBlocks for those of each customer.
-	MaxBlocks, CustomerBlocks = 100_000, 2000
-	// MaxSpellings bounds the other spellings in one BlockPerson.
-	MaxSpellings = 16
+	// maxBlocks is for the whole cluster's blocks, and CustomerBlocks for those of each customer.
+	maxBlocks, CustomerBlocks = 100_000, 2000
+	// maxSpellings bounds the other spellings in one BlockPerson.
+	maxSpellings = 16
 )
 
 // blockPerson blocks a person, or lifts the block (rule R7).
@@ -27,7 +27,7 @@ func (s *State) blockPerson(cmd *fsmpb.BlockPerson) (fsmpb.Result, *fsmpb.Refusa
 	err := cmp.Or(
 		plain.CheckLine("name", cmd.User),
 		plain.ErrorIf(base.IsErased(cmd.User), "name: it stands for an erased name; use the person's real name"),
-		plain.CheckRange("number of spellings", uint64(len(cmd.Users)), 0, MaxSpellings),
+		plain.CheckRange("number of spellings", uint64(len(cmd.Users)), 0, maxSpellings),
 		plain.CheckEach("spellings", cmd.Users, plain.CheckLine),
 		plain.ErrorIf(cmd.Customer != "" && !cmd.Lift && len(s.CustomerContracts(cmd.Customer)) == 0,
 			"customer: no contract has the customer %.80q", cmd.Customer))
@@ -89,7 +89,7 @@ func (b *blockPass) addedRefusal(user string) *fsmpb.Refusal {
 	if b.covers(b.Command.GetCustomer(), "", b.Command.GetActorName()) || token != nil && b.ownsToken(token) {
 		return refusals.New(refusals.BlockOfSelf, "user", user)
 	}
-	limit := MaxBlocks
+	limit := maxBlocks
 	if b.customer != "" {
 		limit = CustomerBlocks
 	}

@@ -12,10 +12,10 @@ import (
 )
 
 const (
-	// MaxForgotten is the maximum number of forgotten people whose marks the state keeps for operators.
-	MaxForgotten = 100_000
-	// MaxMarks bounds the marks of one ForgetPerson, and its words.
-	MaxMarks = 256
+	// maxForgotten is the maximum number of forgotten people whose marks the state keeps for operators.
+	maxForgotten = 100_000
+	// maxMarks bounds the marks of one ForgetPerson, and its words.
+	maxMarks = 256
 	// formerMaxMarks is the bound before rules.ForgettingErasesWords.
 	formerMaxMarks = 64
 )
@@ -89,7 +89,7 @@ func (s *State) forgetRefusal(next *trail.Forgotten) *fsmpb.Refusal {
 // oldest records.
 func (s *State) keepForgotten(next *trail.Forgotten) {
 	s.ForgottenTable.Set(&s.Checksum, next.Row, next)
-	room := MaxForgotten
+	room := maxForgotten
 	if next.RequestedBy() != "" {
 		room = trail.CustomerForgotten
 	} else if s.ForgottenTable.Len() <= room {
@@ -124,7 +124,7 @@ func (t *tables) MostMarks() int {
 	if !t.Follows(rules.ForgettingErasesWords) {
 		return formerMaxMarks
 	}
-	return MaxMarks
+	return maxMarks
 }
 
 // Forgetting returns the ForgetPerson that a remembered request sent, or nil. A repeat must send

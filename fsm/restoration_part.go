@@ -16,11 +16,11 @@ import (
 
 // Limits for the staged parts of a backup.
 const (
-	// MaxRestorationPart is the maximum size of a part, in bytes. MaxRestorationParts is the
+	// maxRestorationPart is the maximum size of a part, in bytes. maxRestorationParts is the
 	// maximum number of parts.
-	MaxRestorationPart, MaxRestorationParts = 256 << 10, 32 << 10
-	// RestorationTTL is how long the parts are kept after the last one arrived, in seconds.
-	RestorationTTL = 600
+	maxRestorationPart, maxRestorationParts = 256 << 10, 32 << 10
+	// restorationTTL is how long the parts are kept after the last one arrived, in seconds.
+	restorationTTL = 600
 )
 
 // restorationPart is one staged part of a backup. It is immutable.
@@ -41,11 +41,11 @@ func (s *State) setRestorationPart(r *fsmpb.RestorationPartRecord) {
 // stageRestoration stores one part. Parts must arrive in order. Part 1 starts a new restoration and
 // discards any earlier parts.
 func (s *State) stageRestoration(cmd *fsmpb.StageRestoration) *fsmpb.Refusal {
-	if n := len(cmd.Data); n == 0 || n > MaxRestorationPart {
-		return refusals.BadInput(fmt.Errorf("data: it has %d bytes, but must have 1 to %d", n, MaxRestorationPart))
+	if n := len(cmd.Data); n == 0 || n > maxRestorationPart {
+		return refusals.BadInput(fmt.Errorf("data: it has %d bytes, but must have 1 to %d", n, maxRestorationPart))
 	}
-	if cmd.Part == 0 || cmd.Part > MaxRestorationParts {
-		return refusals.BadInput(fmt.Errorf("part: %d is not between 1 and %d", cmd.Part, MaxRestorationParts))
+	if cmd.Part == 0 || cmd.Part > maxRestorationParts {
+		return refusals.BadInput(fmt.Errorf("part: %d is not between 1 and %d", cmd.Part, maxRestorationParts))
 	}
 	if cmd.Part == 1 {
 		s.dropRestoration()
@@ -59,7 +59,7 @@ func (s *State) stageRestoration(cmd *fsmpb.StageRestoration) *fsmpb.Refusal {
 
 // missingPart returns a refusal unless exactly the needed number of parts is staged. total is for its message.
 func (s *State) missingPart(needed, total uint32) *fsmpb.Refusal {
-	staged := uint32(s.restoration.Len()) //nolint:gosec // G115: it is at most MaxRestorationParts
+	staged := uint32(s.restoration.Len()) //nolint:gosec // G115: it is at most maxRestorationParts
 	if staged == needed {
 		return nil
 	}
@@ -71,7 +71,7 @@ func (s *State) dropRestoration() {
 	store.DeleteRows(&s.Checksum, s.restoration, func(*restorationPart) bool { return true })
 }
 
-// dropOldRestoration deletes the parts if none has arrived for RestorationTTL. By then their leader
+// dropOldRestoration deletes the parts if none has arrived for restorationTTL. By then their leader
 // has failed or given up.
 func (s *State) dropOldRestoration() {
 	if due, ok := s.restorationDue(); ok && due <= s.Now.WallMs {
@@ -85,7 +85,7 @@ func (t *tables) restorationDue() (ms int64, ok bool) {
 	if !ok {
 		return 0, false
 	}
-	return last.StagedMs + RestorationTTL*1000, true
+	return last.StagedMs + restorationTTL*1000, true
 }
 
 // loadStaged assembles the parts and loads them as a state. An error wraps store.ErrSnapshotVersion
@@ -132,7 +132,7 @@ func (s *State) SplitForRestore(stage func(*fsmpb.StageRestoration) error) (*fsm
 	if err := errors.Join(s.View().Snapshot(deflate), deflate.Close()); err != nil {
 		return nil, err
 	}
-	for part := range slices.Chunk(packed.Bytes(), MaxRestorationPart) {
+	for part := range slices.Chunk(packed.Bytes(), maxRestorationPart) {
 		complete.Parts++
 		if err := stage(&fsmpb.StageRestoration{Part: complete.Parts, Data: part}); err != nil {
 			return nil, err

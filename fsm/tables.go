@@ -9,7 +9,7 @@ import (
 type tables struct {
 	seats.Tables
 
-	sentNotices store.Table[string, *SentNotice]
+	sentNotices store.Table[string, *sentNotice]
 	// restoration holds the staged parts of a backup.
 	restoration store.Table[uint32, *restorationPart]
 }

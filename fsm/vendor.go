@@ -68,7 +68,7 @@ func (s *State) dropContract(c *contracts.Contract) {
 	store.DeleteWithPrefix(&s.Checksum, s.ShareTable, store.NameKey(c.Key(), ""))
 	s.ResponsibleTable.Delete(&s.Checksum, c.Key())
 	for _, kind := range []notices.NoticeKind{notices.ContractExpires, notices.GraceBegun, notices.ContractOver} {
-		sent := &SentNotice{Kind: kind, Name: c.Key()}
+		sent := &sentNotice{Kind: kind, Name: c.Key()}
 		s.sentNotices.Delete(&s.Checksum, sent.key())
 	}
 	s.IndexContract(store.Remove, c)

@@ -277,7 +277,7 @@ func (s *State) setBlockReason(a *Account, reason fsmpb.BlockReason) {
 // putAccount stores next and updates the totals. old is the account that it replaces, or nil. If next is a blocked
 // person's, it is stored as blocked, whatever the command asked for (rule R7).
 func (s *State) putAccount(i *Instance, old, next *Account) {
-	next.blockedAs = s.BlockedAs(i, next, AnyBlock)
+	next.blockedAs = s.BlockedAs(i, next, anyBlock)
 	if next.blockedAs != "" {
 		s.setBlockReason(next, BlockedByAdmin)
 		defer s.EndEpisode(i, next.Area)

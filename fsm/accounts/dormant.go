@@ -106,8 +106,8 @@ func idleTerm(serial uint64, fromMs int64) accountTerm {
 	return accountTerm{serial: serial, term: idle, order: uint64(max(fromMs, 0))}
 }
 
-// LongestIdleAccount returns the active account of an instance that has been idle longest, or nil.
-func (t *Tables) LongestIdleAccount(serial uint64) *Account {
+// longestIdleAccount returns the active account of an instance that has been idle longest, or nil.
+func (t *Tables) longestIdleAccount(serial uint64) *Account {
 	return lists.First(t.FindAccounts(serial, idle, "", 0))
 }
 
@@ -174,7 +174,7 @@ func (s *State) beginDormancy(next *Instance, days uint32, limit int) *fsmpb.Dor
 func (s *State) continueDormancy(next *Instance, limit int) *fsmpb.DormantAccounts {
 	done := &fsmpb.DormantAccounts{Serial: next.Serial}
 	for {
-		a := s.LongestIdleAccount(next.Serial)
+		a := s.longestIdleAccount(next.Serial)
 		if a == nil || a.idleFromMs() > next.IdleByMs {
 			next.IdleByMs = 0
 			break
@@ -229,7 +229,7 @@ func (t *Tables) ScheduleDormancy(serial uint64) {
 	// An instance that is in the middle of blocking accounts is due at once.
 	due := base.Deadline{ID: serial}
 	if i.IdleByMs == 0 {
-		a := t.LongestIdleAccount(serial)
+		a := t.longestIdleAccount(serial)
 		if a == nil || a.ExemptMs == base.MaxDateMs {
 			return
 		}

@@ -65,7 +65,7 @@ func (s *State) rejectRows(i *Instance, list []*fsmpb.ListedAccount, done *fsmpb
 			// The account takes no license.
 		case taken[a.Area] >= s.freeWithin(ceilings, i, a.Area):
 			code = refusals.SeatLimitReached
-			s.BeginEpisode(i, a.Area, code)
+			s.beginEpisode(i, a.Area, code)
 		default:
 			taken[a.Area]++
 		}

@@ -219,7 +219,7 @@ func (s *State) checkActivation(i *Instance, key *signed.LicenseKey, active base
 		before := i.Active.Get(x.Name)
 		if now > before {
 			// The command is refused, but the notification still goes out (rule A6).
-			s.BeginEpisode(i, x.Name, refusals.AreaFull)
+			s.beginEpisode(i, x.Name, refusals.AreaFull)
 			return refusals.New(refusals.AreaFull, "serial", i.Serial, "area", x.Name, "active", now, "before", before,
 				"allocation", i.Allocation.Get(x.Name), "excess", x.N)
 		}

@@ -154,7 +154,7 @@ func (t *Tables) freeWithin(ceilings base.Quantities, i *Instance, area string) 
 
 // denyAddition refuses another user in a full area. It also begins an episode, which notifies the contact address.
 func (s *State) denyAddition(i *Instance, area string, active uint64) *fsmpb.Refusal {
-	s.BeginEpisode(i, area, refusals.SeatLimitReached)
+	s.beginEpisode(i, area, refusals.SeatLimitReached)
 	counts, _ := s.AccountCounts.Get(i.Serial)
 	limit := s.Limits(i).Get(area)
 	facts := []any{

@@ -28,9 +28,9 @@ func (e *Episode) Message(*store.Encoder) (store.RecordKind, store.Message) {
 	return store.KindEpisode, &fsmpb.EpisodeRecord{Serial: e.Serial, Area: e.Area, SinceMs: e.SinceMs, Notice: e.Notice}
 }
 
-// BeginEpisode records that somebody was denied because of a limit. The first denial opens an episode and
+// beginEpisode records that somebody was denied because of a limit. The first denial opens an episode and
 // creates its notification. Later denials change nothing (rule A6).
-func (s *State) BeginEpisode(i *Instance, area string, code refusals.Code) {
+func (s *State) beginEpisode(i *Instance, area string, code refusals.Code) {
 	key := InstanceKey(i.Serial, area)
 	// Skip areas without an allocation: callers could invent any number of them.
 	if _, open := s.EpisodeTable.Get(key); open || !i.Allocation.Has(area) {

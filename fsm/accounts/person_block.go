@@ -98,8 +98,8 @@ func (t *Tables) BlockedIn(p *fsmpb.Pool, user string) bool {
 	return t.BlockTable.Len() > 0 && t.BlocksOn(t.CustomerOf(p.Contract), p.LoginDomain, NameHash(user)) != nil
 }
 
-// AnyBlock makes BlockedAs consider all blocks.
-func AnyBlock(*Block) bool { return true }
+// anyBlock makes BlockedAs consider all blocks.
+func anyBlock(*Block) bool { return true }
 
 // BlockedAs returns the NameHash by which one of the chosen blocks matches an account, or "". That can be the hash of
 // the account's name, of its own e-mail address, or of what either was when the person was blocked.
@@ -148,7 +148,7 @@ func mainAddress(emails []*fsmpb.Email) string {
 
 // blockRefusal refuses to give a license to a blocked person's account, which needn't be stored yet.
 func (t *Tables) blockRefusal(i *Instance, a *Account) *fsmpb.Refusal {
-	if t.BlockedAs(i, a, AnyBlock) == "" {
+	if t.BlockedAs(i, a, anyBlock) == "" {
 		return nil
 	}
 	return refusals.New(refusals.PersonBlocked, "serial", i.Serial, "user", a.Name)

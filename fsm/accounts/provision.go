@@ -141,6 +141,6 @@ func (s *State) activateOrQueue(i *Instance, a *Account, area string) *Account {
 		return s.changeAndVacate(i, a, area, NotBlocked)
 	}
 	a = s.changeAndVacate(i, a, area, BlockedByLimit)
-	s.BeginEpisode(i, area, refusals.SeatLimitReached)
+	s.beginEpisode(i, area, refusals.SeatLimitReached)
 	return a
 }

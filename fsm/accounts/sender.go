@@ -12,8 +12,8 @@ import (
 // Replicas, replaced containers and staging copies all report with the same license key, and the highest count applies
 // (rule I13). Applications report only changes, so a report ages only once another sender has contradicted it.
 const (
-	// MaxSenders is the number of senders whose reports an instance keeps.
-	MaxSenders = 16
+	// maxSenders is the number of senders whose reports an instance keeps.
+	maxSenders = 16
 	// confirmMs is how long a contradicted sender has to report again. Applications ask every five minutes.
 	confirmMs = 10 * 60_000
 	// disputeMs is how long a sender must keep to its counts, against another, before the administrator is notified.
@@ -94,10 +94,10 @@ func (i *Instance) updatedCounts(before, changes base.Quantities) base.Quantitie
 
 // limitSenders drops a report if there are too many, preferably the oldest on which no count depends.
 func limitSenders(reports []*fsmpb.SenderReport) []*fsmpb.SenderReport {
-	if len(reports) <= MaxSenders {
+	if len(reports) <= maxSenders {
 		return reports
 	}
-	for n := range MaxSenders {
+	for n := range maxSenders {
 		rest := slices.Concat(reports[:n], reports[n+1:])
 		if highestCounts(rest).Equal(highestCounts(reports)) {
 			return rest

@@ -29,8 +29,8 @@ const (
 	// MaxStagings and MaxStagedBytes limit the number and total size of staged lists, over all
 	// instances.
 	MaxStagings, MaxStagedBytes = 16, 64 << 20
-	// StagingTTL is how long a staged list is kept after its last part arrived, in seconds.
-	StagingTTL = 3600
+	// stagingTTL is how long a staged list is kept after its last part arrived, in seconds.
+	stagingTTL = 3600
 )
 
 // Stage is one part of an account list that is too long for one command. It is immutable.
@@ -72,7 +72,7 @@ type Staging struct {
 }
 
 // expiresMs returns the wall time at which the list is deleted, unless another part arrives.
-func (x Staging) expiresMs() int64 { return x.LastMs + StagingTTL*1000 }
+func (x Staging) expiresMs() int64 { return x.LastMs + stagingTTL*1000 }
 
 func checkPart(part uint32) error { return plain.CheckRange("part", uint64(part), 1, MaxParts) }
 
@@ -227,7 +227,7 @@ func (s *State) DropStaged(o *fsmpb.Outcome, cmd *fsmpb.DropStaged) {
 	s.DropStaging(key)
 }
 
-// DropOldStagings deletes the lists that have received no part for StagingTTL.
+// DropOldStagings deletes the lists that have received no part for stagingTTL.
 func (s *State) DropOldStagings() {
 	s.DropStagings(func(_ string, sum Staging) bool { return sum.expiresMs() <= s.Now.WallMs })
 }

@@ -4,8 +4,8 @@ import (
 	"github.com/licet/licet/fsm/internal/lists"
 )
 
-// SweepLimit is the maximum number of orphaned accounts that one command deletes.
-const SweepLimit = 1000
+// sweepLimit is the maximum number of orphaned accounts that one command deletes.
+const sweepLimit = 1000
 
 // orphanAccounts marks the accounts of a removed instance for later deletion. They immediately stop counting
 // and become unreachable (rule I3). There can be a million rows, so the leader's next Expire commands delete
@@ -19,9 +19,9 @@ func (s *State) orphanAccounts(i *Instance) {
 	s.dropEpisodes(i)
 }
 
-// SweepAccounts deletes up to SweepLimit accounts of removed instances.
+// SweepAccounts deletes up to sweepLimit accounts of removed instances.
 func (s *State) SweepAccounts() {
-	for range SweepLimit {
+	for range sweepLimit {
 		serial, _, ok := s.Orphans.Min()
 		if !ok {
 			return

@@ -203,7 +203,7 @@ func (r *syncRun) apply() {
 	}
 	slices.Sort(r.fullAreas)
 	for _, area := range r.fullAreas {
-		r.s.BeginEpisode(r.i, area, refusals.SeatLimitReached)
+		r.s.beginEpisode(r.i, area, refusals.SeatLimitReached)
 	}
 }
 

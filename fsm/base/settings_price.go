@@ -10,8 +10,8 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// MaxPrices is the maximum number of products with a price.
-const MaxPrices = 1000
+// maxPrices is the maximum number of products with a price.
+const maxPrices = 1000
 
 // MaxPrice is the highest price, in cents.
 const MaxPrice = 100_000_000_000
@@ -27,8 +27,8 @@ func (t *Tables) pricesWith(changes []*fsmpb.Quantity) (Quantities, error) {
 		cents := x.GetN()
 		prices = prices.With(Quantities{{product, cents}})
 		prices = slices.DeleteFunc(prices, func(q Quantity) bool { return q.N == 0 })
-		if len(prices) > MaxPrices {
-			return nil, fmt.Errorf("prices: the limit of %d products with a price has been reached", MaxPrices)
+		if len(prices) > maxPrices {
+			return nil, fmt.Errorf("prices: the limit of %d products with a price has been reached", maxPrices)
 		}
 		err := cmp.Or(
 			signed.CheckContractName("product", product),

@@ -17,9 +17,9 @@ import (
 // revision number is missing, the contract has a backlog of the revisions that came after the gap. When a missing one
 // arrives, they are all scheduled again, in the order of their numbers (rule C3).
 
-// MaxBacklog is the maximum number of revisions above a backlog's floor. maxBacklogBytes limits their total size.
+// maxBacklog is the maximum number of revisions above a backlog's floor. maxBacklogBytes limits their total size.
 const (
-	MaxBacklog      = 16
+	maxBacklog      = 16
 	maxBacklogBytes = 4 * signed.MaxDocument
 )
 
@@ -123,7 +123,7 @@ func (s *State) SetBacklog(key string, b *fsmpb.Backlog) {
 	switch unseen := lastUnseen(b); {
 	case unseen == 0:
 		b = nil
-	case missingFrom(b) == 0, len(b.Loaded) > MaxBacklog, size > maxBacklogBytes:
+	case missingFrom(b) == 0, len(b.Loaded) > maxBacklog, size > maxBacklogBytes:
 		b = &fsmpb.Backlog{Abandoned: unseen}
 	}
 	if old := s.ContractNamed(key); old.Backlog != b {
@@ -144,7 +144,7 @@ func (s *State) InTurn(present, next *Contract, b *fsmpb.Backlog) (*Contract, *f
 	if loaded[at+1].restates(next) {
 		return nil, s.stale(present, next)
 	}
-	c := LinkRevisions(all[:len(b.Base)])
+	c := linkRevisions(all[:len(b.Base)])
 	if c != nil {
 		c.BeginTrial(min(b.TrialMs, max(s.Now.WallMs, c.StartMs())))
 	}

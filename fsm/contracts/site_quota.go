@@ -10,8 +10,8 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// MaxShares is the maximum number of sites with a quota of one contract.
-const MaxShares = 1000
+// maxShares is the maximum number of sites with a quota of one contract.
+const maxShares = 1000
 
 // Share is a site's quota of a contract. It limits what the site's instances and pools may have (rule P8).
 // The limit is 0 for areas and products that it does not list. It is immutable.
@@ -81,8 +81,8 @@ func (s *State) CheckShare(c *Contract, x *Share) error {
 		}
 	}
 	_, known := s.ShareTable.Get(store.NameKey(x.Contract, x.Site))
-	if !known && len(s.Shares(x.Contract)) >= MaxShares {
-		return fmt.Errorf("site: this contract has reached its limit of %d sites with a quota", MaxShares)
+	if !known && len(s.Shares(x.Contract)) >= maxShares {
+		return fmt.Errorf("site: this contract has reached its limit of %d sites with a quota", maxShares)
 	}
 	return nil
 }

@@ -55,19 +55,19 @@ func Schedule(present, next *Contract, now base.Clock) (first *Contract, pending
 		switch {
 		case w.Doc.Revision == next.Doc.Revision, w.StartMs() == next.StartMs():
 			before = w
-		case w.StartMs() > next.StartMs() && RenewalSurvives(w, before, next):
+		case w.StartMs() > next.StartMs() && renewalSurvives(w, before, next):
 			later = append(later, w)
 		case w.StartMs() < next.StartMs() && pending:
 			earlier = append(earlier, w)
 			before = w
 		}
 	}
-	return LinkRevisions(slices.Concat(earlier, []*Contract{next}, later)), pending
+	return linkRevisions(slices.Concat(earlier, []*Contract{next}, later)), pending
 }
 
-// RenewalSurvives reports whether a renewal goes on waiting when next replaces before. It does unless the vendor
+// renewalSurvives reports whether a renewal goes on waiting when next replaces before. It does unless the vendor
 // has shortened the contract, or has extended it to the renewal's expiry or beyond.
-func RenewalSurvives(renewal, before, next *Contract) bool {
+func renewalSurvives(renewal, before, next *Contract) bool {
 	expiry := next.Doc.Expiry
 	if expiry.Equal(before.Doc.Expiry) {
 		return true
@@ -75,8 +75,8 @@ func RenewalSurvives(renewal, before, next *Contract) bool {
 	return before.Doc.Expiry.Before(expiry) && expiry.Before(renewal.Doc.Expiry)
 }
 
-// LinkRevisions copies the revisions, makes each copy the Next of the one before it, and returns the first.
-func LinkRevisions(revisions []*Contract) (first *Contract) {
+// linkRevisions copies the revisions, makes each copy the Next of the one before it, and returns the first.
+func linkRevisions(revisions []*Contract) (first *Contract) {
 	for _, revision := range slices.Backward(revisions) {
 		linked := store.Edit(revision)
 		linked.Next = first
@@ -98,7 +98,7 @@ func (s *State) FilterWaiting(c *Contract, keep func(*Contract) bool) *Contract 
 	before := len(waiting)
 	waiting = slices.DeleteFunc(waiting, func(w *Contract) bool { return !keep(w) })
 	if len(waiting) < before {
-		s.SetNextRevision(c, LinkRevisions(waiting))
+		s.SetNextRevision(c, linkRevisions(waiting))
 		c, _ = s.ContractTable.Get(c.Key())
 	}
 	return c

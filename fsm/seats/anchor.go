@@ -21,8 +21,8 @@ import (
 const (
 	// MaxRideOut is the longest partition grace period (ride_out) of a pool, in seconds.
 	MaxRideOut = 7 * 24 * 3600
-	// MaxAnchors is the maximum number of home nodes of one lease.
-	MaxAnchors = 5
+	// maxAnchors is the maximum number of home nodes of one lease.
+	maxAnchors = 5
 )
 
 // AnchorName returns the name under which a node anchors leases. A node that replaces another has
@@ -94,8 +94,8 @@ func (l *Lease) latestEndMs() (ms int64) {
 	return ms
 }
 
-// AnchorAt returns the lease's anchor at a node, or nil if that is not one of its home nodes.
-func (l *Lease) AnchorAt(node string) *fsmpb.Anchor {
+// anchorAt returns the lease's anchor at a node, or nil if that is not one of its home nodes.
+func (l *Lease) anchorAt(node string) *fsmpb.Anchor {
 	atNode := func(a *fsmpb.Anchor) bool { return a.Node == node }
 	return lists.First(lists.Where(slices.Values(l.Anchorage.GetAnchors()), atNode))
 }
@@ -121,7 +121,7 @@ func (s *State) addAnchor(p *Pool, l *Lease) bool {
 			anchors = append(anchors, a)
 		}
 	}
-	if len(anchors) > MaxAnchors {
+	if len(anchors) > maxAnchors {
 		return false
 	}
 	l.Anchorage = &fsmpb.Anchorage{Anchors: anchors}

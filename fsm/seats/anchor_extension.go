@@ -8,9 +8,9 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 )
 
-// MaxExtension is the maximum length in seconds of an extension that goes beyond the lease's committed end. Until
+// maxExtension is the maximum length in seconds of an extension that goes beyond the lease's committed end. Until
 // the extension has expired, its home node confirms no later end.
-const MaxExtension = 300
+const maxExtension = 300
 
 // DriftParts is a home node's allowance for clocks that run at different speeds: one part in DriftParts.
 const DriftParts = 200
@@ -36,7 +36,7 @@ func (t *Tables) Extend(cmd *fsmpb.Renew, by Extension) (o *fsmpb.Outcome, endsM
 		}
 		return &fsmpb.Outcome{Refusal: refusal}, 0
 	}
-	a := l.AnchorAt(by.Node)
+	a := l.anchorAt(by.Node)
 	p := t.PoolByID(l.PoolID)
 	if a == nil || a.EndsMs <= by.EndedMs || p.RideOut == 0 || l.Idleness().Warned && cmd.Idle != 0 {
 		return nil, 0
@@ -57,7 +57,7 @@ func (t *Tables) Extend(cmd *fsmpb.Renew, by Extension) (o *fsmpb.Outcome, endsM
 	rideFor := uint32(min(left, math.MaxUint32))
 	// A long lease may have more left than an extension gives.
 	committed := secondsLessDrift(a.EndsMs - by.LeaseMs)
-	longest := max(committed, MaxExtension)
+	longest := max(committed, maxExtension)
 	ttl = min(ttl, rideFor, uint32(min(longest, base.MaxTTL)))
 	status := &fsmpb.LeaseStatus{
 		Lease:     &fsmpb.LeaseRecord{Id: l.ID, Ttl: ttl, Renewals: max(l.Renewals, 1)},

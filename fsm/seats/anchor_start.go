@@ -20,7 +20,7 @@ type LocalStart struct {
 
 // StartLocally implements View.StartLocally. It changes the state, which must be a fork.
 func (s *State) StartLocally(x LocalStart) *fsmpb.Outcome {
-	ask, err := NormaliseCheckout(x.Ask)
+	ask, err := normaliseCheckout(x.Ask)
 	l, ended := s.leaseOfHolder(x.Lease, x.Holder)
 	if err != nil || ended != nil {
 		return nil

@@ -78,7 +78,7 @@ func (s *State) ConfirmBorrow(cmd *fsmpb.ConfirmBorrow) (fsmpb.Result, *fsmpb.Re
 	if err != nil {
 		return nil, contracts.RefuseDocument(refusals.TokenInvalid, err)
 	}
-	ask, err := NormaliseCheckout(s.askOfToken(token, cmd.Ask))
+	ask, err := normaliseCheckout(s.askOfToken(token, cmd.Ask))
 	if err != nil {
 		return nil, refusals.BadInput(err)
 	}
@@ -153,7 +153,7 @@ func (r *Request) stateOf(token *signed.Borrow) string {
 			return unlessEnded(l, borrowExtended)
 		}
 	}
-	if t.Forgot(token.Lease) || token.Lease > t.Counters.LastLease || !t.issuedHere(token) {
+	if t.forgot(token.Lease) || token.Lease > t.Counters.LastLease || !t.issuedHere(token) {
 		return borrowUncounted
 	}
 	return borrowEnded
@@ -163,7 +163,7 @@ func (r *Request) stateOf(token *signed.Borrow) string {
 // pool's rules on who may borrow don't apply. The backup's borrow of the same machine makes way.
 func (r *Request) fitsAgain(token *signed.Borrow) bool {
 	_, taken := r.Tables.LeaseTable.Get(token.Lease)
-	if taken || !r.Tables.Forgot(token.Lease) {
+	if taken || !r.Tables.forgot(token.Lease) {
 		return false
 	}
 	refusal := r.firstRefusal(
@@ -220,7 +220,7 @@ func (s *State) returnForgotten(token *signed.Borrow) (fsmpb.Result, *fsmpb.Refu
 func (s *State) updateRestoredBorrow(l *Lease, present *Tables) {
 	_, stored := present.LeaseTable.Get(l.ID)
 	// Without a fingerprint, the borrow that has extended this one can't find it to take its place.
-	extended := l.machineKey() == "" && !present.Forgot(l.ID) && present.hasLivePool(l.PoolID)
+	extended := l.machineKey() == "" && !present.forgot(l.ID) && present.hasLivePool(l.PoolID)
 	if !stored && (extended || s.endIsRecorded(l)) {
 		// Any other cause would count a move, which the present meters already have.
 		s.EndLease(l, CauseReplaced)

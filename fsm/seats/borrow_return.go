@@ -15,8 +15,8 @@ import (
 // After an early return, a copy of the borrow token still works while somebody else has the seats. So the vendor
 // decides whether a borrow can end early, and how often (rule C8).
 
-// MoveMonths is the number of calendar months, including the current one, to which a contract's limit on moves applies.
-const MoveMonths = 12
+// moveMonths is the number of calendar months, including the current one, to which a contract's limit on moves applies.
+const moveMonths = 12
 
 // ReturnBorrow ends a borrow early. The caller must present its token (rule K4).
 func (s *State) ReturnBorrow(cmd *fsmpb.ReturnBorrow) (fsmpb.Result, *fsmpb.Refusal) {
@@ -27,7 +27,7 @@ func (s *State) ReturnBorrow(cmd *fsmpb.ReturnBorrow) (fsmpb.Result, *fsmpb.Refu
 	_, refusal := s.FindLease(token.Lease)
 	l, stored := s.LeaseTable.Get(token.Lease)
 	switch {
-	case !stored && s.Forgot(token.Lease):
+	case !stored && s.forgot(token.Lease):
 		return s.returnForgotten(token)
 	case stored && s.Follows(rules.BorrowsSurviveRestores) && !s.isLeaseOf(token, l):
 		return endedAlready(token.Lease), nil
@@ -55,10 +55,10 @@ func (t *Tables) returnPolicyOf(l *Lease) contracts.ReturnPolicy {
 	return slices.Max(policies)
 }
 
-// movesUsed returns how many borrowed seats of a product were returned early in the last MoveMonths months.
+// movesUsed returns how many borrowed seats of a product were returned early in the last moveMonths months.
 func (t *Tables) movesUsed(c *contracts.Contract, product string) (n uint64) {
 	for _, row := range t.monthsBefore(&Meter{Contract: c.Key(), Product: product}, lastMonth) {
-		if row.Month > base.MonthOf(t.Now.Wall())-MoveMonths {
+		if row.Month > base.MonthOf(t.Now.Wall())-moveMonths {
 			n += row.EarlyReturns
 		}
 	}

@@ -17,8 +17,8 @@ import (
 // K6).
 const HolderSize = 16
 
-// NormaliseCheckout validates a checkout and returns a normalised copy.
-func NormaliseCheckout(ask *fsmpb.Checkout) (*fsmpb.Checkout, error) {
+// normaliseCheckout validates a checkout and returns a normalised copy.
+func normaliseCheckout(ask *fsmpb.Checkout) (*fsmpb.Checkout, error) {
 	if ask == nil {
 		return nil, fmt.Errorf("checkout: the value is missing")
 	}
@@ -67,7 +67,7 @@ func checkHolder(holder []byte) error {
 
 // Checkout decides a request for seats. The result is a lease, a ticket or a denial.
 func (s *State) Checkout(o *fsmpb.Outcome, cmd *fsmpb.Checkout) {
-	ask, err := NormaliseCheckout(cmd)
+	ask, err := normaliseCheckout(cmd)
 	if err != nil {
 		o.Refusal = refusals.BadInput(err)
 		return
@@ -181,7 +181,7 @@ type Condition struct {
 
 // ExplainCheckout implements View.Explain. It changes the state, which must be a fork.
 func (s *State) ExplainCheckout(cmd *fsmpb.Checkout, actor string, nowMs int64) ([]Condition, error) {
-	ask, err := NormaliseCheckout(cmd)
+	ask, err := normaliseCheckout(cmd)
 	if err != nil {
 		return nil, err
 	}

@@ -205,9 +205,9 @@ func (r *Request) meritOfSeats() merit {
 	return hasSeats
 }
 
-// ChoosePool picks the pool for a request that names none (rule K8). It returns the request with that
+// choosePool picks the pool for a request that names none (rule K8). It returns the request with that
 // pool in place of the choice, and all pools that it tried.
-func (s *State) ChoosePool(from *fsmpb.Checkout, actor string) (*fsmpb.Checkout, []*Pool, *fsmpb.Refusal) {
+func (s *State) choosePool(from *fsmpb.Checkout, actor string) (*fsmpb.Checkout, []*Pool, *fsmpb.Refusal) {
 	pools := s.candidatePools(from.Choice, from)
 	if len(pools) == 0 {
 		return nil, nil, s.noPoolRefusal(from)
@@ -262,7 +262,7 @@ func (s *State) checkoutAnywhere(o *fsmpb.Outcome, from *fsmpb.Checkout) {
 		o.Refusal = refusals.BadInput(signed.CheckName("pools", roles.AllPools))
 		return
 	}
-	ask, tried, refusal := s.ChoosePool(from, s.Actor)
+	ask, tried, refusal := s.choosePool(from, s.Actor)
 	if refusal != nil {
 		o.Refusal = refusal
 		s.recordLongRequest(from, false)
@@ -291,12 +291,12 @@ type PoolAnswer struct {
 
 // ExplainPoolChoice implements View.ExplainChoice. It changes the state, which must be a fork.
 func (s *State) ExplainPoolChoice(cmd *fsmpb.Checkout, actor string, nowMs int64) ([]PoolAnswer, *fsmpb.Refusal) {
-	from, err := NormaliseCheckout(cmd)
+	from, err := normaliseCheckout(cmd)
 	if err != nil {
 		return nil, refusals.BadInput(err)
 	}
 	s.prepareExplain(from, cmd, nowMs)
-	ask, tried, refusal := s.ChoosePool(from, actor)
+	ask, tried, refusal := s.choosePool(from, actor)
 	if refusal != nil {
 		return nil, refusal
 	}

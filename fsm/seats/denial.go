@@ -13,10 +13,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// The list of recent denials has up to MaxDenials entries, and covers DenialsListedMs milliseconds (rule K16).
+// The list of recent denials has up to maxDenials entries, and covers denialsListedMs milliseconds (rule K16).
 const (
-	MaxDenials      = 10_000
-	DenialsListedMs = base.DayMs
+	maxDenials      = 10_000
+	denialsListedMs = base.DayMs
 )
 
 // Denial sums up one person's recent denials of one product in one pool. It is immutable.
@@ -101,7 +101,7 @@ func (s *State) noteDenial(p *Pool, ask *fsmpb.Checkout, refusal *fsmpb.Refusal,
 		s.countDenial(p, ask.Product, refusal.Code)
 	}
 	code := refusals.Code(refusal.Code)
-	if !s.Follows(rules.DenialsAreListed) || code == Substituted || s.Now.WallMs-atMs >= DenialsListedMs {
+	if !s.Follows(rules.DenialsAreListed) || code == Substituted || s.Now.WallMs-atMs >= denialsListedMs {
 		return
 	}
 	d := &Denial{DenialRecord: &fsmpb.DenialRecord{
@@ -130,7 +130,7 @@ func (s *State) noteDenial(p *Pool, ask *fsmpb.Checkout, refusal *fsmpb.Refusal,
 // continueFrom adds a person's earlier denials to a new entry, unless they got a seat in between.
 func (d *Denial) continueFrom(old *Denial) {
 	d.EpisodeMs = old.EpisodeMs
-	if old.ServedMs == 0 && d.LastMs-old.LastMs < DenialsListedMs {
+	if old.ServedMs == 0 && d.LastMs-old.LastMs < denialsListedMs {
 		d.FirstMs = min(d.FirstMs, old.FirstMs)
 		d.LastMs = max(d.LastMs, old.LastMs)
 		d.Times += old.Times
@@ -149,7 +149,7 @@ func (s *State) makeRoomForDenial(customer string) {
 	}
 	for range base.ForgetAtOnce {
 		oldest, ok := s.denialAge.Keys.Min()
-		if !ok || s.Now.WallMs-oldest.ms < DenialsListedMs && s.DenialTable.Len() < MaxDenials {
+		if !ok || s.Now.WallMs-oldest.ms < denialsListedMs && s.DenialTable.Len() < maxDenials {
 			return
 		}
 		s.dropDenial(oldest.key)
@@ -198,7 +198,7 @@ func (s *State) noteQueued(p *Pool, product, user string) {
 
 // RecentDenials returns the list of denials at wall time nowMs, newest first. A customer's view has only their own.
 func (t *Tables) RecentDenials(nowMs int64) (list []*Denial) {
-	from := denialAge{customer: t.OnlyCustomer, ms: nowMs - DenialsListedMs + 1}
+	from := denialAge{customer: t.OnlyCustomer, ms: nowMs - denialsListedMs + 1}
 	for k := range store.KeysWhile(t.denialAge, from, func(k denialAge) bool { return k.customer == from.customer }) {
 		d, _ := t.DenialTable.Get(k.key)
 		list = append(list, d)

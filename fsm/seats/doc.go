@@ -15,8 +15,8 @@
 //
 // # One checkout, step by step
 //
-//  1. Request. [State.Checkout] validates the command with [NormaliseCheckout], and puts it into a [Request].
-//  2. Choice of pool. If the checkout names no pool, checkoutAnywhere calls [State.ChoosePool], which tries the next
+//  1. Request. [State.Checkout] validates the command with [normaliseCheckout], and puts it into a [Request].
+//  2. Choice of pool. If the checkout names no pool, checkoutAnywhere calls [State.choosePool], which tries the next
 //     two steps in each candidate without granting anything. The checkout starts again in the best pool.
 //  3. Conditions. [Request.Decide] runs the checks that the table conditions lists. The first failure is the denial.
 //     The last two checks are checkSeats, and checkQueue, which leaves earlier tickets the seats that they wait for.

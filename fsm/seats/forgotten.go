@@ -11,11 +11,11 @@ import (
 // A restore or a recovery loses the leases that were granted after the state that it continues from. Nobody has
 // ended them, so their holders are told to check out again (rule K14).
 
-// MaxForgottenRanges is how many restores and recoveries the state tells apart.
-const MaxForgottenRanges = 64
+// maxForgottenRanges is how many restores and recoveries the state tells apart.
+const maxForgottenRanges = 64
 
-// Forgot reports whether a restore or a recovery has lost a lease, and the state knows of no end to it.
-func (t *Tables) Forgot(lease uint64) bool {
+// forgot reports whether a restore or a recovery has lost a lease, and the state knows of no end to it.
+func (t *Tables) forgot(lease uint64) bool {
 	if _, ended := t.EndingTable.Get(lease); ended {
 		return false
 	}
@@ -33,7 +33,7 @@ func (s *State) NoteForgotten(lastKnown uint64, nowMs int64) {
 	if lastKnown < s.Counters.LastLease {
 		ranges = append(ranges, &fsmpb.LeaseRange{After: lastKnown, Last: s.Counters.LastLease})
 	}
-	ranges = ranges[max(len(ranges)-MaxForgottenRanges, 0):]
+	ranges = ranges[max(len(ranges)-maxForgottenRanges, 0):]
 	// These come first, so that the next restore drops them before the range of an earlier one.
 	ranges = append(s.forgetStandby(), ranges...)
 	m := store.Edit(s.Meta)
@@ -44,7 +44,7 @@ func (s *State) NoteForgotten(lastKnown uint64, nowMs int64) {
 // forgetStandby ends all standby leases and returns their ids. Each of them may have been granted since, to a user
 // whom the state doesn't know.
 func (s *State) forgetStandby() (ranges []*fsmpb.LeaseRange) {
-	for _, l := range slices.Collect(s.StandbyLeases()) {
+	for _, l := range slices.Collect(s.standbyLeases()) {
 		s.EndLease(l, CauseReturned)
 		ranges = append(ranges, &fsmpb.LeaseRange{After: l.ID - 1, Last: l.ID})
 	}
@@ -59,7 +59,7 @@ func (s *State) forgetStandby() (ranges []*fsmpb.LeaseRange) {
 func (r *Request) supersededLease() *Lease {
 	t := r.Tables
 	named := r.Ask.Replaces
-	if !t.Forgot(named.Lease) || r.Ask.BorrowDays > 0 {
+	if !t.forgot(named.Lease) || r.Ask.BorrowDays > 0 {
 		return nil
 	}
 	for _, n := range named.SeatNumbers {
@@ -109,7 +109,7 @@ func (s *State) updateRestoredLease(id uint64, present *Tables) {
 	now, stored := present.LeaseTable.Get(id)
 	_, recorded := s.EndingTable.Get(id)
 	switch {
-	case !recorded && (present.Forgot(id) || !present.hasLivePool(l.PoolID)):
+	case !recorded && (present.forgot(id) || !present.hasLivePool(l.PoolID)):
 		// Its program may still be running, and the restore is what saves it.
 	case !stored || now.Lingering && !l.Lingering:
 		s.EndLease(l, CauseReturned)

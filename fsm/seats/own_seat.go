@@ -20,7 +20,7 @@ import (
 // Limits for a resource pool that lists its seats (rule V6).
 const (
 	MaxListedSeats = plain.MaxListedSeats
-	MaxSeatValues  = 32
+	maxSeatValues  = 32
 )
 
 // findSeat returns the seat of a resource pool that has this name or number, or nil. The caller must not change it.
@@ -185,7 +185,7 @@ func normalSeat(x *fsmpb.OwnSeat) error {
 	err := cmp.Or(
 		plain.CheckRange(field+".number", uint64(x.Number), 0, MaxOwnSeats),
 		plain.CheckNote(field+".out_of_service", x.GetOutOfService()),
-		plain.CheckRange(field+": number of values", uint64(len(x.Values)), 0, MaxSeatValues),
+		plain.CheckRange(field+": number of values", uint64(len(x.Values)), 0, maxSeatValues),
 	)
 	// The names become those of environment variables, in capitals.
 	slices.SortStableFunc(x.Values, func(a, b *fsmpb.SeatValue) int {

@@ -21,8 +21,8 @@ import (
 // (rule S8). The lease takes its seat like any other, but is not usage until it has a user.
 
 const (
-	// MaxStandby is the maximum number of standby seats in a cluster.
-	MaxStandby = 1000
+	// maxStandby is the maximum number of standby seats in a cluster.
+	maxStandby = 1000
 	// StandbyMs is how long a standby lease lasts without a renewal. It is short, because a node that has crashed
 	// can't release the leases of its former process.
 	StandbyMs = 15_000
@@ -38,14 +38,14 @@ func (l *Lease) Standby() *fsmpb.Standby {
 	return l.Details.standby
 }
 
-// StandbyLeases yields all standby leases, by pool and then by age.
-func (t *Tables) StandbyLeases() iter.Seq[*Lease] {
+// standbyLeases yields all standby leases, by pool and then by age.
+func (t *Tables) standbyLeases() iter.Seq[*Lease] {
 	return store.RowsBy(t.LeaseTable, t.standby, PoolKey{}, func(k PoolKey) (uint64, bool) { return k.ID, true })
 }
 
 // StandbyAt returns the standby leases of a node, by pool and then by age.
 func (t *Tables) StandbyAt(node string) []*Lease {
-	return slices.Collect(lists.Where(t.StandbyLeases(), func(l *Lease) bool { return l.Standby().Node == node }))
+	return slices.Collect(lists.Where(t.standbyLeases(), func(l *Lease) bool { return l.Standby().Node == node }))
 }
 
 // StandbyCount returns the number of standby leases.
@@ -94,7 +94,7 @@ func normalStandby(field string, x *fsmpb.PoolProduct) error {
 	for i, q := range x.Standby {
 		err = cmp.Or(err,
 			signed.CheckName(field, q.Name),
-			plain.CheckRange(field+"."+q.Name, q.N, 0, MaxStandby),
+			plain.CheckRange(field+"."+q.Name, q.N, 0, maxStandby),
 			plain.ErrorIf(i > 0 && x.Standby[i-1].Name == q.Name, "%s: %s appears twice", field, q.Name))
 	}
 	return err
@@ -115,7 +115,7 @@ func (s *State) standbyRefusal(old, next *Pool) *fsmpb.Refusal {
 func (s *State) KeepStandby(cmd *fsmpb.KeepStandby) (fsmpb.Result, *fsmpb.Refusal) {
 	node := strings.Clone(s.Command.GetAnchor())
 	err := cmp.Or(
-		plain.CheckRange("number of seats to keep", uint64(len(cmd.Keep)), 0, MaxStandby),
+		plain.CheckRange("number of seats to keep", uint64(len(cmd.Keep)), 0, maxStandby),
 		plain.ErrorIf(node == "", "anchor: the value is missing"))
 	if err != nil {
 		return nil, refusals.BadInput(err)
@@ -172,7 +172,7 @@ func (l *Lease) editStandby() *Lease {
 func (s *State) takeStandby(node string, x *fsmpb.StandbySeat) bool {
 	site, _, _ := SplitAnchor(node)
 	r := s.spareSeat(site, x.Pool, x.Product)
-	if r == nil || s.StandbyCount() >= MaxStandby {
+	if r == nil || s.StandbyCount() >= maxStandby {
 		return false
 	}
 	r.Ask.User = UnnamedUser

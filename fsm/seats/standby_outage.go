@@ -23,7 +23,7 @@ const SiteIsolated refusals.Code = "site_isolated"
 // StandbyRequests returns the current command's checkout once for each pool that has standby seats at a site, and
 // whose rules allow it. It returns a denial only if no other pool could have served the user.
 func (s *State) StandbyRequests(cmd *fsmpb.Checkout, site string) (asks []*fsmpb.Checkout, _ *fsmpb.Refusal) {
-	from, err := NormaliseCheckout(cmd)
+	from, err := normaliseCheckout(cmd)
 	if err != nil {
 		return nil, nil
 	}
@@ -31,7 +31,7 @@ func (s *State) StandbyRequests(cmd *fsmpb.Checkout, site string) (asks []*fsmpb
 	from.Replaces = nil
 	pools := []*Pool{s.PoolDefinition(from.Pool)}
 	if from.Choice != nil {
-		_, pools, _ = s.ChoosePool(from, s.Actor)
+		_, pools, _ = s.choosePool(from, s.Actor)
 	}
 	for _, p := range pools {
 		if p == nil || standbyFor(p.Product(from.Product), site) == 0 {
@@ -55,7 +55,7 @@ func (s *State) StandbyRequests(cmd *fsmpb.Checkout, site string) (asks []*fsmpb
 func (s *State) ReportOutage(cmd *fsmpb.ReportOutage) (fsmpb.Result, *fsmpb.Refusal) {
 	err := plain.CheckRange("number of requests", uint64(len(cmd.Requests)), 1, MaxOutageRequests)
 	for _, x := range cmd.Requests {
-		_, invalid := NormaliseCheckout(x.GetAsk())
+		_, invalid := normaliseCheckout(x.GetAsk())
 		err = cmp.Or(err, invalid, plain.ErrorIf(x.GetAsk().GetPool() == "", "pool: the value is missing"))
 	}
 	if err != nil {
@@ -115,7 +115,7 @@ func (s *State) meterOutage(x *fsmpb.OutageRequest, l *Lease, countedFromMs int6
 		return
 	}
 	p := s.PoolDefinition(l.Pool)
-	extensionMs := int64(min(cmp.Or(x.Ask.Ttl, p.TtlDefault), MaxExtension)) * 1000
+	extensionMs := int64(min(cmp.Or(x.Ask.Ttl, p.TtlDefault), maxExtension)) * 1000
 	endMs := min(countedFromMs, max(l.SinceMs, l.HeardMs)+extensionMs)
 	ms := uint64(max(endMs-l.SinceMs, 0))
 	add := func(contract, line string, n uint64) {

@@ -28,11 +28,11 @@ func (t *Tables) isRecallable(l *Lease) bool {
 // RecallableStandby returns the standby leases of the nodes that seem to be connected.
 func (t *Tables) RecallableStandby() []*Lease {
 	silent := map[string]bool{}
-	for l := range lists.Where(t.StandbyLeases(), t.ignoresRecall) {
+	for l := range lists.Where(t.standbyLeases(), t.ignoresRecall) {
 		silent[l.Standby().Node] = true
 	}
 	responds := func(l *Lease) bool { return t.isRecallable(l) && !silent[l.Standby().Node] }
-	return slices.Collect(lists.Where(t.StandbyLeases(), responds))
+	return slices.Collect(lists.Where(t.standbyLeases(), responds))
 }
 
 // StandbyNear returns the recallable leases that may compete with a pool or a product, the most likely ones first.
@@ -65,13 +65,13 @@ func (s *State) Recall(l *Lease) {
 
 // LacksPurchasedSeats reports whether a checkout would find no seats, or only an overdraft. It changes nothing.
 func (s *State) LacksPurchasedSeats(cmd *fsmpb.Checkout) bool {
-	ask, err := NormaliseCheckout(cmd)
+	ask, err := normaliseCheckout(cmd)
 	if err != nil {
 		return false
 	}
 	s.AddObservedOrigin(ask)
 	if ask.Choice != nil {
-		ask, _, _ = s.ChoosePool(ask, s.Actor)
+		ask, _, _ = s.choosePool(ask, s.Actor)
 	}
 	if ask == nil {
 		return false

@@ -338,7 +338,7 @@ func (s *State) LeaveQueue(cmd *fsmpb.LeaveQueue) (fsmpb.Result, *fsmpb.Refusal)
 	t, p, refusal := s.ticketOfHolder(cmd.Ticket, cmd.Holder)
 	if refusal == nil {
 		s.DropTicket(p, t, CauseReturned)
-		gone.Ticket = PublicTicket(t)
+		gone.Ticket = publicTicket(t)
 	} else if refusals.Code(refusal.Code) != refusals.TicketGone {
 		return nil, refusal
 	}
@@ -354,9 +354,9 @@ func (s *State) DropTicket(p *Pool, t *Ticket, cause fsmpb.SeatCause) {
 	s.WakePool(p)
 }
 
-// PublicTicket returns a ticket's record without the hash of its handle, its turn and the pools that it may choose
+// publicTicket returns a ticket's record without the hash of its handle, its turn and the pools that it may choose
 // from.
-func PublicTicket(t *Ticket) *fsmpb.TicketRecord {
+func publicTicket(t *Ticket) *fsmpb.TicketRecord {
 	record := t.Proto()
 	record.Ask = PublicAsk(t.Ask)
 	record.TurnMs = 0
@@ -397,7 +397,7 @@ func (t *Tables) TicketStatus(x *Ticket) *fsmpb.TicketStatus {
 func (t *Tables) statusBehind(in *Pool, x *Ticket, ahead uint64) *fsmpb.TicketStatus {
 	p := t.PoolByID(x.PoolID)
 	endsMs := min(x.EndsMs+t.Now.PauseMs, p.endsMs(t.LastContract(p)))
-	status := &fsmpb.TicketStatus{Ticket: PublicTicket(x), Ahead: ahead, EndsMs: endsMs}
+	status := &fsmpb.TicketStatus{Ticket: publicTicket(x), Ahead: ahead, EndsMs: endsMs}
 	status.Units = t.unitsOf(p, x)
 	if !x.Offered {
 		status.WaitMs = t.estimateWaitMs(in.ID, ahead)

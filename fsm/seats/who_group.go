@@ -20,9 +20,9 @@ import (
 // The bounds of the groups that a cluster keeps.
 const (
 	MaxGroups = 5000
-	// MaxMembers bounds one group, and MaxAllMembers all groups together.
+	// MaxMembers bounds one group, and maxAllMembers all groups together.
 	MaxMembers    = 10_000
-	MaxAllMembers = 500_000
+	maxAllMembers = 500_000
 )
 
 // Group is a list of users, hosts and networks that pools can name (rule W2). It is immutable.
@@ -69,7 +69,7 @@ func (c *groupCount) add(d store.Direction, g *Group) {
 // groupCount returns the count that includes a customer's groups, or else the cluster's, and its limit.
 func (t *Tables) groupCount(customer string) (count *groupCount, most groupCount) {
 	if customer == "" {
-		return &t.clusterGroups, groupCount{MaxGroups, MaxAllMembers}
+		return &t.clusterGroups, groupCount{MaxGroups, maxAllMembers}
 	}
 	return &t.customerGroups, groupCount{
 		groups:  contracts.MaxCustomers * contracts.CustomerGroups,

@@ -43,7 +43,7 @@ func TestGroupsAreBounded(t *testing.T) {
 	}
 	full, one := &fsmpb.Members{Users: manyNames("u%d.%d", MaxMembers)}, &fsmpb.Members{Machines: []string{"h"}}
 	change(set("g0", &fsmpb.Members{Networks: manyNames("10.%d.%d.0/24", plain.MaxEntries+1)}), "1001 networks of one group")
-	for i := range MaxAllMembers / MaxMembers {
+	for i := range maxAllMembers / MaxMembers {
 		change(set(fmt.Sprint("g", i), full), "")
 	}
 	change(&fsmpb.ChangeGroup{Group: "g0", Add: one}, "10001 members of one group")

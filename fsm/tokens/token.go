@@ -21,8 +21,8 @@ import (
 const (
 	// MaxTokens is the maximum number of API tokens, besides those of customers.
 	MaxTokens = 10_000
-	// TokenUsesAtOnce is the maximum number of tokens in one NoteTokenUses command.
-	TokenUsesAtOnce = 1000
+	// tokenUsesAtOnce is the maximum number of tokens in one NoteTokenUses command.
+	tokenUsesAtOnce = 1000
 	// TokenUseStep is the minimum time between two recorded uses of a token, in milliseconds.
 	TokenUseStep = 3600 * 1000
 )
@@ -221,8 +221,8 @@ func (t *Tables) indexToken(d store.Direction, x *Token) {
 // NoteTokenUses sets the tokens' last use to now, at most once every TokenUseStep. It skips tokens
 // that no longer exist.
 func (s *State) NoteTokenUses(o *fsmpb.Outcome, cmd *fsmpb.NoteTokenUses) {
-	if n := len(cmd.Tokens); n == 0 || n > TokenUsesAtOnce {
-		err := fmt.Errorf("tokens: the list has %d entries, but must have 1 to %d", n, TokenUsesAtOnce)
+	if n := len(cmd.Tokens); n == 0 || n > tokenUsesAtOnce {
+		err := fmt.Errorf("tokens: the list has %d entries, but must have 1 to %d", n, tokenUsesAtOnce)
 		o.Refusal = refusals.BadInput(err)
 		return
 	}

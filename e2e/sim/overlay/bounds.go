@@ -20,17 +20,17 @@ var smallBounds = map[string]int{
 	"MaxQueue": 2, "MaxPoolProducts": 3, "MaxReservations": 1, "MaxMoreContracts": 1, "MaxEntries": 2, "FewLeases": 1, "MaxBulk": 3,
 	"MaxChoices": 2, "MaxPassing": 2, "MaxMoves": 2,
 	// Work for one command.
-	"ExpireLimit": 1, "SweepLimit": 1, "ForgetAtOnce": 2, "erasureBatch": 5, "PostedAtOnce": 1, "scanBatch": 2,
-	"MaxSubjects": 3, "TokenUsesAtOnce": 2, "MaxRestorationPart": 2048,
+	"ExpireLimit": 1, "sweepLimit": 1, "ForgetAtOnce": 2, "erasureBatch": 5, "PostedAtOnce": 1, "scanBatch": 2,
+	"maxSubjects": 3, "tokenUsesAtOnce": 2, "maxRestorationPart": 2048,
 	// Names in an answer.
 	"NamedAtOnce": 1, "MaxRejected": 1,
 	// Tables.
-	"MaxEndings": 2, "MaxNotices": 3, "MaxBackups": 2, "MaxForgotten": 2, "MaxWebhooks": 2,
-	"MaxShares": 2, "MaxTokens": 6, "MaxTokenPools": 2,
+	"MaxEndings": 2, "MaxNotices": 3, "MaxBackups": 2, "maxForgotten": 2, "MaxWebhooks": 2,
+	"maxShares": 2, "MaxTokens": 6, "MaxTokenPools": 2,
 	"MaxOpenRequests": 2, "MaxClosedRequests": 2, "MeteredMonths": 2, "MinUsageLimit": 2, "MinRequestLimit": 2,
 	"MaxKeys": 3, "MaxRetired": 2, "MaxVendorKeys": 5, "MaxVendors": 2, "MaxWaiting": 1, "MaxEndorsements": 1,
 	// Groups and limits.
-	"MaxGroups": 2, "MaxMembers": 3, "MaxAllMembers": 4, "MaxLimits": 2,
+	"MaxGroups": 2, "MaxMembers": 3, "maxAllMembers": 4, "MaxLimits": 2,
 	// Lists of accounts.
 	"MaxListed": 7, "MaxInline": 5, "MaxParts": 3, "MaxStagings": 2, "MaxStagedBytes": 200,
 }

@@ -1,0 +1,22 @@
+package seats
+
+import "github.com/licet/licet/fsm/fsmpb"
+
+// This file gives the tests in package seats_test the private names that they need.
+
+const (
+	MaxAnchors         = maxAnchors
+	MaxExtension       = maxExtension
+	MaxForgottenRanges = maxForgottenRanges
+	MaxSeatValues      = maxSeatValues
+)
+
+func (l *Lease) AnchorAt(node string) *fsmpb.Anchor { return l.anchorAt(node) }
+
+var NormaliseCheckout = normaliseCheckout
+
+var PublicTicket = publicTicket
+
+func (s *State) ChoosePool(from *fsmpb.Checkout, actor string) (*fsmpb.Checkout, []*Pool, *fsmpb.Refusal) {
+	return s.choosePool(from, actor)
+}
