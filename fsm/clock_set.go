@@ -109,8 +109,8 @@ func (s *State) reopenContract(old *contracts.Contract, from base.Clock) bool {
 // asLoaded resets a trial's expiry to the one in its document. It changes c, which must not be
 // stored yet.
 func (s *State) asLoaded(c *contracts.Contract) *contracts.Contract {
-	if fresh, err := s.VerifyContract(c.Document, c.Binding); err == nil {
-		c.Doc = fresh.Doc
+	if verified, err := s.VerifyContract(c.Document, c.Binding); err == nil {
+		c.Doc = verified.Doc
 	}
 	return c
 }

@@ -96,7 +96,7 @@ func (s *State) placeRevision(
 ) (dropped []uint64, refusal *fsmpb.Refusal) {
 	first, stays := contracts.Schedule(present, next, s.Now)
 	if s.IsOvertaken(present, next) {
-		first, refusal = s.contracts().InTurn(present, next, backlog)
+		first, refusal = s.contracts().RescheduleBacklog(present, next, backlog)
 		if refusal != nil {
 			return nil, refusal
 		}

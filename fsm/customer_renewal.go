@@ -77,9 +77,9 @@ func (t *tables) renewalsOf(c *contracts.Contract) (list []Renewal) {
 	if t.IsSuperseded(c) {
 		return nil
 	}
-	whole := Renewal{Contract: c, Due: c.Expires(), Ended: c.HasEnded(t.Now)}
+	ofContract := Renewal{Contract: c, Due: c.Expires(), Ended: c.HasEnded(t.Now)}
 	for _, p := range t.ContractPools(c.Key()) {
-		r := whole
+		r := ofContract
 		if p.ValidUntilMs != 0 && p.ValidUntilMs < r.Due.UnixMilli() {
 			r.Pool = p.Name
 			r.Due = time.UnixMilli(p.ValidUntilMs).UTC()
@@ -88,7 +88,7 @@ func (t *tables) renewalsOf(c *contracts.Contract) (list []Renewal) {
 		list = append(list, r)
 	}
 	if len(list) == 0 || len(c.Users) > 0 {
-		list = append(list, whole)
+		list = append(list, ofContract)
 	}
 	return list
 }

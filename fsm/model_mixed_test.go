@@ -86,7 +86,7 @@ func (m *mixedRun) revise(t *rapid.T) {
 // CreatePool tries a few definitions, because many are rightly refused.
 func (m *mixedRun) createPool(t *rapid.T, name string) {
 	if m.own {
-		m.step(PoolBody(worldOf(t, m.Now).OwnPool(name), true))
+		m.step(PoolBody(worldOf(t, m.Now).ResourcePool(name), true))
 		return
 	}
 	for range 4 {
@@ -147,9 +147,9 @@ func (m *mixedRun) checkout(t *rapid.T) {
 	if p == nil {
 		return
 	}
-	draw := worldOf(t, m.Now).Ask
+	draw := worldOf(t, m.Now).Checkout
 	if m.own {
-		draw = worldOf(t, m.Now).OwnAsk
+		draw = worldOf(t, m.Now).ResourceCheckout
 	}
 	ask := draw(p.Pool)
 	ask.Holder = Holder(1)
@@ -390,7 +390,7 @@ func (m *mixedRun) meet(p *seats.Pool) {
 	var has []string
 	settings := seatmix.Settings
 	if m.own {
-		settings = seatmix.OwnSettings
+		settings = seatmix.ResourceSettings
 	}
 	for _, x := range p.Products {
 		for _, setting := range settings {

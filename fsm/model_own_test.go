@@ -161,7 +161,7 @@ func (x *mixedStep) ownQueue() string {
 func (m *mixedRun) changeOwnPool(t *rapid.T) {
 	if old := m.drawPool(t); old != nil {
 		p := store.Clone(old.Pool)
-		worldOf(t, m.Now).Change(p, Pick(t, "among", seatmix.OwnSettings[len(seatmix.OwnSettings)-2:], seatmix.OwnSettings))
+		worldOf(t, m.Now).Change(p, Pick(t, "among", seatmix.ResourceSettings[len(seatmix.ResourceSettings)-2:], seatmix.ResourceSettings))
 		m.step(PoolBody(p, false))
 	}
 }
@@ -210,7 +210,7 @@ func TestMixedOwnSeats(t *testing.T) {
 		{"kept its seats under a new lease", ""},
 		{"served among later jobs", ""},
 	}
-	for _, setting := range seatmix.OwnSettings {
+	for _, setting := range seatmix.ResourceSettings {
 		wanted = append(wanted, [2]string{setting.Name, "names"}, [2]string{setting.Name, "out of service"})
 	}
 	for seed := 0; seed < 300 && len(wanted) > 0; seed++ {

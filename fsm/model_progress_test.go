@@ -133,9 +133,9 @@ func (r *progressRun) ask(like *fsmpb.Checkout) *fsmpb.Outcome {
 // fillQueues adds jobs to each pool, and lets the time pass in which small requests may pass big ones.
 func (r *progressRun) fillQueues(own bool) {
 	for _, p := range r.s.PoolTable.Rows.Values() {
-		draw := worldOf(r.t, r.now).Ask
+		draw := worldOf(r.t, r.now).Checkout
 		if own {
-			draw = worldOf(r.t, r.now).OwnAsk
+			draw = worldOf(r.t, r.now).ResourceCheckout
 		}
 		for range 6 {
 			r.ask(draw(p.Pool))

@@ -38,7 +38,7 @@ func (s *State) blockPerson(cmd *fsmpb.BlockPerson) (fsmpb.Result, *fsmpb.Refusa
 	if sender := s.Command.GetActorName(); s.BlockedAt(s.Command.GetCustomer(), sender) {
 		return nil, refusals.New(refusals.PersonBlocked, "user", sender)
 	}
-	b := &blockPass{State: s, customer: cmd.Customer, done: new(fsmpb.BlockChanged)}
+	b := &blockPass{State: s, customer: cmd.Customer, result: new(fsmpb.BlockChanged)}
 	b.names = seats.NormalList(append([]string{cmd.User}, cmd.Users...))
 	change := b.add
 	if cmd.Lift {
@@ -47,7 +47,7 @@ func (s *State) blockPerson(cmd *fsmpb.BlockPerson) (fsmpb.Result, *fsmpb.Refusa
 	if refusal := change(plain.Lower(cmd.User)); refusal != nil {
 		return nil, refusal
 	}
-	return &fsmpb.Outcome_Block{Block: b.done}, nil
+	return &fsmpb.Outcome_Block{Block: b.result}, nil
 }
 
 func (b *blockPass) key(name string) string {
@@ -60,7 +60,7 @@ func (b *blockPass) add(user string) *fsmpb.Refusal {
 	record := &fsmpb.BlockRecord{Customer: b.customer, SinceMs: b.Now.WallMs}
 	if old, ok := b.BlockTable.Get(b.key(user)); ok {
 		record = old.BlockRecord
-		b.done.Already = true
+		b.result.Already = true
 	}
 	for _, name := range b.names {
 		next := store.Clone(record)
@@ -70,7 +70,7 @@ func (b *blockPass) add(user string) *fsmpb.Refusal {
 		next.ByOperator = record.ByOperator || b.contracts().SentByOperator()
 		b.accounts().SetBlock(next)
 	}
-	refusal := b.addedRefusal(user)
+	refusal := b.checkAddedBlock(user)
 	if refusal == nil {
 		refusal = b.revokeTokens()
 	}
@@ -82,9 +82,9 @@ func (b *blockPass) add(user string) *fsmpb.Refusal {
 	return nil
 }
 
-// addedRefusal checks the block that was just stored. Its sender must keep their access, so that an administrator
+// checkAddedBlock checks the block that was just stored. Its sender must keep their access, so that an administrator
 // is always left.
-func (b *blockPass) addedRefusal(user string) *fsmpb.Refusal {
+func (b *blockPass) checkAddedBlock(user string) *fsmpb.Refusal {
 	token := b.TokenOfActor(b.Actor)
 	if b.covers(b.Command.GetCustomer(), "", b.Command.GetActorName()) || token != nil && b.ownsToken(token) {
 		return refusals.New(refusals.BlockOfSelf, "user", user)
@@ -110,7 +110,7 @@ func (b *blockPass) lift(user string) *fsmpb.Refusal {
 	for _, name := range b.names {
 		b.BlockTable.Delete(&b.Checksum, b.key(name))
 	}
-	b.done.StillBlocked = b.BlockedAt(b.customer, user)
+	b.result.StillBlocked = b.BlockedAt(b.customer, user)
 	return nil
 }
 
@@ -126,7 +126,7 @@ func (s *State) keepBlocks(present *View, continues bool) {
 // enforceBlocks takes away what a restored backup has given back to blocked people, and offers the free seats.
 func (s *State) enforceBlocks() {
 	if s.BlockTable.Len() > 0 {
-		(&blockPass{State: s, done: new(fsmpb.BlockChanged)}).enforce()
+		(&blockPass{State: s, result: new(fsmpb.BlockChanged)}).enforce()
 	}
 	if s.Follows(rules.LeaversLoseReservations) {
 		s.followContracts()

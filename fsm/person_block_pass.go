@@ -22,7 +22,7 @@ type blockPass struct {
 	// enforces all blocks.
 	names    []string
 	customer string
-	done     *fsmpb.BlockChanged
+	result   *fsmpb.BlockChanged
 }
 
 // enforces reports whether a block is one of those that the pass is about.
@@ -56,15 +56,15 @@ func listUpTo[T comparable](list *[]T, x T) {
 // enforce ends tickets, leases and reservations, and blocks accounts.
 func (b *blockPass) enforce() {
 	for _, p := range b.View().Of(b.customer).PoolDefinitions() {
-		leaves := func(user string) bool { return b.coversIn(p, user) }
-		ofLeaver := func(t *seats.Ticket) bool { return leaves(t.Ask.User) }
-		if slices.ContainsFunc(b.PoolTickets(p, math.MaxInt), ofLeaver) {
+		isBlocked := func(user string) bool { return b.coversIn(p, user) }
+		ofBlockedUser := func(t *seats.Ticket) bool { return isBlocked(t.Ask.User) }
+		if slices.ContainsFunc(b.PoolTickets(p, math.MaxInt), ofBlockedUser) {
 			dropped := new(fsmpb.PoolChanged)
 			b.seats().DropImpossibleTickets(p, dropped)
-			b.done.Tickets += dropped.TicketsTotal
+			b.result.Tickets += dropped.TicketsTotal
 		}
-		if b.freeReservations(p, leaves) {
-			listUpTo(&b.done.Unreserved, p.Name)
+		if b.freeReservations(p, isBlocked) {
+			listUpTo(&b.result.Unreserved, p.Name)
 		}
 	}
 	// A login matches its addresses at all domains, so the index of users is no help.
@@ -79,33 +79,33 @@ func (b *blockPass) enforce() {
 // endLease revokes a lease, unless its program would keep working anyway. The seats of such a lease stay counted.
 func (b *blockPass) endLease(l *seats.Lease) {
 	if l.Borrow || l.IsExternal() {
-		listUpTo(&b.done.KeptLeases, l.ID)
+		listUpTo(&b.result.KeptLeases, l.ID)
 		return
 	}
 	if !l.Withdrawn() {
 		_, _ = b.seats().Revoke(&fsmpb.Revoke{Lease: l.ID}) // it refuses only the leases above
-		b.done.Leases++
+		b.result.Leases++
 	}
 	if _, stays := b.LeaseTable.Get(l.ID); stays {
-		b.done.Withdrawn++
+		b.result.Withdrawn++
 	}
 	if x, ok := b.EndingTable.Get(l.ID); ok {
-		why := store.Clone(x.EndingRecord)
-		why.Blocked = true
-		why.Reason = ""
-		b.seats().SetEnding(why)
+		ending := store.Clone(x.EndingRecord)
+		ending.Blocked = true
+		ending.Reason = ""
+		b.seats().SetEnding(ending)
 	}
 }
 
 // freeReservations takes users out of a pool's reservations, and reports whether it had any of them.
-func (s *State) freeReservations(p *seats.Pool, leaves func(user string) bool) bool {
-	if p.Deleting || !slices.ContainsFunc(seats.Reserved(p.Pool).Users, leaves) {
+func (s *State) freeReservations(p *seats.Pool, isLeaving func(user string) bool) bool {
+	if p.Deleting || !slices.ContainsFunc(seats.Reserved(p.Pool).Users, isLeaving) {
 		return false
 	}
 	next := store.Edit(p)
 	next.Pool = store.Clone(p.Pool)
 	next.Revision = s.Counters.LastWrite + 1
-	seats.Unreserve(next.Pool, leaves)
+	seats.Unreserve(next.Pool, isLeaving)
 	s.seats().ReplacePool(p, next)
 	s.seats().RematchGroups([]*seats.Pool{next}, new(fsmpb.PoolChanged))
 	s.seats().MarkFollowers(seats.FollowMark{Pool: p.Name})
@@ -121,7 +121,7 @@ func (b *blockPass) blockAccounts() {
 		for _, a := range b.candidates(i.Serial) {
 			if b.BlockedAs(i, a, b.enforces) != "" {
 				b.accounts().ApplyBlock(i, a)
-				listUpTo(&b.done.Instances, i.Serial)
+				listUpTo(&b.result.Instances, i.Serial)
 			}
 		}
 	}
@@ -156,7 +156,7 @@ func (b *blockPass) revokeTokens() *fsmpb.Refusal {
 		if _, refusal := b.tokens().RevokeToken(&fsmpb.RevokeToken{Token: x.ID}); refusal != nil {
 			return refusal
 		}
-		listUpTo(&b.done.Tokens, x.ID)
+		listUpTo(&b.result.Tokens, x.ID)
 	}
 	return nil
 }

@@ -30,13 +30,13 @@ func (v *View) Miscounted(yield func() error) ([]string, error) {
 
 // differences returns the names of the counts and indexes in which t and other differ.
 func (t *tables) differences(other *tables) (names []string) {
-	var theirs []store.Derived
-	other.eachDerived(func(_ string, data store.Derived) { theirs = append(theirs, data) })
+	var otherData []store.Derived
+	other.eachDerived(func(_ string, data store.Derived) { otherData = append(otherData, data) })
 	t.eachDerived(func(name string, data store.Derived) {
-		if !data.Equal(theirs[0]) {
+		if !data.Equal(otherData[0]) {
 			names = append(names, name)
 		}
-		theirs = theirs[1:]
+		otherData = otherData[1:]
 	})
 	return names
 }

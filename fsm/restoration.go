@@ -319,9 +319,9 @@ func (s *State) continueTrail(present *View) {
 		s.trail().DropWrite(w)
 	}
 	counters := present.Counters
-	theirs := counters.IDCounters()
+	otherCounters := counters.IDCounters()
 	for i, n := range s.Counters.IDCounters() {
-		*n = max(*n, *theirs[i])
+		*n = max(*n, *otherCounters[i])
 	}
 	s.Counters.LastWrite = counters.LastWrite
 	s.Counters.Chain = counters.Chain

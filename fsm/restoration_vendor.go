@@ -108,8 +108,8 @@ func (t *tables) contractsAndShelved() []*contracts.Contract {
 
 // verifyAgain checks a backup's contract against the present keys of its vendor.
 func (s *State) verifyAgain(c *contracts.Contract) error {
-	fresh, err := s.VerifyContract(c.Document, c.Binding)
-	if err == nil && fresh.Vendor != c.Vendor {
+	verified, err := s.VerifyContract(c.Document, c.Binding)
+	if err == nil && verified.Vendor != c.Vendor {
 		return fmt.Errorf("its key %s belongs to another vendor in this cluster", c.Signer)
 	}
 	return err

@@ -32,9 +32,9 @@ func (s *State) recallStandby(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome
 		return nil
 	}
 	v := s.View()
-	fewest := v.without(leases).countSetbacks(c, body)
+	bestScore := v.forkWithout(leases).scoreDisadvantages(c, body)
 	needed := sort.Search(len(leases), func(n int) bool {
-		return v.without(leases[:n]).countSetbacks(c, body) <= fewest
+		return v.forkWithout(leases[:n]).scoreDisadvantages(c, body) <= bestScore
 	})
 	if needed == 0 {
 		return nil
@@ -48,8 +48,8 @@ func (s *State) recallStandby(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome
 	return &fsmpb.Outcome{Index: s.LastIndex, Term: s.LastTerm, Result: result}
 }
 
-// without returns a fork in which some standby leases have been released.
-func (v *View) without(leases []*seats.Lease) *State {
+// forkWithout returns a fork in which some standby leases have been released.
+func (v *View) forkWithout(leases []*seats.Lease) *State {
 	s := v.Fork()
 	for _, l := range leases {
 		s.seats().EndLease(l, seats.CauseReturned)
@@ -58,8 +58,8 @@ func (v *View) without(leases []*seats.Lease) *State {
 	return s
 }
 
-// countSetbacks runs a command on a fork, and weighs what its sender would dislike.
-func (s *State) countSetbacks(c *fsmpb.Command, body *fsmpb.Body) (n int) {
+// scoreDisadvantages runs a command on a fork, and weighs what its sender would dislike.
+func (s *State) scoreDisadvantages(c *fsmpb.Command, body *fsmpb.Body) (n int) {
 	s.Actor = c.Actor
 	s.Command = c
 	for _, o := range withItems(s.execute(c, store.Clone(body))) {
@@ -73,7 +73,7 @@ func (s *State) countSetbacks(c *fsmpb.Command, body *fsmpb.Body) (n int) {
 }
 
 // afterRecall returns a fork on which a command gets the outcome that it would get after a recall.
-func (v *View) afterRecall() *State { return v.without(v.RecallableStandby()) }
+func (v *View) afterRecall() *State { return v.forkWithout(v.RecallableStandby()) }
 
 // withStandbyFree returns the tables with recallable standby seats counted as free, as a checkout would find them.
 func (v *View) withStandbyFree() *tables {

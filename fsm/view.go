@@ -16,8 +16,8 @@ type View struct {
 	tables
 	// forkMu serialises Fork, which marks the trees as shared.
 	forkMu sync.Mutex
-	// whole is set by Of. It is the view with which this one shares its trees.
-	whole *View
+	// unfiltered is set by Of. It is the view with which this one shares its trees.
+	unfiltered *View
 	// standbyFree caches the result of withStandbyFree.
 	standbyFree *tables
 	freeOnce    sync.Once
@@ -58,8 +58,8 @@ func (v *View) After(c *fsmpb.Command, body *fsmpb.Body, nowMs int64) *View {
 
 // Fork returns a new State that starts from the view. Changes to it don't affect the view.
 func (v *View) Fork() *State {
-	if v.whole != nil {
-		return v.whole.Fork()
+	if v.unfiltered != nil {
+		return v.unfiltered.Fork()
 	}
 	// Copying a tree marks it as shared, which is a write and needs the lock.
 	v.forkMu.Lock()
@@ -103,9 +103,9 @@ func (v *View) Of(customer string) *View {
 	case v.OnlyCustomer:
 		return v
 	case "":
-		return v.whole
+		return v.unfiltered
 	}
-	part := &View{tables: v.tables, whole: cmp.Or(v.whole, v)}
+	part := &View{tables: v.tables, unfiltered: cmp.Or(v.unfiltered, v)}
 	part.OnlyCustomer = customer
 	return part
 }

@@ -209,7 +209,7 @@ func (c *client) checkout() {
 	if c.rng.IntN(6) == 0 {
 		if p := c.mixDefinition(); p != nil {
 			holder, ttl := ask.Holder, max(ask.Ttl, 10)
-			ask = mixWorld(c.rng).Ask(p)
+			ask = mixWorld(c.rng).Checkout(p)
 			ask.Holder, ask.Ttl, borrow = holder, ttl, ask.BorrowDays > 0
 		}
 	}

@@ -31,7 +31,7 @@ func (s *State) CreateAccount(cmd *fsmpb.CreateAccount) (fsmpb.Result, *fsmpb.Re
 		return nil, refusal
 	}
 	if cmd.ScimArea != "" && !cmd.Blocked {
-		return s.enable(i, s.NewAccount(i, cmd.Name, cmd.Area, BlockedByAdmin), cmd.Area)
+		return s.enableInArea(i, s.NewAccount(i, cmd.Name, cmd.Area, BlockedByAdmin), cmd.Area)
 	}
 	if !cmd.Blocked {
 		if refusal := s.blockRefusal(i, &Account{Name: cmd.Name}); refusal != nil {
@@ -53,7 +53,7 @@ func (s *State) BlockAccount(cmd *fsmpb.BlockAccount) (fsmpb.Result, *fsmpb.Refu
 		return nil, refusal
 	}
 	if cmd.ScimArea != "" {
-		return s.disable(i, a, cmd.ScimArea)
+		return s.disableInArea(i, a, cmd.ScimArea)
 	}
 	next := store.Edit(s.changeAndVacate(i, a, a.Area, BlockedByAdmin))
 	next.blockedByHand = s.Follows(rules.ProvidersAssignAreas)
@@ -66,7 +66,7 @@ func (s *State) BlockAccount(cmd *fsmpb.BlockAccount) (fsmpb.Result, *fsmpb.Refu
 func (s *State) UnblockAccount(cmd *fsmpb.UnblockAccount) (fsmpb.Result, *fsmpb.Refusal) {
 	i, a, refusal := s.findInstanceAndAccount(cmd.Serial, cmd.Name)
 	if refusal == nil && cmd.ScimArea != "" {
-		return s.enable(i, a, cmd.ScimArea)
+		return s.enableInArea(i, a, cmd.ScimArea)
 	}
 	if refusal == nil {
 		refusal = s.blockRefusal(i, a)
@@ -119,8 +119,8 @@ func (s *State) DeleteAccount(cmd *fsmpb.DeleteAccount) (fsmpb.Result, *fsmpb.Re
 		return nil, refusal
 	}
 	if others := a.EnabledBesides(cmd.ScimArea); len(others) > 0 {
-		a = s.setScimAreas(i, a, without(a.scimAreas, cmd.ScimArea), others)
-		return s.accountResult(i, s.leave(i, a, cmd.ScimArea)), nil
+		a = s.setScimAreas(i, a, withoutArea(a.scimAreas, cmd.ScimArea), others)
+		return s.accountResult(i, s.leaveArea(i, a, cmd.ScimArea)), nil
 	}
 	s.removeAccount(i, a)
 	if a.Active() {

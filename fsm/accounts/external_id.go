@@ -69,7 +69,7 @@ func (r *syncRun) applyRenames() (indexes []uint32) {
 	for _, x := range r.renamed {
 		entry := r.list[x.index]
 		next := store.Edit(x.account)
-		if other, taken := r.existing(x.index); taken {
+		if other, taken := r.findAccount(x.index); taken {
 			if !r.s.belongsToPredecessor(other, entry) {
 				next = mergeAccounts(x.account, other)
 			}
@@ -91,7 +91,7 @@ func (r *syncRun) applyRenames() (indexes []uint32) {
 // every id, and must not give all licenses to the waiting accounts.
 func (r *syncRun) reassignNames() {
 	for index, entry := range r.list {
-		a, exists := r.existing(index)
+		a, exists := r.findAccount(index)
 		if !exists || !r.s.belongsToPredecessor(a, entry) {
 			continue
 		}

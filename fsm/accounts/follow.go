@@ -50,7 +50,7 @@ func (t *Tables) hasInstances(g contracts.Group) bool { return len(t.InstancesOf
 // enterGroup moves a contract to the group that it belongs to, and returns the group's name.
 func (s *State) enterGroup(c *contracts.Contract) string {
 	if c.Order != nil && c.Joined == "" && c.Doc.Application == "" {
-		c = s.join(c, s.partners(c))
+		c = s.joinGroup(c, s.joinCandidates(c))
 	}
 	name := c.GroupName()
 	if c.UserGrant.GetGroup() == name {
@@ -169,7 +169,7 @@ func (s *State) followTotal(g contracts.Group, total base.Quantities, dates *sig
 		if len(instances) == 1 {
 			next.Allocation = s.followingAllocation(i, before, total)
 		}
-		sameKey := lowered(i.Allocation, before).Equal(lowered(i.Allocation, total))
+		sameKey := loweredLimits(i.Allocation, before).Equal(loweredLimits(i.Allocation, total))
 		if !sameKey || !next.Allocation.Equal(i.Allocation) {
 			// New dates raise the key's revision anyway.
 			if c.UserGrant.ExpiryMs == dates.Expiry.UnixMilli() && c.UserGrant.GraceDays == dates.GraceDays {

@@ -159,7 +159,7 @@ func (t *Tables) unindexInstance(i *Instance) {
 	t.InstancesByContract.Keys.Delete(store.OwnedID{Owner: i.Contract, ID: i.Serial})
 	t.promising.Keys.Delete(store.OwnedID{Owner: i.Contract, ID: i.Serial})
 	t.pending.Keys.Delete(store.OwnedID{Owner: i.Contract, ID: i.Serial})
-	t.reviewsDue.Keys.Delete(i.review())
+	t.reviewsDue.Keys.Delete(i.reviewDeadline())
 	t.InstancesByName.Delete(store.NameKey(i.Contract, i.Name))
 	t.ScheduleDormancy(i.Serial)
 }
@@ -231,7 +231,7 @@ func (t *Tables) instanceStatus(i *Instance) InstanceStatus {
 		Expiry:      c.Doc.Expiry,
 		GraceDays:   c.Doc.GraceDays,
 		Ended:       t.GroupOf(i.Contract).Leading(t.Now).HasEnded(t.Now),
-		Adjusted:    adjusted(i.Allocation, t.Limits(i)),
+		Adjusted:    adjustedLimits(i.Allocation, t.Limits(i)),
 	}
 	if grant := c.UserGrant; grant != nil {
 		status.Expiry = time.UnixMilli(grant.ExpiryMs).UTC()

@@ -17,8 +17,8 @@ func (t *Tables) otherGroups(c *contracts.Contract) []*contracts.Contract {
 	})
 }
 
-// partners returns the contracts that a hosted customer's contract without an application could join (rule I8).
-func (t *Tables) partners(c *contracts.Contract) []*contracts.Contract {
+// joinCandidates returns the contracts that a hosted customer's contract without an application could join (rule I8).
+func (t *Tables) joinCandidates(c *contracts.Contract) []*contracts.Contract {
 	installed := t.hasInstances(t.GroupOf(c.Key()))
 	return slices.DeleteFunc(t.otherGroups(c), func(x *contracts.Contract) bool {
 		// Two installations that have had separate licenses may be different applications.
@@ -26,9 +26,9 @@ func (t *Tables) partners(c *contracts.Contract) []*contracts.Contract {
 	})
 }
 
-// join settles for good which contracts c adds up with, and returns c as stored. It prefers a partner with an area
+// joinGroup settles for good which contracts c adds up with, and returns c as stored. It prefers a partner with an area
 // in common, then one with an installation, and then the one that ends last.
-func (s *State) join(c *contracts.Contract, partners []*contracts.Contract) *contracts.Contract {
+func (s *State) joinGroup(c *contracts.Contract, partners []*contracts.Contract) *contracts.Contract {
 	if len(partners) == 0 {
 		return s.setJoined(c, c.Key())
 	}
@@ -73,11 +73,11 @@ func (s *State) GroupOlderContracts() {
 		}
 		var purchases []*contracts.Contract
 		if c.Doc.TrialDays > 0 {
-			purchases = slices.DeleteFunc(s.partners(c), func(x *contracts.Contract) bool {
+			purchases = slices.DeleteFunc(s.joinCandidates(c), func(x *contracts.Contract) bool {
 				return x.Doc.TrialDays > 0
 			})
 		}
-		s.join(c, purchases)
+		s.joinGroup(c, purchases)
 		s.FollowContracts(nil)
 	}
 }

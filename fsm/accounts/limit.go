@@ -62,8 +62,8 @@ func (t *Tables) ceilings(i *Instance) base.Quantities {
 	for _, area := range i.Allocation {
 		others := taken.Get(area.Name) - t.activeIn(i, area.Name)
 		overdraft := g.Overdraft(area.Name, t.Now)
-		left := contracts.Excess(granted.Get(area.Name)+overdraft, others)
-		ceiling := min(left, area.N+t.usableOverdraft(g, i, area.Name, overdraft), signed.MaxQuantity)
+		remaining := contracts.Excess(granted.Get(area.Name)+overdraft, others)
+		ceiling := min(remaining, area.N+t.usableOverdraft(g, i, area.Name, overdraft), signed.MaxQuantity)
 		if ceiling != area.N {
 			limits = limits.With(base.Quantities{{Name: area.Name, N: ceiling}})
 		}
@@ -167,8 +167,8 @@ func (s *State) denyAddition(i *Instance, area string, active uint64) *fsmpb.Ref
 	return refusals.New(refusals.SeatLimitReached, facts...)
 }
 
-// lowered returns the areas of an allocation in which a limit is lower, with that limit.
-func lowered(allocation, limits base.Quantities) base.Quantities {
+// loweredLimits returns the areas of an allocation in which a limit is lower, with that limit.
+func loweredLimits(allocation, limits base.Quantities) base.Quantities {
 	list := allocation.Above(limits)
 	for n := range list {
 		list[n].N = limits.Get(list[n].Name)
@@ -176,8 +176,8 @@ func lowered(allocation, limits base.Quantities) base.Quantities {
 	return list
 }
 
-// adjusted returns the limits that differ from the allocation.
-func adjusted(allocation, limits base.Quantities) base.Quantities {
+// adjustedLimits returns the limits that differ from the allocation.
+func adjustedLimits(allocation, limits base.Quantities) base.Quantities {
 	if limits.Equal(allocation) {
 		return nil
 	}

@@ -51,12 +51,12 @@ func (a *Account) EnabledBesides(area string) []string {
 	if !a.ListedAt(area) {
 		return nil
 	}
-	return without(a.enabledIn, area)
+	return withoutArea(a.enabledIn, area)
 }
 
-// queued reports whether the account gets the next free license without a sync (rule A11). Earlier releases recorded no
+// isQueued reports whether the account gets the next free license without a sync (rule A11). Earlier releases recorded no
 // area, but only SCIM stores more of a profile than the permanent id.
-func (a *Account) queued() bool {
+func (a *Account) isQueued() bool {
 	if a == nil || a.Blocked != BlockedByLimit {
 		return false
 	}
@@ -64,11 +64,13 @@ func (a *Account) queued() bool {
 	return a.afterTrial || len(a.scimAreas) > 0 || a.Profile.SizeVT() > fromList.SizeVT()
 }
 
-func without(areas []string, area string) []string {
+func withoutArea(areas []string, area string) []string {
 	return slices.DeleteFunc(slices.Clone(areas), func(x string) bool { return x == area })
 }
 
-func endingWith(areas []string, area string) []string { return append(without(areas, area), area) }
+func withAreaLast(areas []string, area string) []string {
+	return append(withoutArea(areas, area), area)
+}
 
 func (s *State) setScimAreas(i *Instance, a *Account, listed, enabled []string) *Account {
 	next := store.Edit(a)
@@ -83,11 +85,11 @@ func (s *State) createAgain(i *Instance, a *Account, cmd *fsmpb.CreateAccount) (
 	if cmd.ScimArea == "" || cmd.Blocked || present {
 		return nil, refusals.New(refusals.AccountExists, "serial", cmd.Serial, "account", cmd.Name)
 	}
-	return s.enable(i, s.setScimAreas(i, a, a.listedIn(), a.enabledIn), cmd.Area)
+	return s.enableInArea(i, s.setScimAreas(i, a, a.listedIn(), a.enabledIn), cmd.Area)
 }
 
-// enable applies a provider's activation at an area's SCIM address.
-func (s *State) enable(i *Instance, a *Account, area string) (fsmpb.Result, *fsmpb.Refusal) {
+// enableInArea applies a provider's activation at an area's SCIM address.
+func (s *State) enableInArea(i *Instance, a *Account, area string) (fsmpb.Result, *fsmpb.Refusal) {
 	refusal := checkArea(i, area)
 	if refusal == nil && !a.Enabled() {
 		_, refusal = s.openManagedInstance(i.Serial)
@@ -96,11 +98,11 @@ func (s *State) enable(i *Instance, a *Account, area string) (fsmpb.Result, *fsm
 		return nil, refusal
 	}
 	// An administrator's move lasts until the provider changes the user's area itself.
-	moves := !a.AssignedTo(area) && len(without(a.scimAreas, area)) > 0
-	a = s.setScimAreas(i, a, endingWith(a.scimAreas, area), endingWith(a.enabledIn, area))
+	moves := !a.AssignedTo(area) && len(withoutArea(a.scimAreas, area)) > 0
+	a = s.setScimAreas(i, a, withAreaLast(a.scimAreas, area), withAreaLast(a.enabledIn, area))
 	// While the new area is full, an active user keeps their license in the old one.
 	if moves && (!a.Active() || s.freeLicenses(i, area) > 0) {
-		a = s.relocate(i, a, area)
+		a = s.relocateAccount(i, a, area)
 	}
 	if !a.Enabled() && !a.blockedByHand && s.blockRefusal(i, a) == nil {
 		a = s.activateOrQueue(i, a, a.Area)
@@ -108,28 +110,28 @@ func (s *State) enable(i *Instance, a *Account, area string) (fsmpb.Result, *fsm
 	return s.accountResult(i, a), nil
 }
 
-// disable applies a provider's deactivation at an area's SCIM address.
-func (s *State) disable(i *Instance, a *Account, area string) (fsmpb.Result, *fsmpb.Refusal) {
+// disableInArea applies a provider's deactivation at an area's SCIM address.
+func (s *State) disableInArea(i *Instance, a *Account, area string) (fsmpb.Result, *fsmpb.Refusal) {
 	if refusal := checkArea(i, area); refusal != nil {
 		return nil, refusal
 	}
-	a = s.setScimAreas(i, a, endingWith(a.scimAreas, area), a.EnabledBesides(area))
-	return s.accountResult(i, s.leave(i, a, area)), nil
+	a = s.setScimAreas(i, a, withAreaLast(a.scimAreas, area), a.EnabledBesides(area))
+	return s.accountResult(i, s.leaveArea(i, a, area)), nil
 }
 
-// leave moves an account out of an area in which it is no longer enabled, or blocks it if it is enabled nowhere.
-func (s *State) leave(i *Instance, a *Account, area string) *Account {
+// leaveArea moves an account out of an area in which it is no longer enabled, or blocks it if it is enabled nowhere.
+func (s *State) leaveArea(i *Instance, a *Account, area string) *Account {
 	switch {
 	case len(a.enabledIn) == 0:
 		return s.changeAndVacate(i, a, a.Area, BlockedByAdmin)
 	case a.Area == area:
-		return s.relocate(i, a, a.enabledIn[len(a.enabledIn)-1])
+		return s.relocateAccount(i, a, a.enabledIn[len(a.enabledIn)-1])
 	}
 	return a
 }
 
-// relocate moves an account to an area, where it may have to wait for a license.
-func (s *State) relocate(i *Instance, a *Account, area string) *Account {
+// relocateAccount moves an account to an area, where it may have to wait for a license.
+func (s *State) relocateAccount(i *Instance, a *Account, area string) *Account {
 	if a.Area != area && (a.Active() || a.Blocked == BlockedByLimit) {
 		return s.activateOrQueue(i, a, area)
 	}

@@ -14,10 +14,10 @@ import (
 // A review is the part of an Expire command that gives an instance's free licenses to waiting users (rule A11), and
 // drops its silent senders (rule I13). Other commands only schedule it, however many licenses they free.
 
-func (i *Instance) review() base.Deadline { return base.Deadline{Ms: i.reviewMs, ID: i.Serial} }
+func (i *Instance) reviewDeadline() base.Deadline { return base.Deadline{Ms: i.reviewMs, ID: i.Serial} }
 
 func (t *Tables) indexReview(i *Instance) {
-	store.UpdateIndex(&t.reviewsDue, store.AddIf(i.reviewMs != 0), i.review())
+	store.UpdateIndex(&t.reviewsDue, store.AddIf(i.reviewMs != 0), i.reviewDeadline())
 	t.indexPending(i)
 }
 
@@ -63,7 +63,7 @@ func (s *State) scheduleReview(i *Instance) {
 	next := store.Edit(i)
 	next.reviewMs = ms
 	s.InstanceTable.Set(&s.Checksum, next.Serial, next)
-	s.reviewsDue.Keys.Delete(i.review())
+	s.reviewsDue.Keys.Delete(i.reviewDeadline())
 	s.indexReview(next)
 }
 

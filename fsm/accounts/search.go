@@ -66,7 +66,7 @@ func (a *Account) appendTerms(terms []accountTerm, key string) []accountTerm {
 	for _, area := range a.listedIn() {
 		terms = append(terms, accountTerm{a.Serial, ListedIn, area, 0, key})
 	}
-	if a.queued() {
+	if a.isQueued() {
 		terms = append(terms, accountTerm{a.Serial, QueuedIn, a.Area, a.BlockedSeq, key})
 	}
 	if a.Blocked == BlockedByLimit {
@@ -104,7 +104,7 @@ func (t *Tables) indexAccount(key string, old, next *Account) {
 		}
 	}
 	t.ScheduleDormancy(cmp.Or(next, old).Serial)
-	if old.queued() != next.queued() {
+	if old.isQueued() != next.isQueued() {
 		if i, ok := t.InstanceTable.Get(cmp.Or(next, old).Serial); ok {
 			t.indexPending(i)
 		}

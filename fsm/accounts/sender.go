@@ -20,7 +20,9 @@ const (
 	disputeMs = 30 * 60_000
 )
 
-func reported(r *fsmpb.SenderReport) base.Quantities { return base.QuantitiesFromProto(r.GetActive()) }
+func reportedCounts(r *fsmpb.SenderReport) base.Quantities {
+	return base.QuantitiesFromProto(r.GetActive())
+}
 
 // highestCounts returns the highest count of each area that a sender has reported, even if it is 0.
 func highestCounts(reports []*fsmpb.SenderReport) base.Quantities {
@@ -75,7 +77,7 @@ func (s *State) recordSender(next *Instance, sender string, active base.Quantiti
 	if own.DiffersMs == 0 || contradicts(own, active) {
 		own.DiffersMs = s.Now.LeaseMs()
 	}
-	own.Active = next.updatedCounts(reported(own), active).Proto()
+	own.Active = next.updatedCounts(reportedCounts(own), active).Proto()
 	own.ReportedMs = s.Now.WallMs
 	own.ExpiresMs = 0
 	next.Senders = limitSenders(append(reports, own))

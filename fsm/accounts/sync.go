@@ -211,8 +211,8 @@ func (r *syncRun) setResult(index int, result fsmpb.SyncResult) {
 	r.results[index] = byte(result) //nolint:gosec // G115: the numbers of an enumeration
 }
 
-// existing looks up the account that has the name of a list entry.
-func (r *syncRun) existing(index int) (*Account, bool) {
+// findAccount looks up the account that has the name of a list entry.
+func (r *syncRun) findAccount(index int) (*Account, bool) {
 	return r.s.AccountTable.Get(AccountKey(r.i.Serial, r.list[index].Name))
 }
 
@@ -222,7 +222,7 @@ func (r *syncRun) noteShortage(area string) { lists.AddOnce(&r.fullAreas, area) 
 // classify handles a list entry at once if it needs no license. Otherwise it adds the entry to waiting,
 // moving or newcomers.
 func (r *syncRun) classify(index int) {
-	a, exists := r.existing(index)
+	a, exists := r.findAccount(index)
 	area := r.list[index].Area
 	switch {
 	case !exists:
@@ -253,7 +253,7 @@ func (r *syncRun) activate() {
 			stillWaiting = append(stillWaiting, w)
 			continue
 		}
-		a, _ := r.existing(w.index)
+		a, _ := r.findAccount(w.index)
 		r.s.changeAccount(r.i, a, area, NotBlocked)
 		r.setResult(w.index, syncActivated)
 	}
@@ -264,7 +264,7 @@ func (r *syncRun) activate() {
 // active in its old area.
 func (r *syncRun) move() {
 	for _, index := range r.moving {
-		a, _ := r.existing(index)
+		a, _ := r.findAccount(index)
 		area := r.list[index].Area
 		if r.s.freeWithin(r.ceilings, r.i, area) == 0 {
 			r.setResult(index, syncNotMoved)

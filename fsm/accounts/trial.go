@@ -59,8 +59,8 @@ func (s *State) blockBeyondGrant(g contracts.Group, area string, done *fsmpb.Exp
 		return false
 	}
 	// The oldest of them are blocked first, so that they are also the first to get a license again (rule A11).
-	beyond := s.activeByAge(instances, area)[granted:]
-	batch := beyond[:min(len(beyond), room)]
+	excess := s.activeByAge(instances, area)[granted:]
+	batch := excess[:min(len(excess), room)]
 	for _, i := range instances {
 		step := &fsmpb.DormantAccounts{Serial: i.Serial}
 		for _, a := range batch {
@@ -78,7 +78,7 @@ func (s *State) blockBeyondGrant(g contracts.Group, area string, done *fsmpb.Exp
 			s.openEpisode(n)
 		}
 	}
-	return len(batch) == len(beyond)
+	return len(batch) == len(excess)
 }
 
 // activeByAge returns the active accounts of an area in the order in which they got their licenses. It reads the

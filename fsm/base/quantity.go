@@ -116,8 +116,8 @@ func (q Quantities) combine(other Quantities, op func(a, b uint64) uint64) Quant
 func (q Quantities) Above(limit Quantities) Quantities {
 	var over Quantities
 	for _, x := range q {
-		if most := limit.Get(x.Name); x.N > most {
-			over = append(over, Quantity{x.Name, x.N - most})
+		if maximum := limit.Get(x.Name); x.N > maximum {
+			over = append(over, Quantity{x.Name, x.N - maximum})
 		}
 	}
 	return over

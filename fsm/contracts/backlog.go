@@ -24,17 +24,17 @@ const (
 )
 
 // MissingRevisions returns how many lower revisions the contract can still accept.
-func (c *Contract) MissingRevisions() uint64 { return missingFrom(c.Backlog) }
+func (c *Contract) MissingRevisions() uint64 { return countMissing(c.Backlog) }
 
-func missingFrom(b *fsmpb.Backlog) uint64 {
+func countMissing(b *fsmpb.Backlog) uint64 {
 	if len(b.GetLoaded()) == 0 {
 		return 0
 	}
 	return b.Loaded[len(b.Loaded)-1].Revision - b.Floor - uint64(len(b.Loaded))
 }
 
-// position returns where a revision is among those above the floor, or where it belongs.
-func position(b *fsmpb.Backlog, revision uint64) (at int, found bool) {
+// findInBacklog returns where a revision is among those above the floor, or where it belongs.
+func findInBacklog(b *fsmpb.Backlog, revision uint64) (at int, found bool) {
 	return slices.BinarySearchFunc(b.GetLoaded(), revision, func(x *fsmpb.LoadedRevision, revision uint64) int {
 		return cmp.Compare(x.Revision, revision)
 	})
@@ -46,7 +46,7 @@ func (t *Tables) IsOvertaken(present, next *Contract) bool {
 		return false
 	}
 	b := present.Backlog
-	at, found := position(b, next.Doc.Revision)
+	at, found := findInBacklog(b, next.Doc.Revision)
 	return !found && at < len(b.GetLoaded()) && next.Doc.Revision > b.Floor && !t.hasRevokedBacklog(present)
 }
 
@@ -71,7 +71,7 @@ func (t *Tables) BacklogWith(present, next *Contract) *fsmpb.Backlog {
 		return nil
 	}
 	b := t.openBacklog(present)
-	at, found := position(b, next.Doc.Revision)
+	at, found := findInBacklog(b, next.Doc.Revision)
 	if found || next.Doc.Revision <= b.Floor {
 		return b
 	}
@@ -123,7 +123,7 @@ func (s *State) SetBacklog(key string, b *fsmpb.Backlog) {
 	switch unseen := lastUnseen(b); {
 	case unseen == 0:
 		b = nil
-	case missingFrom(b) == 0, len(b.Loaded) > maxBacklog, size > maxBacklogBytes:
+	case countMissing(b) == 0, len(b.Loaded) > maxBacklog, size > maxBacklogBytes:
 		b = &fsmpb.Backlog{Abandoned: unseen}
 	}
 	if old := s.ContractNamed(key); old.Backlog != b {
@@ -133,16 +133,16 @@ func (s *State) SetBacklog(key string, b *fsmpb.Backlog) {
 	}
 }
 
-// InTurn returns what present would be if the overtaken revision next had arrived in turn. b is the backlog with next.
-func (s *State) InTurn(present, next *Contract, b *fsmpb.Backlog) (*Contract, *fsmpb.Refusal) {
-	at, _ := position(b, next.Doc.Revision)
+// RescheduleBacklog returns what present would be if the overtaken revision next had arrived in turn. b is the backlog with next.
+func (s *State) RescheduleBacklog(present, next *Contract, b *fsmpb.Backlog) (*Contract, *fsmpb.Refusal) {
+	at, _ := findInBacklog(b, next.Doc.Revision)
 	all, err := s.verifyBacklog(present, b)
 	if err != nil {
-		return nil, s.unplaced(present, next)
+		return nil, s.conflictRefusal(present, next)
 	}
 	loaded := all[len(b.Base):]
 	if loaded[at+1].restates(next) {
-		return nil, s.stale(present, next)
+		return nil, s.staleRefusal(present, next)
 	}
 	c := linkRevisions(all[:len(b.Base)])
 	if c != nil {
@@ -151,7 +151,7 @@ func (s *State) InTurn(present, next *Contract, b *fsmpb.Backlog) (*Contract, *f
 	for i, x := range loaded {
 		// The clock may have been set back since.
 		now := base.Clock{WallMs: min(b.Loaded[i].LoadedMs, s.Now.WallMs)}
-		old := s.advance(c, now.WallMs)
+		old := s.advanceRevision(c, now.WallMs)
 		c, _ = Schedule(old, x, now)
 		c.InheritTrial(old, now.WallMs)
 		if old != nil && old.Document == next.Document && next.StartMs() <= now.WallMs && c.Precedes(old, s.Now) {
@@ -159,7 +159,7 @@ func (s *State) InTurn(present, next *Contract, b *fsmpb.Backlog) (*Contract, *f
 			return nil, s.RefuseLower(present, next)
 		}
 	}
-	return s.advance(c, s.Now.WallMs), nil
+	return s.advanceRevision(c, s.Now.WallMs), nil
 }
 
 // restates reports whether c directly follows a revision and has its dates, which makes that revision irrelevant.
@@ -187,8 +187,8 @@ func (t *Tables) verifyBacklog(present *Contract, b *fsmpb.Backlog) (list []*Con
 	return list, nil
 }
 
-// advance returns the revision of c, which may be nil, that is in force at wall time ms.
-func (s *State) advance(c *Contract, ms int64) *Contract {
+// advanceRevision returns the revision of c, which may be nil, that is in force at wall time ms.
+func (s *State) advanceRevision(c *Contract, ms int64) *Contract {
 	for c != nil && c.Next != nil && c.Next.StartMs() <= ms {
 		next := store.Edit(c.Next)
 		next.InheritTrial(c, next.StartMs())
@@ -203,15 +203,15 @@ func (s *State) advance(c *Contract, ms int64) *Contract {
 func (t *Tables) RefuseLower(present, next *Contract) *fsmpb.Refusal {
 	b := present.Backlog
 	revision := next.Doc.Revision
-	at, found := position(b, revision)
+	at, found := findInBacklog(b, revision)
 	unseen := revision <= b.GetAbandoned() || revision > b.GetFloor() && at < len(b.GetLoaded())
 	if found {
 		unseen = signed.Payload(b.Loaded[at].Document) != signed.Payload(next.Document)
 	}
 	if unseen && !next.HasEnded(t.Now) && !present.covers(next, t.Now) {
-		return t.unplaced(present, next)
+		return t.conflictRefusal(present, next)
 	}
-	return t.stale(present, next)
+	return t.staleRefusal(present, next)
 }
 
 // covers reports whether c or a revision behind it is higher than x, and takes its place or all its remaining time.
@@ -225,13 +225,13 @@ func (c *Contract) covers(x *Contract, now base.Clock) bool {
 	return false
 }
 
-func (t *Tables) stale(present, next *Contract) *fsmpb.Refusal {
+func (t *Tables) staleRefusal(present, next *Contract) *fsmpb.Refusal {
 	return refusals.New(refusals.RevisionStale,
 		"contract", next.Key(), "revision", next.Doc.Revision, "current", t.TopRevision(present))
 }
 
-// unplaced refuses an overtaken revision that may or may not have been cancelled.
-func (t *Tables) unplaced(present, next *Contract) *fsmpb.Refusal {
+// conflictRefusal refuses an overtaken revision that may or may not have been cancelled.
+func (t *Tables) conflictRefusal(present, next *Contract) *fsmpb.Refusal {
 	top := t.TopRevision(present)
 	return refusals.New(refusals.RevisionConflict,
 		"contract", next.Key(), "revision", next.Doc.Revision, "current", top, "next", top+1)

@@ -74,10 +74,10 @@ func (s *State) NoteReductions(old, next *Contract) {
 	}
 	next.ReducedAfter = nil
 	for _, name := range slices.Sorted(maps.Keys(next.Doc.Products)) {
-		was, _ := old.ProductLine(name)
-		is, _ := next.ProductLine(name)
+		oldLine, _ := old.ProductLine(name)
+		newLine, _ := next.ProductLine(name)
 		lease := old.ReducedAfter.Get(name)
-		if is.Quantity+is.Overdraft < was.Quantity+was.Overdraft {
+		if newLine.Quantity+newLine.Overdraft < oldLine.Quantity+oldLine.Overdraft {
 			lease = s.Counters.LastLease
 		}
 		if lease > 0 {

@@ -13,7 +13,7 @@ import (
 // Purchase returns what the current contracts tell their application (rule I11). Trials count only if there is no
 // purchase. Each value comes from the latest contract that sets it, so an order for more users needn't repeat it.
 func (g Group) Purchase(now base.Clock) signed.Purchase {
-	current := g.Current(now).preferring(func(c *Contract) bool { return c.Doc.TrialDays == 0 })
+	current := g.Current(now).filterOrAll(func(c *Contract) bool { return c.Doc.TrialDays == 0 })
 	first := current[0].Doc
 	purchase := signed.Purchase{Application: first.Application, Trial: first.TrialDays > 0, Values: map[string]string{}}
 	for _, c := range slices.SortedStableFunc(slices.Values(g), byStartAndArrival) {
@@ -37,5 +37,5 @@ func (g Group) AreaEnds(area string, now base.Clock) time.Time {
 		}
 		return c != nil
 	}
-	return g.preferring(grants).Last(now).Ends()
+	return g.filterOrAll(grants).Last(now).Ends()
 }

@@ -39,7 +39,7 @@ func (s *State) PriorRevision(present, next *Contract) (*Contract, *fsmpb.Refusa
 		top := s.TopRevision(present)
 		return nil, refusals.New(refusals.RevisionConflict, "contract", next.Key(), "revision", revision, "next", top+1)
 	}
-	return nil, s.stale(present, next)
+	return nil, s.staleRefusal(present, next)
 }
 
 // CheckRevision checks that next may follow last, which is nil for a new contract (rule C3). With

@@ -81,8 +81,8 @@ func (g Group) Has(contract string) bool {
 // InForce reports whether the contract has started and not ended.
 func (c *Contract) InForce(now base.Clock) bool { return c.StartMs() <= now.WallMs && !c.HasEnded(now) }
 
-// preferring returns the contracts that pass a test, or all if none does.
-func (g Group) preferring(passes func(*Contract) bool) Group {
+// filterOrAll returns the contracts that pass a test, or all if none does.
+func (g Group) filterOrAll(passes func(*Contract) bool) Group {
 	if len(g) == 1 || !slices.ContainsFunc(g, passes) {
 		return g
 	}
@@ -94,14 +94,14 @@ func (c *Contract) hasUsers() bool { return c.Users.Sum() > 0 }
 // Current returns the contracts whose users can be allocated: those in force, or else those that start next, or else
 // those that ended last. So allocations can be prepared before a start, and survive a gap.
 func (g Group) Current(now base.Clock) Group {
-	g = g.preferring((*Contract).hasUsers)
-	g = g.preferring(func(c *Contract) bool { return !c.HasEnded(now) })
+	g = g.filterOrAll((*Contract).hasUsers)
+	g = g.filterOrAll(func(c *Contract) bool { return !c.HasEnded(now) })
 	if g[0].HasEnded(now) {
 		last := slices.MaxFunc(g, byEnd)
-		return g.preferring(func(c *Contract) bool { return c.EndsMs() == last.EndsMs() })
+		return g.filterOrAll(func(c *Contract) bool { return c.EndsMs() == last.EndsMs() })
 	}
 	first := slices.MinFunc(g, func(a, b *Contract) int { return a.Doc.Start.Compare(b.Doc.Start) })
-	return g.preferring(func(c *Contract) bool { return c.StartMs() <= max(first.StartMs(), now.WallMs) })
+	return g.filterOrAll(func(c *Contract) bool { return c.StartMs() <= max(first.StartMs(), now.WallMs) })
 }
 
 func byEnd(a, b *Contract) int { return a.Ends().Compare(b.Ends()) }
@@ -167,7 +167,7 @@ func (g Group) Last(now base.Clock) *Contract {
 // keys have its dates.
 func (g Group) Longest(now base.Clock) *Contract {
 	endMs := g.Last(now).EndsMs()
-	g = g.preferring(func(c *Contract) bool { return c.hasUsers() && c.StartMs() <= endMs })
+	g = g.filterOrAll(func(c *Contract) bool { return c.hasUsers() && c.StartMs() <= endMs })
 	return slices.MaxFunc(g, func(a, b *Contract) int { return a.Doc.Ends().Compare(b.Doc.Ends()) })
 }
 
@@ -187,7 +187,7 @@ func (g Group) AreaHasEnded(area string, now base.Clock) (ended bool) {
 // InstanceProver returns the key of the contract whose binding proves the documents of a contract's instances for the
 // longest time (rule C6).
 func (t *Tables) InstanceProver(contract string) string {
-	bound := t.GroupOf(contract).preferring(func(c *Contract) bool { return t.ProofChain(c) != nil })
+	bound := t.GroupOf(contract).filterOrAll(func(c *Contract) bool { return t.ProofChain(c) != nil })
 	return bound.Longest(t.Now).Key()
 }
 
@@ -199,8 +199,8 @@ func (g Group) Charge(contract string, total base.Quantities) (part base.Quantit
 		return total
 	}
 	for _, area := range total {
-		payers := g.preferring(func(c *Contract) bool { return c.contribution().Has(area.Name) })
-		payers = payers.preferring(func(c *Contract) bool { return c.Users.Has(area.Name) })
+		payers := g.filterOrAll(func(c *Contract) bool { return c.contribution().Has(area.Name) })
+		payers = payers.filterOrAll(func(c *Contract) bool { return c.Users.Has(area.Name) })
 		var charged uint64
 		fill := func(c *Contract, room uint64) {
 			n := min(area.N, room)

@@ -51,12 +51,12 @@ func (j *job) filledSeats() uint64 { return j.Held.Count - j.unfilled }
 // matchLines brings a pool's leases up to date with a feature's status lines and log events. It returns the sorted
 // keys of the lines.
 func (s *State) matchLines(p *seats.Pool, f *fsmpb.ObservedFeature, log []*fsmpb.LogEvent) (keys []uint64) {
-	all, known, fresh := classifyLines(f.Lines, s.SightingOf(p).GetLines())
+	all, known, newLines := classifyLines(f.Lines, s.SightingOf(p).GetLines())
 	jobs, expired, external := s.leasesByKind(p)
 
 	// Match the lines with licet's own leases.
 	fillFromKnownLines(slices.Concat(jobs, expired), known)
-	fillByUser(jobs, fresh)
+	fillByUser(jobs, newLines)
 	s.fillFromLeftoverLines(p, jobs, all, external)
 
 	// rest counts the seats that the server has in use, and that no lease accounts for yet.

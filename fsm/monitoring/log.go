@@ -142,7 +142,7 @@ func (s *State) replayLog(
 	for _, l := range ending {
 		s.RemoveLease(p, l, seats.CauseReturned)
 	}
-	open := s.newSessions(p, f, steps)
+	open := s.newSessionReplay(p, f, steps)
 	for i, e := range log {
 		step := steps[i]
 		switch {

@@ -34,12 +34,12 @@ func (s *State) countsSessions(p *seats.Pool, f *fsmpb.ObservedFeature) bool {
 	return total <= f.InUse
 }
 
-// sessions begins and ends the external leases of one pool while its log is replayed.
-type sessions struct {
+// sessionReplay begins and ends the external leases of one pool while its log is replayed.
+type sessionReplay struct {
 	*State
 	pool *seats.Pool
-	// counted is the result of countsSessions.
-	counted bool
+	// seatPerSession is the result of countsSessions.
+	seatPerSession bool
 	// latest has each holder's newest lease. joined counts the further sessions on a lease.
 	latest map[userOnHost]*seats.Lease
 	joined map[uint64]int
@@ -47,12 +47,12 @@ type sessions struct {
 	ending map[uint64]bool
 }
 
-func (s *State) newSessions(p *seats.Pool, f *fsmpb.ObservedFeature, steps []logStep) *sessions {
+func (s *State) newSessionReplay(p *seats.Pool, f *fsmpb.ObservedFeature, steps []logStep) *sessionReplay {
 	if len(steps) == 0 {
 		return nil
 	}
-	x := &sessions{
-		State: s, pool: p, counted: s.countsSessions(p, f),
+	x := &sessionReplay{
+		State: s, pool: p, seatPerSession: s.countsSessions(p, f),
 		latest: map[userOnHost]*seats.Lease{}, joined: map[uint64]int{}, ending: map[uint64]bool{},
 	}
 	for _, l := range s.LeasesByAge(p) {
@@ -67,13 +67,13 @@ func (s *State) newSessions(p *seats.Pool, f *fsmpb.ObservedFeature, steps []log
 }
 
 // begin returns the lease of a new session. A short session is one that the log ends too.
-func (x *sessions) begin(w externalHolder, atMs int64, short bool) *seats.Lease {
-	who := holderAt(w.user, w.client)
-	l := x.latest[who]
+func (x *sessionReplay) begin(holder externalHolder, atMs int64, short bool) *seats.Lease {
+	key := holderAt(holder.user, holder.client)
+	l := x.latest[key]
 	switch {
 	case l == nil || l.SinceMs > atMs || !x.Follows(rules.LoggedSessionsShareSeats):
-	case x.counted && x.UseOf(x.pool).Used+w.seats <= x.pool.Size:
-	case short && w.seats <= l.Held.Count:
+	case x.seatPerSession && x.UseOf(x.pool).Used+holder.seats <= x.pool.Size:
+	case short && holder.seats <= l.Held.Count:
 		x.joined[l.ID]++
 		return l
 	case !short && x.ending[l.ID]:
@@ -81,20 +81,20 @@ func (x *sessions) begin(w externalHolder, atMs int64, short bool) *seats.Lease 
 		x.EndExternalLease(x.pool, l, atMs)
 		x.joined[l.ID] = math.MaxInt
 	}
-	l = x.beginExternalLease(x.pool, w, atMs)
-	x.latest[who] = l
+	l = x.beginExternalLease(x.pool, holder, atMs)
+	x.latest[key] = l
 	x.ending[l.ID] = short
 	return l
 }
 
 // end ends a lease with its last session.
-func (x *sessions) end(l *seats.Lease, atMs int64) {
+func (x *sessionReplay) end(l *seats.Lease, atMs int64) {
 	if x.joined[l.ID] > 0 {
 		x.joined[l.ID]--
 		return
 	}
 	x.EndExternalLease(x.pool, l, atMs)
-	if who := holderAt(l.User, l.Client); x.latest[who] != nil && x.latest[who].ID == l.ID {
-		delete(x.latest, who)
+	if key := holderAt(l.User, l.Client); x.latest[key] != nil && x.latest[key].ID == l.ID {
+		delete(x.latest, key)
 	}
 }

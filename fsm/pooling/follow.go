@@ -17,8 +17,8 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// run is the work of one command on the pools.
-type run struct {
+// poolUpdate is the work of one command on the pools.
+type poolUpdate struct {
 	*seats.State
 	// changed lists the pools that it has changed, and before has them as they were. A new pool was nil.
 	changed []string
@@ -28,7 +28,7 @@ type run struct {
 // Settle applies and clears the marks of the current command. It returns a refusal if an order can't have the pool
 // that it asks for. The other changes stay, so try an order on a copy of the state first.
 func Settle(s *seats.State) (refusal *fsmpb.Refusal) {
-	r := &run{State: s, before: map[string]*seats.Pool{}}
+	r := &poolUpdate{State: s, before: map[string]*seats.Pool{}}
 	marks := s.FollowMarks
 	var customers, pools []string
 	added := map[string][]string{}
@@ -41,7 +41,7 @@ func Settle(s *seats.State) (refusal *fsmpb.Refusal) {
 	}
 	for _, m := range marks {
 		if m.Order != nil {
-			refusal = cmp.Or(refusal, r.deliver(m, added[m.Contract]))
+			refusal = cmp.Or(refusal, r.deliverOrder(m, added[m.Contract]))
 		}
 	}
 	for _, customer := range lists.SortedSet(customers) {
@@ -51,44 +51,44 @@ func Settle(s *seats.State) (refusal *fsmpb.Refusal) {
 		}
 	}
 	for _, name := range lists.SortedSet(pools) {
-		if p, ok := s.PoolTable.Get(name); ok && follows(p) {
+		if p, ok := s.PoolTable.Get(name); ok && isFollowing(p) {
 			r.resize(p)
 		}
 	}
 	for _, name := range r.changed {
 		p, _ := s.PoolTable.Get(name)
 		s.CheckQueuesAround(p)
-		r.record(p)
+		r.recordChange(p)
 	}
 	s.FollowMarks = nil
 	return refusal
 }
 
-func follows(p *seats.Pool) bool { return p.GetFollow() && !p.Deleting }
+func isFollowing(p *seats.Pool) bool { return p.GetFollow() && !p.Deleting }
 
 func isTrial(c *contracts.Contract) bool { return c.Doc.TrialDays > 0 }
 
-// editable returns a copy of a pool whose definition may be changed.
-func editable(p *seats.Pool) *seats.Pool {
+// editPool returns a copy of a pool whose definition may be changed.
+func editPool(p *seats.Pool) *seats.Pool {
 	next := store.Edit(p)
 	next.Pool = store.Clone(p.Pool)
 	return next
 }
 
 // resize gives a following pool the size that its contracts grant. An ended pool keeps its last size.
-func (r *run) resize(p *seats.Pool) {
-	if r.LastContract(p).HasEnded(r.Now) {
+func (u *poolUpdate) resize(p *seats.Pool) {
+	if u.LastContract(p).HasEnded(u.Now) {
 		return
 	}
-	next := editable(p)
-	r.tidyContracts(next)
-	granted, held := r.FollowedSize(p, next)
+	next := editPool(p)
+	u.pruneContracts(next)
+	granted, held := u.FollowedSize(p, next)
 	next.Oversized = held > 0
 	next.Size = min(granted+held, signed.MaxQuantity)
 	// With a smaller size, the definition would be invalid, and the administrator couldn't save it.
 	next.Size = max(next.Size, lists.Sum(p.Products, reservedSeats))
 	if next.Size != p.Size || next.Oversized != p.Oversized || !slices.Equal(next.Contracts(), p.Contracts()) {
-		r.replace(p, next)
+		u.replacePool(p, next)
 	}
 }
 
@@ -96,17 +96,17 @@ func reservedSeats(x *fsmpb.PoolProduct) uint64 {
 	return lists.Sum(x.Reservations, (*fsmpb.Reservation).GetSeats)
 }
 
-// tidyContracts takes the contracts that give nothing out of an edited pool, unless none would be left. A pool draws
+// pruneContracts takes the contracts that give nothing out of an edited pool, unless none would be left. A pool draws
 // on its contracts in order, so purchases go before trials (rule U3).
-func (r *run) tidyContracts(next *seats.Pool) {
+func (u *poolUpdate) pruneContracts(next *seats.Pool) {
 	var purchases, trials []string
-	for _, c := range r.ContractsOfPool(next) {
+	for _, c := range u.ContractsOfPool(next) {
 		// A contract whose seats are now counted differently stays until they have another pool.
-		unpooled := Unpooled(r.Tables, c)
-		needed := func(product string) bool { return r.Serves(next, c, product) || slices.Contains(unpooled, product) }
-		gives := !c.HasEnded(r.Now) && slices.ContainsFunc(productNames(next), needed)
+		unpooled := Unpooled(u.Tables, c)
+		needed := func(product string) bool { return u.Serves(next, c, product) || slices.Contains(unpooled, product) }
+		gives := !c.HasEnded(u.Now) && slices.ContainsFunc(productNames(next), needed)
 		switch {
-		case !gives && c.Next == nil && !r.UsesContract(next, c.Key()):
+		case !gives && c.Next == nil && !u.UsesContract(next, c.Key()):
 		case isTrial(c):
 			trials = append(trials, c.Key())
 		default:
@@ -119,29 +119,29 @@ func (r *run) tidyContracts(next *seats.Pool) {
 	}
 }
 
-func (r *run) replace(old, next *seats.Pool) {
-	r.noteChange(old.Name, old)
-	next.Revision = r.Counters.LastWrite + 1
-	r.Redefine(old, next)
+func (u *poolUpdate) replacePool(old, next *seats.Pool) {
+	u.noteChange(old.Name, old)
+	next.Revision = u.Counters.LastWrite + 1
+	u.Redefine(old, next)
 }
 
-func (r *run) noteChange(name string, old *seats.Pool) {
-	if _, known := r.before[name]; !known {
-		r.before[name] = old
-		r.changed = append(r.changed, name)
+func (u *poolUpdate) noteChange(name string, old *seats.Pool) {
+	if _, known := u.before[name]; !known {
+		u.before[name] = old
+		u.changed = append(u.changed, name)
 	}
 }
 
-// record adds a changed pool to the command's outcome, for reports. It leaves out the access rules of an existing
+// recordChange adds a changed pool to the command's outcome, for reports. It leaves out the access rules of an existing
 // pool, which can be long and haven't changed.
-func (r *run) record(p *seats.Pool) {
-	old := r.before[p.Name]
+func (u *poolUpdate) recordChange(p *seats.Pool) {
+	old := u.before[p.Name]
 	if old == nil {
-		r.Recorder.AddFollowed(p.Proto())
+		u.Recorder.AddFollowed(p.Proto())
 		return
 	}
 	known := func(x *fsmpb.PoolProduct) bool { return old.Product(x.Name) != nil }
-	r.Recorder.AddFollowed(&fsmpb.PoolRecord{FormerSize: old.Size, Stock: p.Stock, Pool: &fsmpb.Pool{
+	u.Recorder.AddFollowed(&fsmpb.PoolRecord{FormerSize: old.Size, Stock: p.Stock, Pool: &fsmpb.Pool{
 		Name:          p.Name,
 		Size:          p.Size,
 		ValidUntilMs:  p.ValidUntilMs,
@@ -156,7 +156,7 @@ func (r *run) record(p *seats.Pool) {
 func StartFollowing(s *seats.State, customer string) {
 	for _, p := range s.CustomerPools(customer) {
 		if p.Follow == nil && !p.Deleting && !contracts.IsOwn(p.Contract) && hasAllSeats(s.Tables, p) {
-			next := editable(p)
+			next := editPool(p)
 			next.Follow = new(true)
 			// The revision stays, because the command that finalises an upgrade may expect it (rule E4).
 			s.Redefine(p, next)

@@ -12,22 +12,22 @@ import (
 )
 
 const (
-	// firstQueue is how many requests may wait in a customer's first pool.
-	firstQueue = 100
-	// nameTries is how many names a new pool tries, if other pools have its contract's id.
-	nameTries = 999
+	// firstQueueLimit is how many requests may wait in a customer's first pool.
+	firstQueueLimit = 100
+	// maxNameAttempts is how many names a new pool tries, if other pools have its contract's id.
+	maxNameAttempts = 999
 )
 
 // createPools creates pools for products that fit nowhere. Products whose access rules are in different pools stay
 // apart.
 func (x *placement) createPools(products []string) *fsmpb.Refusal {
-	byModel := map[string][]string{}
+	byTemplate := map[string][]string{}
 	for _, product := range products {
-		model := x.modelFor(product).Name
-		byModel[model] = append(byModel[model], product)
+		template := x.templateFor(product).Name
+		byTemplate[template] = append(byTemplate[template], product)
 	}
-	for _, model := range slices.Sorted(maps.Keys(byModel)) {
-		for _, lot := range Lots(x.contract.Doc, byModel[model]) {
+	for _, template := range slices.Sorted(maps.Keys(byTemplate)) {
+		for _, lot := range Lots(x.contract.Doc, byTemplate[template]) {
 			if refusal := x.createNumberedPool(lot); refusal != nil {
 				return refusal
 			}
@@ -38,9 +38,9 @@ func (x *placement) createPools(products []string) *fsmpb.Refusal {
 
 // createNumberedPool appends a number to the pool's name if that is taken.
 func (x *placement) createNumberedPool(products []string) *fsmpb.Refusal {
-	name := cmp.Or(x.wanted.Pool, x.contract.Doc.ID)
+	name := cmp.Or(x.order.Pool, x.contract.Doc.ID)
 	refusal := x.createPool(name, products)
-	for n := 2; n <= nameTries && isNameTaken(refusal); n++ {
+	for n := 2; n <= maxNameAttempts && isNameTaken(refusal); n++ {
 		refusal = x.createPool(fmt.Sprintf("%.60s.%d", name, n), products)
 	}
 	return refusal
@@ -51,23 +51,23 @@ func isNameTaken(refusal *fsmpb.Refusal) bool {
 	return code == refusals.PoolExists || code == refusals.PoolNameTaken
 }
 
-// modelFor returns the pool whose access rules a new pool for a product copies, so that a purchase lets nobody in
+// templateFor returns the pool whose access rules a new pool for a product copies, so that a purchase lets nobody in
 // who is excluded there.
-func (x *placement) modelFor(product string) *seats.Pool {
-	if pools := x.candidates(product); len(pools) > 0 {
+func (x *placement) templateFor(product string) *seats.Pool {
+	if pools := x.candidatePools(product); len(pools) > 0 {
 		return pools[0]
 	}
-	return &seats.Pool{Pool: &fsmpb.Pool{QueueLimit: firstQueue}}
+	return &seats.Pool{Pool: &fsmpb.Pool{QueueLimit: firstQueueLimit}}
 }
 
 // createPool creates an active pool. It is shared, so that the customer can allocate seats to pools of their own.
 func (x *placement) createPool(name string, products []string) *fsmpb.Refusal {
-	p := withRulesOf(x.modelFor(products[0]), products)
+	p := withRulesOf(x.templateFor(products[0]), products)
 	p.Name = name
 	p.Contract = x.contract.Key()
 	p.Shared = true
 	p.Follow = new(true)
-	applyOrder(p, x.wanted)
+	applyOrder(p, x.order)
 	created := new(fsmpb.Outcome)
 	x.PutAnyPool(created, &fsmpb.PutPool{Pool: p.Pool, Create: true})
 	if created.Refusal != nil {
@@ -80,8 +80,8 @@ func (x *placement) createPool(name string, products []string) *fsmpb.Refusal {
 
 // withRulesOf returns a pool for some products with the access rules and settings of another. Reservations stay
 // behind, because they would be served twice.
-func withRulesOf(model *seats.Pool, products []string) *seats.Pool {
-	p := editable(model)
+func withRulesOf(template *seats.Pool, products []string) *seats.Pool {
+	p := editPool(template)
 	p.Size = 0
 	p.MoreContracts = nil
 	p.ValidUntilMs = 0

@@ -67,35 +67,35 @@ func CheckOrder(order *fsmpb.Order) error {
 	)
 }
 
-// deliver gets the products of an order into pools (rule M11). added lists those that its contract has just gained.
-func (r *run) deliver(m seats.FollowMark, added []string) *fsmpb.Refusal {
-	c := r.ContractNamed(m.Contract)
-	if !r.needsPools(c) {
+// deliverOrder gets the products of an order into pools (rule M11). added lists those that its contract has just gained.
+func (u *poolUpdate) deliverOrder(m seats.FollowMark, added []string) *fsmpb.Refusal {
+	c := u.ContractNamed(m.Contract)
+	if !u.needsPools(c) {
 		return nil
 	}
-	x := &placement{run: r, contract: c, wanted: m.Order, ordered: true}
+	x := &placement{poolUpdate: u, contract: c, order: m.Order, delivering: true}
 	if refusal := x.limitOwnPools(m.EndsTrial); refusal != nil {
 		return refusal
 	}
-	if len(Unpooled(r.Tables, c)) == len(Products(c.Doc)) {
+	if len(Unpooled(u.Tables, c)) == len(Products(c.Doc)) {
 		added = Products(c.Doc)
 	}
-	inherited := r.newPlacement(c).wanted
-	x.wanted = store.Clone(m.Order)
-	x.wanted.ValidUntilMs = cmp.Or(m.Order.ValidUntilMs, inherited.ValidUntilMs)
-	x.wanted.Fixed = m.Order.Fixed || inherited.Fixed
-	if x.wanted.Pool == "" {
+	inherited := u.newPlacement(c).order
+	x.order = store.Clone(m.Order)
+	x.order.ValidUntilMs = cmp.Or(m.Order.ValidUntilMs, inherited.ValidUntilMs)
+	x.order.Fixed = m.Order.Fixed || inherited.Fixed
+	if x.order.Pool == "" {
 		x.joinPools()
-	} else if refusal := x.joinNamedPool(x.undelivered(added)); refusal != nil {
+	} else if refusal := x.joinNamedPool(x.undeliveredProducts(added)); refusal != nil {
 		return refusal
 	}
-	return x.createPools(x.undelivered(added))
+	return x.createPools(x.undeliveredProducts(added))
 }
 
 // limitOwnPools applies an order's size and expiry to the best pool that has each product of the contract already.
 func (x *placement) limitOwnPools(endsTrial bool) *fsmpb.Refusal {
-	limits := x.wanted.Size != 0 || x.wanted.ValidUntilMs != 0
-	if !limits && !x.wanted.Fixed && !endsTrial {
+	limits := x.order.Size != 0 || x.order.ValidUntilMs != 0
+	if !limits && !x.order.Fixed && !endsTrial {
 		return nil
 	}
 	for _, p := range x.ownPools() {
@@ -105,15 +105,15 @@ func (x *placement) limitOwnPools(endsTrial bool) *fsmpb.Refusal {
 			return refusals.BadInput(fmt.Errorf("size: pool %s also has seats from other contracts; "+
 				"leave out the size and the expiry, and change the pool afterwards with `licet pool update`", p.Name))
 		}
-		next := editable(p)
+		next := editPool(p)
 		if endsTrial && alone {
 			x.liftLimits(p, next)
 		}
-		applyOrder(next, x.wanted)
+		applyOrder(next, x.order)
 		if _, err := seats.NormalPool(next.Pool); err != nil {
 			return refusals.BadInput(err)
 		}
-		x.replace(p, next)
+		x.replacePool(p, next)
 	}
 	return nil
 }
@@ -122,8 +122,8 @@ func (x *placement) limitOwnPools(endsTrial bool) *fsmpb.Refusal {
 func (x *placement) ownPools() (own []*seats.Pool) {
 	for _, product := range Products(x.contract.Doc) {
 		foreign := func(p *seats.Pool) bool { return !x.Serves(p, x.contract, product) }
-		pools := slices.DeleteFunc(x.candidates(product), foreign)
-		named := slices.IndexFunc(pools, func(p *seats.Pool) bool { return p.Name == x.wanted.Pool })
+		pools := slices.DeleteFunc(x.candidatePools(product), foreign)
+		named := slices.IndexFunc(pools, func(p *seats.Pool) bool { return p.Name == x.order.Pool })
 		if len(pools) > 0 {
 			lists.AddOnce(&own, pools[max(named, 0)])
 		}
@@ -146,10 +146,10 @@ func (x *placement) liftLimits(old, next *seats.Pool) {
 
 // limitJoined applies an order to a pool that its contract joins.
 func (x *placement) limitJoined(old, next *seats.Pool) {
-	if !x.ordered {
+	if !x.delivering {
 		return
 	}
-	order := store.Clone(x.wanted)
+	order := store.Clone(x.order)
 	switch purchases := purchasesOf(x.Tables, old); {
 	case len(purchases) == 0:
 		x.liftLimits(old, next)
@@ -181,18 +181,18 @@ func (x *placement) joinNamedPool(products []string) (refusal *fsmpb.Refusal) {
 	if len(products) == 0 {
 		return nil
 	}
-	p, exists := x.PoolTable.Get(x.wanted.Pool)
+	p, exists := x.PoolTable.Get(x.order.Pool)
 	if !exists || p.Deleting || x.CustomerOf(p.Contract) != x.contract.Customer() {
-		return x.createPool(x.wanted.Pool, Lots(x.contract.Doc, products)[0])
+		return x.createPool(x.order.Pool, Lots(x.contract.Doc, products)[0])
 	}
 	if contracts.VendorOf(p.Contract) != x.contract.Vendor {
 		return refusals.New(refusals.VendorDiffers, "pool", p.Name, "contract", x.contract.Key())
 	}
 	for _, product := range products {
 		var next *seats.Pool
-		next, refusal = x.joined(p, product)
+		next, refusal = x.poolWithContract(p, product)
 		if refusal == nil {
-			x.replace(p, next)
+			x.replacePool(p, next)
 			p = next
 		}
 	}

@@ -14,21 +14,21 @@ import (
 
 // placement finds pools for the products of one contract.
 type placement struct {
-	*run
+	*poolUpdate
 	contract *contracts.Contract
-	// wanted is what the vendor asks of those pools. It is never nil.
-	wanted *fsmpb.Order
-	// ordered is true while an order is delivered, which may also change pools that don't follow.
-	ordered bool
+	// order is what the vendor asks of those pools. It is never nil.
+	order *fsmpb.Order
+	// delivering is true while an order is delivered, which may also change pools that don't follow.
+	delivering bool
 }
 
 // newPlacement starts from the limits of the contract's present pools, so that a further product of a contract that
 // is sold by the month ends with the others.
-func (r *run) newPlacement(c *contracts.Contract) *placement {
-	x := &placement{run: r, contract: c, wanted: new(fsmpb.Order)}
-	for _, p := range r.ContractPools(c.Key()) {
+func (u *poolUpdate) newPlacement(c *contracts.Contract) *placement {
+	x := &placement{poolUpdate: u, contract: c, order: new(fsmpb.Order)}
+	for _, p := range u.ContractPools(c.Key()) {
 		if p.GetFixed() || p.ValidUntilMs != 0 && c.Order.GetValidUntilMs() != 0 {
-			x.wanted = &fsmpb.Order{ValidUntilMs: p.ValidUntilMs, Fixed: p.GetFixed()}
+			x.order = &fsmpb.Order{ValidUntilMs: p.ValidUntilMs, Fixed: p.GetFixed()}
 		}
 	}
 	return x
@@ -36,25 +36,25 @@ func (r *run) newPlacement(c *contracts.Contract) *placement {
 
 // placeContracts offers a customer's products without a pool to the following pools. added has the products that
 // each contract has just gained.
-func (r *run) placeContracts(customer string, added map[string][]string) {
-	if !r.IsHosted(customer) && !slices.ContainsFunc(r.CustomerPools(customer), follows) {
+func (u *poolUpdate) placeContracts(customer string, added map[string][]string) {
+	if !u.IsHosted(customer) && !slices.ContainsFunc(u.CustomerPools(customer), isFollowing) {
 		return
 	}
-	for _, c := range r.CustomerContracts(customer) {
-		if !r.needsPools(c) {
+	for _, c := range u.CustomerContracts(customer) {
+		if !u.needsPools(c) {
 			continue
 		}
-		x := r.newPlacement(c)
+		x := u.newPlacement(c)
 		x.joinPools()
-		if r.IsHosted(customer) && (c.Pooled || c.Order != nil) {
+		if u.IsHosted(customer) && (c.Pooled || c.Order != nil) {
 			// Nobody could be told of a refusal here. Shortfalls reports the seats instead.
-			_ = x.createPools(x.undelivered(added[c.Key()]))
+			_ = x.createPools(x.undeliveredProducts(added[c.Key()]))
 		}
 	}
 }
 
-func (r *run) needsPools(c *contracts.Contract) bool {
-	return c.Own == nil && !c.HasEnded(r.Now) && !isRemoved(r.Tables, c)
+func (u *poolUpdate) needsPools(c *contracts.Contract) bool {
+	return c.Own == nil && !c.HasEnded(u.Now) && !isRemoved(u.Tables, c)
 }
 
 func isRemoved(t *seats.Tables, c *contracts.Contract) bool {
@@ -62,28 +62,28 @@ func isRemoved(t *seats.Tables, c *contracts.Contract) bool {
 	return stopped != nil && stopped.State == contracts.Removed
 }
 
-// undelivered returns the products without a pool, except those that somebody has taken out of theirs. That leaves
+// undeliveredProducts returns the products without a pool, except those that somebody has taken out of theirs. That leaves
 // the added ones, and those that their pool can no longer count together with its other contracts (rule U1).
-func (x *placement) undelivered(added []string) []string {
+func (x *placement) undeliveredProducts(added []string) []string {
 	pools := x.ContractPools(x.contract.Key())
 	return slices.DeleteFunc(Unpooled(x.Tables, x.contract), func(product string) bool {
-		return !slices.Contains(added, product) && len(listing(pools, product)) == 0
+		return !slices.Contains(added, product) && len(poolsWithProduct(pools, product)) == 0
 	})
 }
 
-// listing returns the pools that have a product.
-func listing(pools []*seats.Pool, product string) []*seats.Pool {
+// poolsWithProduct returns the pools that have a product.
+func poolsWithProduct(pools []*seats.Pool, product string) []*seats.Pool {
 	lacks := func(p *seats.Pool) bool { return p.Deleting || p.Product(product) == nil }
 	return slices.DeleteFunc(slices.Clone(pools), lacks)
 }
 
-// candidates returns the customer's pools of the contract's vendor, the best one for a product first. If any have the
+// candidatePools returns the customer's pools of the contract's vendor, the best one for a product first. If any have the
 // product, it returns only those, because the others may have other access rules.
-func (x *placement) candidates(product string) []*seats.Pool {
+func (x *placement) candidatePools(product string) []*seats.Pool {
 	pools := slices.DeleteFunc(x.CustomerPools(x.contract.Customer()), func(p *seats.Pool) bool {
 		return p.Deleting || contracts.VendorOf(p.Contract) != x.contract.Vendor
 	})
-	if have := listing(pools, product); len(have) > 0 {
+	if have := poolsWithProduct(pools, product); len(have) > 0 {
 		pools = have
 	}
 	rank := func(p *seats.Pool) (n int) {
@@ -105,8 +105,8 @@ func (x *placement) candidates(product string) []*seats.Pool {
 func (x *placement) joinPools() {
 	for _, known := range []bool{true, false} {
 		for _, product := range Unpooled(x.Tables, x.contract) {
-			pools := x.candidates(product)
-			if listed := len(listing(pools, product)) > 0; listed == known && !x.isPooled(x.contract, product) {
+			pools := x.candidatePools(product)
+			if listed := len(poolsWithProduct(pools, product)) > 0; listed == known && !x.isPooled(x.contract, product) {
 				x.joinBest(pools, product)
 			}
 		}
@@ -120,38 +120,38 @@ func (x *placement) isPooled(c *contracts.Contract, product string) bool {
 // joinBest adds a product of the contract to the first pool that can take it. Pools that have the product from the
 // same contracts get it too, or they would end with those contracts.
 func (x *placement) joinBest(pools []*seats.Pool, product string) {
-	var takers, results []*seats.Pool
+	var chosen, results []*seats.Pool
 	for _, p := range pools {
-		if len(takers) > 0 && (x.wanted.Size != 0 || p.Product(product) == nil || !p.HasContractsOf(takers[0])) {
+		if len(chosen) > 0 && (x.order.Size != 0 || p.Product(product) == nil || !p.HasContractsOf(chosen[0])) {
 			continue
 		}
-		if !x.isOpen(p, product) {
+		if !x.mayJoin(p, product) {
 			continue
 		}
-		next, refusal := x.joined(p, product)
+		next, refusal := x.poolWithContract(p, product)
 		if refusal == nil && !x.reachesOtherPools(p, next) {
-			takers = append(takers, p)
+			chosen = append(chosen, p)
 			results = append(results, next)
 		}
 	}
-	for i, p := range takers {
-		x.replace(p, results[i])
+	for i, p := range chosen {
+		x.replacePool(p, results[i])
 	}
 }
 
-// isOpen reports whether the contract's seats would be in a pool as they were sold.
-func (x *placement) isOpen(p *seats.Pool, product string) bool {
-	sameLimits := x.wanted.Size == 0 && x.wanted.ValidUntilMs == p.ValidUntilMs
+// mayJoin reports whether the contract's seats would be in a pool as they were sold.
+func (x *placement) mayJoin(p *seats.Pool, product string) bool {
+	sameLimits := x.order.Size == 0 && x.order.ValidUntilMs == p.ValidUntilMs
 	switch {
 	case p.DrawsOn(x.contract.Key()):
-		return p.GetFollow() || x.wanted.Size != 0
+		return p.GetFollow() || x.order.Size != 0
 	case !p.Active && x.contract.Order != nil:
 		return false
 	case p.GetFollow() && sameLimits:
 		return true
-	case !x.ordered || p.Product(product) == nil:
+	case !x.delivering || p.Product(product) == nil:
 		return false
-	case x.wanted.Size != 0 && x.wanted.ValidUntilMs == p.ValidUntilMs:
+	case x.order.Size != 0 && x.order.ValidUntilMs == p.ValidUntilMs:
 		return true
 	}
 	// The contract may take over from the pool's purchases. A further purchase would find no room there.
@@ -161,9 +161,9 @@ func (x *placement) isOpen(p *seats.Pool, product string) bool {
 	return len(purchases) == 0 || sameLimits && !x.isSizedByVendor(p) && !slices.ContainsFunc(purchases, overlaps)
 }
 
-// joined returns a pool with the contract and a product, or a refusal if they don't fit.
-func (x *placement) joined(p *seats.Pool, product string) (*seats.Pool, *fsmpb.Refusal) {
-	next := editable(p)
+// poolWithContract returns a pool with the contract and a product, or a refusal if they don't fit.
+func (x *placement) poolWithContract(p *seats.Pool, product string) (*seats.Pool, *fsmpb.Refusal) {
+	next := editPool(p)
 	addProduct(next, product, x.borrowingDays(p))
 	if !p.DrawsOn(x.contract.Key()) {
 		next.MoreContracts = append(next.MoreContracts, x.contract.Key())
@@ -172,7 +172,7 @@ func (x *placement) joined(p *seats.Pool, product string) (*seats.Pool, *fsmpb.R
 	if refusal := x.CountingRefusal(p, next); refusal != nil {
 		return nil, refusal
 	}
-	x.tidyContracts(next)
+	x.pruneContracts(next)
 	if _, err := seats.NormalPool(next.Pool); err != nil {
 		return nil, refusals.BadInput(err)
 	}

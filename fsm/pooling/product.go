@@ -62,13 +62,13 @@ func Peak(doc *signed.Contract, products []string) (n uint64) {
 // PeakSize returns a size that has room for every present and pending revision of a pool's contracts.
 func PeakSize(t *seats.Tables, p *seats.Pool) (size uint64) {
 	for _, c := range t.ContractsOfPool(p) {
-		var most uint64
+		var peak uint64
 		for x := c; x != nil; x = x.Next {
 			if !x.HasEnded(t.Now) {
-				most = max(most, Peak(x.Doc, productNames(p)))
+				peak = max(peak, Peak(x.Doc, productNames(p)))
 			}
 		}
-		size += most
+		size += peak
 	}
 	return min(size, signed.MaxQuantity)
 }

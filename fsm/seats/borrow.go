@@ -60,14 +60,14 @@ func (s *State) chooseBorrowDays(ask *fsmpb.Checkout, actor string) bool {
 		// If borrowing is forbidden, ask for one day to get the denial that says so.
 		limits = append(limits, max(days, 1))
 	}
-	best := answer{merit: -1}
+	best := poolRating{merit: -1}
 	chosen := slices.Min(limits)
 	limits = lists.SortedSet(limits)
 	if len(limits) > 1 {
 		for _, days := range limits {
 			ask.BorrowDays = days
 			r := &Request{Tables: s.Tables, Ask: ask, token: s.TokenWithLimits(actor)}
-			if a := r.probe(); a.beats(best) {
+			if a := r.ratePool(); a.isBetterThan(best) {
 				best = a
 				chosen = ask.BorrowDays
 			}

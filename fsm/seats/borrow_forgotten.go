@@ -78,14 +78,14 @@ func (s *State) ConfirmBorrow(cmd *fsmpb.ConfirmBorrow) (fsmpb.Result, *fsmpb.Re
 	if err != nil {
 		return nil, contracts.RefuseDocument(refusals.TokenInvalid, err)
 	}
-	ask, err := normaliseCheckout(s.askOfToken(token, cmd.Ask))
+	ask, err := normaliseCheckout(s.checkoutForToken(token, cmd.Ask))
 	if err != nil {
 		return nil, refusals.BadInput(err)
 	}
 	s.AddObservedOrigin(ask)
 	r := &Request{Tables: s.Tables, Ask: ask, token: s.TokenWithLimits(s.Actor), recounts: token.Lease}
 	state := r.stateOf(token)
-	if state == borrowUncounted && r.fitsAgain(token) {
+	if state == borrowUncounted && r.findSeatsAgain(token) {
 		s.recordRequest(ask)
 		return r.grantResult(s.grant(r)), nil
 	}
@@ -111,8 +111,8 @@ func (t *Tables) verifyWithLock(cmd *fsmpb.ConfirmBorrow) (*signed.Borrow, error
 	return token, nil
 }
 
-// askOfToken returns a request for the rest of a token's borrow. given adds what the token doesn't state.
-func (t *Tables) askOfToken(token *signed.Borrow, given *fsmpb.Checkout) *fsmpb.Checkout {
+// checkoutForToken returns a request for the rest of a token's borrow. given adds what the token doesn't state.
+func (t *Tables) checkoutForToken(token *signed.Borrow, given *fsmpb.Checkout) *fsmpb.Checkout {
 	days := (token.Expiry.UnixMilli() - t.Now.WallMs + base.DayMs - 1) / base.DayMs
 	ask := &fsmpb.Checkout{
 		Pool: token.Pool, Product: token.Product, Client: token.Client, Count: token.Count,
@@ -153,17 +153,17 @@ func (r *Request) stateOf(token *signed.Borrow) string {
 			return unlessEnded(l, borrowExtended)
 		}
 	}
-	if t.forgot(token.Lease) || token.Lease > t.Counters.LastLease || !t.issuedHere(token) {
+	if t.isForgotten(token.Lease) || token.Lease > t.Counters.LastLease || !t.issuedHere(token) {
 		return borrowUncounted
 	}
 	return borrowEnded
 }
 
-// fitsAgain finds seats for a forgotten borrow until its token expires. They are in use anyway, so the queue and the
+// findSeatsAgain finds seats for a forgotten borrow until its token expires. They are in use anyway, so the queue and the
 // pool's rules on who may borrow don't apply. The backup's borrow of the same machine makes way.
-func (r *Request) fitsAgain(token *signed.Borrow) bool {
+func (r *Request) findSeatsAgain(token *signed.Borrow) bool {
 	_, taken := r.Tables.LeaseTable.Get(token.Lease)
-	if taken || !r.Tables.forgot(token.Lease) {
+	if taken || !r.Tables.isForgotten(token.Lease) {
 		return false
 	}
 	refusal := r.firstRefusal(
@@ -173,7 +173,7 @@ func (r *Request) fitsAgain(token *signed.Borrow) bool {
 		(*Request).checkModel,
 		(*Request).findOwnBorrow,
 		(*Request).checkCount)
-	if refusal != nil || r.pool.Watch != nil || r.contract.Own != nil && !r.findsItsNumbers() {
+	if refusal != nil || r.pool.Watch != nil || r.contract.Own != nil && !r.canKeepResources() {
 		return false
 	}
 	r.unlimited = true
@@ -184,8 +184,8 @@ func (r *Request) fitsAgain(token *signed.Borrow) bool {
 	return r.checkReplacedBorrow() == nil
 }
 
-// findsItsNumbers reports whether a forgotten borrow can have the very shared resources that its machine is using.
-func (r *Request) findsItsNumbers() bool {
+// canKeepResources reports whether a forgotten borrow can have the very shared resources that its machine is using.
+func (r *Request) canKeepResources() bool {
 	numbers := lists.SortedSet(slices.Clone(r.Ask.Replaces.GetSeatNumbers()))
 	var own []uint32
 	if r.ownLease != nil {
@@ -207,7 +207,7 @@ func (s *State) returnForgotten(token *signed.Borrow) (fsmpb.Result, *fsmpb.Refu
 	if s.Now.WallMs >= token.Expiry.UnixMilli() {
 		return endedAlready(token.Lease), nil
 	}
-	r := &Request{Tables: s.Tables, Ask: s.askOfToken(token, nil)}
+	r := &Request{Tables: s.Tables, Ask: s.checkoutForToken(token, nil)}
 	if r.checkPool() == nil && r.contract.ReturnPolicy(token.Product) == contracts.ReturnsNever {
 		return nil, refusals.New(refusals.BorrowNotReturnable, "lease", token.Lease,
 			"until", token.Expiry.Format(time.RFC3339), "contract", r.contract.Key(), "product", token.Product)
@@ -220,7 +220,7 @@ func (s *State) returnForgotten(token *signed.Borrow) (fsmpb.Result, *fsmpb.Refu
 func (s *State) updateRestoredBorrow(l *Lease, present *Tables) {
 	_, stored := present.LeaseTable.Get(l.ID)
 	// Without a fingerprint, the borrow that has extended this one can't find it to take its place.
-	extended := l.machineKey() == "" && !present.forgot(l.ID) && present.hasLivePool(l.PoolID)
+	extended := l.machineKey() == "" && !present.isForgotten(l.ID) && present.hasLivePool(l.PoolID)
 	if !stored && (extended || s.endIsRecorded(l)) {
 		// Any other cause would count a move, which the present meters already have.
 		s.EndLease(l, CauseReplaced)
@@ -236,7 +236,7 @@ func (s *State) keepLaterBorrows(present *Tables) {
 		}
 		x := l.Record(new(fsmpb.LeaseRecord))
 		token := BorrowToken("", &fsmpb.LeaseStatus{Lease: x, EndsMs: l.EndsMs})
-		ask := s.askOfToken(token, &fsmpb.Checkout{
+		ask := s.checkoutForToken(token, &fsmpb.Checkout{
 			Machine: x.SpelledClient, Holder: x.Holder, Groups: x.Groups, CostCentre: x.CostCentre,
 			Fingerprint: x.Fingerprint, Replaces: &fsmpb.Replaced{SeatNumbers: x.SeatNumbers},
 		})
@@ -247,7 +247,7 @@ func (s *State) keepLaterBorrows(present *Tables) {
 		ask.Proof = x.Proof
 		ask.TrustedKeys = x.TrustedKeys
 		r := &Request{Tables: s.Tables, Ask: ask, recounts: l.ID, knownLogins: x.OtherLogins}
-		if r.fitsAgain(token) {
+		if r.findSeatsAgain(token) {
 			s.grant(r)
 		}
 	}

@@ -27,7 +27,7 @@ func (s *State) ReturnBorrow(cmd *fsmpb.ReturnBorrow) (fsmpb.Result, *fsmpb.Refu
 	_, refusal := s.FindLease(token.Lease)
 	l, stored := s.LeaseTable.Get(token.Lease)
 	switch {
-	case !stored && s.forgot(token.Lease):
+	case !stored && s.isForgotten(token.Lease):
 		return s.returnForgotten(token)
 	case stored && s.Follows(rules.BorrowsSurviveRestores) && !s.isLeaseOf(token, l):
 		return endedAlready(token.Lease), nil

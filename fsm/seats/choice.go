@@ -150,22 +150,22 @@ const (
 	seatIsThere
 )
 
-// answer is what one pool would say to a request.
-type answer struct {
+// poolRating is what one pool would say to a request.
+type poolRating struct {
 	pool  *Pool
 	merit merit
 	// limit is the maximum that a denial names, or the end of a borrow. Of equal merits, the highest limit wins.
 	limit int64
 }
 
-func (a answer) beats(b answer) bool {
+func (a poolRating) isBetterThan(b poolRating) bool {
 	return cmp.Or(cmp.Compare(a.merit, b.merit), cmp.Compare(a.limit, b.limit)) > 0
 }
 
-// probe checks a request in the pool that it names, and changes nothing.
-func (r *Request) probe() answer {
+// ratePool checks a request in the pool that it names, and changes nothing.
+func (r *Request) ratePool() poolRating {
 	refusal := r.Decide(PhaseCheckout)
-	a := answer{pool: r.pool, merit: askOtherwise}
+	a := poolRating{pool: r.pool, merit: askOtherwise}
 	switch code := refusals.Code(refusal.GetCode()); {
 	case refusal == nil:
 		a.merit = r.meritOfSeats()
@@ -214,7 +214,7 @@ func (s *State) choosePool(from *fsmpb.Checkout, actor string) (*fsmpb.Checkout,
 	}
 	ask := store.Clone(from)
 	ask.Choice = nil
-	best := answer{merit: -1}
+	best := poolRating{merit: -1}
 	token := s.TokenWithLimits(actor)
 	var vendors []string
 	for _, p := range pools {
@@ -222,8 +222,8 @@ func (s *State) choosePool(from *fsmpb.Checkout, actor string) (*fsmpb.Checkout,
 		ask.BorrowDays = from.BorrowDays
 		s.chooseBorrowDays(ask, actor)
 		r := &Request{Tables: s.Tables, Ask: ask, token: token}
-		a := r.probe()
-		if a.beats(best) {
+		a := r.ratePool()
+		if a.isBetterThan(best) {
 			best = a
 		}
 		vendor := s.VendorName(contracts.VendorOf(p.Contract))

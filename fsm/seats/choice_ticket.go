@@ -121,7 +121,7 @@ func (s *State) requeue(old *Ticket, among *fsmpb.Choice, pools []uint64, wakeMs
 	if len(pools) == 0 {
 		pools = old.Queues()
 	}
-	was := old.Queues()
+	oldQueues := old.Queues()
 	next := store.Edit(old)
 	from := s.PoolByID(old.PoolID)
 	to := from
@@ -134,7 +134,7 @@ func (s *State) requeue(old *Ticket, among *fsmpb.Choice, pools []uint64, wakeMs
 	next.choice = &ticketChoice{among: among, others: others, wakeMs: wakeMs}
 	for _, id := range pools {
 		p := s.PoolByID(id)
-		if !slices.Contains(was, id) {
+		if !slices.Contains(oldQueues, id) {
 			s.arrivals = append(s.arrivals, PoolKey{Pool: id, ID: old.ID})
 			lists.AddOnce(&s.changedPools, id)
 			if s.UseOf(p).Waiting == 0 {
@@ -147,7 +147,7 @@ func (s *State) requeue(old *Ticket, among *fsmpb.Choice, pools []uint64, wakeMs
 	s.TicketTable.Set(&s.Checksum, next.ID, next)
 	s.reindexTicket(to, nil, next)
 	s.addUse(to, next.Ask.Product, useDelta{waiting: 1})
-	s.markLeftQueues(slices.DeleteFunc(was, next.isQueuedIn))
+	s.markLeftQueues(slices.DeleteFunc(oldQueues, next.isQueuedIn))
 	if to != from {
 		s.recordTicketMove(next)
 	}

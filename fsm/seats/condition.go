@@ -264,14 +264,14 @@ func (p *Pool) ttlRefusal(ttl uint32) *fsmpb.Refusal {
 
 // checkBorrow checks the length of a borrow (rules C8, P4).
 func (r *Request) checkBorrow() *fsmpb.Refusal {
-	days, most := r.Ask.BorrowDays, r.product.MaxCheckoutDays
+	days, maximum := r.Ask.BorrowDays, r.product.MaxCheckoutDays
 	if days == 0 {
 		return nil
 	}
 	if refusal := r.contract.BorrowRefusal(r.Ask); refusal != nil {
 		return refusal
 	}
-	if days <= most {
+	if days <= maximum {
 		return r.checkBorrower()
 	}
 	if w := r.pool.Watch; w != nil {
@@ -279,10 +279,10 @@ func (r *Request) checkBorrow() *fsmpb.Refusal {
 			"pool", r.pool.Name, "product", r.product.Name, "server", w.Server)
 	}
 	code := refusals.BorrowTooLong
-	if most == 0 {
+	if maximum == 0 {
 		code = refusals.BorrowNotAllowed
 	}
-	return refusals.New(code, "pool", r.pool.Name, "product", r.product.Name, "days", uint64(days), "max", uint64(most))
+	return refusals.New(code, "pool", r.pool.Name, "product", r.product.Name, "days", uint64(days), "max", uint64(maximum))
 }
 
 // projectOpenCodes has the denial for a project that is already open with another product, by that product's model.
@@ -314,9 +314,9 @@ func (r *Request) checkCount() *fsmpb.Refusal {
 	if r.holding != nil {
 		return nil
 	}
-	if most := r.Tables.maxSeats(r.pool, r.claimant()); r.Ask.Count > most {
-		facts := []any{"pool", r.pool.Name, "product", r.product.Name, "asked", r.Ask.Count, "max", most}
-		if most == 0 && r.Tables.Follows(rules.EmptyPoolsSayWhy) {
+	if maximum := r.Tables.maxSeats(r.pool, r.claimant()); r.Ask.Count > maximum {
+		facts := []any{"pool", r.pool.Name, "product", r.product.Name, "asked", r.Ask.Count, "max", maximum}
+		if maximum == 0 && r.Tables.Follows(rules.EmptyPoolsSayWhy) {
 			facts = append(facts, "why", string(r.Tables.whyNeverFree(r.pool, r.product.Name)))
 		}
 		return refusals.New(refusals.CountAboveLimit, facts...)
@@ -499,16 +499,16 @@ func (r *Request) queueFull(tickets, limit uint64, more ...any) *fsmpb.Refusal {
 }
 
 func (r *Request) checkQueueLimitEach() *fsmpb.Refusal {
-	most := int(r.pool.QueueLimitEach)
-	if most == 0 {
+	maximum := int(r.pool.QueueLimitEach)
+	if maximum == 0 {
 		return nil
 	}
 	tickets := lists.Where(r.Tables.ticketsOfUser(r.pool, r.Ask.User), r.Tables.ticketAlive)
-	if len(lists.UpTo(most, tickets)) < most {
+	if len(lists.UpTo(maximum, tickets)) < maximum {
 		return nil
 	}
 	return refusals.New(refusals.UserQueueFull,
-		"user", r.Ask.User, "pool", r.pool.Name, "tickets", int64(most), "limit", int64(most))
+		"user", r.Ask.User, "pool", r.pool.Name, "tickets", int64(maximum), "limit", int64(maximum))
 }
 
 // checkSessions limits a hosted customer's leases that take no seat of their own. The contract limits all others.

@@ -289,15 +289,15 @@ func (t *Tables) addContractUse(p *Pool, u *PoolUse, product string, delta useDe
 	for _, x := range p.ChargedTo(delta.charge, uint64(delta.used*sign)) { //nolint:gosec // G115: it is not negative
 		n := sign * int64(x.N) //nolint:gosec // G115: seats are far below 2^63
 		promised := p.PromiseIn(x.Name, line)
-		was := u.drawnBy(x.Name, line)
-		now := was
+		previous := u.drawnBy(x.Name, line)
+		now := previous
 		store.AddSigned(&now, n)
 		d := store.Edit(t.ContractDraw(x.Name, line))
 		d.add(n, delta.standby)
-		*d.beyondPromise(p) += contracts.Excess(now, promised) - contracts.Excess(was, promised)
+		*d.beyondPromise(p) += contracts.Excess(now, promised) - contracts.Excess(previous, promised)
 		t.setDraw(x.Name, line, d)
 		if delta.charge != nil {
-			u.drawn = u.drawn.Plus(base.Quantities{{Name: lineKey(x.Name, line), N: now - was}})
+			u.drawn = u.drawn.Plus(base.Quantities{{Name: lineKey(x.Name, line), N: now - previous}})
 		}
 		if line != product {
 			d = store.Edit(t.ContractDraw(x.Name, product))
@@ -392,20 +392,20 @@ func (s *State) changeUse(p *Pool, product string, delta useDelta) {
 		contract       string
 		product, units *Draw
 	}
-	was := make([]metered, 0, 1)
+	previous := make([]metered, 0, 1)
 	for _, x := range p.ChargedTo(delta.charge, 0) {
 		m := metered{contract: x.Name, product: s.ContractDraw(x.Name, product)}
 		if units != "" {
 			m.units = s.ContractDraw(x.Name, units)
 		}
-		was = append(was, m)
+		previous = append(previous, m)
 	}
 	s.addUse(p, product, delta)
 	s.noteUse(p, product, before.ofProduct(product).InUse())
 	if len(p.Products) > 1 {
 		s.noteUse(p, "", before.InUse())
 	}
-	for _, m := range was {
+	for _, m := range previous {
 		s.meterUse(m.contract, product, m.product.inUse())
 		if units != "" {
 			s.meterUse(m.contract, units, m.units.inUse())

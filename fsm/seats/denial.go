@@ -163,7 +163,7 @@ func (t *Tables) openDenials(p *Pool, product, user string) (list []*fsmpb.Denia
 	}
 	for _, name := range slices.Compact([]string{user, t.personIn(p, user)}) {
 		for d := range store.RowsUnder(t.DenialTable, denialPrefix(product, name)) {
-			if d.ServedMs == 0 && !t.isOfNamesake(d, p) {
+			if d.ServedMs == 0 && !t.isOfOtherCompany(d, p) {
 				list = append(list, store.Clone(d.DenialRecord))
 			}
 		}
@@ -171,8 +171,8 @@ func (t *Tables) openDenials(p *Pool, product, user string) (list []*fsmpb.Denia
 	return list
 }
 
-// isOfNamesake reports whether an entry and a pool belong to different companies, whose users may have the same name.
-func (t *Tables) isOfNamesake(d *Denial, p *Pool) bool {
+// isOfOtherCompany reports whether an entry and a pool belong to different companies, whose users may have the same name.
+func (t *Tables) isOfOtherCompany(d *Denial, p *Pool) bool {
 	customer := t.CustomerOf(p.Contract)
 	return d.Customer != customer && (t.IsHosted(d.Customer) || d.Pool != "" && t.IsHosted(customer))
 }

@@ -78,49 +78,49 @@ func (t *Tables) usableSources(p *Pool, who Claimant, list sources) sources {
 	if len(all) < 2 || !t.Follows(rules.AllCostsAreWeighed) || p.Product(who.product) == nil {
 		return all
 	}
-	var some sources
+	var usable sources
 	for g := range all.groups {
-		if g.weight(who.ask) <= min(t.mostFor(p, who), g.most()) {
-			some = append(some, g...)
+		if g.weight(who.ask) <= min(t.poolLimitFor(p, who), g.capacity()) {
+			usable = append(usable, g...)
 		}
 	}
-	if some == nil {
+	if usable == nil {
 		return all
 	}
-	return some
+	return usable
 }
 
 // FitSeats looks for free seats for a claimant. If several groups of contracts have them, it takes the best one (see
 // ranksBefore). If none has, it returns the shortage of the first group.
-func (t *Tables) FitSeats(p *Pool, who Claimant) (got SeatCount, first *Shortage) {
-	all := t.usableSources(p, who, make(sources, 0, 1))
-	least := who.count
-	rivals, behind := who.behind.deductFrom(t, p, who, all)
+func (t *Tables) FitSeats(p *Pool, claimant Claimant) (got SeatCount, first *Shortage) {
+	all := t.usableSources(p, claimant, make(sources, 0, 1))
+	minCount := claimant.count
+	rivals, behind := claimant.behind.deductFrom(t, p, claimant, all)
 	var best sources
 	var overLimit uint64
 	for g := range all.groups {
 		// From here on, the count is in units, whose number depends on the contracts.
-		who.count = g.weight(who.ask)
-		free, short := t.fitPool(p, who)
-		if short == nil {
-			short = t.contractShortage(p, g, who)
+		claimant.count = g.weight(claimant.ask)
+		free, shortage := t.fitPool(p, claimant)
+		if shortage == nil {
+			shortage = t.contractShortage(p, g, claimant)
 		}
-		switch weighs := t.Follows(rules.AllCostsAreWeighed); {
-		case short != nil:
-			short.cost = g[0].cost
-			first = cmp.Or(first, short)
-		case weighs && who.count > least &&
-			!who.unlimited && t.RequesterOf(p, who.ask).wouldExceedLimit(who.product, who.count):
-			overLimit = who.count
-		case weighs && who.count > least && t.belowLowWater(p, who):
+		switch comparesCosts := t.Follows(rules.AllCostsAreWeighed); {
+		case shortage != nil:
+			shortage.cost = g[0].cost
+			first = cmp.Or(first, shortage)
+		case comparesCosts && claimant.count > minCount &&
+			!claimant.unlimited && t.RequesterOf(p, claimant.ask).wouldExceedLimit(claimant.product, claimant.count):
+			overLimit = claimant.count
+		case comparesCosts && claimant.count > minCount && t.belowLowWater(p, claimant):
 			// At this group's cost, the borrow would go below the low-water mark.
-		case best == nil, weighs && t.ranksBefore(g, best, who.ask):
+		case best == nil, comparesCosts && t.ranksBefore(g, best, claimant.ask):
 			best = g
 			got = free
 		}
 	}
 	if best != nil {
-		got.Charge = t.chargeFor(p, best, who.ask)
+		got.Charge = t.chargeFor(p, best, claimant.ask)
 		return got, nil
 	}
 	first = cmp.Or(first, &Shortage{Code: refusals.QuantityReached, shared: true})
@@ -137,7 +137,7 @@ func (t *Tables) ranksBefore(a, b sources, ask *fsmpb.Checkout) bool {
 	if reachA != reachB {
 		return reachA > reachB
 	}
-	return a.lasting(reachA).tierFor(a.weight(ask)) < b.lasting(reachB).tierFor(b.weight(ask))
+	return a.lastingUntil(reachA).tierFor(a.weight(ask)) < b.lastingUntil(reachB).tierFor(b.weight(ask))
 }
 
 // reachMs returns until when a borrow can last on a group's bought seats. It is 0 if those are too few, and for other
@@ -148,7 +148,7 @@ func (t *Tables) reachMs(g sources, ask *fsmpb.Checkout) (ms int64) {
 	}
 	for _, x := range g {
 		until := min(x.lastsMs(), t.Now.WallMs+int64(ask.BorrowDays)*base.DayMs)
-		if until > ms && g.lasting(until).free(boughtSeats) >= g.weight(ask) {
+		if until > ms && g.lastingUntil(until).free(boughtSeats) >= g.weight(ask) {
 			ms = until
 		}
 	}
@@ -200,28 +200,28 @@ func (t *Tables) fitPool(p *Pool, who Claimant) (SeatCount, *Shortage) {
 		}
 		size = t.sizeInService(p)
 	}
-	most := size
+	productLimit := size
 	if product.Cap != 0 {
-		most = min(most, product.Cap)
+		productLimit = min(productLimit, product.Cap)
 	}
 	switch {
 	case t.PoolIsStale(p):
 		return got, &Shortage{Code: refusals.PoolStale, wholePool: true}
 	case total.Used+who.count > size:
 		return got, &Shortage{Code: refusals.PoolFull, used: total.Used, limit: size, wholePool: true}
-	case u.Used+who.count > most:
-		return got, &Shortage{Code: refusals.CapReached, used: u.Used, limit: most}
+	case u.Used+who.count > productLimit:
+		return got, &Shortage{Code: refusals.CapReached, used: u.Used, limit: productLimit}
 	case who.count <= own && t.Follows(rules.ReservationsGiveWay):
 		// If other reservations counted here, a pool with too few seats for them all would serve none.
 	case total.unused > own:
-		return got, t.reservedShortage(p, who, own, size, most)
+		return got, t.reservedShortage(p, who, own, size, productLimit)
 	}
 	return got, nil
 }
 
 // reservedShortage returns the shortage if a claimant would take seats that are reserved for others, or else nil. own
 // is what is free in their reservation, and most is how much of the pool's size their product may use.
-func (t *Tables) reservedShortage(p *Pool, who Claimant, own, size, most uint64) *Shortage {
+func (t *Tables) reservedShortage(p *Pool, who Claimant, own, size, productLimit uint64) *Shortage {
 	total := t.UseOf(p)
 	u := total.ofProduct(who.product)
 	apart := p.countsProductsApart()
@@ -230,10 +230,10 @@ func (t *Tables) reservedShortage(p *Pool, who Claimant, own, size, most uint64)
 	}
 	if apart && u.unused > own {
 		_, left := t.productRoom(p, who.product)
-		most = min(most, u.Used+left)
+		productLimit = min(productLimit, u.Used+left)
 	}
-	if taken := u.Used + u.unused - own; taken+who.count > most {
-		return &Shortage{Code: refusals.SeatsReserved, used: taken, limit: most}
+	if taken := u.Used + u.unused - own; taken+who.count > productLimit {
+		return &Shortage{Code: refusals.SeatsReserved, used: taken, limit: productLimit}
 	}
 	return nil
 }
@@ -246,8 +246,8 @@ func (t *Tables) contractShortage(p *Pool, g sources, who Claimant) *Shortage {
 	if need <= free {
 		return nil
 	}
-	used := contracts.Excess(g.most()+need-who.count, free)
-	short := &Shortage{Code: refusals.QuantityReached, used: used, limit: g.most()}
+	used := contracts.Excess(g.capacity()+need-who.count, free)
+	short := &Shortage{Code: refusals.QuantityReached, used: used, limit: g.capacity()}
 	if need > lists.Sum(g, func(x source) uint64 { return x.uncapped }) {
 		// All products of the pool take the same units.
 		short.line = line
@@ -269,30 +269,30 @@ func (t *Tables) contractShortage(p *Pool, g sources, who Claimant) *Shortage {
 
 // maxSeats returns the most seats that a claimant could ever get. A ticket for more would wait for ever.
 func (t *Tables) maxSeats(p *Pool, who Claimant) (n uint64) {
-	most := t.mostFor(p, who)
+	limit := t.poolLimitFor(p, who)
 	for g := range t.sourcesFor(p, who.ask, make(sources, 0, 1)).groups {
-		n = max(n, min(most, g.most())/max(g[0].cost, 1))
+		n = max(n, min(limit, g.capacity())/max(g[0].cost, 1))
 	}
 	return n
 }
 
-// mostFor returns the most that a pool's own limits leave a claimant.
-func (t *Tables) mostFor(p *Pool, who Claimant) uint64 {
+// poolLimitFor returns the most that a pool's own limits leave a claimant.
+func (t *Tables) poolLimitFor(p *Pool, who Claimant) uint64 {
 	product := p.Product(who.product)
-	most := contracts.Excess(p.Size, p.Watch.GetReserved())
+	limit := contracts.Excess(p.Size, p.Watch.GetReserved())
 	apart := p.countsProductsApart()
 	if apart && len(product.Reservations) > 0 {
-		most, _ = t.productRoom(p, who.product)
+		limit, _ = t.productRoom(p, who.product)
 	}
 	for _, other := range p.Products {
 		if !apart || other == product {
-			most = contracts.Excess(most, ReservedSeats(other, product, who.lane))
+			limit = contracts.Excess(limit, ReservedSeats(other, product, who.lane))
 		}
 	}
 	if product.Cap != 0 {
-		most = min(most, contracts.Excess(product.Cap, ReservedSeats(product, product, who.lane)+p.Watch.GetReserved()))
+		limit = min(limit, contracts.Excess(product.Cap, ReservedSeats(product, product, who.lane)+p.Watch.GetReserved()))
 	}
-	return most
+	return limit
 }
 
 // ReservedSeats returns how many seats of a product are reserved for others than a claimant, who asks for the

@@ -14,8 +14,8 @@ import (
 // maxForgottenRanges is how many restores and recoveries the state tells apart.
 const maxForgottenRanges = 64
 
-// forgot reports whether a restore or a recovery has lost a lease, and the state knows of no end to it.
-func (t *Tables) forgot(lease uint64) bool {
+// isForgotten reports whether a restore or a recovery has lost a lease, and the state knows of no end to it.
+func (t *Tables) isForgotten(lease uint64) bool {
 	if _, ended := t.EndingTable.Get(lease); ended {
 		return false
 	}
@@ -59,7 +59,7 @@ func (s *State) forgetStandby() (ranges []*fsmpb.LeaseRange) {
 func (r *Request) supersededLease() *Lease {
 	t := r.Tables
 	named := r.Ask.Replaces
-	if !t.forgot(named.Lease) || r.Ask.BorrowDays > 0 {
+	if !t.isForgotten(named.Lease) || r.Ask.BorrowDays > 0 {
 		return nil
 	}
 	for _, n := range named.SeatNumbers {
@@ -106,20 +106,20 @@ func (s *State) updateRestoredLease(id uint64, present *Tables) {
 	if !ok || l.IsExternal() {
 		return
 	}
-	now, stored := present.LeaseTable.Get(id)
+	current, stored := present.LeaseTable.Get(id)
 	_, recorded := s.EndingTable.Get(id)
 	switch {
-	case !recorded && (present.forgot(id) || !present.hasLivePool(l.PoolID)):
+	case !recorded && (present.isForgotten(id) || !present.hasLivePool(l.PoolID)):
 		// Its program may still be running, and the restore is what saves it.
-	case !stored || now.Lingering && !l.Lingering:
+	case !stored || current.Lingering && !l.Lingering:
 		s.EndLease(l, CauseReturned)
-	case now.Withdrawn() && !l.Withdrawn():
-		if cause := fsmpb.SeatCause(now.Anchorage.Cause); !s.withdrawLease(l, cause) {
+	case current.Withdrawn() && !l.Withdrawn():
+		if cause := fsmpb.SeatCause(current.Anchorage.Cause); !s.withdrawLease(l, cause) {
 			s.EndLease(l, cause)
 		}
-	case now.Renewals > l.Renewals:
+	case current.Renewals > l.Renewals:
 		next := store.Edit(l)
-		next.EndsMs = max(l.EndsMs, s.Now.LeaseMs()+now.EndsMs-present.Now.LeaseMs())
+		next.EndsMs = max(l.EndsMs, s.Now.LeaseMs()+current.EndsMs-present.Now.LeaseMs())
 		s.ReplaceLease(l, next)
 	}
 }

@@ -66,8 +66,8 @@ func (t *Tables) anonymousRequest(p *Pool, product string) (*Request, refusals.N
 func (t *Tables) countFree(p *Pool, r *Request) (uint64, refusals.NoneFree) {
 	product := r.Ask.Product
 	one := r.claimant()
-	most := t.maxSeats(p, one)
-	if most == 0 {
+	maximum := t.maxSeats(p, one)
+	if maximum == 0 {
 		return 0, t.whyNeverFree(p, product)
 	}
 	if _, lack := t.FitSeats(p, one); lack != nil {
@@ -84,12 +84,12 @@ func (t *Tables) countFree(p *Pool, r *Request) (uint64, refusals.NoneFree) {
 	}
 	// Usually the answer is all that the pool has left, which saves the binary search.
 	u := t.UseOf(p)
-	left := most - min(most, u.Used+u.Offered)
-	if left > 0 && fits(left) && (left == most || !fits(left+1)) {
+	left := maximum - min(maximum, u.Used+u.Offered)
+	if left > 0 && fits(left) && (left == maximum || !fits(left+1)) {
 		return left, ""
 	}
 	//nolint:gosec // G115: a quantity is far below 2^31
-	return uint64(sort.Search(int(most), func(n int) bool { return !fits(uint64(n) + 1) })), ""
+	return uint64(sort.Search(int(maximum), func(n int) bool { return !fits(uint64(n) + 1) })), ""
 }
 
 // whyNeverFree says why maxSeats is 0.
@@ -100,7 +100,7 @@ func (t *Tables) whyNeverFree(p *Pool, product string) refusals.NoneFree {
 	contractsHaveSeat := false
 	for g := range t.sourcesFor(p, ask, nil).groups {
 		granted += lists.Sum(g, func(x source) uint64 { return t.contractQuantity(x.Key(), cmp.Or(x.units, product)) })
-		contractsHaveSeat = contractsHaveSeat || g.most() >= g.weight(ask)
+		contractsHaveSeat = contractsHaveSeat || g.capacity() >= g.weight(ask)
 	}
 	switch {
 	case granted < cost:

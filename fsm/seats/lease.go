@@ -304,7 +304,7 @@ func (t *Tables) FindLease(id uint64) (*Lease, *fsmpb.Refusal) {
 	switch {
 	case ok && !l.Lingering && !t.LeaseHasEnded(l):
 		return l, nil
-	case !ok && t.forgot(id):
+	case !ok && t.isForgotten(id):
 		return nil, refusals.New(refusals.LeaseEnded, "lease", id, "cause", "forgotten")
 	case ok || id != 0 && id <= t.Counters.LastLease:
 		return nil, refusals.New(refusals.LeaseEnded, "lease", id)
@@ -332,7 +332,7 @@ func (t *Tables) leaseOfHolder(id uint64, holder []byte) (*Lease, *fsmpb.Refusal
 	switch {
 	case refusal == nil && (l.IsExternal() || !bytes.Equal(l.Holder[:], holder)):
 		return nil, refusals.New(refusals.NotHolder, "lease", id)
-	case refusal.GetCode() == string(refusals.LeaseEnded) && !t.forgot(id):
+	case refusal.GetCode() == string(refusals.LeaseEnded) && !t.isForgotten(id):
 		return nil, t.WhyEnded(id, holder)
 	}
 	return l, refusal

@@ -92,11 +92,11 @@ func (t *Tables) withAllSeats(cmd *fsmpb.PutPool) (*fsmpb.PutPool, *fsmpb.Refusa
 	if err := t.normalSeats(next.Pool, old); err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	for _, was := range old.Seats {
+	for _, oldSeat := range old.Seats {
 		// The job knows its seat by name. Under another number, a second job could get it.
-		lease, _ := t.holderOfSeat(old.ID, was.Number)
-		if lease != 0 && was.Name != "" && next.seatNumbered(was.Number).GetName() != was.Name {
-			return nil, refusals.New(refusals.SeatNameInUse, "pool", old.Name, "seat", was.Name, "lease", lease)
+		lease, _ := t.holderOfSeat(old.ID, oldSeat.Number)
+		if lease != 0 && oldSeat.Name != "" && next.seatNumbered(oldSeat.Number).GetName() != oldSeat.Name {
+			return nil, refusals.New(refusals.SeatNameInUse, "pool", old.Name, "seat", oldSeat.Name, "lease", lease)
 		}
 	}
 	return cmd, nil
@@ -157,10 +157,10 @@ func (t *Tables) inheritSeats(list []*fsmpb.OwnSeat, old *Pool) error {
 				x.Number = last
 			}
 		}
-		was := cmp.Or(old.names.seats[x.Name], old.seatNumbered(x.Number))
-		replaced := x.Name != "" && was.GetName() != "" && x.Name != was.Name && t.Follows(rules.FaultsStayWithNames)
-		if x.OutOfService == nil && was != nil && !replaced {
-			x.OutOfService = was.OutOfService
+		oldSeat := cmp.Or(old.names.seats[x.Name], old.seatNumbered(x.Number))
+		replaced := x.Name != "" && oldSeat.GetName() != "" && x.Name != oldSeat.Name && t.Follows(rules.FaultsStayWithNames)
+		if x.OutOfService == nil && oldSeat != nil && !replaced {
+			x.OutOfService = oldSeat.OutOfService
 		}
 		if x.GetOutOfService() == "" {
 			x.OutOfService = nil

@@ -159,8 +159,8 @@ func (t *Tables) awaitedSeat(p *Pool, who Claimant) *Shortage {
 	return nil
 }
 
-// overbooked reports whether a pool has more reserved seats than seats in service (rule P7).
-func (t *Tables) overbooked(p *Pool) bool {
+// isOverbooked reports whether a pool has more reserved seats than seats in service (rule P7).
+func (t *Tables) isOverbooked(p *Pool) bool {
 	if len(p.names.outOfService) == 0 || !t.Follows(rules.ReservationsGiveWay) {
 		return false
 	}
@@ -194,8 +194,8 @@ func (t *Tables) needsRoom(p *Pool, who Claimant) bool {
 // takesRoomOf reports whether a claimant would take the last room of a ticket in one of these lanes.
 func (t *Tables) takesRoomOf(lanes []string, p *Pool, who Claimant) bool {
 	competes := func(lane string) bool {
-		theirs := t.freeInReservation(p, Claimant{product: who.product, lane: lane})
-		return lane == who.lane || theirs == 0 && who.count > t.freeInReservation(p, who)
+		reservedFree := t.freeInReservation(p, Claimant{product: who.product, lane: lane})
+		return lane == who.lane || reservedFree == 0 && who.count > t.freeInReservation(p, who)
 	}
 	if !slices.ContainsFunc(lanes, competes) {
 		return false

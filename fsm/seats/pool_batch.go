@@ -46,7 +46,7 @@ func (s *State) allOrNone(define func(*State, *poolBatch) *fsmpb.Refusal) (fsmpb
 	if refusal := define(trial, new(poolBatch)); refusal != nil {
 		return nil, refusal
 	}
-	whole := s.Recorder.Out
+	batchOutcome := s.Recorder.Out
 	b := new(poolBatch)
 	_ = define(s, b) // it has just succeeded on the copy
 	// Serve the queues last. Otherwise a shared pool would take the seats before their new pool has them.
@@ -58,7 +58,7 @@ func (s *State) allOrNone(define func(*State, *poolBatch) *fsmpb.Refusal) (fsmpb
 	s.ServeQueues()
 	// So are the effects on following pools, which come at the end of the command.
 	if len(s.FollowMarks) == 0 {
-		s.Recorder.SwitchTo(whole)
+		s.Recorder.SwitchTo(batchOutcome)
 	}
 	return &fsmpb.Outcome_Bulk{Bulk: &fsmpb.BulkDone{Outcomes: b.outcomes}}, nil
 }
@@ -79,14 +79,14 @@ func (s *State) PutPools(cmd *fsmpb.PutPools) (fsmpb.Result, *fsmpb.Refusal) {
 		seen[name] = true
 	}
 	// A pool that has several contracts, or follows them, can do with the seats that the others leave.
-	turn := func(put *fsmpb.PutPool) int {
+	rank := func(put *fsmpb.PutPool) int {
 		if takesTheRest(put.Pool) {
 			return MaxMoreContracts + 1
 		}
 		return len(put.Pool.MoreContracts)
 	}
 	puts := slices.SortedFunc(slices.Values(cmd.Pools), func(a, b *fsmpb.PutPool) int {
-		return cmp.Or(turn(a)-turn(b), cmp.Compare(a.Pool.Name, b.Pool.Name))
+		return cmp.Or(rank(a)-rank(b), cmp.Compare(a.Pool.Name, b.Pool.Name))
 	})
 	return s.allOrNone(func(s *State, b *poolBatch) *fsmpb.Refusal { return s.defineTogether(b, puts) })
 }
@@ -159,7 +159,7 @@ func (t *Tables) standIn(put *fsmpb.PutPool) *Pool {
 	sameOrder := !p.Shared && slices.Equal(old.Contracts(), next.Contracts()) && !t.stockIsDue(old)
 	covered := map[string]uint64{}
 	for of, had := range old.allotments {
-		keeps := min(had, contracts.Excess(t.wantsOf(next, of), covered[of.line]))
+		keeps := min(had, contracts.Excess(t.maxDemandOn(next, of), covered[of.line]))
 		kept := &fsmpb.Allotment{Contract: of.contract, Line: of.line, N: keeps}
 		p.Stock.Allotments = append(p.Stock.Allotments, kept)
 		if sameOrder && t.coversPromises(of) {
@@ -169,8 +169,8 @@ func (t *Tables) standIn(put *fsmpb.PutPool) *Pool {
 	return p
 }
 
-// wantsOf returns the most that a pool's definition can ask of a contract's line.
-func (t *Tables) wantsOf(p *Pool, of contractLine) (n uint64) {
+// maxDemandOn returns the most that a pool's definition can ask of a contract's line.
+func (t *Tables) maxDemandOn(p *Pool, of contractLine) (n uint64) {
 	if !p.DrawsOn(of.contract) {
 		return 0
 	}

@@ -52,8 +52,8 @@ func (t *Tables) lineSupplyOf(p *Pool, product string) lineSupply {
 		granted := t.contractQuantity(key, x.line)
 		x.free += from.free[overdraftSeats]
 		x.lineCurrent += from.uncapped
-		x.maximum += from.most
-		x.lineMaximum += t.newSource(p, from.Contract, x.line, 1).most
+		x.maximum += from.capacity
+		x.lineMaximum += t.newSource(p, from.Contract, x.line, 1).capacity
 		x.granted += granted
 		x.unpromised += min(p.PromiseIn(key, x.line)+contracts.Excess(granted, d.promised), granted)
 		own := t.contractQuantity(key, product)
@@ -84,11 +84,11 @@ func (x lineSupply) limitedBy() refusals.NoneFree {
 
 // Capacities returns the capacity of the pool, and that of each of its products in their order. They are
 // computed on demand, because a search reads many more pools than it shows.
-func (x PoolStatus) Capacities() (whole Capacity, products []Capacity) {
+func (x PoolStatus) Capacities() (total Capacity, products []Capacity) {
 	return x.tables.capacities(x.Pool, x.Free)
 }
 
-func (t *Tables) capacities(p *Pool, free []Free) (whole Capacity, products []Capacity) {
+func (t *Tables) capacities(p *Pool, free []Free) (total Capacity, products []Capacity) {
 	// wanted is what the products could take of each line, and offered what the line has.
 	var wanted, offered base.Quantities
 	hasProducts := slices.ContainsFunc(free, func(x Free) bool { return !x.Dropped })
@@ -99,7 +99,7 @@ func (t *Tables) capacities(p *Pool, free []Free) (whole Capacity, products []Ca
 		}
 		if free[i].closed {
 			products = append(products, Capacity{LimitedBy: free[i].Why})
-			whole.LimitedBy = cmp.Or(whole.LimitedBy, free[i].Why)
+			total.LimitedBy = cmp.Or(total.LimitedBy, free[i].Why)
 			continue
 		}
 		supply := t.lineSupplyOf(p, x.Name)
@@ -115,21 +115,21 @@ func (t *Tables) capacities(p *Pool, free []Free) (whole Capacity, products []Ca
 			own = Capacity{N: size, LimitedBy: refusals.NoneInService}
 		}
 		products = append(products, own)
-		whole.LimitedBy = cmp.Or(whole.LimitedBy, own.LimitedBy)
+		total.LimitedBy = cmp.Or(total.LimitedBy, own.LimitedBy)
 		wanted = wanted.Plus(base.Quantities{{Name: supply.line, N: own.N}})
 		// Products can share a line, which must count only once.
 		uncounted := contracts.Excess(supply.lineCurrent, offered.Get(supply.line))
 		offered = offered.Plus(base.Quantities{{Name: supply.line, N: uncounted}})
 	}
 	for _, line := range wanted {
-		whole.N += min(line.N, offered.Get(line.Name))
+		total.N += min(line.N, offered.Get(line.Name))
 	}
-	whole.N += t.excessBesideRoom(p, products)
-	if whole.N >= p.Size {
+	total.N += t.excessBesideRoom(p, products)
+	if total.N >= p.Size {
 		return Capacity{N: p.Size}, products
 	}
-	whole.LimitedBy = cmp.Or(whole.LimitedBy, refusals.NoneCaps)
-	return whole, products
+	total.LimitedBy = cmp.Or(total.LimitedBy, refusals.NoneCaps)
+	return total, products
 }
 
 // excessBesideRoom returns what is in use beyond the capacities of a pool's products, if another one

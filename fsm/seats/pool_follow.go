@@ -47,12 +47,12 @@ func (p *Pool) countsProductsApart() bool {
 }
 
 // productRoom returns the most seats of a product that a pool's contracts give it, and how many it has left.
-func (t *Tables) productRoom(p *Pool, product string) (most, left uint64) {
+func (t *Tables) productRoom(p *Pool, product string) (capacity, left uint64) {
 	for _, from := range t.sourcesFor(p, &fsmpb.Checkout{Product: product}, make(sources, 0, 1)) {
-		most += from.most
-		left += contracts.Excess(from.most, t.UseOf(p).drawnBy(from.Key(), product))
+		capacity += from.capacity
+		left += contracts.Excess(from.capacity, t.UseOf(p).drawnBy(from.Key(), product))
 	}
-	return most, left
+	return capacity, left
 }
 
 // withFollowedSize completes a definition that asks to follow its contracts, and has no size. It may be older than
@@ -170,11 +170,11 @@ func (s *State) MarkFollowers(m FollowMark) {
 }
 
 // markNeighbours marks the following pools that get the seats which are no longer allocated to a pool.
-func (s *State) markNeighbours(of *Pool) {
-	if of.Shared {
+func (s *State) markNeighbours(changed *Pool) {
+	if changed.Shared {
 		return
 	}
-	for _, name := range s.PoolsOfContracts(of.Contracts()) {
+	for _, name := range s.PoolsOfContracts(changed.Contracts()) {
 		if p, _ := s.PoolTable.Get(name); p.GetFollow() && !p.Shared {
 			s.MarkFollowers(FollowMark{Pool: name})
 		}

@@ -35,16 +35,16 @@ func (t *Tables) ProvingContract(o *fsmpb.Outcome) string {
 	}
 	pool := cmp.Or(lease.GetPool(), project.GetPool())
 	charge := cmp.Or(lease.GetCharge(), project.GetCharge())
-	if c := t.prover(t.chargedContracts(pool, charge)); c != nil {
+	if c := t.provingContractOf(t.chargedContracts(pool, charge)); c != nil {
 		return c.Key()
 	}
 	return ""
 }
 
-// prover returns the contract whose binding proves seats of all the given ones, or nil. All must be bound, and
+// provingContractOf returns the contract whose binding proves seats of all the given ones, or nil. All must be bound, and
 // whoever trusts its signer must trust theirs: otherwise one seat that a vendor sold would vouch for any number
 // of others. Of several such contracts, it is the one that ends first.
-func (t *Tables) prover(list []*contracts.Contract) (first *contracts.Contract) {
+func (t *Tables) provingContractOf(list []*contracts.Contract) (first *contracts.Contract) {
 	for _, c := range list {
 		unproven := func(other *contracts.Contract) bool {
 			return other != c && (t.ProofChain(other) == nil || !t.keyVouchesFor(c.Signer, other))

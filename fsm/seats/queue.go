@@ -218,7 +218,7 @@ func (q *queueScan) next() (*Ticket, SeatCount, *Pool) {
 func (q *queueScan) skip(x head, who Claimant, short *Shortage) {
 	b := x.holdback
 	servedLast := q.t.Follows(rules.QueuesAreServedLast)
-	if q.t.overbooked(b.of) && who.count <= q.t.freeInReservation(b.of, who) {
+	if q.t.isOverbooked(b.of) && who.count <= q.t.freeInReservation(b.of, who) {
 		b.reservations = true
 	}
 	if short == nil || short.Code != refusals.QuantityReached {
@@ -239,7 +239,7 @@ func (q *queueScan) skip(x head, who Claimant, short *Shortage) {
 // contract its seats would be charged to.
 func (q *queueScan) holdsBack(p *Pool, who Claimant) bool {
 	b := q.holdbackOf(p)
-	return b.holdsBack(who, q.t.freeInReservation(p, who)) || q.t.takesRoomOf(b.named, p, who) || q.rivals(p, who) > 0
+	return b.holdsBack(who, q.t.freeInReservation(p, who)) || q.t.takesRoomOf(b.named, p, who) || q.countRivals(p, who) > 0
 }
 
 // queueAhead returns a scan that has passed the tickets before a request, or nil if there are none.
@@ -270,7 +270,7 @@ func (r *Request) heldBack(q *queueScan) (ahead uint64, held bool) {
 		return 0, false
 	}
 	who := r.claimant()
-	ahead = r.Tables.UseOf(r.pool).Waiting + q.rivals(r.pool, who)
+	ahead = r.Tables.UseOf(r.pool).Waiting + q.countRivals(r.pool, who)
 	held = q.due || q.holdsBack(r.pool, who)
 	if len(q.claims) == 0 {
 		return ahead, held

@@ -69,7 +69,7 @@ func (l *limitQueue) readUntil(end turn) {
 func (l *limitQueue) keepRoom(x *Ticket) {
 	t := l.t
 	p := l.p
-	if askAlike(p, x.Ask, l.last) || p.Product(x.Ask.Product) == nil {
+	if requestsCountAlike(p, x.Ask, l.last) || p.Product(x.Ask.Product) == nil {
 		return
 	}
 	if t.MayBePassed(p, x) || t.awaitedRepair(p, x) != nil {
@@ -125,7 +125,7 @@ func (l *limitQueue) nextWaiter(x store.Index[waiter], from waiter) (found waite
 	x.Keys.Ascend(from, func(w waiter) bool {
 		if len(l.p.Limits) > 0 && w.pool == l.p.ID {
 			ticket, _ := l.t.TicketTable.Get(w.id)
-			if askAlike(l.p, ticket.Ask, skipped) || l.t.atLimit(l.p, ticket, holdingRef{}) ||
+			if requestsCountAlike(l.p, ticket.Ask, skipped) || l.t.atLimit(l.p, ticket, holdingRef{}) ||
 				l.blocks(ticket.Ask, w.turn) {
 				skipped = ticket.Ask
 				return true
@@ -137,8 +137,8 @@ func (l *limitQueue) nextWaiter(x store.Index[waiter], from waiter) (found waite
 	return found
 }
 
-// askAlike reports whether two requests are in the same lane, and count the same in the same limits. b may be nil.
-func askAlike(p *Pool, a, b *fsmpb.Checkout) bool {
+// requestsCountAlike reports whether two requests are in the same lane, and count the same in the same limits. b may be nil.
+func requestsCountAlike(p *Pool, a, b *fsmpb.Checkout) bool {
 	return b != nil && a.User == b.User && a.Client == b.Client && a.Machine == b.Machine &&
 		a.Product == b.Product && a.Count == b.Count && a.Ip == b.Ip && a.Logins == b.Logins &&
 		kindOfAsk(p, a) == kindOfAsk(p, b) &&

@@ -86,9 +86,9 @@ func (r *Request) changesPool() bool {
 // keepsContracts reports whether the request's seats are charged just as those of a lease are.
 func (r *Request) keepsContracts(l *Lease) bool {
 	held := r.Tables.occupantOf(l).held
-	was := r.Tables.PoolByID(l.PoolID).ChargedTo(held.Charge, held.Count)
+	oldCharge := r.Tables.PoolByID(l.PoolID).ChargedTo(held.Charge, held.Count)
 	same := func(a, b *fsmpb.Quantity) bool { return a.Name == b.Name && a.N == b.N }
-	return slices.EqualFunc(was, r.pool.ChargedTo(r.seats.Charge, r.seats.Count), same)
+	return slices.EqualFunc(oldCharge, r.pool.ChargedTo(r.seats.Charge, r.seats.Count), same)
 }
 
 // isForeign reports whether a lease is for another person or machine than the request.

@@ -47,8 +47,8 @@ func (t *Tables) fitness(c *contracts.Contract, ask *fsmpb.Checkout) fitness {
 	return serves
 }
 
-// closer reports whether a comes closer to serving than b, if both have this fitness.
-func (f fitness) closer(a, b *contracts.Contract, product string) bool {
+// isCloser reports whether a comes closer to serving than b, if both have this fitness.
+func (f fitness) isCloser(a, b *contracts.Contract, product string) bool {
 	switch f {
 	case hasEnded:
 		return a.EndsMs() > b.EndsMs()
@@ -78,7 +78,7 @@ func (t *Tables) leadContract(p *Pool, ask *fsmpb.Checkout) *contracts.Contract 
 		if standard != nil && !SameSeat(c, standard, ask.Product) {
 			continue
 		}
-		if f := t.fitness(c, ask); f > best || f == best && f.closer(c, lead, ask.Product) {
+		if f := t.fitness(c, ask); f > best || f == best && f.isCloser(c, lead, ask.Product) {
 			lead = c
 			best = f
 		}
@@ -131,7 +131,7 @@ func (t *Tables) chargeCovers(p *Pool, held SeatCount, ask *fsmpb.Checkout) bool
 	lead := t.leadContract(p, ask)
 	list := t.contractsOf(p, held.Charge)
 	return !slices.ContainsFunc(list, func(c *contracts.Contract) bool { return !t.wouldGrant(c, lead, ask) }) &&
-		(!t.provesFor(lead, ask) || t.prover(list) != nil)
+		(!t.provesFor(lead, ask) || t.provingContractOf(list) != nil)
 }
 
 // The tiers of a contract's seats, in the order in which a pool takes them. Each includes those
@@ -150,8 +150,8 @@ type source struct {
 	units string
 	cost  uint64
 	// free is what it has now, by tier. most is what it would have if nothing were in use.
-	free [tiers]uint64
-	most uint64
+	free     [tiers]uint64
+	capacity uint64
 	// left is what the other pools leave to this one.
 	left uint64
 	// uncapped is what would be free if the product had no quantity of its own besides its units.
@@ -185,7 +185,7 @@ func (t *Tables) newSource(p *Pool, c *contracts.Contract, product string, cost 
 		quota = p.allotted(key, name)
 	}
 	all := line.Quantity + line.Overdraft
-	x.most = min(promised+contracts.Excess(all, draw.promised), all, quota)
+	x.capacity = min(promised+contracts.Excess(all, draw.promised), all, quota)
 	x.unusedPromise = contracts.Excess(promised, used)
 	for tier, quantity := range [tiers]uint64{line.Quantity, line.Quantity, all} {
 		x.left = x.unusedPromise
@@ -203,7 +203,7 @@ func (t *Tables) newSource(p *Pool, c *contracts.Contract, product string, cost 
 			x.free[tier] = min(x.free[tier], freeSeats*cost)
 		}
 		allSeats := min(own.Quantity+own.Overdraft, math.MaxInt32)
-		x.most = min(x.most, allSeats*cost)
+		x.capacity = min(x.capacity, allSeats*cost)
 	}
 	return x
 }
@@ -230,7 +230,7 @@ func (t *Tables) sourcesFor(p *Pool, ask *fsmpb.Checkout, list sources) sources 
 			x.roomMs = t.roomUntilMs(c, contractLinesOf(ask.Product, g.charge(nil), g.weight(ask)), c.EndsMs())
 		}
 		needsOtherProof := func(y source) bool {
-			return t.provesFor(lead, ask) && t.prover([]*contracts.Contract{c, y.Contract}) == nil
+			return t.provesFor(lead, ask) && t.provingContractOf([]*contracts.Contract{c, y.Contract}) == nil
 		}
 		// Insert x at the end of the first group that it fits, or else as a new group.
 		at := 0
@@ -265,7 +265,7 @@ func (g sources) charge(parts base.Quantities) *fsmpb.Charge {
 	return &fsmpb.Charge{Contracts: parts.Proto(), Units: g[0].units, Cost: g[0].cost}
 }
 
-func (g sources) most() uint64 { return lists.Sum(g, func(x source) uint64 { return x.most }) }
+func (g sources) capacity() uint64 { return lists.Sum(g, func(x source) uint64 { return x.capacity }) }
 
 func (g sources) free(tier int) uint64 {
 	return lists.Sum(g, func(x source) uint64 { return x.free[tier] })
@@ -299,14 +299,14 @@ func (g sources) split(n uint64, last int) (parts base.Quantities) {
 	return parts
 }
 
-// lasting returns the sources whose contracts last until the given time.
-func (g sources) lasting(untilMs int64) sources {
+// lastingUntil returns the sources whose contracts last until the given time.
+func (g sources) lastingUntil(untilMs int64) sources {
 	return slices.DeleteFunc(slices.Clone(g), func(x source) bool { return x.lastsMs() < untilMs })
 }
 
 // splitUntil is like split, but prefers the contracts that last until the given time.
 func (g sources) splitUntil(n uint64, untilMs int64) base.Quantities {
-	if parts := g.lasting(untilMs).split(n, boughtSeats); parts != nil {
+	if parts := g.lastingUntil(untilMs).split(n, boughtSeats); parts != nil {
 		return parts
 	}
 	return g.split(n, overdraftSeats)

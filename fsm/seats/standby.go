@@ -195,9 +195,9 @@ func (t *Tables) spareSeat(site, pool, product string) *Request {
 	if p == nil || p.RideOut == 0 || t.expectsMoves(p) {
 		return nil
 	}
-	has, _ := t.standbyCounts.Get(standbyKey(pool, product, site))
+	count, _ := t.standbyCounts.Get(standbyKey(pool, product, site))
 	r, _ := t.anonymousRequest(p, product)
-	if r == nil || r.model != signed.Floating || has >= standbyFor(r.product, site) {
+	if r == nil || r.model != signed.Floating || count >= standbyFor(r.product, site) {
 		return nil
 	}
 	// Prefer a contract that serves every program.

@@ -119,8 +119,8 @@ func (s *State) meterOutage(x *fsmpb.OutageRequest, l *Lease, countedFromMs int6
 	endMs := min(countedFromMs, max(l.SinceMs, l.HeardMs)+extensionMs)
 	ms := uint64(max(endMs-l.SinceMs, 0))
 	add := func(contract, line string, n uint64) {
-		of := &Meter{Contract: contract, Product: line}
-		row := store.Edit(s.updateMeter(of, s.meteredUse(of), s.meteredUse(of)))
+		meter := &Meter{Contract: contract, Product: line}
+		row := store.Edit(s.updateMeter(meter, s.meteredUse(meter), s.meteredUse(meter)))
 		row.SeatMs += n * ms
 		row.Peak = max(row.Peak, n)
 		s.MeterTable.Set(&s.Checksum, row.Key(), row)

@@ -190,12 +190,12 @@ func (s *State) MeterAccounts() {
 		for _, areas := range [...]base.Quantities{before.Active, now} {
 			for _, area := range areas {
 				of := &Meter{Contract: before.Contract, Product: area.Name, Area: true}
-				was, is := before.Active.Get(area.Name), now.Get(area.Name)
-				if was == is {
+				oldUse, newUse := before.Active.Get(area.Name), now.Get(area.Name)
+				if oldUse == newUse {
 					continue
 				}
 				if of.grantedBy(c) || s.Follows(rules.MetersFollowContracts) && s.monthsBefore(of, lastMonth) != nil {
-					s.updateMeter(of, was, is)
+					s.updateMeter(of, oldUse, newUse)
 				}
 			}
 		}
@@ -246,8 +246,8 @@ func (s *State) MergeMeters(present *Tables, backupMs int64) {
 			lines = s.meteredLines(c)
 		}
 		for _, of := range lines {
-			if was, is := present.meteredUse(of), s.meteredUse(of); was != is {
-				s.updateMeter(of, was, is)
+			if oldUse, newUse := present.meteredUse(of), s.meteredUse(of); oldUse != newUse {
+				s.updateMeter(of, oldUse, newUse)
 			}
 		}
 	}

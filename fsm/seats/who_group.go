@@ -196,15 +196,15 @@ func (s *State) groupRefusal(cmd *fsmpb.ChangeGroup, old *Group, next Who) *fsmp
 	}
 	more := groupCount{groups: 1, members: next.Len()}
 	more.add(store.Remove, old)
-	all, most := s.groupCount(cmd.Customer)
+	all, maximum := s.groupCount(cmd.Customer)
 	for _, x := range []struct {
 		what        string
 		asked, most int
 	}{
-		{"groups", all.groups + more.groups, most.groups},
+		{"groups", all.groups + more.groups, maximum.groups},
 		{"members of one group", next.Len(), MaxMembers},
 		{"networks of one group", len(next.networks), plain.MaxEntries},
-		{"members of all groups", all.members + more.members, most.members},
+		{"members of all groups", all.members + more.members, maximum.members},
 	} {
 		if x.asked > x.most {
 			return refusals.New(refusals.GroupLimitReached, "group", cmd.Group,

@@ -105,7 +105,7 @@ type fullContract struct {
 	Updates   map[string]time.Time `json:"updates,omitempty"`
 }
 
-func (c *Contract) full() *fullContract { return &fullContract{c, c.TrialDays, c.Extra, c.Updates} }
+func (c *Contract) fullForm() *fullContract { return &fullContract{c, c.TrialDays, c.Extra, c.Updates} }
 
 // unpack copies the decoded fields into the embedded Contract.
 func (f *fullContract) unpack() {
@@ -238,11 +238,11 @@ func Kind(document string) string {
 func (c *Contract) payload(kind string) payload {
 	switch kind {
 	case FullContractKind:
-		return c.full()
+		return c.fullForm()
 	case TermsContractKind, MovesContractKind:
-		return &termsContract{*c.full(), c.Terms, kind}
+		return &termsContract{*c.fullForm(), c.Terms, kind}
 	case ApplicationContractKind:
-		return &applicationContract{*c.full(), c.Terms, c.Application, c.Values, c.UserOverdraft}
+		return &applicationContract{*c.fullForm(), c.Terms, c.Application, c.Values, c.UserOverdraft}
 	}
 	return c
 }

@@ -79,14 +79,14 @@ func ReceivedProof(text string) string {
 // documentsIn returns the documents of the given kinds in text, and a description of each. damage
 // is the error for the last candidate that could not be read.
 func documentsIn(text string, kinds []string) (found, names []string, damage error) {
-	for _, dashes := range readings(text) {
-		packed := squeeze(text, dashes)
+	for _, dashes := range dashReplacers(text) {
+		packed := stripTransitChanges(text, dashes)
 		for _, at := range begins.FindAllStringIndex(packed, -1) {
 			kind := packed[at[0] : at[1]-1]
 			if !slices.Contains(kinds, kind) {
 				continue
 			}
-			document, name, err := cut(kind, packed[at[0]:])
+			document, name, err := cutDocument(kind, packed[at[0]:])
 			switch {
 			case err != nil:
 				damage = err
@@ -111,9 +111,9 @@ func isLetter(c rune) bool {
 	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || c == '-' || c == '_'
 }
 
-// readings returns the possible ways to turn long dashes back into hyphens. Autocorrection makes a
+// dashReplacers returns the possible ways to turn long dashes back into hyphens. Autocorrection makes a
 // dash from either one hyphen or two.
-func readings(text string) []*strings.Replacer {
+func dashReplacers(text string) []*strings.Replacer {
 	if !strings.ContainsAny(text, "–—") {
 		return []*strings.Replacer{strings.NewReplacer()}
 	}
@@ -123,9 +123,9 @@ func readings(text string) []*strings.Replacer {
 	}
 }
 
-// squeeze undoes the changes made in transit, and removes every character that a document can't
+// stripTransitChanges undoes the changes made in transit, and removes every character that a document can't
 // contain.
-func squeeze(text string, dashes *strings.Replacer) string {
+func stripTransitChanges(text string, dashes *strings.Replacer) string {
 	text = escaped.ReplaceAllStringFunc(text, func(code string) string {
 		b, _ := hex.DecodeString(code[1:]) // the pattern matches only valid hex
 		return string(b)
@@ -143,8 +143,8 @@ func squeeze(text string, dashes *strings.Replacer) string {
 	}, text)
 }
 
-// cut returns the document at the start of text, and a description of it.
-func cut(kind, text string) (document, name string, err error) {
+// cutDocument returns the document at the start of text, and a description of it.
+func cutDocument(kind, text string) (document, name string, err error) {
 	parts := strings.SplitN(text, ".", 4)
 	if len(parts) < 4 || len(parts[3]) < signatureLetters {
 		return "", "", errors.New("its end is missing")

@@ -123,10 +123,10 @@ func (l *Limits) Exceeded(c *Contract) *Excess {
 // signs none.
 func (l *Limits) productExceeded(c *Contract, name string) *Excess {
 	t := c.Terms[name]
-	n := c.most(name)
+	n := c.maxSeats(name)
 	field := "products." + name
 	if t.Cost > 0 {
-		if paid := c.most(t.Uses) / t.Cost; n == 0 || paid < n {
+		if paid := c.maxSeats(t.Uses) / t.Cost; n == 0 || paid < n {
 			n = paid
 		}
 	}
@@ -144,8 +144,8 @@ func (l *Limits) productExceeded(c *Contract, name string) *Excess {
 	return nil
 }
 
-// most returns an upper bound on the seats that the contract grants for a product at any time.
-func (c *Contract) most(product string) uint64 {
+// maxSeats returns an upper bound on the seats that the contract grants for a product at any time.
+func (c *Contract) maxSeats(product string) uint64 {
 	line := c.Products[product]
 	n := line.Quantity + line.Overdraft
 	for _, x := range c.Extra {
@@ -255,7 +255,7 @@ func (s *Statement) Validate() error {
 			faultIf(key != nil && KeyID(key) == s.Revokes, "adds, revokes: both are the same key"),
 		)
 	}
-	if most := s.Issued.AddDate(0, 0, MaxStatementDays); !s.Issued.Before(s.Expiry) || most.Before(s.Expiry) {
+	if latest := s.Issued.AddDate(0, 0, MaxStatementDays); !s.Issued.Before(s.Expiry) || latest.Before(s.Expiry) {
 		errs = append(errs, fmt.Errorf("expiry: it must be after issued, by at most %d days", MaxStatementDays))
 	}
 	return errors.Join(errs...)

@@ -134,7 +134,7 @@ func (c *Contract) validateUnits(field, name string) error {
 		return fmt.Errorf("%s.uses: %s itself uses units; name the product that provides them", field, t.Uses)
 	case units.Model != Floating || c.Terms[t.Uses].Seat != SeatSession:
 		return fmt.Errorf("%s.uses: %s provides units, so it must be floating and must not set seat", field, t.Uses)
-	case own.Quantity == 0 && c.most(name) > 0:
+	case own.Quantity == 0 && c.maxSeats(name) > 0:
 		return fmt.Errorf("%s.quantity: with 0, only the units of %s limit this product; "+
 			"set overdraft and extra seats on %s instead", field, t.Uses, t.Uses)
 	}

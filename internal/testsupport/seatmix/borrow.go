@@ -10,18 +10,18 @@ import (
 
 // Borrow draws a laptop's request for a borrow. It lacks the holder.
 func (w World) Borrow(p *fsmpb.Pool) *fsmpb.Checkout {
-	ask := &fsmpb.Checkout{
+	request := &fsmpb.Checkout{
 		Pool: p.Name, Product: p.Products[0].Name, User: Pick(w.Dice, "user", "ann", "bob"),
 		Client: Pick(w.Dice, "client", "h1", "h2"), Count: Pick[uint64](w.Dice, "count", 1, 1, 1, 2),
 		BorrowDays: Pick[uint32](w.Dice, "days", signed.MaxBorrowDays, 1, 3),
 	}
 	if !w.OneIn(4, "an older program") {
-		ask.Fingerprint = signed.Sum([]byte(Pick(w.Dice, "machine", "one", "two")))
-		ask.Move = w.OneIn(3, "move")
-		ask.MayRevoke = w.OneIn(2, "own token")
-		ask.Portable = w.OneIn(5, "portable")
+		request.Fingerprint = signed.Sum([]byte(Pick(w.Dice, "machine", "one", "two")))
+		request.Move = w.OneIn(3, "move")
+		request.MayRevoke = w.OneIn(2, "own token")
+		request.Portable = w.OneIn(5, "portable")
 	}
-	return ask
+	return request
 }
 
 // Amend draws the next revision of a purchase. It ends or restores the purchase, changes its seats now or tomorrow, or
@@ -33,7 +33,7 @@ func (w World) Amend(old *signed.Contract) *signed.Contract {
 	doc.Start = now.AddDate(0, 0, -1)
 	doc.Expiry = now.AddDate(50, 0, 0)
 	doc.Products = maps.Clone(old.Products)
-	sell := func(n uint64) {
+	setQuantity := func(n uint64) {
 		doc.Products["cad"] = signed.Product{Model: signed.Floating, Quantity: n}
 		doc.Products["units"] = signed.Product{Model: signed.Floating, Quantity: 3*n + 1}
 	}
@@ -46,9 +46,9 @@ func (w World) Amend(old *signed.Contract) *signed.Contract {
 		doc.Start = now.AddDate(0, 0, 1)
 		fallthrough
 	case "seats":
-		sell(Pick[uint64](w.Dice, "quantity", 1, 2, 4))
+		setQuantity(Pick[uint64](w.Dice, "quantity", 1, 2, 4))
 	case "fair":
-		sell(1)
+		setQuantity(1)
 		ends := now.Add(Pick(w.Dice, "hours of the fair", 5*time.Hour, 36*time.Hour))
 		doc.Extra = []signed.Extra{
 			{Product: "cad", Quantity: 2, Start: doc.Start, Expiry: ends},

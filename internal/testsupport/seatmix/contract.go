@@ -74,16 +74,16 @@ func (w World) Contract(id string, seat signed.Terms) *signed.Contract {
 	if !seat.IsZero() {
 		doc.Terms["cad"] = seat
 	}
-	if covers := w.Dice("releases that it lacks", len(Releases)); covers > 0 {
-		until := Releases[len(Releases)-covers]
+	if uncovered := w.Dice("releases that it lacks", len(Releases)); uncovered > 0 {
+		until := Releases[len(Releases)-uncovered]
 		doc.Updates = map[string]time.Time{"cad": until, "solver": until, "modeller": until, "t": until}
 	}
 	return doc
 }
 
-// Ask draws a request for seats of a pool. It lacks the holder.
-func (w World) Ask(p *fsmpb.Pool) *fsmpb.Checkout {
-	ask := &fsmpb.Checkout{
+// Checkout draws a request for seats of a pool. It lacks the holder.
+func (w World) Checkout(p *fsmpb.Pool) *fsmpb.Checkout {
+	request := &fsmpb.Checkout{
 		Pool:       p.Name,
 		Product:    Pick(w.Dice, "product", p.Products...).Name,
 		User:       Pick(w.Dice, "user", "ann@x.org", "ann", "bob@x.org", "dan"),
@@ -94,15 +94,15 @@ func (w World) Ask(p *fsmpb.Pool) *fsmpb.Checkout {
 		ReleasedMs: w.Release(),
 	}
 	if w.OneIn(4, "urgent") {
-		ask.HeadStart = min(Pick[uint32](w.Dice, "head start", 600, 15, 5), p.MaxHeadStart)
+		request.HeadStart = min(Pick[uint32](w.Dice, "head start", 600, 15, 5), p.MaxHeadStart)
 	}
-	if ask.Product == "m" || ask.Product == "t" {
-		ask.Project = Pick(w.Dice, "project", "j1", "j2")
-		ask.Count = 1
+	if request.Product == "m" || request.Product == "t" {
+		request.Project = Pick(w.Dice, "project", "j1", "j2")
+		request.Count = 1
 	} else if w.OneIn(8, "borrow") {
-		ask.BorrowDays = Pick[uint32](w.Dice, "days", 1, 3)
+		request.BorrowDays = Pick[uint32](w.Dice, "days", 1, 3)
 	}
-	return ask
+	return request
 }
 
 // Release draws the release that a program states, or 0.

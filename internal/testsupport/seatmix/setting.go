@@ -67,8 +67,8 @@ var (
 	}
 )
 
-// scale returns roughly how much of a pool's size one seat takes.
-func scale(p *fsmpb.Pool) uint64 {
+// unitsPerSeat returns roughly how much of a pool's size one seat takes.
+func unitsPerSeat(p *fsmpb.Pool) uint64 {
 	if slices.ContainsFunc(p.Products, func(x *fsmpb.PoolProduct) bool { return takesUnits(x.Name) }) {
 		return 3
 	}
@@ -80,12 +80,12 @@ func always(*fsmpb.Pool, *fsmpb.PoolProduct) bool { return true }
 // Settings holds all settings of a pool that bear on who gets a seat.
 var Settings = withPlainSettings(orderedSettings)
 
-// plain returns the generated setting with a name.
-func plain(name string) Setting {
-	return plainSettings[slices.IndexFunc(plainSettings, named(name))]
+// plainSetting returns the generated setting with a name.
+func plainSetting(name string) Setting {
+	return plainSettings[slices.IndexFunc(plainSettings, hasName(name))]
 }
 
-func named(name string) func(Setting) bool {
+func hasName(name string) func(Setting) bool {
 	return func(x Setting) bool { return x.Name == name }
 }
 
@@ -93,7 +93,7 @@ func named(name string) func(Setting) bool {
 func withPlainSettings(list []Setting) []Setting {
 	list = slices.Clone(list)
 	for _, x := range plainSettings {
-		if !slices.ContainsFunc(list, named(x.Name)) {
+		if !slices.ContainsFunc(list, hasName(x.Name)) {
 			list = append(list, x)
 		}
 	}
@@ -119,13 +119,13 @@ var orderedSettings = []Setting{
 		for _, x := range Pick(w.Dice, "limits", Limits...) {
 			p.Limits = append(p.Limits, &fsmpb.Limit{
 				Name: x.Name, Each: x.Each, Users: x.Users, Groups: x.Groups, Networks: x.Networks,
-				Seats: x.Seats * scale(p) * Pick[uint64](w.Dice, "times", 1, 2, 1, 4),
+				Seats: x.Seats * unitsPerSeat(p) * Pick[uint64](w.Dice, "times", 1, 2, 1, 4),
 			})
 		}
 	}, func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return len(p.Limits) > 0 }},
-	plain("shared"),
+	plainSetting("shared"),
 	{"size", func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
-		p.Size = Pick[uint64](w.Dice, "size", 4, 2, 3, 8, 1, 6) * scale(p)
+		p.Size = Pick[uint64](w.Dice, "size", 4, 2, 3, 8, 1, 6) * unitsPerSeat(p)
 	}, always},
 	{"end", func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
 		p.ValidUntilMs = 0
@@ -136,7 +136,7 @@ var orderedSettings = []Setting{
 		}
 	}, func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.ValidUntilMs != 0 }},
 	{"cap", func(w World, p *fsmpb.Pool, x *fsmpb.PoolProduct) {
-		x.Cap = Pick[uint64](w.Dice, "cap", 0, 0, 2, 1, 3, 0) * scale(p)
+		x.Cap = Pick[uint64](w.Dice, "cap", 0, 0, 2, 1, 3, 0) * unitsPerSeat(p)
 	}, func(_ *fsmpb.Pool, x *fsmpb.PoolProduct) bool { return x.Cap > 0 }},
 	{"reservations", func(w World, _ *fsmpb.Pool, x *fsmpb.PoolProduct) {
 		x.Reservations = Pick(w.Dice, "reservations", nil, nil, nil,
@@ -150,7 +150,7 @@ var orderedSettings = []Setting{
 	}, func(p *fsmpb.Pool, x *fsmpb.PoolProduct) bool { return x.Restriction != nil || p.Restriction != nil }},
 	{"borrowing", func(w World, p *fsmpb.Pool, x *fsmpb.PoolProduct) {
 		x.MaxCheckoutDays = Pick[uint32](w.Dice, "days", 3, 3, 0, 30)
-		x.LowWater = Pick[uint64](w.Dice, "low water", 0, 1, 2) * scale(p)
+		x.LowWater = Pick[uint64](w.Dice, "low water", 0, 1, 2) * unitsPerSeat(p)
 		x.BorrowRestriction = Pick(w.Dice, "borrowers", Restrictions...)
 	}, func(_ *fsmpb.Pool, x *fsmpb.PoolProduct) bool { return x.MaxCheckoutDays > 0 }},
 	{"stricter seat", func(w World, _ *fsmpb.Pool, x *fsmpb.PoolProduct) {
@@ -163,20 +163,20 @@ var orderedSettings = []Setting{
 			}
 		}
 	}, func(_ *fsmpb.Pool, x *fsmpb.PoolProduct) bool { return x.Seat != "" || x.Sessions != 0 }},
-	plain("linger"),
+	plainSetting("linger"),
 	{"queue limits", func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
 		p.QueueLimit = Pick[uint32](w.Dice, "queue limit", 6, 6, 6, 1, 0)
 		p.QueueLimitEach = Pick[uint32](w.Dice, "of each", 0, 0, 1, 2)
 	}, func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.QueueLimitEach > 0 }},
-	plain("pass for"),
-	plain("max head start"),
-	plain("order"),
+	plainSetting("pass for"),
+	plainSetting("max head start"),
+	plainSetting("order"),
 	{"idle", func(w World, p *fsmpb.Pool, x *fsmpb.PoolProduct) {
 		p.IdleAfter = Pick[uint32](w.Dice, "idle after", 0, 10, 60)
 		x.IdleAfter = Pick[uint32](w.Dice, "of the product", 0, 0, 20)
 		p.IdleAlways = p.IdleAfter > 0 && w.OneIn(2, "always")
 	}, func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.IdleAfter > 0 }},
-	plain("ride out"),
+	plainSetting("ride out"),
 	{"standby", func(w World, _ *fsmpb.Pool, x *fsmpb.PoolProduct) {
 		x.Standby = Pick(w.Dice, "standby", nil, []*fsmpb.Quantity{{Name: "lyon", N: 2}})
 	}, func(_ *fsmpb.Pool, x *fsmpb.PoolProduct) bool { return len(x.Standby) > 0 }},
@@ -203,15 +203,15 @@ func Without(names ...string) []Setting {
 }
 
 // Change picks one of the given settings, and draws a new value for it.
-func (w World) Change(p *fsmpb.Pool, among []Setting) {
-	Pick(w.Dice, "setting", among...).Draw(w, p, Pick(w.Dice, "product", p.Products...))
+func (w World) Change(p *fsmpb.Pool, settings []Setting) {
+	Pick(w.Dice, "setting", settings...).Draw(w, p, Pick(w.Dice, "product", p.Products...))
 }
 
 // Pool draws a pool with some settings. Often the contracts can't give what it wants.
-func (w World) Pool(name string, among []Setting) *fsmpb.Pool {
+func (w World) Pool(name string, settings []Setting) *fsmpb.Pool {
 	p := &fsmpb.Pool{Name: name, TtlMin: 10, TtlDefault: 600, OfferTtl: 60, TicketTtl: 600}
 	w.Products(p)
-	for _, setting := range among {
+	for _, setting := range settings {
 		setting.Draw(w, p, p.Products[0])
 	}
 	return p

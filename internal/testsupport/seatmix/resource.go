@@ -7,9 +7,9 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
-// OwnSettings holds the settings of a pool of the company's own seats. It has one contract, and no seat is shared or
+// ResourceSettings holds the settings of a pool of the company's own seats. It has one contract, and no seat is shared or
 // idle, so these can't meet all of Settings.
-var OwnSettings = append(Without("standby", "follow", "purchases", "stricter seat", "idle"),
+var ResourceSettings = append(Without("standby", "follow", "purchases", "stricter seat", "idle"),
 	Setting{"names", func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
 		p.Seats = nil
 		lists := [][]string{{"a", "b", "c"}, nil, {"c", "a"}, {"d", "b", "a", "c"}, {"b"}}
@@ -28,29 +28,29 @@ var OwnSettings = append(Without("standby", "follow", "purchases", "stricter sea
 	}},
 )
 
-// OwnPool draws a pool of own seats. Most of its settings are plain, so that its seats are often taken.
-func (w World) OwnPool(name string) *fsmpb.Pool {
+// ResourcePool draws a pool of own seats. Most of its settings are plain, so that its seats are often taken.
+func (w World) ResourcePool(name string) *fsmpb.Pool {
 	p := &fsmpb.Pool{
 		Name: name, Contract: "own:" + name, Size: 3, Products: []*fsmpb.PoolProduct{{Name: "rig"}},
 		QueueLimit: 6, TtlMin: 10, TtlDefault: 100, OfferTtl: 60, TicketTtl: 600,
 	}
-	for i, setting := range OwnSettings {
-		if i >= len(OwnSettings)-2 || w.OneIn(4, setting.Name) {
+	for i, setting := range ResourceSettings {
+		if i >= len(ResourceSettings)-2 || w.OneIn(4, setting.Name) {
 			setting.Draw(w, p, p.Products[0])
 		}
 	}
 	return p
 }
 
-// OwnAsk is like Ask for a pool of own seats. Every other request names a seat, which the pool may lack.
-func (w World) OwnAsk(p *fsmpb.Pool) *fsmpb.Checkout {
-	ask := w.Ask(p)
+// ResourceCheckout is like Ask for a pool of own seats. Every other request names a seat, which the pool may lack.
+func (w World) ResourceCheckout(p *fsmpb.Pool) *fsmpb.Checkout {
+	request := w.Checkout(p)
 	if w.OneIn(2, "a certain seat") {
-		ask.Count = 1
-		ask.Seat = fmt.Sprint(1 + w.Dice("number", 3))
+		request.Count = 1
+		request.Seat = fmt.Sprint(1 + w.Dice("number", 3))
 		if len(p.Seats) > 0 && p.Seats[0].Name != "" && w.OneIn(2, "by name") {
-			ask.Seat = Pick(w.Dice, "seat", p.Seats...).Name
+			request.Seat = Pick(w.Dice, "seat", p.Seats...).Name
 		}
 	}
-	return ask
+	return request
 }
