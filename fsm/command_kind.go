@@ -29,7 +29,7 @@ type commandKind struct {
 	leaderOnly bool
 	// inBulk lets the command be an item of a Bulk.
 	inBulk bool
-	// right is what the sender needs. Only root may send a kind that names none.
+	// right is the right that the sender needs. Only root may send a kind that names none.
 	right roles.Right
 	// The remaining fields may be nil. The methods of kindRow set and explain them.
 	findTarget func(*View, *fsmpb.Body) target

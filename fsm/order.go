@@ -8,6 +8,10 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
+// An order is a contract that a vendor's shop loads for a hosted customer, with a request to put its seats into
+// pools. This file connects the loading of contracts with package pooling, which chooses and resizes the pools.
+
+// rulesForPutContract returns the revision of the rules that the command needs.
 func rulesForPutContract(cmd *fsmpb.PutContract) uint32 {
 	if cmd.GetOrder() != nil {
 		return max(cmd.Rules, uint32(rules.PoolsFollowContracts))
@@ -34,6 +38,7 @@ func (s *State) putContractOrOrder(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
 	}
 }
 
+// placeOrder loads an order's contract and updates the pools. It may have changed the state even if it fails.
 func (s *State) placeOrder(o *fsmpb.Outcome, cmd *fsmpb.PutContract) *fsmpb.Refusal {
 	next, err := s.VerifyContract(cmd.Document, cmd.Binding)
 	if err != nil {

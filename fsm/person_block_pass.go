@@ -15,11 +15,12 @@ import (
 	"github.com/licet/licet/fsm/tokens"
 )
 
-// blockPass takes away what a blocked person has (rule R7).
+// blockPass is one pass over the state that removes a blocked person's tickets, leases, reservations and API tokens,
+// and blocks their accounts (rule R7).
 type blockPass struct {
 	*State
-	// names holds the spellings of the person's name, and customer is whose block it is. Without names, the pass
-	// enforces all blocks.
+	// names holds the spellings of the person's name, and customer is the owner of the block. Without names, the
+	// pass enforces all blocks.
 	names    []string
 	customer string
 	result   *fsmpb.BlockChanged
@@ -37,6 +38,7 @@ func (b *blockPass) mayCover(user string) bool {
 	return b.names == nil || slices.ContainsFunc(b.names, sameLogin)
 }
 
+// covers reports whether one of the pass's blocks applies to a user of a customer.
 func (b *blockPass) covers(customer, loginDomain, user string) bool {
 	return user != "" && b.mayCover(user) &&
 		slices.ContainsFunc(b.BlocksOn(customer, loginDomain, accounts.NameHash(user)), b.enforces)

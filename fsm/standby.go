@@ -10,6 +10,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A node holds standby seats so that it can grant them during a network partition. While the node is connected, they
+// must not keep anybody from a seat. So a command that needs them recalls them, and queries count them as free.
+
 // MayNeedStandby reports whether standby seats can be in a command's way (rule S9).
 func MayNeedStandby(body *fsmpb.Body) bool {
 	switch body.GetKind().(type) {
@@ -20,8 +23,9 @@ func MayNeedStandby(body *fsmpb.Body) bool {
 	return slices.ContainsFunc(body.GetBulk().GetItems(), MayNeedStandby)
 }
 
-// recallStandby recalls the standby seats without which a command would fare better, or returns nil. The command
-// stays undecided and leaves no audit entry, so its node can send it again with the same request id (rule S9).
+// recallStandby asks nodes to release as few standby seats as give a command its best outcome. It returns nil if
+// releasing seats wouldn't help. Otherwise the command stays undecided and leaves no audit entry, so its node can
+// send it again with the same request id (rule S9).
 func (s *State) recallStandby(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	ask := body.GetCheckout()
 	if !c.MayRecall || ask != nil && !s.seats().LacksPurchasedSeats(ask) {
@@ -58,7 +62,8 @@ func (v *View) forkWithout(leases []*seats.Lease) *State {
 	return s
 }
 
-// scoreDisadvantages runs a command on a fork, and weighs what its sender would dislike.
+// scoreDisadvantages runs a command on a fork, and rates the outcome; lower is better. Each item that fails or gets
+// no seat counts 2, and each seat from an overdraft counts 1.
 func (s *State) scoreDisadvantages(c *fsmpb.Command, body *fsmpb.Body) (n int) {
 	s.Actor = c.Actor
 	s.Command = c

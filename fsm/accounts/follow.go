@@ -15,6 +15,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// Contracts whose named users add up form a group. When a command changes one of them, the group's instances
+// "follow": their allocations and license keys are adjusted to the new total. Each contract has a UserGrant, which
+// records the total and the dates that were last applied, so that the next change can be compared with them.
+
 // FollowContracts updates the groups of the contracts that the command has stored, and their instances (rules I8 to
 // I10). done is nil unless the command is an Expire, which alone blocks the users of a trial that has ended.
 func (s *State) FollowContracts(done *fsmpb.Expired) {
@@ -41,6 +45,7 @@ func (s *State) FollowAllContracts() {
 	s.FollowContracts(nil)
 }
 
+// needsGroup reports whether a contract has, or has had, named users or instances.
 func (t *Tables) needsGroup(c *contracts.Contract) bool {
 	return c.UserGrant != nil || len(c.Users) > 0 || t.hasInstances(contracts.Group{c})
 }
@@ -78,7 +83,8 @@ func (s *State) enterGroup(c *contracts.Contract) string {
 	return name
 }
 
-// firstGrant describes a contract that has never been in a group. It can have instances from before an upgrade.
+// firstGrant returns the UserGrant of a contract that has never been in a group. Such a contract can have instances
+// from before an upgrade.
 func (t *Tables) firstGrant(c *contracts.Contract) *fsmpb.UserGrant {
 	allocated, _ := t.Allocated.Get(c.Key())
 	grant := &fsmpb.UserGrant{
@@ -184,8 +190,9 @@ func (s *State) followTotal(g contracts.Group, total base.Quantities, dates *sig
 	}
 }
 
-// followingAllocation returns the allocation of a group's only instance after the group's total has changed
-// (rule I9). The instance keeps having all licenses of an area, and gets a new area if it had all of every area.
+// followingAllocation returns the allocation of a group's only instance after the group's total has changed (rule
+// I9). If the instance had all licenses of an area, it gets the area's new total. If it had all licenses of every
+// area, it also gets any new area.
 func (t *Tables) followingAllocation(i *Instance, before, total base.Quantities) base.Quantities {
 	hadEverything := len(before.Above(i.Allocation)) == 0
 	quota := t.siteQuota(i.Contract, i.Site)

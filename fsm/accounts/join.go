@@ -10,6 +10,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// The named users of two contracts normally add up only if both name the same application. A hosted customer's order
+// may name none, so this file chooses the group of contracts that such an order joins.
+
 // otherGroups returns the contracts for named users that have c's vendor and customer, but don't add up with c.
 func (t *Tables) otherGroups(c *contracts.Contract) []*contracts.Contract {
 	return slices.DeleteFunc(t.CustomerContracts(c.Customer()), func(x *contracts.Contract) bool {
@@ -26,8 +29,8 @@ func (t *Tables) joinCandidates(c *contracts.Contract) []*contracts.Contract {
 	})
 }
 
-// joinGroup settles for good which contracts c adds up with, and returns c as stored. It prefers a partner with an area
-// in common, then one with an installation, and then the one that ends last.
+// joinGroup decides permanently which contracts c adds up with, and returns c as stored. It prefers a partner with
+// an area in common, then one with an installation, and then the one that ends last.
 func (s *State) joinGroup(c *contracts.Contract, partners []*contracts.Contract) *contracts.Contract {
 	if len(partners) == 0 {
 		return s.setJoined(c, c.Key())
@@ -103,8 +106,9 @@ func (s *State) FollowRestoredContracts(present []*contracts.Contract) {
 	s.FollowContracts(nil)
 }
 
-// SeparateFrom returns the contracts whose instances a customer probably expects to get the users of a contract
-// that has no instances. They have an area in common with it, but the vendor hasn't named the application in both.
+// SeparateFrom finds a likely mistake: a contract has no instances, and its users don't add up with those of the
+// customer's installed contracts. It returns the installed contracts that have an area in common with the given one,
+// unless the vendor has named the application in both.
 func (t *Tables) SeparateFrom(contract string) (keys []string) {
 	c := t.ContractNamed(contract)
 	if c == nil || len(c.Users) == 0 || t.hasInstances(t.GroupOf(contract)) {

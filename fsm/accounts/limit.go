@@ -13,6 +13,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// An instance may normally have as many active users in an area as are allocated to it. An overdraft raises that
+// limit, and a contract that has shrunk lowers it. This file computes the limits for the instances of a group of
+// contracts.
+
 // InstancesOf returns up to limit instances of a group of contracts, oldest first.
 func (t *Tables) InstancesOf(g contracts.Group, limit int) []*Instance {
 	return store.RowsOwned(t.InstanceTable, t.InstancesByContract, g.Keys(), 0, limit)
@@ -118,8 +122,8 @@ func (t *Tables) promisedToOthers(g contracts.Group, i *Instance) (sum base.Quan
 }
 
 // partOfReduction returns how many users within its allocation an instance must remove because the contracts grant
-// less than is allocated. The parts of all instances add up to what is needed. The newest instances give way first,
-// but none below its proportion of the grant. So an instance that has done its part isn't asked again.
+// less than is allocated. The parts of all instances add up to the excess. The newest instances lose users first,
+// but none falls below its proportion of the grant. So an instance that has removed its part isn't asked again.
 func (t *Tables) partOfReduction(i *Instance, area string) uint64 {
 	g := t.GroupOf(i.Contract)
 	granted := g.MaxUsers(area, t.Now)
@@ -184,7 +188,8 @@ func adjustedLimits(allocation, limits base.Quantities) base.Quantities {
 	return slices.DeleteFunc(slices.Clone(limits), func(x base.Quantity) bool { return x.N == allocation.Get(x.Name) })
 }
 
-// keyLimits is like lowered, with a group's total as the limit. It runs for each login, so it doesn't convert the list.
+// keyLimits is like loweredLimits, with a group's total as the limit. It runs for each login, so it avoids
+// converting the total to base.Quantities.
 func keyLimits(allocation base.Quantities, grant *fsmpb.UserGrant) (list base.Quantities) {
 	for _, area := range allocation {
 		var granted uint64

@@ -40,7 +40,8 @@ func (t *Tables) UsersAfter(contract string) (users uint64, replaced bool) {
 	return after.Sum(), len(after) > 0 && len(needed.Above(after)) == 0 && len(c.Doc.Products) == 0
 }
 
-// concernsOperators reports whether an excess of users is a hosted customer's, and beyond their contracts (rule C4).
+// concernsOperators reports whether the cluster's operators also get a notification about too many users. They do if
+// a hosted customer has more active users than their contracts allow (rule C4).
 func (t *Tables) concernsOperators(n *notices.Notice) bool {
 	address := t.Meta.Settings.OperatorAddress
 	if !t.Follows(rules.InstancesFollowContracts) || address == "" || address == n.Address {

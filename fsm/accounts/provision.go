@@ -31,7 +31,7 @@ func (a *Account) KnownAt(area string) bool {
 // AssignedTo reports whether the provider is on record as having enabled the account at an area's SCIM address.
 func (a *Account) AssignedTo(area string) bool { return slices.Contains(a.enabledIn, area) }
 
-// Enabled reports whether the account has a license, or lacks nothing else.
+// Enabled reports whether the account is active, or is blocked only because it is dormant or waits for a license.
 func (a *Account) Enabled() bool { return a.Active() || a.Dormant() || a.Blocked == BlockedByLimit }
 
 // Deactivated reports whether the account is blocked, and its identity provider has disabled it everywhere.
@@ -68,6 +68,7 @@ func withoutArea(areas []string, area string) []string {
 	return slices.DeleteFunc(slices.Clone(areas), func(x string) bool { return x == area })
 }
 
+// withAreaLast returns a copy of areas in which area is the last element.
 func withAreaLast(areas []string, area string) []string {
 	return append(withoutArea(areas, area), area)
 }

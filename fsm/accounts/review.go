@@ -21,6 +21,8 @@ func (t *Tables) indexReview(i *Instance) {
 	t.indexPending(i)
 }
 
+// indexPending updates the index of the instances that may need a review: those with a scheduled review, with
+// senders that disagree, or with waiting users.
 func (t *Tables) indexPending(i *Instance) {
 	counts, _ := t.AccountCounts.Get(i.Serial)
 	pending := i.reviewMs != 0 || i.sendersDiffer() || len(counts.Blocked) > 0 && t.hasAccountsWith(i.Serial, QueuedIn)
@@ -33,7 +35,8 @@ func (t *Tables) NextReview() (ms int64, ok bool) {
 	return due.Ms, ok
 }
 
-// ReviewGroup takes note that the limits of a contract's group may change, although its users and contracts don't.
+// ReviewGroup makes ScheduleReviews consider a contract's group. Call it if the group's limits may change although
+// its users and contracts don't.
 func (s *State) ReviewGroup(contract string) {
 	if s.pending.Keys.Len() > 0 {
 		s.rememberActiveAccounts(contract)

@@ -9,6 +9,8 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A sender is one running copy of an application that reports its numbers of active users.
+//
 // Replicas, replaced containers and staging copies all report with the same license key, and the highest count applies
 // (rule I13). Applications report only changes, so a report ages only once another sender has contradicted it.
 const (

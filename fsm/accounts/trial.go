@@ -13,11 +13,15 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A customer may buy fewer named users than their trial had. When the trial ends, the newest users beyond the
+// purchase are blocked, and wait for a free license. Expire commands block them in batches, and list them in their
+// result (done).
+
 // trialIsOver reports whether a contract that has been a trial has ended, or has become a purchase.
 func trialIsOver(c *contracts.Contract) bool { return c.Doc.TrialDays == 0 || c.Ended }
 
-// followTrial makes the users beyond the purchase wait once c's trial is over (rule I10). It returns the areas that
-// may still have users of the trial, and whether an Expire command has more of them to block now.
+// followTrial blocks the users beyond the purchase once c's trial is over (rule I10). It returns the areas that may
+// still have users of the trial, and whether an Expire command has more of them to block now.
 func (s *State) followTrial(g contracts.Group, c *contracts.Contract, done *fsmpb.Expired) (areas []string, due bool) {
 	if !trialIsOver(c) {
 		areas = c.UserGrant.TrialAreas

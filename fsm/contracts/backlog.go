@@ -16,6 +16,9 @@ import (
 // What a revision does depends on those before it: the same dates can extend a contract or shorten it. So while a
 // revision number is missing, the contract has a backlog of the revisions that came after the gap. When a missing one
 // arrives, they are all scheduled again, in the order of their numbers (rule C3).
+//
+// A revision that arrives after a higher one is "overtaken". A backlog's floor is the highest revision before the
+// gap, and its base is the contract as it was then.
 
 // maxBacklog is the maximum number of revisions above a backlog's floor. maxBacklogBytes limits their total size.
 const (
@@ -23,7 +26,7 @@ const (
 	maxBacklogBytes = 4 * signed.MaxDocument
 )
 
-// MissingRevisions returns how many lower revisions the contract can still accept.
+// MissingRevisions returns how many revisions were skipped and can still be loaded.
 func (c *Contract) MissingRevisions() uint64 { return countMissing(c.Backlog) }
 
 func countMissing(b *fsmpb.Backlog) uint64 {
@@ -78,7 +81,7 @@ func (t *Tables) BacklogWith(present, next *Contract) *fsmpb.Backlog {
 	loaded := next.asLoaded()
 	loaded.LoadedMs = t.Now.WallMs
 	if at < len(b.Loaded) {
-		// In turn, it would have come just before the revision that overtook it.
+		// In order, it would have come just before the revision that overtook it.
 		loaded.LoadedMs = b.Loaded[at].LoadedMs
 	}
 	b.Loaded = slices.Insert(b.Loaded, at, loaded)
@@ -133,7 +136,8 @@ func (s *State) SetBacklog(key string, b *fsmpb.Backlog) {
 	}
 }
 
-// RescheduleBacklog returns what present would be if the overtaken revision next had arrived in turn. b is the backlog with next.
+// RescheduleBacklog returns the contract that would have resulted if the overtaken revision next had arrived in
+// order. present is the stored contract, and b is its backlog including next.
 func (s *State) RescheduleBacklog(present, next *Contract, b *fsmpb.Backlog) (*Contract, *fsmpb.Refusal) {
 	at, _ := findInBacklog(b, next.Doc.Revision)
 	all, err := s.verifyBacklog(present, b)
@@ -198,8 +202,9 @@ func (s *State) advanceRevision(c *Contract, ms int64) *Contract {
 	return c
 }
 
-// RefuseLower returns the refusal for a lower revision that can't be placed. A shop takes revision_stale for success,
-// so a document that the cluster may never have seen gets that only if it has nothing to add.
+// RefuseLower returns the error for a lower revision that can't be scheduled. A shop treats revision_stale as
+// success. So if the cluster may never have seen the document, and it would grant something, the error is
+// revision_conflict.
 func (t *Tables) RefuseLower(present, next *Contract) *fsmpb.Refusal {
 	b := present.Backlog
 	revision := next.Doc.Revision
@@ -214,7 +219,8 @@ func (t *Tables) RefuseLower(present, next *Contract) *fsmpb.Refusal {
 	return t.staleRefusal(present, next)
 }
 
-// covers reports whether c or a revision behind it is higher than x, and takes its place or all its remaining time.
+// covers reports whether c or one of its pending revisions makes x irrelevant: it has a higher number, and either
+// starts together with x or spans all of x's remaining time.
 func (c *Contract) covers(x *Contract, now base.Clock) bool {
 	for ; c != nil; c = c.Next {
 		spans := c.StartMs() <= max(x.StartMs(), now.WallMs) && !c.Doc.Expiry.Before(x.Doc.Expiry)

@@ -9,6 +9,9 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
+// A vendor's shop suspends and resumes customers after events such as a failed payment. Its requests can arrive out
+// of order, so each can state the time of its event, and the latest event wins.
+
 // maxEventLeadMs is how far a shop's clock may be ahead of the cluster's. An event with a later time would make licet
 // ignore all real events until then.
 const maxEventLeadMs = 5 * 60 * 1000

@@ -10,8 +10,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// Purchase returns what the current contracts tell their application (rule I11). Trials count only if there is no
-// purchase. Each value comes from the latest contract that sets it, so an order for more users needn't repeat it.
+// Purchase returns the terms that an application learns from the group's current contracts: its name, whether it
+// runs as a trial, and the vendor's custom values (rule I11). Trials count only if there is no purchase. Each value
+// comes from the latest contract that sets it, so an order for more users needn't repeat it.
 func (g Group) Purchase(now base.Clock) signed.Purchase {
 	current := g.Current(now).filterOrAll(func(c *Contract) bool { return c.Doc.TrialDays == 0 })
 	first := current[0].Doc
@@ -29,7 +30,8 @@ func byStartAndArrival(a, b *Contract) int {
 	return cmp.Or(a.Doc.Start.Compare(b.Doc.Start), cmp.Compare(a.UserGrant.GetPosition(), b.UserGrant.GetPosition()))
 }
 
-// AreaEnds returns when AreaHasEnded becomes true, unless further contracts are loaded.
+// AreaEnds returns when the last contract that grants users in an area ends, unless further contracts are loaded.
+// AreaHasEnded is true from then on.
 func (g Group) AreaEnds(area string, now base.Clock) time.Time {
 	grants := func(c *Contract) bool {
 		for c != nil && c.Users.Get(area) == 0 {

@@ -225,6 +225,7 @@ func (g Group) Charge(contract string, total base.Quantities) (part base.Quantit
 	return part
 }
 
+// contribution returns the named users that the contract currently adds to its group.
 func (c *Contract) contribution() base.Quantities {
 	return base.QuantitiesFromProto(c.UserGrant.GetOwn())
 }

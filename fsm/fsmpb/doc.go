@@ -9,5 +9,5 @@
 // Field numbers are therefore append-only: never change, reuse or redefine one.
 package fsmpb
 
-// Result is what an Outcome can have as its result, or nil.
+// Result is any of the result types of an Outcome, or nil.
 type Result = isOutcome_Result

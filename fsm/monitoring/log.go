@@ -163,7 +163,7 @@ func (s *State) replayLog(
 	}
 }
 
-// logStep is what one event of a log does to the external leases.
+// logStep is the effect of one logged event on the external leases.
 type logStep struct {
 	ends   *seats.Lease
 	begins *externalHolder
@@ -171,7 +171,7 @@ type logStep struct {
 	checkIn int
 }
 
-// logHolder is what a lease and its lines in the log have in common. A log and a status may spell hosts differently.
+// logHolder is the key that matches a lease with its lines in the log. A log and a status may spell hosts differently.
 type logHolder struct {
 	user  string
 	seats uint64

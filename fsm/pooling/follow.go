@@ -17,10 +17,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// poolUpdate is the work of one command on the pools.
+// poolUpdate collects the changes that one command makes to pools.
 type poolUpdate struct {
 	*seats.State
-	// changed lists the pools that it has changed, and before has them as they were. A new pool was nil.
+	// changed lists the pools that have changed. before has their former versions, or nil for a new pool.
 	changed []string
 	before  map[string]*seats.Pool
 }
@@ -64,6 +64,7 @@ func Settle(s *seats.State) (refusal *fsmpb.Refusal) {
 	return refusal
 }
 
+// isFollowing reports whether a pool follows its contracts, which means that they determine its size and products.
 func isFollowing(p *seats.Pool) bool { return p.GetFollow() && !p.Deleting }
 
 func isTrial(c *contracts.Contract) bool { return c.Doc.TrialDays > 0 }
@@ -151,8 +152,8 @@ func (u *poolUpdate) recordChange(p *seats.Pool) {
 	}})
 }
 
-// StartFollowing lets those of a hosted customer's pools follow that have all the seats of their contracts, unless
-// somebody has decided against it. Call it before the contracts change.
+// StartFollowing makes a hosted customer's pools follow their contracts if they have all seats of those contracts.
+// It skips a pool whose setting an administrator has chosen. Call it before the contracts change.
 func StartFollowing(s *seats.State, customer string) {
 	for _, p := range s.CustomerPools(customer) {
 		if p.Follow == nil && !p.Deleting && !contracts.IsOwn(p.Contract) && hasAllSeats(s.Tables, p) {

@@ -51,8 +51,8 @@ func isNameTaken(refusal *fsmpb.Refusal) bool {
 	return code == refusals.PoolExists || code == refusals.PoolNameTaken
 }
 
-// templateFor returns the pool whose access rules a new pool for a product copies, so that a purchase lets nobody in
-// who is excluded there.
+// templateFor returns the pool from which a new pool for a product copies its access rules. A purchase thus gives no
+// access to users whom the customer has excluded.
 func (x *placement) templateFor(product string) *seats.Pool {
 	if pools := x.candidatePools(product); len(pools) > 0 {
 		return pools[0]
@@ -78,8 +78,8 @@ func (x *placement) createPool(name string, products []string) *fsmpb.Refusal {
 	return refusal
 }
 
-// withRulesOf returns a pool for some products with the access rules and settings of another. Reservations stay
-// behind, because they would be served twice.
+// withRulesOf returns a pool for some products with the access rules and settings of a template. It doesn't copy
+// reservations, because their users would then have reserved seats in both pools.
 func withRulesOf(template *seats.Pool, products []string) *seats.Pool {
 	p := editPool(template)
 	p.Size = 0

@@ -7,7 +7,7 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
-// Obstacle is the first thing to change about a Shortfall.
+// Obstacle is the most likely reason why a customer can't use all the seats that they have bought (see Shortfall).
 type Obstacle struct {
 	// Cause is one of causes.
 	Cause    string
@@ -16,10 +16,11 @@ type Obstacle struct {
 	Pool *seats.Pool
 }
 
-// causes is ordered by how likely each one is an oversight. "fixed" is what the vendor has sold (rule M5).
+// causes lists the reasons, the most likely oversight first. "fixed" is last, because it means that the vendor has
+// limited the pool deliberately (rule M5).
 var causes = []string{"no_pool", "inactive", "cap", "size", "expired", "supply", "fixed"}
 
-// ObstacleOf explains a result of Shortfalls.
+// ObstacleOf returns the reason for a shortfall. It prefers the pools that certainly cause a part of it.
 func ObstacleOf(t *seats.Tables, x Shortfall) Obstacle {
 	var all, certain []Obstacle
 	for _, key := range x.Contracts {

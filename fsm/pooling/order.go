@@ -16,6 +16,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// An order is a contract revision from a vendor's shop, which may also name a pool, a size and an expiry. Loading it
+// only marks the contract. At the end of the command, Settle "delivers" the order by putting its products into
+// pools.
+
 // MarkRevision marks a contract whose revision next has come into force. old is nil for a new contract.
 func MarkRevision(s *seats.State, old, next *contracts.Contract) {
 	m := seats.FollowMark{Contract: next.Key(), Added: Products(next.Doc), Order: next.Order}
@@ -40,7 +44,7 @@ func MarkOrder(s *seats.State, old, loaded *contracts.Contract, given *fsmpb.Ord
 	order := store.Clone(given)
 	order.Revision = loaded.Doc.Revision
 	if latest := c.Order; latest.GetRevision() > order.Revision {
-		// In turn, the order that has overtaken this one would have had the last word.
+		// A later order has arrived before this one, so its size and expiry take precedence.
 		if isTrial(loaded) && !isTrial(c) {
 			order.Size = 0
 			order.ValidUntilMs = 0
@@ -118,7 +122,8 @@ func (x *placement) limitOwnPools(endsTrial bool) *fsmpb.Refusal {
 	return nil
 }
 
-// ownPools returns the best pool for each product that the contract has in one. That is the named pool, if it has it.
+// ownPools returns, for each product of the contract, the best of the pools that already take it from the contract.
+// It prefers the pool that the order names.
 func (x *placement) ownPools() (own []*seats.Pool) {
 	for _, product := range Products(x.contract.Doc) {
 		foreign := func(p *seats.Pool) bool { return !x.Serves(p, x.contract, product) }
@@ -136,7 +141,8 @@ func (x *placement) isSizedByVendor(p *seats.Pool) bool {
 	return p.GetFixed() || p.Follow == nil && len(x.ContractPools(p.Contract)) == 1
 }
 
-// liftLimits frees a purchase from the size and expiry that came with a trial, or with a contract that has ended.
+// liftLimits removes the expiry and the vendor's size from a pool, so that a purchase doesn't inherit them from a
+// trial or from a contract that has ended.
 func (x *placement) liftLimits(old, next *seats.Pool) {
 	next.ValidUntilMs = 0
 	if x.isSizedByVendor(old) {

@@ -12,11 +12,12 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
-// placement finds pools for the products of one contract.
+// placement finds pools for the products of one contract. It prefers the customer's existing pools, so that their
+// access rules also apply to the new seats, and creates a pool only if none fits.
 type placement struct {
 	*poolUpdate
 	contract *contracts.Contract
-	// order is what the vendor asks of those pools. It is never nil.
+	// order has the name, size and expiry that the vendor wants for the pools. It is never nil.
 	order *fsmpb.Order
 	// delivering is true while an order is delivered, which may also change pools that don't follow.
 	delivering bool
@@ -47,7 +48,7 @@ func (u *poolUpdate) placeContracts(customer string, added map[string][]string) 
 		x := u.newPlacement(c)
 		x.joinPools()
 		if u.IsHosted(customer) && (c.Pooled || c.Order != nil) {
-			// Nobody could be told of a refusal here. Shortfalls reports the seats instead.
+			// There is no caller to return an error to. Shortfalls reports the seats instead.
 			_ = x.createPools(x.undeliveredProducts(added[c.Key()]))
 		}
 	}
@@ -62,8 +63,9 @@ func isRemoved(t *seats.Tables, c *contracts.Contract) bool {
 	return stopped != nil && stopped.State == contracts.Removed
 }
 
-// undeliveredProducts returns the products without a pool, except those that somebody has taken out of theirs. That leaves
-// the added ones, and those that their pool can no longer count together with its other contracts (rule U1).
+// undeliveredProducts returns the contract's products that need a pool: the added ones, and those that their pool
+// can no longer count together with its other contracts (rule U1). It omits products that an administrator has
+// removed from their pool.
 func (x *placement) undeliveredProducts(added []string) []string {
 	pools := x.ContractPools(x.contract.Key())
 	return slices.DeleteFunc(Unpooled(x.Tables, x.contract), func(product string) bool {
@@ -139,7 +141,8 @@ func (x *placement) joinBest(pools []*seats.Pool, product string) {
 	}
 }
 
-// mayJoin reports whether the contract's seats would be in a pool as they were sold.
+// mayJoin reports whether the contract may join a pool for a product. The pool's size and expiry must leave the
+// customer with exactly the seats that were sold.
 func (x *placement) mayJoin(p *seats.Pool, product string) bool {
 	sameLimits := x.order.Size == 0 && x.order.ValidUntilMs == p.ValidUntilMs
 	switch {

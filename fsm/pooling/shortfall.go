@@ -63,8 +63,8 @@ func boughtAt(c *contracts.Contract, product string, ms int64) uint64 {
 	return c.Doc.Products[line].Quantity + c.Doc.ExtraAt(time.UnixMilli(ms))[line]
 }
 
-// shortfallOf limits the usable seats both by contract and by pool. Neither sum is ever too low, so there are no
-// false alarms.
+// shortfallOf compares the bought and the usable seats of a product. It estimates the usable seats once by contract
+// and once by pool, and takes the lower sum. Neither estimate is ever too low, so there are no false alarms.
 func shortfallOf(t *seats.Tables, purchases []*contracts.Contract, product string, ms int64) Shortfall {
 	x := Shortfall{Vendor: purchases[0].Vendor, Product: product}
 	isOpen := func(p *seats.Pool) bool { return p.Active && (p.ValidUntilMs == 0 || ms < p.ValidUntilMs) }

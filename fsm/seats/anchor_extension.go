@@ -15,7 +15,7 @@ const maxExtension = 300
 // DriftParts is a home node's allowance for clocks that run at different speeds: one part in DriftParts.
 const DriftParts = 200
 
-// Extension is what a home node knows when it is asked to extend a lease.
+// Extension holds the facts that a home node needs to extend a lease.
 type Extension struct {
 	// Node is the home node's AnchorName, and EndedMs the latest lease end that it has confirmed.
 	Node    string

@@ -111,7 +111,8 @@ func (t *Tables) verifyWithLock(cmd *fsmpb.ConfirmBorrow) (*signed.Borrow, error
 	return token, nil
 }
 
-// checkoutForToken returns a request for the rest of a token's borrow. given adds what the token doesn't state.
+// checkoutForToken returns a request for the remaining time of a token's borrow. Fields that the token lacks come
+// from given, which may be nil.
 func (t *Tables) checkoutForToken(token *signed.Borrow, given *fsmpb.Checkout) *fsmpb.Checkout {
 	days := (token.Expiry.UnixMilli() - t.Now.WallMs + base.DayMs - 1) / base.DayMs
 	ask := &fsmpb.Checkout{

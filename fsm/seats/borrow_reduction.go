@@ -8,6 +8,9 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
+// A vendor can reduce a contract below the number of seats that are borrowed. No seat is free then, so the ordinary
+// checks would deny every extension. This file lets as many borrows be extended as the reduced contract grants.
+
 // extendAfterReduction lets a borrow keep its seats for longer although its contract has more in use than it grants,
 // and reports whether it may (rule C4). Borrows from before the reduction don't count, because otherwise each laptop
 // would keep all the others from the seats that the customer still pays for.
@@ -53,8 +56,9 @@ func (r *Request) onlyExtends() bool {
 		!slices.ContainsFunc(t.contractsOf(r.pool, old.Held.Charge), differs)
 }
 
-// extensionEndsMs returns until when, up to untilMs, a contract's line and the pool have room for the request's
-// borrow beside those that were granted since the line was reduced. It is before the borrow's end if they have none.
+// extensionEndsMs returns the latest time, up to untilMs, to which the request's borrow can be extended. Only the
+// borrows that were granted since the reduction count against the contract's line and the pool. If there is no room,
+// the result is before the borrow's present end.
 func (r *Request) extensionEndsMs(c *contracts.Contract, line base.Quantity, untilMs int64) int64 {
 	t := r.Tables
 	old := r.ownLease

@@ -150,7 +150,7 @@ const (
 	seatIsThere
 )
 
-// poolRating is what one pool would say to a request.
+// poolRating says how well one pool could serve a request.
 type poolRating struct {
 	pool  *Pool
 	merit merit

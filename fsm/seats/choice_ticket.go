@@ -16,7 +16,7 @@ import (
 // Q7). Its turn gives it the same place in each. It is still one row, which belongs to one pool, its
 // home pool. The other pools count and index it as they do their own tickets.
 
-// ticketChoice is what a ticket has if its request named no pool. It is immutable.
+// ticketChoice holds the extra data of a ticket whose request named no pool. It is immutable.
 type ticketChoice struct {
 	// among is the caller's scope and the vendor.
 	among *fsmpb.Choice

@@ -54,7 +54,7 @@ type Request struct {
 	// regains is true if a monitored server still counts the seats of ownLease for this job. The job then gets them
 	// even if none are free (rule O4).
 	regains bool
-	// seats is what checkSeats has found for the request.
+	// seats holds the seats that checkSeats has found for the request.
 	seats SeatCount
 	// cost is the units per seat that a denial reports, if they may differ from those in the lead contract.
 	cost uint64

@@ -142,7 +142,7 @@ type Draw struct {
 	waiting uint64
 	// stocks is the number of pools with a stock that can draw on the product.
 	stocks uint64
-	// units is what the product's seats take of another product (rule U2).
+	// units counts the units of another product that the product's seats use (rule U2).
 	units uint64
 	// MonthEnds and Peak cache the latest meter row, to save a lookup.
 	MonthEnds int64

@@ -23,7 +23,7 @@ type Claimant struct {
 	// lane is the reservation that the claimant may use, or "".
 	lane string
 	ask  *fsmpb.Checkout
-	// behind is what earlier tickets could use, and the claimant must leave to them.
+	// behind holds the seats that the claimant must leave to earlier tickets.
 	behind contractClaims
 	// own is the lingering lease that makes way for the claimant, or nil.
 	own *Lease
@@ -41,7 +41,7 @@ type Shortage struct {
 	shared bool
 	// line is the product of the contract that is short. It is empty if that is the claimant's own.
 	line string
-	// cost is what a seat would have taken, if it takes units.
+	// cost is the number of units per seat, if the product uses units.
 	cost uint64
 	// unitsOverLimit is set if a contract has the seats, but a limit forbids the units that they would take.
 	unitsOverLimit uint64
@@ -220,7 +220,7 @@ func (t *Tables) fitPool(p *Pool, who Claimant) (SeatCount, *Shortage) {
 }
 
 // reservedShortage returns the shortage if a claimant would take seats that are reserved for others, or else nil. own
-// is what is free in their reservation, and most is how much of the pool's size their product may use.
+// counts the free seats of their reservation, and productLimit the seats that their product may use.
 func (t *Tables) reservedShortage(p *Pool, who Claimant, own, size, productLimit uint64) *Shortage {
 	total := t.UseOf(p)
 	u := total.ofProduct(who.product)

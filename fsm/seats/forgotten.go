@@ -54,8 +54,9 @@ func (s *State) forgetStandby() (ranges []*fsmpb.LeaseRange) {
 	return ranges
 }
 
-// supersededLease returns the lease that still has a shared resource only because its end was forgotten, or nil. The
-// request shows that: it had the resource under a later lease, and nobody has renewed the earlier one since.
+// supersededLease returns a lease that holds a shared resource only because a restore lost its end, or nil. A lease
+// must have ended if the requester had the same resource under a later lease, and nobody has renewed the earlier one
+// since the restore.
 func (r *Request) supersededLease() *Lease {
 	t := r.Tables
 	named := r.Ask.Replaces

@@ -21,7 +21,7 @@ var noneFreeReasons = map[refusals.Code]refusals.NoneFree{
 	refusals.CustomerRemoved:   refusals.NoneEnded,
 }
 
-// Free is what a pool could grant of a product now (rule P9).
+// Free says how many seats of a product a pool could grant now (rule P9).
 type Free struct {
 	// Seats is how many somebody without a reservation could have at once.
 	Seats uint64

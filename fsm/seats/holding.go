@@ -28,7 +28,7 @@ type Holding struct {
 	Project, User, Machine string
 	Connections            uint64
 	SinceMs                int64
-	// count is what each session asked for, or 0 for a project. Number counts the holdings of one key, from 0.
+	// count is the number of seats per session, or 0 for a project. Number counts the holdings of one key, from 0.
 	count, Number uint64
 	Held          SeatCount
 	store.Hashed
@@ -107,7 +107,7 @@ func (s *State) setHolding(x *Holding) {
 	}
 }
 
-// session is what only few leases need: how they share a seat, and how long they have been idle. It
+// session holds data that few leases need: how they share a seat, and how long they have been idle. It
 // is immutable.
 type session struct {
 	// key is that of the lease's holding. It is empty for a project, and for a lease with seats of its

@@ -184,7 +184,7 @@ func (a waiter) less(b waiter) bool {
 	return a.compare(b.turn) < 0
 }
 
-// askKind is what decides which of a pool's contracts or shared resources could serve a ticket.
+// askKind holds the fields that decide which of a pool's contracts or shared resources could serve a ticket.
 type askKind struct {
 	releasedMs int64
 	count      uint64

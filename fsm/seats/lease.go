@@ -53,14 +53,14 @@ type Lease struct {
 type LeaseDetails struct {
 	CostCentre, Job string
 	Groups          []string
-	// ip and vouched are what the node observed (rule W1).
+	// ip and vouched are the caller's address and groups, as the node observed them (rule W1).
 	ip      string
 	vouched []string
 	// machine is the canonical name of the host, if Client differs from it by more than a domain and ASCII case.
 	machine string
 	// numbers says which shared resources the lease has (rule V5).
 	numbers []uint32
-	// releasedMs, proof and trusted are what the program needs of a contract that its seats move to (rules U1, T5).
+	// releasedMs, proof and trusted restrict the contracts to which the lease's seats may move (rules U1, T5).
 	releasedMs int64
 	proof      bool
 	trusted    []string

@@ -20,17 +20,17 @@ type Capacity struct {
 	LimitedBy refusals.NoneFree
 }
 
-// lineSupply is what the contracts of a pool can give it of a product. A line is the contract's product to
+// lineSupply counts the seats of a product that a pool's contracts supply. A line is the contract's product to
 // which the seats are charged: the product itself, or the one whose units it uses.
 type lineSupply struct {
 	line string
-	// free is what the pool could still take.
+	// free counts the seats that the pool could still take.
 	free uint64
-	// current is what the pool uses and could still take, and maximum what it could have if other pools used nothing.
+	// current is free plus the seats in use. maximum is the supply if other pools used nothing.
 	current, maximum uint64
 	// lineCurrent and lineMaximum are the same, but ignore the product's own quantity (rule U2).
 	lineCurrent, lineMaximum uint64
-	// granted is what the contracts grant, and unpromised what they have not promised to other pools.
+	// granted is the total of the contracts, and unpromised is the part that isn't promised to other pools.
 	granted, unpromised uint64
 	// overdrawn is true if more is in use of each contract than it grants (rule C4).
 	overdrawn bool
@@ -89,7 +89,7 @@ func (x PoolStatus) Capacities() (total Capacity, products []Capacity) {
 }
 
 func (t *Tables) capacities(p *Pool, free []Free) (total Capacity, products []Capacity) {
-	// wanted is what the products could take of each line, and offered what the line has.
+	// For each line, wanted is the demand of the products, and offered is the supply.
 	var wanted, offered base.Quantities
 	hasProducts := slices.ContainsFunc(free, func(x Free) bool { return !x.Dropped })
 	for i, x := range p.Products {

@@ -18,8 +18,9 @@ import (
 // This file says whether a pool follows its contracts, and what its size is then (rule P11). Package pooling decides
 // which contracts and products it has.
 
-// FollowedSize returns what the contracts of next can give it, and how many more seats it still has in use. Without
-// room for those, they would keep others from seats that are paid for. old is the stored pool, or nil.
+// FollowedSize returns how many seats the contracts of next can give the pool, and how many seats beyond those are
+// still in use. The pool's size must include both, or the excess would keep users from seats that are paid for. old
+// is the stored pool, or nil.
 func (t *Tables) FollowedSize(old, next *Pool) (granted, held uint64) {
 	var current base.Quantities
 	var upcoming uint64
@@ -162,7 +163,7 @@ type FollowMark struct {
 	EndsTrial bool
 }
 
-// MarkFollowers has the following pools brought up to date at the end of the command.
+// MarkFollowers schedules an update of the pools that follow their contracts, for the end of the command.
 func (s *State) MarkFollowers(m FollowMark) {
 	if s.Follows(rules.PoolsFollowContracts) {
 		s.FollowMarks = append(s.FollowMarks, m)

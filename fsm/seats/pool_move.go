@@ -17,7 +17,7 @@ import (
 // MaxMoves is the maximum number of moves in one MoveSeats.
 const MaxMoves = 100
 
-// poolShift is what a pool gains and loses in one MoveSeats.
+// poolShift holds the seats that a pool gains and loses in one MoveSeats.
 type poolShift struct {
 	*Pool
 	gains, loses uint64

@@ -105,13 +105,13 @@ func fallsShort(p *Pool, needs []*demand) bool {
 	return !p.Shared && slices.ContainsFunc(needs, func(n *demand) bool { return n.kept < n.wants })
 }
 
-// demand is what a pool wants of one line, and what its contracts can give.
+// demand compares the seats that a pool wants of one line with those that its contracts can give.
 type demand struct {
 	line  string
 	wants uint64
 	// from lists the contracts that can give some: first those in force, then those to come.
 	from []*contracts.Contract
-	// covered is what they have free. kept also counts earlier promises that they no longer cover.
+	// covered counts the contracts' free seats. kept also counts earlier promises that they no longer cover.
 	covered, kept uint64
 	// share is the site's quota if that was too small, or nil.
 	share *contracts.Share

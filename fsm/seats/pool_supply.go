@@ -37,7 +37,7 @@ func (t *Tables) supplyAt(p *Pool, n *demand, ms int64) (sum uint64) {
 type Shrinking struct {
 	Contract, Line string
 	AtMs           int64
-	// From is what the pool has just before, and To what it has afterwards.
+	// From and To are the pool's seats just before and afterwards.
 	From, To uint64
 }
 
@@ -65,7 +65,7 @@ func (t *Tables) nextShrinkingWithout(p *Pool, ignored func(*contracts.Contract)
 	return first
 }
 
-// Supply is what one contract gives a pool.
+// Supply describes the seats that one contract gives a pool.
 type Supply struct {
 	Contract        string
 	StartMs, EndsMs int64
@@ -73,7 +73,7 @@ type Supply struct {
 	Expiry time.Time
 	// Proven is true if the cluster can prove its seats (rule C6).
 	Proven bool
-	// Allotted is what the pool promises or, if it is shared, could grant. Used is what is in use.
+	// Allotted counts the seats that the pool promises or, if it is shared, could grant. Used counts those in use.
 	// Both are by line.
 	Allotted, Used base.Quantities
 	// Unlike lists the products whose seats it does not add, because it counts them differently.

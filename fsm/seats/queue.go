@@ -92,7 +92,7 @@ type queueScan struct {
 	holdbacks []*holdback
 	// contracts lists the contracts whose queues are in the scan.
 	contracts []string
-	// claims is what the skipped tickets still need from contracts. Earlier rules use shortages instead.
+	// claims holds the seats that skipped tickets still need from contracts. Earlier rules use shortages instead.
 	claims    contractClaims
 	shortages []scarceProduct
 	// due is true if a ticket is about to get seats.

@@ -11,7 +11,7 @@ import (
 // Commands don't serve the queues themselves. The functions that store leases, tickets, pools and contracts mark
 // what has changed, and ServeQueues makes all offers and invitations at the end of the command (rules Q1, Q2, H3).
 
-// marks is what the current command has changed. It is empty between commands.
+// marks records what the current command has changed. It is empty between commands.
 type marks struct {
 	// changedPools lists the pools whose queues may be able to move.
 	changedPools []uint64

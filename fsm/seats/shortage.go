@@ -9,6 +9,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// When users are denied because a pool is full, the contract's contact address gets a notification. One notification
+// covers an episode, which lasts from the first denial until a seat is free again.
+
 const (
 	// gatherMs is how long a notification waits for further denials, and for people to join the queue instead.
 	gatherMs = 30_000

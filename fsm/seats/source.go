@@ -13,6 +13,9 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
+// A pool can take its seats from several contracts. This file decides which of them can serve a request, how many
+// seats each has free, and how the request's seats are divided among them.
+
 // fitness says how well a contract suits a request. A higher value is better.
 type fitness int
 
@@ -143,22 +146,22 @@ const (
 	tiers
 )
 
-// source is what one contract can give a pool of a product, in seats or units.
+// source counts the seats or units of a product that one contract can give a pool.
 type source struct {
 	*contracts.Contract
 	// units is the product whose units a seat takes, and cost how many. Both are empty for plain seats.
 	units string
 	cost  uint64
-	// free is what it has now, by tier. most is what it would have if nothing were in use.
+	// free is the amount available now, by tier. capacity is the amount if nothing were in use.
 	free     [tiers]uint64
 	capacity uint64
-	// left is what the other pools leave to this one.
+	// left is the amount that the other pools leave to this one.
 	left uint64
-	// uncapped is what would be free if the product had no quantity of its own besides its units.
+	// uncapped is the amount that would be free if the product had no quantity of its own besides its units.
 	uncapped uint64
-	// unusedPromise is what the pool has promised and doesn't use.
+	// unusedPromise is the amount that the pool has promised and doesn't use.
 	unusedPromise uint64
-	// roomMs is until when it has room for a borrow (rule K10). It is 0 for other requests.
+	// roomMs is the time until which the contract has room for a borrow (rule K10). It is 0 for other requests.
 	roomMs int64
 	// startsGroup marks the first source of a group.
 	startsGroup bool

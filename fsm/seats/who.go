@@ -93,7 +93,7 @@ func normalNetworks(list []string) []string {
 	}))
 }
 
-// Requester is what a pool knows about somebody who asks for seats or holds them.
+// Requester describes a user who requests or holds seats, as a pool's access rules see them.
 type Requester struct {
 	Tables *Tables
 	Pool   *Pool

@@ -80,6 +80,7 @@ func Text(text string) string {
 	})
 }
 
+// firstNewLine returns the first line of current that differs from old.
 func firstNewLine(old, current string) string {
 	for line := range strings.Lines(current) {
 		rest, same := strings.CutPrefix(old, line)

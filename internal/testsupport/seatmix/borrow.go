@@ -8,7 +8,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// Borrow draws a laptop's request for a borrow. It lacks the holder.
+// Borrow returns a random request to borrow seats of a pool for offline use. The caller must set its Holder.
 func (w World) Borrow(p *fsmpb.Pool) *fsmpb.Checkout {
 	request := &fsmpb.Checkout{
 		Pool: p.Name, Product: p.Products[0].Name, User: Pick(w.Dice, "user", "ann", "bob"),
@@ -24,8 +24,8 @@ func (w World) Borrow(p *fsmpb.Pool) *fsmpb.Checkout {
 	return request
 }
 
-// Amend draws the next revision of a purchase. It ends or restores the purchase, changes its seats now or tomorrow, or
-// adds some for a few hours.
+// Amend returns a random next revision of a contract. The revision ends or restores the contract, changes its seats
+// now or tomorrow, or adds seats for a few hours, as for a trade fair.
 func (w World) Amend(old *signed.Contract) *signed.Contract {
 	doc := *old
 	now := w.Now.Truncate(time.Second)

@@ -10,10 +10,12 @@ import (
 // Releases are the dates of an old, a newer and the newest release. A contract covers the first one or two, or
 // all.
 var Releases = []time.Time{
-	time.Date(1990, 1, 1, 0, 0, 0, 0, time.UTC), time.Date(1991, 1, 1, 0, 0, 0, 0, time.UTC), time.Date(1992, 1, 1, 0, 0, 0, 0, time.UTC),
+	time.Date(1990, 1, 1, 0, 0, 0, 0, time.UTC),
+	time.Date(1991, 1, 1, 0, 0, 0, 0, time.UTC),
+	time.Date(1992, 1, 1, 0, 0, 0, 0, time.UTC),
 }
 
-// Seats holds what a contract can count as one seat.
+// Seats lists the ways in which a contract can define one seat, such as per person or per machine.
 var Seats = []signed.Terms{
 	{},
 	{Seat: signed.SeatPerson, Sessions: 2},
@@ -23,10 +25,11 @@ var Seats = []signed.Terms{
 	{Seat: signed.SeatPersonMachine, Sessions: 3, IdleMinutes: 1},
 }
 
-// Borrows holds what a contract can say about borrowing.
+// Borrows lists the terms that a contract can have for borrowing.
 var Borrows = []*signed.BorrowTerms{nil, {Days: 1}, {}, {Days: 3}, {Days: 1, EarlyReturn: true}}
 
-// Terms says which settings a product has from a contract.
+// Terms maps the name of each contract term to a function that reports whether a product has that term. Tests use it
+// to check that their random histories cover all terms.
 var Terms = map[string]func(doc *signed.Contract, product string) bool{
 	"units":            func(doc *signed.Contract, product string) bool { return doc.Terms[product].Uses != "" },
 	"one seat":         func(doc *signed.Contract, product string) bool { return doc.Terms[product].Seat != "" },
@@ -40,10 +43,11 @@ var Terms = map[string]func(doc *signed.Contract, product string) bool{
 	},
 }
 
+// takesUnits reports whether a product's seats are paid for with the contract's product "units".
 func takesUnits(product string) bool { return product == "modeller" || product == "solver" }
 
-// Contract draws a purchase that is in force for years. seat says what counts as one seat, because purchases that
-// differ in it don't add up.
+// Contract returns a random contract that is in force for years. The caller chooses the definition of a seat,
+// because the seats of contracts with different definitions don't add up.
 func (w World) Contract(id string, seat signed.Terms) *signed.Contract {
 	quantity := Pick[uint64](w.Dice, "quantity", 2, 4, 1, 6)
 	cost := Pick[uint64](w.Dice, "cost", 2, 1, 2, 3)
@@ -57,8 +61,10 @@ func (w World) Contract(id string, seat signed.Terms) *signed.Contract {
 		Products: map[string]signed.Product{
 			"cad":      {Model: signed.Floating, Quantity: quantity, Overdraft: Pick[uint64](w.Dice, "overdraft", 0, 2)},
 			"units":    {Model: signed.Floating, Quantity: 3*quantity + 1, Overdraft: Pick[uint64](w.Dice, "overdraft of units", 0, 6)},
-			"modeller": {Model: signed.Floating, Quantity: Pick[uint64](w.Dice, "modellers", 0, 0, 2)}, "solver": {Model: signed.Floating},
-			"m": {Model: signed.Mono, Quantity: 4}, "t": {Model: signed.Team, Quantity: 4},
+			"modeller": {Model: signed.Floating, Quantity: Pick[uint64](w.Dice, "modellers", 0, 0, 2)},
+			"solver":   {Model: signed.Floating},
+			"m":        {Model: signed.Mono, Quantity: 4},
+			"t":        {Model: signed.Team, Quantity: 4},
 		},
 	}
 	seat.Borrow = Pick(w.Dice, "terms of borrows", Borrows...)
@@ -81,7 +87,7 @@ func (w World) Contract(id string, seat signed.Terms) *signed.Contract {
 	return doc
 }
 
-// Checkout draws a request for seats of a pool. It lacks the holder.
+// Checkout returns a random request for seats of a pool. The caller must set its Holder.
 func (w World) Checkout(p *fsmpb.Pool) *fsmpb.Checkout {
 	request := &fsmpb.Checkout{
 		Pool:       p.Name,
@@ -105,7 +111,7 @@ func (w World) Checkout(p *fsmpb.Pool) *fsmpb.Checkout {
 	return request
 }
 
-// Release draws the release that a program states, or 0.
+// Release returns a random release date for a request, in Unix milliseconds, or 0 for a program that states none.
 func (w World) Release() int64 {
 	return Pick(w.Dice, "released", 0, Releases[2].UnixMilli(), Releases[0].UnixMilli(), Releases[1].UnixMilli())
 }

@@ -7,34 +7,44 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
-// ResourceSettings holds the settings of a pool of the company's own seats. It has one contract, and no seat is shared or
-// idle, so these can't meet all of Settings.
+// ResourceSettings holds the settings of a pool of shared resources, such as test rigs. Such a pool has one
+// contract, and its seats are never idle or used by several sessions, so some of Settings don't apply.
 var ResourceSettings = append(Without("standby", "follow", "purchases", "stricter seat", "idle"),
-	Setting{"names", func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
-		p.Seats = nil
-		lists := [][]string{{"a", "b", "c"}, nil, {"c", "a"}, {"d", "b", "a", "c"}, {"b"}}
-		for _, name := range Pick(w.Dice, "names", lists...) {
-			p.Seats = append(p.Seats, &fsmpb.OwnSeat{Name: name})
-			p.Size = uint64(len(p.Seats))
-		}
-	}, func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return len(p.Seats) > 0 && p.Seats[0].Name != "" }},
-	Setting{"out of service", func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
-		if len(p.Seats) == 0 {
-			p.Seats = []*fsmpb.OwnSeat{{Number: Pick[uint32](w.Dice, "number", 1, 2, 3)}}
-		}
-		Pick(w.Dice, "seat", p.Seats...).OutOfService = new(Pick(w.Dice, "reason", "broken", ""))
-	}, func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool {
-		return slices.ContainsFunc(p.Seats, func(x *fsmpb.OwnSeat) bool { return x.GetOutOfService() != "" })
-	}},
+	Setting{
+		Name: "names",
+		Draw: func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
+			p.Seats = nil
+			lists := [][]string{{"a", "b", "c"}, nil, {"c", "a"}, {"d", "b", "a", "c"}, {"b"}}
+			for _, name := range Pick(w.Dice, "names", lists...) {
+				p.Seats = append(p.Seats, &fsmpb.OwnSeat{Name: name})
+				p.Size = uint64(len(p.Seats))
+			}
+		},
+		Has: func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return len(p.Seats) > 0 && p.Seats[0].Name != "" },
+	},
+	Setting{
+		Name: "out of service",
+		Draw: func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
+			if len(p.Seats) == 0 {
+				p.Seats = []*fsmpb.OwnSeat{{Number: Pick[uint32](w.Dice, "number", 1, 2, 3)}}
+			}
+			Pick(w.Dice, "seat", p.Seats...).OutOfService = new(Pick(w.Dice, "reason", "broken", ""))
+		},
+		Has: func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool {
+			return slices.ContainsFunc(p.Seats, func(x *fsmpb.OwnSeat) bool { return x.GetOutOfService() != "" })
+		},
+	},
 )
 
-// ResourcePool draws a pool of own seats. Most of its settings are plain, so that its seats are often taken.
+// ResourcePool returns a random pool of shared resources. Most settings keep their defaults, so that requests often
+// succeed.
 func (w World) ResourcePool(name string) *fsmpb.Pool {
 	p := &fsmpb.Pool{
 		Name: name, Contract: "own:" + name, Size: 3, Products: []*fsmpb.PoolProduct{{Name: "rig"}},
 		QueueLimit: 6, TtlMin: 10, TtlDefault: 100, OfferTtl: 60, TicketTtl: 600,
 	}
 	for i, setting := range ResourceSettings {
+		// The last two settings describe the resources themselves, and are always drawn.
 		if i >= len(ResourceSettings)-2 || w.OneIn(4, setting.Name) {
 			setting.Draw(w, p, p.Products[0])
 		}
@@ -42,7 +52,8 @@ func (w World) ResourcePool(name string) *fsmpb.Pool {
 	return p
 }
 
-// ResourceCheckout is like Ask for a pool of own seats. Every other request names a seat, which the pool may lack.
+// ResourceCheckout is like Checkout for a pool of shared resources. About half of the requests name a resource,
+// which the pool may lack.
 func (w World) ResourceCheckout(p *fsmpb.Pool) *fsmpb.Checkout {
 	request := w.Checkout(p)
 	if w.OneIn(2, "a certain seat") {

@@ -1,9 +1,9 @@
-// Package seatmix is the one random workload for seats. It draws all settings of pools and contracts
+// Package seatmix generates the random workload for seats. It draws all settings of pools and contracts
 // independently, and the requests to go with them. The models of the state machine and the simulator draw from
 // it, and change the settings of pools that are in use. Only tests import it.
 //
 // A plain setting of pools comes from `draw` in api/spec/pools.yaml. Any other gets a row in orderedSettings or in
-// Terms. TestMixedSettings then fails unless the setting has met every other one in a pool.
+// Terms. TestMixedSettings then fails unless it has combined the setting with every other one in a pool.
 package seatmix
 
 import (
@@ -13,7 +13,8 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
-// Dice returns a number below n. what says what the number is for. The plainest choice comes first.
+// Dice is a source of random choices. It returns a number below n, and what labels the choice in a failing test's
+// output. Callers list the simplest choice first, because a failing case is shrunk towards 0.
 type Dice func(what string, n int) int
 
 // Pick returns one of the values.
@@ -22,7 +23,8 @@ func Pick[T any](d Dice, what string, values ...T) T { return values[d(what, len
 // OneIn returns true about once in n calls.
 func (d Dice) OneIn(n int, what string) bool { return d(what, n) == n/2 }
 
-// World has the source of random numbers, the current time and the contracts from which values are drawn.
+// World generates random pools, contracts and requests. Its methods "draw" a value, which means that they choose it
+// with the Dice.
 type World struct {
 	Dice
 	Now time.Time
@@ -30,7 +32,8 @@ type World struct {
 	Contracts []string
 }
 
-// Setting is one thing that an administrator can set. x is one of the pool's products.
+// Setting is one setting of a pool. Draw gives it a random value, and Has reports whether a pool uses it. In both, x
+// is one of the pool's products.
 type Setting struct {
 	Name string
 	Draw func(w World, p *fsmpb.Pool, x *fsmpb.PoolProduct)
@@ -77,7 +80,7 @@ func unitsPerSeat(p *fsmpb.Pool) uint64 {
 
 func always(*fsmpb.Pool, *fsmpb.PoolProduct) bool { return true }
 
-// Settings holds all settings of a pool that bear on who gets a seat.
+// Settings holds all settings of a pool that affect who gets a seat.
 var Settings = withPlainSettings(orderedSettings)
 
 // plainSetting returns the generated setting with a name.
@@ -100,101 +103,166 @@ func withPlainSettings(list []Setting) []Setting {
 	return list
 }
 
-// orderedSettings are the hand-written settings. Some plain ones stand among them, because the order decides which
-// history a seed produces. A new plain setting needs no entry.
+// orderedSettings are the hand-written settings. The list also has some generated ones, because the order decides
+// which history a seed produces. A new generated setting needs no entry.
 var orderedSettings = []Setting{
-	{"purchases", func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
-		left := slices.Clone(w.Contracts)
-		var list []string
-		for range min(Pick(w.Dice, "contracts", 2, 1, 3), len(left)) {
-			i := w.Dice("contract", len(left))
-			list = append(list, left[i])
-			left = slices.Delete(left, i, i+1)
-		}
-		p.Contract = list[0]
-		p.MoreContracts = list[1:]
-	}, func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return len(p.MoreContracts) > 0 }},
-	{"limits", func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
-		p.Limits = nil
-		for _, x := range Pick(w.Dice, "limits", Limits...) {
-			p.Limits = append(p.Limits, &fsmpb.Limit{
-				Name: x.Name, Each: x.Each, Users: x.Users, Groups: x.Groups, Networks: x.Networks,
-				Seats: x.Seats * unitsPerSeat(p) * Pick[uint64](w.Dice, "times", 1, 2, 1, 4),
-			})
-		}
-	}, func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return len(p.Limits) > 0 }},
-	plainSetting("shared"),
-	{"size", func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
-		p.Size = Pick[uint64](w.Dice, "size", 4, 2, 3, 8, 1, 6) * unitsPerSeat(p)
-	}, always},
-	{"end", func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
-		p.ValidUntilMs = 0
-		if w.OneIn(4, "with an end") {
-			terms := []time.Duration{1000 * time.Hour, 4 * time.Minute, 10 * time.Second, 30 * time.Hour, -time.Hour}
-			validFor := Pick(w.Dice, "valid for", terms...)
-			p.ValidUntilMs = w.Now.Add(validFor).UnixMilli()
-		}
-	}, func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.ValidUntilMs != 0 }},
-	{"cap", func(w World, p *fsmpb.Pool, x *fsmpb.PoolProduct) {
-		x.Cap = Pick[uint64](w.Dice, "cap", 0, 0, 2, 1, 3, 0) * unitsPerSeat(p)
-	}, func(_ *fsmpb.Pool, x *fsmpb.PoolProduct) bool { return x.Cap > 0 }},
-	{"reservations", func(w World, _ *fsmpb.Pool, x *fsmpb.PoolProduct) {
-		x.Reservations = Pick(w.Dice, "reservations", nil, nil, nil,
-			[]*fsmpb.Reservation{{Name: "boss", Seats: 1, Users: []string{"ann@x.org"}}},
-			[]*fsmpb.Reservation{{Name: "house", Seats: 1, Domains: []string{"*.y.org", "x.org"}}},
-			[]*fsmpb.Reservation{{Name: "boss", Seats: 1, Users: []string{"dan"}}, {Name: "eng", Seats: 1, Groups: []string{"eng"}}},
-			[]*fsmpb.Reservation{{Name: "lab", Seats: 1, Machines: []string{"h2.lab"}, Networks: []string{"10.0.0.0/8"}}})
-	}, func(_ *fsmpb.Pool, x *fsmpb.PoolProduct) bool { return len(x.Reservations) > 0 }},
-	{"restriction", func(w World, p *fsmpb.Pool, x *fsmpb.PoolProduct) {
-		*Pick(w.Dice, "of", &x.Restriction, &p.Restriction) = Pick(w.Dice, "restriction", Restrictions...)
-	}, func(p *fsmpb.Pool, x *fsmpb.PoolProduct) bool { return x.Restriction != nil || p.Restriction != nil }},
-	{"borrowing", func(w World, p *fsmpb.Pool, x *fsmpb.PoolProduct) {
-		x.MaxCheckoutDays = Pick[uint32](w.Dice, "days", 3, 3, 0, 30)
-		x.LowWater = Pick[uint64](w.Dice, "low water", 0, 1, 2) * unitsPerSeat(p)
-		x.BorrowRestriction = Pick(w.Dice, "borrowers", Restrictions...)
-	}, func(_ *fsmpb.Pool, x *fsmpb.PoolProduct) bool { return x.MaxCheckoutDays > 0 }},
-	{"stricter seat", func(w World, _ *fsmpb.Pool, x *fsmpb.PoolProduct) {
-		x.Seat = ""
-		x.Sessions = 0
-		if w.OneIn(3, "stricter") {
-			x.Seat = Pick(w.Dice, "seat", "person_machine", "session", "", "machine", "person")
-			if x.Seat == "" {
-				x.Sessions = Pick[uint32](w.Dice, "sessions", 2, 1, 3)
+	{
+		Name: "purchases",
+		Draw: func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
+			left := slices.Clone(w.Contracts)
+			var list []string
+			for range min(Pick(w.Dice, "contracts", 2, 1, 3), len(left)) {
+				i := w.Dice("contract", len(left))
+				list = append(list, left[i])
+				left = slices.Delete(left, i, i+1)
 			}
-		}
-	}, func(_ *fsmpb.Pool, x *fsmpb.PoolProduct) bool { return x.Seat != "" || x.Sessions != 0 }},
+			p.Contract = list[0]
+			p.MoreContracts = list[1:]
+		},
+		Has: func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return len(p.MoreContracts) > 0 },
+	},
+	{
+		Name: "limits",
+		Draw: func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
+			p.Limits = nil
+			for _, x := range Pick(w.Dice, "limits", Limits...) {
+				p.Limits = append(p.Limits, &fsmpb.Limit{
+					Name: x.Name, Each: x.Each, Users: x.Users, Groups: x.Groups, Networks: x.Networks,
+					Seats: x.Seats * unitsPerSeat(p) * Pick[uint64](w.Dice, "times", 1, 2, 1, 4),
+				})
+			}
+		},
+		Has: func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return len(p.Limits) > 0 },
+	},
+	plainSetting("shared"),
+	{
+		Name: "size",
+		Draw: func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
+			p.Size = Pick[uint64](w.Dice, "size", 4, 2, 3, 8, 1, 6) * unitsPerSeat(p)
+		},
+		Has: always,
+	},
+	{
+		Name: "end",
+		Draw: func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
+			p.ValidUntilMs = 0
+			if w.OneIn(4, "with an end") {
+				terms := []time.Duration{1000 * time.Hour, 4 * time.Minute, 10 * time.Second, 30 * time.Hour, -time.Hour}
+				validFor := Pick(w.Dice, "valid for", terms...)
+				p.ValidUntilMs = w.Now.Add(validFor).UnixMilli()
+			}
+		},
+		Has: func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.ValidUntilMs != 0 },
+	},
+	{
+		Name: "cap",
+		Draw: func(w World, p *fsmpb.Pool, x *fsmpb.PoolProduct) {
+			x.Cap = Pick[uint64](w.Dice, "cap", 0, 0, 2, 1, 3, 0) * unitsPerSeat(p)
+		},
+		Has: func(_ *fsmpb.Pool, x *fsmpb.PoolProduct) bool { return x.Cap > 0 },
+	},
+	{
+		Name: "reservations",
+		Draw: func(w World, _ *fsmpb.Pool, x *fsmpb.PoolProduct) {
+			x.Reservations = Pick(w.Dice, "reservations", nil, nil, nil,
+				[]*fsmpb.Reservation{{Name: "boss", Seats: 1, Users: []string{"ann@x.org"}}},
+				[]*fsmpb.Reservation{{Name: "house", Seats: 1, Domains: []string{"*.y.org", "x.org"}}},
+				[]*fsmpb.Reservation{{Name: "boss", Seats: 1, Users: []string{"dan"}}, {Name: "eng", Seats: 1, Groups: []string{"eng"}}},
+				[]*fsmpb.Reservation{{Name: "lab", Seats: 1, Machines: []string{"h2.lab"}, Networks: []string{"10.0.0.0/8"}}})
+		},
+		Has: func(_ *fsmpb.Pool, x *fsmpb.PoolProduct) bool { return len(x.Reservations) > 0 },
+	},
+	{
+		Name: "restriction",
+		Draw: func(w World, p *fsmpb.Pool, x *fsmpb.PoolProduct) {
+			target := Pick(w.Dice, "of", &x.Restriction, &p.Restriction)
+			*target = Pick(w.Dice, "restriction", Restrictions...)
+		},
+		Has: func(p *fsmpb.Pool, x *fsmpb.PoolProduct) bool { return x.Restriction != nil || p.Restriction != nil },
+	},
+	{
+		Name: "borrowing",
+		Draw: func(w World, p *fsmpb.Pool, x *fsmpb.PoolProduct) {
+			x.MaxCheckoutDays = Pick[uint32](w.Dice, "days", 3, 3, 0, 30)
+			x.LowWater = Pick[uint64](w.Dice, "low water", 0, 1, 2) * unitsPerSeat(p)
+			x.BorrowRestriction = Pick(w.Dice, "borrowers", Restrictions...)
+		},
+		Has: func(_ *fsmpb.Pool, x *fsmpb.PoolProduct) bool { return x.MaxCheckoutDays > 0 },
+	},
+	{
+		Name: "stricter seat",
+		Draw: func(w World, _ *fsmpb.Pool, x *fsmpb.PoolProduct) {
+			x.Seat = ""
+			x.Sessions = 0
+			if w.OneIn(3, "stricter") {
+				x.Seat = Pick(w.Dice, "seat", "person_machine", "session", "", "machine", "person")
+				if x.Seat == "" {
+					x.Sessions = Pick[uint32](w.Dice, "sessions", 2, 1, 3)
+				}
+			}
+		},
+		Has: func(_ *fsmpb.Pool, x *fsmpb.PoolProduct) bool { return x.Seat != "" || x.Sessions != 0 },
+	},
 	plainSetting("linger"),
-	{"queue limits", func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
-		p.QueueLimit = Pick[uint32](w.Dice, "queue limit", 6, 6, 6, 1, 0)
-		p.QueueLimitEach = Pick[uint32](w.Dice, "of each", 0, 0, 1, 2)
-	}, func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.QueueLimitEach > 0 }},
+	{
+		Name: "queue limits",
+		Draw: func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
+			p.QueueLimit = Pick[uint32](w.Dice, "queue limit", 6, 6, 6, 1, 0)
+			p.QueueLimitEach = Pick[uint32](w.Dice, "of each", 0, 0, 1, 2)
+		},
+		Has: func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.QueueLimitEach > 0 },
+	},
 	plainSetting("pass for"),
 	plainSetting("max head start"),
 	plainSetting("order"),
-	{"idle", func(w World, p *fsmpb.Pool, x *fsmpb.PoolProduct) {
-		p.IdleAfter = Pick[uint32](w.Dice, "idle after", 0, 10, 60)
-		x.IdleAfter = Pick[uint32](w.Dice, "of the product", 0, 0, 20)
-		p.IdleAlways = p.IdleAfter > 0 && w.OneIn(2, "always")
-	}, func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.IdleAfter > 0 }},
+	{
+		Name: "idle",
+		Draw: func(w World, p *fsmpb.Pool, x *fsmpb.PoolProduct) {
+			p.IdleAfter = Pick[uint32](w.Dice, "idle after", 0, 10, 60)
+			x.IdleAfter = Pick[uint32](w.Dice, "of the product", 0, 0, 20)
+			p.IdleAlways = p.IdleAfter > 0 && w.OneIn(2, "always")
+		},
+		Has: func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.IdleAfter > 0 },
+	},
 	plainSetting("ride out"),
-	{"standby", func(w World, _ *fsmpb.Pool, x *fsmpb.PoolProduct) {
-		x.Standby = Pick(w.Dice, "standby", nil, []*fsmpb.Quantity{{Name: "lyon", N: 2}})
-	}, func(_ *fsmpb.Pool, x *fsmpb.PoolProduct) bool { return len(x.Standby) > 0 }},
-	{"login domain", func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
-		p.LoginDomain = Pick(w.Dice, "login domain", "", "x.org", "x.org", "z.org")
-	}, func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.LoginDomain != "" }},
-	{"trust", func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
-		p.TrustCallerGroups = Pick(w.Dice, "trust", new(false), new(true), nil)
-	}, func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.GetTrustCallerGroups() }},
-	{"fixed", func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
-		p.Fixed = Pick(w.Dice, "fixed", nil, new(true), nil, new(false), nil)
-	}, func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.GetFixed() }},
-	{"follow", func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
-		p.Follow = Pick(w.Dice, "follow", nil, nil, new(true), nil, new(false))
-		if p.GetFollow() {
-			p.Size = 0
-		}
-	}, func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.GetFollow() }},
+	{
+		Name: "standby",
+		Draw: func(w World, _ *fsmpb.Pool, x *fsmpb.PoolProduct) {
+			x.Standby = Pick(w.Dice, "standby", nil, []*fsmpb.Quantity{{Name: "lyon", N: 2}})
+		},
+		Has: func(_ *fsmpb.Pool, x *fsmpb.PoolProduct) bool { return len(x.Standby) > 0 },
+	},
+	{
+		Name: "login domain",
+		Draw: func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
+			p.LoginDomain = Pick(w.Dice, "login domain", "", "x.org", "x.org", "z.org")
+		},
+		Has: func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.LoginDomain != "" },
+	},
+	{
+		Name: "trust",
+		Draw: func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
+			p.TrustCallerGroups = Pick(w.Dice, "trust", new(false), new(true), nil)
+		},
+		Has: func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.GetTrustCallerGroups() },
+	},
+	{
+		Name: "fixed",
+		Draw: func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
+			p.Fixed = Pick(w.Dice, "fixed", nil, new(true), nil, new(false), nil)
+		},
+		Has: func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.GetFixed() },
+	},
+	{
+		Name: "follow",
+		Draw: func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
+			p.Follow = Pick(w.Dice, "follow", nil, nil, new(true), nil, new(false))
+			if p.GetFollow() {
+				p.Size = 0
+			}
+		},
+		Has: func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.GetFollow() },
+	},
 }
 
 // Without returns the settings except the named ones.
@@ -207,7 +275,7 @@ func (w World) Change(p *fsmpb.Pool, settings []Setting) {
 	Pick(w.Dice, "setting", settings...).Draw(w, p, Pick(w.Dice, "product", p.Products...))
 }
 
-// Pool draws a pool with some settings. Often the contracts can't give what it wants.
+// Pool draws a pool with random values for the given settings. It often needs more seats than its contracts grant.
 func (w World) Pool(name string, settings []Setting) *fsmpb.Pool {
 	p := &fsmpb.Pool{Name: name, TtlMin: 10, TtlDefault: 600, OfferTtl: 60, TicketTtl: 600}
 	w.Products(p)
