@@ -208,7 +208,7 @@ linters:
         text: may use its tables
         path: ^(fsm|internal/testsupport/fsmtest)/
       # The harness of the state machine is test code.
-      - linters: [cyclop, gocognit, gocritic, gosec]
+      - linters: [gocognit, gocritic, gosec]
         path: ^internal/testsupport/fsmtest/
       # Only tests need numbers that repeat.
       - linters: [forbidigo]

@@ -21,7 +21,10 @@ func goldenAccounts(t TB) []goldenEntry {
 	rows := []*fsmpb.ListedAccount{{Name: "fay", Area: "extranet", Line: 2}, {Name: "guy", Area: "extranet", Blocked: true, Line: 3}}
 	return []goldenEntry{
 		{"put_contract", 0, ContractBody(MustSign(t, contract, VendorKey))},
-		{"create_instance", 0, InstanceBody("claro", "intranet", Areas(map[string]uint64{"primary": 2, "extranet": 2}))},
+		{
+			"create_instance", 0, InstanceBody("claro", "intranet",
+				Areas(map[string]uint64{"primary": 2, "extranet": 2})),
+		},
 		{"set_responsible", 0, ContactBody("claro", "licences@example.com")},
 		{"create_account", 0, AccountBody(3, "ann@example.com", "primary")},
 		{"create_account", 0, BlockedAccountBody(3, "zoe", "extranet")},
@@ -144,7 +147,9 @@ func goldenApplications(t TB) []goldenEntry {
 }
 
 func dormancyRuleBody(serial uint64, days uint32) *fsmpb.Body {
-	return &fsmpb.Body{Kind: &fsmpb.Body_PutDormancyRule{PutDormancyRule: &fsmpb.PutDormancyRule{Serial: serial, Days: days}}}
+	return &fsmpb.Body{Kind: &fsmpb.Body_PutDormancyRule{PutDormancyRule: &fsmpb.PutDormancyRule{
+		Serial: serial, Days: days,
+	}}}
 }
 
 func waitBody(serial uint64, name string) *fsmpb.Body {

@@ -26,7 +26,8 @@ func TestViewHasAllRowsOfItsEntry(t *testing.T) {
 		for i := range 10 {
 			commands = append(commands, MustCommand(t, fmt.Sprintf("%d-%d", entry, i), RemoveInstanceBody(7)))
 		}
-		if _, err := r.State.Apply(r.State.LastIndex+1, 1, MustEntry(t, 1, r.Now.Add(time.Duration(entry)*time.Hour*2), commands...)); err != nil {
+		data := MustEntry(t, 1, r.Now.Add(time.Duration(entry)*time.Hour*2), commands...)
+		if _, err := r.State.Apply(r.State.LastIndex+1, 1, data); err != nil {
 			t.Fatal(err)
 		}
 		v := r.State.View()

@@ -39,7 +39,8 @@ func benchView(b *testing.B, n int) *fsm.View {
 	r.Must(InitialiseBody())
 	s := r.State
 	for c := range (n + instancesPerContract - 1) / instancesPerContract {
-		document := MustSign(b, NewContract(benchContract(c), 1, map[string]uint64{"primary": 1_000_000_000}), VendorKey)
+		document := MustSign(b, NewContract(benchContract(c), 1, map[string]uint64{"primary": 1_000_000_000}),
+			VendorKey)
 		contract, err := s.VerifyContract(document, "")
 		if err != nil {
 			b.Fatal(err)
@@ -93,7 +94,8 @@ func BenchmarkAccounts(b *testing.B) {
 			{"create", func(i int) *fsmpb.Body { return AccountBody(1, fmt.Sprint("new", i), "primary") }},
 			{"block", func(i int) *fsmpb.Body { return BlockBody(1, fmt.Sprint("u", i*7919%size.n)) }},
 			{"sync", func(i int) *fsmpb.Body {
-				return SyncBody(1, append(ManyListed("primary", "u", 500), ManyListed("primary", fmt.Sprint("s", i, "-"), 500)...))
+				return SyncBody(1, append(ManyListed("primary", "u", 500),
+					ManyListed("primary", fmt.Sprint("s", i, "-"), 500)...))
 			}},
 		} {
 			b.Run(step.kind+"/"+size.name, func(b *testing.B) {
@@ -120,7 +122,10 @@ func BenchmarkLargestSync(b *testing.B) {
 	for _, c := range []struct {
 		name string
 		list []*fsmpb.ListedAccount
-	}{{"unchanged", ManyListed("primary", "u", accounts.MaxInline)}, {"new", ManyListed("primary", "n", accounts.MaxInline)}} {
+	}{
+		{"unchanged", ManyListed("primary", "u", accounts.MaxInline)},
+		{"new", ManyListed("primary", "n", accounts.MaxInline)},
+	} {
 		b.Run(c.name, func(b *testing.B) {
 			body := SyncBody(1, c.list)
 			command := MustCommand(b, "b", body)

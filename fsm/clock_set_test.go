@@ -40,7 +40,8 @@ func TestSetbackReopensContractsAndPools(t *testing.T) {
 	r.MustFail(refusals.ContractEnded, CheckoutBody(DeskCheckout()))
 
 	Equal(t, "the contracts that serve again", r.SetClockBack(Epoch.Add(2*time.Hour)).Contracts, []string{"acme"})
-	Equal(t, "the date of a new lease", r.Must(CheckoutBody(DeskCheckout())).GetLease().Lease.SinceMs, r.Now.UnixMilli())
+	Equal(t, "the date of a new lease", r.Must(CheckoutBody(DeskCheckout())).GetLease().Lease.SinceMs,
+		r.Now.UnixMilli())
 	c, _ := r.State.View().Contract("acme")
 	line, _ := c.ProductLine("cad")
 	Equal(t, "the seats with the extra line", line.Quantity, 15)
@@ -141,7 +142,8 @@ func TestSetbackKeepsLeasesAndPeaks(t *testing.T) {
 func TestSetbackLimits(t *testing.T) {
 	r := NewReplica(t)
 	r.JumpClock(Epoch.Add(time.Hour))
-	if done := r.SetClockBack(r.Now.Add(time.Millisecond - base.ClockTolerance)); done.FromMs != done.ToMs || r.State.Meta.ClockSetbacks != nil {
+	if done := r.SetClockBack(r.Now.Add(time.Millisecond - base.ClockTolerance)); done.FromMs != done.ToMs ||
+		r.State.Meta.ClockSetbacks != nil {
 		t.Errorf("the clock was set back by less than a minute: %v", done)
 	}
 	for range base.MaxClockSetbacks + 1 {

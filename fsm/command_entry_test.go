@@ -26,17 +26,19 @@ func TestUnknownEntries(t *testing.T) {
 	inner := protowire.AppendBytes(protowire.AppendTag(nil, 7, protowire.BytesType), append([]byte{8, 1}, unknownField...))
 	entry := entryOf(t, known)
 	for name, data := range map[string][]byte{
-		"newer format":                  format(t, fsm.EntryFormat+1),
-		"newest format":                 format(t, math.MaxUint32),
-		"no format":                     format(t, 0),
-		"empty entry":                   {},
-		"unknown field of the entry":    append(entry, unknownField...),
-		"unknown kind":                  body(newerKind),
-		"kind missing":                  body(nil),
-		"unknown field of the command":  entryOf(t, withUnknown(known, unknownField)),
-		"unknown field in the body":     body(append(known.Body, unknownField...)),
-		"unknown field of a kind":       body(inner),
-		"known before an unknown":       entryOf(t, known, &fsmpb.Command{Actor: Actor, RequestId: "y", Body: newerKind}),
+		"newer format":                 format(t, fsm.EntryFormat+1),
+		"newest format":                format(t, math.MaxUint32),
+		"no format":                    format(t, 0),
+		"empty entry":                  {},
+		"unknown field of the entry":   append(entry, unknownField...),
+		"unknown kind":                 body(newerKind),
+		"kind missing":                 body(nil),
+		"unknown field of the command": entryOf(t, withUnknown(known, unknownField)),
+		"unknown field in the body":    body(append(known.Body, unknownField...)),
+		"unknown field of a kind":      body(inner),
+		"known before an unknown": entryOf(t, known, &fsmpb.Command{
+			Actor: Actor, RequestId: "y", Body: newerKind,
+		}),
 		"number spelled with more bits": append([]byte{8, 0x81, 0}, entry[2:]...),
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -143,7 +145,9 @@ func TestMalformedRequests(t *testing.T) {
 			CheckoutBody(&fsmpb.Checkout{Pool: "p", Product: "a", User: "u", Client: "h", Count: 1_000_000_001}),
 			"count: 1000000001 is not between 1 and 1000000000",
 		},
-		"no client": {CheckoutBody(&fsmpb.Checkout{Pool: "p", Product: "a", User: "u"}), "client: the value is missing"},
+		"no client": {
+			CheckoutBody(&fsmpb.Checkout{Pool: "p", Product: "a", User: "u"}), "client: the value is missing",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := ThemisReplica(t)
@@ -174,7 +178,8 @@ func TestWhatTheAPIRefusesFirst(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if o := r.State.Step(c, RemoveInstanceBody(1)); o.Refusal.GetCode() != string(refusals.Invalid) || r.State.Digest() != before {
+		if o := r.State.Step(c, RemoveInstanceBody(1)); o.Refusal.GetCode() != string(refusals.Invalid) ||
+			r.State.Digest() != before {
 			t.Errorf("%q came to %v, or changed the state", caller, o)
 		}
 	}

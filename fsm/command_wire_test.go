@@ -114,7 +114,8 @@ func visitFields(
 			t.Errorf("%s is not read by generated code", field.FullName())
 		}
 	}
-	if s.Fits(within(protowire.AppendVarint(protowire.AppendTag(nil, newest+1, protowire.VarintType), 1)), fsm.MaxNesting) {
+	unknown := protowire.AppendVarint(protowire.AppendTag(nil, newest+1, protowire.VarintType), 1)
+	if s.Fits(within(unknown), fsm.MaxNesting) {
 		t.Errorf("%s: an unknown field is not seen", m.FullName())
 	}
 }

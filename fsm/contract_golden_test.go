@@ -28,7 +28,9 @@ func goldenCustomers() []goldenEntry {
 	}
 	return []goldenEntry{
 		{"change_group", 0, groupBody(&fsmpb.ChangeGroup{Customer: "ACME", Group: "staff", Replace: true})},
-		change(&fsmpb.ChangeCustomer{Name: new("ACME Group"), Address: new("it@acme.example"), RecommendFewerSeats: new(true)}),
+		change(&fsmpb.ChangeCustomer{
+			Name: new("ACME Group"), Address: new("it@acme.example"), RecommendFewerSeats: new(true),
+		}),
 		change(&fsmpb.ChangeCustomer{State: uint32(contracts.Suspended), Contact: "billing@north.example"}),
 		{"checkout", 0, BriefCheckout("ann", 1)},
 		change(&fsmpb.ChangeCustomer{State: uint32(contracts.Removed)}),

@@ -41,7 +41,8 @@ func TestShareIsOfHostedCustomers(t *testing.T) {
 			Equal(t, fmt.Sprintf("%+v", x), r.State.View().CallerQuotaCustomer(x), want)
 		}
 	}
-	Equal(t, "the only customer", CustomersReplica(t, "a").State.View().CallerQuotaCustomer(roles.Scope{Customer: "a"}), "")
+	Equal(t, "the only customer", CustomersReplica(t, "a").State.View().CallerQuotaCustomer(roles.Scope{Customer: "a"}),
+		"")
 	earlier := store.Edit(r.State.Meta)
 	earlier.Rules = rules.OfYears
 	r.State.SetMetaAndRules(earlier)
@@ -161,10 +162,13 @@ func TestShareOfRevokedTokens(t *testing.T) {
 	r := CustomersReplica(t, "a", "b")
 	r.Must(RevokeTokenBody(2))
 	for range contracts.CustomerRevoked + 5 {
-		r.Must(RevokeTokenBody(r.Must(TokenBody("x", roles.SiteOperator, &fsmpb.TokenScope{Customer: "a", Site: "paris"})).GetToken().Id))
+		create := TokenBody("x", roles.SiteOperator, &fsmpb.TokenScope{Customer: "a", Site: "paris"})
+		r.Must(RevokeTokenBody(r.Must(create).GetToken().Id))
 	}
 	list := r.State.View().RevokedTokens(0, math.MaxInt)
-	Equal(t, "number and first two", []uint64{uint64(len(list)), list[0].ID, list[1].ID}, []uint64{contracts.CustomerRevoked + 1, 2, 8})
+	Equal(t, "number and first two", []uint64{
+		uint64(len(list)), list[0].ID, list[1].ID,
+	}, []uint64{contracts.CustomerRevoked + 1, 2, 8})
 	CheckState(t, r.State)
 }
 
@@ -208,7 +212,9 @@ func TestShareOfUsageHours(t *testing.T) {
 	v := r.State.View()
 	rows := func(pool string) []*seats.Usage { return v.Usage(pool, "f", 0, math.MaxInt64, math.MaxInt) }
 	Equal(t, "her rows", len(rows("a"))+len(rows("a2")), share)
-	Equal(t, "first whole hours", []int64{v.UsageFrom("a"), v.UsageFrom("a2"), v.UsageFrom("b")}, []int64{rows("a")[0].Hour, 0, 0})
+	Equal(t, "first whole hours", []int64{
+		v.UsageFrom("a"), v.UsageFrom("a2"), v.UsageFrom("b"),
+	}, []int64{rows("a")[0].Hour, 0, 0})
 	CheckState(t, r.State)
 	CheckRestored(t, r.State)
 }
@@ -250,7 +256,9 @@ func TestShareOfDeliveries(t *testing.T) {
 			Kind: notices.AreaLimit, Contract: "a", Address: fmt.Sprintf("a%02d@example.com", n),
 		}))
 	}
-	r.Notices().PostNotice(r.Notices().AddNotice(&notices.Notice{Kind: notices.AreaLimit, Contract: "b", Address: "b@example.com"}))
+	r.Notices().PostNotice(r.Notices().AddNotice(&notices.Notice{
+		Kind: notices.AreaLimit, Contract: "b", Address: "b@example.com",
+	}))
 	v := r.State.View()
 	list := v.DueLetters(r.Now.UnixMilli(), 16)
 	Equal(t, "number and last", []any{len(list), list[len(list)-1].Address}, []any{5, "b@example.com"})

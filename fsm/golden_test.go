@@ -68,7 +68,8 @@ func goldenLog(t TB) []goldenEntry {
 		t.Fatal(err)
 	}
 	borrow := &signed.Borrow{
-		Cluster: ClusterID, Lease: 3, Pool: "design", Product: "viewer", User: "bob@example.org", Client: "laptop", Count: 1,
+		Cluster: ClusterID, Lease: 3, Pool: "design", Product: "viewer", User: "bob@example.org", Client: "laptop",
+		Count:  1,
 		Issued: Epoch, Expiry: Epoch.AddDate(0, 0, 7),
 	}
 	token, err := borrow.Sign(ClusterKey)
@@ -88,14 +89,18 @@ func goldenLog(t TB) []goldenEntry {
 		{"initialise", 0, founding},
 		{"put_settings", 0, settingsBody(7200, 100_000)},
 		{"put_contract", 0, ContractBody(MustSign(t, contract, VendorKey))},
-		{"create_instance", time.Hour, InstanceBody("themis", "bordeaux", Areas(map[string]uint64{"primary": 15, "extranet": 5}))},
+		{
+			"create_instance", time.Hour,
+			InstanceBody("themis", "bordeaux", Areas(map[string]uint64{"primary": 15, "extranet": 5})),
+		},
 		{"resize_instance", 0, ResizeBody(1, Primary(10))},
 		{"activate_instance", time.Hour, ActivateBody(license, true, Primary(12))},
 		{"create_instance", 0, InstanceBody("themis", "lyon", Primary(10))},
 		{"remove_instance", 0, RemoveInstanceBody(2)},
 		{"create_instance", 0, InstanceBody("themis", "refused", Primary(100))},
 		{"put_pool", 0, PoolBody(&fsmpb.Pool{
-			Name: "design", Contract: "themis", Size: 3, QueueLimit: 10, Linger: 30, ValidUntilMs: Epoch.AddDate(0, 6, 0).UnixMilli(),
+			Name: "design", Contract: "themis", Size: 3, QueueLimit: 10, Linger: 30,
+			ValidUntilMs: Epoch.AddDate(0, 6, 0).UnixMilli(),
 			Restriction: &fsmpb.Restriction{
 				IncludeDomains: []string{"example.org", "*.example.org"},
 				ExcludeEmails:  []string{"Mallory@Example.org"},
@@ -112,7 +117,11 @@ func goldenLog(t TB) []goldenEntry {
 		}, true)},
 		{"activate_pool", 0, ActivatePoolBody("design", true)},
 		{"checkout", time.Minute, CheckoutBody(ask("viewer", "ann@example.org"))},
-		{"renew", time.Minute, &fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{Lease: 1, Holder: Holder(1), Ttl: 600}}}},
+		{
+			"renew", time.Minute, &fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{
+				Lease: 1, Holder: Holder(1), Ttl: 600,
+			}}},
+		},
 		{"checkout", 0, CheckoutBody(connect)},
 		{"checkout", 0, CheckoutBody(borrowed)},
 		{"checkout", 0, CheckoutBody(queued)},
@@ -125,9 +134,17 @@ func goldenLog(t TB) []goldenEntry {
 		{"return_borrow", 0, &fsmpb.Body{Kind: &fsmpb.Body_ReturnBorrow{ReturnBorrow: &fsmpb.ReturnBorrow{Token: token}}}},
 		{"check_in", 0, &fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: 1, Holder: Holder(1)}}}},
 		{"expire", 31 * time.Second, ExpireBody()},
-		{"claim_offer", 0, &fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: &fsmpb.ClaimOffer{Ticket: 1, Holder: Holder(1)}}}},
+		{
+			"claim_offer", 0, &fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: &fsmpb.ClaimOffer{
+				Ticket: 1, Holder: Holder(1),
+			}}},
+		},
 		{"checkout", 0, CheckoutBody(last)},
-		{"leave_queue", 0, &fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: &fsmpb.LeaveQueue{Ticket: 2, Holder: Holder(1)}}}},
+		{
+			"leave_queue", 0, &fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: &fsmpb.LeaveQueue{
+				Ticket: 2, Holder: Holder(1),
+			}}},
+		},
 		{
 			"convert_project", 0, &fsmpb.Body{
 				Kind: &fsmpb.Body_ConvertProject{
@@ -272,7 +289,9 @@ func goldenRules(t TB) []goldenEntry {
 func goldenTokens() []goldenEntry {
 	site := "nantes"
 	pool := &fsmpb.Pool{Name: "atelier", Contract: "revised", Size: 1, Site: site, Products: []*fsmpb.PoolProduct{{Name: "viewer"}}}
-	app := TokenBody("app", roles.Client, &fsmpb.TokenScope{Pools: []string{"draft", "atelier"}, User: "ann@example.org"})
+	app := TokenBody("app", roles.Client, &fsmpb.TokenScope{
+		Pools: []string{"draft", "atelier"}, User: "ann@example.org",
+	})
 	app.GetCreateToken().ExpiryMs = Epoch.AddDate(2, 0, 0).UnixMilli()
 	return []goldenEntry{
 		{"create_token", 0, BootstrapBody("first")},
@@ -312,7 +331,9 @@ func goldenLimits() []goldenEntry {
 	app := TokenBody("limited", roles.Client, &fsmpb.TokenScope{Pools: []string{"atelier"}})
 	app.GetCreateToken().MaxLeases, app.GetCreateToken().MaxTickets = 2, 1
 	ask := func(user string) *fsmpb.Body {
-		return CheckoutBody(&fsmpb.Checkout{Pool: "atelier", Product: "viewer", User: user, Client: "desk", Holder: Holder(1), Queue: true})
+		return CheckoutBody(&fsmpb.Checkout{
+			Pool: "atelier", Product: "viewer", User: user, Client: "desk", Holder: Holder(1), Queue: true,
+		})
 	}
 	queue := &fsmpb.Pool{
 		Name: "atelier", Contract: "revised", Size: 1, QueueLimit: 5, Site: "nantes",
@@ -386,7 +407,8 @@ func goldenRestoration(t TB) []goldenEntry {
 		{"stage_restoration", 0, partBody(1, data[:1000])},
 		{"stage_restoration", 0, partBody(2, data[1000:])},
 		{"complete_restoration", time.Minute, CompleteBody(&fsmpb.CompleteRestoration{
-			Parts: 2, Sha256: sum[:], Cluster: ClusterID, Index: 10, Digest: "the backup's", BackupSha256: "its checksum",
+			Parts: 2, Sha256: sum[:], Cluster: ClusterID, Index: 10, Digest: "the backup's",
+			BackupSha256: "its checksum",
 		})},
 		{"create_instance", 0, InstanceBody("themis", "afterwards", Primary(1))},
 	}

@@ -81,7 +81,9 @@ func (*modelRun) drawAccountOp(t *rapid.T) op {
 		body.GetSyncAccounts().BlockMissing = rapid.SampledFrom([]uint32{0, 0, 1, 3, 8}).Draw(t, "missing")
 	case "resize":
 		area = rapid.SampledFrom([]string{"primary", "extranet"}).Draw(t, "area to resize")
-		body = ResizeBody(serial, Areas(map[string]uint64{area: rapid.SampledFrom([]uint64{0, 1, 2, 3, 4, 5, 8}).Draw(t, "seats")}))
+		body = ResizeBody(serial, Areas(map[string]uint64{
+			area: rapid.SampledFrom([]uint64{0, 1, 2, 3, 4, 5, 8}).Draw(t, "seats"),
+		}))
 	case "remove":
 		if OneIn(t, 6, "remove") {
 			body = RemoveInstanceBody(2)
@@ -107,7 +109,9 @@ func drawList(t *rapid.T, withBlocked bool) []*fsmpb.ListedAccount {
 	list := make([]*fsmpb.ListedAccount, rapid.IntRange(1, len(accountNames)).Draw(t, "rows"))
 	names := rapid.Permutation(accountNames).Draw(t, "names")
 	for at := range list {
-		list[at] = &fsmpb.ListedAccount{Name: names[at], Area: drawArea(t), Blocked: withBlocked && OneIn(t, 6, "blocked")}
+		list[at] = &fsmpb.ListedAccount{
+			Name: names[at], Area: drawArea(t), Blocked: withBlocked && OneIn(t, 6, "blocked"),
+		}
 	}
 	if OneIn(t, 2, "permanent ids") {
 		for at, id := range rapid.Permutation([]string{"1", "2", "3", "4", "5", "6", "7", "8", "", ""}).Draw(t, "ids")[:len(list)] {
@@ -124,5 +128,7 @@ func drawList(t *rapid.T, withBlocked bool) []*fsmpb.ListedAccount {
 }
 
 func moveBody(serial uint64, name, area string) *fsmpb.Body {
-	return &fsmpb.Body{Kind: &fsmpb.Body_MoveAccount{MoveAccount: &fsmpb.MoveAccount{Serial: serial, Name: name, Area: area}}}
+	return &fsmpb.Body{Kind: &fsmpb.Body_MoveAccount{MoveAccount: &fsmpb.MoveAccount{
+		Serial: serial, Name: name, Area: area,
+	}}}
 }

@@ -232,7 +232,8 @@ func (m *boundsRun) crowd(t *rapid.T) (list []*fsmpb.Body) {
 	ask := func() {
 		product := rapid.SampledFrom(p.Products).Draw(t, "product").Name
 		list = append(list, CheckoutBody(&fsmpb.Checkout{
-			Pool: p.Name, Product: product, User: fmt.Sprint("u", m.ids, len(list), "@x.org"), Client: "h", Queue: true, Holder: Holder(10),
+			Pool: p.Name, Product: product, User: fmt.Sprint("u", m.ids, len(list), "@x.org"), Client: "h", Queue: true,
+			Holder: Holder(10),
 		}))
 	}
 	ask()
@@ -295,7 +296,8 @@ func (m *boundsRun) nextMonth(t *rapid.T) []*fsmpb.Body {
 func (m *boundsRun) removeInstance(*rapid.T) []*fsmpb.Body {
 	serial := m.s.Counters.LastSerial + 1
 	return []*fsmpb.Body{
-		InstanceBody("claro", fmt.Sprint("i", serial), Primary(3)), ImportBody(serial, accountsNamed("a", "primary", 3)),
+		InstanceBody("claro", fmt.Sprint("i", serial), Primary(3)),
+		ImportBody(serial, accountsNamed("a", "primary", 3)),
 		RemoveInstanceBody(serial), ExpireBody(),
 	}
 }
@@ -305,7 +307,9 @@ func (m *boundsRun) notify(t *rapid.T) []*fsmpb.Body {
 	if found == nil {
 		found = new(fsmpb.PostNotices)
 	}
-	note := &fsmpb.NoteDelivery{Delivery: m.s.Counters.LastDelivery, Delivered: OneIn(t, 2, "delivered"), Reason: "down"}
+	note := &fsmpb.NoteDelivery{
+		Delivery: m.s.Counters.LastDelivery, Delivered: OneIn(t, 2, "delivered"), Reason: "down",
+	}
 	return []*fsmpb.Body{
 		SendTestBody("a@x.org", ""), ContactBody("claro", "b@x.org"), OpenRequestBody("claro", "primary", "", 5),
 		CloseRequestBody(m.s.Counters.LastLicenseRequest+1, false, "no"), PostBody(found),
@@ -315,7 +319,9 @@ func (m *boundsRun) notify(t *rapid.T) []*fsmpb.Body {
 
 func (m *boundsRun) forget(t *rapid.T) []*fsmpb.Body {
 	name := rapid.SampledFrom(slices.Concat(accountNames, seatUsers)).Draw(t, "person")
-	return []*fsmpb.Body{ForgetBody(name), RetentionBody(rapid.SampledFrom([]uint64{base.ForEver, 1}).Draw(t, "days")), ExpireBody()}
+	return []*fsmpb.Body{
+		ForgetBody(name), RetentionBody(rapid.SampledFrom([]uint64{base.ForEver, 1}).Draw(t, "days")), ExpireBody(),
+	}
 }
 
 func (m *boundsRun) lowerLimits(t *rapid.T) []*fsmpb.Body {
@@ -422,12 +428,12 @@ var bounds = []bound{
 	{"FewLeases", (*boundsRun).crowd, func(x crossing) bool {
 		return x.did("checkout") && len(x.now.Leases(seats.LeaseFilter{Pool: x.body.GetCheckout().Pool, Limit: 10})) > seats.FewLeases
 	}},
-	{"SweepLimit", (*boundsRun).removeInstance, func(x crossing) bool { return x.did("expire") && x.now.Orphans.Len() > 0 }},
+	{"sweepLimit", (*boundsRun).removeInstance, func(x crossing) bool { return x.did("expire") && x.now.Orphans.Len() > 0 }},
 	{"erasureBatch", (*boundsRun).forget, func(x crossing) bool { return x.did("expire") && x.now.Meta.Erasure.GetRunning() }},
 	{"MaxEndings", (*boundsRun).crowd, func(x crossing) bool {
 		return replaced(x.did("revoke"), x.was.EndingTable.Len(), seats.MaxEndings)
 	}},
-	{"MaxForgotten", (*boundsRun).forget, func(x crossing) bool {
+	{"maxForgotten", (*boundsRun).forget, func(x crossing) bool {
 		return replaced(x.did("forget_person"), x.was.ForgottenTable.Len(), fsm.MaxForgotten)
 	}},
 	{"forgetAtOnce, MinRequestLimit", (*boundsRun).lowerLimits, func(x crossing) bool {
@@ -451,15 +457,19 @@ var bounds = []bound{
 		return replaced(x.did("close_license_request"), len(closed), accounts.MaxClosedRequests)
 	}},
 	{
-		"MaxOpenRequests", one(func(*boundsRun, int) *fsmpb.Body { return OpenRequestBody("claro", "extranet", "", 5) }),
+		"MaxOpenRequests", one(func(*boundsRun, int) *fsmpb.Body {
+			return OpenRequestBody("claro", "extranet", "", 5)
+		}),
 		refusedFor("open_license_request", string(refusals.RequestLimitReached)),
 	},
 	{
-		"MaxSubjects", one(func(_ *boundsRun, n int) *fsmpb.Body { return PostBody(&fsmpb.PostNotices{Pools: numbered("p", n+2)}) }),
+		"maxSubjects", one(func(_ *boundsRun, n int) *fsmpb.Body { return PostBody(&fsmpb.PostNotices{Pools: numbered("p", n+2)}) }),
 		refusedFor("post_notices", "subjects"),
 	},
 	{
-		"MaxWebhooks", one(func(_ *boundsRun, n int) *fsmpb.Body { return WebhookBody(fmt.Sprint("w", n), "https://x.example/") }),
+		"MaxWebhooks", one(func(_ *boundsRun, n int) *fsmpb.Body {
+			return WebhookBody(fmt.Sprint("w", n), "https://x.example/")
+		}),
 		refusedFor("put_webhook", string(refusals.WebhookLimitReached)),
 	},
 	{"MaxBackups", one(func(*boundsRun, int) *fsmpb.Body {
@@ -467,7 +477,7 @@ var bounds = []bound{
 	}), func(x crossing) bool {
 		return replaced(x.did("note_access"), x.was.BackupTable.Len(), trail.MaxBackups)
 	}},
-	{"MaxShares", one(func(_ *boundsRun, n int) *fsmpb.Body {
+	{"maxShares", one(func(_ *boundsRun, n int) *fsmpb.Body {
 		share := &fsmpb.ShareRecord{Contract: "claro", Site: fmt.Sprint("s", n), Areas: Primary(1)}
 		return &fsmpb.Body{Kind: &fsmpb.Body_PutShare{PutShare: &fsmpb.PutShare{Share: share}}}
 	}), refusedFor("put_share", "sites with a quota")},
@@ -479,7 +489,9 @@ var bounds = []bound{
 		return TokenBody(fmt.Sprint("t", m.ids), roles.Client, &fsmpb.TokenScope{Pools: numbered("p", n+2)})
 	}), refusedFor("create_token", "pools")},
 	{
-		"TokenUsesAtOnce", one(func(_ *boundsRun, n int) *fsmpb.Body { return TokenUsesBody([]uint64{1, 2, 3, 4, 5, 6}[:n+2]...) }),
+		"tokenUsesAtOnce", one(func(_ *boundsRun, n int) *fsmpb.Body {
+			return TokenUsesBody([]uint64{1, 2, 3, 4, 5, 6}[:n+2]...)
+		}),
 		refusedFor("note_token_uses", "tokens"),
 	},
 	{"MaxKeys", (*boundsRun).signingKeys, refusedFor("add_signing_key", string(refusals.SigningKeyLimitReached))},
@@ -519,7 +531,7 @@ var bounds = []bound{
 	}), refusedFor("put_pool", "number of limits")},
 	{"MaxGroups", (*boundsRun).group, refusedFor("change_group", "3 groups")},
 	{"MaxMembers", (*boundsRun).group, refusedFor("change_group", "members of one group")},
-	{"MaxAllMembers", (*boundsRun).group, refusedFor("change_group", "members of all groups")},
+	{"maxAllMembers", (*boundsRun).group, refusedFor("change_group", "members of all groups")},
 	{"MaxEntries", putPool(func(p *fsmpb.Pool, n int) {
 		p.Restriction = &fsmpb.Restriction{ExcludeDomains: numbered("x.org", n+2)}
 	}), refusedFor("put_pool", "entries")},
@@ -541,7 +553,7 @@ var bounds = []bound{
 	{"MaxStagings", (*boundsRun).stage, refusedFor("stage_accounts", "lists")},
 	{"MaxStagedBytes", (*boundsRun).stage, refusedFor("stage_accounts", "bytes")},
 	{"MaxListed", (*boundsRun).stage, refusedFor("stage_accounts", "staged users")},
-	{"MaxRestorationPart", one(func(_ *boundsRun, n int) *fsmpb.Body {
+	{"maxRestorationPart", one(func(_ *boundsRun, n int) *fsmpb.Body {
 		return partBody(1, make([]byte, fsm.MaxRestorationPart+n))
 	}), refusedFor("stage_restoration", "bytes")},
 }

@@ -51,7 +51,10 @@ func (m *modelRun) drawInstanceOp(t *rapid.T) op {
 		return op{doc: doc, bad: OneIn(t, 10, "bad signature")}
 	case "create":
 		wanted, malformed := drawAreas(t)
-		return op{body: InstanceBody(contract, fmt.Sprintf("n%d", rapid.IntRange(0, 4).Draw(t, "name")), wanted), malformed: malformed}
+		return op{
+			body:      InstanceBody(contract, fmt.Sprintf("n%d", rapid.IntRange(0, 4).Draw(t, "name")), wanted),
+			malformed: malformed,
+		}
 	case "resize":
 		wanted, malformed := drawAreas(t)
 		return op{body: ResizeBody(m.drawSerial(t), wanted), malformed: malformed}
@@ -77,7 +80,9 @@ func (m *modelRun) drawActivation(t *rapid.T) op {
 		key.Revision = i.revision
 	}
 	active, malformed := drawAreas(t)
-	return op{body: ActivateBody("", len(active) > 0, active), key: key, bad: OneIn(t, 20, "bad key"), malformed: malformed}
+	return op{
+		body: ActivateBody("", len(active) > 0, active), key: key, bad: OneIn(t, 20, "bad key"), malformed: malformed,
+	}
 }
 
 // drawSerial usually draws an existing instance, and sometimes a removed or unknown one.

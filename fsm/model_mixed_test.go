@@ -52,7 +52,8 @@ func worldOf(t *rapid.T, now time.Time) seatmix.World {
 // drawContract draws the next revision of a contract. seat says what counts as one seat.
 func (m *mixedRun) drawContract(t *rapid.T, id string, seat signed.Terms) {
 	doc := worldOf(t, m.Now).Contract(id, seat)
-	doc.Expiry = m.Now.Add(Pick(t, "lasts", 9000*time.Hour, 9000*time.Hour, 9000*time.Hour, 90*time.Second, 9000*time.Hour, 20*time.Second))
+	doc.Expiry = m.Now.Add(Pick(t, "lasts", 9000*time.Hour, 9000*time.Hour, 9000*time.Hour, 90*time.Second,
+		9000*time.Hour, 20*time.Second))
 	if OneIn(t, 8, "begins later") {
 		doc.Start = m.Now.Add(10 * time.Second)
 	}
@@ -168,7 +169,8 @@ func (m *mixedRun) rush(t *rapid.T) {
 	}
 	ask := func(i int, released time.Time) *fsmpb.Outcome {
 		return m.step(CheckoutBody(&fsmpb.Checkout{
-			Pool: p.Name, Product: p.Products[0].Name, User: fmt.Sprintf("u%d@x.org", i), Client: fmt.Sprint("h", i), Holder: Holder(1),
+			Pool: p.Name, Product: p.Products[0].Name, User: fmt.Sprintf("u%d@x.org", i), Client: fmt.Sprint("h", i),
+			Holder:     Holder(1),
 			ReleasedMs: released.UnixMilli(), Queue: true,
 		}))
 	}
@@ -210,7 +212,8 @@ func (m *mixedRun) touchLease(t *rapid.T) {
 	case what == "replace":
 		ask := &fsmpb.Checkout{
 			Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client, Count: l.Count(), Holder: Holder(1),
-			BorrowDays: Pick[uint32](t, "days", 1, 3, 0), Queue: true, Replaces: &fsmpb.Replaced{Lease: l.ID, Holder: Holder(1)},
+			BorrowDays: Pick[uint32](t, "days", 1, 3, 0), Queue: true,
+			Replaces: &fsmpb.Replaced{Lease: l.ID, Holder: Holder(1)},
 		}
 		ask.ReleasedMs = worldOf(t, m.Now).Release()
 		if OneIn(t, 4, "any pool") {
@@ -228,7 +231,8 @@ func (m *mixedRun) touchLease(t *rapid.T) {
 		})
 	case what == "again":
 		m.stepFrom(t, CheckoutBody(&fsmpb.Checkout{
-			Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client, Count: l.Count(), Holder: Holder(1), Queue: true,
+			Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client, Count: l.Count(), Holder: Holder(1),
+			Queue:      true,
 			ReleasedMs: worldOf(t, m.Now).Release(),
 		}))
 	case what == "renew":
@@ -251,11 +255,15 @@ func (m *mixedRun) touchTicket(t *rapid.T) {
 	}
 	switch x := Pick(t, "ticket", m.State.TicketTable.Rows.Values()...); {
 	case OneIn(t, 5, "leave"):
-		m.step(&fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: &fsmpb.LeaveQueue{Ticket: x.ID, Holder: Holder(1)}}})
+		m.step(&fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: &fsmpb.LeaveQueue{
+			Ticket: x.ID, Holder: Holder(1),
+		}}})
 	case x.Offered:
 		m.stepFrom(t, ClaimBody(x.ID, Holder(1)))
 	default:
-		m.step(&fsmpb.Body{Kind: &fsmpb.Body_KeepTicket{KeepTicket: &fsmpb.KeepTicket{Ticket: x.ID, Holder: Holder(1)}}})
+		m.step(&fsmpb.Body{Kind: &fsmpb.Body_KeepTicket{KeepTicket: &fsmpb.KeepTicket{
+			Ticket: x.ID, Holder: Holder(1),
+		}}})
 	}
 }
 
@@ -329,9 +337,12 @@ func (m *mixedRun) wait(t *rapid.T) {
 	if !OneIn(t, 4, "the leader is late") {
 		body := ExpireBody()
 		if OneIn(t, 2, "anchors confirm") {
-			body.GetExpire().Confirmed = &fsmpb.Confirmation{Node: DefaultHomeNode, Index: m.State.LastIndex, EndedMs: m.Now.UnixMilli()}
+			body.GetExpire().Confirmed = &fsmpb.Confirmation{
+				Node: DefaultHomeNode, Index: m.State.LastIndex, EndedMs: m.Now.UnixMilli(),
+			}
 			if m.State.Meta.Rules >= rules.OfCounts && OneIn(t, 4, "the anchor leaves") {
-				body.GetExpire().Confirmed.EndedMs, body.GetExpire().Confirmed.Left = m.Now.AddDate(1, 0, 0).UnixMilli(), true
+				body.GetExpire().Confirmed.EndedMs, body.GetExpire().Confirmed.Left = m.Now.AddDate(1, 0,
+					0).UnixMilli(), true
 			}
 		}
 		m.step(body)
@@ -399,7 +410,8 @@ func (m *mixedRun) meet(p *seats.Pool) {
 			}
 		}
 		for name, sets := range seatmix.Terms {
-			if slices.ContainsFunc(m.State.ContractsOfPool(p), func(c *contracts.Contract) bool { return sets(c.Doc, x.Name) }) {
+			hasTerm := func(c *contracts.Contract) bool { return sets(c.Doc, x.Name) }
+			if slices.ContainsFunc(m.State.ContractsOfPool(p), hasTerm) {
 				has = append(has, name)
 			}
 		}

@@ -161,7 +161,8 @@ func (x *mixedStep) ownQueue() string {
 func (m *mixedRun) changeOwnPool(t *rapid.T) {
 	if old := m.drawPool(t); old != nil {
 		p := store.Clone(old.Pool)
-		worldOf(t, m.Now).Change(p, Pick(t, "among", seatmix.ResourceSettings[len(seatmix.ResourceSettings)-2:], seatmix.ResourceSettings))
+		worldOf(t, m.Now).Change(p, Pick(t, "among", seatmix.ResourceSettings[len(seatmix.ResourceSettings)-2:],
+			seatmix.ResourceSettings))
 		m.step(PoolBody(p, false))
 	}
 }
@@ -172,11 +173,14 @@ func (m *mixedRun) endOwnLease(t *rapid.T) {
 		m.checkout(t)
 		return
 	}
-	switch l := Pick(t, "lease", m.State.LeaseTable.Rows.Values()...); Pick(t, "how", "force", "person", "force", "delete") {
+	switch l := Pick(t, "lease", m.State.LeaseTable.Rows.Values()...); Pick(t, "how", "force", "person", "force",
+		"delete") {
 	case "force":
 		m.step(&fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: l.ID, Force: true}}})
 	case "person":
-		m.step(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: l.ID, Holder: Holder(1), ByPerson: true}}})
+		m.step(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{
+			Lease: l.ID, Holder: Holder(1), ByPerson: true,
+		}}})
 	default:
 		m.step(&fsmpb.Body{Kind: &fsmpb.Body_DeletePool{DeletePool: &fsmpb.DeletePool{Pool: l.Pool, Force: true}}})
 	}

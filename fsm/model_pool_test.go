@@ -49,7 +49,8 @@ func poolOp(p *fsmpb.Pool) op {
 }
 
 func (m *modelRun) changePool(t *rapid.T, p *fsmpb.Pool) {
-	switch Pick(t, "change", "setting", "size", "setting", "contract", "setting", "products", "setting", "ttl", "setting", "end") {
+	switch Pick(t, "change", "setting", "size", "setting", "contract", "setting", "products", "setting", "ttl",
+		"setting", "end") {
 	case "size":
 		p.Size = Pick[uint64](t, "size", 1, 2, 2, 3, 4)
 	case "end":

@@ -119,7 +119,9 @@ func (m *modelRun) limitTokens() {
 				Scope: roles.Scope{Pools: []string{"p0"}}, MaxLeases: x.leases, MaxTickets: x.tickets,
 			})
 		}
-		s.TokenState(&s.Current).SetToken(&tokens.Token{ID: 4, Name: "free", Role: roles.Client, Scope: roles.Scope{Pools: []string{"p0"}}})
+		s.TokenState(&s.Current).SetToken(&tokens.Token{
+			ID: 4, Name: "free", Role: roles.Client, Scope: roles.Scope{Pools: []string{"p0"}},
+		})
 	}
 }
 
@@ -320,7 +322,9 @@ func (m *modelRun) drawLease(t *rapid.T, fit func(*fsmpb.LeaseRecord) bool) *fsm
 	if l := m.n.leaseWith(id); l != nil {
 		return l
 	}
-	return &fsmpb.LeaseRecord{Id: id, Holder: Holder(10), Pool: "p1", Project: "j1", Product: "m", User: "dan", Client: "h1", Count: 1}
+	return &fsmpb.LeaseRecord{
+		Id: id, Holder: Holder(10), Pool: "p1", Project: "j1", Product: "m", User: "dan", Client: "h1", Count: 1,
+	}
 }
 
 func (m *modelRun) drawHolder(t *rapid.T, right []byte) []byte {
@@ -351,7 +355,8 @@ func (m *modelRun) drawRenew(t *rapid.T) *fsmpb.Body {
 func (m *modelRun) drawReturn(t *rapid.T) op {
 	l := m.drawLease(t, func(l *fsmpb.LeaseRecord) bool { return l.Borrow })
 	token := &signed.Borrow{
-		Cluster: ClusterID, Lease: max(l.Id, 1), Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client, Count: max(l.Count, 1),
+		Cluster: ClusterID, Lease: max(l.Id, 1), Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client,
+		Count:  max(l.Count, 1),
 		Issued: Epoch, Expiry: Epoch.AddDate(1, 0, 0),
 	}
 	return op{token: token, bad: OneIn(t, 8, "stranger's token")}
@@ -379,7 +384,9 @@ func (m *modelRun) drawConvert(t *rapid.T) *fsmpb.Body {
 
 // drawTicket draws a command that keeps, claims or leaves a ticket. It usually claims an offer.
 func (m *modelRun) drawTicket(t *rapid.T) *fsmpb.Body {
-	x := &fsmpb.TicketRecord{Id: rapid.Uint64Range(0, m.n.ticketsEver+1).Draw(t, "ticket id"), Ask: &fsmpb.Checkout{Holder: Holder(10)}}
+	x := &fsmpb.TicketRecord{
+		Id: rapid.Uint64Range(0, m.n.ticketsEver+1).Draw(t, "ticket id"), Ask: &fsmpb.Checkout{Holder: Holder(10)},
+	}
 	if y := m.n.ticketWith(x.Id); y != nil {
 		x = y
 	}

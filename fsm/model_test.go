@@ -87,9 +87,14 @@ type modelRun struct {
 // newModelRun starts a history. Its limit on remembered requests is lower than a command could set,
 // so that short histories reach it.
 func newModelRun(t TB, w *workload, limit uint64, signatures map[string]string) *modelRun {
-	m := &modelRun{workload: w, tb: t, s: fsm.New(), twin: fsm.New(), signatures: signatures, now: Epoch, term: 1, ended: map[uint64]bool{}}
+	m := &modelRun{
+		workload: w, tb: t, s: fsm.New(), twin: fsm.New(), signatures: signatures, now: Epoch, term: 1,
+		ended: map[uint64]bool{},
+	}
 	m.n = &naive{ttl: base.DefaultSettings.RequestTTL, limit: limit}
-	m.apply(&fsmpb.Entry{Term: 1, WallMs: m.now.UnixMilli(), Commands: []*fsmpb.Command{MustCommand(t, "", InitialiseBody())}})
+	m.apply(&fsmpb.Entry{
+		Term: 1, WallMs: m.now.UnixMilli(), Commands: []*fsmpb.Command{MustCommand(t, "", InitialiseBody())},
+	})
 	m.n.tick(m.now.UnixMilli(), 0)
 	m.n.write(naiveWrite{})
 	for _, s := range []*fsm.State{m.s, m.twin} {

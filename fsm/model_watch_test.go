@@ -20,11 +20,15 @@ import (
 
 // observe lets holders come and go at the server of a pool, jobs of licet among them, and tells the cluster.
 func (m *mixedRun) observe(t *rapid.T, server string) {
-	f := &fsmpb.ObservedFeature{Name: "rig", Issued: Pick[uint64](t, "issued", 5, 5, 8, 2), Reserved: Pick[uint64](t, "reserved", 0, 0, 1)}
+	f := &fsmpb.ObservedFeature{
+		Name: "rig", Issued: Pick[uint64](t, "issued", 5, 5, 8, 2), Reserved: Pick[uint64](t, "reserved", 0, 0, 1),
+	}
 	f.Lines = slices.DeleteFunc(m.lines[server], func(*fsmpb.ObservedLine) bool { return OneIn(t, 3, "leaves") })
 	add := func(user, client string) {
 		key := store.Hash64(fmt.Sprint(user, client, Pick(t, "handle", 1, 2)))
-		f.Lines = append(f.Lines, &fsmpb.ObservedLine{Key: key, User: user, Client: client, Seats: Pick[uint64](t, "seats", 1, 1, 2)})
+		f.Lines = append(f.Lines, &fsmpb.ObservedLine{
+			Key: key, User: user, Client: client, Seats: Pick[uint64](t, "seats", 1, 1, 2),
+		})
 	}
 	for _, l := range m.State.LeaseTable.Rows.Values() {
 		if l.Pool == seats.MonitoredPoolName(server, "rig") && len(l.Lines()) == 0 {
@@ -66,9 +70,11 @@ func (m *mixedRun) drawLog(t *rapid.T, server string) *fsmpb.ObservedLog {
 // regain has a job whose lease has run out ask for its seats again. It never has to wait (rule O4).
 func (m *mixedRun) regain(t *rapid.T) {
 	for _, l := range m.State.LeaseTable.Rows.Values() {
-		if _, ended := m.State.FindLease(l.ID - 1); l.IsExternal() && l.Holder != [seats.HolderSize]byte{} && ended != nil {
+		if _, ended := m.State.FindLease(l.ID - 1); l.IsExternal() && l.Holder != [seats.HolderSize]byte{} &&
+			ended != nil {
 			o := m.step(CheckoutBody(&fsmpb.Checkout{
-				Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client, Count: 3, Queue: true, Holder: Holder(1),
+				Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client, Count: 3, Queue: true,
+				Holder:   Holder(1),
 				Replaces: &fsmpb.Replaced{Lease: l.ID - 1, Holder: Holder(1)},
 			}))
 			m.met[[2]string{"regained", ""}] = true
@@ -122,7 +128,8 @@ func playWatched(t *rapid.T, met map[[2]string]bool) {
 	m.twin = m.State.View().Fork()
 	m.step(groupBody(&fsmpb.ChangeGroup{Group: "eng", Replace: true, Add: seatmix.Members[0]}))
 	actions := map[string]func(*rapid.T){
-		"regain": m.regain, "administer": m.administer, "end": m.endOwnLease, "down": func(*rapid.T) { m.step(ObserveBody("p0")) },
+		"regain": m.regain, "administer": m.administer, "end": m.endOwnLease,
+		"down": func(*rapid.T) { m.step(ObserveBody("p0")) },
 	}
 	for i := range 4 {
 		actions[fmt.Sprint("checkout ", i)], actions[fmt.Sprint("lease ", i%3)] = m.checkout, m.touchLease

@@ -140,7 +140,8 @@ func TestUseIsWarnedOf(t *testing.T) {
 		},
 	})
 	r.Must(SyncBody(1, ManyListed("primary", "u", 17)))
-	WantNotices(t, "17 of 20 accounts, with other settings", r.PostNotices(), "area_filling it@example.com acmesite 81 0")
+	WantNotices(t, "17 of 20 accounts, with other settings", r.PostNotices(),
+		"area_filling it@example.com acmesite 81 0")
 	r.Must(RemoveInstanceBody(1))
 	r.Must(&fsmpb.Body{Kind: &fsmpb.Body_DeletePool{DeletePool: &fsmpb.DeletePool{Pool: "p", Force: true}}})
 	r.PostNotices()
@@ -160,9 +161,11 @@ func TestAnswersAreTold(t *testing.T) {
 	next := NewContract("claro", 2, map[string]uint64{"primary": 1_000_000, "extranet": 10})
 	next.Answers = []uint64{3}
 	r.Must(ContractBody(MustSign(t, next, VendorKey)))
-	WantNotices(t, "answers", r.PostNotices(), "request_answered it@example.com claro 0 0", "request_answered it@example.com claro 0 0")
+	WantNotices(t, "answers", r.PostNotices(), "request_answered it@example.com claro 0 0",
+		"request_answered it@example.com claro 0 0")
 	list := r.State.View().Notices(0, 10)
-	if list[0].StateName() != "rejected" || list[0].Answer != "no budget" || list[1].StateName() != "answered" || list[1].Request != 3 {
+	if list[0].StateName() != "rejected" || list[0].Answer != "no budget" || list[1].StateName() != "answered" ||
+		list[1].Request != 3 {
 		t.Errorf("got %+v and %+v, want a rejection with its reason, then the answer to request 3", list[0], list[1])
 	}
 	r.Must(CloseRequestBody(4, false, ""))
@@ -189,7 +192,8 @@ func TestLostNodesAreTold(t *testing.T) {
 	lost(0)
 	WantNotices(t, "back", r.State.View().NotifiedNodes(notices.NodeLost))
 	lost(3)
-	if list := r.State.View().Notices(0, 9); len(list) != 2 || list[1].SinceMs != 3 || list[1].Address != "ops@example.com" {
+	if list := r.State.View().Notices(0, 9); len(list) != 2 || list[1].SinceMs != 3 ||
+		list[1].Address != "ops@example.com" {
 		t.Errorf("%d notices", len(list))
 	}
 	r.Must(&fsmpb.Body{
@@ -220,7 +224,9 @@ func TestOffersAreTold(t *testing.T) {
 		r.Must(PoolBody(p, true))
 		r.Must(ActivatePoolBody("p", true))
 		ask := func(user string) *fsmpb.Outcome {
-			return r.Must(CheckoutBody(&fsmpb.Checkout{Pool: "p", Product: "cad", User: user, Client: "x", Holder: Holder(1), Queue: true}))
+			return r.Must(CheckoutBody(&fsmpb.Checkout{
+				Pool: "p", Product: "cad", User: user, Client: "x", Holder: Holder(1), Queue: true,
+			}))
 		}
 		lease := ask("ann@example.com").GetLease().GetLease().GetId()
 		ask("bob@example.com")

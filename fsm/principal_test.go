@@ -62,7 +62,9 @@ func judged(t *testing.T) *BareReplica {
 			PoolBody(&fsmpb.Pool{
 				Name: name, Contract: "acme", Size: 2, Site: site, Products: []*fsmpb.PoolProduct{{Name: "cad"}},
 			}, true), ActivatePoolBody(name, true),
-			CheckoutBody(&fsmpb.Checkout{Pool: name, Product: "cad", User: "ann@acme.example", Client: "ws", Holder: Holder(1)}))
+			CheckoutBody(&fsmpb.Checkout{
+				Pool: name, Product: "cad", User: "ann@acme.example", Client: "ws", Holder: Holder(1),
+			}))
 	}
 	bodies = append(bodies, AddVendorBody("north", NorthKey), ContractBody(MustSign(t, contract, NorthKey)),
 		OpenRequestBody("acme", "primary", "", 5), OpenRequestBody("north:acme", "primary", "", 5))
@@ -150,7 +152,8 @@ func TestJudge(t *testing.T) {
 		for letter, role := range letters {
 			p := roles.Principal{Kind: roles.ByToken, ID: "1", Role: role, Scope: scopeOf(role)}
 			verdict, reason := v.Judge(p, body(1, "ours"))
-			if may := verdict == fsm.Granted; may != strings.Contains(want, letter) && !(role == roles.Scraper && want == "osaicv") {
+			if may := verdict == fsm.Granted; may != strings.Contains(want, letter) &&
+				!(role == roles.Scraper && want == "osaicv") {
 				t.Errorf("%s, %s: %d (%s), want %q", f.Name(), role, verdict, reason, want)
 			}
 			// Skip ticket commands: this state has no tickets, and a command for a missing one is
@@ -163,7 +166,8 @@ func TestJudge(t *testing.T) {
 				t.Errorf("%s, %s: about what is another's: %d", f.Name(), role, verdict)
 			}
 		}
-		if verdict, _ := v.Judge(roles.Principal{Kind: roles.ByProcess, Role: roles.Root}, body(1, "ours")); verdict != fsm.Granted {
+		root := roles.Principal{Kind: roles.ByProcess, Role: roles.Root}
+		if verdict, _ := v.Judge(root, body(1, "ours")); verdict != fsm.Granted {
 			t.Errorf("%s: root may not", f.Name())
 		}
 		if verdict, _ := v.Judge(roles.Principal{}, body(1, "ours")); verdict != fsm.Denied {
@@ -183,7 +187,9 @@ func TestJudgeScopes(t *testing.T) {
 	lyon := "lyon"
 	resize := ResizeBody(1, Primary(2))
 	resize.GetResizeInstance().Site = &lyon
-	other := CheckoutBody(&fsmpb.Checkout{Pool: "ours", Product: "cad", User: "bob@acme.example", Client: "ws", Holder: Holder(1)})
+	other := CheckoutBody(&fsmpb.Checkout{
+		Pool: "ours", Product: "cad", User: "bob@acme.example", Client: "ws", Holder: Holder(1),
+	})
 	mixed := &fsmpb.Body{Kind: &fsmpb.Body_Bulk{Bulk: &fsmpb.Bulk{Items: []*fsmpb.Body{
 		{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: 1}}}, {Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: 2}}},
 	}}}}
@@ -201,7 +207,10 @@ func TestJudgeScopes(t *testing.T) {
 		{"the operator giving a site", roles.Operator, resize, fsm.Granted},
 		{"for another user", roles.Client, other, fsm.Denied},
 		{"a bulk with another's lease", roles.Client, mixed, fsm.Denied},
-		{"a lease that has ended", roles.Client, &fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: 99}}}, fsm.Granted},
+		{
+			"a lease that has ended", roles.Client,
+			&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: 99}}}, fsm.Granted,
+		},
 	} {
 		got, reason := v.Judge(roles.Principal{Kind: roles.ByToken, ID: "1", Role: c.role, Scope: scopeOf(c.role)}, c.body)
 		if got != c.want {

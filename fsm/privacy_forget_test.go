@@ -164,7 +164,8 @@ func TestRetention(t *testing.T) {
 		due, _ := r.State.View().NextDue()
 		r.Now = time.UnixMilli(due)
 		r.Must(ExpireBody())
-		if has := bytes.Contains(SnapshotBytes(t, r.State.View()), []byte("quist")); has != (day <= 2) || r.State.View().Erased() != r.State.LastIndex {
+		if has := bytes.Contains(SnapshotBytes(t, r.State.View()), []byte("quist")); has != (day <= 2) ||
+			r.State.View().Erased() != r.State.LastIndex {
 			t.Errorf("day %d: the state has the name: %t", day, has)
 		}
 	}

@@ -23,7 +23,9 @@ import (
 func goldenCounts(t TB) []goldenEntry {
 	contract := func(id string) *fsmpb.Body {
 		c := NewContract(id, 1, nil)
-		c.Expiry, c.Products = Epoch.AddDate(20, 0, 0), map[string]signed.Product{"cad": {Model: signed.Floating, Quantity: 3}}
+		c.Expiry, c.Products = Epoch.AddDate(20, 0, 0), map[string]signed.Product{"cad": {
+			Model: signed.Floating, Quantity: 3,
+		}}
 		return ContractBody(MustSign(t, c, NewKey(43)))
 	}
 	pool := &fsmpb.Pool{
@@ -76,7 +78,9 @@ func TestEveryDifferenceIsFound(t *testing.T) {
 			t.Fatal(err)
 		}
 		if n == recount-2 || n == recount-1 {
-			Equal(t, "what revision 4 leaves wrong", []any{miscounted(t, s), outcomes[0].Refusal.GetCode()}, []any{[]string{"tallies"}, ""})
+			Equal(t, "what revision 4 leaves wrong", []any{
+				miscounted(t, s), outcomes[0].Refusal.GetCode(),
+			}, []any{[]string{"tallies"}, ""})
 			continue
 		}
 		CheckDerived(t, s)
@@ -143,7 +147,8 @@ func TestLimitOnABusyPool(t *testing.T) {
 			m := TwoPurchases(t, change)
 			first := m.Must(BriefCheckout("ann", 2)).GetLease().Lease.Id
 			m.Must(m.Redefine(func(p *fsmpb.Pool) { p.Limits = limitEach(2) }))
-			Equal(t, "what Ann has", refusals.Fact(m.MustFail(refusals.LimitReached, BriefCheckout("ann", 1)), "used").GetNumber(), 2)
+			Equal(t, "what Ann has",
+				refusals.Fact(m.MustFail(refusals.LimitReached, BriefCheckout("ann", 1)), "used").GetNumber(), 2)
 			m.Must(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: first, Holder: Holder(1)}}})
 			m.Must(BriefCheckout("ann", 2))
 		})
@@ -163,7 +168,9 @@ func TestRecountServesTheQueue(t *testing.T) {
 	}
 	o := m.Must(recountBody("tallies"))
 	m.WantOffered(1, true)
-	Equal(t, "what the row tells", []any{len(o.SeatChanges), o.Rules, m.State.View().CountedAt()}, []any{1, uint32(rules.OfCounts), o.Index})
+	Equal(t, "what the row tells", []any{
+		len(o.SeatChanges), o.Rules, m.State.View().CountedAt(),
+	}, []any{1, uint32(rules.OfCounts), o.Index})
 }
 
 func TestWouldMiscount(t *testing.T) {

@@ -63,7 +63,8 @@ func TestRestorationThroughTheLog(t *testing.T) {
 	}
 	other := store.Clone(list[2].GetCompleteRestoration())
 	other.BackupSha256 = "another backup's"
-	if o := r.Send("the-restoration", CompleteBody(other)); o.Refusal.GetCode() != string(refusals.IdempotencyMismatch) {
+	mismatch := CompleteBody(other)
+	if o := r.Send("the-restoration", mismatch); o.Refusal.GetCode() != string(refusals.IdempotencyMismatch) {
 		t.Errorf("the same id for another backup: %v", o)
 	}
 	if _, refusal := r.State.View().Instance(next); refusal != nil {
@@ -113,7 +114,11 @@ func TestRestorationIsRefusedWhole(t *testing.T) {
 		},
 		{"part 0", []*fsmpb.Body{partBody(0, []byte("x"))}, refusals.Invalid},
 		{"an empty part", []*fsmpb.Body{partBody(1, nil)}, refusals.Invalid},
-		{"a part that is too long", []*fsmpb.Body{partBody(1, make([]byte, fsm.MaxRestorationPart+1))}, refusals.Invalid},
+		{
+			"a part that is too long",
+			[]*fsmpb.Body{partBody(1, make([]byte, fsm.MaxRestorationPart+1))},
+			refusals.Invalid,
+		},
 		{"too many parts", []*fsmpb.Body{partBody(fsm.MaxRestorationParts+1, []byte("x"))}, refusals.Invalid},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -189,7 +194,8 @@ func TestRestorationFromANewerBuildStops(t *testing.T) {
 		before := r.State.Digest()
 		entry := MustEntry(t, 1, r.Now.Add(time.Hour),
 			MustCommand(t, "x", CompleteBody(&fsmpb.CompleteRestoration{Parts: 1, Sha256: sum[:]})))
-		if _, err := r.State.Apply(r.State.LastIndex+1, 1, entry); !errors.Is(err, store.ErrSnapshotVersion) || r.State.Digest() != before {
+		if _, err := r.State.Apply(r.State.LastIndex+1, 1, entry); !errors.Is(err, store.ErrSnapshotVersion) ||
+			r.State.Digest() != before {
 			t.Errorf("%s: %v; the state was changed: %t", name, err, r.State.Digest() != before)
 		}
 	}

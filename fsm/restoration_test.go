@@ -21,7 +21,9 @@ import (
 // leased returns a replica with one lease, and that lease's id.
 func leased(t *testing.T) (*Replica, uint64) {
 	r := SeatReplica(t)
-	o := r.Must(CheckoutBody(&fsmpb.Checkout{Pool: "design", Product: "b", User: "ann", Client: "host", Holder: Holder(1), Ttl: 600}))
+	o := r.Must(CheckoutBody(&fsmpb.Checkout{
+		Pool: "design", Product: "b", User: "ann", Client: "host", Holder: Holder(1), Ttl: 600,
+	}))
 	return r, o.GetLease().Lease.Id
 }
 
@@ -65,7 +67,8 @@ func TestRestoredContentsFollowOnThePresent(t *testing.T) {
 func doInSecondTerm(r *Replica, body *fsmpb.Body) *fsmpb.Outcome {
 	r.T.Helper()
 	r.Requests++
-	outcomes, err := r.State.Apply(r.State.LastIndex+1, 2, MustEntry(r.T, 2, r.Now, MustCommand(r.T, "after"+string(rune('a'+r.Requests)), body)))
+	outcomes, err := r.State.Apply(r.State.LastIndex+1, 2,
+		MustEntry(r.T, 2, r.Now, MustCommand(r.T, "after"+string(rune('a'+r.Requests)), body)))
 	if err != nil {
 		r.T.Fatal(err)
 	}
@@ -114,14 +117,16 @@ func TestRestoringAnotherClustersBackup(t *testing.T) {
 	ours.State = ours.Restored(backup)
 	v := ours.State.View()
 	keys := v.SigningKeys()
-	if v.ClusterID() != "new-cluster" || len(keys) != 2 || !keys[0].Equal(PublicKey(own)) || !keys[1].Equal(PublicKey(ClusterKey)) {
+	if v.ClusterID() != "new-cluster" || len(keys) != 2 || !keys[0].Equal(PublicKey(own)) ||
+		!keys[1].Equal(PublicKey(ClusterKey)) {
 		t.Errorf("cluster %s with keys %v", v.ClusterID(), keys)
 	}
 	if _, err := signed.VerifyLicenseKey(key, keys); err != nil {
 		t.Errorf("a key that the old cluster signed: %v", err)
 	}
 	o := doInSecondTerm(ours, InstanceBody("themis", "nantes", Primary(1)))
-	if serial := o.GetInstance().GetInstance().GetSerial(); o.Refusal != nil || serial < serials+3_600_000*fsm.MaxIDsPerMs {
+	if serial := o.GetInstance().GetInstance().GetSerial(); o.Refusal != nil ||
+		serial < serials+3_600_000*fsm.MaxIDsPerMs {
 		t.Errorf("the next serial number is %d, after %d an hour before; %v", serial, serials, o.Refusal)
 	}
 }
@@ -131,7 +136,8 @@ func TestRestoringContractsOfAnotherVendor(t *testing.T) {
 	backup := SnapshotBytes(t, busy(t).State.View())
 	ours := &Replica{T: t, State: fsm.New(), Now: Epoch}
 	ours.Must(&fsmpb.Body{Kind: &fsmpb.Body_Initialise{Initialise: &fsmpb.Initialise{
-		ClusterId: "new-cluster", VendorKeys: [][]byte{StrangerKey.Public().(ed25519.PublicKey)}, SigningKey: PublicKey(NewKey(9)),
+		ClusterId: "new-cluster", VendorKeys: [][]byte{StrangerKey.Public().(ed25519.PublicKey)},
+		SigningKey: PublicKey(NewKey(9)),
 	}}})
 	err := MustRestore(t, backup).TakeOverFrom(ours.State.View(), fsm.Restoration{Index: 10, Term: 1})
 	if err == nil || !strings.Contains(err.Error(), "not signed by a vendor of this cluster") {

@@ -33,7 +33,8 @@ func TestRevisionsStayTheSame(t *testing.T) {
 		(&tokens.Token{ID: 1, MaxLeases: 2, MaxTickets: 3, UsedMs: 7}).Revision(),
 		(&contracts.Share{Contract: "acme", Site: "lyon", Areas: five}).Revision(),
 		(&notices.Webhook{Name: "ops", URL: "https://hooks.example/secret", ChangedMs: 5, EndedMs: 7}).Revision(),
-		base.DefaultSettings.Revision(), group.Revision(), fsm.AddressRevision("it@acme.example"), fsm.VendorRevision("north"),
+		base.DefaultSettings.Revision(), group.Revision(), fsm.AddressRevision("it@acme.example"),
+		fsm.VendorRevision("north"),
 	), "687659174897 857908507201 770543730863 594390156533 351715693391 616581495998 328521814089 502163374483 285700205825")
 }
 
@@ -54,7 +55,8 @@ func TestTwoChangesOfOneRevision(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	Equal(t, "refusals", outcomes[0].GetRefusal().GetCode()+"/"+outcomes[1].GetRefusal().GetCode(), "/"+string(refusals.ChangedMeanwhile))
+	Equal(t, "refusals", outcomes[0].GetRefusal().GetCode()+"/"+outcomes[1].GetRefusal().GetCode(),
+		"/"+string(refusals.ChangedMeanwhile))
 	Equal(t, "the setting", r.State.View().Settings().WarnPercent, 60)
 }
 

@@ -132,7 +132,9 @@ var seatSteps = []struct {
 		}
 	}},
 	{"denied+denied", func(_ *fsm.State, x seatShape, i, _ int) [2]*fsmpb.Body {
-		denied := CheckoutBody(&fsmpb.Checkout{Pool: x.pool(i), Product: "a", User: newUser(i), Client: "host", Holder: benchHolder(i)})
+		denied := CheckoutBody(&fsmpb.Checkout{
+			Pool: x.pool(i), Product: "a", User: newUser(i), Client: "host", Holder: benchHolder(i),
+		})
 		return [2]*fsmpb.Body{denied, denied}
 	}},
 }

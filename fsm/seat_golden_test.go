@@ -37,7 +37,9 @@ func goldenSeats(t TB) []goldenEntry {
 		Limits:   []*fsmpb.Limit{{Name: "heads", Seats: 6, Groups: []string{"heads"}}},
 	}
 	ask := func(user string, change func(*fsmpb.Checkout)) *fsmpb.Body {
-		x := &fsmpb.Checkout{Pool: "cae", Product: "solver", User: user, Client: "WS.example.org", Holder: Holder(1), Ttl: 600}
+		x := &fsmpb.Checkout{
+			Pool: "cae", Product: "solver", User: user, Client: "WS.example.org", Holder: Holder(1), Ttl: 600,
+		}
 		change(x)
 		return CheckoutBody(x)
 	}
@@ -148,7 +150,11 @@ func goldenAnchors() []goldenEntry {
 	return []goldenEntry{
 		{"put_pool", 0, PoolBody(pool, true)},
 		{"expire", 0, ConfirmBody(AtLyon, Epoch.UnixMilli(), 1)},
-		{"check_in", 0, &fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: 1, Holder: Holder(1), ByPerson: true}}}},
+		{
+			"check_in", 0, &fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{
+				Lease: 1, Holder: Holder(1), ByPerson: true,
+			}}},
+		},
 		{"declare_dark", 0, SiteDownBody("lyon")},
 	}
 }
@@ -168,7 +174,11 @@ func goldenSecondMonth() []goldenEntry {
 		{"checkout", 0, ask("ann", &fsmpb.Checkout{})},
 		{"checkout", 0, ask("bob", &fsmpb.Checkout{Queue: true})},
 		{"checkout", 0, ask("cid", &fsmpb.Checkout{Queue: true, HeadStart: 60})},
-		{"checkout", 0, ask("ann", &fsmpb.Checkout{BorrowDays: 2, Replaces: &fsmpb.Replaced{Lease: 16, Holder: Holder(1)}})},
+		{
+			"checkout", 0, ask("ann", &fsmpb.Checkout{
+				BorrowDays: 2, Replaces: &fsmpb.Replaced{Lease: 16, Holder: Holder(1)},
+			}),
+		},
 		{"create_token", 0, urgentToken()},
 		{
 			"exempt_account", 0, &fsmpb.Body{

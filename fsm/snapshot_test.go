@@ -302,7 +302,9 @@ func TestSnapshotForgedAccounts(t *testing.T) {
 		}
 	}
 	request := func(id uint64, contract string) *fsmpb.Record {
-		return &fsmpb.Record{Kind: &fsmpb.Record_LicenseRequest{LicenseRequest: &fsmpb.LicenseRequestRecord{Id: id, Contract: contract}}}
+		return &fsmpb.Record{Kind: &fsmpb.Record_LicenseRequest{LicenseRequest: &fsmpb.LicenseRequestRecord{
+			Id: id, Contract: contract,
+		}}}
 	}
 	responsible := func(contract string) *fsmpb.Record {
 		return &fsmpb.Record{Kind: &fsmpb.Record_Responsible{Responsible: &fsmpb.ResponsibleRecord{Contract: contract}}}
@@ -316,19 +318,23 @@ func TestSnapshotForgedAccounts(t *testing.T) {
 		"account that is reported": account(&fsmpb.AccountRecord{Serial: 2, Name: "x", Area: "primary"}),
 		"account in no area":       account(&fsmpb.AccountRecord{Serial: 1, Name: "x", Area: "support"}),
 		"account without a name":   account(&fsmpb.AccountRecord{Serial: 1, Area: "primary"}),
-		"blocked without a place":  account(&fsmpb.AccountRecord{Serial: 1, Name: "x", Area: "primary", Blocked: accounts.BlockedByLimit}),
-		"active with a place":      account(&fsmpb.AccountRecord{Serial: 1, Name: "x", Area: "primary", BlockedSeq: 1}),
-		"blocked for no reason":    account(&fsmpb.AccountRecord{Serial: 1, Name: "x", Area: "primary", Blocked: 7, BlockedSeq: 1}),
-		"part twice":               stage(1),
-		"part without a number":    stage(0),
-		"request twice":            request(1, "claro"),
-		"request of no contract":   request(9, "none"),
-		"address twice":            responsible("claro"),
-		"address of no contract":   responsible("none"),
-		"episode twice":            episode(1, "primary"),
-		"episode of no instance":   episode(99, "primary"),
-		"episode in no area":       episode(1, "support"),
-		"notice twice":             {Kind: &fsmpb.Record_Notice{Notice: &fsmpb.NoticeRecord{Id: 1}}},
+		"blocked without a place": account(&fsmpb.AccountRecord{
+			Serial: 1, Name: "x", Area: "primary", Blocked: accounts.BlockedByLimit,
+		}),
+		"active with a place": account(&fsmpb.AccountRecord{Serial: 1, Name: "x", Area: "primary", BlockedSeq: 1}),
+		"blocked for no reason": account(&fsmpb.AccountRecord{
+			Serial: 1, Name: "x", Area: "primary", Blocked: 7, BlockedSeq: 1,
+		}),
+		"part twice":             stage(1),
+		"part without a number":  stage(0),
+		"request twice":          request(1, "claro"),
+		"request of no contract": request(9, "none"),
+		"address twice":          responsible("claro"),
+		"address of no contract": responsible("none"),
+		"episode twice":          episode(1, "primary"),
+		"episode of no instance": episode(99, "primary"),
+		"episode in no area":     episode(1, "support"),
+		"notice twice":           {Kind: &fsmpb.Record_Notice{Notice: &fsmpb.NoticeRecord{Id: 1}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			forged := append(slices.Clone(rows), messageFrame(t, record))

@@ -15,7 +15,9 @@ import (
 // C7: a program released after the updates ended gets no seat. Older releases get seats for ever.
 func TestReleasesAreCovered(t *testing.T) {
 	until := Epoch.AddDate(0, 6, 0)
-	r := DeskReplica(t, func(c *signed.Contract) { c.Expiry, c.Updates = signed.Never, map[string]time.Time{"cad": until} })
+	r := DeskReplica(t, func(c *signed.Contract) {
+		c.Expiry, c.Updates = signed.Never, map[string]time.Time{"cad": until}
+	})
 	r.Now = Epoch.AddDate(30, 0, 0)
 	for _, released := range []time.Time{{}, Epoch, until.Add(-time.Millisecond), until, until.AddDate(1, 0, 0)} {
 		ask := DeskCheckout()
@@ -109,7 +111,9 @@ func TestPoolMoves(t *testing.T) {
 	next.Start, next.Expiry, next.Products = Epoch.AddDate(0, 6, 0), Epoch.AddDate(2, 0, 0),
 		map[string]signed.Product{"cad": {Model: signed.Floating, Quantity: 1}}
 	r.Must(ContractBody(MustSign(t, next, VendorKey)))
-	move := PoolBody(&fsmpb.Pool{Name: "desk", Contract: "next", Size: 1, Products: []*fsmpb.PoolProduct{{Name: "cad"}}}, false)
+	move := PoolBody(&fsmpb.Pool{
+		Name: "desk", Contract: "next", Size: 1, Products: []*fsmpb.PoolProduct{{Name: "cad"}},
+	}, false)
 	r.MustFail(refusals.ContractPending, move)
 	next.Revision, next.Start = 2, Epoch
 	r.Must(ContractBody(MustSign(t, next, VendorKey)))
@@ -136,7 +140,8 @@ func TestRequestForAProduct(t *testing.T) {
 		cmd.Contract, cmd.Seats = "acme", 1
 		return &fsmpb.Body{Kind: &fsmpb.Body_OpenLicenseRequest{OpenLicenseRequest: cmd}}
 	}
-	if x := r.Must(open(&fsmpb.OpenLicenseRequest{Product: "cad"})).GetLicenseRequest(); x.Product != "cad" || x.Seats != 1 {
+	if x := r.Must(open(&fsmpb.OpenLicenseRequest{Product: "cad"})).GetLicenseRequest(); x.Product != "cad" ||
+		x.Seats != 1 {
 		t.Errorf("the license request is %v, want 1 seat of cad", x)
 	}
 	r.MustFail(refusals.Invalid, open(&fsmpb.OpenLicenseRequest{Product: "cad", Area: "primary"}))

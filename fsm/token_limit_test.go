@@ -35,7 +35,9 @@ func (r *limitRun) as(actor string, body *fsmpb.Body) *fsmpb.Outcome {
 }
 
 func seatFor(user string) *fsmpb.Body {
-	return CheckoutBody(&fsmpb.Checkout{Pool: "p0", Product: "g", User: user, Client: "h1", Count: 1, Holder: Holder(1)})
+	return CheckoutBody(&fsmpb.Checkout{
+		Pool: "p0", Product: "g", User: user, Client: "h1", Count: 1, Holder: Holder(1),
+	})
 }
 
 // Leases of a token without limits are not counted, so the feature costs it nothing.

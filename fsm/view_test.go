@@ -30,7 +30,8 @@ func TestSameLogSameBytes(t *testing.T) {
 		t.Error("two replicas of one log have different snapshots")
 	}
 	restored := CheckRestored(t, r.State)
-	next := MustEntry(t, 1, r.Now.Add(time.Minute), MustCommand(t, "after", InstanceBody("themis", "after", Primary(1))))
+	next := MustEntry(t, 1, r.Now.Add(time.Minute),
+		MustCommand(t, "after", InstanceBody("themis", "after", Primary(1))))
 	for _, s := range []*fsm.State{r.State, second, restored} {
 		if _, err := s.Apply(uint64(len(r.Log)+1), 1, next); err != nil {
 			t.Fatal(err)
@@ -99,12 +100,14 @@ func TestViewIsImmutable(t *testing.T) {
 	v := r.State.View()
 	want, digest := SnapshotBytes(t, v), v.Digest()
 	for n := range 200 {
-		r.Must(ContractBody(MustSign(t, NewContract(fmt.Sprint("c", n), 1, map[string]uint64{"primary": 1}), VendorKey)))
+		c := NewContract(fmt.Sprint("c", n), 1, map[string]uint64{"primary": 1})
+		r.Must(ContractBody(MustSign(t, c, VendorKey)))
 		r.Must(InstanceBody(fmt.Sprint("c", n), "x", Primary(1)))
 	}
 	r.Must(RemoveInstanceBody(1))
 	fork := v.Fork()
-	if _, err := fork.Apply(v.Index()+1, 1, MustEntry(t, 1, r.Now, MustCommand(t, "fork", RemoveInstanceBody(3)))); err != nil {
+	removal := MustEntry(t, 1, r.Now, MustCommand(t, "fork", RemoveInstanceBody(3)))
+	if _, err := fork.Apply(v.Index()+1, 1, removal); err != nil {
 		t.Fatal(err)
 	}
 	if !bytes.Equal(SnapshotBytes(t, v), want) || v.Digest() != digest {
@@ -219,7 +222,8 @@ func TestViewOfCluster(t *testing.T) {
 		t.Error("something is due in the empty state")
 	}
 	v := ThemisReplica(t).State.View()
-	if v.ClusterID() != ClusterID || !v.VendorKeys()[0].Key.Equal(PublicKey(VendorKey)) || !v.SigningKeys()[0].Equal(PublicKey(ClusterKey)) {
+	if v.ClusterID() != ClusterID || !v.VendorKeys()[0].Key.Equal(PublicKey(VendorKey)) ||
+		!v.SigningKeys()[0].Equal(PublicKey(ClusterKey)) {
 		t.Error("identity differs")
 	}
 	if v.Index() != 5 || v.Term() != 1 || v.Settings() != base.DefaultSettings || v.RequestCount() != 4 {

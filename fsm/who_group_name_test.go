@@ -20,7 +20,9 @@ func stateWithGroups(t *testing.T, rules uint32, members map[string]string) *fsm
 	s := fsm.New()
 	s.SetMetaAndRules(&base.Meta{ClusterID: ClusterID, Rules: rules, Settings: base.DefaultSettings})
 	for name, user := range members {
-		_, refusal := s.Seats().ChangeGroup(&fsmpb.ChangeGroup{Group: name, Replace: true, Add: &fsmpb.Members{Users: []string{user}}})
+		_, refusal := s.Seats().ChangeGroup(&fsmpb.ChangeGroup{
+			Group: name, Replace: true, Add: &fsmpb.Members{Users: []string{user}},
+		})
 		if refusal != nil {
 			t.Fatal(refusals.Detail(refusal))
 		}

@@ -70,7 +70,9 @@ func TestForgettingReachesGroups(t *testing.T) {
 	p.Limits = seatmix.Limits[2]
 	send(PoolBody(p, false))
 	ask := func(user string) string {
-		return send(CheckoutBody(&fsmpb.Checkout{Pool: "p0", Product: "f", User: user, Client: "h", Holder: Holder(1)})).Refusal.GetCode()
+		return send(CheckoutBody(&fsmpb.Checkout{
+			Pool: "p0", Product: "f", User: user, Client: "h", Holder: Holder(1),
+		})).Refusal.GetCode()
 	}
 	if first, second := ask("ann"), ask("bob"); first != "" || second != string(refusals.LimitReached) {
 		t.Fatalf("ann got %q and bob %q, want a seat and limit_reached", first, second)
@@ -140,7 +142,9 @@ func TestChangedGroupOffersInOrderOfPools(t *testing.T) {
 	t.Parallel()
 	m := newModelRun(t, &whoWorkload, 30, map[string]string{})
 	ask := func(pool, user string, c *fsmpb.Choice) *fsmpb.Body {
-		return CheckoutBody(&fsmpb.Checkout{Pool: pool, Product: "f", User: user, Client: "h", Queue: true, Holder: Holder(1), Choice: c})
+		return CheckoutBody(&fsmpb.Checkout{
+			Pool: pool, Product: "f", User: user, Client: "h", Queue: true, Holder: Holder(1), Choice: c,
+		})
 	}
 	for i, body := range []*fsmpb.Body{
 		ask("p0", "bob", nil), ask("p3", "bob", nil), ask("", "ann", &fsmpb.Choice{Pools: []string{"p0", "p3"}}),
@@ -158,10 +162,13 @@ func TestTicketJoinsALingeringSeatWithinItsLimit(t *testing.T) {
 	t.Parallel()
 	m := newModelRun(t, &whoWorkload, 30, map[string]string{})
 	ask := func(user string) *fsmpb.Body {
-		return CheckoutBody(&fsmpb.Checkout{Pool: "p3", Product: "f", User: user, Client: "h", Queue: true, Holder: Holder(1)})
+		return CheckoutBody(&fsmpb.Checkout{
+			Pool: "p3", Product: "f", User: user, Client: "h", Queue: true, Holder: Holder(1),
+		})
 	}
 	for i, body := range []*fsmpb.Body{
-		ask("dan"), ask("bob"), CheckInBody(1, Holder(1)), groupBody(&fsmpb.ChangeGroup{Group: "eng", Add: seatmix.Members[1]}), ask("dan"),
+		ask("dan"), ask("bob"), CheckInBody(1, Holder(1)),
+		groupBody(&fsmpb.ChangeGroup{Group: "eng", Add: seatmix.Members[1]}), ask("dan"),
 	} {
 		m.entryOf([]op{{actor: "ann", id: fmt.Sprint("q", i), body: body}}, 0)
 	}

@@ -49,7 +49,8 @@ func TestLargestSync(t *testing.T) {
 		r.Must(StageBody(1, "more", part, ManyListed("primary", fmt.Sprint("p", part, "-"), 5000)))
 	}
 	refusal := r.MustFail(refusals.StagingLimitReached, StageBody(1, "more", 51, ManyListed("primary", "x", 1)))
-	if got, want := refusals.Detail(refusal), "This upload would result in 250001 staged users, but the limit is 250000."; got != want {
+	const want = "This upload would result in 250001 staged users, but the limit is 250000."
+	if got := refusals.Detail(refusal); got != want {
 		t.Errorf("%q instead of %q", got, want)
 	}
 	// A part that replaces another counts only once.
@@ -174,7 +175,8 @@ func TestNoticesAreBounded(t *testing.T) {
 		t.Errorf("%d notices, the first is %d", len(list), list[0].ID)
 	}
 	list := v.Notices(notices.MaxNotices+9, 5)
-	if len(list) != 1 || v.Notices(notices.MaxNotices+10, 5) != nil || v.Notices(1<<63, 1) != nil || v.Notices(0, 0) != nil {
+	if len(list) != 1 || v.Notices(notices.MaxNotices+10, 5) != nil || v.Notices(1<<63, 1) != nil ||
+		v.Notices(0, 0) != nil {
 		t.Errorf("%d notices at the end", len(list))
 	}
 	CheckState(t, r.State)
@@ -188,7 +190,8 @@ func TestLicenseRequestsAreBounded(t *testing.T) {
 		r.Must(OpenRequestBody("claro", "primary", "", 5))
 		r.Must(CloseRequestBody(n+1, n%2 == 0, "no"))
 	}
-	if list := r.State.View().LicenseRequests("claro", 0, 1000); len(list) != accounts.MaxClosedRequests || list[0].ID != 11 {
+	if list := r.State.View().LicenseRequests("claro", 0, 1000); len(list) != accounts.MaxClosedRequests ||
+		list[0].ID != 11 {
 		t.Errorf("%d requests, the first is %d", len(list), list[0].ID)
 	}
 	r.MustFail(refusals.RequestNotFound, CloseRequestBody(1, false, ""))
@@ -261,9 +264,11 @@ func TestAccountPages(t *testing.T) {
 func TestAccountRows(t *testing.T) {
 	r := AccountRowsReplica(t)
 	for name, n := range map[string]int{
-		"accounts": r.State.AccountTable.Len(), "stages": r.State.StageTable.Len(), "requests": r.State.RequestTable.Len(),
+		"accounts": r.State.AccountTable.Len(), "stages": r.State.StageTable.Len(),
+		"requests":     r.State.RequestTable.Len(),
 		"responsibles": r.State.ResponsibleTable.Len(),
-		"episodes":     r.State.EpisodeTable.Len(), "notices": r.State.NoticeTable.Len(), "orphans": r.State.Orphans.Len(),
+		"episodes":     r.State.EpisodeTable.Len(), "notices": r.State.NoticeTable.Len(),
+		"orphans": r.State.Orphans.Len(),
 	} {
 		if n == 0 {
 			t.Errorf("there are no %s", name)

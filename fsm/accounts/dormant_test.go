@@ -19,7 +19,8 @@ func TestManyDormantAccounts(t *testing.T) {
 	r.FillAccounts(all)
 	r.Now = r.Now.Add(31 * 24 * time.Hour)
 	first := r.Must(DormantBody(1, 30)).GetDormant()
-	Equal(t, "accounts in all, and in the first step", []int{int(first.Total), len(first.Names)}, []int{all, base.ExpireLimit})
+	Equal(t, "accounts in all, and in the first step", []int{int(first.Total), len(first.Names)},
+		[]int{all, base.ExpireLimit})
 	r.Must(LoginBody(1, r.State.LongestIdleAccount(1).Name))
 	for _, want := range []int{base.ExpireLimit, 1} {
 		r.State = CheckRestored(t, r.State)

@@ -19,7 +19,8 @@ func TestNotes(t *testing.T) {
 	note := "for the workshop"
 	change := &fsmpb.ResizeInstance{Serial: before.Instance.Serial, Note: &note}
 	after := r.Must(&fsmpb.Body{Kind: &fsmpb.Body_ResizeInstance{ResizeInstance: change}}).GetInstance()
-	if before.Instance.Note != "for the lab" || after.Instance.Note != note || after.Instance.KeyBase != before.Instance.KeyBase {
+	if before.Instance.Note != "for the lab" || after.Instance.Note != note ||
+		after.Instance.KeyBase != before.Instance.KeyBase {
 		t.Errorf("the instance was\n%v\nand is\n%v\nwant the new note and the same license key", before, after)
 	}
 	CheckRestored(t, r.State)

@@ -54,8 +54,8 @@ func (a *Account) EnabledBesides(area string) []string {
 	return withoutArea(a.enabledIn, area)
 }
 
-// isQueued reports whether the account gets the next free license without a sync (rule A11). Earlier releases recorded no
-// area, but only SCIM stores more of a profile than the permanent id.
+// isQueued reports whether the account gets the next free license without a sync (rule A11). Earlier releases
+// recorded no area, but only SCIM stores more of a profile than the permanent id.
 func (a *Account) isQueued() bool {
 	if a == nil || a.Blocked != BlockedByLimit {
 		return false

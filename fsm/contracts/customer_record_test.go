@@ -31,7 +31,9 @@ func TestUpgradeRecordsCustomers(t *testing.T) {
 	r.Must(&fsmpb.Body{Kind: &fsmpb.Body_DeletePool{DeletePool: &fsmpb.DeletePool{Pool: "left"}}})
 	r.Must(&fsmpb.Body{Kind: &fsmpb.Body_RemoveInstance{RemoveInstance: &fsmpb.RemoveInstance{Serial: 2}}})
 
-	r.MustFail(refusals.CustomerNotFound, CustomerBody(&fsmpb.ChangeCustomer{Customer: "plain", State: uint32(contracts.Suspended)}))
+	r.MustFail(refusals.CustomerNotFound, CustomerBody(&fsmpb.ChangeCustomer{
+		Customer: "plain", State: uint32(contracts.Suspended),
+	}))
 	Equal(t, "records after a refused command", r.State.CustomerTable.Len(), 0)
 	r.Must(&fsmpb.Body{Kind: &fsmpb.Body_AdoptRules{AdoptRules: &fsmpb.AdoptRules{Rules: rules.OfActivation}}})
 	for id, want := range map[string]fsmpb.CustomerState{

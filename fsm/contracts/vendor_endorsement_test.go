@@ -53,7 +53,8 @@ func TestEndorsementsModel(t *testing.T) {
 			}
 		}
 		signer := anyKey.Draw(t, "signer")
-		if r.Do(BoundContractBody(t, NewContract("acme", 1, map[string]uint64{"primary": 1}), keys[signer], ClusterKey)).Refusal != nil {
+		doc := NewContract("acme", 1, map[string]uint64{"primary": 1})
+		if r.Do(BoundContractBody(t, doc, keys[signer], ClusterKey)).Refusal != nil {
 			return
 		}
 		binding, documents := CheckRestored(t, r.State).View().OriginUntil("acme", 0, true)

@@ -49,7 +49,9 @@ func TestVendorKeyModel(t *testing.T) {
 			return rapid.IntRange(1, 9).Draw(t, "key")
 		})
 		orNone := rapid.Custom(func(t *rapid.T) int {
-			return rapid.SampledFrom([]int{0, anyKey.Draw(t, "known"), rapid.IntRange(1, 9).Draw(t, "any")}).Draw(t, "which")
+			return rapid.SampledFrom([]int{
+				0, anyKey.Draw(t, "known"), rapid.IntRange(1, 9).Draw(t, "any"),
+			}).Draw(t, "which")
 		})
 		t.Repeat(map[string]func(*rapid.T){
 			"state": func(t *rapid.T) {
@@ -124,7 +126,8 @@ func TestVendorKeyModel(t *testing.T) {
 				case list[a].revoked:
 					want = "vendor_key_revoked"
 				}
-				o := r.Do(ContractBody(MustSign(t, NewContract("acme", next, map[string]uint64{"primary": 5}), NewKey(byte(by)))))
+				doc := NewContract("acme", next, map[string]uint64{"primary": 5})
+				o := r.Do(ContractBody(MustSign(t, doc, NewKey(byte(by)))))
 				if got := o.Refusal.GetCode(); got != want {
 					t.Fatalf("a contract signed by %d: %q instead of %q; %v", by, got, want, list)
 				}
@@ -144,7 +147,8 @@ func TestVendorKeyModel(t *testing.T) {
 					t.Fatalf("%d keys instead of %v", len(keys), list)
 				}
 				for i, k := range keys {
-					if !k.Key.Equal(PublicKey(NewKey(byte(list[i].n)))) || k.Revoked() != list[i].revoked || gone[list[i].n] != k.Revoked() {
+					if !k.Key.Equal(PublicKey(NewKey(byte(list[i].n)))) || k.Revoked() != list[i].revoked ||
+						gone[list[i].n] != k.Revoked() {
 						t.Fatalf("key %d is %+v instead of %+v", i, k, list[i])
 					}
 				}
@@ -152,7 +156,8 @@ func TestVendorKeyModel(t *testing.T) {
 					c, ok := v.Contract("acme")
 					if !ok || c.Doc.Revision != revision || c.Signer != signed.KeyID(PublicKey(NewKey(byte(signer)))) ||
 						c.KeyRevoked != list[find(signer)].revoked {
-						t.Fatalf("the contract is %+v, signed by %s; it should be at %d by %d", c.Doc, c.Signer, revision, signer)
+						t.Fatalf("the contract is %+v, signed by %s; it should be at %d by %d", c.Doc, c.Signer,
+							revision, signer)
 					}
 				}
 				CheckDigest(r.T, r.State)
@@ -180,7 +185,8 @@ func TestVendorKeysTellWhoChangedThem(t *testing.T) {
 		t.Errorf("%v\ninstead of %v", keys, want)
 	}
 	got := o.GetVendorKeys()
-	if fmt.Sprint(base.VendorKeyFromProto(got.Added), base.VendorKeyFromProto(got.Revoked)) != fmt.Sprint(want[0], want[1]) {
+	changed := fmt.Sprint(base.VendorKeyFromProto(got.Added), base.VendorKeyFromProto(got.Revoked))
+	if changed != fmt.Sprint(want[0], want[1]) {
 		t.Errorf("outcome %v", got)
 	}
 }
@@ -306,7 +312,9 @@ func TestRestoringWhatARevokedKeySigned(t *testing.T) {
 			}
 		}
 		s := MustRestore(t, backup)
-		err := s.TakeOverFrom(run.State.View(), fsm.Restoration{Index: 90, Term: 1, NowMs: run.Now.UnixMilli(), Actor: Actor, RequestID: "r"})
+		err := s.TakeOverFrom(run.State.View(), fsm.Restoration{
+			Index: 90, Term: 1, NowMs: run.Now.UnixMilli(), Actor: Actor, RequestID: "r",
+		})
 		if err != nil {
 			t.Fatalf("%s: restore the backup: %v", name, err)
 		}
@@ -355,7 +363,8 @@ func TestSigningKeysOfARestoredBackup(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	if v := s.View(); len(v.SigningKeys()) != 1 || !v.SigningKeys()[0].Equal(PublicKey(NewKey(11))) || len(v.RetiredKeys()) != 1 {
+	if v := s.View(); len(v.SigningKeys()) != 1 || !v.SigningKeys()[0].Equal(PublicKey(NewKey(11))) ||
+		len(v.RetiredKeys()) != 1 {
 		t.Errorf("keys %x, retired %x", v.SigningKeys(), v.RetiredKeys())
 	}
 	fresh := &BareReplica{T: t, State: fsm.New(), Now: Epoch}

@@ -27,7 +27,8 @@ func TestVendorsModel(t *testing.T) {
 		owner, revoked, removed, revision := map[int]string{0: contracts.FirstVendor}, map[int]bool{},
 			map[string]bool{}, map[string]uint64{}
 		ranks := map[string][]int{contracts.FirstVendor: {0}}
-		key, name := rapid.IntRange(0, len(keys)-1), rapid.SampledFrom([]string{contracts.FirstVendor, "north", "south"})
+		key, name := rapid.IntRange(0,
+			len(keys)-1), rapid.SampledFrom([]string{contracts.FirstVendor, "north", "south"})
 		expect := func(body *fsmpb.Body, done bool) bool {
 			if o := r.Do(body); done != (o.Refusal == nil) {
 				t.Fatalf("%v: got the error %v, want success: %t", body, o.Refusal, done)
@@ -54,7 +55,8 @@ func TestVendorsModel(t *testing.T) {
 				by, k := key.Draw(t, "by"), key.Draw(t, "key")
 				// C9: even a revoked key may endorse a key of its vendor that is in force.
 				done := signs(by) && owner[k] == "" || signs(k) && owner[k] == owner[by]
-				if v := owner[by]; expect(StatementBody(t, KeyStatement(r.Now, keys[k], nil), keys[by]), done) && owner[k] == "" {
+				if v := owner[by]; expect(StatementBody(t, KeyStatement(r.Now, keys[k], nil), keys[by]), done) &&
+					owner[k] == "" {
 					owner[k], ranks[v] = v, append(ranks[v], k)
 				}
 			},
@@ -107,7 +109,8 @@ func TestRemovedVendor(t *testing.T) {
 	})
 	r.MustFail(refusals.VendorInUse, RemoveVendorBody("north"))
 	r.Must(RemoveInstanceBody(1))
-	if x := r.Must(RemoveVendorBody("north")).GetVendor(); x.Contracts != 1 || x.Tokens != 1 || r.State.TokenTable.Len() != 1 {
+	if x := r.Must(RemoveVendorBody("north")).GetVendor(); x.Contracts != 1 || x.Tokens != 1 ||
+		r.State.TokenTable.Len() != 1 {
 		t.Errorf("removing the vendor gave %v, want 1 contract and 1 token removed, and 1 token left", x)
 	}
 	r.Restart()
@@ -137,7 +140,8 @@ func TestVendorsOfABackup(t *testing.T) {
 		x.Must(founding)
 		return x
 	}
-	if v := empty().Restored(backup).View(); len(v.Contracts("", 10)) != 2 || len(v.Vendors(roles.Principal{Role: roles.Root})) != 2 {
+	if v := empty().Restored(backup).View(); len(v.Contracts("", 10)) != 2 ||
+		len(v.Vendors(roles.Principal{Role: roles.Root})) != 2 {
 		t.Errorf("the restored contracts are %v, want 2 contracts and 2 vendors", v.Contracts("", 10))
 	}
 	r.Must(StatementBody(t, KeyStatement(r.Now, nil, NorthDeskKey), NorthKey))

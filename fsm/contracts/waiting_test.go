@@ -100,7 +100,9 @@ func TestWaitingRevisionsAreBounded(t *testing.T) {
 	for i := range contracts.MaxWaiting + 1 {
 		r.Must(Term{uint64(i + 1), i, i + 1}.Body(t))
 	}
-	r.MustFail(refusals.Invalid, Term{contracts.MaxWaiting + 2, contracts.MaxWaiting + 1, contracts.MaxWaiting + 2}.Body(t))
+	r.MustFail(refusals.Invalid, Term{
+		contracts.MaxWaiting + 2, contracts.MaxWaiting + 1, contracts.MaxWaiting + 2,
+	}.Body(t))
 	c, _ := CheckRestored(t, r.State).ContractTable.Get("acme")
 	Equal(t, "end", c.Ends(), Epoch.AddDate(0, 0, contracts.MaxWaiting+1))
 }

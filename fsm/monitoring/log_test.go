@@ -90,7 +90,8 @@ func TestLogFillsTheTimeBetweenObservations(t *testing.T) {
 	// The status decides who has seats, whatever is missing from the log.
 	x.want(x.observation("eve", "out cid 5", "in dan 10"), "-bob60 +eve60")
 	// Times stay between the last event and now.
-	x.want(x.observation("eve", "denied ann -9999", "substituted ann 9999"), "denied_by_server:ann-50 got_another_feature:ann60")
+	x.want(x.observation("eve", "denied ann -9999", "substituted ann 9999"),
+		"denied_by_server:ann-50 got_another_feature:ann60")
 
 	again := x.observation("eve", "no_seat dan 5")
 	x.want(again, "pool_full:dan5")
@@ -139,9 +140,12 @@ func TestRemindersOfExpiringLicenses(t *testing.T) {
 	t.Parallel()
 	x := newObserver(t)
 	soon := []*fsmpb.Expiry{{EndsMs: x.Now.UnixMilli() + 10*base.DayMs}}
-	for _, f := range []*fsmpb.ObservedFeature{{Dated: true, Expiries: soon}, {}, {Dated: true}, {Dated: true, Expiries: soon}} {
+	features := []*fsmpb.ObservedFeature{{Dated: true, Expiries: soon}, {}, {Dated: true}, {Dated: true, Expiries: soon}}
+	for _, f := range features {
 		f.Name, f.Issued = "fem", 1
-		x.do(ObserveBody("cae", f, &fsmpb.ObservedFeature{Name: "mesh", Issued: 1, Dated: f.Dated, Expiries: f.Expiries}))
+		x.do(ObserveBody("cae", f, &fsmpb.ObservedFeature{
+			Name: "mesh", Issued: 1, Dated: f.Dated, Expiries: f.Expiries,
+		}))
 		if permanent := f.Dated && f.Expiries == nil; permanent != (x.watch().Expiries == nil) {
 			t.Errorf("after %v, the pool has %v", f, x.watch())
 		}
@@ -198,7 +202,9 @@ func TestMonitoredPoolIsChosenLast(t *testing.T) {
 	}
 	x.do(x.observation(""))
 	alone := chosen()
-	own := &fsmpb.Pool{Name: "fem", Contract: contracts.OwnContract("fem"), Size: 1, Products: []*fsmpb.PoolProduct{{Name: "fem"}}}
+	own := &fsmpb.Pool{
+		Name: "fem", Contract: contracts.OwnContract("fem"), Size: 1, Products: []*fsmpb.PoolProduct{{Name: "fem"}},
+	}
 	x.do(PoolBody(own, true))
 	if got := fmt.Sprint(alone, chosen()); got != "[cae.fem] [fem]" {
 		t.Errorf("the chosen pools are %s, want [cae.fem] [fem]", got)

@@ -34,7 +34,8 @@ func TestDeliveriesAreInOrderForEachReceiver(t *testing.T) {
 	r.Must(PostBody(&fsmpb.PostNotices{Nodes: []*fsmpb.NodeSubject{{Node: "n2", LostMs: 1}}}))
 	// A test notice goes only to its own receiver. The lost node goes to both webhooks, but not by
 	// e-mail, because no operator address is set.
-	WantNotices(t, "due", dueDeliveries(r), "1 mail a@example.com", "2 mail b@example.com", "4 webhook all", "6 webhook lost")
+	WantNotices(t, "due", dueDeliveries(r), "1 mail a@example.com", "2 mail b@example.com", "4 webhook all",
+		"6 webhook lost")
 	r.Must(notices.Attempt{Delivered: true}.Command(2))
 	r.Must(notices.Attempt{Reason: "busy"}.Command(1))
 	WantNotices(t, "due in a pause", dueDeliveries(r), "4 webhook all", "6 webhook lost")
@@ -44,7 +45,8 @@ func TestDeliveriesAreInOrderForEachReceiver(t *testing.T) {
 	r.Must(notices.Attempt{Delivered: true}.Command(4))
 	WantNotices(t, "due next", dueDeliveries(r), "3 mail a@example.com", "5 webhook all", "6 webhook lost")
 	r.Must(&fsmpb.Body{Kind: &fsmpb.Body_DeleteWebhook{DeleteWebhook: &fsmpb.DeleteWebhook{Name: "lost"}}})
-	if l := r.State.View().DueLetters(r.Now.UnixMilli(), 100)[2]; l.To != nil || l.Webhook != "lost" || l.Notice.Node != "n2" {
+	if l := r.State.View().DueLetters(r.Now.UnixMilli(), 100)[2]; l.To != nil || l.Webhook != "lost" ||
+		l.Notice.Node != "n2" {
 		t.Errorf("a letter to a webhook that is gone: %+v", l)
 	}
 	// A late or unknown result from an earlier leader changes nothing.
@@ -172,7 +174,8 @@ func TestDeliveriesAreGivenUp(t *testing.T) {
 		!strings.HasPrefix(d.Reason, "no such address") || len(d.Reason) > plain.MaxNote {
 		t.Errorf("after a refusal: %+v", d)
 	}
-	if dead := r.State.View().Deliveries(notices.DeliveryPage{State: notices.DeliveryDead, Notice: 1}, 5); len(dead) != 1 {
+	page := notices.DeliveryPage{State: notices.DeliveryDead, Notice: 1}
+	if dead := r.State.View().Deliveries(page, 5); len(dead) != 1 {
 		t.Errorf("%d dead deliveries are listed", len(dead))
 	}
 	r.MustFail(refusals.DeliveryNotFound, ResendBody(9))
@@ -205,13 +208,16 @@ func TestWebhooks(t *testing.T) {
 	r.MustFail(refusals.WebhookNotFound, SendTestBody("", "a"))
 	r.MustFail(refusals.Invalid, SendTestBody("a@b", "a"))
 	r.MustFail(refusals.Invalid, SendTestBody("", ""))
-	r.MustFail(refusals.WebhookNotFound, &fsmpb.Body{Kind: &fsmpb.Body_DeleteWebhook{DeleteWebhook: &fsmpb.DeleteWebhook{Name: "a"}}})
+	r.MustFail(refusals.WebhookNotFound, &fsmpb.Body{Kind: &fsmpb.Body_DeleteWebhook{
+		DeleteWebhook: &fsmpb.DeleteWebhook{Name: "a"},
+	}})
 	for n := range notices.MaxWebhooks {
 		r.Must(WebhookBody(fmt.Sprint("w", n), "https://a"))
 	}
 	r.MustFail(refusals.WebhookLimitReached, WebhookBody("more", "https://a"))
 	r.Must(WebhookBody("w3", "https://b", "a_kind_of_a_newer_build"))
-	if w, _ := r.State.WebhookTable.Get("w3"); w.URL != "https://b" || len(r.State.View().Webhooks()) != notices.MaxWebhooks {
+	if w, _ := r.State.WebhookTable.Get("w3"); w.URL != "https://b" ||
+		len(r.State.View().Webhooks()) != notices.MaxWebhooks {
 		t.Errorf("the replaced webhook is %+v, want the URL https://b and no additional webhook", w)
 	}
 	CheckRestored(t, r.State)

@@ -71,7 +71,8 @@ func CheckOrder(order *fsmpb.Order) error {
 	)
 }
 
-// deliverOrder gets the products of an order into pools (rule M11). added lists those that its contract has just gained.
+// deliverOrder gets the products of an order into pools (rule M11). added lists those that its contract has just
+// gained.
 func (u *poolUpdate) deliverOrder(m seats.FollowMark, added []string) *fsmpb.Refusal {
 	c := u.ContractNamed(m.Contract)
 	if !u.needsPools(c) {

@@ -79,8 +79,8 @@ func poolsWithProduct(pools []*seats.Pool, product string) []*seats.Pool {
 	return slices.DeleteFunc(slices.Clone(pools), lacks)
 }
 
-// candidatePools returns the customer's pools of the contract's vendor, the best one for a product first. If any have the
-// product, it returns only those, because the others may have other access rules.
+// candidatePools returns the customer's pools of the contract's vendor, the best one for a product first. If any
+// have the product, it returns only those, because the others may have other access rules.
 func (x *placement) candidatePools(product string) []*seats.Pool {
 	pools := slices.DeleteFunc(x.CustomerPools(x.contract.Customer()), func(p *seats.Pool) bool {
 		return p.Deleting || contracts.VendorOf(p.Contract) != x.contract.Vendor
@@ -108,7 +108,8 @@ func (x *placement) joinPools() {
 	for _, known := range []bool{true, false} {
 		for _, product := range Unpooled(x.Tables, x.contract) {
 			pools := x.candidatePools(product)
-			if listed := len(poolsWithProduct(pools, product)) > 0; listed == known && !x.isPooled(x.contract, product) {
+			listed := len(poolsWithProduct(pools, product)) > 0
+			if listed == known && !x.isPooled(x.contract, product) {
 				x.joinBest(pools, product)
 			}
 		}

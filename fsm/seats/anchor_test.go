@@ -23,7 +23,9 @@ func ridingPool(name string) *fsmpb.Pool {
 
 func takeVia(r *Replica, node string, user byte, count uint64) uint64 {
 	r.T.Helper()
-	ask := &fsmpb.Checkout{Pool: "p", Product: "f", User: string('a' + rune(user)), Client: "h", Count: count, Holder: Holder(user)}
+	ask := &fsmpb.Checkout{
+		Pool: "p", Product: "f", User: string('a' + rune(user)), Client: "h", Count: count, Holder: Holder(user),
+	}
 	return r.MustVia(node, CheckoutBody(ask)).GetLease().GetLease().GetId()
 }
 
@@ -112,7 +114,9 @@ func TestWithdrawnLeasesKeepTheirSeats(t *testing.T) {
 	ends := map[string]func(r *Replica, id uint64){
 		"revoked": func(r *Replica, id uint64) { r.Revoke(id, "left"); r.Revoke(id, "again") },
 		"returned by its user": func(r *Replica, id uint64) {
-			r.Must(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: id, Holder: Holder(1), ByPerson: true}}})
+			r.Must(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{
+				Lease: id, Holder: Holder(1), ByPerson: true,
+			}}})
 		},
 		"pool deleted": func(r *Replica, _ uint64) {
 			r.Must(&fsmpb.Body{Kind: &fsmpb.Body_DeletePool{DeletePool: &fsmpb.DeletePool{Pool: "p", Force: true}}})
@@ -166,7 +170,9 @@ func TestExtensions(t *testing.T) {
 	r := SmallReplica(t, ridingPool("p"))
 	id, plain := takeVia(r, AtLyon, 1, 1), r.Take("p", 2, 1).GetLease().Lease.Id
 	long := takeVia(r, AtLyon, 3, 1)
-	r.MustVia(AtLyon, &fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{Lease: long, Holder: Holder(3), Ttl: 7200}}})
+	r.MustVia(AtLyon, &fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{
+		Lease: long, Holder: Holder(3), Ttl: 7200,
+	}}})
 	ttl := func(lease uint64, user byte, node string, confirmed, at time.Duration) uint32 {
 		now := Epoch.Add(at).UnixMilli()
 		o, _ := r.State.View().Extend(&fsmpb.Renew{Lease: lease, Holder: Holder(user)}, seats.Extension{
@@ -214,7 +220,9 @@ func TestDarkSite(t *testing.T) {
 	moved := takeVia(r, AtLyon, 3, 1)
 	advance(r, 10*time.Minute)
 	r.MustVia(seats.AnchorName("", "lyon", 9), RenewalBody(moved, Holder(3)))
-	want := seats.RidingSite{Site: "lyon", Seats: 3, Leases: 3, Revoked: 1, UntilMs: Epoch.Add(61 * time.Minute).UnixMilli()}
+	want := seats.RidingSite{
+		Site: "lyon", Seats: 3, Leases: 3, Revoked: 1, UntilMs: Epoch.Add(61 * time.Minute).UnixMilli(),
+	}
 	got := r.State.View().IsolatedSites(r.Now.UnixMilli(), func(_ string, overdue bool) bool { return overdue })
 	if len(got) != 1 || got[0] != want {
 		t.Errorf("%+v instead of %+v", got, want)

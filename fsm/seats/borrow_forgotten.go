@@ -160,8 +160,8 @@ func (r *Request) stateOf(token *signed.Borrow) string {
 	return borrowEnded
 }
 
-// findSeatsAgain finds seats for a forgotten borrow until its token expires. They are in use anyway, so the queue and the
-// pool's rules on who may borrow don't apply. The backup's borrow of the same machine makes way.
+// findSeatsAgain finds seats for a forgotten borrow until its token expires. They are in use anyway, so the queue
+// and the pool's rules on who may borrow don't apply. The backup's borrow of the same machine makes way.
 func (r *Request) findSeatsAgain(token *signed.Borrow) bool {
 	_, taken := r.Tables.LeaseTable.Get(token.Lease)
 	if taken || !r.Tables.isForgotten(token.Lease) {

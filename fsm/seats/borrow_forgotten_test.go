@@ -83,7 +83,8 @@ func TestErasureOfAnotherLogin(t *testing.T) {
 	r.Must(ForgetBody("annabel"))
 	r.FinishErasure()
 	CheckState(t, r.State)
-	if named := bytes.Contains(SnapshotBytes(t, r.State.View()), []byte("annabel")); named || r.State.LeaseTable.Len() != 1 {
+	if named := bytes.Contains(SnapshotBytes(t, r.State.View()), []byte("annabel")); named ||
+		r.State.LeaseTable.Len() != 1 {
 		t.Errorf("the name is stored: %t; %d leases, want 1", named, r.State.LeaseTable.Len())
 	}
 }

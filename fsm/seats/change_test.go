@@ -30,7 +30,9 @@ func TestOutcomesTellCauses(t *testing.T) {
 	Equal(t, "queued", causesOf(r.Take("p", 1, 2)), []string{"b TICKET_BEGAN UNSPECIFIED +0"})
 	Equal(t, "returned", causesOf(r.Must(CheckInBody(1, Holder(0)))), []string{"a LEASE_LINGERS RETURNED +0"})
 	r.Now = r.Now.Add(30 * time.Second)
-	Equal(t, "expired", causesOf(r.Must(ExpireBody())), []string{"a LEASE_ENDED LINGERED -2", "b OFFER_MADE UNSPECIFIED +2"})
+	Equal(t, "expired", causesOf(r.Must(ExpireBody())), []string{
+		"a LEASE_ENDED LINGERED -2", "b OFFER_MADE UNSPECIFIED +2",
+	})
 	claimed := r.Must(ClaimBody(1, Holder(1)))
 	Equal(t, "claimed", causesOf(claimed), []string{"b TICKET_ENDED CLAIMED -2", "b LEASE_BEGAN UNSPECIFIED +2"})
 	Equal(t, "the claim's ticket", seats.SeatChanges(claimed)[1].Ticket, 1)
@@ -49,10 +51,14 @@ func TestLastHeardAcrossAnUpgrade(t *testing.T) {
 		m := store.Edit(r.State.Meta)
 		m.Rules = revision
 		r.State.SetMetaAndRules(m)
-		o := r.Must(&fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{Lease: uint64(i + 1), Holder: Holder(byte(i))}}})
-		SameMessage(t, "renewal", o, &fsmpb.Outcome{Index: o.Index, Term: o.Term, Result: &fsmpb.Outcome_Lease{Lease: &fsmpb.LeaseStatus{
-			Lease: &fsmpb.LeaseRecord{Id: uint64(i + 1), Ttl: seats.DefaultTTL, Renewals: 1}, EndsMs: renewed + seats.DefaultTTL*1000,
+		o := r.Must(&fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{
+			Lease: uint64(i + 1), Holder: Holder(byte(i)),
 		}}})
+		SameMessage(t, "renewal", o,
+			&fsmpb.Outcome{Index: o.Index, Term: o.Term, Result: &fsmpb.Outcome_Lease{Lease: &fsmpb.LeaseStatus{
+				Lease:  &fsmpb.LeaseRecord{Id: uint64(i + 1), Ttl: seats.DefaultTTL, Renewals: 1},
+				EndsMs: renewed + seats.DefaultTTL*1000,
+			}}})
 	}
 	r.Now = r.Now.Add(time.Hour)
 	ends := seats.SeatChanges(r.Must(ExpireBody()))
@@ -72,7 +78,8 @@ func crowdedReplica(t *testing.T, leases int, pool *fsmpb.Pool) *Replica {
 		Holder: Holder(1),
 	}
 	for range leases {
-		o := r.State.Step(MustCommand(t, fmt.Sprint("fill-", r.State.Counters.LastLease), CheckoutBody(ask)), CheckoutBody(ask))
+		o := r.State.Step(MustCommand(t, fmt.Sprint("fill-", r.State.Counters.LastLease), CheckoutBody(ask)),
+			CheckoutBody(ask))
 		if o.Refusal != nil {
 			t.Fatalf("got %v, want success", o)
 		}
@@ -118,7 +125,9 @@ func TestNoticeNamesTheRequestedProduct(t *testing.T) {
 				OpenLicenseRequest: &fsmpb.OpenLicenseRequest{Contract: "acme", Product: "f", Seats: 1},
 			},
 		})
-		r.Must(&fsmpb.Body{Kind: &fsmpb.Body_CloseLicenseRequest{CloseLicenseRequest: &fsmpb.CloseLicenseRequest{Id: 1}}})
+		r.Must(&fsmpb.Body{Kind: &fsmpb.Body_CloseLicenseRequest{CloseLicenseRequest: &fsmpb.CloseLicenseRequest{
+			Id: 1,
+		}}})
 		r.Must(&fsmpb.Body{Kind: &fsmpb.Body_PostNotices{PostNotices: &fsmpb.PostNotices{Requests: []uint64{1}}}})
 		if got := r.State.View().Notices(0, 1)[0].Product; got != want {
 			t.Errorf("rules %d: %s", revision, got)

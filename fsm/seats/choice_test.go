@@ -24,7 +24,8 @@ func TestMaxChoices(t *testing.T) {
 			r.Must(ChoiceCheckout(fmt.Sprintf("p%03d", i), 1))
 		}
 	}
-	Equal(t, "pool", r.Must(ChoiceCheckout("", 1)).GetLease().GetLease().GetPool(), fmt.Sprintf("p%03d", seats.MaxChoices-1))
+	Equal(t, "pool", r.Must(ChoiceCheckout("", 1)).GetLease().GetLease().GetPool(),
+		fmt.Sprintf("p%03d", seats.MaxChoices-1))
 	x, _ := r.State.TicketTable.Get(r.Must(ChoiceCheckout("", 1)).GetTicket().GetTicket().GetId())
 	Equal(t, "queues", len(x.Queues()), seats.MaxChoices)
 }
@@ -160,9 +161,13 @@ func TestRefusalNamesTheBestPurchase(t *testing.T) {
 		r.Must(ContractBody(MustSign(t, c, VendorKey)))
 	}
 	products := []*fsmpb.PoolProduct{{Name: "a", MaxCheckoutDays: 30}}
-	r.Must(PoolBody(&fsmpb.Pool{Name: "both", Contract: "may", MoreContracts: []string{"oct"}, Size: 2, Products: products}, true))
+	r.Must(PoolBody(&fsmpb.Pool{
+		Name: "both", Contract: "may", MoreContracts: []string{"oct"}, Size: 2, Products: products,
+	}, true))
 	r.Must(ActivatePoolBody("both", true))
-	o := r.Do(CheckoutBody(&fsmpb.Checkout{Pool: "both", Product: "a", User: "ann", Client: "host", BorrowDays: 11, Holder: Holder(1)}))
+	o := r.Do(CheckoutBody(&fsmpb.Checkout{
+		Pool: "both", Product: "a", User: "ann", Client: "host", BorrowDays: 11, Holder: Holder(1),
+	}))
 	Equal(t, "code", o.Refusal.GetCode(), string(refusals.BorrowBeyondTerms))
 	Equal(t, "most days", refusals.Fact(o.Refusal, "max").GetNumber(), int64(10))
 }

@@ -56,13 +56,16 @@ func TestTogetherMovedSeatsTakeTheNewCost(t *testing.T) {
 	m.Must(CheckInBody(2, Holder(1)))
 	told := m.Must(keepOnlyContract(m, "b", 110)).SeatChanges
 	m.WantUse("units", 0, 84)
-	Equal(t, "what the outcome tells", []any{len(told), told[0].Event, told[0].Seats}, []any{1, seats.CostChanged, int64(82)})
+	Equal(t, "what the outcome tells", []any{len(told), told[0].Event, told[0].Seats},
+		[]any{1, seats.CostChanged, int64(82)})
 }
 
 // U1, W3, R2: a renewal moves seats to a dearer contract only within the limits, and tells of it.
 func TestTogetherRenewalMovesWithinLimits(t *testing.T) {
 	m := NewPurchases(t, Sale{Quantity: 10, Cost: 1, Ends: true}, Sale{Quantity: 100, Cost: 3})
-	m.Open(&fsmpb.Pool{Size: 110, Shared: true, Limits: []*fsmpb.Limit{{Name: "each", Each: seats.EachPerson, Seats: 4}}}, "a", "b")
+	m.Open(&fsmpb.Pool{
+		Size: 110, Shared: true, Limits: []*fsmpb.Limit{{Name: "each", Each: seats.EachPerson, Seats: 4}},
+	}, "a", "b")
 	m.WantLease("ann", nil)
 	m.WantLease("bob", &fsmpb.Checkout{Count: 2})
 	Equal(t, "the changes of ann's renewal", len(m.Must(RenewalBody(1, Holder(1))).SeatChanges), 1)
@@ -138,7 +141,9 @@ func TestTogetherConversionTellsUnits(t *testing.T) {
 	doc.Terms = map[string]signed.Terms{"m": {Uses: "units", Cost: 2}, "t": {Uses: "units", Cost: 5}}
 	m.Load(doc)
 	m.CreatePool("both", 9, false, []string{"a"}, "m", "t")
-	m.Must(CheckoutBody(&fsmpb.Checkout{Pool: "both", Product: "m", Project: "j", User: "ann", Client: "ws", Holder: Holder(1)}))
+	m.Must(CheckoutBody(&fsmpb.Checkout{
+		Pool: "both", Product: "m", Project: "j", User: "ann", Client: "ws", Holder: Holder(1),
+	}))
 	convert := &fsmpb.ConvertProject{Pool: "both", Project: "j", Product: "t", Lease: 1, Holder: Holder(1)}
 	told := m.Must(&fsmpb.Body{Kind: &fsmpb.Body_ConvertProject{ConvertProject: convert}}).SeatChanges
 	Equal(t, "the units", []int64{told[0].Seats, told[1].Seats}, []int64{-2, 5})
@@ -319,7 +324,8 @@ func TestTogetherKeyProvesWhatItSold(t *testing.T) {
 	Equal(t, "the contract for a program that trusts the second key", provingContract(m, o), "b")
 	m.Must(CheckInBody(2, Holder(1)))
 	m.Must(m.Redefine(func(p *fsmpb.Pool) { p.MoreContracts = slices.Replace(p.MoreContracts, 0, 1, "c") }))
-	Equal(t, "the contract of the key that endorses the other", provingContract(m, m.WantLease("ann", &fsmpb.Checkout{Count: 2, Proof: true})), "c")
+	Equal(t, "the contract of the key that endorses the other",
+		provingContract(m, m.WantLease("ann", &fsmpb.Checkout{Count: 2, Proof: true})), "c")
 }
 
 // H3: a ticket loses its offer to join a shared seat if new terms no longer let it share that seat.

@@ -282,7 +282,8 @@ func (r *Request) checkBorrow() *fsmpb.Refusal {
 	if maximum == 0 {
 		code = refusals.BorrowNotAllowed
 	}
-	return refusals.New(code, "pool", r.pool.Name, "product", r.product.Name, "days", uint64(days), "max", uint64(maximum))
+	return refusals.New(code, "pool", r.pool.Name, "product", r.product.Name,
+		"days", uint64(days), "max", uint64(maximum))
 }
 
 // projectOpenCodes has the denial for a project that is already open with another product, by that product's model.

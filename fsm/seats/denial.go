@@ -171,7 +171,8 @@ func (t *Tables) openDenials(p *Pool, product, user string) (list []*fsmpb.Denia
 	return list
 }
 
-// isOfOtherCompany reports whether an entry and a pool belong to different companies, whose users may have the same name.
+// isOfOtherCompany reports whether an entry and a pool belong to different companies, whose users may have the
+// same name.
 func (t *Tables) isOfOtherCompany(d *Denial, p *Pool) bool {
 	customer := t.CustomerOf(p.Contract)
 	return d.Customer != customer && (t.IsHosted(d.Customer) || d.Pool != "" && t.IsHosted(customer))

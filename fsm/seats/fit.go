@@ -290,7 +290,8 @@ func (t *Tables) poolLimitFor(p *Pool, who Claimant) uint64 {
 		}
 	}
 	if product.Cap != 0 {
-		limit = min(limit, contracts.Excess(product.Cap, ReservedSeats(product, product, who.lane)+p.Watch.GetReserved()))
+		reserved := ReservedSeats(product, product, who.lane) + p.Watch.GetReserved()
+		limit = min(limit, contracts.Excess(product.Cap, reserved))
 	}
 	return limit
 }

@@ -139,7 +139,9 @@ func TestWithdrawnOfferIsCounted(t *testing.T) {
 func TestDryRunOfRepeatedPoolThatIsGone(t *testing.T) {
 	r := NewReplica(t)
 	r.Revise(1, 5, Epoch.AddDate(1, 0, 0))
-	body := PoolBody(&fsmpb.Pool{Name: "p", Contract: "acme", Size: 2, Products: []*fsmpb.PoolProduct{{Name: "f"}}}, true)
+	body := PoolBody(&fsmpb.Pool{
+		Name: "p", Contract: "acme", Size: 2, Products: []*fsmpb.PoolProduct{{Name: "f"}},
+	}, true)
 	r.Send("create", body)
 	r.Must(&fsmpb.Body{Kind: &fsmpb.Body_DeletePool{DeletePool: &fsmpb.DeletePool{Pool: "p"}}})
 	o, err := r.State.View().DryRun(MustCommand(t, "create", body), r.Now.UnixMilli())
@@ -173,7 +175,9 @@ func TestSeatsBeyondAPromiseAreOffered(t *testing.T) {
 func TestSeatsOfASharedPoolAreOffered(t *testing.T) {
 	r := SmallReplica(t, &fsmpb.Pool{Name: "s", Size: 5, Shared: true})
 	r.Take("s", 0, 1)
-	r.Must(PoolBody(&fsmpb.Pool{Name: "p", Contract: "acme", Size: 5, QueueLimit: 10, Products: []*fsmpb.PoolProduct{{Name: "f"}}}, true))
+	r.Must(PoolBody(&fsmpb.Pool{
+		Name: "p", Contract: "acme", Size: 5, QueueLimit: 10, Products: []*fsmpb.PoolProduct{{Name: "f"}},
+	}, true))
 	r.Must(ActivatePoolBody("p", true))
 	r.Take("p", 1, 4)
 	r.Take("p", 2, 1)
@@ -190,14 +194,17 @@ func TestPoolChangeReachesTheWholeQueue(t *testing.T) {
 		m.Rules = revision
 		r.State.SetMetaAndRules(m)
 		c := NewContract("acme", 1, nil)
-		c.Products = map[string]signed.Product{"f": {Model: signed.Floating, Quantity: 1}, "g": {Model: signed.Floating, Quantity: 1}}
+		c.Products = map[string]signed.Product{
+			"f": {Model: signed.Floating, Quantity: 1}, "g": {Model: signed.Floating, Quantity: 1},
+		}
 		r.Must(ContractBody(MustSign(t, c, VendorKey)))
 		pool := func(products ...*fsmpb.PoolProduct) *fsmpb.Pool {
 			return &fsmpb.Pool{Name: "p", Contract: "acme", Size: 1, QueueLimit: seats.MaxQueue, Products: products}
 		}
 		ask := func(product string, user int) *fsmpb.Outcome {
 			return r.Must(CheckoutBody(&fsmpb.Checkout{
-				Pool: "p", Product: product, User: fmt.Sprint("u", user), Client: "h", Count: 1, Queue: true, Holder: Holder(1),
+				Pool: "p", Product: product, User: fmt.Sprint("u", user), Client: "h", Count: 1, Queue: true,
+				Holder: Holder(1),
 			}))
 		}
 		r.Must(PoolBody(pool(&fsmpb.PoolProduct{Name: "f"}, &fsmpb.PoolProduct{Name: "g"}), true))

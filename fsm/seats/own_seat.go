@@ -158,7 +158,8 @@ func (t *Tables) inheritSeats(list []*fsmpb.OwnSeat, old *Pool) error {
 			}
 		}
 		oldSeat := cmp.Or(old.names.seats[x.Name], old.seatNumbered(x.Number))
-		replaced := x.Name != "" && oldSeat.GetName() != "" && x.Name != oldSeat.Name && t.Follows(rules.FaultsStayWithNames)
+		replaced := x.Name != "" && oldSeat.GetName() != "" && x.Name != oldSeat.Name &&
+			t.Follows(rules.FaultsStayWithNames)
 		if x.OutOfService == nil && oldSeat != nil && !replaced {
 			x.OutOfService = oldSeat.OutOfService
 		}

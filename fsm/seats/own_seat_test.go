@@ -40,11 +40,13 @@ func TestListOfSeatsIsChecked(t *testing.T) {
 		"out_of_service: it has the char": {{Name: "a", OutOfService: new("a\nb")}},
 		"1001 is not between":             many,
 	} {
-		if got := r.MustFail(refusals.Invalid, LabPoolBody(uint64(len(list)), true, list...)); !strings.Contains(got.Hint, want) {
+		body := LabPoolBody(uint64(len(list)), true, list...)
+		if got := r.MustFail(refusals.Invalid, body); !strings.Contains(got.Hint, want) {
 			t.Errorf("%s instead of %s", got.Hint, want)
 		}
 	}
-	r.MustFail(refusals.Invalid, LabPoolBody(seats.MaxListedSeats+1, true, &fsmpb.OwnSeat{Number: 1, OutOfService: new("broken")}))
+	r.MustFail(refusals.Invalid, LabPoolBody(seats.MaxListedSeats+1, true,
+		&fsmpb.OwnSeat{Number: 1, OutOfService: new("broken")}))
 	Equal(t, "contracts", r.State.ContractTable.Len(), 0)
 	many[0].Values = SeatValues(keys[:seats.MaxSeatValues]...)
 	r.Must(LabPoolBody(seats.MaxListedSeats, true, many[:seats.MaxListedSeats]...))
@@ -73,7 +75,9 @@ func TestForgettingReachesJobsAndSeats(t *testing.T) {
 	r.Restart()
 	l, _ := r.State.View().Lease(lease)
 	x, _ := r.State.View().Ticket(ticket)
-	Equal(t, "what is left", []string{l.Lease.Job, x.Ticket.Ask.Job, x.OutOfService}, []string{"for *", "by *", "* dropped it"})
+	Equal(t, "what is left", []string{
+		l.Lease.Job, x.Ticket.Ask.Job, x.OutOfService,
+	}, []string{"for *", "by *", "* dropped it"})
 }
 
 // K9, V5: a job whose seat has left the pool keeps its lease, and is not moved to another seat under it.
@@ -106,7 +110,8 @@ func TestOwnPool(t *testing.T) {
 	}
 	r.Must(&fsmpb.Body{Kind: &fsmpb.Body_DeletePool{DeletePool: &fsmpb.DeletePool{Pool: "rigs", Force: true}}})
 	r.Must(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: 1, Holder: Holder(1)}}})
-	Equal(t, "what is left", r.State.ContractTable.Len()+r.State.MeterTable.Len()+r.State.TakenSeatNumbers.Keys.Len()+r.State.SeatNumberGaps.Keys.Len()+
+	Equal(t, "what is left", r.State.ContractTable.Len()+r.State.MeterTable.Len()+
+		r.State.TakenSeatNumbers.Keys.Len()+r.State.SeatNumberGaps.Keys.Len()+
 		r.State.Deadlines.Keys.Len(), 0)
 }
 

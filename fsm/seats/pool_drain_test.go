@@ -19,6 +19,7 @@ func TestDrainOrder(t *testing.T) {
 			m.Must(BriefCheckout(fmt.Sprint("user", i), 1))
 		}
 		o := m.Must(&fsmpb.Body{Kind: &fsmpb.Body_DeletePool{DeletePool: &fsmpb.DeletePool{Pool: "both", Force: true}}})
-		Equal(t, fmt.Sprint("the leases that end under rules ", revision), lists.Map(o.SeatChanges, (*fsmpb.SeatChange).GetLease), want)
+		Equal(t, fmt.Sprint("the leases that end under rules ", revision),
+			lists.Map(o.SeatChanges, (*fsmpb.SeatChange).GetLease), want)
 	}
 }

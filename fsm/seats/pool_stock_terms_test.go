@@ -50,9 +50,13 @@ func TestTermsOfPurchases(t *testing.T) {
 	got := m.Must(borrow).GetLease()
 	Equal(t, "it has values", got.HasValues, true)
 	Equal(t, "the grant", m.State.View().Grant(got.Lease), &signed.Grant{UpdatesUntil: &until, Values: map[string]string{"edition": "pro"}})
-	m.MustFail(refusals.BorrowNotReturnable, &fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: got.Lease.Id}}})
+	m.MustFail(refusals.BorrowNotReturnable, &fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{
+		Lease: got.Lease.Id,
+	}}})
 	m.MustFail(refusals.BorrowNotReturnable, m.Redefine(func(p *fsmpb.Pool) { p.MoreContracts, p.Size = nil, 3 }))
-	m.MustFail(refusals.BorrowNotReturnable, m.Redefine(func(p *fsmpb.Pool) { p.ValidUntilMs = m.Now.Add(time.Hour).UnixMilli() }))
+	m.MustFail(refusals.BorrowNotReturnable, m.Redefine(func(p *fsmpb.Pool) {
+		p.ValidUntilMs = m.Now.Add(time.Hour).UnixMilli()
+	}))
 	m.Must(m.Redefine(func(p *fsmpb.Pool) { p.Contract, p.MoreContracts, p.Size = "b", nil, 2 }))
 }
 

@@ -39,7 +39,9 @@ func TestPageOfUnits(t *testing.T) {
 	m := TwoPurchases(t, Unchanged)
 	m.CreatePool("cae", 6, false, []string{"b"}, "modeller", "solver")
 	for _, product := range []string{"modeller", "solver"} {
-		m.Must(CheckoutBody(&fsmpb.Checkout{Pool: "cae", Product: product, User: "ann", Client: "ws", Holder: Holder(1)}))
+		m.Must(CheckoutBody(&fsmpb.Checkout{
+			Pool: "cae", Product: product, User: "ann", Client: "ws", Holder: Holder(1),
+		}))
 	}
 	c, _ := m.State.ContractTable.Get("b")
 	peaks := map[string]uint64{}
@@ -104,14 +106,18 @@ func TestSetbackOfPurchases(t *testing.T) {
 	m.Must(&fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{Lease: lease, Holder: Holder(1)}}})
 	Equal(t, "the seats after a renewal", []uint64{usedIn(m, "a"), usedIn(m, "b")}, []uint64{2, 0})
 	m.MustFail(refusals.QuantityReached, BriefCheckout("bob", 2))
-	m.Must(CheckoutBody(&fsmpb.Checkout{Pool: "both", Product: "cad", User: "bob", Client: "ws", Holder: Holder(1), Count: 2, Queue: true}))
+	m.Must(CheckoutBody(&fsmpb.Checkout{
+		Pool: "both", Product: "cad", User: "bob", Client: "ws", Holder: Holder(1), Count: 2, Queue: true,
+	}))
 	m.JumpClock(Epoch.AddDate(0, 0, 5))
 	m.WantOffered(1, true)
 }
 
 // U1, H1: the sessions of a seat move with it, or end with it.
 func TestHoldingsMove(t *testing.T) {
-	m := TwoPurchases(t, func(c *signed.Contract) { c.Terms["cad"] = signed.Terms{Seat: signed.SeatPerson, Sessions: 2} })
+	m := TwoPurchases(t, func(c *signed.Contract) {
+		c.Terms["cad"] = signed.Terms{Seat: signed.SeatPerson, Sessions: 2}
+	})
 	for _, user := range []string{"ann", "ann", "ann", "ann", "ann", "bob"} {
 		m.Must(BriefCheckout(user, 1))
 	}
@@ -140,7 +146,9 @@ func TestHoldingOfAnOldPurchase(t *testing.T) {
 // U1: one Expire moves only so many seats. Until all have moved, newcomers don't take their room.
 func TestManySeatsMove(t *testing.T) {
 	const n = base.ExpireLimit + 5
-	m := TwoPurchases(t, func(c *signed.Contract) { c.Products["cad"] = signed.Product{Model: signed.Floating, Quantity: n} })
+	m := TwoPurchases(t, func(c *signed.Contract) {
+		c.Products["cad"] = signed.Product{Model: signed.Floating, Quantity: n}
+	})
 	for i := range n {
 		m.Must(BriefCheckout(fmt.Sprint("user", i), 1))
 	}

@@ -12,7 +12,9 @@ import (
 func TestCapLeavesRoom(t *testing.T) {
 	r := SeatReplica(t)
 	for range 3 {
-		r.Must(CheckoutBody(&fsmpb.Checkout{Pool: "design", Product: "a", User: "ann@example.org", Client: "host", Holder: Holder(1)}))
+		r.Must(CheckoutBody(&fsmpb.Checkout{
+			Pool: "design", Product: "a", User: "ann@example.org", Client: "host", Holder: Holder(1),
+		}))
 	}
 	r.MustFail(refusals.CapReached, CheckoutBody(&fsmpb.Checkout{
 		Pool: "design", Product: "a", User: "ann@example.org", Client: "host", Holder: Holder(1),

@@ -41,9 +41,9 @@ func (t *Tables) ProvingContract(o *fsmpb.Outcome) string {
 	return ""
 }
 
-// provingContractOf returns the contract whose binding proves seats of all the given ones, or nil. All must be bound, and
-// whoever trusts its signer must trust theirs: otherwise one seat that a vendor sold would vouch for any number
-// of others. Of several such contracts, it is the one that ends first.
+// provingContractOf returns the contract whose binding proves seats of all the given ones, or nil. All must be
+// bound, and whoever trusts its signer must trust theirs: otherwise one seat that a vendor sold would vouch for any
+// number of others. Of several such contracts, it is the one that ends first.
 func (t *Tables) provingContractOf(list []*contracts.Contract) (first *contracts.Contract) {
 	for _, c := range list {
 		unproven := func(other *contracts.Contract) bool {

@@ -239,7 +239,8 @@ func (q *queueScan) skip(x head, who Claimant, short *Shortage) {
 // contract its seats would be charged to.
 func (q *queueScan) holdsBack(p *Pool, who Claimant) bool {
 	b := q.holdbackOf(p)
-	return b.holdsBack(who, q.t.freeInReservation(p, who)) || q.t.takesRoomOf(b.named, p, who) || q.countRivals(p, who) > 0
+	return b.holdsBack(who, q.t.freeInReservation(p, who)) || q.t.takesRoomOf(b.named, p, who) ||
+		q.countRivals(p, who) > 0
 }
 
 // queueAhead returns a scan that has passed the tickets before a request, or nil if there are none.

@@ -137,7 +137,8 @@ func (l *limitQueue) nextWaiter(x store.Index[waiter], from waiter) (found waite
 	return found
 }
 
-// requestsCountAlike reports whether two requests are in the same lane, and count the same in the same limits. b may be nil.
+// requestsCountAlike reports whether two requests are in the same lane, and count the same in the same limits. b
+// may be nil.
 func requestsCountAlike(p *Pool, a, b *fsmpb.Checkout) bool {
 	return b != nil && a.User == b.User && a.Client == b.Client && a.Machine == b.Machine &&
 		a.Product == b.Product && a.Count == b.Count && a.Ip == b.Ip && a.Logins == b.Logins &&

@@ -135,7 +135,8 @@ type scarceProduct struct {
 	shared bool
 }
 
-// countRivals counts the skipped tickets in other pools that wait for the contract's quantity of the claimant's product.
+// countRivals counts the skipped tickets in other pools that wait for the contract's quantity of the claimant's
+// product.
 func (q *queueScan) countRivals(p *Pool, who Claimant) (n uint64) {
 	for _, x := range q.shortages {
 		if x.pool != p.ID && q.t.isRival(x, p, who) {

@@ -175,7 +175,8 @@ func TestOutageIsRecorded(t *testing.T) {
 	r.Must(BlockPersonBody(&fsmpb.BlockPerson{User: "cid"}))
 	denied := r.OutageGrant(own[0], "dan")
 	denied.Lease = 0
-	o := r.Must(OutageBody(r.OutageGrant(own[0], "ann"), r.OutageGrant(own[1], "bob"), r.OutageGrant(own[2], "cid"), denied))
+	o := r.Must(OutageBody(r.OutageGrant(own[0], "ann"), r.OutageGrant(own[1], "bob"), r.OutageGrant(own[2], "cid"),
+		denied))
 	story := ""
 	for _, c := range o.SeatChanges {
 		story += fmt.Sprintf("%s %s %d, ", c.User, c.Event.String()[len("SEAT_EVENT_"):], c.Seats)
@@ -196,7 +197,8 @@ func TestStandbySeatHoursCountFromTheGrant(t *testing.T) {
 	ann.HeardMs = r.Now.UnixMilli() - 1000
 	r.Must(CheckInBody(own[1].ID, own[1].Holder[:]))
 	r.Must(OutageBody(ann, bob))
-	Equal(t, "the seat time", r.State.Metered(r.State.ContractNamed("acme"), base.MonthOf(r.Now), r.Now)[0].SeatMs, 31*60_000)
+	Equal(t, "the seat time", r.State.Metered(r.State.ContractNamed("acme"), base.MonthOf(r.Now), r.Now)[0].SeatMs,
+		31*60_000)
 }
 
 // S10: if the node has restarted, the program keeps its seat, and the other seats come free.

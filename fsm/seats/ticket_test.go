@@ -34,7 +34,8 @@ func TestTicketIsShownWhole(t *testing.T) {
 	// A ticket keeps the choice apart from its request, and replaces no lease.
 	want.Holder, want.Choice, want.Replaces = nil, nil, nil
 	// What the node observed is nobody else's business.
-	want.Ip, want.VouchedGroups, want.Logins, want.Proof, want.Apart, want.TrustedKeys = "", nil, false, false, false, nil
+	want.Ip, want.VouchedGroups, want.TrustedKeys = "", nil, nil
+	want.Logins, want.Proof, want.Apart = false, false, false
 	if got := seats.PublicTicket(&seats.Ticket{Ask: ask}).Ask; !proto.Equal(got, want) {
 		t.Errorf("%v instead of %v", got, want)
 	}

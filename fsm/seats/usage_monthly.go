@@ -190,7 +190,8 @@ func (s *State) MeterAccounts() {
 		for _, areas := range [...]base.Quantities{before.Active, now} {
 			for _, area := range areas {
 				of := &Meter{Contract: before.Contract, Product: area.Name, Area: true}
-				oldUse, newUse := before.Active.Get(area.Name), now.Get(area.Name)
+				oldUse := before.Active.Get(area.Name)
+				newUse := now.Get(area.Name)
 				if oldUse == newUse {
 					continue
 				}

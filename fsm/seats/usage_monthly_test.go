@@ -48,7 +48,9 @@ func TestMeters(t *testing.T) {
 	// The next month has no change, and the one after it begins with a return.
 	r.Now = Epoch.AddDate(0, 0, 29)
 	for _, id := range []uint64{first, first + 2} {
-		r.Must(&fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{Lease: id, Holder: Holder(1), Ttl: base.MaxTTL}}})
+		r.Must(&fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{
+			Lease: id, Holder: Holder(1), Ttl: base.MaxTTL,
+		}}})
 	}
 	r.Now = Epoch.AddDate(0, 1, 20)
 	metered("a month without a change", r.State, r.Now, 3, 0)

@@ -27,7 +27,9 @@ type billed struct {
 func newBilled(t TB) *billed {
 	b := &billed{Replica: NewReplica(t), doc: *NewContract("acme", 0, map[string]uint64{"primary": 5, "extranet": 5})}
 	b.doc.Expiry = Epoch.AddDate(9, 0, 0)
-	b.doc.Products = map[string]signed.Product{"units": {Model: signed.Floating, Quantity: 9}, "solver": {Model: signed.Floating}}
+	b.doc.Products = map[string]signed.Product{
+		"units": {Model: signed.Floating, Quantity: 9}, "solver": {Model: signed.Floating},
+	}
 	b.doc.Terms = map[string]signed.Terms{"solver": {Uses: "units", Cost: 3}}
 	b.revise(selling(5))
 	for _, product := range []string{"cad", "solver"} {
@@ -134,15 +136,24 @@ func TestOverdraftOfItsTime(t *testing.T) {
 			b.JumpClock(b.Now.AddDate(0, 0, 1))
 			b.revise(selling(5))
 		}, []uint64{2, 2, 6, 2}},
-		"dropped":            {func(b *billed) { b.JumpClock(midMonth(2)); b.revise(withoutCad) }, []uint64{2, 2, 7, 7}},
-		"renewed with more":  {func(b *billed) { b.revise(selling(9), inMarch); b.JumpClock(march.Add(time.Second)) }, []uint64{2, 2, 0, 0}},
+		"dropped": {
+			func(b *billed) { b.JumpClock(midMonth(2)); b.revise(withoutCad) }, []uint64{2, 2, 7, 7},
+		},
+		"renewed with more": {
+			func(b *billed) { b.revise(selling(9), inMarch); b.JumpClock(march.Add(time.Second)) },
+			[]uint64{2, 2, 0, 0},
+		},
 		"renewed with fewer": {func(b *billed) { b.revise(selling(1), inMarch) }, []uint64{2, 2, 6, 6}},
 		"extra seats for March": {func(b *billed) {
 			b.revise(extra(march, march.AddDate(0, 1, 0)))
 			b.JumpClock(march.Add(time.Second))
 		}, []uint64{2, 2, 0, 2}},
-		"extra seats end":        {func(b *billed) { b.revise(extra(Epoch, midMonth(2))); b.JumpClock(midMonth(2)) }, []uint64{2, 0, 2, 2}},
-		"extra seats, backdated": {func(b *billed) { b.JumpClock(midMonth(2)); b.revise(extra(Epoch, midMonth(9))) }, []uint64{2, 2, 2, 0}},
+		"extra seats end": {
+			func(b *billed) { b.revise(extra(Epoch, midMonth(2))); b.JumpClock(midMonth(2)) }, []uint64{2, 0, 2, 2},
+		},
+		"extra seats, backdated": {
+			func(b *billed) { b.JumpClock(midMonth(2)); b.revise(extra(Epoch, midMonth(9))) }, []uint64{2, 2, 2, 0},
+		},
 		"extra seats to the end": {func(b *billed) {
 			b.revise(extra(Epoch, march), func(c *signed.Contract) { c.Expiry = march })
 			b.JumpClock(march.Add(time.Second))
@@ -188,7 +199,9 @@ func TestAreasOfRevisions(t *testing.T) {
 	b.JumpClock(midMonth(4))
 	report(1)
 	b.JumpClock(midMonth(5))
-	Equal(t, "the dropped area", pages(b.State, "extranet"), [][2]uint64{{3, 0}, {3, 0}, {3, 3}, {3, 3}, {3, 3}, {1, 1}})
+	Equal(t, "the dropped area", pages(b.State, "extranet"), [][2]uint64{
+		{3, 0}, {3, 0}, {3, 3}, {3, 3}, {3, 3}, {1, 1},
+	})
 	Equal(t, "the new area", pages(b.State, "guests"), [][2]uint64{{}, {}, {3, 1}, {3, 1}, {3, 1}, {1, 0}})
 }
 
@@ -266,7 +279,8 @@ func TestPagesAgainstAWatcher(t *testing.T) {
 			case step < 7:
 				b.revise(selling(rapid.Uint64Range(1, 4).Draw(t, "quantity")), func(c *signed.Contract) {
 					start := seats.MonthBegins(base.MonthOf(b.Now) + rapid.Int64Range(0, 2).Draw(t, "start"))
-					expiry := start.AddDate(0, rapid.IntRange(1, 2).Draw(t, "months"), 14*rapid.IntRange(0, 1).Draw(t, "a half"))
+					expiry := start.AddDate(0, rapid.IntRange(1, 2).Draw(t, "months"),
+						14*rapid.IntRange(0, 1).Draw(t, "a half"))
 					c.Extra = []signed.Extra{{Product: "cad", Quantity: 2, Start: start, Expiry: expiry}}[:step-5]
 				})
 			default:

@@ -35,7 +35,9 @@ func TestTokenModel(t *testing.T) {
 				role := rapid.SampledFrom([]roles.Role{
 					roles.Operator, roles.Operator, roles.Auditor, roles.Vendor, "root", "metrics",
 				}).Draw(t, "role")
-				expiry := rapid.SampledFrom([]time.Duration{0, 0, -time.Hour, time.Hour, 48 * time.Hour}).Draw(t, "expiry")
+				expiry := rapid.SampledFrom([]time.Duration{
+					0, 0, -time.Hour, time.Hour, 48 * time.Hour,
+				}).Draw(t, "expiry")
 				body := TokenBody("n", role, nil)
 				c := body.GetCreateToken()
 				if expiry != 0 {
@@ -57,7 +59,9 @@ func TestTokenModel(t *testing.T) {
 				}
 				if want == "" {
 					last++
-					list[last] = tokens.Token{ID: last, Name: "n", Role: role, ExpiryMs: c.ExpiryMs, CreatedMs: r.Now.UnixMilli()}
+					list[last] = tokens.Token{
+						ID: last, Name: "n", Role: role, ExpiryMs: c.ExpiryMs, CreatedMs: r.Now.UnixMilli(),
+					}
 					if o.GetToken().GetId() != last || len(o.GetToken().GetHash()) != 0 {
 						t.Fatalf("outcome %v", o)
 					}
@@ -89,7 +93,8 @@ func TestTokenModel(t *testing.T) {
 				}
 			},
 			"time": func(t *rapid.T) {
-				r.Now = r.Now.Add(rapid.SampledFrom([]time.Duration{time.Second, time.Hour, 72 * time.Hour}).Draw(t, "time"))
+				r.Now = r.Now.Add(rapid.SampledFrom([]time.Duration{time.Second, time.Hour, 72 * time.Hour}).Draw(t,
+					"time"))
 				r.Do(ExpireBody())
 			},
 			"restore": func(t *rapid.T) { r.State = MustRestore(r.T, SnapshotBytes(r.T, r.State.View())) },
@@ -108,7 +113,8 @@ func TestTokenModel(t *testing.T) {
 					}
 				}
 				if n := len(v.Tokens(0, tokens.MaxTokens)); n != len(list) || v.LastToken() != last {
-					t.Fatalf("%d tokens instead of %d, the last one %d instead of %d", n, len(list), v.LastToken(), last)
+					t.Fatalf("%d tokens instead of %d, the last one %d instead of %d", n, len(list), v.LastToken(),
+						last)
 				}
 				if bootstrapped && alive == 0 {
 					t.Fatal("every operator is locked out")
@@ -123,12 +129,18 @@ func TestTokenModel(t *testing.T) {
 func TestTokensThatAreNone(t *testing.T) {
 	r := NewBareReplica(t)
 	for name, change := range map[string]func(*fsmpb.CreateToken){
-		"name: the value is missing":                      func(c *fsmpb.CreateToken) { c.Name = "" },
-		`role: "boss" is not one of`:                      func(c *fsmpb.CreateToken) { c.Role = "boss" },
-		`role: "root" is not one of`:                      func(c *fsmpb.CreateToken) { c.Role = string(roles.Root) },
-		"site: the role operator does not support it":     func(c *fsmpb.CreateToken) { c.Scope = &fsmpb.TokenScope{Site: "lyon"} },
-		"instance: the role operator does not support it": func(c *fsmpb.CreateToken) { c.Scope = &fsmpb.TokenScope{Instance: 1} },
-		"pools: the role operator does not support it":    func(c *fsmpb.CreateToken) { c.Scope = &fsmpb.TokenScope{Pools: []string{"a"}} },
+		"name: the value is missing": func(c *fsmpb.CreateToken) { c.Name = "" },
+		`role: "boss" is not one of`: func(c *fsmpb.CreateToken) { c.Role = "boss" },
+		`role: "root" is not one of`: func(c *fsmpb.CreateToken) { c.Role = string(roles.Root) },
+		"site: the role operator does not support it": func(c *fsmpb.CreateToken) {
+			c.Scope = &fsmpb.TokenScope{Site: "lyon"}
+		},
+		"instance: the role operator does not support it": func(c *fsmpb.CreateToken) {
+			c.Scope = &fsmpb.TokenScope{Instance: 1}
+		},
+		"pools: the role operator does not support it": func(c *fsmpb.CreateToken) {
+			c.Scope = &fsmpb.TokenScope{Pools: []string{"a"}}
+		},
 		"user: the role auditor does not support it": func(c *fsmpb.CreateToken) {
 			c.Role, c.Scope = "auditor", &fsmpb.TokenScope{User: "a"}
 		},
@@ -144,9 +156,11 @@ func TestTokensThatAreNone(t *testing.T) {
 		"pools: 65 exceed the limit of 64": func(c *fsmpb.CreateToken) {
 			c.Role, c.Scope = "client", &fsmpb.TokenScope{Pools: make([]string, 65)}
 		},
-		"hash: it has 31 bytes instead of 32":       func(c *fsmpb.CreateToken) { c.Hash = c.Hash[1:] },
-		"expires: it is not between 1970 and 9900":  func(c *fsmpb.CreateToken) { c.ExpiryMs = -1 },
-		"bootstrap: the token must have the role o": func(c *fsmpb.CreateToken) { c.Role, c.Bootstrap = "auditor", true },
+		"hash: it has 31 bytes instead of 32":      func(c *fsmpb.CreateToken) { c.Hash = c.Hash[1:] },
+		"expires: it is not between 1970 and 9900": func(c *fsmpb.CreateToken) { c.ExpiryMs = -1 },
+		"bootstrap: the token must have the role o": func(c *fsmpb.CreateToken) {
+			c.Role, c.Bootstrap = "auditor", true
+		},
 	} {
 		body := TokenBody("n", roles.Operator, nil)
 		change(body.GetCreateToken())
@@ -192,7 +206,8 @@ func TestTrailHoldsNoHash(t *testing.T) {
 	body := TokenBody("secretive", roles.Operator, nil)
 	r.Do(body)
 	for _, w := range r.State.View().WritesAfter(0, 10) {
-		if bytes.Contains(w.Body(), body.GetCreateToken().Hash[:8]) || bytes.Contains(w.Outcome(), body.GetCreateToken().Hash[:8]) {
+		if bytes.Contains(w.Body(), body.GetCreateToken().Hash[:8]) ||
+			bytes.Contains(w.Outcome(), body.GetCreateToken().Hash[:8]) {
 			t.Errorf("row %d holds the hash", w.Seq)
 		}
 	}

@@ -10,7 +10,9 @@ import (
 
 // AccountBody creates an account in the instance with the given serial number.
 func AccountBody(serial uint64, name, area string) *fsmpb.Body {
-	return &fsmpb.Body{Kind: &fsmpb.Body_CreateAccount{CreateAccount: &fsmpb.CreateAccount{Serial: serial, Name: name, Area: area}}}
+	return &fsmpb.Body{Kind: &fsmpb.Body_CreateAccount{CreateAccount: &fsmpb.CreateAccount{
+		Serial: serial, Name: name, Area: area,
+	}}}
 }
 
 // BlockedAccountBody creates a blocked account.
@@ -43,12 +45,16 @@ func BlockBody(serial uint64, name string) *fsmpb.Body {
 
 // UnblockBody unblocks an account.
 func UnblockBody(serial uint64, name string) *fsmpb.Body {
-	return &fsmpb.Body{Kind: &fsmpb.Body_UnblockAccount{UnblockAccount: &fsmpb.UnblockAccount{Serial: serial, Name: name}}}
+	return &fsmpb.Body{Kind: &fsmpb.Body_UnblockAccount{UnblockAccount: &fsmpb.UnblockAccount{
+		Serial: serial, Name: name,
+	}}}
 }
 
 // ProfileBody replaces the profile of an account.
 func ProfileBody(serial uint64, name string, p *fsmpb.Profile) *fsmpb.Body {
-	return &fsmpb.Body{Kind: &fsmpb.Body_PutProfile{PutProfile: &fsmpb.PutProfile{Serial: serial, Name: name, Profile: p}}}
+	return &fsmpb.Body{Kind: &fsmpb.Body_PutProfile{PutProfile: &fsmpb.PutProfile{
+		Serial: serial, Name: name, Profile: p,
+	}}}
 }
 
 // DeleteBody deletes an account.
@@ -77,7 +83,9 @@ func DormantBody(serial uint64, days uint32) *fsmpb.Body {
 
 // ImportBody imports a list of accounts.
 func ImportBody(serial uint64, list []*fsmpb.ListedAccount) *fsmpb.Body {
-	return &fsmpb.Body{Kind: &fsmpb.Body_ImportAccounts{ImportAccounts: &fsmpb.ImportAccounts{Serial: serial, Accounts: list}}}
+	return &fsmpb.Body{Kind: &fsmpb.Body_ImportAccounts{ImportAccounts: &fsmpb.ImportAccounts{
+		Serial: serial, Accounts: list,
+	}}}
 }
 
 // StageBody uploads one part of a long list of accounts.
@@ -91,7 +99,9 @@ func StageBody(serial uint64, staging string, part uint32, list []*fsmpb.ListedA
 
 // SyncBody syncs an instance with a directory's list.
 func SyncBody(serial uint64, list []*fsmpb.ListedAccount) *fsmpb.Body {
-	return &fsmpb.Body{Kind: &fsmpb.Body_SyncAccounts{SyncAccounts: &fsmpb.SyncAccounts{Serial: serial, Accounts: list}}}
+	return &fsmpb.Body{Kind: &fsmpb.Body_SyncAccounts{SyncAccounts: &fsmpb.SyncAccounts{
+		Serial: serial, Accounts: list,
+	}}}
 }
 
 // DropBody discards a staged list.
@@ -101,7 +111,9 @@ func DropBody(serial uint64, staging string) *fsmpb.Body {
 
 // EmptySyncBody returns a sync with an empty list for the given areas.
 func EmptySyncBody(serial uint64, most uint32, areas ...string) *fsmpb.Body {
-	return &fsmpb.Body{Kind: &fsmpb.Body_SyncAccounts{SyncAccounts: &fsmpb.SyncAccounts{Serial: serial, BlockMissing: most, Areas: areas}}}
+	return &fsmpb.Body{Kind: &fsmpb.Body_SyncAccounts{SyncAccounts: &fsmpb.SyncAccounts{
+		Serial: serial, BlockMissing: most, Areas: areas,
+	}}}
 }
 
 // SyncStagedBody syncs an instance with a list that StageBody has uploaded.

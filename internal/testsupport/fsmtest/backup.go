@@ -60,7 +60,8 @@ func (r *Replica) RestoreBackup(backup []byte) {
 // RestoreCommands returns the commands that restore a backup of s.
 func RestoreCommands(t TB, s *fsm.State) (list []*fsmpb.Body) {
 	t.Helper()
-	complete, err := MustRestore(t, SnapshotBytes(t, s.View())).SplitForRestore(func(part *fsmpb.StageRestoration) error {
+	complete, err := MustRestore(t, SnapshotBytes(t,
+		s.View())).SplitForRestore(func(part *fsmpb.StageRestoration) error {
 		list = append(list, &fsmpb.Body{Kind: &fsmpb.Body_StageRestoration{StageRestoration: part}})
 		return nil
 	})

@@ -57,7 +57,10 @@ func checkAccounts(t TB, s *fsm.State) {
 	}
 	shown := func(u accounts.Counts) count { return count{"active": u.Active.Map(), "blocked": u.Blocked.Map()} }
 	got := map[string]count{}
-	s.AccountCounts.Scan(func(serial uint64, u accounts.Counts) bool { got[fmt.Sprint(serial)] = shown(u); return true })
+	s.AccountCounts.Scan(func(serial uint64, u accounts.Counts) bool {
+		got[fmt.Sprint(serial)] = shown(u)
+		return true
+	})
 	Equal(t, "counts of instances", got, counted)
 	got = map[string]count{}
 	s.ContractCounts.Scan(func(id string, u accounts.Counts) bool { got[id] = shown(u); return true })
@@ -68,6 +71,7 @@ func checkAccounts(t TB, s *fsm.State) {
 	checkStagings(t, s)
 	checkEpisodes(t, s)
 	checkOutbox(t, s)
+	checkUnnotified(t, s)
 	var requests []store.OwnedID
 	for _, r := range s.RequestTable.Rows.Values() {
 		requests = append(requests, store.OwnedID{Owner: r.Contract, ID: r.ID})
@@ -78,7 +82,8 @@ func checkAccounts(t TB, s *fsm.State) {
 		}
 		return 1
 	})
-	Equal(t, "index of requests", append([]store.OwnedID{}, s.RequestsByContract.Keys.Items()...), append([]store.OwnedID{}, requests...))
+	Equal(t, "index of requests", append([]store.OwnedID{}, s.RequestsByContract.Keys.Items()...),
+		append([]store.OwnedID{}, requests...))
 }
 
 func checkStagings(t TB, s *fsm.State) {
@@ -106,7 +111,7 @@ func checkStagings(t TB, s *fsm.State) {
 // in order.
 func checkOutbox(t TB, s *fsm.State) {
 	t.Helper()
-	var waiting, unnotified []uint64
+	var waiting []uint64
 	last := uint64(0)
 	dead := 0
 	for id, d := range s.DeliveryTable.Rows.Scan {
@@ -134,12 +139,19 @@ func checkOutbox(t TB, s *fsm.State) {
 	}
 	slices.Sort(got)
 	Equal(t, "outbox", got, waiting)
+}
+
+// checkUnnotified checks the index of the closed license requests that still need a notification.
+func checkUnnotified(t TB, s *fsm.State) {
+	t.Helper()
+	var unnotified []uint64
 	for id, r := range s.RequestTable.Rows.Scan {
 		if !r.Notified && (r.State == accounts.RequestAnswered || r.State == accounts.RequestRejected) {
 			unnotified = append(unnotified, id)
 		}
 	}
-	Equal(t, "license requests that were closed without a notification", append([]uint64{}, s.Unnotified.Keys()...), append([]uint64{}, unnotified...))
+	Equal(t, "license requests that were closed without a notification", append([]uint64{}, s.Unnotified.Keys()...),
+		append([]uint64{}, unnotified...))
 }
 
 // checkEpisodes checks that every open episode belongs to an instance, and that the number of

@@ -21,7 +21,8 @@ var Epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 // InitialiseBody creates the cluster with the newest rules.
 func InitialiseBody() *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_Initialise{Initialise: &fsmpb.Initialise{
-		ClusterId: ClusterID, VendorKeys: [][]byte{PublicKey(VendorKey)}, SigningKey: PublicKey(ClusterKey), Rules: rules.Newest,
+		ClusterId: ClusterID, VendorKeys: [][]byte{PublicKey(VendorKey)}, SigningKey: PublicKey(ClusterKey),
+		Rules: rules.Newest,
 	}}}
 }
 

@@ -113,7 +113,9 @@ func (r *Replica) OpenPoolOfOne(contract, name string) {
 
 // SeatOrTicket requests a seat of product f, and joins the queue if none is free.
 func SeatOrTicket(pool, user string) *fsmpb.Body {
-	return CheckoutBody(&fsmpb.Checkout{Pool: pool, Product: "f", User: user, Client: "h", Count: 1, Queue: true, Holder: Holder(1)})
+	return CheckoutBody(&fsmpb.Checkout{
+		Pool: pool, Product: "f", User: user, Client: "h", Count: 1, Queue: true, Holder: Holder(1),
+	})
 }
 
 // MeterOf returns the use of a product or area in the month of a time, up to the state's clock.

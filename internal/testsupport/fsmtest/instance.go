@@ -36,7 +36,9 @@ func PrepareInstance(t *testing.T, r *Replica) *fsmpb.Body {
 
 // ResizeBody changes the allocation of an instance.
 func ResizeBody(serial uint64, allocation []*fsmpb.Quantity) *fsmpb.Body {
-	return &fsmpb.Body{Kind: &fsmpb.Body_ResizeInstance{ResizeInstance: &fsmpb.ResizeInstance{Serial: serial, Allocation: allocation}}}
+	return &fsmpb.Body{Kind: &fsmpb.Body_ResizeInstance{ResizeInstance: &fsmpb.ResizeInstance{
+		Serial: serial, Allocation: allocation,
+	}}}
 }
 
 // RemoveInstanceBody removes an instance.
@@ -92,7 +94,8 @@ func ThemisReplica(t TB) *Replica {
 // ClaroReplica returns a replica whose instance 1 has 10 primary and 5 extranet seats.
 func ClaroReplica(t TB) *Replica {
 	r := NewReplica(t)
-	r.Must(ContractBody(MustSign(t, NewContract("claro", 1, map[string]uint64{"primary": 1_000_000, "extranet": 5}), VendorKey)))
+	c := NewContract("claro", 1, map[string]uint64{"primary": 1_000_000, "extranet": 5})
+	r.Must(ContractBody(MustSign(t, c, VendorKey)))
 	r.Must(InstanceBody("claro", "intranet", Areas(map[string]uint64{"primary": 10, "extranet": 5})))
 	return r
 }

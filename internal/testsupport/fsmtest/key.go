@@ -57,7 +57,9 @@ func StatementBody(t TB, s signed.Statement, key ed25519.PrivateKey) *fsmpb.Body
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &fsmpb.Body{Kind: &fsmpb.Body_ChangeVendorKeys{ChangeVendorKeys: &fsmpb.ChangeVendorKeys{Statement: document}}}
+	return &fsmpb.Body{Kind: &fsmpb.Body_ChangeVendorKeys{ChangeVendorKeys: &fsmpb.ChangeVendorKeys{
+		Statement: document,
+	}}}
 }
 
 // AddSigningKeyBody adds a signing key to the cluster.

@@ -11,7 +11,9 @@ import (
 
 // ContactBody sets the contact address of a contract.
 func ContactBody(contract, address string) *fsmpb.Body {
-	return &fsmpb.Body{Kind: &fsmpb.Body_SetResponsible{SetResponsible: &fsmpb.SetResponsible{Contract: contract, Address: address}}}
+	return &fsmpb.Body{Kind: &fsmpb.Body_SetResponsible{SetResponsible: &fsmpb.SetResponsible{
+		Contract: contract, Address: address,
+	}}}
 }
 
 // WebhookBody creates or replaces a webhook.
@@ -56,7 +58,8 @@ func (r *Replica) PostNotices() (descriptions []string) {
 	}
 	CheckRestored(r.T, r.State)
 	for _, n := range r.State.View().Notices(last, 1000) {
-		descriptions = append(descriptions, fmt.Sprint(n.Kind, " ", n.Address, " ", n.Contract, n.Pool, n.Instance, n.Node, " ", n.Percent, " ", n.Days))
+		descriptions = append(descriptions, fmt.Sprint(n.Kind, " ", n.Address, " ", n.Contract, n.Pool, n.Instance,
+			n.Node, " ", n.Percent, " ", n.Days))
 	}
 	return descriptions
 }

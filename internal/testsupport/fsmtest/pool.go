@@ -47,12 +47,18 @@ func SeatReplica(t TB) *Replica {
 		"mono": {Model: signed.Mono, Quantity: 2}, "team": {Model: signed.Team, Quantity: 1},
 	}
 	r.Must(ContractBody(MustSign(t, c, VendorKey)))
-	r.Must(PoolBody(&fsmpb.Pool{Name: "design", Contract: "acme", Size: 10, QueueLimit: 100, Products: []*fsmpb.PoolProduct{
-		{Name: "a", Cap: 3, MaxCheckoutDays: 7, LowWater: 1}, {Name: "b"},
-	}}, true))
-	r.Must(PoolBody(&fsmpb.Pool{Name: "reven", Contract: "acme", Size: 3, QueueLimit: 100, Products: []*fsmpb.PoolProduct{
-		{Name: "mono", Cap: 2}, {Name: "team", Cap: 1},
-	}}, true))
+	r.Must(PoolBody(&fsmpb.Pool{
+		Name: "design", Contract: "acme", Size: 10, QueueLimit: 100,
+		Products: []*fsmpb.PoolProduct{
+			{Name: "a", Cap: 3, MaxCheckoutDays: 7, LowWater: 1}, {Name: "b"},
+		},
+	}, true))
+	r.Must(PoolBody(&fsmpb.Pool{
+		Name: "reven", Contract: "acme", Size: 3, QueueLimit: 100,
+		Products: []*fsmpb.PoolProduct{
+			{Name: "mono", Cap: 2}, {Name: "team", Cap: 1},
+		},
+	}, true))
 	r.Must(ActivatePoolBody("design", true))
 	r.Must(ActivatePoolBody("reven", true))
 	return r
@@ -97,7 +103,9 @@ func ChoiceReplica(t *testing.T) *Replica {
 	r := NewReplica(t)
 	r.Must(&fsmpb.Body{Kind: &fsmpb.Body_AdoptRules{AdoptRules: &fsmpb.AdoptRules{Rules: rules.Newest}}})
 	c := NewContract("acme", 1, nil)
-	c.Products = map[string]signed.Product{"a": {Model: signed.Floating, Quantity: 1000}, "b": {Model: signed.Floating, Quantity: 1000}}
+	c.Products = map[string]signed.Product{
+		"a": {Model: signed.Floating, Quantity: 1000}, "b": {Model: signed.Floating, Quantity: 1000},
+	}
 	r.Must(ContractBody(MustSign(t, c, VendorKey)))
 	return r
 }
@@ -113,7 +121,9 @@ func (r *Replica) OpenPool(p *fsmpb.Pool, product string) {
 
 // ChoiceCheckout requests seats of product a. If pool is empty, the state machine chooses one.
 func ChoiceCheckout(pool string, count uint64) *fsmpb.Body {
-	ask := &fsmpb.Checkout{Pool: pool, Product: "a", User: "ann", Client: "host", Count: count, Queue: true, Holder: Holder(1)}
+	ask := &fsmpb.Checkout{
+		Pool: pool, Product: "a", User: "ann", Client: "host", Count: count, Queue: true, Holder: Holder(1),
+	}
 	if pool == "" {
 		ask.Choice = new(fsmpb.Choice)
 	}
@@ -129,7 +139,9 @@ func DeskReplica(t TB, terms func(*signed.Contract)) *Replica {
 	c.Products = map[string]signed.Product{"cad": {Model: signed.Floating, Quantity: 10}}
 	terms(c)
 	r.Must(ContractBody(MustSign(t, c, VendorKey)))
-	r.Must(PoolBody(&fsmpb.Pool{Name: "desk", Contract: "acme", Size: 1, Products: []*fsmpb.PoolProduct{{Name: "cad"}}}, true))
+	r.Must(PoolBody(&fsmpb.Pool{
+		Name: "desk", Contract: "acme", Size: 1, Products: []*fsmpb.PoolProduct{{Name: "cad"}},
+	}, true))
 	r.Must(ActivatePoolBody("desk", true))
 	return r
 }

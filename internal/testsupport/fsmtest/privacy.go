@@ -7,12 +7,16 @@ import (
 
 // ForgetBody starts erasing a person.
 func ForgetBody(name string) *fsmpb.Body {
-	return &fsmpb.Body{Kind: &fsmpb.Body_ForgetPerson{ForgetPerson: &fsmpb.ForgetPerson{Marks: trail.NameMarks([]string{name})}}}
+	return &fsmpb.Body{Kind: &fsmpb.Body_ForgetPerson{ForgetPerson: &fsmpb.ForgetPerson{
+		Marks: trail.NameMarks([]string{name}),
+	}}}
 }
 
 // RetentionBody sets the retention period.
 func RetentionBody(days uint64) *fsmpb.Body {
-	return &fsmpb.Body{Kind: &fsmpb.Body_PutSettings{PutSettings: &fsmpb.PutSettings{Settings: &fsmpb.Settings{RetentionDays: &days}}}}
+	return &fsmpb.Body{Kind: &fsmpb.Body_PutSettings{PutSettings: &fsmpb.PutSettings{Settings: &fsmpb.Settings{
+		RetentionDays: &days,
+	}}}}
 }
 
 // BlockPersonBody wraps a BlockPerson command.

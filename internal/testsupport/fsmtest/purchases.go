@@ -25,7 +25,9 @@ func PurchaseContract(id string, quantity, cost uint64) *signed.Contract {
 		"modeller": {Model: signed.Floating}, "solver": {Model: signed.Floating},
 	})
 	c.GraceDays = 0
-	c.Terms = map[string]signed.Terms{"modeller": {Uses: "units", Cost: cost}, "solver": {Uses: "units", Cost: 2 * cost}}
+	c.Terms = map[string]signed.Terms{
+		"modeller": {Uses: "units", Cost: cost}, "solver": {Uses: "units", Cost: 2 * cost},
+	}
 	return c
 }
 
@@ -50,7 +52,9 @@ func Unchanged(*signed.Contract) {}
 
 // BriefCheckout asks for seats with a lease that ends before any contract does.
 func BriefCheckout(user string, count uint64) *fsmpb.Body {
-	return CheckoutBody(&fsmpb.Checkout{Pool: "both", Product: "cad", User: user, Client: "ws", Holder: Holder(1), Count: count, Ttl: 60})
+	return CheckoutBody(&fsmpb.Checkout{
+		Pool: "both", Product: "cad", User: user, Client: "ws", Holder: Holder(1), Count: count, Ttl: 60,
+	})
 }
 
 // Load signs and loads a contract.
@@ -123,8 +127,10 @@ func (m *Purchases) Sell(id string, x Sale) {
 	line := signed.Product{Model: signed.Floating, Quantity: x.Quantity, Overdraft: x.Overdraft}
 	doc := SeatContract(id, map[string]signed.Product{"cad": line})
 	if x.Cost > 0 {
-		doc.Products["units"], doc.Products["cad"] = line, signed.Product{Model: signed.Floating}
-		x.Terms.Uses, x.Terms.Cost = "units", x.Cost
+		doc.Products["units"] = line
+		doc.Products["cad"] = signed.Product{Model: signed.Floating}
+		x.Terms.Uses = "units"
+		x.Terms.Cost = x.Cost
 	}
 	if !x.Terms.IsZero() {
 		doc.Terms = map[string]signed.Terms{"cad": x.Terms}

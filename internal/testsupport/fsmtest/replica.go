@@ -114,7 +114,9 @@ func (r *Replica) SetRules(rules uint32) {
 func (r *Replica) JumpClock(to time.Time) {
 	r.T.Helper()
 	r.Now = to
-	data, err := fsm.EncodeEntry(&fsmpb.Entry{Term: 1, WallMs: to.UnixMilli(), PauseMs: to.UnixMilli() - r.State.Now.WallMs})
+	data, err := fsm.EncodeEntry(&fsmpb.Entry{
+		Term: 1, WallMs: to.UnixMilli(), PauseMs: to.UnixMilli() - r.State.Now.WallMs,
+	})
 	if err == nil {
 		_, err = r.State.Apply(r.State.LastIndex+1, 1, data)
 	}
@@ -188,7 +190,8 @@ func NewBareReplica(t TB) *BareReplica {
 // Do applies one command under a new request id.
 func (r *BareReplica) Do(body *fsmpb.Body) *fsmpb.Outcome {
 	r.Index++
-	outcomes, err := r.State.Apply(uint64(r.Index), 1, MustEntry(r.T, 1, r.Now, MustCommand(r.T, fmt.Sprint("token-", r.Index), body)))
+	outcomes, err := r.State.Apply(uint64(r.Index), 1,
+		MustEntry(r.T, 1, r.Now, MustCommand(r.T, fmt.Sprint("token-", r.Index), body)))
 	if err != nil {
 		r.T.Fatal(err)
 	}

@@ -8,13 +8,19 @@ import (
 
 // OwnPoolBody creates or changes a pool of shared resources, whose product has the pool's name.
 func OwnPoolBody(name string, seats uint64, create bool) *fsmpb.Body {
-	p := &fsmpb.Pool{Name: name, Contract: contracts.OwnContract(name), Size: seats, Products: []*fsmpb.PoolProduct{{Name: name}}}
-	return &fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Pool: p, Create: create, Rules: rules.OfYears}}}
+	p := &fsmpb.Pool{
+		Name: name, Contract: contracts.OwnContract(name), Size: seats, Products: []*fsmpb.PoolProduct{{Name: name}},
+	}
+	return &fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{
+		Pool: p, Create: create, Rules: rules.OfYears,
+	}}}
 }
 
 // OwnCheckout requests any count resources of such a pool.
 func OwnCheckout(pool string, count uint64) *fsmpb.Body {
-	return CheckoutBody(&fsmpb.Checkout{Pool: pool, Product: pool, User: "ci", Client: "runner", Count: count, Holder: Holder(1)})
+	return CheckoutBody(&fsmpb.Checkout{
+		Pool: pool, Product: pool, User: "ci", Client: "runner", Count: count, Holder: Holder(1),
+	})
 }
 
 // LabPoolBody creates or changes the pool lab, with a list of its resources.

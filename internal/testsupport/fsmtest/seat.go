@@ -49,7 +49,9 @@ func ConfirmBorrowBody(token, lock string) *fsmpb.Body {
 
 // ObserveBody reports the features of a monitored server.
 func ObserveBody(server string, features ...*fsmpb.ObservedFeature) *fsmpb.Body {
-	return &fsmpb.Body{Kind: &fsmpb.Body_Observe{Observe: &fsmpb.Observe{Server: server, ValidFor: 120, Features: features}}}
+	return &fsmpb.Body{Kind: &fsmpb.Body_Observe{Observe: &fsmpb.Observe{
+		Server: server, ValidFor: 120, Features: features,
+	}}}
 }
 
 // Revoke revokes a lease with a reason.

@@ -147,7 +147,9 @@ var orderedSettings = []Setting{
 		Draw: func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
 			p.ValidUntilMs = 0
 			if w.OneIn(4, "with an end") {
-				terms := []time.Duration{1000 * time.Hour, 4 * time.Minute, 10 * time.Second, 30 * time.Hour, -time.Hour}
+				terms := []time.Duration{
+					1000 * time.Hour, 4 * time.Minute, 10 * time.Second, 30 * time.Hour, -time.Hour,
+				}
 				validFor := Pick(w.Dice, "valid for", terms...)
 				p.ValidUntilMs = w.Now.Add(validFor).UnixMilli()
 			}
@@ -167,8 +169,12 @@ var orderedSettings = []Setting{
 			x.Reservations = Pick(w.Dice, "reservations", nil, nil, nil,
 				[]*fsmpb.Reservation{{Name: "boss", Seats: 1, Users: []string{"ann@x.org"}}},
 				[]*fsmpb.Reservation{{Name: "house", Seats: 1, Domains: []string{"*.y.org", "x.org"}}},
-				[]*fsmpb.Reservation{{Name: "boss", Seats: 1, Users: []string{"dan"}}, {Name: "eng", Seats: 1, Groups: []string{"eng"}}},
-				[]*fsmpb.Reservation{{Name: "lab", Seats: 1, Machines: []string{"h2.lab"}, Networks: []string{"10.0.0.0/8"}}})
+				[]*fsmpb.Reservation{
+					{Name: "boss", Seats: 1, Users: []string{"dan"}}, {Name: "eng", Seats: 1, Groups: []string{"eng"}},
+				},
+				[]*fsmpb.Reservation{{
+					Name: "lab", Seats: 1, Machines: []string{"h2.lab"}, Networks: []string{"10.0.0.0/8"},
+				}})
 		},
 		Has: func(_ *fsmpb.Pool, x *fsmpb.PoolProduct) bool { return len(x.Reservations) > 0 },
 	},
