@@ -57,7 +57,8 @@ func (s Source) Answer(q Question) (*Answer, error) {
 	}
 	q.Within = cmp.Or(q.Within, UsualWithin)
 	q.Idle = cmp.Or(q.Idle, UsualIdle)
-	if end := cmp.Or(q.To, s.Now); q.From.IsZero() && !end.IsZero() && slices.Contains([]string{"verdict", "what-if", "forecast"}, q.Kind) {
+	defaultsToYear := slices.Contains([]string{"verdict", "what-if", "forecast"}, q.Kind)
+	if end := cmp.Or(q.To, s.Now); defaultsToYear && q.From.IsZero() && !end.IsZero() {
 		q.From = YearBefore(end)
 	}
 	r := &reading{
@@ -70,8 +71,14 @@ func (s Source) Answer(q Question) (*Answer, error) {
 	}
 	r.narrow()
 	fill := map[string]func() error{
-		"usage": r.usage, "forecast": r.usage, "denials": r.denials, "holders": r.holders, "what-if": r.whatIf,
-		"verdict": r.verdict, "week": r.week, "seat-hours": r.seatHours,
+		"usage":      r.usage,
+		"forecast":   r.usage,
+		"denials":    r.denials,
+		"holders":    r.holders,
+		"what-if":    r.whatIf,
+		"verdict":    r.verdict,
+		"week":       r.week,
+		"seat-hours": r.seatHours,
 	}[q.Kind]
 	err := fill()
 	r.noteRemarks()
@@ -117,7 +124,7 @@ func (r *reading) usage() (err error) {
 	}
 	r.Points, err = u.WholeDays(r.Until)
 	for _, gap := range r.unknown {
-		// A trend compares days by their distance, so it takes those after the last gap.
+		// A trend needs consecutive days, so only the days after the last gap are kept.
 		r.Points = slices.DeleteFunc(r.Points, func(p Point) bool { return p.From.Before(gap[1]) })
 	}
 	r.From = later(r.From, r.q.From)
@@ -145,7 +152,7 @@ func (r *reading) denials() error {
 }
 
 func (r *reading) holders() error {
-	// Who has held a seat for longer seems idle in any case.
+	// Earlier checkouts don't matter: a seat that has been held for longer than Idle counts as idle anyway.
 	if err := r.begin(r.end(r.source.Now).Add(-r.q.Idle)); err != nil {
 		return err
 	}
@@ -159,10 +166,12 @@ func (r *reading) holders() error {
 	}
 	r.hearHolders()
 	r.hearIdleness()
-	r.Holders = slices.DeleteFunc(h.List(r.ledger, r.Until), func(x Holder) bool { return !r.covers(x.Pool, x.Since) })
+	isHidden := func(x Holder) bool { return !r.covers(x.Pool, x.Since) }
+	r.Holders = slices.DeleteFunc(h.List(r.ledger, r.Until), isHidden)
 	for i := range r.Holders {
 		x := &r.Holders[i]
-		x.User, x.Client = r.source.Name("person", x.User, r.Until), r.source.Name("machine", x.Client, r.Until)
+		x.User = r.source.Name("person", x.User, r.Until)
+		x.Client = r.source.Name("machine", x.Client, r.Until)
 		if x.Elsewhere != "" {
 			x.Elsewhere = r.source.Name("machine", x.Elsewhere, r.Until)
 		}

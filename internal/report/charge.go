@@ -86,7 +86,7 @@ func (b *bill) readSheets(sheets *book) error {
 	return sheets.eachPool(false, func(pool string) error {
 		sums := map[payer]int64{}
 		err := sheets.events(pool, func(e *Event) {
-			if e.Kind == used && b.q.has(e) {
+			if e.Kind == used && b.q.has(e.Pool, e.Product) {
 				sums[payer{e.ask, hidden[e.At.Unix()]}] += e.Seats
 			}
 		})

@@ -41,7 +41,7 @@ func among[T any](own ownPools, all map[string]T) iter.Seq2[string, T] {
 }
 
 // runs picks from a list that is sorted by pool.
-func (own ownPools) runs(all []run) (list []run) {
+func ownRuns(own ownPools, all []run) (list []run) {
 	if own == nil {
 		return all
 	}

@@ -132,7 +132,8 @@ func contractsOf(p *fsmpb.Pool) []string {
 func (d *Demand) queue(e *Event) {
 	if known := d.tickets[e.Ticket]; known == nil || known.left != 0 {
 		n := d.ask(e)
-		n.queued, d.tickets[e.Ticket] = n.last().at, n
+		n.queued = n.last().at
+		d.tickets[e.Ticket] = n
 	}
 }
 
@@ -147,7 +148,8 @@ func (d *Demand) grant(e *Event) {
 	for _, x := range d.returned {
 		if x.id == e.ask.GetReplaces().GetLease() {
 			// The new lease kept the seat, so the need goes on.
-			x.ended, d.leases[e.Lease] = 0, x.need
+			x.ended = 0
+			d.leases[e.Lease] = x.need
 			d.inUse += x.last().ask.Count
 			return
 		}
@@ -162,7 +164,9 @@ func (d *Demand) grant(e *Event) {
 			return
 		}
 	}
-	n.began, n.numbers, d.leases[e.Lease] = max(e.At.UnixMilli(), d.start), e.lease.GetSeatNumbers(), n
+	n.began = max(e.At.UnixMilli(), d.start)
+	n.numbers = e.lease.GetSeatNumbers()
+	d.leases[e.Lease] = n
 	d.inUse += n.last().ask.Count
 	d.largest = max(d.largest, n.last().ask.Count)
 	first := cmp.Or(n.first, n)
@@ -210,7 +214,7 @@ func (d *Demand) ask(e *Event) *need {
 	if n := r.open; n != nil && n.queued == 0 {
 		a.step = max(0, a.at-n.last().at) / (1 + a.repeats)
 		n.again = append(n.again, a)
-		d.requests = d.requests + 1
+		d.requests++
 		r.lastAt = a.at
 		return n
 	}
@@ -230,7 +234,7 @@ func (d *Demand) ask(e *Event) *need {
 func (d *Demand) add(n *need) *need {
 	if n.code != "" || !d.onlyDenied {
 		d.needs = append(d.needs, n)
-		d.requests = d.requests + 1
+		d.requests++
 	}
 	return n
 }

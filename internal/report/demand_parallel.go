@@ -5,6 +5,10 @@ import (
 	"slices"
 )
 
+// Repeated denials of one user on one host normally count as retries of one request. They could also be separate jobs
+// that were started in parallel. This file builds the demand for that case, which gives a recommendation its upper
+// bound.
+
 const (
 	// pollingDenials is the average number of denials before a checkout from which jobs are taken to poll.
 	pollingDenials = 3
@@ -31,7 +35,9 @@ func (d *Demand) asParallel() *Demand {
 	other.needs = nil
 	add := func(n *need, at int64) {
 		job := &need{attempt: *n.last(), play: n.play, job: n.job}
-		job.at, job.repeats, job.counted = at, 0, d.about(&n.attempt)
+		job.at = at
+		job.repeats = 0
+		job.counted = d.about(&n.attempt)
 		other.needs = append(other.needs, job)
 	}
 	for _, n := range d.needs {
@@ -39,10 +45,12 @@ func (d *Demand) asParallel() *Demand {
 		case s == nil || len(other.needs) > len(d.needs)+maxParallel:
 			other.needs = append(other.needs, n)
 		case s.denials > pollingDenials*s.waits && s.waits > 0 && !n.gaveUp():
+			// The jobs poll for a seat, so this one may have waited since the shortage began.
 			if at := s.shortSince(n); !n.retried {
 				add(n, at)
 			}
 		default:
+			// Each attempt becomes a job, evenly spread between the first attempt and the last.
 			for i := range min(n.attempts(), maxParallel) {
 				add(n, n.at+(n.last().at-n.at)*i/max(n.attempts()-1, 1))
 			}

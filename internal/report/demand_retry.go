@@ -90,7 +90,8 @@ func (r *requester) often(times int32) bool { return 5*times > r.afterCheckout[0
 type evidence struct{ seen, explained int64 }
 
 func (r *requester) evidence(class int) evidence {
-	share := 1000 * int64(r.afterCheckout[class]-r.afterCheckout[class+1]) / int64(max(r.afterCheckout[class], 1))
+	inClass := r.afterCheckout[class] - r.afterCheckout[class+1]
+	share := 1000 * int64(inClass) / int64(max(r.afterCheckout[class], 1))
 	return evidence{
 		seen:      1000 * int64(r.afterDenial[class]-r.afterDenial[class+1]),
 		explained: share * int64(r.afterDenial[class]),
@@ -101,6 +102,7 @@ func (r *requester) evidence(class int) evidence {
 func (x evidence) showsRetries(assumed bool) bool {
 	seen := float64(x.seen) / 1000
 	threshold := 2 * float64(x.explained) / 1000
+	// A difference within two standard deviations may be chance.
 	if math.Abs(seen-threshold) <= 2*math.Sqrt(max(seen, threshold)) {
 		return assumed
 	}
@@ -191,7 +193,8 @@ func (d *Demand) retriesChangeHosts() bool {
 		h := byName[n.ask.User]
 		if h == nil {
 			h = &history{next: latest}
-			byName[n.ask.User], users = h, append(users, h)
+			byName[n.ask.User] = h
+			users = append(users, h)
 		}
 		pause := float64(min(h.next-n.at, usualRetry.Milliseconds()))
 		if n.gaveUp() {

@@ -10,8 +10,8 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 )
 
-// This file has the requests in a monitored server's log, which differ from licet's own: they have no tickets, and a
-// denial may not say how many seats it was for (rule O8).
+// This file handles the requests in the log of a monitored server, such as FlexNet. They differ from licet's own:
+// queued requests have no ticket numbers, and a denial may not say how many seats it was for (rule O8).
 
 // grantedWithinMs is how soon a checkout follows if a request left the server's queue because it was served.
 const grantedWithinMs = 2000

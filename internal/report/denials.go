@@ -61,14 +61,26 @@ func (x *Denials) Add(d *Demand, until time.Time) error {
 			}
 			switch c := x.count(d, n, a); {
 			case i > 0 || !d.counts(n):
+				// A request's outcome is counted only once, under its first attempt.
 			case n.job:
 				c.Jobs++
 			default:
-				*[...]*uint64{served: &c.Later, missed: &c.True, undecided: &c.Open}[d.fateOf(n, n.met, until.UnixMilli())]++
+				c.addOutcome(d.fateOf(n, n.met, until.UnixMilli()))
 			}
 		}
 	}
 	return nil
+}
+
+func (c *DenialCount) addOutcome(outcome fate) {
+	switch outcome {
+	case served:
+		c.Later++
+	case missed:
+		c.True++
+	case undecided:
+		c.Open++
+	}
 }
 
 func (x *Denials) count(d *Demand, n *need, a *attempt) *DenialCount {
@@ -97,14 +109,13 @@ func (x *Denials) count(d *Demand, n *need, a *attempt) *DenialCount {
 // Counts are by group, the most frequent reason first.
 func (x *Denials) Counts() []*DenialCount {
 	list := slices.AppendSeq([]*DenialCount{}, maps.Values(x.counts))
-	lacking := map[bool]int{true: 1}
 	slices.SortFunc(list, func(a, b *DenialCount) int {
 		return cmp.Or(
 			cmp.Compare(a.Of, b.Of),
 			cmp.Compare(b.Requests, a.Requests),
 			cmp.Compare(a.Reason, b.Reason),
 			cmp.Compare(a.Setting, b.Setting),
-			lacking[b.Scarce]-lacking[a.Scarce],
+			cmp.Compare(one(b.Scarce), one(a.Scarce)),
 		)
 	})
 	return list

@@ -1,8 +1,8 @@
 package report
 
-// Rows that were decided before rules.OfYears don't list what happened to seats. This file works
-// that out from their results, by the rules of that time, so that old trails still give their
-// reports. Those rules are fixed: a new rule never belongs here.
+// Audit entries from before the revision rules.OfYears don't list what happened to seats. This file infers that from
+// each command's outcome, by the rules of that time, so that old audit trails still give the same reports. The old
+// rules are fixed: a new rule never belongs here.
 
 import (
 	"cmp"
@@ -13,7 +13,7 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
-// Numbers of the commands of which the trail may not have the body.
+// The command numbers, which identify a command if the audit trail omits its body.
 const (
 	kindCheckout   = 43
 	kindClaimOffer = 50
@@ -67,7 +67,7 @@ func (l *Ledger) infer(kind uint32, body *fsmpb.Body, o *fsmpb.Outcome) {
 	case o.GetTicket().GetTicket() != nil:
 		l.inferTicket(o.GetTicket())
 		if body.GetKeepTicket() != nil {
-			// It frees nothing, and looks the same under later rules.
+			// Renewing a ticket frees nothing, and looks the same under later rules.
 			return
 		}
 	case o.GetProject().GetProject() != nil:
@@ -154,7 +154,7 @@ func (l *Ledger) inferTicket(x *fsmpb.TicketStatus) {
 		return
 	}
 	if l.tickets[r.Id] == nil {
-		// By the first rules, a user's ticket for a product that was over has made way.
+		// Under the first rules, a new ticket replaced the user's expired ticket for the same product.
 		for _, t := range slices.Clone(l.pool(r.Ask.Pool).tickets) {
 			if t.ask.User == r.Ask.User && t.ask.Product == r.Ask.Product && !t.ends.After(l.End) {
 				l.drop(t.id)

@@ -10,7 +10,7 @@ import (
 // Looked is how many tickets offers were considered for.
 func (l *Ledger) Looked() uint64 { return l.looked }
 
-// Counter sums up events for a Usage.
+// Counter turns events into usage points.
 type Counter struct {
 	tally
 	usage Usage

@@ -151,7 +151,8 @@ func (f *Figures) start(source Source) error {
 // load reads the newest day. It first removes hours that a setback has made wrong.
 func (f *Figures) load(setbacks base.ClockSetbacks) error {
 	f.today = new(dayWriter)
-	unfinished, _ := filepath.Glob(filepath.Join(f.trail, figuresDirectory, ".*")) // what a crash left does no harm
+	// Remove the temporary files of a crash. It does no harm if they can't be listed.
+	unfinished, _ := filepath.Glob(filepath.Join(f.trail, figuresDirectory, ".*"))
 	for _, path := range unfinished {
 		if err := os.Remove(path); err != nil {
 			return err
@@ -170,7 +171,9 @@ func (f *Figures) load(setbacks base.ClockSetbacks) error {
 			continue
 		}
 		d.visit(d.From, end, f.today.add)
-		f.today.dayHeader, f.today.To, f.unsaved = d.dayHeader, end, !end.Equal(d.To)
+		f.today.dayHeader = d.dayHeader
+		f.today.To = end
+		f.unsaved = !end.Equal(d.To)
 		break
 	}
 	return f.save()
@@ -218,12 +221,7 @@ func (f *Figures) follow(source Source, v *fsm.View) error {
 }
 
 func (f *Figures) advance(to time.Time) {
-	if t := f.tally; t.end != 0 && to.Sub(timeOf(t.now)) > maxSilence {
-		t.advance(t.end)
-		t.open(to.Truncate(time.Hour).UnixMilli())
-	} else if t.end == 0 && t.pools != nil && to.Sub(t.From) > maxSilence {
-		t.From = to.Truncate(time.Hour)
-	}
+	f.tally.skipSilence(to, maxSilence)
 	f.tally.advance(to.UnixMilli())
 	f.recent.end = later(f.recent.end, to)
 }
@@ -244,9 +242,11 @@ func (f *Figures) turnTo(hour time.Time) {
 
 func (f *Figures) closed(end time.Time) error {
 	f.turnTo(end.Add(-time.Hour))
-	f.today.To, f.unsaved = end, true
+	f.today.To = end
+	f.unsaved = true
 	for _, x := range f.rows.remarks {
-		if x.overlaps(f.today.From, end) && !slices.ContainsFunc(f.today.Remarks, func(y remark) bool { return x.Text == y.Text }) {
+		sameText := func(other remark) bool { return x.Text == other.Text }
+		if x.overlaps(f.today.From, end) && !slices.ContainsFunc(f.today.Remarks, sameText) {
 			f.today.Remarks = append(f.today.Remarks, x)
 		}
 	}
@@ -263,7 +263,8 @@ func (f *Figures) save() error {
 	if !f.unsaved {
 		return nil
 	}
-	f.today.Setback, f.unsaved = f.setback, false
+	f.today.Setback = f.setback
+	f.unsaved = false
 	err := f.today.write(f.trail)
 	days := storedDays(f.trail)
 	for _, date := range days[:max(0, len(days)-MaxDays)] {
@@ -275,7 +276,10 @@ func (f *Figures) save() error {
 // recentOf returns the latest changes of a pool, or of all, up to the source's last row at least.
 // It returns nil if the figures are not that far. f may be nil.
 func (f *Figures) recentOf(s Source, pool string) *recentChanges {
-	if f == nil || s.Last > f.row.Load()+maxLag || f.Update(s.wholeState(), s.Last, s.Setbacks, func() error { return nil }) != nil {
+	if f == nil || s.Last > f.row.Load()+maxLag {
+		return nil
+	}
+	if f.Update(s.wholeState(), s.Last, s.Setbacks, func() error { return nil }) != nil {
 		return nil // the node's upkeep logs the error
 	}
 	f.mu.Lock()

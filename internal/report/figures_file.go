@@ -17,18 +17,23 @@ import (
 	"github.com/licet/licet/internal/atomicfile"
 )
 
-// The figures of a day are a zip file. Its member "day.json" is a dayHeader, and each level has a
-// member of its own, so that a report unpacks only what it needs. A level is a list of runs: the
-// four texts of a Label, its createdMs, and its hours. Texts and hours follow their length. An hour
-// is a mask of the fields that differ from the hour before, and then those fields. All numbers are
-// unsigned varints.
+// The statistics of a day are stored as a zip file. Its member "day.json" is a dayHeader. Each Level has a member of
+// its own, so that a report unpacks only the levels that it needs.
+//
+// A level's member is a list of series. A series consists of the four strings of its Label, the label's createdMs,
+// and its hours. Each string, and the block of hours, is prefixed with its length. An hour is a bit mask of the fields
+// that differ from the previous hour, followed by these fields. All numbers are unsigned varints.
 const (
 	figuresDirectory = "figures"
 	dayName          = time.DateOnly + ".zip"
 	headerMember     = "day.json"
 	dayFormat        = 1
-	// maxMember bounds what a damaged file can make a reader allocate.
-	maxMember = 256 << 20
+)
+
+// maxMember bounds what a damaged file can make a reader allocate.
+const maxMember = 256 << 20
+
+const (
 	// A node keeps two levels of a year unpacked, unless they have more runs than this. That is 100 MB at most.
 	keptLevels, maxKeptRuns = 2 * 370, 400
 	// Customers each want a few runs of the same levels, so larger ones stay for them, up to so many runs in all.
@@ -72,7 +77,32 @@ func storedDays(trail string) (list []time.Time) {
 // fields are the numbers of an Hour. Numbers 8 to 10 are the hours skipped before it, and the
 // milliseconds that it begins late and ends early. The later ones are 0 without watched pools, so
 // a version that doesn't know those never meets them.
-type fields [15]uint64
+type fields [fieldCount]uint64
+
+// The positions of an hour's numbers in the file.
+const (
+	fieldPeak = iota
+	fieldSeatMs
+	fieldDenials
+	fieldScarce
+	fieldQueued
+	fieldWaitMs
+	fieldSize
+	fieldGone
+	// The hours skipped before this one, and the milliseconds by which it starts late and ends early.
+	fieldSkippedHours
+	fieldLateStartMs
+	fieldEarlyEndMs
+	// The rest are 0 without monitored pools, so a version that can't monitor pools never sees them.
+	fieldStaleMs
+	fieldFullMs
+	fieldOrigin
+	fieldLoggedMs
+	fieldCount
+)
+
+// skippedHoursMask keeps a damaged fieldSkippedHours small.
+const skippedHoursMask = 31
 
 // run is the hours of one Label in one day.
 type run struct {
@@ -110,23 +140,31 @@ func (d *dayWriter) add(h *Hour) {
 			d.current = map[Label]*openRun{}
 		}
 		r = &openRun{run: run{Label: h.Label}}
-		d.current[series], d.runs = r, append(d.runs, r)
+		d.current[series] = r
+		d.runs = append(d.runs, r)
 	}
 	now := fields{
-		h.Peak, h.SeatMs, h.Denials, h.Scarce, h.Queued, h.WaitMs, h.Size, 0,
-		uint64(max(hour-r.next, 0)),
-		uint64(max(h.From.Sub(start).Milliseconds(), 0)),
-		uint64(max(hourMs-h.To.Sub(start).Milliseconds(), 0)),
-		h.unknownMs, h.fullMs, uint64(h.sight), h.loggedMs,
-	}
-	if h.Gone {
-		now[7] = 1
+		fieldPeak:         h.Peak,
+		fieldSeatMs:       h.SeatMs,
+		fieldDenials:      h.Denials,
+		fieldScarce:       h.Scarce,
+		fieldQueued:       h.Queued,
+		fieldWaitMs:       h.WaitMs,
+		fieldSize:         h.Size,
+		fieldGone:         one(h.Gone),
+		fieldSkippedHours: uint64(max(hour-r.next, 0)),
+		fieldLateStartMs:  uint64(max(h.From.Sub(start).Milliseconds(), 0)),
+		fieldEarlyEndMs:   uint64(max(hourMs-h.To.Sub(start).Milliseconds(), 0)),
+		fieldStaleMs:      h.unknownMs,
+		fieldFullMs:       h.fullMs,
+		fieldOrigin:       uint64(h.sight),
+		fieldLoggedMs:     h.loggedMs,
 	}
 	var mask uint64
 	var changed []byte
 	for i, n := range now {
 		if n != r.last[i] {
-			mask = mask | 1<<i
+			mask |= 1 << i
 			changed = binary.AppendUvarint(changed, n)
 		}
 	}
@@ -187,12 +225,13 @@ func (f *Figures) readDay(trail string, date time.Time, levels Level, own ownPoo
 	}
 	d := new(storedDay)
 	for l := range levels.each {
-		x, err := f.unpacked(levelOf{trail, date.Unix(), info.ModTime().UnixNano(), info.Size(), l}, own != nil)
+		version := levelOf{trail, date.Unix(), info.ModTime().UnixNano(), info.Size(), l}
+		x, err := f.unpacked(version, own != nil)
 		if err != nil {
 			return nil, err
 		}
 		d.dayHeader = x.dayHeader
-		runs := own.runs(x.runs)
+		runs := ownRuns(own, x.runs)
 		for i := range runs {
 			if keep(&runs[i].Label) {
 				d.runs = append(d.runs, runs[i])
@@ -218,18 +257,26 @@ func (f *Figures) unpacked(of levelOf, hosted bool) (*storedDay, error) {
 		return d, nil
 	}
 	d, err := of.read()
+	if err != nil {
+		return d, err
+	}
 	// Reports read the days in order, so making room would drop the very day that the next one begins with.
-	if err == nil && (len(d.runs) <= maxKeptRuns || hosted && f.runs.Load()+int64(len(d.runs)) <= maxHostedRuns) {
+	hasRoom := f.runs.Load()+int64(len(d.runs)) <= maxHostedRuns
+	if len(d.runs) <= maxKeptRuns || hosted && hasRoom {
 		if known, _ := f.levels.ContainsOrAdd(of, d); !known {
 			f.runs.Add(int64(len(d.runs)))
 		}
 	}
-	return d, err
+	return d, nil
 }
 
 func (of levelOf) read() (*storedDay, error) {
-	date := time.Unix(of.date, 0)
-	archive, err := zip.OpenReader(dayPath(of.trail, date))
+	return readLevel(of.trail, time.Unix(of.date, 0), of.level)
+}
+
+// readLevel reads one level from a day's file. The series are sorted by pool.
+func readLevel(trail string, date time.Time, level Level) (*storedDay, error) {
+	archive, err := zip.OpenReader(dayPath(trail, date))
 	if err != nil {
 		return nil, err
 	}
@@ -247,11 +294,11 @@ func (of levelOf) read() (*storedDay, error) {
 	case !d.From.Truncate(day).Equal(date) || !d.From.Before(d.To) || d.To.After(date.Add(day)):
 		return nil, errDamaged
 	}
-	data, err := member(archive, levelMember(of.level))
+	data, err := member(archive, levelMember(level))
 	in := varints{data: data}
 	for len(in.data) > 0 && err == nil {
 		label := Label{
-			Level:     of.level,
+			Level:     level,
 			Pool:      string(in.bytes()),
 			Product:   string(in.bytes()),
 			Site:      string(in.bytes()),
@@ -291,33 +338,46 @@ func (d *storedDay) visit(from, to time.Time, visit func(*Hour)) {
 	var h Hour
 	for _, r := range d.runs {
 		var f fields
-		for in, start := (varints{data: r.data}), midnight; len(in.data) > 0; start += hourMs {
-			for i, mask := 0, in.next(); mask != 0 && i < len(f); i, mask = i+1, mask>>1 {
-				if mask&1 != 0 {
-					f[i] = in.next()
-				}
-			}
-			start += int64(f[8]&31) * hourMs
-			if begins := start + int64(f[9]&smallMask); first <= begins && begins < end {
+		in := varints{data: r.data}
+		for start := midnight; len(in.data) > 0; start += hourMs {
+			f.readChanges(&in)
+			start += int64(f[fieldSkippedHours]&skippedHoursMask) * hourMs
+			fromMs := start + int64(f[fieldLateStartMs]&smallMask)
+			if first <= fromMs && fromMs < end {
 				h.Label = r.Label
-				h.From = timeOf(begins)
-				h.To = timeOf(start + hourMs - int64(f[10]&smallMask))
-				h.Peak = f[0]
-				h.SeatMs = f[1]
-				h.Denials = f[2]
-				h.Scarce = f[3]
-				h.Queued = f[4]
-				h.WaitMs = f[5]
-				h.Size = f[6]
-				h.Gone = f[7] != 0
-				h.unknownMs = f[11]
-				h.fullMs = f[12]
-				h.sight = sight(f[13])
-				h.loggedMs = f[14]
+				h.From = timeOf(fromMs)
+				h.To = timeOf(start + hourMs - int64(f[fieldEarlyEndMs]&smallMask))
+				f.copyCountsTo(&h)
 				visit(&h)
 			}
 		}
 	}
+}
+
+// readChanges advances to the next hour of a series, by overwriting the fields that its mask names.
+func (f *fields) readChanges(in *varints) {
+	mask := in.next()
+	for i := 0; mask != 0 && i < len(f); i++ {
+		if mask&1 != 0 {
+			f[i] = in.next()
+		}
+		mask >>= 1
+	}
+}
+
+func (f *fields) copyCountsTo(h *Hour) {
+	h.Peak = f[fieldPeak]
+	h.SeatMs = f[fieldSeatMs]
+	h.Denials = f[fieldDenials]
+	h.Scarce = f[fieldScarce]
+	h.Queued = f[fieldQueued]
+	h.WaitMs = f[fieldWaitMs]
+	h.Size = f[fieldSize]
+	h.Gone = f[fieldGone] != 0
+	h.unknownMs = f[fieldStaleMs]
+	h.fullMs = f[fieldFullMs]
+	h.sight = sight(f[fieldOrigin])
+	h.loggedMs = f[fieldLoggedMs]
 }
 
 // smallMask keeps any time in milliseconds, and makes the conversion to int64 safe.
@@ -349,6 +409,7 @@ func (v *varints) bytes() (b []byte) {
 		v.damaged = true
 		return nil
 	}
-	b, v.data = v.data[:n], v.data[n:]
+	b = v.data[:n]
+	v.data = v.data[n:]
 	return b
 }

@@ -94,7 +94,7 @@ func sumUp(list []numbered) (sum []numbered) {
 // of returns a copy with one pool, or with all the reader's if pool is empty.
 func (r *recentChanges) of(pool string, own ownPools) *recentChanges {
 	c := *r
-	c.pools = (map[string][]numbered{pool: r.pools[pool]})
+	c.pools = map[string][]numbered{pool: r.pools[pool]}
 	if pool == "" {
 		c.pools = maps.Collect(among(own, r.pools))
 	}
@@ -112,7 +112,9 @@ func (r *recentChanges) replay(t *tally) {
 	for _, list := range r.pools {
 		for i := range list {
 			// The order across pools matters only for the peaks of sums, and so only after From.
-			if c := &list[i]; c.ms < t.From.UnixMilli() && (len(all) == 0 || all[len(all)-1].pool != c.pool) {
+			c := &list[i]
+			followsDeferred := len(all) > 0 && all[len(all)-1].pool == c.pool
+			if c.ms < t.From.UnixMilli() && !followsDeferred {
 				t.take(&c.change)
 			} else {
 				all = append(all, c)

@@ -9,9 +9,11 @@ import (
 )
 
 const (
-	day = 24 * time.Hour
-	// week is in days.
+	day  = 24 * time.Hour
 	week = 7
+)
+
+const (
 	// leastDays is how many whole days a trend needs: three of each day of the week.
 	leastDays = 3 * week
 	// recent is the number of latest days that decide whether a pool is already full.
@@ -83,7 +85,7 @@ func forecast(days []Point) Forecast {
 	f := Forecast{Pool: last.Pool, Product: last.Product, Size: cmp.Or(last.SizeNow, last.Size), Outlook: Unknown, Days: len(days)}
 	for _, p := range days[max(0, len(days)-recent):] {
 		f.Peak = max(f.Peak, p.Peak)
-		f.FullDays = f.FullDays + p.FullDays
+		f.FullDays += p.FullDays
 		// A pool that has grown since is not full any more.
 		if seats.Full(p.Peak, f.Size) || p.FullDays > 0 && p.Size >= f.Size {
 			f.Outlook = Full
@@ -93,13 +95,15 @@ func forecast(days []Point) Forecast {
 		return f
 	}
 	t := trendOf(days)
-	f.Outlook, f.Change = Enough, t.percent()
+	f.Outlook = Enough
+	f.Change = t.percent()
 	f.PerWeek = t.perWeek
 	f.Slowest = t.perWeek - t.noise
 	f.Fastest = t.perWeek + t.noise
 	if t.isClear() {
 		f.Exhausted = f.reach(days, t, f.PerWeek)
-		f.Earliest, f.Latest = f.reach(days, t, f.Fastest), f.reach(days, t, f.Slowest)
+		f.Earliest = f.reach(days, t, f.Fastest)
+		f.Latest = f.reach(days, t, f.Slowest)
 	}
 	if f.Exhausted != nil {
 		f.Outlook = Grows

@@ -54,7 +54,7 @@ func (h *Holders) Take(e *Event) {
 		h.last = map[userKey]*Event{}
 	}
 	key := userKey{e.Pool, e.Product, e.User}
-	if e.Kind == Granted && h.has(e) && (h.last[key] == nil || !e.At.Before(h.last[key].At)) {
+	if e.Kind == Granted && h.has(e.Pool, e.Product) && (h.last[key] == nil || !e.At.Before(h.last[key].At)) {
 		h.last[key] = &Event{At: e.At, Client: e.Client}
 	}
 }
@@ -67,10 +67,10 @@ func (h *Holders) List(l *Ledger, at time.Time) []Holder {
 	for _, x := range leases {
 		newest[x.userKey()] = x
 	}
-	// listed counts the seats of each holding that earlier sessions show.
+	// Sessions can share seats. Only the first sessions show them, so that the list adds up to the seats in use.
 	listed := map[projectKey]int64{}
 	for _, x := range leases {
-		if !h.has(&Event{Pool: x.Pool, Product: x.Product}) {
+		if !h.has(x.Pool, x.Product) {
 			continue
 		}
 		o := Holder{
@@ -99,7 +99,8 @@ func (r *reading) readOwnSeats(take func(*Event)) error {
 		r.ledger.takeSaved(o)
 	}
 	r.found = r.ledger.pools[r.q.Pool] != nil
-	return r.part(Span{Pool: r.q.Pool, Product: r.q.Product, From: r.Until.Add(-r.q.Idle)}, 100, func(part *reading) error {
+	span := Span{Pool: r.q.Pool, Product: r.q.Product, From: r.Until.Add(-r.q.Idle)}
+	return r.part(span, 100, func(part *reading) error {
 		return part.withBook(requests, func(b *book) error {
 			return b.eachPool(false, func(pool string) error { return b.events(pool, take) })
 		})

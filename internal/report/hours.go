@@ -33,7 +33,8 @@ type hourReader struct {
 // hours visits the figures from a time to the report's end, except those that touch a gap. Each
 // series comes in order of time. The Hour is valid only during the call.
 func (r *reading) hours(from time.Time, levels Level, visit func(*Hour)) error {
-	h := &hourReader{reading: r, wanted: levels, visit: visit, at: from, recent: r.source.Figures.recentOf(r.source, r.q.Pool)}
+	h := &hourReader{reading: r, wanted: levels, visit: visit, at: from}
+	h.recent = r.source.Figures.recentOf(r.source, r.q.Pool)
 	for l := range levels.each {
 		h.basis[l] = basis(l, r.q.Span)
 		h.stored |= h.basis[l]
@@ -122,7 +123,8 @@ func (h *hourReader) usable(d *storedDay) (from, to time.Time) {
 		widened = "the report counts the whole hour of %s"
 		canCut = h.recent.has
 	}
-	from, to = d.From, d.To
+	from = d.From
+	to = d.To
 	if h.at.After(from) && h.at.Before(to) {
 		from = nextHour(h.at)
 		if from.After(h.at) && !canCut(h.at) {
@@ -183,7 +185,8 @@ func (h *hourReader) rowsTell(at time.Time) bool {
 // count works out the hours up to a time, or up to the end if to is zero.
 func (h *hourReader) count(to time.Time) (err error) {
 	part := &reading{source: h.source, q: h.q, percent: h.percent, unitPools: h.unitPools}
-	part.q.From, part.q.To = h.at, to
+	part.q.From = h.at
+	part.q.To = to
 	t := &tally{Span: part.q.Span, levels: h.stored, covers: h.source.Covers, closed: func(time.Time) error { return h.yield() }}
 	if h.recent.has(h.at) && !part.over(h.recent.from) {
 		h.begins(later(h.at, h.recent.from))
@@ -226,7 +229,7 @@ func (h *hourReader) countRows(part *reading, t *tally) error {
 	}
 	err := part.read(t.event)
 	h.remember(part.remarks, h.at.Truncate(h.q.Step()), time.Time{})
-	h.Rows = h.Rows + part.Rows
+	h.Rows += part.Rows
 	h.Until = part.Until
 	h.found = h.found || part.found
 	return err
@@ -293,7 +296,8 @@ func (s sumScope) sees(l *Label) bool {
 	p := &fsmpb.Pool{Name: l.Pool, Site: l.Site, Contract: l.Contract}
 	visible := s.covers(p, timeOf(l.createdMs))
 	for _, sum := range labels(&fsmpb.PoolRecord{Pool: p}, l.Product)[1:] {
-		s.own[sum], s.foreign[sum] = s.own[sum] || visible, s.foreign[sum] || !visible
+		s.own[sum] = s.own[sum] || visible
+		s.foreign[sum] = s.foreign[sum] || !visible
 	}
 	return visible
 }

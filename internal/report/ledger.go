@@ -181,7 +181,9 @@ func (l *Ledger) goTo(w *trail.Write) {
 		l.Missing = l.Missing + max(w.FirstSeq(), l.Last+1) - l.Last - 1
 		l.broken = l.End
 	}
-	l.Last, l.incomplete, l.repeats = w.Seq, false, w.Occurrences()-1
+	l.Last = w.Seq
+	l.incomplete = false
+	l.repeats = w.Occurrences() - 1
 	if !l.broken.IsZero() && l.End.Sub(l.swept) >= silence {
 		l.sweep()
 	}
@@ -191,7 +193,8 @@ func (l *Ledger) goTo(w *trail.Write) {
 func (l *Ledger) decided(kind uint32, body *fsmpb.Body, o *fsmpb.Outcome) {
 	if x := o.GetLease(); x.GetLease() != nil && x.Lease.Pool == "" {
 		if known := l.leases[x.Lease.Id]; known != nil {
-			known.Renewed, known.Ends = l.End, timeOf(x.EndsMs)
+			known.Renewed = l.End
+			known.Ends = timeOf(x.EndsMs)
 		}
 	}
 	if !l.changesListed {
@@ -354,7 +357,8 @@ func (l *Ledger) hold(h *holding, seats int64) {
 	}
 	p := l.pool(h.pool)
 	l.touch(p)
-	h.seats, p.used = seats, p.used+by
+	h.seats = seats
+	p.used += by
 	p.products[h.product] += by
 	l.emit(l.taken(h, by))
 }
@@ -414,7 +418,8 @@ func (l *Ledger) begin(x *fsmpb.LeaseStatus, count int64, ask *fsmpb.Checkout, t
 			l.projects[key] = &project{held: lease.held}
 		}
 		l.projects[key].connections++
-		l.projects[key].weight = int64(seats.Weight(r)) //nolint:gosec // G115: a quantity is far below 2^63
+		//nolint:gosec // G115: a quantity is far below 2^63
+		l.projects[key].weight = int64(seats.Weight(r))
 	}
 	h := l.holdingOf(lease)
 	l.hold(h, h.seats+count)
@@ -508,7 +513,8 @@ func (l *Ledger) define(x *fsmpb.PoolRecord, deleted bool) {
 	for h := range moved {
 		l.hold(h, 0)
 	}
-	p.PoolRecord, p.deleted = x, deleted || x.Deleting || x.Watch.GetIgnored()
+	p.PoolRecord = x
+	p.deleted = deleted || x.Deleting || x.Watch.GetIgnored()
 	l.touch(p)
 	l.emit(&Event{Kind: Defined, At: l.End, Pool: x.Pool.Name, Site: x.Pool.Site, definition: x, deleted: p.deleted})
 	for h, seats := range moved {
@@ -552,7 +558,7 @@ func (l *Ledger) forget() {
 	for id := range l.tickets {
 		l.drop(id)
 	}
-	l.Missing = l.Missing + 1
+	l.Missing++
 	l.changesListed = false
 }
 

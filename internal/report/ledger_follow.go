@@ -15,6 +15,7 @@ func (l *Ledger) follow(o *fsmpb.Outcome) {
 		case x.Id != 0:
 			l.define(x, false)
 		default:
+			// A record without an ID has only the fields that follow the contracts.
 			next := proto.CloneOf(l.pool(x.Pool.Name).PoolRecord)
 			next.Stock = x.Stock
 			next.Pool.Size = x.Pool.Size

@@ -48,7 +48,8 @@ func (l *Ledger) takeSaved(o *fsmpb.Outcome) {
 // leaseIs adds a lease of a save.
 func (l *Ledger) leaseIs(x *fsmpb.LeaseStatus, ask *fsmpb.Checkout) {
 	r := x.Lease
-	lease := l.begin(x, l.seatsOf(r)*int64(max(r.Charge.GetCost(), 1)), ask, 0) //nolint:gosec // G115: a cost is far below 2^63
+	cost := int64(max(r.Charge.GetCost(), 1)) //nolint:gosec // G115: a cost is far below 2^63
+	lease := l.begin(x, l.seatsOf(r)*cost, ask, 0)
 	switch {
 	case r.HeardMs != 0:
 		lease.Renewed = l.past(r.HeardMs)
@@ -63,7 +64,8 @@ func (l *Ledger) leaseIs(x *fsmpb.LeaseStatus, ask *fsmpb.Checkout) {
 // seatsOf is what a lease adds to the seats in use. A project's first connection adds its token.
 // A session adds nothing while its holding has room.
 func (l *Ledger) seatsOf(r *fsmpb.LeaseRecord) int64 {
-	if open := l.projects[sharesOf(r)]; open != nil && (r.Sessions == 0 || open.connections%int(r.Sessions) != 0) {
+	open := l.projects[sharesOf(r)]
+	if open != nil && (r.Sessions == 0 || open.connections%int(r.Sessions) != 0) {
 		return 0
 	}
 	if r.Project != "" && l.projects[projectKey{r.Pool, r.Project}] == nil {
@@ -83,7 +85,8 @@ func (l *Ledger) ticketIs(x *fsmpb.TicketStatus) {
 		l.move(t, pool, l.past(x.Ticket.SinceMs))
 	}
 	if x.Ticket.Offered && !x.Ticket.Joins {
-		seats = t.seats() * int64(max(x.Ticket.Charge.GetCost(), 1)) //nolint:gosec // G115: a cost is far below 2^63
+		cost := int64(max(x.Ticket.Charge.GetCost(), 1)) //nolint:gosec // G115: a cost is far below 2^63
+		seats = t.seats() * cost
 	}
 	l.setOffer(t, seats)
 	t.ends = timeOf(x.EndsMs)

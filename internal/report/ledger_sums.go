@@ -10,8 +10,9 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
-// The hourly figures name nobody, so their ledger need not know who has a seat. From rules.OfCounts on, each change
-// says exactly how many seats it takes or frees, and one sum for each product of a pool can stand in for its leases.
+// The hourly statistics contain no names, so their Ledger need not know who has a seat. To save memory, it can keep
+// one total for each product of a pool instead of every lease. That works from the revision rules.OfCounts on, in which
+// each change says exactly how many seats it takes or frees.
 
 // sumUp forgets all leases, and continues with the sums of a view. The ledger must be at that view's last
 // row.
@@ -79,7 +80,9 @@ func (l *Ledger) addUp(c *fsmpb.SeatChange, o *fsmpb.Outcome) bool {
 	}
 	names := seats.NamesOf(c, o)
 	x := &l.gathered
-	if x.sum == nil || x.sum.pool != names.GetPool() || x.sum.product != names.GetProduct() || (x.seats < 0) != (c.Seats < 0) {
+	sameTotal := x.sum != nil && x.sum.pool == names.GetPool() && x.sum.product == names.GetProduct()
+	sameDirection := (x.seats < 0) == (c.Seats < 0)
+	if !sameTotal || !sameDirection {
 		l.flush()
 		x.sum = l.sumOf(names.GetPool(), names.GetProduct())
 	}

@@ -15,9 +15,6 @@ import (
 	"github.com/licet/licet/internal/monitor/serverlog"
 )
 
-// A report on a license server's debug log needs no audit trail. log_events.go turns each feature's lines into the
-// events that a Ledger would give, and the same tally, Demand and verdict as for a pool do the rest.
-
 // LogQuestion says what a report on a log is about.
 type LogQuestion struct {
 	// From and To choose a part of the log. They may be zero.
@@ -98,7 +95,7 @@ func AnalyseLog(ctx context.Context, log *serverlog.Log, q LogQuestion) (*LogRep
 	from, until := log.Span()
 	a := &LogReport{
 		From: later(from, q.From), Until: until, Lines: log.Lines, Unreadable: log.Unreadable.Lines,
-		Target: new(reading).target(), Features: []*FeatureUsage{},
+		Target: defaultTarget(), Features: []*FeatureUsage{},
 	}
 	if !q.To.IsZero() && !q.To.After(until) {
 		a.Until = q.To.Add(-time.Second)
@@ -108,7 +105,8 @@ func AnalyseLog(ctx context.Context, log *serverlog.Log, q LogQuestion) (*LogRep
 			from.Format(time.DateOnly), until.Format(time.DateOnly))
 	}
 	zone := cmp.Or(q.Zone, time.UTC)
-	a.From, a.Until = a.From.In(zone), a.Until.In(zone)
+	a.From = a.From.In(zone)
+	a.Until = a.Until.In(zone)
 	features, daemons := featuresOf(log, a.Until)
 	licenses := log.Licenses(a.Until)
 	features, absent := withOwned(features, daemons, append(ownedIn(licenses), q.Owned...))
@@ -164,7 +162,8 @@ func byUrgency(a, b *FeatureUsage) int {
 		case !v.NeedsDecision() && x.Scarce > 0 && x.Seats == 0:
 			v.Advice = Check
 		case v.NeedsDecision() && x.Needed != nil:
-			v.Buy, v.Drop = less(*x.Needed, x.Seats), less(x.Seats, *x.Needed)
+			v.Buy = less(*x.Needed, x.Seats)
+			v.Drop = less(x.Seats, *x.Needed)
 		}
 		if v.Drop > 0 {
 			v.Advice = Drop
@@ -240,7 +239,8 @@ func withOwned(list []*loggedFeature, daemons []*loggedDaemon, owned []Owned) (_
 	}
 	for _, x := range owned {
 		name := strings.ToLower(x.Name)
-		active := slices.DeleteFunc(slices.Clone(daemons), func(d *loggedDaemon) bool { return d.outs == 0 || !x.isOf(d) })
+		irrelevant := func(d *loggedDaemon) bool { return d.outs == 0 || !x.isOf(d) }
+		active := slices.DeleteFunc(slices.Clone(daemons), irrelevant)
 		i := slices.IndexFunc(byName[name], func(f *loggedFeature) bool { return x.isOf(f.daemon) })
 		if i < 0 && (len(x.Daemons) == 0 || len(active) < len(x.Daemons)) {
 			absent = append(absent, x.Name)
@@ -259,8 +259,10 @@ func withOwned(list []*loggedFeature, daemons []*loggedDaemon, owned []Owned) (_
 		f.seatsGiven = !x.fromLicense
 	}
 	for _, f := range list {
-		f.Feature, f.Daemon = f.name, f.daemon.name
-		if slices.ContainsFunc(byName[strings.ToLower(f.name)], func(g *loggedFeature) bool { return g.daemon != f.daemon }) {
+		f.Feature = f.name
+		f.Daemon = f.daemon.name
+		ofOtherDaemon := func(other *loggedFeature) bool { return other.daemon != f.daemon }
+		if slices.ContainsFunc(byName[strings.ToLower(f.name)], ofOtherDaemon) {
 			f.Feature = f.Daemon + "." + f.name
 		}
 	}

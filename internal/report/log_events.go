@@ -84,9 +84,12 @@ func (p *logPlayer) emit(at int64, e Event) {
 		return
 	}
 	p.event = e
-	p.event.At, p.event.Pool, p.event.Product = time.Unix(at, 0).UTC(), p.Feature, p.Feature
+	p.event.At = time.Unix(at, 0).UTC()
+	p.event.Pool = p.Feature
+	p.event.Product = p.Feature
 	if e.ask != nil {
-		p.event.User, p.event.Client = e.ask.User, e.ask.Client
+		p.event.User = e.ask.User
+		p.event.Client = e.ask.Client
 	}
 	p.visit(&p.event)
 }
@@ -145,9 +148,11 @@ func (p *logPlayer) checkOut(at int64, holder uint32, seats uint64) {
 
 // checkIn frees at most as many seats as the holder has. It prefers a checkout of that size, and else the oldest.
 func (p *logPlayer) checkIn(at int64, holder uint32, seats uint64) {
-	const lookedAt = 64
-	held, since := p.held[holder].checkouts, p.held[holder].since
-	if i := slices.IndexFunc(held[:min(len(held), lookedAt)], func(x heldSeats) bool { return x.seats == seats }); i > 0 {
+	const searchLimit = 64
+	held := p.held[holder].checkouts
+	since := p.held[holder].since
+	sameSize := func(x heldSeats) bool { return x.seats == seats }
+	if i := slices.IndexFunc(held[:min(len(held), searchLimit)], sameSize); i > 0 {
 		found := held[i]
 		copy(held[1:], held[:i])
 		held[0] = found
@@ -155,7 +160,8 @@ func (p *logPlayer) checkIn(at int64, holder uint32, seats uint64) {
 	var kept uint64
 	for ; seats > 0 && len(held) > 0; held = held[1:] {
 		p.free(at, held[0])
-		seats, kept = less(seats, held[0].seats), less(held[0].seats, seats)
+		kept = less(held[0].seats, seats)
+		seats = less(seats, held[0].seats)
 	}
 	p.held[holder] = loggedHolding{held, since[:len(held)]}
 	if len(held) == 0 {
@@ -164,6 +170,7 @@ func (p *logPlayer) checkIn(at int64, holder uint32, seats uint64) {
 	if seats > 0 {
 		p.unmatched++
 	}
+	// If only a part of a checkout was returned, the rest continues as a new one.
 	p.checkOut(at, holder, kept)
 }
 

@@ -70,8 +70,8 @@ func (f *loggedFeature) analyse(ctx context.Context, a *LogReport, zone *time.Lo
 	f.Advice, f.Sentence = f.whyNoRecommendation()
 	if f.Sentence == "" && f.Package == "" {
 		if f.Seats > 0 && f.use.Peak > f.Seats {
-			f.use.doubts = append(f.use.doubts, doubt{level: medium, why: fmt.Sprintf(
-				"Up to %d seats were in use, so licet assumes that the server had more seats before.", f.use.Peak)})
+			f.use.doubtf(medium,
+				"Up to %d seats were in use, so licet assumes that the server had more seats before.", f.use.Peak)
 		}
 		f.recommend(ctx, a.Target, until)
 	}
@@ -117,7 +117,8 @@ func (f *loggedFeature) measure(from, until time.Time, zone *time.Location) erro
 		f.True += x.True
 		f.Scarce += x.True * one(x.Scarce)
 	}
-	f.Users, f.Week = f.countUsers(users), hours.list()
+	f.Users = f.countUsers(users)
+	f.Week = hours.list()
 	if err == nil {
 		f.Points, err = usage.Points(until)
 	}
@@ -178,7 +179,8 @@ func (f *loggedFeature) whyNoRecommendation() (Advice, string) {
 	case d.outs == 0:
 		return Check, "The log has no checkouts at all. If the options file has NOLOG OUT, remove that."
 	case d.ins == 0 && d.outs >= fewCheckouts:
-		return Check, "The log has no check-ins at all, so the peak is too high. If the options file has NOLOG IN, remove that."
+		return Check, "The log has no check-ins at all, so the peak is too high. " +
+			"If the options file has NOLOG IN, remove that."
 	case f.stuck >= fewCheckouts && 20*f.stuck > f.Checkouts:
 		return Check, fmt.Sprintf("%d checkouts have no check-in after weeks, so the peak is probably too high. "+
 			"Add any missing files, and check the options file for NOLOG IN.", f.stuck)

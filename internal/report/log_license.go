@@ -110,7 +110,7 @@ func (f *loggedFeature) inheritSeats(p *loggedFeature) {
 
 // loggedWithSuite reports whether one of a component's suites has a line for the same request as an entry.
 func (f *loggedFeature) loggedWithSuite(index uint32) bool {
-	const lookedAt, withinSeconds = 64, 5
+	const searchLimit, withinSeconds = 64, 5
 	e := f.log.Entries[index]
 	same := func(i uint32) bool {
 		x := f.log.Entries[i]
@@ -119,7 +119,7 @@ func (f *loggedFeature) loggedWithSuite(index uint32) bool {
 	}
 	return slices.ContainsFunc(f.packages, func(p *loggedFeature) bool {
 		i, _ := slices.BinarySearch(p.entries, index)
-		return slices.ContainsFunc(p.entries[max(i-lookedAt, 0):min(i+lookedAt, len(p.entries))], same)
+		return slices.ContainsFunc(p.entries[max(i-searchLimit, 0):min(i+searchLimit, len(p.entries))], same)
 	})
 }
 
@@ -140,7 +140,9 @@ func (f *loggedFeature) followBusiestComponent() {
 		return cmp.Or(cmp.Compare(need(a), need(b)), cmp.Compare(a.Checkouts, b.Checkouts))
 	})
 	x := busiest.FeatureUsage
-	x.Feature, x.Seats, x.Peak = f.Feature, licenses(busiest, x.Seats), licenses(busiest, x.Peak)
+	x.Feature = f.Feature
+	x.Seats = licenses(busiest, x.Seats)
+	x.Peak = licenses(busiest, x.Peak)
 	x.Sentence = fmt.Sprintf("Each license of this package has %s of %s, its busiest component. For that component: %s",
 		counted(each(busiest), "seat"), busiest.name, x.Sentence)
 	if x.Needed != nil {
@@ -150,7 +152,8 @@ func (f *loggedFeature) followBusiestComponent() {
 		}
 	}
 	if r := x.Range; r != nil {
-		r.Lowest, r.Highest = licenses(busiest, r.Lowest), licenses(busiest, r.Highest)
+		r.Lowest = licenses(busiest, r.Lowest)
+		r.Highest = licenses(busiest, r.Highest)
 	}
 	f.FeatureUsage = x
 	for _, c := range f.components {
@@ -159,7 +162,9 @@ func (f *loggedFeature) followBusiestComponent() {
 }
 
 func (f *loggedFeature) withoutRecommendation(sentence string) {
-	f.Needed, f.Caveats, f.Pool = nil, Caveats{}, PoolVerdict{}
+	f.Needed = nil
+	f.Caveats = Caveats{}
+	f.Pool = PoolVerdict{}
 	f.Advice = ""
 	f.Sentence = sentence
 	f.Sure = ""

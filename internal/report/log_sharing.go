@@ -184,7 +184,12 @@ func (f *loggedFeature) findParallelUsers() {
 	for _, i := range f.entries {
 		e := f.log.Entries[i]
 		d := f.daemon
-		open[e.Holder] = less(open[e.Holder]+one(e.Kind == serverlog.Out), one(e.Kind == serverlog.In))
+		if e.Kind == serverlog.Out {
+			open[e.Holder]++
+		}
+		if e.Kind == serverlog.In {
+			open[e.Holder] = less(open[e.Holder], 1)
+		}
 		if len(d.parallel) >= several {
 			return
 		}
@@ -215,7 +220,7 @@ func (f *loggedFeature) considerSharing(ctx context.Context, rule serverlog.Shar
 		next = "The license file doesn't settle that, so check whether the server's status counts each session."
 	}
 	why := fmt.Sprintf("If %s, you need %s. %s", condition, counted(*other.Needed, "seat"), next)
-	f.use.alternatives = append(f.use.alternatives, alternative{*other.Needed, why, "sharing"})
+	f.use.addAlternative(*other.Needed, why, "sharing")
 	return nil
 }
 
@@ -224,10 +229,15 @@ func (f *loggedFeature) sharingSentence() string {
 	if !f.sharing.Shared {
 		return ""
 	}
-	whose := map[[2]bool]string{
-		{true, true}: "a user's sessions on one host", {true, false}: "a user's sessions",
-		{false, true}: "the sessions on one host", {false, false}: "all sessions",
-	}[[2]bool{f.sharing.User, f.sharing.Host}]
+	whose := "all sessions"
+	switch {
+	case f.sharing.User && f.sharing.Host:
+		whose = "a user's sessions on one host"
+	case f.sharing.User:
+		whose = "a user's sessions"
+	case f.sharing.Host:
+		whose = "the sessions on one host"
+	}
 	if rule := f.license.Sharing; rule != nil && rule.Shared {
 		return "The license file lets " + whose + " share a seat."
 	}

@@ -23,12 +23,7 @@ func (f *loggedFeature) recommend(ctx context.Context, target Target, until time
 	if x.covered >= leastDays*day {
 		d := f.demand(x.Size, until)
 		d.Yield = ctx.Err
-		if err := x.try(d, target, until); err != nil {
-			x.untried = err.Error()
-			x.Trial = nil
-			x.More = 0
-			x.Spare = 0
-		}
+		x.simulate(d, target, until)
 	}
 	f.doubtLines()
 	f.doubtReservations(reserved)
@@ -43,7 +38,8 @@ func (f *loggedFeature) recommend(ctx context.Context, target Target, until time
 	if v.Advice == TooEarly || x.Trial == nil {
 		return
 	}
-	f.Pool, f.Needed = v.Pools[0], new(v.Needed())
+	f.Pool = v.Pools[0]
+	f.Needed = new(v.Needed())
 	f.Caveats = v.Caveats
 	f.Sentence = f.sentence(v)
 	f.Sure = v.Sure
@@ -118,11 +114,13 @@ func (f *loggedFeature) assumeReservations(until time.Time) (seats uint64) {
 	}
 	var last int64
 	seen := map[uint32]bool{}
-	for _, i := range slices.Backward(slices.Sorted(slices.Values(slices.Concat(f.reservations, f.daemon.starts)))) {
+	indexes := slices.Concat(f.reservations, f.daemon.starts)
+	slices.Sort(indexes)
+	for _, i := range slices.Backward(indexes) {
 		if e := f.log.Entries[i]; e.At < until.Unix() {
 			last = max(last, e.At)
 			if e.Kind == serverlog.Reserved && last-e.At <= listSeconds && !seen[e.Holder] {
-				seats = seats + uint64(e.Seats)
+				seats += uint64(e.Seats)
 				seen[e.Holder] = true
 			}
 		}
@@ -139,7 +137,7 @@ func (f *loggedFeature) doubtReservations(logged uint64) {
 		if seats := max(less(x.needed(), f.reserved), logged); logged > 0 {
 			why := fmt.Sprintf("If the reserved seats are in use at busy times, you need %d. "+
 				"To settle that, add --status with the server's status at such a time.", seats)
-			x.alternatives = append(x.alternatives, alternative{seats, why, "reservations"})
+			x.addAlternative(seats, why, "reservations")
 		}
 	case x.Spare > 0 && !f.hasStatus && !f.log.CountsSeats(f.daemon.name):
 		x.doubtf(high, "Any seats that are reserved but idle come on top; add --status to include them.")
@@ -158,6 +156,7 @@ func findPrerequisites(log *serverlog.Log, features []*loggedFeature, until time
 		outs[e.Feature] += one(e.Kind == serverlog.Out)
 		denials[e.Feature] += one(e.Kind == serverlog.NoSeat)
 	}
+	// For each holder, remember the often denied feature that they have checked out, and count what they add to it.
 	held := make([]*loggedFeature, len(log.Holders)+1)
 	together := map[[2]*loggedFeature]uint64{}
 	for _, e := range recent {
@@ -187,7 +186,11 @@ func (f *loggedFeature) doubtPrerequisite() {
 		"If you buy more of that, you may need "
 	if p.prerequisite != nil || p.analyseOnce() != nil || p.Needed == nil {
 		x.doubtf(medium, "%smore of this feature too.", why)
-	} else if seats := min(x.needed(), x.Peak) * *p.Needed / max(p.use.Peak, 1); seats > x.needed() {
-		x.alternatives = append(x.alternatives, alternative{seats, fmt.Sprint(why, seats, " of this one."), p.Feature})
+		return
+	}
+	// Assume that this feature grows by the same factor as its prerequisite.
+	seats := min(x.needed(), x.Peak) * *p.Needed / max(p.use.Peak, 1)
+	if seats > x.needed() {
+		x.addAlternative(seats, fmt.Sprint(why, seats, " of this one."), p.Feature)
 	}
 }

@@ -50,6 +50,7 @@ func (r *reading) rates() (map[place]float64, error) {
 	costs := map[place]*cost{}
 	whole := &reading{source: r.source, q: Question{Span: span}, percent: r.percent}
 	err := whole.hours(span.From, levels, func(h *Hour) {
+		// A pool of units is priced as a whole, and any other pool by product.
 		if (h.Level == PerPool) != (r.unitPools[h.Pool] != nil) {
 			return
 		}
@@ -60,15 +61,15 @@ func (r *reading) rates() (map[place]float64, error) {
 			x = &cost{cents: r.source.Prices.Get(base.ProductKey(contracts.VendorOf(h.Contract), line.Product))}
 			costs[line] = x
 		}
-		x.hours = x.hours + hours
-		x.had = x.had + float64(h.Size)*hours
-		x.used = x.used + float64(h.SeatMs)
+		x.hours += hours
+		x.had += float64(h.Size) * hours
+		x.used += float64(h.SeatMs)
 		x.peak = max(x.peak, h.Peak)
 	})
 	rates := map[place]float64{}
 	for line, x := range costs {
 		if r.isShared(line.Pool) {
-			// Its size is no seats of its own.
+			// A shared pool has no seats of its own, so it pays for its peak.
 			x.had = float64(x.peak) * x.hours
 		}
 		rates[line] = float64(x.cents) * x.had / (365 * 24) / max(x.used, 1)

@@ -40,7 +40,8 @@ func (r *reading) narrow() {
 	}
 	// Nobody checks out the product that grants units, so its use is that of its pools.
 	if len(pools) > 0 && r.q.Kind != "verdict" && r.q.Kind != "what-if" {
-		r.q.Product, r.units = "", units
+		r.q.Product = ""
+		r.units = units
 		r.only(func(p *fsmpb.Pool) bool { return pools[p.Name] })
 		r.note("the numbers are units of %s, not seats", units)
 	}
@@ -111,9 +112,9 @@ func (r *reading) hourSums() ([]*Hour, error) {
 		}
 		x.To = later(x.To, h.To)
 		x.unknownMs = min(x.unknownMs, h.unknownMs)
-		x.SeatMs = x.SeatMs + h.SeatMs
-		x.Peak = x.Peak + h.Peak
-		x.Denials = x.Denials + h.Denials
+		x.SeatMs += h.SeatMs
+		x.Peak += h.Peak
+		x.Denials += h.Denials
 	})
 	return slices.SortedFunc(maps.Values(sums), func(a, b *Hour) int { return a.From.Compare(b.From) }), err
 }

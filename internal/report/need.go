@@ -9,8 +9,6 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
-// This file defines "full", "need" and "missed" for all reports.
-
 // full reports whether all seats were in use at some moment of the hour. A monitored pool is also full if a request
 // didn't fit, because its requests may take several tokens each.
 func (h *Hour) full() bool {

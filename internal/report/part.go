@@ -17,7 +17,7 @@ func (r *reading) part(span Span, done int, read func(*reading) error) error {
 		}
 	}
 	r.Notes = append(r.Notes, part.Notes...)
-	r.Rows = r.Rows + part.Rows
+	r.Rows += part.Rows
 	r.percent = max(r.percent, done)
 	return err
 }

@@ -8,10 +8,11 @@ import (
 	"time"
 )
 
-// What a question has where it says nothing, and its bounds.
+// UsualWithin is how soon a denied user must get a seat. Otherwise the denial counts as a true denial.
+const UsualWithin = 10 * time.Minute
+
 const (
-	// UsualWithin is how soon somebody must have got a seat for a denial not to be a true one.
-	UsualWithin = 10 * time.Minute
+
 	// UsualIdle is after how long without a break a seat is taken to lie idle.
 	UsualIdle = 12 * time.Hour
 	// MaxScenarios bounds how often one report replays demand.

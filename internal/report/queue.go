@@ -27,7 +27,9 @@ type ticket struct {
 func (t *ticket) offered() bool { return t.held.seats > 0 }
 
 // seats is how many the ticket waits for.
-func (t *ticket) seats() int64 { return int64(max(t.ask.Count, 1)) } //nolint:gosec // G115: a quantity is far below 2^63
+func (t *ticket) seats() int64 {
+	return int64(max(t.ask.Count, 1)) //nolint:gosec // G115: a quantity is far below 2^63
+}
 
 // enqueue adds a ticket without an offer. lacks is empty if the row doesn't say why it waits.
 func (l *Ledger) enqueue(x *fsmpb.TicketStatus, lacks refusals.Code) {
@@ -45,7 +47,8 @@ func (l *Ledger) enqueue(x *fsmpb.TicketStatus, lacks refusals.Code) {
 	if lacks == "" {
 		t.lacks = p.likelyLack(t)
 	}
-	l.tickets[r.Id], p.tickets = p, slices.Insert(p.tickets, p.place(r.Id), t)
+	l.tickets[r.Id] = p
+	p.tickets = slices.Insert(p.tickets, p.place(r.Id), t)
 	l.wait(p, t, 1)
 	l.say(Queued, ask, &Event{At: l.past(r.SinceMs), Ticket: r.Id, Code: t.lacks})
 }
@@ -54,10 +57,13 @@ func (l *Ledger) enqueue(x *fsmpb.TicketStatus, lacks refusals.Code) {
 func (p *poolState) likelyLack(t *ticket) refusals.Code {
 	product := t.ask.Product
 	weight := max(t.ask.Count, 1) * max(base.QuantitiesFromProto(p.Stock.GetCosts()).Get(product), 1)
+	poolFull := p.used > difference(p.Pool.Size, weight)
+	capReached := p.products[product] > difference(seats.UsableSeats(p.Pool, product), weight)
 	switch {
 	case p.Watch.GetStale():
 		return refusals.PoolStale
-	case p.used > difference(p.Pool.Size, weight) || p.products[product] > difference(seats.UsableSeats(p.Pool, product), weight):
+	case poolFull || capReached:
+		return refusals.PoolFull
 	case len(p.Pool.Limits) > 0:
 		return refusals.LimitReached
 	case slices.ContainsFunc(p.Pool.Products, func(x *fsmpb.PoolProduct) bool { return len(x.Reservations) > 0 }):
@@ -84,6 +90,7 @@ func (p *poolState) place(id uint64) int {
 func (l *Ledger) setOffer(t *ticket, seats int64) {
 	if p := l.tickets[t.id]; t.offered() != (seats > 0) {
 		t.ends = l.End.Add(time.Duration(p.Pool.OfferTtl) * time.Second)
+		// The ticket stops waiting (-1) if it gets an offer, and waits again (+1) if it loses one.
 		l.wait(p, t, cmp.Compare(t.held.seats, seats))
 	}
 	l.hold(&t.held, seats)
@@ -110,8 +117,10 @@ func (l *Ledger) move(t *ticket, pool string, since time.Time) {
 	p := l.pool(pool)
 	l.dequeue(t.id, movedOn)
 	t.ask = proto.CloneOf(t.ask)
-	t.ask.Pool, t.held.pool = pool, pool
-	l.tickets[t.id], p.tickets = p, slices.Insert(p.tickets, p.place(t.id), t)
+	t.ask.Pool = pool
+	t.held.pool = pool
+	l.tickets[t.id] = p
+	p.tickets = slices.Insert(p.tickets, p.place(t.id), t)
 	l.wait(p, t, 1)
 	l.say(Moved, t.ask, &Event{Ticket: t.id, Code: t.lacks, since: since})
 }

@@ -161,7 +161,8 @@ func (r *reading) begin(needed time.Time) error {
 		return faultf(NoRows, "the audit trail has no entries for this period; it begins at %s",
 			moment(timeOf(first.WallMs)))
 	}
-	r.From, r.after = later(r.q.From, timeOf(first.WallMs)), first.FirstSeq()-1
+	r.From = later(r.q.From, timeOf(first.WallMs))
+	r.after = first.FirstSeq() - 1
 	r.listSaves()
 	if r.after > 0 {
 		r.beginLate(first, needed)

@@ -49,6 +49,31 @@ type Scenario struct {
 	shortDays int
 }
 
+// BlockedByReservation is the part of Held that found only reserved seats.
+func (x Scenario) BlockedByReservation() uint64 { return x.reserved }
+
+// BlockedByLimit is the part of Held that exceeded a limit.
+func (x Scenario) BlockedByLimit() uint64 { return x.limited }
+
+// RecentService is the service level of the last recentWeeks.
+func (x Scenario) RecentService() service { return x.recent }
+
+// PeakSeats is the most seats that the requests held at once, as if none were shared.
+func (x Scenario) PeakSeats() uint64 { return x.peak }
+
+// DaysWithShortage counts the days on which somebody got no seat at once.
+func (x Scenario) DaysWithShortage() int { return x.shortDays }
+
+// IgnoringReservations returns the scenario without the requests that a reservation blocked.
+func (x Scenario) IgnoringReservations() Scenario {
+	x.reserved = 0
+	x.recent.reserved = 0
+	return x
+}
+
+// yieldEvery is the number of requests between two calls of Demand.Yield.
+const yieldEvery = 1024
+
 // play is a need's part in replays.
 type play struct {
 	// holds is how long it keeps its seats, or 0 until the end.
@@ -129,7 +154,7 @@ func (d *Demand) replay(more int64, until time.Time, plain bool) (Scenario, erro
 	}
 	for i, n := range d.needs {
 		r.goTo(n.at)
-		if i%1024 == 0 && d.Yield != nil {
+		if i%yieldEvery == 0 && d.Yield != nil {
 			r.err = cmp.Or(r.err, d.Yield())
 		}
 		n.turn = turn{}
@@ -160,10 +185,13 @@ func (r *replay) goTo(at int64) {
 func (r *replay) leave(x entry) {
 	switch n := x.need; {
 	case n == nil:
+	// A linger time has ended.
 	case n.stopped != 0, n.got != 0 && (n.holds == 0 || x.at != n.got+n.holds):
-		return // it would have given up now, but has got its seats
+		return // the entry is obsolete: the request has ended, or got its seats before it would have given up
 	default:
-		r.out -= n.takes * one(n.got != 0)
+		if n.got != 0 {
+			r.out -= n.takes
+		}
 		n.stopped = r.now
 		if n.got != 0 && r.pool.Pool.Linger > 0 {
 			r.ends.add(r.now+1000*int64(r.pool.Pool.Linger), nil)
@@ -183,7 +211,8 @@ func (r *replay) hold(n *need) {
 	first := cmp.Or(n.first, n)
 	r.out += n.takes
 	r.peak = max(r.peak, r.out)
-	n.got, first.relieved = r.now, cmp.Or(first.relieved, r.now)
+	n.got = r.now
+	first.relieved = cmp.Or(first.relieved, r.now)
 	if n.holds > 0 {
 		r.ends.add(r.now+n.holds, n)
 	}
@@ -233,21 +262,26 @@ func (r *replay) try(n *need) {
 
 // refuse plans the next request of a need. If it lacks seats, it needn't ask before any come free.
 func (r *replay) refuse(n *need, lacks bool) {
-	hope, least := r.now, int64(1)
+	hope := r.now
 	if lacks {
 		hope = min(r.ends.first(), r.until+1)
 	}
-	for stopped := r.now; ; n.next, n.made, least = n.next+1, 0, 0 {
+	stopped := r.now
+	for justDenied := true; ; justDenied = false {
 		a, recorded := n.due()
 		if a == nil {
 			n.stopped = stopped
 			return
 		}
-		// left is how many of the attempt's requests are still worth making.
-		left := a.repeats + 1 - n.made - least
+		// An attempt stands for 1+repeats checkouts. Find out how many of them are still worth sending.
+		left := a.repeats + 1 - n.made
+		if justDenied {
+			left--
+		}
 		switch {
-		case least == 0 && a.ask != n.nth(int(n.next-1)).ask:
-		case a.at < hope || least == 1 && !lacks:
+		case !justDenied && a.ask != n.nth(int(n.next-1)).ask:
+		// A different checkout may succeed at any time.
+		case a.at < hope || justDenied && !lacks:
 			left = 0
 		case a.step > 0:
 			left = min(left, (a.at-hope)/a.step+1)
@@ -255,11 +289,14 @@ func (r *replay) refuse(n *need, lacks bool) {
 		if recorded && replayable(a.code) && r.about(a) {
 			r.Denials += uint64(max(0, a.repeats+1-left-n.made))
 		}
-		n.made, stopped = a.repeats+1-left, min(a.at, r.until)
+		n.made = a.repeats + 1 - left
+		stopped = min(a.at, r.until)
 		if left > 0 {
 			r.asks.add(a.at-(left-1)*a.step, n)
 			return
 		}
+		n.next++
+		n.made = 0
 	}
 }
 
@@ -267,16 +304,18 @@ func (r *replay) refuse(n *need, lacks bool) {
 func (r *replay) sum() {
 	for _, n := range slices.Backward(r.needs) {
 		if earlier := n.retryOf; earlier != nil && earlier.relieved == 0 {
-			earlier.relieved, earlier.stopped = n.relieved, n.stopped
+			earlier.relieved = n.relieved
+			earlier.stopped = n.stopped
 		}
 		if n.since != 0 && n.got != 0 && (n.counted || n.retryOf != nil) {
-			r.Waited = r.Waited + 1
-			r.Wait = r.Wait + float64(n.got-n.since)/1000
+			r.Waited++
+			r.Wait += float64(n.got-n.since) / 1000
 		}
 		if !n.counted {
 			continue
 		}
-		r.Needs, r.Jobs = r.Needs+1, r.Jobs+one(n.job)
+		r.Needs++
+		r.Jobs += one(n.job)
 		if n.lacked != "" {
 			r.sumLack(n)
 		}
@@ -284,30 +323,36 @@ func (r *replay) sum() {
 			r.recent = r.service()
 		}
 	}
-	r.Wait = r.Wait / float64(max(r.Waited, 1))
-	r.JobWait = r.JobWait / float64(max(r.Jobs, 1))
+	r.Wait /= float64(max(r.Waited, 1))
+	r.JobWait /= float64(max(r.Jobs, 1))
 	r.recent.jobWait /= float64(max(r.recent.jobs, 1))
 }
 
 func (r *replay) sumLack(n *need) {
 	if date := n.at / day.Milliseconds(); date != r.shortDay && (n.since != 0 || scarce(n.lacked)) {
 		r.shortDay = date
-		r.shortDays = r.shortDays + 1
+		r.shortDays++
 	}
 	waited := func(met int64) float64 { return float64(cmp.Or(met, n.stopped, r.until)-n.at) / 1000 }
-	switch lacks, lost := scarce(n.lacked), one(r.fateOf(n, n.relieved, r.until) == missed); {
+	lacks := scarce(n.lacked)
+	lost := one(r.fateOf(n, n.relieved, r.until) == missed)
+	switch {
 	case n.job && (lacks || n.lacked == refusals.SeatsReserved):
-		r.JobWait = r.JobWait + waited(n.got)
-		r.JobsLost = r.JobsLost + one(n.got == 0 && n.stopped != 0)
+		r.JobWait += waited(n.got)
+		r.JobsLost += one(n.got == 0 && n.stopped != 0)
 	case n.job:
 	case lacks:
-		r.Unmet, r.PeopleWait = r.Unmet+lost, r.PeopleWait+waited(n.relieved)
+		r.Unmet += lost
+		r.PeopleWait += waited(n.relieved)
 	default:
 		r.Held += lost
-		r.reserved += lost * one(n.lacked == refusals.SeatsReserved || n.lacked == refusals.BorrowLowWater)
-		r.limited += lost * one(slices.Contains([]refusals.Code{
-			refusals.LimitReached, refusals.LimitTooSmall, refusals.CountAboveLimit,
-		}, n.lacked))
+		switch n.lacked {
+		case refusals.SeatsReserved, refusals.BorrowLowWater:
+			r.reserved += lost
+		case refusals.LimitReached, refusals.LimitTooSmall, refusals.CountAboveLimit:
+			r.limited += lost
+		default:
+		}
 	}
 }
 

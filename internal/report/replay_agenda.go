@@ -39,8 +39,10 @@ func (a *agenda) take() entry {
 		if list[child].at >= list[n].at {
 			break
 		}
-		list[i], i = list[child], child
+		list[i] = list[child]
+		i = child
 	}
-	list[i], *a = list[n], list[:n]
+	list[i] = list[n]
+	*a = list[:n]
 	return first
 }

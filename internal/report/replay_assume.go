@@ -11,8 +11,17 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
-// Somebody who persists asks each minute or at their own pace, for half an hour but at least once more.
-const usualRetryMs, patienceMs = 60_000, hourMs / 2
+// A user who keeps retrying does so each minute or at their own pace, for half an hour but at least once.
+const (
+	usualRetryMs = 60_000
+	patienceMs   = hourMs / 2
+)
+
+// anyHour is the index in requestsByHour that has the requests of all hours.
+const anyHour = 24
+
+// requestsByHour groups requests by the hour of the day in which they were made.
+type requestsByHour [anyHour + 1][]*need
 
 // assume fills in what the trail doesn't record. A user who never got a seat is assumed to keep it as long
 // as others who began at that time of day. A user whose request was never denied is assumed to retry if
@@ -25,16 +34,21 @@ func (d *Demand) assume() {
 		}
 		habit, known := habits[n.ask.User]
 		if !known {
+			// The time's last bit is a coin toss that gives the same result in every report.
 			habit = usualRetryMs * (n.at % 2)
 		}
 		n.counted = d.counts(n)
 		if n.began != 0 && n.ask.BorrowDays == 0 {
 			n.retryMs = habit
 		}
+		// This is 0 if the lease has not ended, and at least 1 otherwise.
 		n.holds = max(n.ended-n.began, min(n.ended, 1))
 		if n.began == 0 {
 			others := held[n.ask.Product]
-			n.holds = cmp.Or(int64(n.ask.BorrowDays)*24*hourMs, pick(others[n.at/hourMs%24], n), pick(others[24], n), hourMs)
+			borrowMs := int64(n.ask.BorrowDays) * 24 * hourMs
+			sameHourMs := pick(others[n.at/hourMs%24], n)
+			anyHourMs := pick(others[anyHour], n)
+			n.holds = cmp.Or(borrowMs, sameHourMs, anyHourMs, hourMs)
 		}
 	}
 	if d.pool.GetWatch() != nil {
@@ -58,18 +72,19 @@ func (d *Demand) learnFromNext() {
 
 // experience returns the needs that have returned their seats, by the hour in which they asked and then for
 // all hours, and after how many milliseconds each user asked again when they were last denied, or 0.
-func (d *Demand) experience() (held map[string]*[25][]*need, habits map[string]int64) {
-	held = map[string]*[25][]*need{}
+func (d *Demand) experience() (held map[string]*requestsByHour, habits map[string]int64) {
+	held = map[string]*requestsByHour{}
 	habits = map[string]int64{}
 	for product := range d.lines {
-		held[product] = new([25][]*need)
+		held[product] = new(requestsByHour)
 	}
 	for _, n := range d.needs {
 		if n.older || n.ask.BorrowDays > 0 {
 			continue
 		}
 		if x, hour := held[n.ask.Product], n.at/hourMs%24; n.ended > n.began {
-			x[hour], x[24] = append(x[hour], n), append(x[24], n)
+			x[hour] = append(x[hour], n)
+			x[anyHour] = append(x[anyHour], n)
 		}
 		switch {
 		case len(n.again) > 0:
@@ -85,7 +100,8 @@ func (d *Demand) experience() (held map[string]*[25][]*need, habits map[string]i
 
 // pick returns how long one of the needs shortly before n kept its seats. So later events don't change the answer.
 func pick(list []*need, n *need) int64 {
-	among := min(len(list), 101)
+	const maxCandidates = 101
+	among := min(len(list), maxCandidates)
 	if among == 0 {
 		return 0
 	}
@@ -140,12 +156,13 @@ func (d *Demand) fromContracts() uint64 {
 
 // peakSince returns the most that the leases which had not ended by a time took at once.
 func (d *Demand) peakSince(since int64) (peak uint64) {
-	for _, daily := range d.dailyPeaks(func(n *need) (from, to int64) {
+	period := func(n *need) (from, to int64) {
 		if cmp.Or(n.ended, latest) <= since {
 			return 0, 0
 		}
 		return n.lease()
-	}) {
+	}
+	for _, daily := range d.dailyPeaks(period) {
 		peak = max(peak, daily)
 	}
 	return peak
@@ -154,17 +171,23 @@ func (d *Demand) peakSince(since int64) (peak uint64) {
 // dailyPeaks returns the most that the needs take at once, by the start of each day on which that changes. during says
 // when a need has its seats, which is not before its first attempt, or returns 0.
 func (d *Demand) dailyPeaks(during func(*need) (from, to int64)) map[int64]uint64 {
+	// Times are doubled in the schedule, and starts get 1 added, so that the ends of the same moment come first.
 	var changes agenda
 	var used uint64
 	peaks := map[int64]uint64{}
 	advance := func(to int64) {
 		for changes.first() < 2*to {
 			x := changes.take()
-			// Odd times are beginnings, so that the ends of the same moment come first.
-			used += x.need.last().weight * one(x.at%2 == 1)
-			date := x.at/2 - x.at/2%day.Milliseconds()
+			at := x.at / 2
+			isStart := x.at%2 == 1
+			if isStart {
+				used += x.need.last().weight
+			}
+			date := at - at%day.Milliseconds()
 			peaks[date] = max(peaks[date], used)
-			used -= x.need.last().weight * one(x.at%2 == 0)
+			if !isStart {
+				used -= x.need.last().weight
+			}
 		}
 	}
 	for _, n := range d.needs {

@@ -49,8 +49,10 @@ func (x *singleSeats) define(p *fsmpb.Pool, had uint64) {
 	if p.Size > seats.MaxListedSeats && len(list) == 0 {
 		return
 	}
-	for n, listed := uint32(1), len(list) > 0; !listed && uint64(n) <= had; n++ {
-		list = append(list, &fsmpb.OwnSeat{Number: n})
+	if len(list) == 0 {
+		for n := uint32(1); uint64(n) <= had; n++ {
+			list = append(list, &fsmpb.OwnSeat{Number: n})
+		}
 	}
 	x.numbers = map[string]string{}
 	var named, others []*fsmpb.OwnSeat
@@ -65,6 +67,7 @@ func (x *singleSeats) define(p *fsmpb.Pool, had uint64) {
 		}
 	}
 	p.Seats = slices.Concat(named, others)
+	// Additional seats get the highest free numbers.
 	for n := uint32(seats.MaxOwnSeats); uint64(len(p.Seats)) < min(p.Size, seats.MaxListedSeats); n-- {
 		if !slices.ContainsFunc(list, func(was *fsmpb.OwnSeat) bool { return was.Number == n }) {
 			p.Seats = append(p.Seats, &fsmpb.OwnSeat{Number: n})

@@ -54,14 +54,16 @@ func newStateDesk(r *replay, p *fsmpb.Pool) *stateDesk {
 	p.ValidUntilMs = 0
 	p.Follow = nil
 	p.Restriction = nil
-	p.TtlMax, p.TtlDefault = base.MaxTTL, base.MaxTTL
+	p.TtlMax = base.MaxTTL
+	p.TtlDefault = base.MaxTTL
 	overrideSettings(p)
 	p.TrustCallerGroups = new((&seats.Pool{Pool: p}).TrustsCaller())
 	for _, line := range p.Products {
-		// The replay's contract has the terms that held, with all that the pool made stricter.
+		// The replay's contract has the terms that were in effect, which already include the pool's stricter ones.
 		line.Seat = ""
 		line.Sessions = 0
-		line.Restriction, line.BorrowRestriction = nil, nil
+		line.Restriction = nil
+		line.BorrowRestriction = nil
 		line.MaxCheckoutDays = seats.MaxCheckoutDays
 	}
 	x.single.define(p, r.pool.Pool.Size)
@@ -123,10 +125,12 @@ func (x *stateDesk) do(body *fsmpb.Body) *fsmpb.Outcome {
 	for x.renewed+renewalMs <= x.r.now {
 		x.renewed += renewalMs
 		for _, id := range slices.Sorted(maps.Keys(x.leases)) {
-			x.apply(x.renewed, &fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{Lease: id, Holder: x.holder}}})
+			renew := &fsmpb.Renew{Lease: id, Holder: x.holder}
+			x.apply(x.renewed, &fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: renew}})
 		}
 		for _, id := range slices.Sorted(maps.Keys(x.tickets)) {
-			x.apply(x.renewed, &fsmpb.Body{Kind: &fsmpb.Body_KeepTicket{KeepTicket: &fsmpb.KeepTicket{Ticket: id, Holder: x.holder}}})
+			keep := &fsmpb.KeepTicket{Ticket: id, Holder: x.holder}
+			x.apply(x.renewed, &fsmpb.Body{Kind: &fsmpb.Body_KeepTicket{KeepTicket: keep}})
 		}
 	}
 	return x.apply(x.r.now, body)
@@ -140,7 +144,8 @@ func (x *stateDesk) apply(at int64, body *fsmpb.Body) *fsmpb.Outcome {
 		return nil
 	}
 	// The trail has the groups that the pool found, so a replay needs no lists of members.
-	c.Ip, c.Groups = body.GetCheckout().GetIp(), body.GetCheckout().GetVouchedGroups()
+	c.Ip = body.GetCheckout().GetIp()
+	c.Groups = body.GetCheckout().GetVouchedGroups()
 	data, err := fsm.EncodeEntry(&fsmpb.Entry{Term: 1, WallMs: at, Commands: []*fsmpb.Command{c}})
 	outcomes, failed := x.state.Apply(x.index, 1, data)
 	x.r.err = cmp.Or(err, failed)
@@ -183,7 +188,8 @@ func (x *stateDesk) ask(n *need, recorded *fsmpb.Checkout) (refusals.Code, bool)
 func (x *stateDesk) granted(n *need, o *fsmpb.Outcome) bool {
 	lease := o.GetLease().GetLease()
 	if lease != nil {
-		n.id, x.leases[lease.Id] = lease.Id, n
+		n.id = lease.Id
+		x.leases[lease.Id] = n
 	}
 	return lease != nil
 }
@@ -195,11 +201,13 @@ func (x *stateDesk) leave(n *need) {
 			more = x.do(&fsmpb.Body{Kind: &fsmpb.Body_Expire{Expire: &fsmpb.Expire{}}}).GetExpired().GetMore()
 		}
 	case n.got == 0:
-		x.do(&fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: &fsmpb.LeaveQueue{Ticket: n.id, Holder: x.holder}}})
+		leave := &fsmpb.LeaveQueue{Ticket: n.id, Holder: x.holder}
+		x.do(&fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: leave}})
 		delete(x.tickets, n.id)
 	default:
-		// A borrow's token is not there to return it.
-		if x.do(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: n.id, Holder: x.holder}}}).GetRefusal() != nil {
+		checkIn := &fsmpb.CheckIn{Lease: n.id, Holder: x.holder}
+		if x.do(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: checkIn}}).GetRefusal() != nil {
+			// Checking in a borrowed seat takes its token, which a replay doesn't have.
 			x.do(&fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: n.id}}})
 		}
 		delete(x.leases, n.id)

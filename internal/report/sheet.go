@@ -81,8 +81,9 @@ func (sb *sheetBuilder) take(e *Event) {
 		sb.book(p, e)
 		return
 	case Defined:
-		// The time so far is that of the pool's former owner.
-		p.written[seatTime], p.defined = sb.seatTime(p, e.At), e
+		// The pool may have a new owner, so the seat time so far is written before the new definition.
+		p.written[seatTime] = sb.seatTime(p, e.At)
+		p.defined = e
 		p.clearAccounts()
 	case Granted:
 		p.leases[e.Lease] = e
@@ -101,9 +102,12 @@ func (sb *sheetBuilder) take(e *Event) {
 }
 
 func (p *poolDay) write(date time.Time, e *Event) {
-	p.written[requests], p.products[e.Product], p.denied = appendEvent(p.written[requests], date, e), true, p.denied || e.Code != ""
+	p.written[requests] = appendEvent(p.written[requests], date, e)
+	p.products[e.Product] = true
+	p.denied = p.denied || e.Code != ""
 	if e.Kind == Defined {
-		p.written[seatTime], p.products[e.definition.Stock.GetUnits()] = appendEvent(p.written[seatTime], date, e), true
+		p.written[seatTime] = appendEvent(p.written[seatTime], date, e)
+		p.products[e.definition.Stock.GetUnits()] = true
 		for _, x := range e.definition.Pool.Products {
 			p.products[x.Name] = true
 		}
@@ -214,7 +218,8 @@ func (sb *sheetBuilder) sheet(until time.Time, b *book) *sheet {
 		if b != nil && b.q.Product != "" && !p.products[b.q.Product] {
 			continue
 		}
-		for kind, events := range [pageKinds][]byte{requests: p.written[requests], seatTime: sb.seatTime(p, until)} {
+		pages := [pageKinds][]byte{requests: p.written[requests], seatTime: sb.seatTime(p, until)}
+		for kind, events := range pages {
 			products := " " + strings.Join(slices.Sorted(maps.Keys(p.products)), " ") + " "
 			x.pages[pageOf{name, kind}] = page{products: products, denied: p.denied, packed: pack(events)}
 		}

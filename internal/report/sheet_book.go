@@ -72,7 +72,8 @@ func (b *book) collect() error {
 			continue
 		}
 		before, err := b.replay(next, date)
-		b.sheets = append(append(b.sheets, before...), x)
+		b.sheets = append(b.sheets, before...)
+		b.sheets = append(b.sheets, x)
 		next = date.Add(day)
 		b.Until = date.Add(day)
 		if cmp.Or(err, b.yield()) != nil {
@@ -106,7 +107,9 @@ func (b *book) replay(from, to time.Time) (list []*sheet, err error) {
 	if !to.IsZero() && !from.Before(to) {
 		return nil, nil
 	}
-	err = b.part(Span{Pool: b.q.Pool, From: from, To: to}, b.percent+(50-min(b.percent, 50))/2, func(part *reading) error {
+	// Building records accounts for at most half of the progress. Each call takes half of what is left of that.
+	donePercent := b.percent + (50-min(b.percent, 50))/2
+	err = b.part(Span{Pool: b.q.Pool, From: from, To: to}, donePercent, func(part *reading) error {
 		if b.shares(from, to) {
 			list, err = b.source.Figures.replayOnce(part)
 		} else {
@@ -142,7 +145,8 @@ func (b *book) eachPool(onlyDenied bool, visit func(pool string) error) error {
 	pools := map[string]bool{}
 	for _, x := range b.sheets {
 		for of, p := range x.pages {
-			if !pools[of.pool] && (p.denied || !onlyDenied || b.q.Pool != "") && b.wants([]byte(of.pool), []byte(p.products), of.kind) {
+			relevant := p.denied || !onlyDenied || b.q.Pool != ""
+			if relevant && !pools[of.pool] && b.wants([]byte(of.pool), []byte(p.products), of.kind) {
 				pools[of.pool] = true
 			}
 		}
@@ -167,17 +171,19 @@ func (b *book) events(pool string, visit func(*Event)) (err error) {
 		if err := b.unpack(i, of); err != nil {
 			return err
 		}
-		err = cmp.Or(reader.read(b.buffer, b.sheets[i].day, func(e *Event) {
+		err = reader.read(b.buffer, b.sheets[i].day, func(e *Event) {
 			if e.Kind == Defined {
-				site, seen = e.definition.Pool.Site, sees(e.definition.Pool, e.At)
+				site = e.definition.Pool.Site
+				seen = sees(e.definition.Pool, e.At)
 			}
-			// What ends after the pool has moved away must not stay for ever.
 			e.Site = site
 			b.found = b.found || seen
+			// Ends are always passed on, or a lease would last for ever once its pool is no longer visible.
 			if seen || e.Kind == Returned || e.Kind == Dequeued {
 				visit(e)
 			}
-		}), b.yield())
+		})
+		err = cmp.Or(err, b.yield())
 	}
 	return err
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
-// Stored sheets spare a report the rows of whole days. They are derived from the rows
-// and last no longer, because they have names. A missing or damaged one only costs time.
+// This file maintains the stored day records, which save a report from reading the audit entries of whole days. Day
+// records contain names, so they are kept no longer than the audit entries. A missing or damaged one only costs time.
 const (
 	// sheetDir is where 552d427 keeps its own format. Each version deletes what it can't read there, so no name
 	// stays behind.
@@ -60,7 +60,8 @@ func KeepSheets(s Source) error {
 	} else if err != nil {
 		return err
 	}
-	from := later(first.From.Add(day-1).Truncate(day), today.Add(-maxSheets*day))
+	firstWholeDay := first.From.Add(day - 1).Truncate(day)
+	from := later(firstWholeDay, today.Add(-maxSheets*day))
 	keep := map[string]bool{}
 	for _, date := range s.sheetDays() {
 		keep[s.sheetPath(date)] = !date.Before(from) && date.Before(today)
@@ -124,10 +125,11 @@ func eraseSheet(path string, names *trail.Eraser, beforeMs int64, yield func() e
 		erase, sure := names.ForPool(of.pool, x.after)
 		named := false
 		events, err := x.unpack(of, nil)
-		if cmp.Or(err, new(eventReader).read(events, x.day, func(e *Event) {
+		decodeErr := new(eventReader).read(events, x.day, func(e *Event) {
 			named = erase(e.ask) || erase(e.definition) || named
 			erased = appendEvent(erased, x.day, e)
-		})) != nil || named && !sure {
+		})
+		if err != nil || decodeErr != nil || named && !sure {
 			return os.Remove(path)
 		}
 		p.packed = pack(erased)

@@ -19,15 +19,15 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// A sheet has the events of one day of UTC, with a page of each kind for each pool, so that a report unpacks only what
-// it needs. Its file has the length and the CRC-32 of an index, that index, and the pages, each packed by zstd.
-// Numbers are varints, and texts follow their length. The index has its entries in groups, each as one text, so that a
-// customer passes over most of the others' pools.
+// The kinds of pages. Files store these numbers.
 const (
 	requests = iota
 	seatTime
 	pageKinds
 )
+
+// headerSize is the size of the two big-endian uint32 that start a file: the index's length and its CRC-32.
+const headerSize = 8
 
 // indexGroups is how many groups an index has: one for each bit of groupsOf.
 const indexGroups = 64
@@ -69,7 +69,7 @@ type page struct {
 	offset, size int64
 }
 
-// Neither fails with these options.
+// Creating the encoder and the decoder can't fail with these options.
 var (
 	packer = sync.OnceValue(func() *zstd.Encoder {
 		x, _ := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(1<<17), zstd.WithEncoderLevel(zstd.SpeedFastest))
@@ -121,21 +121,24 @@ func openSheet(path string, buffer *[]byte, groups uint64, wanted func(pool, pro
 		return nil, err
 	}
 	x := &sheet{file: file, pages: map[pageOf]page{}}
-	head := make([]byte, 8)
+	head := make([]byte, headerSize)
 	_, err = file.ReadAt(head, 0)
 	size := int(min(binary.BigEndian.Uint32(head), maxMember/8))
 	*buffer = slices.Grow((*buffer)[:0], size)[:size]
 	in := varints{data: *buffer}
-	_, short := file.ReadAt(in.data, 8)
+	_, short := file.ReadAt(in.data, headerSize)
 	checksum := binary.BigEndian.Uint32(head[4:])
 	if cmp.Or(err, short) != nil || len(in.data) == 0 || crc32.ChecksumIEEE(in.data) != checksum {
 		x.close()
 		return nil, errDamaged
 	}
-	start := int64(8 + len(in.data))
-	x.day, x.after, x.unusual = time.Unix(in.small(), 0).UTC(), in.next(), in.next() != 0
+	start := int64(headerSize + len(in.data))
+	x.day = time.Unix(in.small(), 0).UTC()
+	x.after = in.next()
+	x.unusual = in.next() != 0
 	for i := range indexGroups {
-		for g := (varints{data: in.bytes()}); groups&(1<<i) != 0 && len(g.data) > 0; {
+		g := varints{data: in.bytes()}
+		for groups&(1<<i) != 0 && len(g.data) > 0 {
 			pool := g.bytes()
 			products := g.bytes()
 			kind := int(g.small())
@@ -223,7 +226,9 @@ func appendEvent(b []byte, date time.Time, e *Event) []byte {
 		first, _ = essentials(e.ask).MarshalVTStrict()
 	default:
 	}
-	sinceMs := uint64(e.At.UnixMilli() - date.UnixMilli()) //nolint:gosec // G115: an earlier time wraps, and comes back
+	//nolint:gosec // G115: a time before midnight wraps around here, and wraps back when it is decoded
+	sinceMs := uint64(e.At.UnixMilli() - date.UnixMilli())
+	// Repeats and Seats share one number, because no event has both.
 	b = appendNumbers(b, sinceMs, e.Lease, e.Ticket, e.Repeats+uint64(max(e.Seats, 0)))
 	details := appendNumbers(nil, uint64(max(e.Kind, 0)), e.cost)
 	details = appendText(details, string(e.Code))
@@ -240,10 +245,13 @@ type eventReader struct {
 
 // read visits the events of a page. Each is valid only during the call.
 func (r *eventReader) read(page []byte, date time.Time, visit func(*Event)) error {
-	if r.known == nil || len(r.known) > 100_000 {
+	const maxCached = 100_000
+	if r.known == nil || len(r.known) > maxCached {
 		r.known = map[string]*Event{}
 	}
-	for in, midnight := (varints{data: page}), date.UnixMilli(); len(in.data) > 0; {
+	in := varints{data: page}
+	midnight := date.UnixMilli()
+	for len(in.data) > 0 {
 		ms := in.next()
 		lease := in.next()
 		ticket := in.next()
@@ -252,15 +260,16 @@ func (r *eventReader) read(page []byte, date time.Time, visit func(*Event)) erro
 		e := r.known[string(text)]
 		if e == nil {
 			e = &Event{Pool: r.pool}
-			if err := e.decode(text); err != nil {
+			if err := decodeDetails(e, text); err != nil {
 				return err
 			}
 			r.known[string(text)] = e
 		}
 		e.At = timeOf(midnight + int64(ms)) //nolint:gosec // G115: see appendEvent
-		e.Lease, e.Ticket = lease, ticket
+		e.Lease = lease
+		e.Ticket = ticket
 		if e.Kind == used {
-			e.Seats = int64(n & (1<<63 - 1))
+			e.Seats = int64(n & math.MaxInt64)
 		} else {
 			e.Repeats = n
 		}
@@ -270,9 +279,11 @@ func (r *eventReader) read(page []byte, date time.Time, visit func(*Event)) erro
 	return nil
 }
 
-func (e *Event) decode(text []byte) error {
+func decodeDetails(e *Event, text []byte) error {
 	in := varints{data: text}
-	e.Kind, e.cost, e.Code = Kind(in.small()), in.next(), refusals.Code(in.bytes())
+	e.Kind = Kind(in.small())
+	e.cost = in.next()
+	e.Code = refusals.Code(in.bytes())
 	if e.Kind == Defined {
 		e.definition = &fsmpb.PoolRecord{Pool: new(fsmpb.Pool)}
 		return e.definition.UnmarshalVT(in.bytes())

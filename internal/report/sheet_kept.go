@@ -19,7 +19,7 @@ const (
 // Release frees what reports have cached in memory for the next one, because sheets contain people's names.
 func (f *Figures) Release() {
 	parts, _ := lru.New[partOfDay, *keptPart](keptParts) // it fails only for sizes below one
-	// A replay that is under way adds to the old cache, so erased names don't come back.
+	// A report that is still running adds to the old cache, so erased names don't come back.
 	f.parts.Store(parts)
 	f.sheets.Store(nil)
 	f.levels.Purge()
@@ -41,7 +41,10 @@ type keptPart struct {
 // shares reports whether the sheets of a time are made once for all customers.
 func (b *book) shares(from, to time.Time) bool {
 	s := b.source
-	return s.own != nil && s.Figures != nil && from.Before(to) && to.Sub(from) <= 2*day && to.Before(s.State.Clock().Wall())
+	if s.own == nil || s.Figures == nil {
+		return false
+	}
+	return from.Before(to) && to.Sub(from) <= 2*day && to.Before(s.State.Clock().Wall())
 }
 
 // replayOnce returns the sheets of a part's time, with the pages of all pools.
@@ -50,7 +53,8 @@ func (f *Figures) replayOnce(part *reading) ([]*sheet, error) {
 	key := partOfDay{part.q.From.UnixMilli(), part.q.To.UnixMilli(), len(part.source.Setbacks)}
 	x, known := kept.Get(key)
 	if !known {
-		all := &reading{source: part.source.forAll(part.yield), q: Question{Span: Span{From: part.q.From, To: part.q.To}}}
+		span := Span{From: part.q.From, To: part.q.To}
+		all := &reading{source: part.source.forAll(part.yield), q: Question{Span: span}}
 		list, err := all.makeSheets(nil)
 		if err != nil {
 			return nil, err
@@ -127,10 +131,18 @@ func (f *Figures) KeepToday(s Source) {
 // Prepare unpacks the figures and makes the sheets that all customers share, so that the first of them needn't. It
 // makes the reports of a customer who has no pool. s is as for KeepSheets.
 func (f *Figures) Prepare(s Source, v *fsm.View) {
-	s.Figures, s.State, s.Covers = f, v.Of("\x00"), func(*fsmpb.Pool, time.Time) bool { return false }
-	for _, q := range []Question{{Kind: "usage", Per: string(ByPool)}, {Kind: "usage", Per: string(ByProduct)}, {Kind: "denials"}} {
+	const noSuchCustomer = "\x00"
+	s.Figures = f
+	s.State = v.Of(noSuchCustomer)
+	s.Covers = func(*fsmpb.Pool, time.Time) bool { return false }
+	questions := []Question{
+		{Kind: "usage", Per: string(ByPool)},
+		{Kind: "usage", Per: string(ByProduct)},
+		{Kind: "denials"},
+	}
+	for _, q := range questions {
 		q.From = YearBefore(s.Now)
-		_, _ = s.Answer(q) // a customer's report meets the same error, and tells of it
+		_, _ = s.Answer(q) // a customer's report will return the same error
 	}
 }
 
@@ -155,9 +167,10 @@ func (f *Figures) addLatest(b *book, from time.Time) bool {
 		return false
 	}
 	k := x.builder
-	b.sheets = append(append(b.sheets, x.closed...), k.sheet(k.Until, b))
+	b.sheets = append(b.sheets, x.closed...)
+	b.sheets = append(b.sheets, k.sheet(k.Until, b))
 	b.Until = k.Until
-	b.Rows = b.Rows + k.Rows
+	b.Rows += k.Rows
 	k.Rows = 0
 	k.source = Source{}
 	return true

@@ -114,7 +114,7 @@ func (t *tally) take(c *change) {
 	if t.ignores(c) {
 		return
 	}
-	// A ticket from a save began earlier.
+	// A ticket from a seat snapshot was queued earlier, and doesn't count again.
 	queued := c.queued && (c.ms >= t.now || c.tickets == 0)
 	t.advance(c.ms)
 	if c.definition != nil {
@@ -137,7 +137,8 @@ func (t *tally) take(c *change) {
 }
 
 func (t *tally) add(s *share, c *change, queued bool) {
-	s.seats, s.tickets = s.seats+c.seats, s.tickets+c.tickets
+	s.seats += c.seats
+	s.tickets += c.tickets
 	for _, m := range s.counters {
 		m.move(t.now, c.seats, c.tickets)
 		m.SeatMs += c.earlierMs
@@ -153,8 +154,8 @@ func (t *tally) add(s *share, c *change, queued bool) {
 
 func (m *hourCounter) move(now, seats, tickets int64) {
 	m.count(now)
-	m.seats = m.seats + seats
-	m.tickets = m.tickets + tickets
+	m.seats += seats
+	m.tickets += tickets
 	m.moved = true
 	m.Peak = max(m.Peak, uint64(max(m.seats, 0)))
 }
@@ -200,7 +201,9 @@ func (t *tally) define(name string, d *fsmpb.PoolRecord, deleted bool, ms int64)
 	for _, s := range p.shares {
 		t.detach(s)
 	}
-	p.definition, p.deleted, p.hidden = d, deleted, t.covers != nil && !t.covers(d.Pool, timeOf(ms))
+	p.definition = d
+	p.deleted = deleted
+	p.hidden = t.covers != nil && !t.covers(d.Pool, timeOf(ms))
 	for _, x := range d.Pool.Products {
 		if p.shares[x.Name] == nil {
 			p.shares[x.Name] = new(share)
@@ -218,7 +221,7 @@ func (t *tally) attach(p *talliedPool, product string) {
 	has := product == "" || d.Contract == "" || slices.ContainsFunc(d.Products, isProduct)
 	s.size = seats.UsableSeats(d, product)
 	if p.definition.Watch != nil {
-		// Its cap doesn't bind those who go to the other server.
+		// The product's cap doesn't apply to the users of a monitored server.
 		s.size = d.Size
 	}
 	s.listed = has && !p.deleted
@@ -240,7 +243,8 @@ func (t *tally) attach(p *talliedPool, product string) {
 		}
 		if s.listed {
 			m.watch = p.definition.Watch
-			s.sight, s.logged = sightOf(p.definition), m.watch.GetLogged()
+			s.sight = sightOf(p.definition)
+			s.logged = m.watch.GetLogged()
 			m.list(s, 1)
 		}
 		s.counters = append(s.counters, m)
@@ -285,7 +289,8 @@ func (t *tally) counter(label Label) *hourCounter {
 	m := t.counters[label]
 	if m == nil {
 		m = &hourCounter{Hour: Hour{Label: label, From: timeOf(t.now)}, at: t.now}
-		t.counters[label], t.order = m, append(t.order, m)
+		t.counters[label] = m
+		t.order = append(t.order, m)
 	}
 	return m
 }
@@ -307,6 +312,16 @@ func (t *tally) advance(ms int64) {
 		}
 	}
 	t.now = max(t.now, ms)
+}
+
+// skipSilence jumps to the hour of a time without reporting the hours in between, if it is more than limit ahead.
+func (t *tally) skipSilence(to time.Time, limit time.Duration) {
+	if t.end != 0 && to.Sub(timeOf(t.now)) > limit {
+		t.advance(t.end)
+		t.open(to.Truncate(time.Hour).UnixMilli())
+	} else if t.end == 0 && t.pools != nil && to.Sub(t.From) > limit {
+		t.From = to.Truncate(time.Hour)
+	}
 }
 
 // finish closes the last hour, which may be incomplete.
@@ -334,7 +349,8 @@ func (t *tally) close(at int64) {
 
 // open begins to count at a time.
 func (t *tally) open(at int64) {
-	t.now, t.end = at, at-at%hourMs+hourMs
+	t.now = at
+	t.end = at - at%hourMs + hourMs
 	for _, m := range t.order {
 		m.Hour = Hour{Label: m.Label, From: timeOf(at), Peak: uint64(max(m.seats, 0)), Size: m.Size}
 		m.at = at

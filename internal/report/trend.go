@@ -22,6 +22,7 @@ func trendOf(days []Point) trend {
 	t.first = typical(peaks[apart:])
 	t.last = typical(peaks[:t.weeks])
 	t.perWeek = (t.last - t.first) / float64(apart)
+	// Estimate the weekly standard deviation from the changes between weeks that the growth doesn't explain.
 	var jumps []float64
 	for i := 1; i < len(peaks); i++ {
 		jumps = append(jumps, math.Abs(peaks[i-1]-peaks[i]-t.perWeek))
@@ -79,7 +80,8 @@ func workingPeaks(days []Point) []float64 {
 func typical(weeks []float64) (average float64) {
 	weeks = slices.Sorted(slices.Values(weeks))
 	median := (weeks[(len(weeks)-1)/2] + weeks[len(weeks)/2]) / 2
-	weeks = slices.DeleteFunc(weeks, func(x float64) bool { return x < 0.7*median })
+	const holidayShare = 0.7 // a week below this share of the median counts as a holiday
+	weeks = slices.DeleteFunc(weeks, func(x float64) bool { return x < holidayShare*median })
 	quarter := (len(weeks) + 1) / 4
 	weeks = weeks[quarter : len(weeks)-quarter]
 	for _, x := range weeks {

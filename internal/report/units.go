@@ -143,7 +143,9 @@ func (r *reading) unitUses(productOf func(*poolUse) *productUse) error {
 		})
 		for _, x := range pools {
 			if p := productOf(x); !x.gone && x.Size > 0 {
-				p.pools, p.measure, p.gaps = append(p.pools, x), "unit", part.unknown.touch(part.From, part.Until)
+				p.pools = append(p.pools, x)
+				p.measure = "unit"
+				p.gaps = part.unknown.touch(part.From, part.Until)
 				p.include(x.dailyUse)
 			} else {
 				p.gonePeak += x.Peak

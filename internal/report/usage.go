@@ -30,8 +30,8 @@ type Span struct {
 	From, To time.Time
 }
 
-func (s Span) has(e *Event) bool {
-	return (s.Pool == "" || s.Pool == e.Pool) && (s.Product == "" || s.Product == e.Product)
+func (s Span) has(pool, product string) bool {
+	return (s.Pool == "" || s.Pool == pool) && (s.Product == "" || s.Product == product)
 }
 
 func (s Span) covers(at time.Time) bool {
@@ -116,18 +116,22 @@ func (u *Usage) Take(h *Hour) {
 		s.unknown = 0
 	}
 	p := &s.points[len(s.points)-1]
-	p.Peak, p.Denials = max(p.Peak, h.Peak), p.Denials+h.Denials
+	p.Peak = max(p.Peak, h.Peak)
+	p.Denials += h.Denials
 	if h.Level != PerSite {
 		p.Size = h.Size
 	}
 	if h.full() && (p.FullDays == 0 || h.From.Sub(s.full) >= day) {
-		p.FullDays = p.FullDays + 1
+		p.FullDays++
 		s.full = h.From.Truncate(day)
 	}
 	if u.Whole {
 		s.length += time.Duration(h.To.UnixMilli()-max(h.From.UnixMilli(), s.to.UnixMilli())) * time.Millisecond
 	}
-	s.seatMs, s.to, s.gone, s.unknown = s.seatMs+h.SeatMs, h.To, h.Gone, s.unknown+h.unknown()
+	s.seatMs += h.SeatMs
+	s.to = h.To
+	s.gone = h.Gone
+	s.unknown += h.unknown()
 }
 
 func (u *Usage) seriesOf(h *Hour) *series {
@@ -162,7 +166,8 @@ func (u *Usage) average(s *series, end time.Time) {
 	switch {
 	case len(s.points) == 0:
 	case s.unknown > 0 && length.Milliseconds() <= 0:
-		// It would look like a time in which nobody worked. A trend can't reach across it either.
+		// The pool was stale throughout. The point would suggest that nobody worked, so drop it. A trend can't
+		// reach across the hole either.
 		s.points = s.points[:len(s.points)-1]
 		s.first = s.next
 	case length.Milliseconds() > 0:
@@ -184,12 +189,14 @@ func (u *Usage) Points(until time.Time) ([]Point, error) {
 		return nil, err
 	}
 	all := make([]Point, 0, u.points)
-	for _, of := range slices.SortedFunc(maps.Keys(u.series), func(a, b useOf) int {
+	keys := slices.SortedFunc(maps.Keys(u.series), func(a, b useOf) int {
 		return cmp.Or(cmp.Compare(a.pool, b.pool), cmp.Compare(a.product, b.product), cmp.Compare(a.site, b.site))
-	}) {
+	})
+	for _, of := range keys {
 		s := u.series[of]
 		u.average(s, timeOf(min(s.next.UnixMilli(), until.UnixMilli())))
-		all, s.points = append(all, s.points...), nil
+		all = append(all, s.points...)
+		s.points = nil
 	}
 	return all, nil
 }

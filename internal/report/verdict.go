@@ -289,7 +289,7 @@ func (r *reading) productUses() ([]*productUse, error) {
 		return cmp.Or(cmp.Compare(a.name, b.name), cmp.Compare(a.vendor, b.vendor))
 	})
 	for _, p := range list {
-		// The stored peaks of a product are exact, but those of two with one name are mixed.
+		// A product's stored peaks are exact, unless they are mixed with another vendor's product of the same name.
 		if total := totals[p.name]; total != nil && p.measure == "seat" && !slices.ContainsFunc(list, p.namesake) {
 			p.dailyUse = *total
 		}
@@ -321,7 +321,8 @@ func (r *reading) poolUses() (pools map[place]*poolUse, totals map[string]*daily
 	err = r.part(Span{Product: r.q.Product, From: r.q.From, To: r.q.To}, 20, func(part *reading) error {
 		if !r.scoped && r.q.Vendor != "" && r.q.Server == "" {
 			// The vendor's products are picked afterwards, so that their peaks stay exact.
-			part.source.Covers, part.sights = nil, nil
+			part.source.Covers = nil
+			part.sights = nil
 		}
 		err := part.hours(r.q.From, levels, func(h *Hour) {
 			if h.Level == PerProduct {
@@ -338,7 +339,9 @@ func (r *reading) poolUses() (pools map[place]*poolUse, totals map[string]*daily
 			}
 			x.take(h)
 		})
-		r.From, r.Until, gaps = part.From, part.Until, part.unknown.touch(part.From, part.Until)
+		r.From = part.From
+		r.Until = part.Until
+		gaps = part.unknown.touch(part.From, part.Until)
 		return err
 	})
 	// Products that take the same units have no seats of their own to judge.
@@ -347,7 +350,8 @@ func (r *reading) poolUses() (pools map[place]*poolUse, totals map[string]*daily
 }
 
 func (p *dailyUse) take(h *Hour) {
-	p.covered, p.unknown = p.covered+h.known(), p.unknown+h.unknown()
+	p.covered += h.known()
+	p.unknown += h.unknown()
 	if h.unknown() > 0 && h.known() <= 0 && h.Peak == 0 {
 		// A day without data is not one without demand.
 		return
@@ -356,7 +360,8 @@ func (p *dailyUse) take(h *Hour) {
 		p.days = append(p.days, Point{From: h.From.Truncate(day)})
 	}
 	last := &p.days[len(p.days)-1]
-	last.Peak, last.Size = max(last.Peak, h.Peak), h.Size
+	last.Peak = max(last.Peak, h.Peak)
+	last.Size = h.Size
 }
 
 // include adds the peaks and sizes of a pool.
@@ -368,8 +373,8 @@ func (p *dailyUse) include(pool dailyUse) {
 		if !found {
 			p.days = slices.Insert(p.days, i, Point{From: x.From})
 		}
-		p.days[i].Peak = p.days[i].Peak + x.Peak
-		p.days[i].Size = p.days[i].Size + x.Size
+		p.days[i].Peak += x.Peak
+		p.days[i].Size += x.Size
 	}
 }
 
@@ -383,9 +388,9 @@ func (x *poolUse) take(h *Hour) {
 	x.gone = h.Gone
 	x.Peak = max(x.Peak, h.Peak)
 	x.Refusals = x.Refusals + h.Scarce + h.Queued
-	x.denials = x.denials + h.Denials
+	x.denials += h.Denials
 	x.Watched = h.sight != granted
-	x.FullHours = x.FullHours + float64(h.fullMs)/float64(hourMs)
+	x.FullHours += float64(h.fullMs) / float64(hourMs)
 	if x.Watched {
 		x.log.take(h)
 	}
@@ -407,7 +412,7 @@ func (x *poolUse) countFull(h *Hour) {
 	}
 	if i, known := slices.BinarySearchFunc(x.fullDays, h.From.Truncate(day), time.Time.Compare); !known {
 		x.fullDays = slices.Insert(x.fullDays, i, h.From.Truncate(day))
-		x.FullDays = x.FullDays + 1
+		x.FullDays++
 	}
 }
 

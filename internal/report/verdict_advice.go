@@ -18,7 +18,7 @@ const (
 	fewSeats, fewDays = 5, 10
 )
 
-// The degrees of Verdict.Sure.
+// The levels of Recommendation.Sure. A greater number means more doubt.
 const (
 	high = iota
 	medium
@@ -55,7 +55,7 @@ func (p *productUse) judge(v Verdict, until time.Time) Verdict {
 			x.Spare = 0
 		}
 		full = append(full, x.fullDays...)
-		j.Seats = j.Seats + x.Size
+		j.Seats += x.Size
 		j.Pools = append(j.Pools, x.PoolVerdict)
 	}
 	j.Owned = cmp.Or(j.bought, j.Seats)
@@ -82,7 +82,9 @@ func (p *productUse) judge(v Verdict, until time.Time) Verdict {
 func (j *judgement) advise() {
 	needy := j.where(func(x *poolUse) bool { return x.More > 0 })
 	hindered := j.where(func(x *poolUse) bool { return x.hindered })
-	switch full, unsolved := j.where(func(x *poolUse) bool { return x.often(j.until) }), j.where((*poolUse).unsolved); {
+	full := j.where(func(x *poolUse) bool { return x.often(j.until) })
+	unsolved := j.where((*poolUse).unsolved)
+	switch {
 	case j.Buy > 0 && len(needy) == 0:
 		j.say(Buy, "The contracts grant only %s, and the pools need more. %s", counted(j.Owned, j.measure), j.deeds())
 	case j.Buy > 0:
@@ -170,7 +172,9 @@ func (j *judgement) where(is func(*poolUse) bool) []*poolUse {
 // unsolved reports whether people often lacked seats, and no replay showed what would help, or nobody who asked
 // ever got one.
 func (x *poolUse) unsolved() bool {
-	return x.Trial == nil && !x.polled() && x.shortDays() >= leastShortDays || x.Peak == 0 && x.denials > 0 && x.More == 0
+	shortWithoutReplay := x.Trial == nil && !x.polled() && x.shortDays() >= leastShortDays
+	alwaysDenied := x.Peak == 0 && x.denials > 0 && x.More == 0
+	return shortWithoutReplay || alwaysDenied
 }
 
 // mayShrink is false for a shared pool, which has no seats of its own, and for a young or a polled one, which hasn't

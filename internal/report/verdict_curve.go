@@ -21,8 +21,10 @@ import (
 const (
 	// leastShortDays is on how many days people must have lacked seats before more are advised.
 	leastShortDays = 3
-	// maxCurve bounds the points of a curve, beside those around the advice. So do the needs that they replay together.
-	maxCurve, plainWork, stateWork = 100, 250_000, 40_000
+	// maxCurve bounds the points of a curve, apart from the points around the recommended number.
+	maxCurve = 100
+	// plainWork and stateWork bound the requests that all points replay together, for each kind of allocator.
+	plainWork, stateWork = 250_000, 40_000
 	// stateNeeds is how many of the latest needs a verdict has the state machine replay.
 	stateNeeds = 15_000
 )
@@ -93,12 +95,7 @@ func (b *book) tryPools(products []*productUse) error {
 						fault = fmt.Errorf("the simulation of pool %s failed: %v", x.Pool, cause)
 					}
 				}()
-				if err := x.try(d, target, until); err != nil {
-					x.untried = err.Error()
-					x.Trial = nil
-					x.More = 0
-					x.Spare = 0
-				}
+				x.simulate(d, target, until)
 				return nil
 			})
 		}
@@ -139,9 +136,11 @@ var errNoNumber = errors.New("no number of seats meets the target")
 
 // fewest returns the fewest further seats that meet a target. It looks around a guess first.
 func (c *curve) fewest(meets func(Scenario) bool, guess int64) int64 {
-	low, high := max(guess, c.least)-1, max(guess, c.least)
+	low := max(guess, c.least) - 1
+	high := max(guess, c.least)
 	for step := int64(1); !meets(c.at(high)) && c.err == nil; step *= 2 {
-		low, high = high, high+step
+		low = high
+		high += step
 		if high > signed.MaxQuantity/2 {
 			c.err = errNoNumber
 		}
@@ -202,8 +201,21 @@ func (d *Demand) shorten(most int) {
 	if len(d.needs) > most {
 		d.From = later(d.From, timeOf(d.needs[len(d.needs)-most].at).Truncate(day))
 		start := d.From.Add(-day).UnixMilli()
-		d.needs = slices.DeleteFunc(d.needs, func(n *need) bool { return n.at < start && (n.began == 0 || cmp.Or(n.ended, start) < start) })
+		d.needs = slices.DeleteFunc(d.needs, func(n *need) bool {
+			return n.at < start && (n.began == 0 || cmp.Or(n.ended, start) < start)
+		})
 		d.settled = false
+	}
+}
+
+// simulate replays the pool's demand with several numbers of seats, and notes how many it needs. If that fails, the
+// recommendation gives the reason.
+func (x *poolUse) simulate(d *Demand, target Target, until time.Time) {
+	if err := x.try(d, target, until); err != nil {
+		x.untried = err.Error()
+		x.Trial = nil
+		x.More = 0
+		x.Spare = 0
 	}
 }
 
@@ -212,7 +224,9 @@ func (x *poolUse) try(d *Demand, target Target, until time.Time) error {
 	if err := recorded.Add(d, until); err != nil || d.pool == nil {
 		return cmp.Or(err, ErrNoPool)
 	}
-	x.definition, x.Size, x.within = d.pool, min(x.Size, d.seats()), d.Within
+	x.definition = d.pool
+	x.Size = min(x.Size, d.seats())
+	x.within = d.Within
 	least := difference(d.floor(), d.seats())
 	for _, count := range recorded.Counts() {
 		if count.Setting != "" && count.True+count.Jobs > 0 {
@@ -228,11 +242,13 @@ func (x *poolUse) try(d *Demand, target Target, until time.Time) error {
 		d.shorten(stateNeeds)
 	}
 	c := &curve{Demand: d, until: until, plain: true, least: least, points: map[int64]Scenario{}}
-	enough := c.fewest(Target{}.metBy, difference(c.at(signed.MaxQuantity/2).peak, d.seats()))
+	// With unlimited seats, the peak shows roughly how many would serve everybody, as the zero Target demands.
+	unlimited := c.at(signed.MaxQuantity / 2)
+	enough := c.fewest(Target{}.metBy, difference(unlimited.PeakSeats(), d.seats()))
 	best := c.advised(target, min(0, enough))
 	plainBest := best
 	if !plain {
-		// Those were good guesses.
+		// Search again with the state machine, starting from the results of the fast replays.
 		c.plain = false
 		c.points = map[int64]Scenario{}
 		work = stateWork
@@ -246,11 +262,12 @@ func (x *poolUse) try(d *Demand, target Target, until time.Time) error {
 	affordable := work / max(len(d.needs), 1)
 	points := c.draw(more, best, enough, min(maxCurve, affordable))
 	x.Trial = &Trial{From: d.From, Until: until, More: x.More, Curve: points}
-	x.Trial.Missed, x.Trial.Served = int(difference(c.at(0).Unmet, 0)), int(max(0, difference(c.at(0).Unmet, c.at(more).Unmet)))
+	x.Trial.Missed = int(difference(c.at(0).Unmet, 0))
+	x.Trial.Served = int(max(0, difference(c.at(0).Unmet, c.at(more).Unmet)))
 	if c.err != nil || x.hindered || x.shared() {
 		return c.err
 	}
-	// For speed, other readings of the demand ignore the pool's rules, and only their difference counts.
+	// For speed, other interpretations of the demand ignore the pool's rules, and only their difference counts.
 	seatsFor := func(d *Demand) uint64 {
 		other := &curve{Demand: d, until: until, plain: true, least: least, points: map[int64]Scenario{}}
 		change := other.advised(target, plainBest) - plainBest
@@ -264,7 +281,9 @@ func (x *poolUse) try(d *Demand, target Target, until time.Time) error {
 
 // tryRoom gives each product of a pool room for the seats that it has, which costs nothing.
 func (x *poolUse) tryRoom(d Demand, target Target, until time.Time) {
-	if p := d.pool.Pool; x.More == 0 || len(p.Products) == 1 || p.Shared || contracts.IsOwn(p.Contract) || d.pool.Stock.GetUnits() != "" {
+	p := d.pool.Pool
+	countsUnits := d.pool.Stock.GetUnits() != ""
+	if x.More == 0 || len(p.Products) == 1 || p.Shared || contracts.IsOwn(p.Contract) || countsUnits {
 		return
 	}
 	d.pool = proto.CloneOf(d.pool)
@@ -282,17 +301,18 @@ func (x *poolUse) tryRoom(d Demand, target Target, until time.Time) {
 
 // choose takes the point that meets the target, unless something speaks against it. length is the time of the replay.
 func (x *poolUse) choose(today Scenario, best int64, target Target, length time.Duration) {
-	unreserved := today
-	unreserved.reserved, unreserved.recent.reserved = 0, 0
+	blocked := today.BlockedByReservation() + today.BlockedByLimit()
 	x.best = best
 	partial := length < x.covered-2*day
-	short := best > 0 && (today.shortDays >= leastShortDays || partial && x.shortDays() >= leastShortDays)
+	oftenShort := today.DaysWithShortage() >= leastShortDays || partial && x.shortDays() >= leastShortDays
+	short := best > 0 && oftenShort
 	switch {
-	case short && !target.metBy(unreserved):
+	case short && !target.metBy(today.IgnoringReservations()):
 		x.More = uint64(best) //nolint:gosec // G115: a pool is short only if best is positive.
-	case !target.allows(today.reserved+today.limited, today.Needs-today.Jobs), short:
+	case !target.allows(blocked, today.Needs-today.Jobs), short:
 		x.hindered = true
 	case best > 0 || !x.mayShrink():
+		// The pool keeps its size.
 	case partial || x.inherited > 0:
 		x.Spare = min(uint64(-best), x.neverNeeded())
 	default:
@@ -325,3 +345,8 @@ func compared(list []Scenario) []Scenario {
 }
 
 func difference(a, b uint64) int64 { return int64(a&smallMask) - int64(b&smallMask) }
+
+// defaultTarget returns the target of a cluster with the default settings.
+func defaultTarget() Target {
+	return Target{base.DefaultSettings.MissedPerThousand, base.DefaultSettings.JobWaitMinutes}
+}

@@ -50,7 +50,10 @@ func (x *poolUse) exceptionalDays(d *Demand, floor, wanted uint64) (dates []time
 	slices.SortStableFunc(days, func(a, b Point) int { return cmp.Compare(b.Peak, a.Peak) })
 	most := min(max(leastShortDays, len(days)/10), mostBusyDays, len(days))
 	days = append(days, Point{})
-	without := func(n int) uint64 { return max(days[n].Peak+d.setAside()+d.pool.Watch.GetReserved(), floor) }
+	// seatsWithout returns the seats for the highest peak that remains without the n busiest days.
+	without := func(n int) uint64 {
+		return max(days[n].Peak+d.setAside()+d.pool.Watch.GetReserved(), floor)
+	}
 	few := 0
 	ceiling := without(0)
 	if farAbove(min(ceiling, wanted), without(most)) {
@@ -58,7 +61,7 @@ func (x *poolUse) exceptionalDays(d *Demand, floor, wanted uint64) (dates []time
 		few = most
 		ceiling = wanted
 	}
-	// If some of the days stand apart, the others are ordinary ones.
+	// The steepest drop between two neighbouring peaks separates the exceptional days from the ordinary ones.
 	var steepest float64
 	for n := most; n > 0; n-- {
 		with := min(without(n-1), ceiling)
@@ -87,6 +90,7 @@ func (x *poolUse) findBusyDays(d *Demand, seatsFor func(*Demand) uint64) {
 	if len(dates) == 0 {
 		return
 	}
+	// Replay without counting the requests of the exceptional days, and then count them again.
 	for _, n := range d.needs {
 		n.counted = n.counted && !slices.ContainsFunc(dates, timeOf(n.at).Truncate(day).Equal)
 	}
@@ -106,6 +110,6 @@ func (x *poolUse) findBusyDays(d *Demand, seatsFor func(*Demand) uint64) {
 	why := fmt.Sprintf("The number for %s depends on only %s. On the other days, %d would have met the target. "+
 		"Find out what happened, and choose %d only if it will happen again.", x.title(), days, busy.Enough, wanted)
 	x.busy = busy
-	x.alternatives = append(x.alternatives,
-		alternative{busy.Enough, why, "busy days"}, alternative{wanted, why, "busy days"})
+	x.addAlternative(busy.Enough, why, "busy days")
+	x.addAlternative(wanted, why, "busy days")
 }

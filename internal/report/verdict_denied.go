@@ -16,7 +16,8 @@ func (x *poolUse) heedDenials(d *Demand, until time.Time) {
 	if countDays(moments) < leastShortDays {
 		return
 	}
-	replayed, has := x.needed(), x.Size
+	replayed := x.needed()
+	has := x.Size
 	if x.assumedSize {
 		has = nthPeak(x.days[x.dayOf(moments[0]):], 1)
 	}
@@ -28,9 +29,11 @@ func (x *poolUse) heedDenials(d *Demand, until time.Time) {
 	if !x.isFeature {
 		return
 	}
+	// If the log shows free seats at the median denial, some of the seats were not available to everybody.
 	var free []uint64
 	for _, n := range denied {
-		free = append(free, less(has+1, n.inUse+d.pool.Watch.GetReserved()+max(d.largest, n.weight)))
+		required := n.inUse + d.pool.Watch.GetReserved() + max(d.largest, n.weight)
+		free = append(free, less(has+1, required))
 	}
 	slices.Sort(free)
 	if unusable := free[(len(free)-1)/2]; unusable > 0 {
@@ -38,8 +41,8 @@ func (x *poolUse) heedDenials(d *Demand, until time.Time) {
 		why := fmt.Sprintf("If all seats are open to everybody, you need %d. "+
 			"If the free ones are reserved or of another version, you need %d. "+
 			"The server's options file and license file settle that.", replayed, replayed+unusable)
-		x.alternatives = append(x.alternatives,
-			alternative{replayed, why, "reservations"}, alternative{replayed + unusable, why, "reservations"})
+		x.addAlternative(replayed, why, "reservations")
+		x.addAlternative(replayed+unusable, why, "reservations")
 	}
 }
 

@@ -56,8 +56,8 @@ func (p *productUse) countBought(v *fsm.View) {
 	}
 	for _, c := range v.Contracts("", math.MaxInt) {
 		if c.Vendor == p.vendor && customers[c.Customer()] && !c.Ended && !c.Doc.Start.After(v.Clock().Wall()) {
-			p.bought = p.bought + c.Doc.Products[p.name].Quantity
-			p.overdraft = p.overdraft + c.Doc.Products[p.name].Overdraft
+			p.bought += c.Doc.Products[p.name].Quantity
+			p.overdraft += c.Doc.Products[p.name].Overdraft
 		}
 	}
 }
@@ -76,8 +76,9 @@ func (j *judgement) donors() (list []*donor) {
 	}
 	slices.SortStableFunc(list, func(a, b *donor) int { return cmp.Compare(b.seats, a.seats) })
 	for _, contract := range slices.Sorted(maps.Keys(j.unpooled)) {
-		// Shared pools live on the seats that are in no pool.
-		if !slices.ContainsFunc(j.pools, func(x *poolUse) bool { return x.shared() && slices.Contains(x.contracts(), contract) }) {
+		// The unallocated seats of a contract are not spare if a shared pool draws on them.
+		drawsOnContract := func(x *poolUse) bool { return x.shared() && slices.Contains(x.contracts(), contract) }
+		if !slices.ContainsFunc(j.pools, drawsOnContract) {
 			list = slices.Insert(list, 0, &donor{"", contract, j.unpooled[contract]})
 		}
 	}
@@ -93,7 +94,9 @@ func (j *judgement) distribute() {
 		for _, d := range donors {
 			if n := min(lacks, d.seats); n > 0 && slices.Contains(x.contracts(), d.contract) {
 				j.Moves = append(j.Moves, Transfer{d.pool, x.Pool, n})
-				lacks, d.seats, j.moved = lacks-n, d.seats-n, j.moved+n
+				lacks -= n
+				d.seats -= n
+				j.moved += n
 			}
 		}
 		j.Buy += lacks
@@ -114,12 +117,13 @@ func (j *judgement) balance() {
 		needs := x.Size + x.More - x.Spare
 		if x.shared() {
 			needs = min(x.Size, x.Peak) + x.More
-			sharedMore = sharedMore + x.More
+			sharedMore += x.More
 			shared += needs
 		} else {
 			promised += needs
 		}
-		used, denials = used+max(needs, x.Peak), denials+x.denials
+		used += max(needs, x.Peak)
+		denials += x.denials
 	}
 	// Shared pools have their peaks at different times.
 	sharedNeed := min(shared, j.Peak+sharedMore)
@@ -135,11 +139,13 @@ func (j *judgement) balance() {
 	}
 	switch {
 	case j.keepsSeats():
-		j.Drop, j.Unused = 0, 0
+		j.Drop = 0
+		j.Unused = 0
 	case j.brieflyIdle():
 		j.Drop = 0
 	case j.Peak == 0 && denials == 0 && !slices.ContainsFunc(j.pools, (*poolUse).polled):
-		j.Drop, j.Unused = j.Owned, j.Owned
+		j.Drop = j.Owned
+		j.Unused = j.Owned
 	case j.Drop > 0 && slices.ContainsFunc(j.pools, func(x *poolUse) bool { return x.hindered || x.unsolved() }):
 		j.because(medium, "At the recorded usage you could drop %s, but the users who were denied may need more.",
 			counted(j.Drop, j.measure))

@@ -36,6 +36,11 @@ func (x *poolUse) doubtf(level int, format string, args ...any) {
 	x.doubts = append(x.doubts, doubt{level, fmt.Sprintf(format, args...)})
 }
 
+// addAlternative notes how many seats the pool needs if an assumption is wrong.
+func (x *poolUse) addAlternative(seats uint64, why, topic string) {
+	x.alternatives = append(x.alternatives, alternative{seats, why, topic})
+}
+
 // tryAlternatives replays the other ways to read the denials, and leaves the Demand changed.
 func (x *poolUse) tryAlternatives(d *Demand, seatsFor func(*Demand) uint64) {
 	if x.Refusals == 0 {
@@ -48,7 +53,7 @@ func (x *poolUse) tryAlternatives(d *Demand, seatsFor func(*Demand) uint64) {
 	try := func(other *Demand, condition string) {
 		if seats := seatsFor(other); difference(seats, x.Size) != x.best {
 			why := fmt.Sprintf("%s, %s may need %d. %s", condition, x.title(), seats, settle)
-			x.alternatives = append(x.alternatives, alternative{seats, why, "jobs"})
+			x.addAlternative(seats, why, "jobs")
 		}
 	}
 	if other := d.asParallel(); other != nil {
@@ -104,7 +109,8 @@ func (j *judgement) weighRange() {
 				r.Topics = slices.Compact(append(r.Topics, other.topic))
 			}
 		}
-		r.Lowest, r.Highest = less(r.Lowest, fewer), r.Highest+more
+		r.Lowest = less(r.Lowest, fewer)
+		r.Highest += more
 	}
 	if r.Lowest < r.Highest {
 		j.Range = &r

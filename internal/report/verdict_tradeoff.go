@@ -30,7 +30,7 @@ func tradeOff(within time.Duration, verdicts ...Verdict) string {
 	if !simulated {
 		return ""
 	}
-	losses := advised.lossesSince(today, within)
+	losses := lossesSince(advised, today, within)
 	if len(losses) == 0 {
 		return "Dropping seats would add little or no waiting."
 	}
@@ -47,14 +47,15 @@ func (s *service) add(x, today Scenario) {
 	s.jobsLost += x.JobsLost
 }
 
-func (s *service) lossesSince(today service, within time.Duration) (losses []string) {
+func lossesSince(s, today service, within time.Duration) (losses []string) {
 	if s.unserved > today.unserved {
 		losses = append(losses, fmt.Sprintf("%s of requests would wait for more than %s (today: %s)",
 			percentOf(s.unserved, s.requests), counted(int(within/time.Minute), "minute"),
 			percentOf(today.unserved, today.requests)))
 	}
-	// The sentence counts in tenths of a minute.
-	if s.jobWait >= today.jobWait+6 {
+	// The sentence shows tenths of a minute, so a smaller difference would be invisible.
+	const precisionSeconds = 6
+	if s.jobWait >= today.jobWait+precisionSeconds {
 		losses = append(losses, fmt.Sprintf("jobs would wait %.1f minutes on average instead of %.1f",
 			s.jobWait/60, today.jobWait/60))
 	}

@@ -15,7 +15,8 @@ func (j *judgement) trend() (sum trend, days int) {
 	var pools [][]Point
 	days = j.Days
 	for _, x := range j.pools {
-		from, until := x.since, j.until
+		from := x.since
+		until := j.until
 		if x.Peak > 0 && x.lastDenied.Sub(x.lastUsed) > week*day {
 			until = x.lastUsed
 			j.because(medium, "All requests for %s after %s were denied.", x.title(), until.Format(time.DateOnly))

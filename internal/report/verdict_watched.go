@@ -31,7 +31,8 @@ func (c *logCoverage) take(h *Hour) {
 	if c.length == 0 {
 		c.from = h.From
 	}
-	c.length, c.missed = c.length+h.known(), 0
+	c.length += h.known()
+	c.missed = 0
 }
 
 func (x *poolUse) polled() bool { return x.Watched && !x.isFeature && x.log.length < leastDays*day }
@@ -57,7 +58,10 @@ func (x *poolUse) asAtServer(d *Demand) {
 
 // often reports whether a polled pool was full on enough recent days that somebody was probably denied.
 func (x *poolUse) often(until time.Time) bool {
-	return x.polled() && x.FullDays >= leastShortDays && until.Sub(x.fullDays[x.FullDays-leastShortDays]) <= 8*week*day
+	if !x.polled() || x.FullDays < leastShortDays {
+		return false
+	}
+	return until.Sub(x.fullDays[x.FullDays-leastShortDays]) <= 8*week*day
 }
 
 // weighWatched says what the recommendation for monitored pools is based on.

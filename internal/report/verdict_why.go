@@ -112,11 +112,13 @@ func (j *judgement) curveWords(x *poolUse) string {
 	}
 	words := strings.Join(sentences, " ")
 	oneFewer := fmt.Sprintf(" One %s fewer than that would %s", j.measure, j.priced("save %s a year, but ", j.Price))
-	switch served := difference(fewer.Unmet+fewer.reserved+fewer.JobsLost, advised.Unmet+advised.reserved+advised.JobsLost); {
+	unserved := func(x Scenario) uint64 { return x.Unmet + x.BlockedByReservation() + x.JobsLost }
+	served := difference(unserved(fewer), unserved(advised))
+	switch {
 	case fewer.Size == 0 && advised.Size > 1:
 		words += " That many are needed for the largest request, or for seats that are reserved or requested by name."
 	case fewer.Size == 0:
-	case j.Target.accepts(fewer.service()) && !j.Target.accepts(fewer.recent):
+	case j.Target.accepts(fewer.service()) && !j.Target.accepts(fewer.RecentService()):
 		words += oneFewer + fmt.Sprintf("miss the target in the last %d weeks.", recentWeeks)
 	case j.Target.metBy(fewer) && !j.Target.safelyMetBy(fewer):
 		words += oneFewer + "only just meet the target."
@@ -148,7 +150,8 @@ func (j *judgement) usersWaiting(pool *poolUse, x Scenario) string {
 	wait := "would wait for more than " + counted(int(pool.within/time.Minute), "minute")
 	words := "nobody " + wait
 	if x.Unmet > 0 {
-		words = fmt.Sprintf("somebody %s %s (%s)", wait, j.howOften(pool.Trial, x.Unmet), shareOf(x.Unmet, x.Needs-x.Jobs))
+		share := shareOf(x.Unmet, x.Needs-x.Jobs)
+		words = fmt.Sprintf("somebody %s %s (%s)", wait, j.howOften(pool.Trial, x.Unmet), share)
 	}
 	if x.Held > 0 {
 		words += ", not counting " + counted(x.Held, "request") +

@@ -11,8 +11,9 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 )
 
-// Reports count a watched pool like any other. This file has what they can't know of one: its use while it is stale,
-// and, without its server's log, the denials and short checkouts (rules O7, O8).
+// A monitored pool mirrors a feature of another license server, and reports count it like any other pool. This file
+// tracks what licet can't know about such a pool: its usage while its data is stale, and, without the server's log,
+// the denials and short checkouts (rules O7, O8).
 
 // sight says how licet knows of the seats in an Hour.
 type sight uint64
@@ -45,7 +46,8 @@ func (l *Ledger) watch(o *fsmpb.Outcome, made bool) {
 			l.define(x, false)
 		default:
 			next := proto.CloneOf(l.pool(x.Pool.Name).PoolRecord)
-			next.Pool.Size, next.Watch = x.Pool.Size, x.Watch
+			next.Pool.Size = x.Pool.Size
+			next.Watch = x.Watch
 			l.define(next, l.pool(x.Pool.Name).deleted)
 		}
 	}
@@ -61,7 +63,8 @@ func (l *Ledger) beginOutside(c *fsmpb.SeatChange) {
 		x.EndsMs = l.End.UnixMilli()
 		x.Lease.Count = 1
 	}
-	l.begin(x, c.Seats, &fsmpb.Checkout{Pool: c.Pool, Product: c.Product, User: c.User, Client: c.Client, Count: x.Lease.Count}, 0)
+	ask := &fsmpb.Checkout{Pool: c.Pool, Product: c.Product, User: c.User, Client: c.Client, Count: x.Lease.Count}
+	l.begin(x, c.Seats, ask, 0)
 }
 
 // endOf returns when a lease ended. For one of a monitored server, its log may have an earlier time than the row.
@@ -121,7 +124,7 @@ func (h *Hour) polled() bool { return h.sight != granted && h.loggedMs == 0 && h
 func (r *reading) noteWatched() {
 	seen := r.watchedServers()
 	if r.sights.worst == granted && (len(seen) > 0 || r.sights.inRows) {
-		// A report that reads rows or sheets has met no hours. Its figures hold without them.
+		// The report has not read any hourly statistics, which say when a pool was stale. It is valid without them.
 		whole := &reading{source: r.source, q: r.q, percent: r.percent, sights: r.sights}
 		if err := whole.hours(r.From, PerPoolProduct, func(*Hour) {}); err != nil {
 			r.note("licet could not tell whether a monitored pool was stale in this period%s", r.forHost(": "+err.Error()))
@@ -147,8 +150,8 @@ func (r *reading) watchedServers() map[string]time.Time {
 		return seen
 	}
 	for p, at := range r.source.State.Watched {
-		e := &Event{Pool: p.Name, Product: p.Products[0].Name}
-		if r.q.has(e) && !p.Watch.Ignored && (r.source.Covers == nil || r.source.Covers(p.Pool, at)) {
+		selected := r.q.has(p.Name, p.Products[0].Name) && !p.Watch.Ignored
+		if selected && (r.source.Covers == nil || r.source.Covers(p.Pool, at)) {
 			seen[p.Watch.Server] = later(seen[p.Watch.Server], at)
 		}
 	}

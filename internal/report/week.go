@@ -24,7 +24,7 @@ type WeekHour struct {
 // Zone finds a time zone by its IANA name.
 func Zone(name string) (*time.Location, error) {
 	zone, err := time.LoadLocation(name)
-	// "Local" would mean the node's zone to a node, and the asker's to the asker.
+	// "Local" would mean different zones to the node and to the client.
 	if err != nil || name == "" || name == "Local" {
 		return nil, fmt.Errorf("%.40q is not a time zone such as Europe/Paris or UTC", name)
 	}
@@ -60,9 +60,12 @@ type weekSums [week * 24]struct {
 
 func (w *weekSums) add(h *Hour, zone *time.Location) {
 	at := h.From.Truncate(time.Hour).In(zone)
-	x := &w[(int(at.Weekday())+week-1)%week*24+at.Hour()]
-	x.seatMs, x.covered = x.seatMs+h.SeatMs, x.covered+h.known()
-	x.Peak, x.Denials = max(x.Peak, h.Peak), x.Denials+h.Denials
+	daysSinceMonday := (int(at.Weekday()) + week - 1) % week
+	x := &w[daysSinceMonday*24+at.Hour()]
+	x.seatMs += h.SeatMs
+	x.covered += h.known()
+	x.Peak = max(x.Peak, h.Peak)
+	x.Denials += h.Denials
 }
 
 func (w *weekSums) list() []WeekHour {

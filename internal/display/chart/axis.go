@@ -11,7 +11,8 @@ import (
 
 // timeAxis has up to a dozen ticks, at whole hours, days or weeks.
 func timeAxis(points []report.Point, step time.Duration) chartdraw.XAxis {
-	begin, end := points[0].From, points[0].From.Add(step)
+	begin := points[0].From
+	end := points[0].From.Add(step)
 	for _, p := range points {
 		begin = minTime(begin, p.From)
 		end = maxTime(end, p.From.Add(step))
@@ -27,7 +28,7 @@ func timeAxis(points []report.Point, step time.Duration) chartdraw.XAxis {
 		}
 	}
 	ticks := []chartdraw.Tick{{Value: float64(begin.Unix())}}
-	// Weeks begin on Mondays, as the time of Go does.
+	// Truncating to weeks gives Mondays, because Go's zero time is a Monday.
 	for at := begin.Truncate(apart); !at.After(end); at = at.Add(apart) {
 		if at.Before(begin) {
 			continue

@@ -59,7 +59,13 @@ func (c *Bars) Figure() *Figure {
 	f.Boxes = append(f.Boxes, Box{Class: "grid", Width: 100, Y: bottom, Height: 1})
 	for n := uint64(0); n <= top; n += apart {
 		f.Boxes = append(f.Boxes, Box{Class: "tick", X: x(n), Y: bottom, Height: 5})
-		align := cmp.Or(map[uint64]string{0: "start", top: "end"}[n], "middle")
+		align := "middle"
+		switch n {
+		case 0:
+			align = "start"
+		case top:
+			align = "end"
+		}
 		f.Texts = append(f.Texts, Text{Class: align, Text: short(n), X: x(n), Y: bottom + 18})
 	}
 	for i, b := range c.Bars {
@@ -95,7 +101,8 @@ func (c *Bars) Picture() Picture {
 	var most uint64
 	ticks := []chartdraw.Tick{{Value: 0}}
 	for i, b := range bars {
-		left, high := float64(i), float64(b.Value)
+		left := float64(i)
+		high := float64(b.Value)
 		x.XValues = append(x.XValues, left+0.15, left+0.15, left+0.85, left+0.85)
 		x.YValues = append(x.YValues, 0, high, high, 0)
 		ticks = append(ticks, chartdraw.Tick{Value: left + 0.5, Label: fmt.Sprintf("%.24s", b.Name)})

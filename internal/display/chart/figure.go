@@ -99,10 +99,16 @@ func (f *Figure) spot(area Box, y float64, words ...string) {
 // which is not below most.
 func scale(most, ticks uint64) (apart, top uint64) {
 	apart = 1
-	for i := 0; (most+apart-1)/apart > ticks; i++ {
-		apart = apart * []uint64{2, 5, 4}[i%3] / []uint64{1, 2, 2}[i%3]
+	intervals := func() uint64 { return (most + apart - 1) / apart }
+	// Try 1, 2, 5, 10, 20, 50 and so on.
+	for i := 0; intervals() > ticks; i++ {
+		if i%3 == 1 {
+			apart = apart * 5 / 2
+		} else {
+			apart *= 2
+		}
 	}
-	return apart, max(1, (most+apart-1)/apart) * apart
+	return apart, max(1, intervals()) * apart
 }
 
 // decimal rounds a number, and leaves out the zeros at its end.

@@ -33,7 +33,8 @@ func Future(days []report.Point, list []report.Forecast) *Figure {
 	}
 	f := &future{length: leastFuture}
 	f.from = slices.MaxFunc(days, func(a, b report.Point) int { return a.From.Compare(b.From) }).From
-	f.Kind, f.Label = "future", "When the seats run out"
+	f.Kind = "future"
+	f.Label = "When the seats run out"
 	f.Legend = []Key{{"peak", "enough seats"}, {"maybe", "may be full"}, {"refused", "full on busy days"}}
 	if len(list) > mostBars {
 		f.Label += fmt.Sprintf(", in the first %d of %d pools", mostBars, len(list))
@@ -116,9 +117,10 @@ func (f *future) timeAxis() {
 		step = Weekly
 		format = "2 Jan"
 	}
+	const margin = 8 // percent at each end, where a label wouldn't fit
 	var starts []time.Time
-	for at := step.next(step.start(f.from)); f.x(at) < 92; at = step.next(at) {
-		if f.x(at) > 8 {
+	for at := step.next(step.start(f.from)); f.x(at) < 100-margin; at = step.next(at) {
+		if f.x(at) > margin {
 			starts = append(starts, at)
 		}
 	}
@@ -127,7 +129,10 @@ func (f *future) timeAxis() {
 	f.Height += 24
 	f.Boxes = append(f.Boxes, Box{Class: "grid", Width: 100, Y: bottom, Height: 1})
 	for i := 0; i < len(starts); i += every {
-		class := []string{"middle", "middle minor"}[i/every%2]
+		class := "middle"
+		if i/every%2 == 1 {
+			class = "middle minor"
+		}
 		x := f.x(starts[i])
 		f.Boxes = append(f.Boxes, Box{Class: "tick", X: x, Y: bottom, Height: 5})
 		f.Texts = append(f.Texts, Text{Class: class, Text: starts[i].Format(format), X: x, Y: bottom + 18})

@@ -36,14 +36,17 @@ func (p Picture) Empty() bool { return len(p.chart.Series) == 0 }
 // Draw writes the picture, with notes on what its numbers lack.
 func (p Picture) Draw(w io.Writer, format Format, notes []string) error {
 	c := p.chart
-	c.Width, c.Height = 1200, 480+noteHeight*len(notes)
+	c.Width = 1200
+	c.Height = 480 + noteHeight*len(notes)
 	c.TitleStyle.FontSize = 14
 	c.TitleStyle.FontColor = drawing.ColorBlack
 	c.Background.Padding = chartdraw.Box{Top: 70, Left: 25, Right: 30, Bottom: 15 + noteHeight*len(notes), IsSet: true}
 	if c.XAxis.TickStyle.TextRotationDegrees != 0 {
 		c.Background.Padding.Right = 100
 	}
-	c.XAxis.Style.FontSize, c.YAxis.Style.FontSize, c.XAxis.NameStyle.FontSize = 10, 10, 10
+	c.XAxis.Style.FontSize = 10
+	c.YAxis.Style.FontSize = 10
+	c.XAxis.NameStyle.FontSize = 10
 	c.YAxis.AxisType = chartdraw.YAxisSecondary
 	c.YAxisSecondary.Style.Hidden = true
 	// The library would write the name across the numbers.
@@ -67,7 +70,8 @@ func legend(unit string, all []chartdraw.Series) chartdraw.Renderable {
 			return r.MeasureText(text).Width()
 		}
 		write(unit, 8, canvas.Top-20)
-		x, y := canvas.Left+50, canvas.Top-20
+		x := canvas.Left + 50
+		y := canvas.Top - 20
 		for _, s := range all {
 			if s.GetName() == "" {
 				continue

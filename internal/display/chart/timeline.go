@@ -81,13 +81,13 @@ func (s Step) Sum(hours []report.Point, zone *time.Location) (sums []report.Poin
 		count++
 		last.Peak = max(last.Peak, x.Peak)
 		last.Size = x.Size
-		last.Denials = last.Denials + x.Denials
+		last.Denials += x.Denials
 		last.Average += (x.Average - last.Average) / count
 	}
 	return sums
 }
 
-// The parts of a timeline, in pixels from its top. Refusals have a strip below the use.
+// The parts of a timeline, in pixels from its top. Denials have a strip below the usage.
 const (
 	plotTop, plotBottom   = 10.0, 190.0
 	stripTop, stripBottom = 202.0, 232.0
@@ -170,8 +170,9 @@ func (t *timeline) timeAxis() {
 			labels = append(labels, Text{Text: text, X: t.x(float64(i) + 0.5), Y: t.bottom + 18})
 		}
 	}
-	every := (len(labels) + 13) / 14
-	major := (len(labels) + 5*every - 1) / max(5*every, 1) * every
+	const maxLabels, maxMajorLabels = 14, 5
+	every := (len(labels) + maxLabels - 1) / maxLabels
+	major := (len(labels) + maxMajorLabels*every - 1) / max(maxMajorLabels*every, 1) * every
 	for i, x := range labels {
 		x.Class = "middle"
 		if i%major != 0 {
@@ -189,9 +190,10 @@ func (t *timeline) label(i int) string {
 	at := t.starts[i]
 	switch t.step {
 	case Hourly:
+		days := (len(t.starts) + 22) / 24 // a day has 23 to 25 hours
 		if at.Hour() == 0 {
 			return at.Format("2 Jan")
-		} else if at.Hour()%(3*((len(t.starts)+22)/24)) == 0 {
+		} else if at.Hour()%(3*days) == 0 {
 			return at.Format("15:04")
 		}
 	case Daily:
@@ -216,7 +218,8 @@ func (t *timeline) label(i int) string {
 }
 
 func (t *timeline) column(i int, x report.Point) {
-	left, right := t.x(float64(i)), t.x(float64(i+1))
+	left := t.x(float64(i))
+	right := t.x(float64(i + 1))
 	bar := func(class string, top, bottom float64) {
 		if top < bottom {
 			left := t.x(float64(i) + 0.12)
@@ -230,7 +233,8 @@ func (t *timeline) column(i int, x report.Point) {
 		t.step.title(x.From), fmt.Sprintf("peak %d of %d", x.Peak, x.Size), decimal(x.Average, 1) + " on average",
 	}
 	if x.Denials > 0 {
-		bar("refused", rounded(stripBottom-max(2, (stripBottom-stripTop)*float64(x.Denials)/float64(t.refusals)), 1), stripBottom)
+		height := max(2, (stripBottom-stripTop)*float64(x.Denials)/float64(t.refusals))
+		bar("refused", rounded(stripBottom-height, 1), stripBottom)
 		words = append(words, noun.Count(x.Denials, "denial"))
 	}
 	t.limit(left, right, t.y(float64(x.Size)))

@@ -43,7 +43,9 @@ func Usage(points []report.Point, step time.Duration, split report.Split) Pictur
 		c.Series = append(c.Series, denialDots(line, step)...)
 	}
 	if len(lines) > 0 {
-		c.Title += ", " + lines[0][0].From.Format(time.DateOnly) + " to " + lines[0][len(lines[0])-1].From.Format(time.DateOnly)
+		first := lines[0][0].From
+		last := lines[0][len(lines[0])-1].From
+		c.Title += ", " + first.Format(time.DateOnly) + " to " + last.Format(time.DateOnly)
 		c.XAxis = timeAxis(points, step)
 		c.YAxis = countAxis("seats", most)
 	}

@@ -41,7 +41,11 @@ func Week(week []report.WeekHour, measure string) *Figure {
 			f.Texts = append(f.Texts, Text{Class: "left", Text: x.Weekday, Y: area.Y + 16})
 		}
 		if i < 24 && i%3 == 0 {
-			f.Texts = append(f.Texts, Text{Class: []string{"", "minor"}[i%2], Text: fmt.Sprintf("%02d:00", i), X: area.X, Y: 7*row + 15})
+			label := Text{Text: fmt.Sprintf("%02d:00", i), X: area.X, Y: 7*row + 15}
+			if i%2 == 1 {
+				label.Class = "minor"
+			}
+			f.Texts = append(f.Texts, label)
 		}
 		cell := area
 		cell.Class = "cell unknown"

@@ -1,5 +1,5 @@
-// Package reportnoun has the columns of the reports. They are apart from package noun, because
-// reports bring the state machine with them, and the program for desktops must do without it.
+// Package reportnoun defines the tables in which the command line and the console show reports. It is separate from
+// package noun because reports depend on the state machine, which the desktop program must not link.
 package reportnoun
 
 import "github.com/licet/licet/internal/display/noun"
@@ -23,12 +23,10 @@ func table[T any](columns []column[T]) noun.Table[T] {
 
 func code(word, spoken string) noun.Code { return noun.Code{Code: word, Words: spoken} }
 
-func either[T any](is bool, yes, no T) T {
-	if is {
-		return yes
-	}
-	return no
-}
-
 // only is a value if it is worth showing, or else nothing.
-func only(worth bool, value any) any { return either(worth, value, nil) }
+func only(worth bool, value any) any {
+	if !worth {
+		return nil
+	}
+	return value
+}

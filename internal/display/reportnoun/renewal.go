@@ -52,7 +52,10 @@ func PoolWords(x report.Verdict) (lines []string) {
 
 // PoolSentence says how often a pool was full, and how long users would wait with its seats.
 func PoolSentence(x report.PoolVerdict) string {
-	full := either(x.FullDays == 0, "never had all its seats in use", "was full on "+noun.Count(x.FullDays, "day"))
+	full := "never had all its seats in use"
+	if x.FullDays != 0 {
+		full = "was full on " + noun.Count(x.FullDays, "day")
+	}
 	return fmt.Sprintf("Pool %s %s. %s", x.Pool, full, x.Why)
 }
 
@@ -71,7 +74,8 @@ func Cents(typed string) (uint64, error) {
 	if found == nil {
 		return 0, fmt.Errorf("%.40q is not a price such as 4200 or 4200.50, without a currency or a thousands separator", typed)
 	}
-	return strconv.ParseUint(found[1]+(found[2] + "00")[:2], 10, 64)
+	cents := (found[2] + "00")[:2]
+	return strconv.ParseUint(found[1]+cents, 10, 64)
 }
 
 // Prices are the columns of a list of prices.
@@ -116,7 +120,11 @@ func WeekGrid(week []report.WeekHour) (header []string, rows [][]string) {
 		if i%24 == 0 {
 			header = append(header, strings.ToUpper(x.Weekday))
 		}
-		rows[i%24] = append(rows[i%24], noun.Text(only(x.Hours > 0, x.Average))+either(x.Denials > 0, "*", ""))
+		cell := noun.Text(only(x.Hours > 0, x.Average))
+		if x.Denials > 0 {
+			cell += "*"
+		}
+		rows[i%24] = append(rows[i%24], cell)
 	}
 	return header, rows
 }
@@ -155,5 +163,12 @@ func Curves(list []report.Verdict) (header []string, rows [][]string) {
 func Mark(pool report.PoolVerdict, x report.Scenario) string { return mark(pool, x, "recommended") }
 
 func mark(pool report.PoolVerdict, x report.Scenario, recommended string) string {
-	return noun.Joined(", ", either(x.More == 0, "today", ""), either(x.More == pool.Change(), recommended, ""))
+	var labels []string
+	if x.More == 0 {
+		labels = append(labels, "today")
+	}
+	if x.More == pool.Change() {
+		labels = append(labels, recommended)
+	}
+	return strings.Join(labels, ", ")
 }

@@ -22,7 +22,12 @@ type (
 // Usage has the columns of the report of that name. The console adds whose use it is, or when.
 func Usage(split report.Split, by string) noun.Table[point] {
 	return slices.Concat(whose(split, func(x point) point { return x }), table([]column[point]{
-		{by, inList, "", func(x point) any { return either[any](by == "day", noun.Day(x.From), x.From) }},
+		{by, inList, "", func(x point) any {
+			if by == "day" {
+				return noun.Day(x.From)
+			}
+			return x.From
+		}},
 		{"peak", inList, "Peak", func(x point) any { return x.Peak }},
 		{"average", inList, "Average", func(x point) any { return x.Average }},
 		{"size", inList, "", func(x point) any { return only(x.Size != 0, x.Size) }},
@@ -52,8 +57,13 @@ func whose[T any](split report.Split, of func(T) point) noun.Table[T] {
 
 // Denials has the columns of the report of that name.
 func Denials(by string) noun.Table[denial] {
+	groupShown := inList
+	if by == "reason" {
+		// The next column already has the reason.
+		groupShown = inConsole
+	}
 	return table([]column[denial]{
-		{by, either(by == "reason", inConsole, inList), "", func(x denial) any { return x.Of }},
+		{by, groupShown, "", func(x denial) any { return x.Of }},
 		{"reason", inList, "Reason", func(x denial) any { return code(string(x.Reason), noun.Spoken(x.Reason)) }},
 		{"requests|denials", inList, "Denials", func(x denial) any { return x.Requests }},
 		{"true|true denials", inList, "True denials", func(x denial) any { return x.True }},
@@ -113,7 +123,8 @@ func Forecasts(split report.Split) noun.Table[forecast] {
 		}
 		return noun.Text(noun.Day(*t))
 	}
-	return slices.Concat(whose(split, func(x forecast) point { return point{Pool: x.Pool, Product: x.Product} }), table([]column[forecast]{
+	subject := func(x forecast) point { return point{Pool: x.Pool, Product: x.Product} }
+	return slices.Concat(whose(split, subject), table([]column[forecast]{
 		{"", inConsole, "Pool", func(x forecast) any { return x.Pool }},
 		{"outlook|forecast", inList, "Forecast", func(x forecast) any {
 			return code(string(x.Outlook), map[report.Outlook]string{

@@ -35,7 +35,10 @@ func (t Total) Effect() string {
 	if t.Cost == t.Saving {
 		return ""
 	}
-	return either(t.Cost > t.Saving, "costs ", "saves ") + t.Net()
+	if t.Cost > t.Saving {
+		return "costs " + t.Net()
+	}
+	return "saves " + t.Net()
 }
 
 // Parts explains a net amount that is made of both a saving and a cost. It is empty otherwise.
